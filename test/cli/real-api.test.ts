@@ -143,7 +143,7 @@ test('a file without a count leaves what scale asked for, and a rollback brings 
   const run = await ask('run', '--name', 'web', '-d', 'nginx:new')
   assert.match(run.err, /web changed: 5 pods wanted/)
   const back = await ask('rollback', 'web', '-d')
-  assert.match(back.err, /web goes back, pod by pod/)
+  assert.match(back.err, /web is rolling back, pod by pod/)
   assert.is(image(), before)
   const unknown = await ask('rollback', 'web', '77')
   assert.is(unknown.code, 3)

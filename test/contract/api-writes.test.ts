@@ -126,7 +126,7 @@ writes('scale, stop, restart and remove describe their result', async () => {
   const message = async (path: string, body: unknown = {}): Promise<string> =>
     (await post(local, path, body)).json<WriteResult>().message
   assert.is(await message('/workloads/web/scale', { count: 5 }), 'web: 2 → 5')
-  assert.is(await message('/workloads/web/scale', { count: 5 }), 'web: no changes, 5 are wanted')
+  assert.is(await message('/workloads/web/scale', { count: 5 }), 'web: no changes, the count is already 5')
   assert.is(await message('/workloads/web/stop'), 'web stops; its count is kept')
   assert.is(await message('/workloads/web/stop'), 'web is stopped already')
   assert.is(await message('/workloads/web/restart'), 'web starts')

@@ -102,7 +102,7 @@ story('only SERVING is well, for the whole program or for one service', async ({
 
 story('a program without a health service is told apart', async ({ close }) => {
   const port = await serve(close, {}, '/shop.Orders/Check')
-  assert.match((await ask(port)).text, /the program has no gRPC health service$/)
+  assert.match((await ask(port)).text, /the server has no gRPC health service$/)
 })
 
 story('no answer, another protocol and a closed port are no success', async ({ close }) => {
@@ -110,7 +110,7 @@ story('no answer, another protocol and a closed port are no success', async ({ c
   silent.on('stream', () => {})
   await new Promise<void>(resolve => silent.listen(0, '127.0.0.1', resolve))
   const { port } = silent.address() as AddressInfo
-  assert.match((await ask(port, '', 300)).text, /no answer within 300 ms$/)
+  assert.match((await ask(port, '', 300)).text, /no response within 300 ms$/)
   silent.close()
   assert.match((await ask(port)).text, /ECONNREFUSED/)
   const other = createServer((_, response) => response.end('hello'))

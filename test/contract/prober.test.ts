@@ -139,7 +139,7 @@ story(
     for (const path of ['/none', '/half']) {
       const result = await prober.probe(http(path), target(port))
       assert.is(result.ok, false)
-      assert.match(result.text, /no answer within 500 ms/)
+      assert.match(result.text, /no response within 500 ms/)
     }
   },
 )
@@ -177,7 +177,7 @@ story('behind a proxy, a connection counts when it lasts or brings something', a
   const probe = async (isListening: boolean) =>
     prober.probe(tcp, { ...target(await open(isListening)), isProxied: true })
   assert.is((await probe(true)).ok, true)
-  assert.match((await probe(false)).text, /does not listen/)
+  assert.match((await probe(false)).text, /is not listening/)
 })
 
 story('headers are sent as asked, the host included', async ({ servers }) => {

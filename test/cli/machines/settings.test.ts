@@ -49,7 +49,7 @@ test('bad settings are refused with what, why and what to try', async () => {
     await refused(/no password/, '--max', '5', '--webhook', url)
   await refused(/must be a duration/, '--idle', 'soon')
   const both = await ask('machines', 'set', '--max', '5', '--command', '/bin/true', '--webhook', 'http://a')
-  assert.match(both.err, /exclude each other/)
+  assert.match(both.err, /mutually exclusive/)
 })
 
 test.run()

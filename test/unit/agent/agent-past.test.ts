@@ -53,7 +53,7 @@ test('what was wrong is told as the past once the pod runs again, and forgotten 
   await world.run(500)
   world.host.kill(world.host.containers()[0]!.state.key, 7)
   await world.run(500)
-  assert.is(world.pod(id).reason, 'exited with code 7; tried again after 1 s')
+  assert.is(world.pod(id).reason, 'exited with code 7; retrying after 1 s')
   await world.run(1_500)
   assert.is(world.pod(id).reason, 'last run: exited with code 7')
   await world.run(9_000)

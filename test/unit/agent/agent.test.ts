@@ -125,7 +125,7 @@ test('the reason says that memory ran out', async () => {
   world.boot()
   const id = world.assign('web')
   await world.run(400)
-  assert.match(world.pod(id).reason ?? '', /exited with code 137: out of memory; tried again after 1 s/)
+  assert.match(world.pod(id).reason ?? '', /exited with code 137: out of memory; retrying after 1 s/)
   assert.is(world.pod(id).failures, 1)
   assert.is(world.pod(id).health, 'unhealthy')
 })

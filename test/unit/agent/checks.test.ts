@@ -212,10 +212,7 @@ test('the hook after the start runs in the container, and its failure ends the r
   const id = world.assign('web')
   await world.run(500)
   assert.equal(acts, ['hook warm up while running'])
-  assert.match(
-    world.pod(id).reason ?? '',
-    /postStart hook failed: warm up: exit code 1; tried again after 1 s/,
-  )
+  assert.match(world.pod(id).reason ?? '', /postStart hook failed: warm up: exit code 1; retrying after 1 s/)
   isWell = true
   await world.run(2_000)
   assert.is(world.pod(id).state, 'running')
@@ -268,7 +265,7 @@ test('a pod that runs longer than it may has failed', async () => {
   assert.is(world.pod(id).state, 'running')
   await world.run(500)
   assert.is(world.pod(id).state, 'failed')
-  assert.is(world.pod(id).reason, 'not done after 3 s, its limit')
+  assert.is(world.pod(id).reason, 'exceeded its deadline of 3 s')
   assert.equal(world.containers(), ['web.1/main exited'])
 })
 

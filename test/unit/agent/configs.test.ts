@@ -152,7 +152,7 @@ test('a secret in a command is refused, because everybody could read it there', 
   assert.equal(world.containers(), [])
   assert.match(
     world.pod(id).reason ?? '',
-    /The command of main has a secret in it: "--password=\$\(PASSWORD\)"/,
+    /The command of main contains a secret: "--password=\$\(PASSWORD\)"/,
   )
   assert.not.match(JSON.stringify([world.pod(id), world.log.submitted]), 'hunter2')
 })

@@ -85,7 +85,7 @@ test('an init container that fails is tried again, and nothing else starts befor
   const id = world.assign('web')
   await world.run(600)
   assert.equal(world.containers(), ['web.1/migrate exited'])
-  assert.is(world.pod(id).reason, 'migrate: exited with code 4; tried again after 1 s')
+  assert.is(world.pod(id).reason, 'migrate: exited with code 4; retrying after 1 s')
   assert.is(world.pod(id).failures, 1)
   await world.run(4_000)
   assert.equal(world.containers(), ['web.1/migrate exited', 'web.1/web running'])

@@ -47,26 +47,26 @@ test('each record says whose address it is', () => {
   assert.is(dig('_http._tcp.web', { type: 'SRV' })[0]?.value, 'web.default.tutti:80')
 })
 
-test('a name that leads nowhere says why', () => {
+test('a name that does not resolve says why', () => {
   assert.match(
     whyNot('api.tutti'),
-    /^api.tutti leads nowhere: nothing has that name for pods of the namespace default/,
+    /^api.tutti does not resolve: nothing has that name for pods of the namespace default/,
   )
   assert.match(whyNot('idle'), /no pod of idle is ready/)
-  assert.match(whyNot('example.org'), /no name of the cluster: pods get the answer of the name servers/)
+  assert.match(whyNot('example.org'), /not a cluster name: pods resolve it through the name servers/)
   assert.match(whyNot('web', { from: 'shop/no' }), /there is no workload shop\/no/)
   const old = new NetworkWorld()
   old.facts = {}
   assert.throws(
     () => lookupView(old.found('ash').state, id('ash'), { name: 'web', from: null, type: 'A' }, anybody),
-    /no pod asks/,
+    /has no DNS for pods/,
   )
 })
 
 test('a caller of one namespace finds nothing of others', () => {
   assert.is(dig('api.shop').length, 2)
   assert.is(dig('api', { caller: { namespace: 'shop' } }).length, 2)
-  assert.match(whyNot('web.default.tutti', { caller: { namespace: 'shop' } }), /leads nowhere/)
+  assert.match(whyNot('web.default.tutti', { caller: { namespace: 'shop' } }), /does not resolve/)
 })
 
 test.run()

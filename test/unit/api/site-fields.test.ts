@@ -34,7 +34,7 @@ test('a site takes the port that it names, else that of the service, of the cont
   assert.is(meant({ host: 'a.org', port: 'x' }), 'sites: must be a list, got a map')
   assert.is(
     meant([{ host: 'a.org', port: 'web' }]),
-    'sites[0].port: leads to port "web", which no container has among its ports',
+    'sites[0].port: targets port "web", which no container declares',
   )
   assert.is(meant('a.org', { command: ['./server'] }), 'a.org 80')
 })

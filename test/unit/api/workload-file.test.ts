@@ -193,7 +193,7 @@ test('a health check finds its port by number, by name, or takes the first', () 
 
 test('each error has the place, the fault and a suggestion', () => {
   const cases: readonly (readonly [unknown, RegExp])[] = [
-    [web({}, { count: 'lots' }), /^count: must be a whole number from 0 to 100000, got "lots"$/],
+    [web({}, { count: 'lots' }), /^count: must be an integer from 0 to 100000, got "lots"$/],
     [
       { name: 'web', pod: { containers: [{ imagee: 'x' }] } },
       /^pod\.containers\[0\]\.imagee: is not a known field — did you mean "image"\?$/,
@@ -215,7 +215,7 @@ test('each error has the place, the fault and a suggestion', () => {
       web({ health: { tcp: 'htp' }, ports: [80] }),
       /names port "htp", which the container does not declare — did you mean "http"\?$/,
     ],
-    [web({ env: { A: null } }), /^pod\.containers\[0\]\.env\.A: must be text, got null$/],
+    [web({ env: { A: null } }), /^pod\.containers\[0\]\.env\.A: must be a string, got null$/],
     [web({ command: `sh 'x` }), /has an unclosed '/],
     [
       web({ command: 'a "b" && c' }),
@@ -224,8 +224,8 @@ test('each error has the place, the fault and a suggestion', () => {
     [web({ resources: { cpu: 'x' } }), /^pod\.containers\[0\]\.resources\.cpu: must be a number of cores/],
     [web({ image: '-v' }), /^pod\.containers\[0\]\.image: must be an image/],
     [web({}, { place: { constraints: ['zone=='] } }), /^place\.constraints\[0\]: must be a condition/],
-    [web({}, { restart: { attempts: -1 } }), /^restart\.attempts: must be a whole number/],
-    [{ name: 'web', pod: { containers: [] } }, /^pod\.containers: must hold at least 1$/],
+    [web({}, { restart: { attempts: -1 } }), /^restart\.attempts: must be an integer/],
+    [{ name: 'web', pod: { containers: [] } }, /^pod\.containers: must have a length of at least 1$/],
     [{ name: 'web', pod: { containers: [{}] } }, /^pod\.containers\[0\]\.command: /],
     [web({ mounts: ['data'] }), /^pod\.containers\[0\]\.mounts\[0\]: must be a mount such as/],
     [web({ mounts: ['./www:/www'] }), /must have the whole path of the host/],
@@ -270,7 +270,7 @@ test('depth and size have limits, and aliases count each time', () => {
   assert.match(complaintsOf({ name: deep })[0] ?? '', /nested deeper/)
   let bomb: unknown = ['lol']
   for (let level = 0; level < 9; level++) bomb = Array(9).fill(bomb)
-  assert.match(complaintsOf({ name: bomb })[0] ?? '', /holds more than/)
+  assert.match(complaintsOf({ name: bomb })[0] ?? '', /has more than/)
   assert.match(complaintsOf(web({ command: ['a\0b'] }))[0] ?? '', /NUL/)
 })
 
@@ -386,7 +386,7 @@ test('a wrong service is refused in words that say what to write', () => {
     'all addresses of every node; for 127.0.0.1 alone, write it in the ports of',
   )
   assert.match(about({ published: 8080 }), 'service.ports[0]: needs a port')
-  assert.match(about({ port: 80, target: 'admin' }), 'leads to port "admin", which no container has')
+  assert.match(about({ port: 80, target: 'admin' }), 'targets port "admin", which no container declares')
   assert.match(
     about({ port: 80, publish: 8080 }),
     'service.ports[0].publish: is not a known field — did you mean "published"?',

@@ -44,7 +44,7 @@ test('an unknown field is told with line, column and a guess', () => {
 test('a wrong value is told where the value stands', () => {
   assert.match(
     refusalOf(`${GOOD}count: lots\n`),
-    /web\.yaml:5:8 {2}count: must be a whole number from 0 to 100000, got "lots"/,
+    /web\.yaml:5:8 {2}count: must be an integer from 0 to 100000, got "lots"/,
   )
 })
 

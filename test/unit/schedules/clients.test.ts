@@ -69,9 +69,9 @@ for (const [written, schedule, text] of SCHEDULES)
   })
 
 const WRONG = [
-  [{ timeZone: 'UTC' }, /needs one of cron, interval, initialDelay, delay and after/],
-  [{ after: ['a'], delay: '5m' }, /nothing beside after/],
-  [{ cron: '0 3 * * *', interval: 'P1M' }, /counts from the run before.*a duration such as 1h, got "P1M"/],
+  [{ timeZone: 'UTC' }, /requires one of cron, interval, initialDelay, delay and after/],
+  [{ after: ['a'], delay: '5m' }, /after cannot be combined/],
+  [{ cron: '0 3 * * *', interval: 'P1M' }, /counts from the previous run.*a duration such as 1h, got "P1M"/],
   [{ delay: '20ms' }, /1000/],
 ] as const
 

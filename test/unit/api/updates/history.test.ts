@@ -81,7 +81,7 @@ test('versions come newest first, with what changed and how each went', () => {
   assert.equal(
     rows.map(row => [row.version, row.state, row.reason, row.changes]),
     [
-      [4, 'running', null, ['back from version 3']],
+      [4, 'running', null, ['rollback from version 3']],
       [3, 'rolled back', 'web.2 failed on birch', ['image three']],
       [2, 'failed', 'web.1 failed on ash', ['image two']],
       [1, 'replaced', null, null],

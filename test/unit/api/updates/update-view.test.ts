@@ -31,9 +31,9 @@ const view = (rollout: Partial<Rollout>, more: Partial<Workload> = {}) =>
 test('an update says how far it is, and what it waits for', () => {
   const seen = view({})
   assert.equal([seen.state, seen.ready, seen.total, seen.version], ['updating', 2, 5, 2])
-  assert.is(seen.waitsFor, 'its newest pods to stay up')
+  assert.is(seen.waitsFor, 'its newest pods to become available')
   const pending = [{ slot: 3, reason: 'no node fits', sinceMs: AT_MS }]
-  assert.is(view({}, { pending }).waitsFor, 'a place for web.3: no node fits')
+  assert.is(view({}, { pending }).waitsFor, 'a node for web.3: no node fits')
   const partition = { parallelism: 1, order: 'stop-first', partition: 2 } as const
   assert.is(view({}, { spec: spec('web', { count: 5, update: partition }) }).total, 3)
 })
@@ -48,8 +48,8 @@ test('each state of an update has its word, and a sentence with what to do', () 
   assert.match(told({}, { isPaused: true }), /^paused: .* 2 of 5 new pods.*tutti resume web/)
   assert.match(told({ state: 'waiting' }), /^waiting: .*tutti promote web/)
   assert.match(told({ state: 'failed', reason: 'no luck' }), /^failed: .*: no luck\..*tutti rollback web/)
-  assert.match(told({ undoes }), /^rolling back: It goes back from version 1: web\.1 has failed\./)
-  assert.match(told({ state: 'done', undoes }), /^rolled back: It went back from version 1: web\.1 has/)
+  assert.match(told({ undoes }), /^rolling back: It is rolling back from version 1: web\.1 has failed\./)
+  assert.match(told({ state: 'done', undoes }), /^rolled back: It was rolled back from version 1: web\.1 has/)
   assert.equal(updateSentences('web', null), [])
 })
 
