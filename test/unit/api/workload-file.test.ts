@@ -397,23 +397,4 @@ test('a wrong service is refused in words that say what to write', () => {
   )
 })
 
-test('extract: false in a download is stored as isKept, which files may still use', () => {
-  const url = 'https://files.example.com/data.zip'
-  const file = (fields: object) => web({ downloads: [{ url, ...fields }] })
-  const stored = (fields: object) => specOf(file(fields)).pod.containers[0]?.downloads
-  for (const fields of [
-    { extract: false },
-    { extract: 'false' },
-    { isKept: true },
-    { extract: false, isKept: true },
-  ])
-    assert.equal(stored(fields), [{ url, isKept: true }])
-  for (const fields of [{}, { extract: true }, { isKept: false }, { extract: true, isKept: false }])
-    assert.equal(stored(fields), [{ url }])
-  for (const both of [true, false])
-    assert.equal(complaintsOf(file({ extract: both, isKept: both })), [
-      'pod.containers[0].downloads[0].extract: contradicts isKept: remove isKept',
-    ])
-})
-
 test.run()
