@@ -200,7 +200,7 @@ writes(
     assert.equal(refusal(await send(local, 'POST', INGRESSES, ingress('b', { labels: { a: 1 } }))), [
       400,
       'BadRequest',
-      'Ingress in version "v1" cannot be handled as a Ingress: metadata.labels.a must be text, got 1',
+      'Ingress in version "v1" cannot be handled as a Ingress: metadata.labels.a must be a string, got 1',
     ])
     const patch = await send(
       local,

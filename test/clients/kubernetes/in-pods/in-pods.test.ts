@@ -119,7 +119,7 @@ test('the API has a Service, which nobody can change', async () => {
   assert.match(service!, /^service\/kubernetes +ClusterIP +10\.84\.0\.1 +<none> +443\/TCP /)
   assert.match(endpoints!, /^endpoints\/kubernetes +10\.84\.0\.1:443 /)
   const { stderr } = await onHost([program, 'label', 'service', 'kubernetes', 'a=b'])
-  assert.match(stderr, /services "kubernetes" is forbidden: the cluster makes it/)
+  assert.match(stderr, /services "kubernetes" is forbidden: it is the built-in Service/)
   await kubectl(['delete', 'service', 'kubernetes'])
   await kubectl(['get', 'service', 'kubernetes'])
 })

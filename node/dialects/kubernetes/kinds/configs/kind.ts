@@ -21,11 +21,11 @@ import type { Access } from '../../../../api/requests/access.ts'
 import type { KubernetesDeps } from '../../core/deps.ts'
 import { changesOfRows, type Kind, type KindNames, type WriteInput } from '../../core/kind.ts'
 import {
+  defineRows,
   type KubernetesObject,
   type Metadata,
   manifestOf,
   namedMetadata,
-  writtenIn,
 } from '../../core/object.ts'
 import { withOutput } from '../../core/row-metadata.ts'
 

@@ -17,8 +17,8 @@ const web = (containers: readonly Container[], more: JsonMap = {}): KubernetesOb
   spec: { ...more, template: { spec: { containers } } },
 })
 
-const apply = (present: KubernetesObject | null, name: string, wanted: KubernetesObject, force = false) =>
-  serverSideApply({ present, wanted, schema, writer: { name, time: '2026-01-01T00:00:00Z' }, force })
+const apply = (current: KubernetesObject | null, name: string, config: KubernetesObject, force = false) =>
+  serverSideApply({ current, config, schema, writer: { name, time: '2026-01-01T00:00:00Z' }, force })
 
 const containersOf = ({ spec }: KubernetesObject): unknown =>
   (spec as { template: { spec: { containers: unknown } } }).template.spec.containers

@@ -67,7 +67,7 @@ test('a wrong or old place to go on is refused', async () => {
   const rest = await cluster.read(`${INGRESSES}?continue=${expired.metadata.continue}`)
   assert.equal(namesOf(rest), ['default/b', 'prod/d', 'prod/new'], 'the present objects, if the client wants')
   const match = await cluster.read(`${INGRESSES}?resourceVersionMatch=Exact`, { status: 422 })
-  assert.match(match.message ?? '', /resourceVersionMatch: Forbidden: needs a resourceVersion/)
+  assert.match(match.message ?? '', /resourceVersionMatch: Forbidden: requires a resourceVersion/)
 })
 
 test('a table has the columns of the kind, and the metadata of each object', async () => {

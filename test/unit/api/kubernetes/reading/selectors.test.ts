@@ -41,7 +41,7 @@ test('a wrong label selector names what it cannot read', () => {
     'app,': "found '', expected: identifier after ','",
     ',': "found ',', expected: !, identifier, or 'end of string'",
     'app=web tier': "found 'tier', expected: ',' or 'end of string'",
-    'size>big': 'unable to parse requirement: values[0]: Invalid value: "big": must be a whole number',
+    'size>big': 'unable to parse requirement: values[0]: Invalid value: "big": must be an integer',
   }
   for (const [text, message] of Object.entries(errors))
     assert.throws(
