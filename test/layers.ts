@@ -133,7 +133,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   'node/api/': [
     'manifests/',
     'requests/',
-    'audit-notes.ts',
+    'audit-writer.ts',
     'deps.ts',
     'gateway/',
     'logins/',

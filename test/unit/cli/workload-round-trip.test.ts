@@ -50,7 +50,7 @@ pod:
         - path: /etc/all
           projected: [shop, { config: db, keys: { pass: 0600 }, mode: 0440 }, { podInfo: { name: pod.name } }]
       volumes: [cache:/cache]
-      downloads: [https://files.example.com/a.tgz, { url: https://files.example.com/b, name: bin/b, isExecutable: true }, { url: https://files.example.com/c.tgz, isKept: true }]
+      downloads: [https://files.example.com/a.tgz, { url: https://files.example.com/b, name: bin/b, isExecutable: true }, { url: https://files.example.com/c.tgz, isKept: true }, { url: https://files.example.com/d.tgz, extract: false }]
       limits: { cpu: 2, memory: 0 }
       ulimits: { nofile: "1024:unlimited" }
       readiness: { http: { path: /ready, port: 9090, tls: true, headers: { Version: 1.10 } }, initialDelay: 2s, successThreshold: 2 }
