@@ -222,3 +222,7 @@ export const kindNames = (apiVersion: string, kind: string, more: Partial<KindNa
   const plural = `${kind.toLowerCase()}${kind.endsWith('s') ? 'es' : 's'}`
   return { group, version, kind, plural, isNamespaced: true, ...more }
 }
+
+/** The base path of the kind's group version, such as `/api/v1` or `/apis/apps/v1`. */
+export const basePathOf = (kind: KindNames): string =>
+  `${kind.group === '' ? '/api' : '/apis'}/${apiVersionOf(kind)}`

@@ -5,7 +5,7 @@
 import type { Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Route } from '../../../api/requests/route.ts'
-import { apiVersionOf, type Kind } from '../core/kind.ts'
+import { basePathOf, type Kind } from '../core/kind.ts'
 import { parseAccept } from '../requests/reading/accept.ts'
 import { documentReply } from './documents.ts'
 import { aggregatedGroups, type Group, type GroupVersion, groupsOf, resourceList } from './resources.ts'
@@ -39,10 +39,7 @@ export const discoveryRoutes = (kinds: readonly Kind[]): readonly Route[] => {
 }
 
 /** The base path of a group version, such as `/api/v1` or `/apis/apps/v1`. */
-export const pathOfVersion = ({ kinds }: GroupVersion): string => {
-  const { group } = kinds[0]!
-  return `${group === '' ? '/api' : '/apis'}/${apiVersionOf(kinds[0]!)}`
-}
+export const pathOfVersion = ({ kinds }: GroupVersion): string => basePathOf(kinds[0]!)
 
 const groupDocument = ({ name, versions }: Group): object => {
   const own = versions.map(({ version }) => ({ groupVersion: `${name}/${version}`, version }))

@@ -1,5 +1,5 @@
 /** Describes the paths and operations of each kind, in a form that is rendered as both OpenAPI 2 and OpenAPI 3. */
-import { apiVersionOf, type Kind, type Subresource } from '../core/kind.ts'
+import { basePathOf, type Kind, type Subresource } from '../core/kind.ts'
 
 export type Operation = {
   /** The HTTP method in lower case. */
@@ -85,7 +85,7 @@ const OBJECT_VERBS: readonly Verb[] = [
 ]
 
 export const pathsOf = (kind: Kind): readonly PathOperations[] => {
-  const base = `${kind.group === '' ? '/api' : '/apis'}/${apiVersionOf(kind)}`
+  const base = basePathOf(kind)
   const path = `${base}${kind.isNamespaced ? '/namespaces/{namespace}' : ''}/${kind.plural}`
   const parameters: readonly Parameter[] = kind.isNamespaced ? [inPath('namespace')] : []
   if (kind.evaluate) return [{ path, parameters, operations: [operationOf(kind, CREATE)] }]

@@ -54,19 +54,17 @@ export const createRemover = (
       if ((object.metadata.finalizers ?? []).length > 0 && kind.put)
         return markDeleted(kind, object, { request: next(), isDryRun })
       const dependents = await findDependents(deps, kinds, object)
-      const [leaving, staying] = [true, false].map(isLeaving =>
-        dependents.filter(
-          ({ otherOwners }) => (propagation !== 'Orphan' && otherOwners.length === 0) === isLeaving,
-        ),
+      const { leaving = [], staying = [] } = Object.groupBy(dependents, ({ otherOwners }) =>
+        propagation !== 'Orphan' && otherOwners.length === 0 ? 'leaving' : 'staying',
       )
       const input = { object, graceSeconds, propagation }
-      if (staying!.length > 0) await kind.remove!({ ...input, request, isDryRun: true })
+      if (staying.length > 0) await kind.remove!({ ...input, request, isDryRun: true })
       // Remove the owner reference before deleting the owner. Otherwise the garbage collector could delete these
       // dependents.
-      for (const { kind, object, otherOwners } of staying!)
+      for (const { kind, object, otherOwners } of staying)
         if (kind.put) await put(kind, object, { ownerReferences: otherOwners }, { request: next(), isDryRun })
       await kind.remove!({ ...input, request: next(), isDryRun })
-      for (const { kind, object } of leaving!) {
+      for (const { kind, object } of leaving) {
         const { name, namespace = '' } = object.metadata
         const isGone = !isDryRun && kind.get(gateway.state(), namespace, name) === null
         if (!isGone) await remove(kind, object).catch(ignoreNotFound)

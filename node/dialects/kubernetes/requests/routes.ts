@@ -6,7 +6,7 @@ import type { Handler, Method, Route } from '../../../api/requests/route.ts'
 import { guarded } from '../access/guard.ts'
 import { decodeObject, readBody } from '../bodies/body.ts'
 import type { KubernetesDeps } from '../core/deps.ts'
-import { apiVersionOf, type Kind } from '../core/kind.ts'
+import { basePathOf, type Kind } from '../core/kind.ts'
 import type { KubernetesObject } from '../core/object.ts'
 import { namespaceOfRequest } from './namespace.ts'
 import { readHandlers } from './read.ts'
@@ -28,7 +28,7 @@ const reviewHandler =
 
 /** `kinds` are all kinds of the API. */
 export const kindRoutes = (deps: KubernetesDeps, kind: Kind, kinds: readonly Kind[]): readonly Route[] => {
-  const base = `${kind.group === '' ? '/api' : '/apis'}/${apiVersionOf(kind)}`
+  const base = basePathOf(kind)
   const every = `${base}/${kind.plural}`
   const all = kind.isNamespaced ? `${base}/namespaces/:namespace/${kind.plural}` : every
   const one = `${all}/:name`

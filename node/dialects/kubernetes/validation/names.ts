@@ -11,6 +11,8 @@ const LABEL_1035 = '[a-z]([-a-z0-9]*[a-z0-9])?'
 const QUALIFIED = '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]'
 const LABEL_VALUE = `(${QUALIFIED})?`
 
+/** The name of a container port: an IANA service name (RFC 6335). */
+export const PORT_NAME = /^(?=.{1,15}$)(?=.*[a-z])[a-z0-9](?:-?[a-z0-9])*$/
 const LABEL_LENGTH_MAX = 63
 const SUBDOMAIN_LENGTH_MAX = 253
 

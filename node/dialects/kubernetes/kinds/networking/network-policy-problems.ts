@@ -2,7 +2,7 @@
 import { BlockList, isIP } from 'node:net'
 import { type Json, type JsonMap, listOf, mapOf } from '../../../../api/manifests/json.ts'
 import { labelProblems } from '../../validation/metadata.ts'
-import { qualifiedName } from '../../validation/names.ts'
+import { PORT_NAME, qualifiedName } from '../../validation/names.ts'
 import { forbiddenField, invalidValue, problemsIn, required } from '../../validation/problems.ts'
 import { check, each, mapsOf, must, oneOf, type Problems, port, type Rule } from '../../validation/rules.ts'
 
@@ -13,8 +13,6 @@ import { check, each, mapsOf, must, oneOf, type Problems, port, type Rule } from
 const RULES_MAX = 250
 /** The limit on the total number of peers, exceptions and ports in all rules. */
 const ENTRIES_MAX = 10_000
-/** An IANA service name (RFC 6335). */
-const PORT_NAME = /^(?=.{1,15}$)(?=.*[a-z])[a-z0-9](?:-?[a-z0-9])*$/
 const CIDR = /^([\da-f:.]{2,45})\/(0|[1-9]\d{0,2})$/i
 const NO_CIDR = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)'
 

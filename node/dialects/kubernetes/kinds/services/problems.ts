@@ -4,7 +4,7 @@ import { NODE_PORTS } from '../../../../../scheduler/index.ts'
 import { mapOf } from '../../../../api/manifests/json.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import { labelProblems } from '../../validation/metadata.ts'
-import { dnsSubdomain } from '../../validation/names.ts'
+import { dnsSubdomain, PORT_NAME } from '../../validation/names.ts'
 import { duplicate, invalidValue, required } from '../../validation/problems.ts'
 import {
   absent,
@@ -25,8 +25,6 @@ import {
 import { isExternal, isHeadless, type ServiceDocument } from './document.ts'
 
 const DAY_S = 86_400
-/** The name of a container port: an IANA service name (RFC 6335). */
-const PORT_NAME = /^(?=.{1,15}$)(?=.*[a-z])[a-z0-9](?:-?[a-z0-9])*$/
 const POLICY = oneOf('Cluster', 'Local')
 
 const portName = must(

@@ -87,11 +87,7 @@ export const findService = (state: State, namespace: string, name: string): Serv
 
 /** `namespace` is null for all namespaces. */
 export const allServices = (state: State, namespace: string | null): readonly ServiceRow[] => {
-  const rows: ServiceRow[] = []
-  for (const object of SERVICE_KIND.list(state)) {
-    const row = serviceOfObject(object)
-    if (row !== null) rows.push(row)
-  }
+  const rows = SERVICE_KIND.list(state).flatMap(object => serviceOfObject(object) ?? [])
   for (const workload of state.workloads.values()) {
     const row = serviceOfWorkload(workload)
     if (row !== null && !state.objects.has(`service/${row.name}`)) rows.push(row)
