@@ -17,8 +17,8 @@ import { accountAuthenticator } from './access/authenticate.ts'
 import { forbiddenRequest } from './access/forbidden.ts'
 import { impersonator } from './access/impersonate.ts'
 import { hasOwnRole } from './access/permissions.ts'
-import type { KubernetesDeps } from './core/deps.ts'
 import { kubernetesError, StatusFailure } from './core/errors.ts'
+import type { KubernetesDeps } from './core/kind.ts'
 import { serverRoutes } from './discovery/server.ts'
 
 /**

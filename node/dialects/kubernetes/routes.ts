@@ -3,7 +3,7 @@
  * imported in steps, yielding in between, so that the node's other work is not delayed.
  */
 import type { Route } from '../../api/requests/route.ts'
-import type { KubernetesDeps } from './core/deps.ts'
+import type { KubernetesDeps } from './core/kind.ts'
 import { createYielder } from './core/yielder.ts'
 import { collectGarbage } from './garbage-collector.ts'
 import { allKinds } from './kinds/all.ts'

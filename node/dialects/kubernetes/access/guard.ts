@@ -3,9 +3,8 @@
  * corresponding Tutti role.
  */
 import type { Handler, Route } from '../../../api/requests/route.ts'
-import type { KubernetesDeps } from '../core/deps.ts'
 import { forbidden } from '../core/errors.ts'
-import type { Kind } from '../core/kind.ts'
+import type { Kind, KubernetesDeps } from '../core/kind.ts'
 import { forbiddenRequest } from './forbidden.ts'
 import { callerIn, hasOwnRole } from './permissions.ts'
 import { includesRole, leastRoleFor } from './role-rules.ts'

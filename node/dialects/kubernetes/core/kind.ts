@@ -4,11 +4,11 @@
  * all kinds, in requests/.
  */
 import type { EntryChanges, State } from '../../../../scheduler/index.ts'
+import type { DialectDeps } from '../../../api/dialect.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
 import type { Access } from '../../../api/requests/access.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Handler, Method } from '../../../api/requests/route.ts'
-import type { KubernetesDeps } from './deps.ts'
 import type { KubernetesObject } from './object.ts'
 
 /** The group, version, kind and resource names by which clients address a kind. */
@@ -203,6 +203,9 @@ export type FieldProblem = {
   /** The message without the field, such as `Required value: must specify …`. */
   readonly message: string
 }
+
+/** The dependencies that the node injects into the Kubernetes API. */
+export type KubernetesDeps = DialectDeps
 
 export type KindFactory = (deps: KubernetesDeps) => readonly Kind[]
 

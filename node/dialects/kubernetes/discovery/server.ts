@@ -3,7 +3,7 @@ import { machine } from 'node:os'
 import { goArchOf } from '../../../api/manifests/architectures.ts'
 import { json } from '../../../api/requests/reply.ts'
 import type { Route } from '../../../api/requests/route.ts'
-import type { KubernetesDeps } from '../core/deps.ts'
+import type { KubernetesDeps } from '../core/kind.ts'
 import { gitVersionOf, KUBERNETES_VERSION } from '../core/version.ts'
 
 const ANYBODY = { role: 'viewer', scope: 'any' } as const

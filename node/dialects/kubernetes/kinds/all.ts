@@ -1,6 +1,5 @@
 /** The registry of all kinds that the API serves. To add a kind, add its factory here. */
-import type { KubernetesDeps } from '../core/deps.ts'
-import type { Kind, KindFactory } from '../core/kind.ts'
+import type { Kind, KindFactory, KubernetesDeps } from '../core/kind.ts'
 import type { Yielder } from '../core/yielder.ts'
 
 /**

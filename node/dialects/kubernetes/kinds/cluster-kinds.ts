@@ -1,7 +1,6 @@
 /** Lists the kinds that describe the cluster, and those that constrain its namespaces. */
 
-import type { KubernetesDeps } from '../core/deps.ts'
-import type { Kind } from '../core/kind.ts'
+import type { Kind, KubernetesDeps } from '../core/kind.ts'
 import { budgetKind } from './cluster/budgets.ts'
 import { namespaceKind } from './cluster/namespaces.ts'
 import { nodeKind } from './cluster/nodes/kind.ts'

@@ -2,8 +2,7 @@
 
 import { json } from '../../../api/requests/reply.ts'
 import type { Route } from '../../../api/requests/route.ts'
-import type { KubernetesDeps } from '../core/deps.ts'
-import type { Kind } from '../core/kind.ts'
+import type { Kind, KubernetesDeps } from '../core/kind.ts'
 import { KUBERNETES_VERSION } from '../core/version.ts'
 import { createYielder } from '../core/yielder.ts'
 import { type Document, documentReply, hashOf } from '../discovery/documents.ts'

@@ -1,8 +1,7 @@
 /** Finds the dependents of an object: those whose `ownerReferences` name it. A dependent is deleted with the last of its owners. */
 import { type ClusterObject, memoized, type State, type Workload } from '../../../../scheduler/index.ts'
 import { CLAIM } from '../admission/claim-range.ts'
-import type { KubernetesDeps } from '../core/deps.ts'
-import type { Kind } from '../core/kind.ts'
+import type { Kind, KubernetesDeps } from '../core/kind.ts'
 import { DIALECT, type KubernetesObject, type OwnerReference, writtenIn } from '../core/object.ts'
 import { createYielder } from '../core/yielder.ts'
 

@@ -2,8 +2,7 @@
 
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
-import type { KubernetesDeps } from '../core/deps.ts'
-import type { Kind, RemoveInput } from '../core/kind.ts'
+import type { Kind, KubernetesDeps, RemoveInput } from '../core/kind.ts'
 import type { KubernetesObject } from '../core/object.ts'
 import { timeOf } from '../core/row-metadata.ts'
 import { findDependents } from './dependents.ts'

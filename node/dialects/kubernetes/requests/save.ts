@@ -13,7 +13,6 @@ import { checkClaimRange } from '../admission/claim-range.ts'
 import { checkCounts } from '../admission/counts.ts'
 import { reviewObject } from '../admission/protections.ts'
 import { trackUpdate } from '../apply/managers.ts'
-import type { KubernetesDeps } from '../core/deps.ts'
 import {
   alreadyExists,
   asStatus,
@@ -23,7 +22,7 @@ import {
   notFound,
   StatusFailure,
 } from '../core/errors.ts'
-import type { FieldProblem, Kind } from '../core/kind.ts'
+import type { FieldProblem, Kind, KubernetesDeps } from '../core/kind.ts'
 import type { KubernetesObject } from '../core/object.ts'
 import { indexOfVersion, isSameVersion, timeOf } from '../core/row-metadata.ts'
 import { createYielder } from '../core/yielder.ts'

@@ -1,7 +1,6 @@
 /** Makes the writes of a kind atomic, for kinds whose objects span several rows. */
 import { transaction } from '../../../api/operations/operation.ts'
-import type { KubernetesDeps } from '../core/deps.ts'
-import type { Kind, WriteInput } from '../core/kind.ts'
+import type { Kind, KubernetesDeps, WriteInput } from '../core/kind.ts'
 
 /** `isOneRow` returns true for a write that changes a single row, and so needs no transaction. */
 export const transactional = (

@@ -2,9 +2,8 @@
 
 import { randomInt } from 'node:crypto'
 import type { Handler } from '../../../api/requests/route.ts'
-import type { KubernetesDeps } from '../core/deps.ts'
 import { badRequest, conflict } from '../core/errors.ts'
-import type { Kind } from '../core/kind.ts'
+import type { Kind, KubernetesDeps } from '../core/kind.ts'
 import type { KubernetesObject } from '../core/object.ts'
 import { timeOf } from '../core/row-metadata.ts'
 import { isApply, readPatch } from '../patches/patch.ts'

@@ -4,8 +4,7 @@
  */
 import type { State } from '../../../../scheduler/index.ts'
 import type { Json } from '../../../api/manifests/json.ts'
-import type { KubernetesDeps } from '../core/deps.ts'
-import { apiVersionOf, type Kind, type KindNames } from '../core/kind.ts'
+import { apiVersionOf, type Kind, type KindNames, type KubernetesDeps } from '../core/kind.ts'
 import { type KubernetesObject, type Metadata, pathOf } from '../core/object.ts'
 import { timeOf, uidOf } from '../core/row-metadata.ts'
 

@@ -24,7 +24,6 @@ import type { StoredInput } from '../../../api/operations/store/objects.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Handler } from '../../../api/requests/route.ts'
 import { decodeObject, readBody } from '../bodies/body.ts'
-import type { KubernetesDeps } from '../core/deps.ts'
 import { modified } from '../core/errors.ts'
 import {
   apiVersionOf,
@@ -32,6 +31,7 @@ import {
   changesOfRows,
   type Kind,
   type KindNames,
+  type KubernetesDeps,
   partVerbs,
   type Subresource,
 } from '../core/kind.ts'

@@ -3,11 +3,11 @@
 import { namespaceOf, type State, type Workload } from '../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
 import { shortList } from '../../core/columns.ts'
-import type { KubernetesDeps } from '../../core/deps.ts'
 import {
   type Column,
   type Kind,
   type KindFactory,
+  type KubernetesDeps,
   kindNames,
   type ObjectChange,
   type WriteInput,

@@ -3,7 +3,7 @@ import { type Autoscale, isSame, type Workload } from '../../../../../scheduler/
 import { omitUndefined } from '../../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { Failure } from '../../../../diagnostics/errors.ts'
-import type { KubernetesDeps } from '../../core/deps.ts'
+import type { KubernetesDeps } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import { desiredScalingOf } from './desired-scaling.ts'
 import { specOf } from './document.ts'

@@ -3,7 +3,7 @@ import { cpuOf, isReady, memoryOf, type Workload } from '../../../../../schedule
 import { type Json, type JsonMap, omitEmpty } from '../../../../api/manifests/json.ts'
 import { formatBytes, formatCpu } from '../../../../api/manifests/kubernetes-quantity.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
-import type { KubernetesDeps } from '../../core/deps.ts'
+import type { KubernetesDeps } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import { timeOf } from '../../core/row-metadata.ts'
 import type { DesiredScaling } from './desired-scaling.ts'

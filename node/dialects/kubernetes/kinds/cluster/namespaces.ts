@@ -4,9 +4,8 @@
  */
 import { DEFAULT_NAMESPACE, type State } from '../../../../../scheduler/index.ts'
 import { isUsed, namespaceKey, namespacesOf } from '../../../../api/operations/namespaces.ts'
-import type { KubernetesDeps } from '../../core/deps.ts'
 import { forbidden } from '../../core/errors.ts'
-import { type Kind, kindNames, type WriteInput } from '../../core/kind.ts'
+import { type Kind, type KubernetesDeps, kindNames, type WriteInput } from '../../core/kind.ts'
 import { defineRows, type KubernetesObject, manifestOf } from '../../core/object.ts'
 import { timeOf } from '../../core/row-metadata.ts'
 import { builtInObject } from '../../stored/built-in.ts'

@@ -18,8 +18,13 @@ import {
 import type { JsonMap } from '../../../../api/manifests/json.ts'
 import { isConfigHiddenFrom } from '../../../../api/operations/tenancy/cluster-configs.ts'
 import type { Access } from '../../../../api/requests/access.ts'
-import type { KubernetesDeps } from '../../core/deps.ts'
-import { changesOfRows, type Kind, type KindNames, type WriteInput } from '../../core/kind.ts'
+import {
+  changesOfRows,
+  type Kind,
+  type KindNames,
+  type KubernetesDeps,
+  type WriteInput,
+} from '../../core/kind.ts'
 import {
   defineRows,
   type KubernetesObject,

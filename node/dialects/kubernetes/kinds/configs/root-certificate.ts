@@ -1,8 +1,7 @@
 /** The `kube-root-ca.crt` ConfigMap, which publishes the cluster's CA certificate in every namespace. */
 import { type Cluster, memoized } from '../../../../../scheduler/index.ts'
 import { clusterCaPem } from '../../../../ca/cluster-ca.ts'
-import type { KubernetesDeps } from '../../core/deps.ts'
-import type { Kind } from '../../core/kind.ts'
+import type { Kind, KubernetesDeps } from '../../core/kind.ts'
 import { transactional } from '../../requests/transaction.ts'
 import { withBuiltIn } from '../../stored/built-in.ts'
 import { hasNamespace, isTerminating, namespaceNames } from '../cluster/namespaces.ts'

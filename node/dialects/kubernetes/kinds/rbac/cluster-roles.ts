@@ -5,8 +5,7 @@
 
 import { ROLES } from '../../access/permissions.ts'
 import { CLUSTER_ROLES } from '../../access/role-rules.ts'
-import type { KubernetesDeps } from '../../core/deps.ts'
-import { type Kind, kindNames } from '../../core/kind.ts'
+import { type Kind, type KubernetesDeps, kindNames } from '../../core/kind.ts'
 import { type BuiltIn, withBuiltIn } from '../../stored/built-in.ts'
 import { storedKind } from '../../stored/stored-kind.ts'
 import { rulesFor } from './allowed.ts'

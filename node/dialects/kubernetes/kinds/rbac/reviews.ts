@@ -16,9 +16,8 @@ import {
   userOf,
   userPermissions,
 } from '../../access/permissions.ts'
-import type { KubernetesDeps } from '../../core/deps.ts'
 import { badRequest, invalid } from '../../core/errors.ts'
-import { type Kind, type KindNames, kindNames } from '../../core/kind.ts'
+import { type Kind, type KindNames, type KubernetesDeps, kindNames } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import { uidOf } from '../../core/row-metadata.ts'
 import { invalidValue } from '../../validation/problems.ts'

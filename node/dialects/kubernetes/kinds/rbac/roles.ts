@@ -15,7 +15,6 @@ import {
 } from '../../access/permissions.ts'
 import { includesRole } from '../../access/role-rules.ts'
 import { NAME } from '../../core/columns.ts'
-import type { KubernetesDeps } from '../../core/deps.ts'
 import { forbidden } from '../../core/errors.ts'
 import {
   type Column,
@@ -23,6 +22,7 @@ import {
   type Kind,
   type KindFactory,
   type KindNames,
+  type KubernetesDeps,
   kindNames,
 } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'

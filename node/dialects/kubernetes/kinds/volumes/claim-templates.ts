@@ -11,7 +11,7 @@ import {
 import { type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
 import { parseQuantity } from '../../../../api/manifests/kubernetes-quantity.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
-import type { KubernetesDeps } from '../../core/deps.ts'
+import type { KubernetesDeps } from '../../core/kind.ts'
 import { DIALECT, type Metadata, manifestOf, writtenIn } from '../../core/object.ts'
 import { claimNameOf, isVolume, type VolumeRow } from './rows.ts'
 

@@ -12,8 +12,14 @@ import { formatBytes, parseQuantity } from '../../../../api/manifests/kubernetes
 import { OPERATOR, VIEWER } from '../../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { messageOf } from '../../../../diagnostics/errors.ts'
-import type { KubernetesDeps } from '../../core/deps.ts'
-import { type Column, changesOfRows, type FieldProblem, type Kind, kindNames } from '../../core/kind.ts'
+import {
+  type Column,
+  changesOfRows,
+  type FieldProblem,
+  type Kind,
+  type KubernetesDeps,
+  kindNames,
+} from '../../core/kind.ts'
 import { DIALECT, type KubernetesObject, manifestOf, namedMetadata, writtenIn } from '../../core/object.ts'
 import { timeOf, withOutput } from '../../core/row-metadata.ts'
 import { forbiddenField, problemsIn, required } from '../../validation/problems.ts'

@@ -1,9 +1,8 @@
 /** StorageClasses: one of the cluster itself, and those that clients bring along. All mean the disks of the nodes. */
 import type { State } from '../../../../../scheduler/index.ts'
 import { AGE, NAME } from '../../core/columns.ts'
-import type { KubernetesDeps } from '../../core/deps.ts'
 import { forbidden } from '../../core/errors.ts'
-import { type Column, type Kind, kindNames } from '../../core/kind.ts'
+import { type Column, type Kind, type KubernetesDeps, kindNames } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import { timeOf, withOutput } from '../../core/row-metadata.ts'
 import { storedKind } from '../../stored/stored-kind.ts'

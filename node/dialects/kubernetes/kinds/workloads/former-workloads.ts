@@ -3,7 +3,7 @@
  * reads them from the changes that it keeps in memory.
  */
 import type { Pod, State, Workload } from '../../../../../scheduler/index.ts'
-import type { KubernetesDeps } from '../../core/deps.ts'
+import type { KubernetesDeps } from '../../core/kind.ts'
 
 const NAMES_MAX = 1_000
 /** Of one name. */

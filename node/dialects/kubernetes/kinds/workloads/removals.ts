@@ -6,7 +6,7 @@ import type { ClusterObject, Pod, RowChange, State, Workload } from '../../../..
 import { WRITE_TIMEOUT_MS } from '../../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { Failure } from '../../../../diagnostics/errors.ts'
-import type { KubernetesDeps } from '../../core/deps.ts'
+import type { KubernetesDeps } from '../../core/kind.ts'
 import { defineRows } from '../../core/object.ts'
 import { kindOfWorkload } from './workloads.ts'
 

@@ -1,7 +1,7 @@
 /** Removing a pod that belongs to a workload. */
 import { isEnded, type Pod, podsOfWorkload, type Workload } from '../../../../../scheduler/index.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
-import type { KubernetesDeps } from '../../core/deps.ts'
+import type { KubernetesDeps } from '../../core/kind.ts'
 import { HARD } from '../../selectors/selectors.ts'
 import { hasLonePods, isRemovedPod, noteRemoval } from './removals.ts'
 

@@ -1,7 +1,6 @@
 /** Reads a list that is consistent at one log index, whole or in pages (`limit` and `continue`). */
-import type { KubernetesDeps } from '../../core/deps.ts'
 import { badRequest, StatusFailure } from '../../core/errors.ts'
-import type { Kind } from '../../core/kind.ts'
+import type { Kind, KubernetesDeps } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import type { Yielder } from '../../core/yielder.ts'
 import type { ListCache, WholeList } from './list-cache.ts'

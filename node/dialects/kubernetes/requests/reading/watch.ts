@@ -2,9 +2,8 @@
  * Watches: streams the current objects if the client requests them, and then every change, as one JSON event per line.
  */
 import { withHeartbeats } from '../../../../async/stream.ts'
-import type { KubernetesDeps } from '../../core/deps.ts'
 import { statusOf } from '../../core/errors.ts'
-import type { ObjectChange } from '../../core/kind.ts'
+import type { KubernetesDeps, ObjectChange } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import { versionWithin } from '../../core/row-metadata.ts'
 import type { Writer } from './documents.ts'

@@ -7,9 +7,15 @@ import type { JsonMap } from '../../../../../api/manifests/json.ts'
 import { CLUSTER_OPERATOR, CLUSTER_VIEWER } from '../../../../../api/operations/operation.ts'
 import { pressuresOf } from '../../../../../membership/metadata/pressure.ts'
 import { AGE, NAME } from '../../../core/columns.ts'
-import type { KubernetesDeps } from '../../../core/deps.ts'
 import { notFound } from '../../../core/errors.ts'
-import { type Column, changesOfRows, type Kind, kindNames, type WriteInput } from '../../../core/kind.ts'
+import {
+  type Column,
+  changesOfRows,
+  type Kind,
+  type KubernetesDeps,
+  kindNames,
+  type WriteInput,
+} from '../../../core/kind.ts'
 import { defineRows, type KubernetesObject } from '../../../core/object.ts'
 import { gitVersionOf } from '../../../core/version.ts'
 import { transactional } from '../../../requests/transaction.ts'

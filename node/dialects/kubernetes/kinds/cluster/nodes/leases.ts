@@ -2,9 +2,8 @@
  * A synthetic Lease for each node, from which clients such as `kubectl describe node` read the node's last heartbeat.
  */
 import type { Node, State } from '../../../../../../scheduler/index.ts'
-import type { KubernetesDeps } from '../../../core/deps.ts'
 import { forbidden } from '../../../core/errors.ts'
-import { changesOfRows, type Kind } from '../../../core/kind.ts'
+import { changesOfRows, type Kind, type KubernetesDeps } from '../../../core/kind.ts'
 import type { KubernetesObject } from '../../../core/object.ts'
 import { timeOf, uidOf } from '../../../core/row-metadata.ts'
 import { unreadySinceMs } from './conditions.ts'

@@ -1,9 +1,14 @@
 /** The kind ReplicaSet: those of clients, and those that a Deployment has for its templates. */
 
 import { isEnded, podsOfWorkload, type State, type Workload } from '../../../../../../scheduler/index.ts'
-import type { KubernetesDeps } from '../../../core/deps.ts'
 import { forbidden } from '../../../core/errors.ts'
-import { changesBetween, type Kind, type ObjectChange, type RemoveInput } from '../../../core/kind.ts'
+import {
+  changesBetween,
+  type Kind,
+  type KubernetesDeps,
+  type ObjectChange,
+  type RemoveInput,
+} from '../../../core/kind.ts'
 import type { KubernetesObject, Metadata } from '../../../core/object.ts'
 import { transactional } from '../../../requests/transaction.ts'
 import {

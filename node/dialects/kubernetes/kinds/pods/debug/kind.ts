@@ -4,8 +4,13 @@ import type { JsonMap } from '../../../../../api/manifests/json.ts'
 import { VIEWER } from '../../../../../api/operations/operation.ts'
 import { SESSION_ACCESS } from '../../../../../api/operations/sessions.ts'
 import type { ApiRequest } from '../../../../../api/requests/request.ts'
-import type { KubernetesDeps } from '../../../core/deps.ts'
-import { type FieldProblem, type Kind, partVerbs, type Subresource } from '../../../core/kind.ts'
+import {
+  type FieldProblem,
+  type Kind,
+  type KubernetesDeps,
+  partVerbs,
+  type Subresource,
+} from '../../../core/kind.ts'
 import type { KubernetesObject } from '../../../core/object.ts'
 import { timeOf } from '../../../core/row-metadata.ts'
 import { readHandlers } from '../../../requests/read.ts'

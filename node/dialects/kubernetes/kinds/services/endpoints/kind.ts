@@ -22,13 +22,13 @@ import {
 import { parseExternalAddress } from '../../../../../api/operations/services/external-address.ts'
 import type { ApiRequest } from '../../../../../api/requests/request.ts'
 import { messageOf } from '../../../../../diagnostics/errors.ts'
-import type { KubernetesDeps } from '../../../core/deps.ts'
 import { forbidden, invalid } from '../../../core/errors.ts'
 import {
   type Column,
   changesBetween,
   type Kind,
   type KindNames,
+  type KubernetesDeps,
   type ObjectChange,
 } from '../../../core/kind.ts'
 import { defineRows, type KubernetesObject } from '../../../core/object.ts'
