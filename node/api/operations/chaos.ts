@@ -1,4 +1,4 @@
-/** Breaks this node on purpose, where that is allowed. */
+/** Fault injection on this node, for chaos testing. It works only on nodes that have opted in. */
 import { isEnded, type Pod, type State, slotKey } from '../../../scheduler/index.ts'
 import type { Fault } from '../../chaos/fault.ts'
 import { Failure, notFound } from '../../diagnostics/errors.ts'
@@ -11,11 +11,11 @@ const ACCESS = { role: 'operator', grant: 'chaos', scope: 'cluster' } as const s
 
 export type ContainerFault = {
   readonly type: 'kill-container'
-  /** `web.2`. Null: any of this node. */
+  /** The pod's name, such as `web.2`. Null picks any pod on this node. */
   readonly pod: string | null
 }
 
-type Damage = { readonly fault: Fault | ContainerFault; readonly forMs: number }
+type Injection = { readonly fault: Fault | ContainerFault; readonly forMs: number }
 
 export const chaosOperations = (deps: OperationDeps) => {
   const { chaos = null, gateway, node } = deps
@@ -24,7 +24,7 @@ export const chaosOperations = (deps: OperationDeps) => {
     call: Parameters<typeof openSessionFor>[1],
     fault: ContainerFault,
   ): Promise<string> => {
-    const own = podsHere(gateway.state(), node.id).filter(
+    const own = runningPods(gateway.state(), node.id).filter(
       pod => fault.pod === null || slotKey(pod.workload, pod.slot) === fault.pod,
     )
     const [pod] = own
@@ -40,7 +40,7 @@ export const chaosOperations = (deps: OperationDeps) => {
   }
 
   return {
-    inflict: operation('break nodes', ACCESS, async (call, { fault, forMs }: Damage) => {
+    inflict: operation('inject faults', ACCESS, async (call, { fault, forMs }: Injection) => {
       if (chaos === null) throw notAllowed(node.name)
       recordAuditEvent(deps, call, { action: `chaos ${fault.type}`, target: `node/${node.name}` })
       if (fault.type === 'kill-container') return { what: await killContainer(call, fault) }
@@ -50,8 +50,8 @@ export const chaosOperations = (deps: OperationDeps) => {
   }
 }
 
-/** Those whose containers run, the oldest first. */
-const podsHere = ({ pods }: State, node: string): readonly Pod[] =>
+/** Returns the node's pods that have a running container, oldest first. */
+const runningPods = ({ pods }: State, node: string): readonly Pod[] =>
   [...pods.values()].filter(
     pod =>
       pod.node === node && !isEnded(pod.state) && pod.containers.some(({ state }) => state === 'running'),
@@ -64,7 +64,7 @@ const withIds = (fault: Fault, state: State): Fault =>
 
 const notAllowed = (name: string): Failure =>
   new Failure('E_FORBIDDEN', {
-    message: `nothing may be broken on ${name}`,
+    message: `fault injection is not allowed on ${name}`,
     why: 'its label chaos is not "allowed"',
-    try: 'on a cluster that nobody needs: tutti start --label chaos=allowed',
+    try: 'on a disposable cluster: tutti start --label chaos=allowed',
   })

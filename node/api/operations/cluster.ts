@@ -1,4 +1,4 @@
-/** Settings of the whole cluster, and who leads it. */
+/** Cluster-wide operations: diagnostics, settings and leadership transfer. */
 import {
   type NodeId,
   regionLossMsOf,
@@ -25,7 +25,10 @@ import {
 } from './operation.ts'
 import { viewInputOf } from './view-input.ts'
 
-/** Only the leader can transfer leadership. Another node returns the leader. */
+/**
+ * The result of a leadership transfer. Only the leader can perform one, so any other node returns the leader to forward
+ * to.
+ */
 export type Transfer = (Written & { readonly to: string | null }) | { readonly leader: Peer }
 
 type Count = { readonly count: unknown }
@@ -35,12 +38,12 @@ type Target = { readonly to: string | null }
 export const clusterOperations = (deps: OperationDeps) => {
   const { gateway, consensus, node: self } = deps
   return {
-    /** What is wrong with this node and its cluster, and what helps. */
+    /** Runs the checks of `tutti doctor` on this node and its cluster. */
     diagnose: operation('run the doctor', CLUSTER_VIEWER, async call =>
       diagnose(await collectFindings(deps, viewInputOf(deps), call)),
     ),
 
-    /** Changes how many nodes may vote. */
+    /** Sets the maximum number of Raft voters. */
     setVoters: operation('change the number of voters', ADMIN, async (call, { count }: Count) => {
       if (typeof count !== 'number' || !VOTERS_MAX_CHOICES.includes(count))
         throw invalid({
@@ -54,33 +57,27 @@ export const clusterOperations = (deps: OperationDeps) => {
       return { index, changed: before !== count, count }
     }),
 
-    /** Changes how long pods wait for a zone that is lost as a whole. Null: until it is back. */
-    setZoneLoss: operation(
-      'change how long a lost zone is waited for',
-      ADMIN,
-      async (call, { waitMs }: Wait) => {
-        if (!isWait(waitMs)) throw noWait('zone')
-        const state = await readForWrite(deps, call)
-        const changed = zoneLossMsOf(state.cluster) !== waitMs
-        const index = await submit(deps, call, { type: 'cluster/SetZoneLoss', waitMs })
-        return { index, changed, waitMs }
-      },
-    ),
+    /**
+     * Sets how long to wait before the pods of a wholly lost zone are rescheduled. Null waits until the zone returns.
+     */
+    setZoneLoss: operation('change the zone loss timeout', ADMIN, async (call, { waitMs }: Wait) => {
+      if (!isWait(waitMs)) throw invalidWait('zone')
+      const state = await readForWrite(deps, call)
+      const changed = zoneLossMsOf(state.cluster) !== waitMs
+      const index = await submit(deps, call, { type: 'cluster/SetZoneLoss', waitMs })
+      return { index, changed, waitMs }
+    }),
 
-    /** The same for a region. */
-    setRegionLoss: operation(
-      'change how long a lost region is waited for',
-      ADMIN,
-      async (call, { waitMs }: Wait) => {
-        if (!isWait(waitMs)) throw noWait('region')
-        const state = await readForWrite(deps, call)
-        const changed = regionLossMsOf(state.cluster) !== waitMs
-        const index = await submit(deps, call, { type: 'cluster/SetRegionLoss', waitMs })
-        return { index, changed, waitMs }
-      },
-    ),
+    /** Like `setZoneLoss`, for a region. */
+    setRegionLoss: operation('change the region loss timeout', ADMIN, async (call, { waitMs }: Wait) => {
+      if (!isWait(waitMs)) throw invalidWait('region')
+      const state = await readForWrite(deps, call)
+      const changed = regionLossMsOf(state.cluster) !== waitMs
+      const index = await submit(deps, call, { type: 'cluster/SetRegionLoss', waitMs })
+      return { index, changed, waitMs }
+    }),
 
-    /** `to`: a node by name; null: any voter. */
+    /** Transfers Raft leadership to the node named `to`, or to any voter if `to` is null. */
     transfer: operation('transfer leadership', ADMIN, async (call, { to }: Target): Promise<Transfer> => {
       const { timeoutMs = WRITE_TIMEOUT_MS } = call
       const state = gateway.state()
@@ -107,7 +104,7 @@ const isWait = (value: unknown): value is number | null =>
   value === null ||
   (typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= ZONE_LOSS_MS_MAX)
 
-const noWait = (place: 'zone' | 'region'): Failure =>
+const invalidWait = (place: 'zone' | 'region'): Failure =>
   invalid({
     message: 'waitMs must be a number of milliseconds up to a day, or null',
     why: `null: the work waits until the ${place} is back, however long that takes`,

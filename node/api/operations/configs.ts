@@ -1,6 +1,6 @@
 /**
- * Configs and secrets: files and values for containers. The values of a secret are encrypted here, before they enter the log, and no
- * result contains them, not even encrypted.
+ * Operations on configs and secrets, which supply files and environment variables to containers. A secret's values are
+ * encrypted here, before they enter the Raft log, and no result contains them, even encrypted.
  */
 import {
   CONFIG_KIND,
@@ -41,51 +41,54 @@ import { checkConsumers } from './tenancy/privileges.ts'
 
 export type ConfigChange = {
   readonly name: string
-  /** New values, by their keys. */
+  /** The new values, by key. */
   readonly data: Readonly<Record<string, Uint8Array>>
-  /** It must not exist yet. */
+  /** If true, the config must not exist yet. */
   readonly isNew: boolean
-  /** Keys that are not in `data` are removed. */
+  /** If true, keys that are not in `data` are removed. */
   readonly replacesAll: boolean
   readonly removedKeys: readonly string[]
-  /** Begins with the data of this earlier version. Null: with the present data. */
+  /** The earlier version whose data the change starts from. Null starts from the current data. */
   readonly version: number | null
-  /** Null: as it is. */
+  /** Null leaves the labels unchanged. */
   readonly labels: Readonly<Record<string, string>> | null
   readonly isImmutable: boolean
-  /** The values must be those that it has. Throws E_INVALID for others. Absent: they may change. */
+  /** If set, the values in `data` must equal the stored ones, or the write throws E_INVALID. */
   readonly keepsData?: true
-  /** Refuse when the row is newer than this. Absent: no check. */
+  /** An optimistic lock: the write is rejected if the row was modified after this index. */
   readonly lock?: number
-  /** The document of the client. Absent: it has none. */
+  /** The client's original document, if it has one. */
   readonly manifest?: Manifest
 }
 
 export type ConfigWritten = Written & {
   readonly name: string
   readonly isNew: boolean
-  /** The workloads that get new pods. */
+  /** The workloads whose pods this change replaces. */
   readonly replaced: readonly string[]
 }
 
 type Named = { readonly name: string }
 
-/** `whenUnused`: while workloads use it, it stays for them. Absent: it is refused then. */
+/**
+ * With `whenUnused`, removal is deferred until no workload uses the config. Without it, removing a config in use is
+ * rejected.
+ */
 type Removal = Named & { readonly whenUnused?: true }
 
-/** Writes of others between reading the row and the own write. */
+/** The maximum number of attempts when concurrent writes conflict. */
 const ATTEMPTS_MAX = 8
 
-const KEEPER = { ...ADMIN, grant: 'secrets' } as const
+const SECRETS_ADMIN = { ...ADMIN, grant: 'secrets' } as const
 
 export const configOperations = (deps: OperationDeps) => ({
   configs: operationsFor(deps, 'config'),
   secrets: operationsFor(deps, 'secret'),
-  /** Only the result has it. */
-  createRecoveryKey: operation('create the recovery key of secrets', KEEPER, ({ caller }) =>
+  /** Creates the recovery key for secrets. The key appears only in the result. */
+  createRecoveryKey: operation('create the recovery key of secrets', SECRETS_ADMIN, ({ caller }) =>
     deps.vault.createRecoveryKey(authorOf(caller)),
   ),
-  unlock: operation('unlock secrets', KEEPER, ({ caller }, { key }: { readonly key: string }) =>
+  unlock: operation('unlock secrets', SECRETS_ADMIN, ({ caller }, { key }: { readonly key: string }) =>
     deps.vault.unlock(key, authorOf(caller)),
   ),
 })
@@ -94,20 +97,20 @@ const operationsFor = (deps: OperationDeps, kind: ConfigKind) => {
   const { gateway } = deps
   const writer = kind === 'secret' ? ({ ...OPERATOR, grant: 'secrets' } as const) : OPERATOR
 
-  const nameFor = ({ caller }: Call, action: string, asked: string): string => {
-    const name = ownName(asked, caller)
+  const nameFor = ({ caller }: Call, action: string, given: string): string => {
+    const name = ownName(given, caller)
     checkClusterConfig(caller, action, name)
     return name
   }
 
-  const found = (state: State, name: string): ConfigRow => {
+  const requireRow = (state: State, name: string): ConfigRow => {
     const row = rowOf(state, name)
     if (row !== null && configKind(row.spec) === kind) return row
-    throw unknown(state, name, kind, row)
+    throw unknownConfig(state, name, kind, row)
   }
 
   return {
-    /** Those that the caller may see, by name. */
+    /** Lists the configs or secrets that the caller may see, sorted by name. */
     list: operation(`list ${kind}s`, VIEWER, ({ caller }): readonly ConfigRow[] =>
       CONFIG_KIND.list(gateway.state())
         .filter(({ spec }) => configKind(spec) === kind && isOwn(spec.name, caller))
@@ -116,7 +119,7 @@ const operationsFor = (deps: OperationDeps, kind: ConfigKind) => {
     ),
     get: operation(`read ${kind}s`, VIEWER, (call, { name }: Named): ConfigRow => {
       const state = gateway.state()
-      return found(state, nameFor(call, 'read', name))
+      return requireRow(state, nameFor(call, 'read', name))
     }),
     put: operation(`change ${kind}s`, writer, async (call, change: ConfigChange): Promise<ConfigWritten> => {
       await readForWrite(deps, call)
@@ -128,7 +131,7 @@ const operationsFor = (deps: OperationDeps, kind: ConfigKind) => {
       const state = await readForWrite(deps, call)
       const name = nameFor(call, 'remove', input.name)
       checkDnsProviderAccess(call, name)
-      const { modifiedIndex } = found(state, name)
+      const { modifiedIndex } = requireRow(state, name)
       checkConsumers(call.caller, state, name, kind)
       const intent = {
         type: 'object/Remove',
@@ -149,7 +152,7 @@ const operationsFor = (deps: OperationDeps, kind: ConfigKind) => {
 
 const rowOf = (state: State, name: string): ConfigRow | null => CONFIG_KIND.get(state, name) ?? null
 
-/** Values are compared before they are encrypted, so that an equal one replaces no pod. */
+/** Values are compared before encryption, so that rewriting the same value replaces no pod. */
 const write = async (
   deps: OperationDeps,
   call: Call,
@@ -165,23 +168,23 @@ const write = async (
     checkTarget(state, change, kind, row)
     if (change.lock !== undefined && !row?.isRemoved && (row?.modifiedIndex ?? 0) > change.lock)
       throw conflict(`the ${kind} ${name} has changed since`)
-    const start = startOf(change, row)
-    const kept = Object.fromEntries(
+    const start = baseData(change, row)
+    const retained = Object.fromEntries(
       Object.entries(start).filter(([key]) => !change.removedKeys.includes(key) && !change.replacesAll),
     )
     const known =
-      row === null ? new Map<string, Uint8Array>() : await valuesOf(vault, { ...row.spec, data: start })
-    const news = Object.entries(change.data)
-    const changed = news.filter(([key, value]) => !isEqual(known.get(key), value))
+      row === null ? new Map<string, Uint8Array>() : await readValues(vault, { ...row.spec, data: start })
+    const incoming = Object.entries(change.data)
+    const changed = incoming.filter(([key, value]) => !isEqual(known.get(key), value))
     if (change.keepsData && changed.length > 0) throw invalid(`the data of ${name} differs`)
-    const same = news.filter(([key, value]) => isEqual(known.get(key), value))
+    const same = incoming.filter(([key, value]) => isEqual(known.get(key), value))
     const written = Object.fromEntries(changed)
     const data = {
-      ...kept,
+      ...retained,
       ...Object.fromEntries(same.map(([key]) => [key, start[key] as string])),
       ...(kind === 'secret' ? await vault.seal(name, written) : base64Of(written)),
     }
-    // A deployment that writes the same values again needs no further permission.
+    // Rewriting the same values, as a repeated deployment does, needs no additional permission.
     if (
       row === null ||
       row.isRemoved ||
@@ -189,12 +192,14 @@ const write = async (
       (change.isImmutable && !row.spec.immutable)
     )
       checkConsumers(call.caller, gateway.state(), name, kind)
-    const unsent = [...known].filter(([key]) => Object.hasOwn(kept, key) && !Object.hasOwn(change.data, key))
+    const unsent = [...known].filter(
+      ([key]) => Object.hasOwn(retained, key) && !Object.hasOwn(change.data, key),
+    )
     await admitCertificateSecret(deps, state, {
       name,
       kind,
       row,
-      values: new Map([...unsent, ...news]),
+      values: new Map([...unsent, ...incoming]),
       keepsValues: unsent.length > 0,
       allowsPlaceholder: change.manifest?.dialect === 'kubernetes',
     })
@@ -209,7 +214,7 @@ const write = async (
     }
     try {
       const checkIndex = row === null || row.isRemoved ? 0 : row.modifiedIndex
-      // Nodes of earlier versions neither know the field nor update files.
+      // Older nodes neither know this field nor update mounted files in place.
       const inPlace = protocolLevel(gateway.state()) >= 5 ? ({ updatesInPlace: true } as const) : {}
       const index = await gateway.submit(
         {
@@ -219,7 +224,7 @@ const write = async (
           ...inPlace,
           ...(change.manifest ? { manifest: change.manifest } : {}),
         },
-        // Each attempt is another write.
+        // Each attempt needs its own request id.
         { ...how, requestId: attempt === 1 ? requestId : `${requestId}.${attempt}` },
       )
       await approveDnsProvider(deps, call, name, data)
@@ -235,8 +240,7 @@ const write = async (
         replaced: replaced.map(workload => workload.spec.name),
       }
     } catch (thrown) {
-      const isOvertaken = hasCode(thrown, 'E_CONFLICT')
-      if (!isOvertaken || attempt === ATTEMPTS_MAX) throw thrown
+      if (!hasCode(thrown, 'E_CONFLICT') || attempt === ATTEMPTS_MAX) throw thrown
     }
   }
 }
@@ -252,11 +256,11 @@ const checkTarget = (
       message: `there is a ${configKind(row.spec)} ${name} already`,
       try: `tutti ${configKind(row.spec)} set ${name}, to change it`,
     })
-  if (!isNew && (row === null || configKind(row.spec) !== kind)) throw unknown(state, name, kind, row)
+  if (!isNew && (row === null || configKind(row.spec) !== kind)) throw unknownConfig(state, name, kind, row)
 }
 
-/** The data that the change begins with, as the log has it. */
-const startOf = ({ name, version }: ConfigChange, row: ConfigRow | null): Config['data'] => {
+/** Returns the data that the change starts from, in its stored (encoded or encrypted) form. */
+const baseData = ({ name, version }: ConfigChange, row: ConfigRow | null): Config['data'] => {
   if (version === null || row === null) return row?.spec.data ?? {}
   const { versions = [] } = row
   const earlier = versions.find(({ number }) => number === version)
@@ -265,13 +269,13 @@ const startOf = ({ name, version }: ConfigChange, row: ConfigRow | null): Config
   const known = versions.map(({ number }) => number).join(', ')
   throw notFound({
     message: `${name} has no version ${version}`,
-    why: known === '' ? 'its data was never changed' : `it knows ${known}`,
+    why: known === '' ? 'its data was never changed' : `its versions are ${known}`,
     try: `tutti ${configKind(row.spec)} history ${name}`,
   })
 }
 
-/** A value that cannot be decrypted any more counts as another one. */
-const valuesOf = async (
+/** Decodes or decrypts the values. If decryption fails, returns none, so that every new value counts as a change. */
+const readValues = async (
   vault: OperationDeps['vault'],
   config: NamedConfig,
 ): Promise<ReadonlyMap<string, Uint8Array>> => {
@@ -289,13 +293,13 @@ const isEqual = (one: Uint8Array | undefined, other: Uint8Array): boolean =>
 const base64Of = (data: Readonly<Record<string, Uint8Array>>): Record<string, string> =>
   Object.fromEntries(Object.entries(data).map(([key, value]) => [key, Buffer.from(value).toString('base64')]))
 
-const unknown = (state: State, name: string, kind: ConfigKind, other: ConfigRow | null): Failure => {
+const unknownConfig = (state: State, name: string, kind: ConfigKind, other: ConfigRow | null): Failure => {
   if (other !== null)
     return notFound({
       message: `${name} is a ${configKind(other.spec)}, not a ${kind}`,
       try: `tutti ${configKind(other.spec)} show ${name}`,
     })
-  // The guess reveals nothing that a caller of this namespace may not see.
+  // The suggestion must not reveal names that a caller in this namespace may not see.
   const namespace = namespaceOf(name)
   const names = CONFIG_KIND.list(state)
     .filter(({ spec }) => configKind(spec) === kind && namespaceOf(spec.name) === namespace)

@@ -1,4 +1,7 @@
-/** Single containers, as clients of Docker steer them: those with a workload of their own, and pods of other workloads. */
+/**
+ * Operations on single containers, for Docker clients. A container is either a workload of its own or a pod of another
+ * workload.
+ */
 import type { PodId } from '../../../scheduler/index.ts'
 import { conflict, notFound } from '../../diagnostics/errors.ts'
 import type { UntimedCommand } from '../gateway/gateway.ts'
@@ -16,25 +19,25 @@ import {
 } from './operation.ts'
 
 type Named = { readonly name: string }
-/** How long the containers may take to stop. Absent: as long as their pod or node gives them. */
+/** The grace period for stopping the containers. Defaults to that of their pod or node. */
 type Grace = { readonly graceMs?: number | undefined }
 type ImageInput = Named & { readonly from: string | undefined; readonly digest: string }
 type PodInput = Grace & {
   readonly pod: PodId
-  /** The workload has one pod less. Otherwise another one takes its place. */
+  /** If set, the workload's count is decremented. Otherwise the pod is replaced. */
   readonly scalesDown?: true
 }
 
 const graceOf = ({ graceMs }: Grace): { readonly stopGraceMs?: number } =>
   graceMs === undefined ? {} : { stopGraceMs: graceMs }
 
-/** Each resolves with the log index of the write. */
+/** Each operation resolves with the log index of its write. */
 export const containerOperations = (deps: OperationDeps) => {
   const named = (call: Call, { name }: Named): string => ownName(name, call.caller)
   const write = (call: Call, intent: UntimedCommand): Promise<number> => submit(deps, call, intent)
   const hasRun = (name: string): boolean => deps.gateway.state().podsByWorkload.has(name)
   return {
-    /** Starts the workload with the image that it has had. */
+    /** Starts the workload with its pinned image, without resolving the image name again. */
     start: operation('start containers', OPERATOR, (call, input: Named) => {
       const name = named(call, input)
       const state = deps.gateway.state()
@@ -44,7 +47,7 @@ export const containerOperations = (deps: OperationDeps) => {
     stop: operation('stop containers', OPERATOR, (call, input: Named & Grace) =>
       write(call, { type: 'workload/Stop', name: named(call, input), ...graceOf(input) }),
     ),
-    /** Removes a workload as soon as its pods have stopped. Clients see it until then. */
+    /** Stops a workload, and removes it once its pods have stopped. It stays visible to clients until then. */
     retire: operation('remove containers', OPERATOR, async (call, input: Named & Grace) => {
       const name = named(call, input)
       const compute: ComputedApply['compute'] = row => {
@@ -57,15 +60,18 @@ export const containerOperations = (deps: OperationDeps) => {
       })
       return index
     }),
-    /** Of a container that has never run. `from`: the image that the new one is made of. */
+    /**
+     * Replaces the image of a container that has never run. `from` is the expected current digest, from which the new
+     * image was derived.
+     */
     setImage: operation('change containers', OPERATOR, async (call, input: ImageInput) => {
       const name = named(call, input)
       const compute: ComputedApply['compute'] = row => {
         const [main, ...others] = row?.spec.pod.containers ?? []
         if (row === null || main === undefined || main.imageDigest !== input.from || hasRun(name))
           throw conflict({
-            message: `container ${name} has changed meanwhile`,
-            try: 'the same again',
+            message: `container ${name} was modified concurrently`,
+            try: 'repeat the command',
           })
         const containers = [{ ...main, imageDigest: input.digest }, ...others]
         const spec = { ...row.spec, pod: { ...row.spec.pod, containers } }

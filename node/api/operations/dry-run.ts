@@ -1,4 +1,7 @@
-/** What an apply would do, found out on a copy of the state with the scheduler's own plan. Writes nothing. */
+/**
+ * Dry run: computes what an apply would do, by running the state machine and the scheduler on a copy of the state.
+ * Writes nothing.
+ */
 import {
   apply,
   type Command,
@@ -23,20 +26,20 @@ type ApplyCommand = Extract<Command, { type: 'workload/Apply' }>
 const REQUEST_ID = 'dry-run'
 
 export type PlannedApply = {
-  /** Of the state that it was found out on. */
+  /** The log index of the state on which the dry run was based. */
   readonly index: number
-  /** False: everything is as wanted. */
+  /** False if the workload already matches the spec. */
   readonly changed: boolean
   readonly spec: WorkloadSpec
-  /** As it is; null: there is none. */
+  /** The current workload, or null if it does not exist. */
   readonly before: Workload | null
-  /** The state right after it, before any pod has followed. */
+  /** The state right after the apply, before any pod has changed. */
   readonly after: State
-  /** The first step of the rollout; later steps depend on its pods. Null: nothing is to be done. */
+  /** The first step of the rollout; later steps depend on its pods. Null if there is nothing to do. */
   readonly plan: Plan | null
 }
 
-/** Throws the state machine's refusal. */
+/** Throws if the state machine rejects the command. */
 export const planApply = (state: State, command: ApplyCommand): PlannedApply => {
   const after = copyState(state)
   const { spec, atMs } = command
@@ -59,7 +62,7 @@ export const planApply = (state: State, command: ApplyCommand): PlannedApply => 
   }
 }
 
-/** How many running pods are to be replaced: they have another version, or are on a node that may not run them. */
+/** Counts the running pods that would be replaced, because they are outdated or on a node that no longer qualifies. */
 export const countReplaced = (state: State, name: string): number => {
   const workload = state.workloads.get(name)
   if (workload === undefined) return 0

@@ -1,4 +1,7 @@
-/** Pods that could reach their node take a permission beside the role. Every way to apply a workload checks it. */
+/**
+ * Pod security admission: a pod that could access its node requires a permission in addition to the role. Every path
+ * that applies a workload checks this.
+ */
 import {
   hasHostCommands,
   isLoopback,
@@ -19,15 +22,21 @@ import { checkMesosMounts } from './tenancy/mesos-volumes.ts'
 import { checkNeighbours } from './tenancy/neighbours.ts'
 import { checkPrivileges } from './tenancy/privileges.ts'
 
-/** Of the reasons that an error lists. */
+/** The maximum number of reasons that an error lists. */
 const REASONS_MAX = 3
 const GRANT = 'host-mounts'
 
-/** Parameters become variables of the containers, so they are as powerful as the template. */
-const runsTheSame = (row: Workload | null, { pod, parameters = {} }: WorkloadSpec): boolean =>
+/**
+ * Whether the template and parameters are unchanged. Parameters become environment variables, so they are as sensitive
+ * as the template.
+ */
+const isUnchanged = (row: Workload | null, { pod, parameters = {} }: WorkloadSpec): boolean =>
   row !== null && sameTemplate(row.spec.pod, pod) && isSame(row.spec.parameters ?? {}, parameters)
 
-/** `row`: the workload as it is. Whoever may scale it may also apply it with the template that it has. Throws E_FORBIDDEN. */
+/**
+ * `row` is the stored workload. A caller that may scale it may also apply it with an unchanged template. Throws
+ * E_FORBIDDEN.
+ */
 export const checkIsolation = ({ caller }: Call, row: Workload | null, spec: WorkloadSpec): void => {
   const { name, pod } = spec
   checkCertificates(caller, name, spec.sites, row?.spec.sites)
@@ -43,7 +52,7 @@ export const checkIsolation = ({ caller }: Call, row: Workload | null, spec: Wor
   const [volume] = volumesOfOthers(pod)
   const [config] = clusterConfigsOf(name, pod)
   if (reasons.length === 0 && volume === undefined && config === undefined) return
-  if (runsTheSame(row, spec)) return
+  if (isUnchanged(row, spec)) return
   if (config !== undefined) checkClusterConfig(caller, 'give pods', config)
   if (volume !== undefined)
     checkCaller(caller, `mount the volume ${volume}`, { ...OPERATOR, scope: 'cluster' })
@@ -53,26 +62,33 @@ export const checkIsolation = ({ caller }: Call, row: Workload | null, spec: Wor
   checkCaller(caller, `run pods that can reach their node (${what})`, { ...OPERATOR, grant: GRANT })
 }
 
-/** `target`: an earlier spec, which returns with the permissions of its author. Throws E_FORBIDDEN. */
+/**
+ * Checks a rollback to the earlier spec `target`, which would run with the privileges of its original author. Throws
+ * E_FORBIDDEN.
+ */
 export const checkRollback = (call: Call, state: State, row: Workload | null, target: WorkloadSpec): void => {
   const { name, pod } = target
   checkIsolation(call, row, target)
   checkNeighbours(call.caller, state, row, target)
-  if (!runsTheSame(row, target) || pod.mayReachNode !== row?.spec.pod.mayReachNode)
-    checkPrivileges(call.caller, { action: `return to a version of ${name}`, workload: name, pod })
+  if (!isUnchanged(row, target) || pod.mayReachNode !== row?.spec.pod.mayReachNode)
+    checkPrivileges(call.caller, { action: `roll back to a version of ${name}`, workload: name, pod })
 }
 
 type Change = {
-  /** The workload as it is. */
+  /** The stored workload, or null if it is new. */
   readonly row: Workload | null
   readonly spec: WorkloadSpec
-  /** The caller has sent the commands. Else it may not even know them, as when it scales what somebody else has written. */
+  /**
+   * True if the caller has sent the commands itself. Otherwise it may not even know them, as when it scales another
+   * user's workload.
+   */
   readonly hasCommands: boolean
 }
 
 /**
- * Notes whether commands of the host may run beside the containers of an engine, and downloads may reach the node's loopback. Every operator
- * may write both: without the permission, the commands run on nodes that run nothing else, and such downloads fail.
+ * Sets `mayReachNode`, which lets host commands run on nodes that also run containers, and lets downloads reach the
+ * node's loopback. Any operator may write such a spec, but without the permission the commands run only on nodes
+ * without an engine, and such downloads fail.
  */
 export const withNodeAccess = (
   { caller }: Call,
@@ -80,17 +96,17 @@ export const withNodeAccess = (
   { row, spec, hasCommands }: Change,
 ): WorkloadSpec => {
   const { mayReachNode = false, ...pod } = spec.pod
-  const isAsBefore = runsTheSame(row, spec)
-  const hadReach = row?.spec.pod.mayReachNode === true
+  const isAsBefore = isUnchanged(row, spec)
+  const hadAccess = row?.spec.pod.mayReachNode === true
   const urls = downloadUrlsOf(pod)
   // An admin who only changes the image or restarts the pods does not vouch for a tenant's downloads.
   const isAuthor = hasHostCommands(pod)
     ? hasCommands || !isAsBefore
-    : hasCommands || hadReach || row === null || !isSame(urls, downloadUrlsOf(row.spec.pod))
+    : hasCommands || hadAccess || row === null || !isSame(urls, downloadUrlsOf(row.spec.pod))
   const mayReach =
     (hasHostCommands(pod) || urls.length > 0) &&
     protocolLevel(state) >= 4 &&
-    ((isAsBefore && hadReach) || (hasGrant(caller, GRANT) && isAuthor))
+    ((isAsBefore && hadAccess) || (hasGrant(caller, GRANT) && isAuthor))
   if (mayReach === mayReachNode) return spec
   return { ...spec, pod: mayReach ? { ...pod, mayReachNode: true } : pod }
 }

@@ -1,31 +1,31 @@
-/** Where the reading of a pod's logs has stopped, so that the next reading goes on there: no line is lost or repeated. */
+/** A cursor into a pod's logs, so that an interrupted read resumes without losing or repeating a line. */
 import type { LocalLogLine } from '../../peers/local-logs.ts'
 
-/** Lines of one stream may arrive before older ones of another. */
+/** How far streams may be out of order: lines of stdout may arrive before older lines of stderr, and the reverse. */
 const DISORDER_MS_MAX = 10_000
 
 type Position = { atMs: number; count: number }
 
 type Container = {
-  /** Lines of this time and before may have been left out on purpose. */
-  readonly leftOutMs: number
-  /** By stream: its last time, and how many lines had it. */
+  /** Lines at or before this time may have been skipped on purpose, by `tail`. */
+  readonly skippedMs: number
+  /** For each stream, its latest timestamp and the number of lines with that timestamp. */
   readonly streams: Map<LocalLogLine['stream'], Position>
 }
 
 export type LogCursor = {
-  /** Call it before each further reading. */
+  /** Must be called before each resumed read. */
   rewind(): void
-  /** Whether a line was not read before. A line that is new counts as read from then on. */
+  /** Returns true if the line is new, and marks it as read. */
   take(line: LocalLogLine): boolean
-  /** Where the next reading begins; null before the first line. */
+  /** The time from which the next read starts. Null before the first line. */
   readonly sinceMs: number | null
 }
 
-/** `hasAll`: the first reading began with the first line, and not with the last few. */
+/** `hasAll` is true if the first read started at the first line rather than at a tail. */
 export const createLogCursor = ({ hasAll }: { readonly hasAll: boolean }): LogCursor => {
   const containers = new Map<string, Container>()
-  /** Per stream that was read before: how many lines of its last time come again. */
+  /** For each stream that was read before, how many lines with its latest timestamp will be repeated. */
   let repeated = new Map<Position, number>()
   let isResumed = false
   let lastAtMs: number | null = null
@@ -38,12 +38,12 @@ export const createLogCursor = ({ hasAll }: { readonly hasAll: boolean }): LogCu
     },
     take({ container: name, stream, atMs }) {
       const container = containers.get(name) ?? {
-        leftOutMs: hasAll ? Number.NEGATIVE_INFINITY : atMs,
+        skippedMs: hasAll ? Number.NEGATIVE_INFINITY : atMs,
         streams: new Map(),
       }
       const last = container.streams.get(stream)
       const left = last === undefined ? undefined : repeated.get(last)
-      if (isResumed && containers.has(name) && atMs <= container.leftOutMs) return false
+      if (isResumed && containers.has(name) && atMs <= container.skippedMs) return false
       if (last !== undefined && left !== undefined) {
         if (atMs < last.atMs) return false
         if (atMs === last.atMs && left > 0) {

@@ -1,4 +1,4 @@
-/** The logs of pods on any nodes, in the order of time. */
+/** Reads the logs of pods on any nodes, merged by timestamp. */
 import { isEnded, type Pod, type PodId, type State, slotKey } from '../../../scheduler/index.ts'
 import { createFanIn, mergeOrdered } from '../../async/stream.ts'
 import { type Failure, invalid } from '../../diagnostics/errors.ts'
@@ -7,19 +7,19 @@ import { isOwn } from '../requests/access.ts'
 import { type OperationDeps, operation, VIEWER } from './operation.ts'
 import { type PodLogLine, type PodLogsDeps, readPodLogs } from './pod-logs.ts'
 
-/** Pods read at once for one request. */
+/** The maximum number of pods that one request reads. */
 const PODS_MAX = 100
 
 /** Which pods to read. The set may change while their logs are followed. */
 export type LogTarget = {
   pods(state: State): readonly Pod[]
-  /** One pod, whatever happens to its workload. Its logs end with it. */
+  /** True if the target is one specific pod, regardless of its workload. The stream then ends with that pod. */
   readonly isOnePod: boolean
 }
 
 export type LogsInput = Omit<LogOptions, 'signal'> & {
   readonly target: LogTarget
-  /** Null: all containers. */
+  /** Null selects all containers. */
   readonly container: string | null
 }
 
@@ -30,7 +30,7 @@ type ReadLogs = (request: LogsRequest) => AsyncIterable<PodLogLine>
 export const logOperations = (deps: OperationDeps) => {
   const readLogs = createReadLogs({ ...deps, selfId: deps.node.id })
   return {
-    /** Leaves out pods that the caller may not see. */
+    /** Reads the target's logs, and skips pods that the caller may not see. */
     read: operation('read logs', VIEWER, ({ caller, signal }, input: LogsInput) => {
       const { target } = input
       const pods = (state: State) =>
@@ -40,11 +40,11 @@ export const logOperations = (deps: OperationDeps) => {
   }
 }
 
-/** It was still stopping when a new workload took the name, perhaps for another tenant. */
+/** Whether the pod was still stopping when a new workload, perhaps of another tenant, reused the name. */
 const isOfEarlierWorkload = ({ workloads }: State, pod: Pod): boolean =>
   pod.createdIndex < (workloads.get(pod.workload)?.createdIndex ?? 0)
 
-/** `tail` counts per pod. Throws E_INVALID at once for a target of more than PODS_MAX pods. */
+/** `tail` applies per pod. Throws E_INVALID synchronously if the target has more than PODS_MAX pods. */
 export const createReadLogs =
   (deps: PodLogsDeps): ReadLogs =>
   request => {
@@ -59,7 +59,10 @@ export const createReadLogs =
     )
   }
 
-/** The pod with the previous run: the same pod after a restart, else the one that failed in this slot. */
+/**
+ * Returns the pod that has the previous run: the same pod after a restart, and otherwise the last one that exited in
+ * this slot (replica number).
+ */
 const lastEnded = (state: State, pod: Pod): Pod => {
   const hasEndedRun = pod.restarts > 0 || pod.containers.some(({ exitCode }) => exitCode !== null)
   if (isEnded(pod.state) || hasEndedRun) return pod
@@ -75,7 +78,9 @@ const lastEnded = (state: State, pod: Pod): Pod => {
 
 const compareTimes = ({ at: a }: PodLogLine, { at: b }: PodLogLine): number => (a < b ? -1 : a > b ? 1 : 0)
 
-/** A pod that is silent, or whose node is slow, holds up the others for this long. */
+/**
+ * How long the merge waits for a quiet pod or a slow node: `firstMs` for its first line, and `nextMs` for later ones.
+ */
 const ORDER = { compare: compareTimes, firstMs: 1_500, nextMs: 200 }
 
 const tooManyPods = (count: number): Failure =>
@@ -86,7 +91,7 @@ const tooManyPods = (count: number): Failure =>
     facts: { count, countMax: PODS_MAX },
   })
 
-/** Adds new pods of the target, such as replacements, as they appear in the state. */
+/** Follows the logs, and adds the target's new pods, such as replacements, as they appear in the state. */
 async function* followPods(
   deps: PodLogsDeps,
   request: LogsRequest,

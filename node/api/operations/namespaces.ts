@@ -1,6 +1,6 @@
 /**
- * Namespaces. One exists when a client has created it, or as soon as something is in it. Removing one removes all that is in it. Some of that
- * is in use until pods have ended, so it takes several turns.
+ * Namespace operations. A namespace exists once a client creates it or puts anything in it. Removing one removes its
+ * contents. Some objects are in use until their pods have stopped, so removal takes several passes.
  */
 import {
   BY_NAMESPACE,
@@ -36,26 +36,29 @@ import type { workloadOperations } from './workloads.ts'
 export type Namespace = {
   readonly name: string
   readonly labels: Labels
-  /** Null: no client has created it. */
+  /** The stored object. Null if the namespace exists only implicitly. */
   readonly row: ClusterObject | null
 }
 
 type NamespaceInput = {
   readonly name: string
   readonly labels: Labels
-  /** As `checkIndex` of the command. 0: it must be new. */
+  /** An optimistic lock, used as the command's `checkIndex`. 0 requires a new namespace. */
   readonly lock: number | null
-  /** The document of the client. Absent: it has none. */
+  /** The client's original document, if it has one. */
   readonly manifest?: Manifest
 }
 
 type Removal = {
   readonly name: string
-  /** The row until the namespace is gone, for a client that shows which ones end. Absent: as it is. */
+  /**
+   * Replaces the row during removal, so that a client can show the namespace as terminating. If absent, the row is
+   * unchanged.
+   */
   readonly mark?: Pick<NamespaceInput, 'labels' | 'manifest'>
 }
 
-/** What removes the contents. */
+/** The operations that remove a namespace's contents. */
 type Contents = {
   readonly configs: ReturnType<typeof configOperations>
   readonly objects: ReturnType<typeof objectOperations>
@@ -65,13 +68,16 @@ type Contents = {
 }
 
 const NAMESPACE_KIND = defineKind('namespaces')
-const TURN_EVERY_MS = 1_000
-/** Then it stays as it is, until a client removes the namespace again. */
-const TURNS_MAX = 600
+const PASS_EVERY_MS = 1_000
+/** After this many passes, removal stops until a client removes the namespace again. */
+const PASSES_MAX = 600
 
 export const namespaceKey = (name: string): string => NAMESPACE_KIND.key(name)
 
-/** By name. Names of objects that are in no namespace have no slash, so they seem to be in the default one. */
+/**
+ * Lists all namespaces, sorted by name. Cluster-scoped objects have no slash in their names, so they count towards the
+ * default namespace.
+ */
 export const namespacesOf = (state: State): readonly Namespace[] => {
   const names = new Set([DEFAULT_NAMESPACE, ...state.objects.indexValues(BY_NAMESPACE).keys()])
   for (const name of state.workloads.keys()) names.add(namespaceOf(name))
@@ -96,7 +102,7 @@ export const namespaceOperations = (deps: OperationDeps, contents: Contents) => 
   const { gateway, clock, log } = deps
 
   const put = async (call: Call, input: NamespaceInput): Promise<Written> => {
-    if (!isNamespace(input.name)) throw invalid(`"${input.name}" is no name for a namespace`)
+    if (!isNamespace(input.name)) throw invalid(`"${input.name}" is not a valid namespace name`)
     return putStored(deps, call, { ...input, kind: NAMESPACE_KIND.name })
   }
 
@@ -114,53 +120,53 @@ export const namespaceOperations = (deps: OperationDeps, contents: Contents) => 
     }
   }
 
-  /** Resolves after the first turn. */
+  /** Removes the contents. Resolves after the first pass, and continues in the background. */
   const empty = async (call: Call, namespace: string): Promise<void> => {
     let writes = 0
-    // Each write needs an id of its own, and goes on when the client has gone.
+    // Each write needs its own request id, and must continue after the client disconnects.
     const next = (): Call => ({
       ...call,
       requestId: `${call.requestId}.${++writes}`,
       signal: new AbortController().signal,
     })
 
-    const turn = async (): Promise<boolean> => {
+    const runPass = async (): Promise<boolean> => {
       const { workloads, objects } = gateway.state()
-      // The others go with their owner.
+      // Owned objects are skipped, because they are removed with their owner.
       for (const { spec, owner } of [...workloads.values()])
         if (owner === undefined && namespaceOf(spec.name) === namespace)
-          await leftIfUsed(contents.workloads.remove.run(next(), { name: spec.name }))
+          await skipIfUsed(contents.workloads.remove.run(next(), { name: spec.name }))
       for (const object of objects.select(BY_NAMESPACE, namespace))
-        if (object.owner === undefined && !object.isRemoved) await leftIfUsed(removeObject(object, next()))
+        if (object.owner === undefined && !object.isRemoved) await skipIfUsed(removeObject(object, next()))
       if (!isEmpty(gateway.state(), namespace)) return false
       if (gateway.state().objects.has(namespaceKey(namespace)))
         await contents.objects.remove.run(next(), { kind: NAMESPACE_KIND.name, name: namespace })
       return true
     }
 
-    const goOn = async (): Promise<void> => {
-      for (let count = 1; count < TURNS_MAX; count++) {
-        await new Promise<void>(resolve => void clock.after(TURN_EVERY_MS, resolve))
-        if (await turn()) return
+    const repeat = async (): Promise<void> => {
+      for (let count = 1; count < PASSES_MAX; count++) {
+        await new Promise<void>(resolve => void clock.after(PASS_EVERY_MS, resolve))
+        if (await runPass()) return
       }
     }
 
-    if (!(await turn()))
-      void goOn().catch(error =>
+    if (!(await runPass()))
+      void repeat().catch(error =>
         log.warn('a namespace is not empty yet; remove it again', { namespace, error }),
       )
   }
 
   return {
     list: operation('list namespaces', CLUSTER_VIEWER, () => namespacesOf(gateway.state())),
-    /** Creates one, or changes its labels. */
+    /** Creates a namespace, or changes its labels. */
     put: operation('change namespaces', CLUSTER_OPERATOR, put),
-    /** With all that is in it. It goes once its last pod has ended. */
+    /** Removes a namespace with its contents. It disappears once its last pod has stopped. */
     remove: operation('remove namespaces', CLUSTER_OPERATOR, async (call, { name, mark }: Removal) => {
       const state = await readForWrite(deps, call)
       if (name === DEFAULT_NAMESPACE)
         throw invalid({
-          message: `the namespace ${name} stays`,
+          message: `the namespace ${name} cannot be removed`,
           why: 'each cluster has it',
         })
       if (!state.objects.has(namespaceKey(name)) && isEmpty(state, name))
@@ -175,8 +181,8 @@ export const namespaceOperations = (deps: OperationDeps, contents: Contents) => 
   }
 }
 
-/** What is gone already, or still in use, is left to the next turn. */
-const leftIfUsed = async (removal: Promise<unknown>): Promise<void> => {
+/** Ignores the errors for an object that is already gone or still in use. The next pass retries the latter. */
+const skipIfUsed = async (removal: Promise<unknown>): Promise<void> => {
   await removal.catch(thrown => {
     if (!hasCode(thrown, 'E_CONFLICT', 'E_NOT_FOUND')) throw thrown
   })

@@ -1,4 +1,4 @@
-/** Nodes: which take pods, and which are members. */
+/** Node operations: drain, cordon, labels and taints, and removal from the cluster. */
 import {
   compareText,
   freeOn,
@@ -26,19 +26,19 @@ import { viewInputOf } from './view-input.ts'
 
 export type NodeChange = Written & { readonly node: Node }
 
-/** By name or id. */
+/** A node's name or id. */
 type Named = { readonly name: string }
 
 type Drain = Named & {
-  /** Its machine is gone after this time. Absent: it stays. */
+  /** The time until the machine is terminated, as in a spot interruption notice. Absent if the machine stays. */
   readonly withinMs?: number
 }
 
 export type NodeSettings = Named & {
-  /** Null removes a label, also one that the node has from its own start. */
+  /** A null value removes a label, even one that the node was started with. */
   readonly labels?: Readonly<Record<string, string | null>>
   readonly taints?: readonly Taint[]
-  /** It keeps its pods and gets no new ones, but those of global workloads. */
+  /** A cordoned node keeps its pods and gets no new ones, except those of global workloads (one pod per node). */
   readonly cordoned?: boolean
 }
 
@@ -46,11 +46,11 @@ type Removal = Named & { readonly isForced: boolean }
 
 export type FreeCapacity = { readonly node: Node; readonly free: Resources }
 
-const isTime = (ms: number): boolean => Number.isInteger(ms) && ms >= 0 && ms <= VANISH_MS_MAX
+const isValidDeadline = (ms: number): boolean => Number.isInteger(ms) && ms >= 0 && ms <= VANISH_MS_MAX
 
 const NOTHING: Resources = { cpuMillis: 0, memoryBytes: 0 }
 
-const takesPods = ({ state, schedulable, cordoned }: Node): boolean =>
+const isSchedulable = ({ state, schedulable, cordoned }: Node): boolean =>
   state === 'alive' && schedulable && cordoned !== true
 
 export const nodeOperations = (deps: OperationDeps) => {
@@ -69,17 +69,17 @@ export const nodeOperations = (deps: OperationDeps) => {
   }
 
   return {
-    /** What members have for new pods, by name. Dead nodes and those that are drained have nothing. */
+    /** Lists each member's free capacity, sorted by name. Dead, drained and cordoned nodes have none. */
     free: operation('read the free capacity of nodes', CLUSTER_VIEWER, (): readonly FreeCapacity[] => {
       const state = gateway.state()
       return [...state.nodes.values()]
         .filter(node => node.state !== 'left')
         .sort((a, b) => compareText(a.name, b.name))
-        .map(node => ({ node, free: takesPods(node) ? freeOn(state, node) : NOTHING }))
+        .map(node => ({ node, free: isSchedulable(node) ? freeOn(state, node) : NOTHING }))
     }),
-    /** Its pods move away, and it gets no new ones. */
+    /** Moves the node's pods to other nodes, and schedules no new pods on it. */
     drain: operation('drain nodes', CLUSTER_OPERATOR, (call, drain: Drain) => {
-      if (drain.withinMs !== undefined && !isTime(drain.withinMs))
+      if (drain.withinMs !== undefined && !isValidDeadline(drain.withinMs))
         throw invalid({
           message: 'withinMs must be a number of milliseconds up to a day',
           why: 'what still runs on the node after this time counts as lost',
@@ -88,11 +88,14 @@ export const nodeOperations = (deps: OperationDeps) => {
         })
       return change(call, 'node/Drain', drain)
     }),
-    /** It takes pods again. */
+    /** Makes the node schedulable again. */
     activate: operation('activate nodes', CLUSTER_OPERATOR, (call, named: Named) =>
       change(call, 'node/Activate', named),
     ),
-    /** They outlive restarts of the node. Absent fields stay as they are. */
+    /**
+     * Changes labels, taints or the cordon flag. The settings persist across restarts of the node. Absent fields stay
+     * unchanged.
+     */
     set: operation('change nodes', CLUSTER_OPERATOR, async (call, { name, ...settings }: NodeSettings) => {
       const state = await readForWrite(deps, call)
       const { id } = requireNode(state, name)
@@ -101,7 +104,7 @@ export const nodeOperations = (deps: OperationDeps) => {
       const node = gateway.state().nodes.get(id)!
       return { index, changed: node.modifiedIndex >= index, node }
     }),
-    /** Ends the membership of a node that does not run, for good. */
+    /** Permanently removes a node that is not running from the cluster. */
     remove: operation('remove nodes', ADMIN, async (call, { name, isForced }: Removal) => {
       const node = requireNode(await readForWrite(deps, call), name)
       if (node.state === 'left') return { index: gateway.state().index, changed: false, node }
@@ -109,7 +112,7 @@ export const nodeOperations = (deps: OperationDeps) => {
       const index = await submit(deps, call, { type: 'node/Leave', id: node.id })
       return { index, changed: true, node }
     }),
-    /** Moves the work of this node away and ends its membership and its program. */
+    /** Drains this node, removes it from the cluster, and stops its daemon. */
     leave: operation('make nodes leave', ADMIN, async ({ caller }): Promise<Written> => {
       await deps.leave(authorOf(caller))
       return { index: gateway.state().index, changed: true }

@@ -1,6 +1,9 @@
 /**
- * The common form of operations. Dialects call them to read or change the cluster, and only translate. An operation declares
- * its role and permission, checks them, keeps the rules that protect the cluster, and returns a typed result.
+ * The common form of operations, the API-independent layer that reads and changes the cluster.
+ *
+ * Dialects (the supported APIs) only translate requests, and then call an operation. The operation declares and checks
+ * the role and permission that it requires, runs admission checks such as quotas and tenant isolation, submits its
+ * commands through the gateway, and returns a typed result. So no API can bypass a rule that another API enforces.
  */
 
 import type { State } from '../../../scheduler/index.ts'
@@ -15,22 +18,22 @@ import { type Access, checkCaller } from '../requests/access.ts'
 import type { RequestCounts } from '../requests/counts.ts'
 import { type ApiRequest, authorOf } from '../requests/request.ts'
 
-/** Any request is a call. A dialect may add the optional fields. */
+/** The context of an operation. Every `ApiRequest` is a valid `Call`, and a dialect may add the optional fields. */
 export type Call = Pick<ApiRequest, 'caller' | 'requestId' | 'signal'> & {
-  /** How long a write may wait for the leader. Absent: WRITE_TIMEOUT_MS. */
+  /** How long a write may wait for the leader. Defaults to WRITE_TIMEOUT_MS. */
   readonly timeoutMs?: number
-  /** Of the state on which a decision is based. Absent: `linear`. */
+  /** The consistency of the read on which a write is based. Defaults to `linear`. */
   readonly consistency?: Consistency
 }
 
 export type Operation<Input, Result> = {
-  /** The route needs it too, so that the server checks it before it reads the body. */
+  /** The required access. Routes reuse it, so that the server can check it before it reads the body. */
   readonly access: Access
-  /** Throws Failure: E_FORBIDDEN, or the refusal of the operation or the state machine. */
+  /** Throws a Failure: E_FORBIDDEN, or a rejection by the operation or the state machine. */
   run(call: Call, input: Input): Promise<Result>
 }
 
-/** `action` completes "may not …". */
+/** Defines an operation. `action` completes the error message "the role R may not …". */
 export const operation = <Input, Result>(
   action: string,
   access: Access,
@@ -52,59 +55,54 @@ export const ADMIN = { role: 'admin', scope: 'cluster' } as const satisfies Acce
 export type OperationDeps = ApiDeps & {
   readonly gateway: Gateway
   readonly peers: PeerApi
-  /** How this node reaches the others. */
+  /** Probes this node's connectivity to the other nodes. */
   survey(): Promise<ConnectivityReport>
   readonly logins: Logins
-  /** Of this node, since its start. */
+  /** Returns this node's request metrics since it started. */
   requestCounts(): RequestCounts
 }
 
 export type Written = {
-  /** Of the write's entry in the log. */
+  /** The log index of the write. */
   readonly index: number
-  /** False: there was nothing to change. */
+  /** False if there was nothing to change. */
   readonly changed: boolean
 }
 
 export const WRITE_TIMEOUT_MS = 10_000
 
-/** With the request's id, in the name of its caller. */
+/** Returns the write options for a call: its request id, its author and its timeout. */
 export const writeOf = ({ caller, requestId, timeoutMs = WRITE_TIMEOUT_MS }: Call): Write => ({
   by: authorOf(caller),
   requestId: shortId(requestId),
   timeoutMs,
 })
 
-/** Resolves with the log index. */
+/** Submits a command, and resolves with its log index. */
 export const submit = (
   { gateway }: Pick<OperationDeps, 'gateway'>,
   call: Call,
   intent: UntimedCommand,
 ): Promise<number> => gateway.submit(intent, writeOf(call))
 
-/** All writes of `act` become one log entry, see `Gateway`. */
+/** Commits all writes of `act` as one log entry; see `Gateway.transaction`. */
 export const transaction = <Result>(
   { gateway }: { readonly gateway: Pick<Gateway, 'transaction'> },
   call: Call,
   act: () => Promise<Result>,
 ): Promise<{ readonly index: number; readonly result: Result }> => gateway.transaction(writeOf(call), act)
 
-/** For a write that depends on the present state. */
+/** Reads the state at the call's consistency, for a write that depends on it. */
 export const readForWrite = (
   { gateway }: Pick<OperationDeps, 'gateway'>,
   { consistency = 'linear', timeoutMs = WRITE_TIMEOUT_MS }: Call,
 ): Promise<State> => gateway.read(consistency, timeoutMs)
 
-/** Records an action that is no command in the log. */
+/** Records an action that has no log command of its own in the audit trail. */
 export const recordAuditEvent = (
   { note }: Pick<OperationDeps, 'note'>,
   { caller }: Call,
-  {
-    action,
-    target,
-    detail = '',
-  }: { readonly action: string; readonly target: string; readonly detail?: string },
-): void => {
-  const { who, from } = authorOf(caller)
-  note({ trail: 'done', who, from, action, target, detail, outcome: 'ok' })
-}
+  { action, target, detail = '' }: AuditedAction,
+): void => note({ trail: 'done', ...authorOf(caller), action, target, detail, outcome: 'ok' })
+
+type AuditedAction = { readonly action: string; readonly target: string; readonly detail?: string }

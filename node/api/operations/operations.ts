@@ -1,4 +1,4 @@
-/** Everything that dialects may do, in one object. */
+/** Collects all operations into the one object that dialects use. `operation.ts` explains what an operation is. */
 
 import { chaosOperations } from './chaos.ts'
 import { clusterOperations } from './cluster.ts'

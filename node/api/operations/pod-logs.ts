@@ -1,4 +1,4 @@
-/** The logs of one pod, wherever it runs. While it is followed, they go on after an interruption where they stopped. */
+/** Reads the logs of one pod on any node. A followed stream resumes after an interruption where it stopped. */
 import { isEnded, type Pod, slotKey } from '../../../scheduler/index.ts'
 import type { Clock } from '../../async/clock.ts'
 import { pause } from '../../async/stream.ts'
@@ -10,18 +10,18 @@ import { nameOfNode } from '../requests/names.ts'
 import { createLogCursor } from './log-cursor.ts'
 import { isoTime } from './view-input.ts'
 
-/** Before a followed pod's logs are requested again, after its node has failed. */
+/** The delay before an interrupted stream is requested again, for example after the pod's node has failed. */
 const RETRY_MS = 2_000
 
 export type PodLogLine = {
-  /** `web.2` */
+  /** The pod's name, such as `web.2`. */
   readonly pod: string
-  /** Its name. */
+  /** The node's name. */
   readonly node: string
   readonly container: string
-  /** ISO 8601, in milliseconds. */
+  /** An ISO 8601 timestamp with millisecond precision. */
   readonly at: string
-  /** `gap`: the line says why others are missing there. */
+  /** A `gap` line explains why log lines are missing at that point. */
   readonly stream: 'stdout' | 'stderr' | 'gap'
   readonly line: string
 }
@@ -35,11 +35,11 @@ export type PodLogsDeps = {
 }
 
 export type PodLogsRequest = LogOptions & {
-  /** Null: all containers. */
+  /** Null selects all containers. */
   readonly container: string | null
 }
 
-/** Never throws: an error becomes one line of the stream `gap`. */
+/** Never throws: an error becomes a line in the `gap` stream. */
 export const readPodLogs = (
   deps: PodLogsDeps,
   pod: Pod,
@@ -68,13 +68,13 @@ export const readPodLogs = (
     return peers.logs({ id: pod.node, name: node }, pod.id, container, all)
   }
 
-  const mayComeYet = (): boolean => {
+  const mayHaveMore = (): boolean => {
     const now = gateway.state().pods.get(pod.id)
     return !signal.aborted && now !== undefined && !isEnded(now.state)
   }
 
-  /** After an interruption, where the next reading begins. */
-  const rest = (): Omit<LogOptions, 'signal'> => {
+  /** Returns the options that resume the stream at the cursor. */
+  const resumeOptions = (): Omit<LogOptions, 'signal'> => {
     const from = cursor.sinceMs
     if (from === null) return { follow: true, tail, sinceMs }
     return { follow: true, tail: null, sinceMs: Math.max(from, sinceMs) }
@@ -90,22 +90,23 @@ export const readPodLogs = (
 
   async function* followed(): AsyncGenerator<PodLogLine> {
     let lastReason: string | null = null
-    for (let tries = 0; tries === 0 || mayComeYet(); tries++) {
+    for (let tries = 0; tries === 0 || mayHaveMore(); tries++) {
       if (tries > 0) cursor.rewind()
       try {
-        for await (const line of read(rest())) {
+        for await (const line of read(resumeOptions())) {
           if (!cursor.take(line)) continue
           lastReason = null
           yield view(line)
         }
       } catch (thrown) {
         const { code, message } = failureOf(thrown)
-        // A pod that has not started yet has no logs, and none are missing.
-        const isTold = signal.aborted || message === lastReason || (code === 'E_NOT_FOUND' && mayComeYet())
+        // E_NOT_FOUND is not reported for a pod that has not started yet, because no lines are missing.
+        const isSuppressed =
+          signal.aborted || message === lastReason || (code === 'E_NOT_FOUND' && mayHaveMore())
         lastReason = message
-        if (!isTold) yield gap(message)
+        if (!isSuppressed) yield gap(message)
       }
-      if (mayComeYet()) await pause(clock, RETRY_MS, signal)
+      if (mayHaveMore()) await pause(clock, RETRY_MS, signal)
     }
   }
 

@@ -6,22 +6,22 @@ import type { ViewInput } from './view-input.ts'
 
 type Voting = Pick<ViewInput, 'status' | 'state' | 'members'>
 
-/** Voters that are dead neither in the state nor in gossip. */
+/** Returns the voters that are alive both in the replicated state and in gossip. */
 export const livingVoters = ({ status, state, members }: Voting): readonly string[] =>
   status.voters.filter(id => {
-    const decided = state.nodes.get(id as NodeId)?.state ?? 'alive'
-    const believed = members.get(id)?.state ?? 'alive'
-    return decided === 'alive' && (believed === 'alive' || believed === 'suspect')
+    const inState = state.nodes.get(id as NodeId)?.state ?? 'alive'
+    const inGossip = members.get(id)?.state ?? 'alive'
+    return inState === 'alive' && (inGossip === 'alive' || inGossip === 'suspect')
   })
 
-/** How many more voters may fail before writes stop. */
+/** Returns how many more voters may fail before the quorum is lost. */
 export const failureTolerance = (input: Voting): number => {
   const { status } = input
   if (!status.hasQuorum) return 0
   return Math.max(0, livingVoters(input).length - majorityOf(status.voters.length))
 }
 
-/** A region that has a majority of the voters, while there are other regions. If it fails, writes stop. */
+/** A region that holds a majority of the voters in a multi-region cluster. If it fails, writes stop. */
 export type CriticalRegion = {
   readonly name: string
   /** The other regions, sorted. */
@@ -42,17 +42,18 @@ export const criticalRegionOf = ({
 }
 
 /**
- * A running node leaves by itself, because then its work moves first. `isForced`: it is no longer trusted. The other voters
- * must keep a quorum, and the data of its volumes may be lost. Throws E_CONFLICT, E_NO_QUORUM.
+ * Checks that a node may be removed. A running node should leave instead, which drains it first. `isForced` is for a
+ * node that is no longer trusted: it may be running, and its volumes may be lost. The remaining voters must always have
+ * a quorum. Throws E_CONFLICT or E_NO_QUORUM.
  */
 export const checkRemoval = (input: ViewInput, node: Node, { isForced }: { isForced: boolean }): void => {
-  const believed = input.members.get(node.id)?.state
+  const inGossip = input.members.get(node.id)?.state
   const isRunning =
-    believed === undefined ? node.state === 'alive' : believed === 'alive' || believed === 'suspect'
+    inGossip === undefined ? node.state === 'alive' : inGossip === 'alive' || inGossip === 'suspect'
   if ((isRunning && !isForced) || node.id === input.self.id)
     throw conflict({
       message: `${node.name} is running`,
-      why: 'only a dead node is removed; one that runs moves its work away and leaves',
+      why: 'only a dead node can be removed; a running node must drain and leave',
       try: `on ${node.name}: tutti leave; if it must go at once: elsewhere, tutti node rm ${node.name} --force`,
       facts: { node: node.name },
     })

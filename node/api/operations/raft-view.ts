@@ -1,4 +1,4 @@
-/** How this node stands in Raft, in the form that clients and other nodes read. */
+/** This node's Raft status, in the form that clients and other nodes read. */
 import type { ConsensusStatus, Follower, Unfit } from '../../consensus/consensus.ts'
 import { diskMsOf } from '../../membership/metadata/disk-latency.ts'
 import { nameOfNode } from '../requests/names.ts'
@@ -9,7 +9,7 @@ export type RaftView = {
   readonly role: string
   readonly leader: string | null
   readonly term: number
-  /** The number of recoveries from a lost quorum. */
+  /** The number of forced recoveries from quorum loss. */
   readonly epoch: number
   readonly lastIndex: number
   readonly lastTerm: number
@@ -21,15 +21,18 @@ export type RaftView = {
   readonly isJoint: boolean
   readonly hasQuorum: boolean
   readonly ageMs: number | null
-  /** The duration of writes to this node's log; `worst`: of the last minute. Null: there were none. */
+  /**
+   * The latency of writes to this node's log: the last, the typical (`usual`), and the worst of the last minute. Null
+   * if there were no writes.
+   */
   readonly lastWriteMs: number | null
   readonly usualWriteMs: number | null
   readonly worstWriteMs: number | null
-  /** Why this node should not lead. */
+  /** Why this node is unfit to be the leader, or null if it is fit. */
   readonly unfit: Unfit | null
   /** The disk error that has stopped Raft on this node. */
   readonly fatal: string | null
-  /** `diskMs`: the approximate duration of a write, from gossip; null: unknown. */
+  /** `diskMs` is the follower's approximate write latency, from gossip, or null if unknown. */
   readonly followers: readonly (Follower & { readonly name: string; readonly diskMs: number | null })[]
 }
 

@@ -1,4 +1,7 @@
-/** Sessions with containers in the name of a caller: what they take, and their record in the audit trail. */
+/**
+ * Opens container sessions (exec, attach, port-forward, copy and so on) for a caller: checks the required access, and
+ * records them in the audit trail.
+ */
 import { type State, slotKey } from '../../../scheduler/index.ts'
 import { failureOf, notFound } from '../../diagnostics/errors.ts'
 import type { OpenSession } from '../../peers/session-open.ts'
@@ -12,13 +15,15 @@ const withGrant = (grant: 'exec' | 'copy'): Access => ({ role: 'operator', grant
 
 const OPERATOR: Access = { role: 'operator', scope: 'namespace' }
 
-/** What a route takes that opens such a session. Attaching brings input to the container's own command. */
+/**
+ * The access that each session type requires. Attach needs `exec`, because it sends input to the container's process.
+ */
 export const SESSION_ACCESS: Readonly<Record<SessionRequest['type'], Access>> = {
   exec: withGrant('exec'),
   debug: withGrant('exec'),
   attach: withGrant('exec'),
   'port-forward': withGrant('exec'),
-  // `ps` can show variables, too.
+  // `ps` can also show environment variables.
   processes: withGrant('exec'),
   signal: OPERATOR,
   pause: OPERATOR,
@@ -34,8 +39,8 @@ export type SessionsDeps = {
 }
 
 /**
- * The caller of the request opens a session, which ends when the caller goes away. Throws as `OpenSession` does, E_FORBIDDEN
- * without SESSION_ACCESS, and E_NOT_FOUND for a pod of a namespace that the caller may not see.
+ * Opens a session for the caller, which closes when the caller disconnects. Throws the errors of `OpenSession`,
+ * E_FORBIDDEN without SESSION_ACCESS, and E_NOT_FOUND for a pod in a namespace that the caller may not see.
  */
 export const openSessionFor = async (
   { openSession, gateway, note }: SessionsDeps,
@@ -86,5 +91,6 @@ const detailOf = (request: SessionRequest): string => {
   }
 }
 
-/** So that the words of a command can be told apart. */
-const quoted = (word: string): string => (/^[\w@%+=:,./-]+$/.test(word) ? word : JSON.stringify(word))
+/** Quotes an argument if needed, so that the arguments of a command stay distinguishable. */
+const quoted = (argument: string): string =>
+  /^[\w@%+=:,./-]+$/.test(argument) ? argument : JSON.stringify(argument)

@@ -1,4 +1,7 @@
-/** How tenants share the cluster: what each has, what it may have, and its settings. A tenant is a namespace or a role of Mesos. */
+/**
+ * Fair sharing: each tenant's usage, entitlement and settings (weight, guarantee, limit). A tenant is a namespace or a
+ * Mesos role.
+ */
 import {
   DEFAULT_TENANT,
   type Part,
@@ -30,22 +33,22 @@ import { putStored, removeStored } from './store/objects.ts'
 export type TenantShare = {
   readonly tenant: Tenant
   readonly part: Part
-  /** Null: it has none of its own. */
+  /** Null if the tenant has no settings of its own. */
   readonly settings: ShareSettings | null
-  /** Of all nodes that are alive. */
+  /** The total capacity of all live nodes. */
   readonly total: Resources
-  /** The names of the nodes where its frameworks have room of their own. */
+  /** The names of the nodes on which the tenant's Mesos frameworks have reserved resources. */
   readonly reservedOn: readonly string[]
 }
 
 type ShareChange = {
   readonly tenant: string
-  /** Absent: as it is. */
+  /** If absent, the weight is unchanged. */
   readonly weight?: number
-  /** Empty: none any more. Absent: as it is. */
+  /** An empty object removes the guarantee or limit. If absent, it is unchanged. */
   readonly guarantee?: Partial<Resources>
   readonly limit?: Partial<Resources>
-  /** Guarantees may exceed what the cluster has now. */
+  /** Allows guarantees that exceed the cluster's current capacity. */
   readonly isForced?: boolean
 }
 
@@ -62,7 +65,7 @@ const totalOf = ({ nodes }: State): Resources => {
 const settingsOf = (state: State, tenant: string): ShareSettings | null =>
   SHARE_KIND.get(state, shareObjectOf(tenant))?.spec.share ?? null
 
-/** In the order of their names. */
+/** Returns the shares of all tenants, sorted by name. */
 export const sharesOf = (state: State): readonly TenantShare[] => {
   const tenants = tenantsOf(state)
   const total = totalOf(state)
@@ -93,7 +96,7 @@ const changed = (before: ShareSettings, change: ShareChange): ShareSettings => {
   }
 }
 
-/** As Mesos' names of roles. */
+/** Validates the name by the rules for Mesos role names. */
 const checkTenant = (name: string): void => {
   const parts = name.split('/')
   if (name.length <= TENANT_LENGTH_MAX && parts.every(part => /^(?!-|\.{1,2}$)[^\s\p{C}]+$/u.test(part)))
@@ -105,7 +108,10 @@ const checkTenant = (name: string): void => {
   })
 }
 
-/** Of two tenants, one within the other, only the outer guarantee counts. */
+/**
+ * Checks that all guarantees fit the cluster. For nested tenants, such as `a` and `a/b`, only the outer guarantee is
+ * counted.
+ */
 const checkGuarantees = (state: State, tenant: string, settings: ShareSettings): void => {
   const total = totalOf(state)
   const others = SHARE_KIND.list(state).flatMap(({ spec }) =>
@@ -116,7 +122,7 @@ const checkGuarantees = (state: State, tenant: string, settings: ShareSettings):
   const all = [...others, { name: tenant, guarantee: settings.guarantee }].filter(each => each.guarantee)
   const outer = all.filter(({ name }) => !all.some(other => name.startsWith(`${other.name}/`)))
   for (const key of RESOURCES) {
-    const sum = outer.reduce((so, { guarantee }) => so + (guarantee?.[key] ?? 0), 0)
+    const sum = outer.reduce((partial, { guarantee }) => partial + (guarantee?.[key] ?? 0), 0)
     if (sum <= total[key]) continue
     const [name, unit, size] = key === 'cpuMillis' ? ['CPU', 'cores', 1_000] : ['memory', 'GiB', 2 ** 30]
     throw invalid({
@@ -166,7 +172,7 @@ export const shareOperations = (deps: OperationDeps) => {
 
   return {
     list: operation('list shares', CLUSTER_VIEWER, () => sharesOf(deps.gateway.state())),
-    /** Changes only what is given. */
+    /** Changes only the given settings. */
     put: operation('change shares', CLUSTER_OPERATOR, put),
     remove: operation('remove shares', CLUSTER_OPERATOR, remove),
   }

@@ -1,4 +1,4 @@
-/** The web sites of the cluster, with what keeps each of them from working. */
+/** Lists the cluster's sites (HTTP ingress routes) with their problems, and shares hostnames between namespaces. */
 import {
   findHostOverlaps,
   findRedirectTarget,
@@ -36,11 +36,11 @@ import { putStored, removeStored } from './store/objects.ts'
 
 export type SiteState = {
   readonly site: SiteView
-  /** Pods that answer now. */
+  /** The number of ready pods behind the site. */
   readonly ready: number
-  /** Null: the site has none, and needs none. */
+  /** Null if the site has no certificate and needs none. */
   readonly certificate: CertificateReport | null
-  /** Why nobody gets an answer, as a sentence. Null: somebody does. */
+  /** Why the site cannot be served, or null if it can. */
   readonly problem: string | null
 }
 
@@ -68,14 +68,14 @@ export const siteStates = async (
       problem:
         site.problem ??
         (winner === undefined
-          ? ((await findRulesProblem(state, site)) ?? whyNoAnswer(service, port, site))
-          : whyShadowed(site, winner)),
+          ? ((await findRulesProblem(state, site)) ?? findPortProblem(service, port, site))
+          : formatShadowed(site, winner)),
     })
   }
   return states
 }
 
-const whyShadowed = (site: SiteView, winner: SiteView): string => {
+const formatShadowed = (site: SiteView, winner: SiteView): string => {
   if (namespaceOf(site.service) !== namespaceOf(winner.service))
     return 'another namespace had the same site before'
   if (winner.problem !== undefined)
@@ -85,7 +85,7 @@ const whyShadowed = (site: SiteView, winner: SiteView): string => {
     : `${winner.owner} had the same site before`
 }
 
-const whyNoAnswer = (
+const findPortProblem = (
   service: ServiceView | undefined,
   port: ReturnType<typeof portOfSite>,
   site: SiteView,
@@ -97,10 +97,10 @@ const whyNoAnswer = (
   return `port ${site.port} of the pods can't be reached: add it to the ports of the container`
 }
 
-/** Of a certificate that a person must renew. */
-const ENDS_SOON_MS = 14 * 86_400_000
+/** How long before its expiry a manually managed certificate is reported. */
+const EXPIRY_WARNING_MS = 14 * 86_400_000
 
-/** A sentence each. Null: there are no sites. */
+/** Returns one message for each problem, or null if there are no sites. */
 export const findSiteProblems = async (
   state: State,
   { vault, clock }: StateDeps,
@@ -111,26 +111,26 @@ export const findSiteProblems = async (
     ({ host, namespaces }) =>
       `${host || '*'} is used by the namespaces ${namespaces.join(', ')}, and no admin has shared it`,
   )
-  return [...new Set([...overlaps, ...states.flatMap(each => problemOf(each, clock.wallMs()) ?? [])])]
+  return [...new Set([...overlaps, ...states.flatMap(each => formatProblem(each, clock.wallMs()) ?? [])])]
 }
 
-/** Null: all is well. */
-const problemOf = ({ site, certificate, problem }: SiteState, nowMs: number): string | null => {
+/** Returns null if the site has no problem. */
+const formatProblem = ({ site, certificate, problem }: SiteState, nowMs: number): string | null => {
   const host = site.host === '' ? '*' : site.host
-  if (problem !== null) return `${host}${site.path ?? ''} is not answered: ${problem}`
+  if (problem !== null) return `${host}${site.path ?? ''} is not served: ${problem}`
   if (certificate === null) return null
   const { endsMs, isOrdered, problem: why } = certificate
   const reason = why === null ? '' : `: ${why}`
   if (endsMs === null) return why === null ? null : `${host} has no certificate${reason}`
-  if (endsMs < nowMs) return `the certificate of ${host} has ended${reason}`
-  if (why === null && (isOrdered || endsMs > nowMs + ENDS_SOON_MS)) return null
-  return `the certificate of ${host} ends on ${new Date(endsMs).toISOString().slice(0, 10)}${reason}`
+  if (endsMs < nowMs) return `the certificate of ${host} has expired${reason}`
+  if (why === null && (isOrdered || endsMs > nowMs + EXPIRY_WARNING_MS)) return null
+  return `the certificate of ${host} expires on ${new Date(endsMs).toISOString().slice(0, 10)}${reason}`
 }
 
 type HostShare = {
-  /** `*` is the catch-all. */
+  /** The hostname, or `*` for the catch-all. */
   readonly host: string
-  /** All that may use it beside its owner. Empty: it is no longer shared. */
+  /** The namespaces that may use the hostname besides its owner. An empty list stops sharing it. */
   readonly namespaces: readonly string[]
 }
 
@@ -144,7 +144,7 @@ const shareHost = async (
   const host = text === '*' ? '' : siteHost(text)
   if (host === null)
     throw invalid({
-      message: `"${text.slice(0, 80)}" is no hostname`,
+      message: `"${text.slice(0, 80)}" is not a hostname`,
       try: 'example.com, *.example.com or *',
     })
   if (namespaces.length > SHARED_NAMESPACES_MAX)
@@ -163,7 +163,7 @@ const shareHost = async (
 }
 
 export const siteOperations = (deps: OperationDeps) => ({
-  /** Those that the caller may see. */
+  /** Lists the sites that the caller may see. */
   list: operation('list sites', VIEWER, async ({ caller }) => {
     const state = deps.gateway.state()
     const own = (await siteStates(state, deps)).filter(({ site }) => isOwn(site.service, caller))

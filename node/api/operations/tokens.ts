@@ -1,4 +1,6 @@
-/** Tokens for clients and for joining nodes. Only the result of `create` has the secret. The log has its hash. */
+/**
+ * API tokens and join tokens. A token's secret appears only in the result of `create`; the Raft log stores its hash.
+ */
 import type { Grant, Role, State } from '../../../scheduler/index.ts'
 import { conflict, type Failure, invalidField } from '../../diagnostics/errors.ts'
 import { createToken } from '../../membership/token.ts'
@@ -11,12 +13,12 @@ const USES_MAX = 10_000
 export type NewToken = {
   readonly kind: 'join' | 'api'
   readonly role: Role
-  /** Null: unlimited. */
+  /** The number of allowed uses. Null means unlimited. */
   readonly uses: number | null
   readonly ttlMs: number
-  /** Of the node that joins with it. */
+  /** The labels for a node that joins with the token. */
   readonly labels: Readonly<Record<string, string>>
-  /** Absent fields stay absent in the log. */
+  /** Optional fields that are absent are also omitted from the log command. */
   readonly name?: string
   readonly namespace?: string
   readonly grants?: readonly Grant[]
@@ -24,30 +26,31 @@ export type NewToken = {
 
 export type CreatedToken = {
   readonly id: string
-  /** With the secret. */
+  /** The complete token, including its secret. */
   readonly text: string
   readonly expiresAtMs: number
-  /** The address of this node, to join it. Empty when this node is not in the state yet. */
+  /** The address at which other nodes can join through this node. Empty if this node is not in the state yet. */
   readonly joinAddress: string
 }
 
 export const tokenOperations = (deps: OperationDeps) => {
   const { gateway, clock, node } = deps
   return {
-    create: operation('create tokens', ADMIN, async (call, wanted: NewToken): Promise<CreatedToken> => {
-      checkToken(wanted)
+    create: operation('create tokens', ADMIN, async (call, input: NewToken): Promise<CreatedToken> => {
+      checkToken(input)
       const state = gateway.state()
-      const { ttlMs, ...fields } = wanted
+      const { ttlMs, ...fields } = input
       const { id, text, ...hashes } = createToken(clusterKeyOf(state))
-      const secretHash = wanted.kind === 'join' ? hashes.joinHash : hashes.secretHash
+      const secretHash = input.kind === 'join' ? hashes.joinHash : hashes.secretHash
       const expiresAtMs = clock.wallMs() + ttlMs
       await submit(deps, call, { type: 'token/Create', token: { ...fields, id, secretHash, expiresAtMs } })
-      // This is a retry, and the token exists. Its secret was in the lost reply.
+      // The hashes differ if this is a retry of a request that already created a token. That token's secret was in the
+      // lost reply.
       if (gateway.state().tokens.get(id)?.secretHash !== secretHash) throw secretGone()
-      const joinAddress = [...state.nodes.values()].find(known => known.id === node.id)?.peerAddress ?? ''
+      const joinAddress = state.nodes.values().find(({ id }) => id === node.id)?.peerAddress ?? ''
       return { id, text, expiresAtMs, joinAddress }
     }),
-    /** Takes effect at once, for open connections too. */
+    /** Revocation takes effect immediately, also for open connections. */
     revoke: operation('revoke tokens', ADMIN, async (call, { id }: { readonly id: string }) => {
       const wasRevoked = gateway.state().tokens.get(id)?.revoked === true
       const index = await submit(deps, call, { type: 'token/Revoke', id })
@@ -68,23 +71,26 @@ const secretGone = (): Failure =>
     try: 'tutti token create; revoke the lost one: tutti token ls',
   })
 
-/** Throws E_INVALID for a combination that would promise more than it holds. */
+/**
+ * Throws E_INVALID for out-of-range values, and for options that would suggest a restriction or permission that is not
+ * enforced.
+ */
 const checkToken = ({ kind, role, uses, ttlMs, labels, namespace, grants }: NewToken): void => {
   const isApi = kind === 'api'
   if (isApi && Object.keys(labels).length > 0) throw invalidField('labels', 'only a join token gives labels')
   if (isApi && uses !== null)
-    throw invalidField('uses', 'the uses of an api token are not counted: give it a short life instead')
-  if (uses !== null) checkWhole('uses', uses, { min: 1, max: USES_MAX })
-  checkWhole('ttlMs', ttlMs, { min: TTL_MS_MIN, max: TTL_MS_MAX })
+    throw invalidField('uses', 'the uses of an api token are not counted: give it a short lifetime instead')
+  if (uses !== null) checkInteger('uses', uses, 1, USES_MAX)
+  checkInteger('ttlMs', ttlMs, TTL_MS_MIN, TTL_MS_MAX)
   if (!isApi && (namespace !== undefined || grants !== undefined))
     throw invalidField(
       'kind',
-      'a join token has no namespace and no grants: it admits a node and opens nothing',
+      'a join token has no namespace and no grants: it admits a node and gives no API access',
     )
   if (namespace !== undefined && role === 'admin')
     throw invalidField(
       'namespace',
-      'an admin makes tokens for the whole cluster, so a namespace would not hold it: choose operator',
+      'an admin can create cluster-wide tokens, so a namespace would not restrict it: choose operator',
     )
   if (grants !== undefined && grants.length > 0 && role !== 'operator')
     throw invalidField(
@@ -93,11 +99,7 @@ const checkToken = ({ kind, role, uses, ttlMs, labels, namespace, grants }: NewT
     )
 }
 
-const checkWhole = (
-  field: string,
-  value: number,
-  { min, max }: { readonly min: number; readonly max: number },
-): void => {
+const checkInteger = (field: string, value: number, min: number, max: number): void => {
   if (!(Number.isSafeInteger(value) && value >= min && value <= max))
-    throw invalidField(field, `${field} must be a whole number from ${min} to ${max}`)
+    throw invalidField(field, `${field} must be an integer from ${min} to ${max}`)
 }

@@ -1,4 +1,4 @@
-/** What views are made from, taken at one moment, so that a view is a pure function. */
+/** A point-in-time snapshot of everything that status views are built from, so that each view is a pure function. */
 import type { Member } from '../../../gossip/index.ts'
 import type { State } from '../../../scheduler/index.ts'
 import type { ConsensusStatus } from '../../consensus/consensus.ts'
@@ -9,14 +9,14 @@ export type ViewInput = {
   readonly self: LocalNode
   readonly state: State
   readonly status: ConsensusStatus
-  /** By node id, as gossip knows them. */
+  /** Gossip's members, by node id. */
   readonly members: ReadonlyMap<string, Member>
   readonly connected: ReadonlySet<string>
-  /** Nodes to which this one should be connected, and is not. */
+  /** The nodes to which this node should be connected, but is not. */
   readonly missing: ReadonlySet<string>
-  /** Why each node votes or does not, by node id. Only the leader knows. */
+  /** Returns why each node is or is not a voter, by node id. Only the leader has this information. */
   readonly voteReasons: () => ReadonlyMap<string, string>
-  /** Milliseconds since the epoch. */
+  /** The wall-clock time, in milliseconds since the Unix epoch. */
   readonly nowMs: number
   readonly uptimeMs: number
 }

@@ -1,4 +1,7 @@
-/** Workloads: what users ask for. Names are those that the caller uses; a bound caller's belong to its namespace. */
+/**
+ * Workload operations: apply, scale, stop, restart, roll back and remove. Names are resolved in the caller's namespace,
+ * if it is bound to one.
+ */
 import {
   type Autoscale,
   namespaceOf,
@@ -56,59 +59,71 @@ import {
 import { checkNeighbours } from './tenancy/neighbours.ts'
 
 export type WorkloadChange = Written & {
-  /** With its namespace. */
+  /** The name, including its namespace. */
   readonly name: string
-  /** As it was; null: there was none. */
+  /** The workload before the change, or null if it did not exist. */
   readonly before: Workload | null
 }
 
 export type ApplyInput = {
   readonly spec: WorkloadSpec
-  /** The count of a workload that exists stays as it is. */
+  /** If true, an existing workload keeps its replica count. */
   readonly keepsCount: boolean
-  /** Refuse when the workload is newer than this; 0: it must not exist; null: no check. */
+  /**
+   * An optimistic lock: the write is rejected if the workload was modified after this index. 0 requires a new workload,
+   * and null disables the check.
+   */
   readonly checkIndex: number | null
-  /** The key of the object with which it is removed. Absent: as it is. */
+  /** The key of the owner object, with which the workload is removed. If absent, the owner is unchanged. */
   readonly owner?: string
-  /** Adds to `asked` the fields of the present spec that the client cannot describe. Returns `asked` itself when there are none. */
-  withOtherFields?(present: WorkloadSpec, asked: WorkloadSpec): WorkloadSpec
+  /**
+   * Adds to `desired` the fields of the current spec that the client cannot express. Returns the same `desired` object
+   * if there are none.
+   */
+  withOtherFields?(current: WorkloadSpec, desired: WorkloadSpec): WorkloadSpec
 }
 
-/** A document of a dialect, as a whole: fields that it omits are removed. */
+/** A complete document of a dialect (a supported API). Fields that it omits are removed. */
 export type DocumentInput = Named & {
   readonly translation: Translation
-  /** With the defaults of the original server. */
+  /** The document, with the original server's defaults filled in. */
   readonly document: Json
-  /** As `checkIndex` above. */
+  /** An optimistic lock, like `ApplyInput.checkIndex`. */
   readonly lock: number | null
-  /** Containers without an image are commands of the host. Absent: the dialect has none. */
+  /** Set if the dialect supports host commands: containers without an image. */
   readonly hasCommands?: true
-  /** The key of the object with which it is removed. Absent: as it is. */
+  /** The key of the owner object, with which the workload is removed. If absent, the owner is unchanged. */
   readonly owner?: string
-  /** No pod runs after it. Absent: the workload runs. */
+  /** If set, the workload is stored as stopped and runs no pods. */
   readonly stopped?: true
-  /** `imageDigest` by image, for clients that choose among the images that are here. Absent: registries are asked. */
+  /**
+   * Digests by image name, for clients that choose among the images in the cluster. If absent, registries are queried.
+   */
   readonly imageDigests?: ReadonlyMap<string, string>
 }
 
 export type Applied = WorkloadChange & {
   readonly spec: WorkloadSpec
-  /** For the client: images of which nodes may run different versions, and proxy labels without effect. */
+  /** Warnings for the client: unpinned images, and reverse proxy labels that have no effect. */
   readonly notes: readonly string[]
 }
 
 type WorkloadIntent = Extract<UntimedCommand, { readonly name: string }>
 type Named = { readonly name: string }
 
+type SubmitOptions = {
+  readonly imageDigests?: DocumentInput['imageDigests'] | undefined
+  readonly hasCommands?: boolean | undefined
+}
 type Scaling = Named & { readonly count: number }
 type Autoscaling = Named & { readonly autoscale: Autoscale | null }
 type Rollback = Named & { readonly version: number | null }
-type Steering = Named & { readonly action: RolloutAction }
+type RolloutInput = Named & { readonly action: RolloutAction }
 
 export const workloadOperations = (deps: OperationDeps) => {
   const { gateway, clock } = deps
   const rowOf = (name: string): Workload | null => gateway.state().workloads.get(name) ?? null
-  const wholeName = (name: string, { caller }: Call): string => ownName(name, caller)
+  const qualify = (name: string, { caller }: Call): string => ownName(name, caller)
 
   const change = async (call: Call, intent: WorkloadIntent): Promise<WorkloadChange> => {
     const before = rowOf(intent.name)
@@ -120,10 +135,10 @@ export const workloadOperations = (deps: OperationDeps) => {
   const applyOn = (
     row: Workload | null,
     name: string,
-    { spec: asked, keepsCount, owner, withOtherFields }: ApplyInput,
+    { spec: given, keepsCount, owner, withOtherFields }: ApplyInput,
   ) => {
-    const described = { ...asked, name, count: (keepsCount ? row?.spec.count : null) ?? asked.count }
-    // Digests follow their images, not the rule for fields.
+    const described = { ...given, name, count: (keepsCount ? row?.spec.count : null) ?? given.count }
+    // Digests are left out of the merge, because `withDigests` derives them from the image names.
     const spec =
       row === null ? described : (withOtherFields?.(withoutDigests(row.spec), described) ?? described)
     const apply = { spec, ...(keepsCount ? { keepsCount } : {}), ...omitUndefined({ owner }) }
@@ -133,13 +148,7 @@ export const workloadOperations = (deps: OperationDeps) => {
   const submitComputed = async (
     call: Call,
     input: ComputedApply,
-    {
-      imageDigests,
-      hasCommands = false,
-    }: {
-      readonly imageDigests?: DocumentInput['imageDigests'] | undefined
-      readonly hasCommands?: boolean
-    } = {},
+    { imageDigests, hasCommands = false }: SubmitOptions = {},
   ): Promise<Applied> => {
     const before = rowOf(input.name)
     const first = input.compute(before)
@@ -177,41 +186,41 @@ export const workloadOperations = (deps: OperationDeps) => {
     return { index, changed, name: input.name, before, spec: apply.spec, notes }
   }
 
-  /** As if it were applied again, with the images that its names mean now. */
+  /** Applies the workload again with freshly resolved image digests. Returns null if no digest has changed. */
   const renewImages = async (call: Call, name: string): Promise<WorkloadChange | null> => {
     const row = rowOf(name)
     if (row === null) return null
     const digests = await resolveDigests(deps, withoutDigests(row.spec), null, gateway.state())
     if (withNewDigests(row.spec, digests) === row.spec) return null
     await checkImagesExist(deps, row.spec, withNewDigests(row.spec, digests))
-    const compute = (present: Workload | null) => {
-      if (present === null) throw unknownWorkload(name, gateway.state())
-      return { apply: { spec: withNewDigests(present.spec, digests) }, dependsOnRow: true }
+    const compute = (current: Workload | null) => {
+      if (current === null) throw unknownWorkload(name, gateway.state())
+      return { apply: { spec: withNewDigests(current.spec, digests) }, dependsOnRow: true }
     }
     const { index } = await applyComputed(gateway, { name, lock: null, compute }, writeOf(call))
     return { index, changed: true, name, before: row }
   }
 
   return {
-    /** Those that the caller may see. */
+    /** Lists the workloads that the caller may see. */
     list: operation('list workloads', VIEWER, ({ caller }): readonly Workload[] =>
       [...gateway.state().workloads.values()].filter(({ spec }) => isOwn(spec.name, caller)),
     ),
     get: operation('read workloads', VIEWER, (call, { name }: Named): Workload => {
-      const whole = wholeName(name, call)
-      const workload = rowOf(whole)
-      if (workload === null) throw unknownWorkload(whole, gateway.state())
+      const fullName = qualify(name, call)
+      const workload = rowOf(fullName)
+      if (workload === null) throw unknownWorkload(fullName, gateway.state())
       return workload
     }),
     apply: operation('change workloads', OPERATOR, (call, input: ApplyInput): Promise<Applied> => {
-      const name = wholeName(input.spec.name, call)
+      const name = qualify(input.spec.name, call)
       const compute = (row: Workload | null) => applyOn(row, name, input)
       return submitComputed(call, { name, lock: input.checkIndex, compute }, { hasCommands: true })
     }),
-    /** By the rule of `manifests/rule.ts`. */
+    /** Merges a dialect's document into the workload, as `manifests/shared-workload.ts` describes. */
     applyDocument: operation('change workloads', OPERATOR, async (call, input: DocumentInput) => {
       const { translation, document, lock, stopped, owner, imageDigests, hasCommands } = input
-      const name = wholeName(input.name, call)
+      const name = qualify(input.name, call)
       let accepted: Accepted | undefined
       const compute = (row: Workload | null) => {
         accepted = acceptDocument(translation, row, document, row && withoutDigests(row.spec))
@@ -219,18 +228,17 @@ export const workloadOperations = (deps: OperationDeps) => {
         const rest = omitUndefined({ stopped, owner })
         return { apply: { spec: { ...spec, name }, manifest, ...rest }, dependsOnRow: true }
       }
-      const how = { imageDigests, ...(hasCommands ? { hasCommands } : {}) }
-      const applied = await submitComputed(call, { name, lock, compute }, how)
+      const applied = await submitComputed(call, { name, lock, compute }, { imageDigests, hasCommands })
       const { change, warnings } = accepted!
       const row = rowOf(name)
       if (applied.before === null && row !== null)
         cacheDocument(translation, row, change, withoutDigests(row.spec))
       return { ...applied, warnings: [...warnings, ...applied.notes] }
     }),
-    /** Writes nothing. */
+    /** A dry run of `apply`, which writes nothing. */
     planApply: operation('change workloads', OPERATOR, async (call, input: ApplyInput) => {
       const state = await readForWrite(deps, call)
-      const name = wholeName(input.spec.name, call)
+      const name = qualify(input.spec.name, call)
       const row = state.workloads.get(name) ?? null
       const { apply } = applyOn(row, name, input)
       checkIsolation(call, row, apply.spec)
@@ -250,19 +258,19 @@ export const workloadOperations = (deps: OperationDeps) => {
     }),
     scale: operation('scale workloads', OPERATOR, (call, { name, count }: Scaling) => {
       if (!Number.isSafeInteger(count) || count < 0)
-        throw new Failure('E_INVALID', 'count must be a whole number that is not negative', {
+        throw new Failure('E_INVALID', 'count must be a non-negative integer', {
           facts: { field: 'count' },
         })
-      const whole = wholeName(name, call)
-      checkChange(gateway.state(), rowOf(whole), { count })
-      return change(call, { type: 'workload/Scale', name: whole, count })
+      const fullName = qualify(name, call)
+      checkChange(gateway.state(), rowOf(fullName), { count })
+      return change(call, { type: 'workload/Scale', name: fullName, count })
     }),
-    /** Null: the count stays from now on. */
-    autoscale: operation('scale workloads', OPERATOR, (call, { name: asked, autoscale }: Autoscaling) => {
-      const name = wholeName(asked, call)
+    /** Sets the autoscaling policy. Null disables autoscaling and keeps the current count. */
+    autoscale: operation('scale workloads', OPERATOR, (call, { name: given, autoscale }: Autoscaling) => {
+      const name = qualify(given, call)
       const compute = (row: Workload | null) => {
         if (row === null) throw unknownWorkload(name, gateway.state())
-        const { autoscale: _former, ...spec } = row.spec
+        const { autoscale: _previous, ...spec } = row.spec
         const stopped = row.stopped ? { stopped: true as const } : {}
         const next = autoscale === null ? spec : { ...spec, autoscale }
         return { apply: { spec: next, ...stopped }, dependsOnRow: true }
@@ -270,17 +278,17 @@ export const workloadOperations = (deps: OperationDeps) => {
       return submitComputed(call, { name, lock: null, compute })
     }),
     stop: operation('stop workloads', OPERATOR, (call, { name }: Named) =>
-      change(call, { type: 'workload/Stop', name: wholeName(name, call) }),
+      change(call, { type: 'workload/Stop', name: qualify(name, call) }),
     ),
-    /** Starts a stopped one, and replaces the pods of a running one. Their images are those that the registries have now. */
+    /** Starts a stopped workload, or replaces the pods of a running one. Image names are resolved again. */
     restart: operation('restart workloads', OPERATOR, async (call, { name }: Named) => {
-      const whole = wholeName(name, call)
-      checkChange(gateway.state(), rowOf(whole), { stopped: false })
-      return (await renewImages(call, whole)) ?? change(call, { type: 'workload/Restart', name: whole })
+      const fullName = qualify(name, call)
+      checkChange(gateway.state(), rowOf(fullName), { stopped: false })
+      return (await renewImages(call, fullName)) ?? change(call, { type: 'workload/Restart', name: fullName })
     }),
-    /** To a generation; null: to the last whose pods stayed up. */
-    rollback: operation('roll workloads back', OPERATOR, async (call, { name: asked, version }: Rollback) => {
-      const name = wholeName(asked, call)
+    /** Rolls back to a generation. Null selects the last one whose pods became available. */
+    rollback: operation('roll workloads back', OPERATOR, async (call, { name: given, version }: Rollback) => {
+      const name = qualify(given, call)
       const row = rowOf(name)
       const target =
         version === null
@@ -295,8 +303,8 @@ export const workloadOperations = (deps: OperationDeps) => {
       return change(call, { type: 'workload/Rollback', name, version })
     }),
     /** Pauses, resumes, aborts or promotes an update. */
-    steer: operation('steer updates', OPERATOR, async (call, { name: asked, action }: Steering) => {
-      const name = wholeName(asked, call)
+    steer: operation('control rollouts', OPERATOR, async (call, { name: given, action }: RolloutInput) => {
+      const name = qualify(given, call)
       const row = rowOf(name)
       if (row === null) throw unknownWorkload(name, gateway.state())
       const target = action === 'abort' ? versionBefore(row) : null
@@ -308,12 +316,12 @@ export const workloadOperations = (deps: OperationDeps) => {
       }
     }),
     remove: operation('remove workloads', OPERATOR, (call, { name }: Named) =>
-      change(call, { type: 'workload/Remove', name: wholeName(name, call) }),
+      change(call, { type: 'workload/Remove', name: qualify(name, call) }),
     ),
   }
 }
 
-/** What helps when the update is not in a state for the action. */
+/** Adds a hint to the error for an action that the rollout's current state does not allow. */
 const withAdvice = (thrown: unknown, { spec, isPaused }: Workload, action: RolloutAction): unknown => {
   if (!hasCode(thrown, 'E_CONFLICT') || thrown.hint !== undefined) return thrown
   const { name } = spec

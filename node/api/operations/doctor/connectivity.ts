@@ -1,29 +1,36 @@
-/** Judges the network between the nodes: which do not reach each other, and where large messages are lost. Pure. */
+/**
+ * Doctor checks of the network between nodes: which pairs cannot reach each other, and where large messages are lost.
+ * Pure.
+ */
 import type { ConnectivityReport } from '../../../peers/connectivity-message.ts'
 import { listed } from '../../requests/names.ts'
 import { type Diagnosis, failure, ok, warning } from './diagnosis.ts'
 
-/** How one node reaches the others. */
+/** One node's report on its connectivity to the others. */
 export type NodeConnectivity = ConnectivityReport & { readonly from: string }
 
 const NAMED_MAX = 5
-/** Loopback interfaces have a larger one. */
+/** MTUs above this belong to loopback interfaces, and are ignored. */
 const MTU_REAL_MAX = 60_000
 
-export const abridge = (words: readonly string[]): string =>
-  words.length <= NAMED_MAX
-    ? words.join('; ')
-    : `${words.slice(0, NAMED_MAX).join('; ')}; and ${words.length - NAMED_MAX} more`
+export const abridge = (items: readonly string[]): string =>
+  items.length <= NAMED_MAX
+    ? items.join('; ')
+    : `${items.slice(0, NAMED_MAX).join('; ')}; and ${items.length - NAMED_MAX} more`
 
-/** Covers all pairs of nodes, not only those with this node. */
+/** Checks all pairs of nodes, not only the pairs that include this node. */
 export const checkReach = (views: readonly NodeConnectivity[]): Diagnosis => {
-  const blind = views.flatMap(({ from, sights }) =>
+  const unreachable = views.flatMap(({ from, sights }) =>
     sights
       .filter(({ tookMs }) => tookMs === null)
       .map(({ node, why }) => `${from} does not reach ${node}${why === null ? '' : ` (${why})`}`),
   )
-  if (blind.length > 0)
-    return warning('reachability', abridge(blind), 'let port 7701 through between those nodes, both ways')
+  if (unreachable.length > 0)
+    return warning(
+      'reachability',
+      abridge(unreachable),
+      'open port 7701 between those nodes, in both directions',
+    )
   const all = views.flatMap(({ from, sights }) => sights.map(sight => ({ from, ...sight })))
   const slowest = all.reduce<(typeof all)[number] | null>(
     (worst, one) => ((one.tookMs ?? 0) > (worst?.tookMs ?? -1) ? one : worst),
@@ -32,11 +39,11 @@ export const checkReach = (views: readonly NodeConnectivity[]): Diagnosis => {
   const text =
     slowest === null
       ? 'no other node to reach'
-      : `all ${all.length} ways are open; the slowest is from ${slowest.from} to ${slowest.node}, ${slowest.tookMs} ms there and back`
+      : `all ${all.length} paths are open; the slowest is from ${slowest.from} to ${slowest.node}, with a round trip of ${slowest.tookMs} ms`
   return ok('reachability', text)
 }
 
-/** If only large messages are lost, the path has a smaller MTU than the interfaces at its ends. */
+/** If only large messages are lost, the path MTU is smaller than that of the interfaces at its ends. */
 export const checkMtu = (views: readonly NodeConnectivity[]): Diagnosis => {
   const lost = views.flatMap(({ from, sights }) =>
     sights.filter(({ passesLarge }) => passesLarge === false).map(({ node }) => `from ${from} to ${node}`),

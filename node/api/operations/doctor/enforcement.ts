@@ -1,4 +1,7 @@
-/** Whether policies and configuration are in effect on all nodes. The facts come from the replicated state, so every node says the same. Pure. */
+/**
+ * Doctor checks of whether network policies and proxy configuration are in effect on all nodes. The facts come from the
+ * replicated state, so every node reports the same. Pure.
+ */
 import {
   compareObjects,
   defineKind,
@@ -15,7 +18,7 @@ import { type Diagnosis, failure, ok, warning } from './diagnosis.ts'
 type Problem = { readonly text: string; readonly try: string }
 
 export type Enforcement = {
-  /** Sentences. */
+  /** One message for each failed reload of nftables or HAProxy. */
   readonly failedReloads: readonly string[]
   readonly policyProblems: readonly Problem[]
 }
@@ -40,7 +43,7 @@ export const findEnforcement = (state: State): Enforcement => {
         : [`nftables on ${name}, where pods with a new policy are closed: ${nftables}`]),
       ...(haproxy === undefined
         ? []
-        : [`HAProxy on ${name}, where the node program answers instead: ${haproxy}`]),
+        : [`HAProxy on ${name}, where the daemon serves the sites instead: ${haproxy}`]),
     ]),
     policyProblems: [
       ...problem(
@@ -75,7 +78,10 @@ const describeUnenforced = ({ nodes }: State, pod: Pod): string => {
   return `${pod.workload}.${pod.slot} on ${name}${why === undefined ? '' : ` (${why})`}`
 }
 
-/** Versions without sites and policies stored an Ingress or a NetworkPolicy as a document, and nothing else. */
+/**
+ * Whether the row was written by a version without sites and policies, which stored an Ingress or NetworkPolicy only as
+ * a document.
+ */
 const isDocumentOnly = ({ objects }: State, row: ObjectRow): boolean => {
   const { spec } = row
   if (spec.kind === POLICY_KIND.name) return spec.policy === undefined
@@ -83,7 +89,7 @@ const isDocumentOnly = ({ objects }: State, row: ObjectRow): boolean => {
   const document = INGRESS_KIND.documentOf(row) ?? {}
   const { ingressClassName, defaultBackend, rules } = mapOf(document, 'spec')
   const name = ingressClassName ?? mapOf(document, 'metadata', 'annotations')['kubernetes.io/ingress.class']
-  // Another controller serves it.
+  // The Ingress belongs to another ingress controller.
   if (name !== 'tutti' && objects.has(`ingressclasses/${name}`)) return false
   const paths = listOf(rules).flatMap(rule => listOf(mapOf(rule, 'http').paths))
   return [defaultBackend, ...paths.map(path => mapOf(path).backend)].some(

@@ -1,4 +1,4 @@
-/** Collects the facts that the doctor needs: replica, disk, ports, engine and peers. Every check has a deadline. */
+/** Collects the facts that `tutti doctor` checks: replica, disk, ports, engine and peers. Every probe has a timeout. */
 import { protocolOf, type State } from '../../../../scheduler/index.ts'
 import type { Clock } from '../../../async/clock.ts'
 import { messageOf } from '../../../diagnostics/errors.ts'
@@ -21,9 +21,9 @@ import { findEnforcement } from './enforcement.ts'
 import { findOpenEngines, measureFsync, probeListeners, readFreeSpace, readMode } from './host-checks.ts'
 
 const PEER_TIMEOUT_MS = 1_500
-/** A peer checks its own peers first. */
+/** Longer than `PEER_TIMEOUT_MS`, because a peer probes its own peers before it responds. */
 const SURVEY_TIMEOUT_MS = 3_000
-/** The fastest of several answers is the most accurate. */
+/** Clock skew is sampled several times, because the sample with the shortest round trip is the most accurate. */
 const CLOCK_TRIES = 3
 
 export type FindingsDeps = DiskDeps &
@@ -33,19 +33,15 @@ export type FindingsDeps = DiskDeps &
     readonly clock: Clock
   }
 
-export const collectFindings = async (
-  deps: FindingsDeps,
-  picture: ViewInput,
-  call: Call,
-): Promise<Findings> => {
+export const collectFindings = async (deps: FindingsDeps, view: ViewInput, call: Call): Promise<Findings> => {
   const { signal } = call
-  const { state, status, missing, self } = picture
+  const { state, status, missing, self } = view
   const { dataDirectory } = deps.node
   const own = [...state.nodes.values()].find(node => node.id === self.id)
   const living = [...state.nodes.values()].filter(node => node.state === 'alive')
   const others = living.filter(node => node.id !== self.id && node.stopped === undefined)
-  const asked = others.filter(node => !missing.has(node.id)).slice(0, PEERS_ASKED_MAX)
-  const hosts = [own, ...asked].flatMap(node => node?.address ?? [])
+  const peers = others.filter(node => !missing.has(node.id)).slice(0, PEERS_ASKED_MAX)
+  const hosts = [own, ...peers].flatMap(node => node?.address ?? [])
   const [
     freeDisk,
     directory,
@@ -68,19 +64,19 @@ export const collectFindings = async (
       ...(own === undefined ? [] : [{ what: 'peers', address: own.peerAddress }]),
       ...(own?.apiAddress == null ? [] : [{ what: 'the API', address: own.apiAddress }]),
     ]),
-    // Just after a join, no persistent connection may be open yet. A call opens one.
-    clocksOf(deps, asked.length > 0 ? asked : others.slice(0, PEERS_ASKED_MAX), signal),
-    replicasOf(deps, state, asked, signal),
-    viewsOf(deps, asked, signal),
-    findLowDisks(deps, call, own === undefined ? asked : [own, ...asked]),
+    // Just after a join, no persistent connection may be open yet. The call then opens one.
+    fetchSkews(deps, peers.length > 0 ? peers : others.slice(0, PEERS_ASKED_MAX), signal),
+    compareReplicas(deps, state, peers, signal),
+    fetchViews(deps, peers, signal),
+    findLowDisks(deps, call, own === undefined ? peers : [own, ...peers]),
     findSiteProblems(state, deps),
   ])
   return {
     hasQuorum: status.hasQuorum,
     leader: status.leader === null ? null : nameOfNode(state, status.leader),
     voters: status.voters.map(id => nameOfNode(state, id)),
-    toleratesCount: failureTolerance(picture),
-    criticalRegion: criticalRegionOf(picture),
+    toleratesCount: failureTolerance(view),
+    criticalRegion: criticalRegionOf(view),
     members: [...state.nodes.values()].filter(node => node.state !== 'left').length,
     dead: [...state.nodes.values()].filter(node => node.state === 'dead').map(node => node.name),
     stopped: living.filter(node => node.stopped !== undefined).map(node => node.name),
@@ -92,7 +88,7 @@ export const collectFindings = async (
     freeDisk,
     lowDisks,
     diskProblems: living.flatMap(node => {
-      const problem = node.diskProblem ?? diskProblemOf(picture.members.get(node.id))
+      const problem = node.diskProblem ?? diskProblemOf(view.members.get(node.id))
       return problem === null ? [] : [{ node: node.name, problem }]
     }),
     network: {
@@ -118,57 +114,60 @@ const protocolsOf = (state: State): Findings['protocols'] =>
     .filter(node => node.state !== 'left')
     .map(node => ({ node: node.name, protocol: protocolOf(node) }))
 
-/** The answers that arrive in time. Another check names the peers without a connection. */
-const answersOf = async <Answer>(
-  {
-    clock,
-    signal,
-    timeoutMs,
-  }: { readonly clock: Clock; readonly signal: AbortSignal; readonly timeoutMs: number },
-  asked: readonly Peer[],
-  ask: (peer: Peer, signal: AbortSignal) => Promise<Answer>,
-): Promise<readonly Answer[]> => {
-  const answers = await Promise.all(
-    asked.map(async peer => {
+type CallOptions = { readonly clock: Clock; readonly signal: AbortSignal; readonly timeoutMs: number }
+
+/** Calls all peers, and returns the responses that arrive in time. A separate check reports unreachable peers. */
+const callPeers = async <Result>(
+  { clock, signal, timeoutMs }: CallOptions,
+  peers: readonly Peer[],
+  request: (peer: Peer, signal: AbortSignal) => Promise<Result>,
+): Promise<readonly Result[]> => {
+  const results = await Promise.all(
+    peers.map(async peer => {
       try {
-        return [await within(clock, timeoutMs, deadline => ask(peer, AbortSignal.any([deadline, signal])))]
+        return [
+          await within(clock, timeoutMs, deadline => request(peer, AbortSignal.any([deadline, signal]))),
+        ]
       } catch {
         return []
       }
     }),
   )
-  return answers.flat()
+  return results.flat()
 }
 
-const clocksOf = (
+const fetchSkews = (
   deps: FindingsDeps,
-  asked: readonly Peer[],
+  peers: readonly Peer[],
   signal: AbortSignal,
 ): Promise<Findings['clocks']> =>
-  answersOf({ clock: deps.clock, signal, timeoutMs: PEER_TIMEOUT_MS }, asked, async (peer, deadline) => {
+  callPeers({ clock: deps.clock, signal, timeoutMs: PEER_TIMEOUT_MS }, peers, async (peer, deadline) => {
     let best = { tookMs: Number.POSITIVE_INFINITY, aheadMs: 0 }
     for (let tries = 0; tries < CLOCK_TRIES; tries++) {
       const [sentAtMs, startedMs] = [deps.clock.wallMs(), deps.clock.monotonicMs()]
       const theirsMs = await deps.peers.wallMs(peer, deadline)
       const tookMs = deps.clock.monotonicMs() - startedMs
-      // The peer answered about halfway between the two times.
+      // Assumes that the peer read its clock halfway through the round trip.
       const aheadMs = theirsMs - (sentAtMs + deps.clock.wallMs()) / 2
       if (tookMs < best.tookMs) best = { tookMs, aheadMs }
     }
     return { node: peer.name, aheadMs: best.aheadMs }
   })
 
-/** New entries may arrive meanwhile, so the digests are compared with this node's state before and after. */
-const replicasOf = async (
+/**
+ * Compares state digests with the peers. New entries may arrive meanwhile, so this node's digest is taken both before
+ * and after.
+ */
+const compareReplicas = async (
   deps: FindingsDeps,
   state: State,
-  asked: readonly Peer[],
+  peers: readonly Peer[],
   signal: AbortSignal,
 ): Promise<Findings['replicas']> => {
   const options = { clock: deps.clock, signal, timeoutMs: PEER_TIMEOUT_MS }
   const [before, theirs] = await Promise.all([
     stateDigest(state, deps.clock),
-    answersOf(options, asked, async (peer, deadline) => ({
+    callPeers(options, peers, async (peer, deadline) => ({
       node: peer.name,
       ...(await deps.peers.digest(peer, deadline)),
     })),
@@ -180,16 +179,16 @@ const replicasOf = async (
   })
 }
 
-/** How this node and its peers reach all others. */
-const viewsOf = async (
+/** Fetches the connectivity reports of this node and its peers. */
+const fetchViews = async (
   deps: FindingsDeps,
-  asked: readonly Peer[],
+  peers: readonly Peer[],
   signal: AbortSignal,
 ): Promise<readonly NodeConnectivity[]> => {
   const options = { clock: deps.clock, signal, timeoutMs: SURVEY_TIMEOUT_MS }
   const [own, theirs] = await Promise.all([
     deps.survey(),
-    answersOf(options, asked, async (peer, deadline) => ({
+    callPeers(options, peers, async (peer, deadline) => ({
       from: peer.name,
       ...(await deps.peers.survey(peer, deadline)),
     })),

@@ -1,4 +1,4 @@
-/** Checks of this machine: its disk and its open ports. Every check has a deadline. */
+/** The doctor's probes of this machine: its disk and its open ports. Every probe has a timeout. */
 import { open, rm, stat, statfs } from 'node:fs/promises'
 import { createConnection } from 'node:net'
 import { join } from 'node:path'
@@ -9,7 +9,7 @@ const ENGINE_PORT = 2375
 const PORT_TIMEOUT_MS = 300
 const SYNC_TRIES = 5
 const SYNC_BYTES = 4_096
-/** For a stalled disk. The writes until then count. */
+/** Bounds the measurement on a stalled disk. The writes completed until then are used. */
 const SYNC_MS_MAX = 3_000
 
 export const readFreeSpace = async (path: string): Promise<Findings['freeDisk']> => {
@@ -22,7 +22,7 @@ export const readMode = async (path: string): Promise<Findings['dataDirectory']>
   return found === null ? null : { path, mode: found.mode }
 }
 
-/** Times several small synchronous writes. Null: the directory is not writable. */
+/** Times several small fsynced writes. Returns null if the directory is not writable. */
 export const measureFsync = async (directory: string, clock: Clock): Promise<Findings['sync']> => {
   const path = join(directory, `doctor-${process.pid}-${Math.round(clock.monotonicMs())}.tmp`)
   const tookMs: number[] = []
@@ -46,14 +46,14 @@ export const measureFsync = async (directory: string, clock: Clock): Promise<Fin
   return { usualMs: sorted[sorted.length >> 1] ?? 0, worstMs: sorted.at(-1) ?? 0 }
 }
 
-/** The addresses where a container engine takes commands without authentication. */
+/** Returns the addresses at which a container engine accepts commands without authentication. */
 export const findOpenEngines = async (hosts: readonly string[]): Promise<readonly string[]> => {
   const unique = [...new Set(hosts)]
   const open = await Promise.all(unique.map(host => isOpen(host, ENGINE_PORT)))
   return unique.filter((_, position) => open[position]).map(host => `${host}:${ENGINE_PORT}`)
 }
 
-/** Whether each address (`host:port`) takes connections from here. */
+/** Checks whether each `host:port` accepts connections from this machine. */
 export const probeListeners = (
   addresses: readonly { readonly what: string; readonly address: string }[],
 ): Promise<Findings['listening']> =>
@@ -67,9 +67,9 @@ export const probeListeners = (
 const isOpen = (host: string, port: number): Promise<boolean> =>
   new Promise(resolve => {
     const probe = createConnection({ host, port, timeout: PORT_TIMEOUT_MS })
-    const settle = (isTaken: boolean): void => {
+    const settle = (isAccepted: boolean): void => {
       probe.destroy()
-      resolve(isTaken)
+      resolve(isAccepted)
     }
     probe.once('connect', () => settle(true))
     probe.once('timeout', () => settle(false))

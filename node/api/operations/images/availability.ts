@@ -1,4 +1,7 @@
-/** Refuses a change that would replace pods with ones whose built image no node has. No registry could supply it. */
+/**
+ * Rejects an update to an image that was built in the cluster and that no node has any more. No registry could supply
+ * it.
+ */
 import type { Node, WorkloadSpec } from '../../../../scheduler/index.ts'
 import { conflict } from '../../../diagnostics/errors.ts'
 import { imageNamed, isBuilt } from '../../../images/names.ts'
@@ -8,11 +11,14 @@ import { engineNodes } from './engines.ts'
 
 export type AvailabilityDeps = Pick<OperationDeps, 'clock' | 'gateway' | 'images' | 'node' | 'peers'>
 
-const ANSWER_MS_MAX = 8_000
-/** As many as a node asks for a copy. */
-const ASKED_MAX = 64
+const TIMEOUT_MS = 8_000
+/** The same limit as when a node asks its peers for a copy of an image. */
+const PEERS_MAX = 64
 
-/** `id`: what a container pins. A node that does not answer cannot send a copy either. */
+/**
+ * Whether any node has the image. `id` is the digest that the container pins. An unreachable node does not count,
+ * because it could not send a copy.
+ */
 export const isAvailable = async (
   deps: AvailabilityDeps,
   image: string,
@@ -21,7 +27,7 @@ export const isAvailable = async (
   const { clock, gateway, images, node: self, peers } = deps
   const digest = id ?? null
   const has = (node: Node): Promise<void> =>
-    within(clock, ANSWER_MS_MAX, async signal => {
+    within(clock, TIMEOUT_MS, async signal => {
       const found =
         node.id === self.id
           ? await images?.find(image, digest)
@@ -29,7 +35,7 @@ export const isAvailable = async (
       if (!found?.id) throw new Error(`${node.name} lacks ${image}`)
     })
   const anyHas = (nodes: readonly Node[]): Promise<boolean> =>
-    Promise.any(nodes.slice(0, ASKED_MAX).map(has)).then(
+    Promise.any(nodes.slice(0, PEERS_MAX).map(has)).then(
       () => true,
       () => false,
     )
@@ -40,23 +46,23 @@ export const isAvailable = async (
   return (await anyHas(likely)) || anyHas(other)
 }
 
-/** Checks the images that `next` adds to `present`. Throws E_CONFLICT. */
+/** Checks the images that `next` adds to `current`. Throws E_CONFLICT. */
 export const checkImagesExist = async (
   deps: AvailabilityDeps,
-  present: WorkloadSpec | null | undefined,
+  current: WorkloadSpec | null | undefined,
   next: WorkloadSpec,
 ): Promise<void> => {
-  if (!present) return
+  if (!current) return
   for (const { image, imageDigest } of next.pod.containers) {
     if (image === null || !isBuilt(deps.gateway.state(), image, imageDigest)) continue
-    if (present.pod.containers.some(each => each.image === image && each.imageDigest === imageDigest))
+    if (current.pod.containers.some(each => each.image === image && each.imageDigest === imageDigest))
       continue
     if (await isAvailable(deps, image, imageDigest)) continue
     throw conflict({
-      message: `no node has the image ${image}, so ${present.name} stays as it is`,
-      why: 'it was built in the cluster and has been removed since, or the nodes that have it do not answer',
+      message: `no node has the image ${image}, so ${current.name} stays as it is`,
+      why: 'it was built in the cluster and has since been removed, or the nodes that have it are unreachable',
       try: 'build it again: tutti apply with the files of that version. tutti images lists what is left',
-      facts: { workload: present.name, image },
+      facts: { workload: current.name, image },
     })
   }
 }

@@ -1,20 +1,23 @@
-/** Writes into a spec which image each name means, so that all nodes run the same one for as long as the name stays. */
+/** Pins image names to digests in a spec, so that all nodes run the same image for as long as the name is unchanged. */
 import type { ContainerSpec, State, WorkloadSpec } from '../../../../scheduler/index.ts'
 import { imageNamed, isBuilt } from '../../../images/names.ts'
 import type { ApiDeps } from '../../deps.ts'
 import { type AvailabilityDeps, checkImagesExist, isAvailable } from './availability.ts'
 
 type Digests = Awaited<ReturnType<NonNullable<ApiDeps['findDigests']>>> & {
-  /** By image: what replaces the digest of the present spec. */
+  /** New digests for rebuilt images, by image name. They replace the digests in the current spec. */
   readonly rebuilt?: ReadonlyMap<string, string>
 }
 
 type DigestDeps = AvailabilityDeps & Pick<ApiDeps, 'findDigests'>
 
-/** Nothing was asked, or nobody can be. */
+/** The result when no lookup was needed or possible. */
 export const NO_DIGESTS: Digests = { found: new Map(), unknown: new Map() }
 
-/** Not with a pull policy: it asks its registry at each start, or takes what each node has. A name may hold a digest itself. */
+/**
+ * Whether Tutti pins the container's image. It does not if the name contains a digest, or if there is a pull policy,
+ * which pulls at each start or uses each node's local image.
+ */
 const isPinned = ({ image, pullPolicy }: ContainerSpec): boolean =>
   image !== null && pullPolicy === undefined && !image.includes('@')
 
@@ -33,61 +36,70 @@ const withDigestsBy = (
   return isChanged ? { ...spec, pod: { ...spec.pod, containers } } : spec
 }
 
-/** The digest that the client asks for. Who edits what it has read leaves the digest of the former image behind. */
-const askedDigest = (asked: ContainerSpec, present: WorkloadSpec | null): string | undefined => {
-  const isLeftOver = present?.pod.containers.some(
+/**
+ * Returns the digest that the client requests. Ignores a leftover digest from a client that read the spec and changed
+ * only the image or pull policy.
+ */
+const clientDigest = (desired: ContainerSpec, current: WorkloadSpec | null): string | undefined => {
+  const isLeftOver = current?.pod.containers.some(
     ({ image, pullPolicy, imageDigest }) =>
-      imageDigest === asked.imageDigest && (image !== asked.image || pullPolicy !== asked.pullPolicy),
+      imageDigest === desired.imageDigest && (image !== desired.image || pullPolicy !== desired.pullPolicy),
   )
-  return isLeftOver === true ? undefined : asked.imageDigest
+  return isLeftOver === true ? undefined : desired.imageDigest
 }
 
 export const withoutDigests = (spec: WorkloadSpec): WorkloadSpec => withDigestsBy(spec, () => null)
 
-/** An image that the present spec names keeps its digest, or goes on without: only a new name, or a restart, asks for one. */
+/**
+ * Pins the images of a spec. An image in the current spec keeps its digest, or stays unpinned: only a new name or a
+ * restart resolves one.
+ */
 export const withDigests = (
-  asked: WorkloadSpec,
-  present: WorkloadSpec | null,
+  desired: WorkloadSpec,
+  current: WorkloadSpec | null,
   { found, rebuilt }: Digests,
 ): WorkloadSpec => {
   const known = new Map(
-    present?.pod.containers.filter(isPinned).map(({ image, imageDigest }) => [image, imageDigest]),
+    current?.pod.containers.filter(isPinned).map(({ image, imageDigest }) => [image, imageDigest]),
   )
-  return withDigestsBy(asked, container => {
+  return withDigestsBy(desired, container => {
     const { image } = container
-    const digest = askedDigest(container, present)
+    const digest = clientDigest(container, current)
     if (digest !== undefined || image === null || !isPinned(container)) return digest
     return rebuilt?.get(image) ?? (known.has(image) ? known.get(image) : found.get(image))
   })
 }
 
-/** For a restart: what was found out replaces what the spec had. */
+/** Replaces the spec's digests with newly resolved ones, for a restart. */
 export const withNewDigests = (spec: WorkloadSpec, { found }: Digests): WorkloadSpec =>
   withDigestsBy(spec, ({ image, imageDigest }) =>
     image !== null && found.has(image) ? found.get(image) : imageDigest,
   )
 
-/** Asks for the images that the present spec does not name. Throws E_CONFLICT for a built one that no node has. */
+/**
+ * Resolves the images that the current spec does not have. Throws E_CONFLICT for a cluster-built image that no node
+ * has.
+ */
 export const resolveDigests = async (
   deps: DigestDeps,
-  asked: WorkloadSpec,
-  present: WorkloadSpec | null,
+  desired: WorkloadSpec,
+  current: WorkloadSpec | null,
   state: State,
 ): Promise<Digests> => {
-  const found = await findNewDigests(deps, asked, present, state)
-  const digests = { ...found, rebuilt: await findRebuilt(deps, present, state) }
-  await checkImagesExist(deps, present, withDigests(asked, present, digests))
+  const found = await findNewDigests(deps, desired, current, state)
+  const digests = { ...found, rebuilt: await findRebuilt(deps, current, state) }
+  await checkImagesExist(deps, current, withDigests(desired, current, digests))
   return digests
 }
 
-/** A pinned image that has been lost and built again has another ID. */
+/** Finds pinned images that were lost and then rebuilt, and so have a new ID. */
 const findRebuilt = async (
   deps: DigestDeps,
-  present: WorkloadSpec | null,
+  current: WorkloadSpec | null,
   state: State,
 ): Promise<ReadonlyMap<string, string>> => {
   const rebuilt = new Map<string, string>()
-  for (const { image, imageDigest } of present?.pod.containers ?? []) {
+  for (const { image, imageDigest } of current?.pod.containers ?? []) {
     const named = image === null ? null : imageNamed(state, image)
     if (image === null || named === null || imageDigest === undefined || named.id === imageDigest) continue
     if (!isBuilt(state, image, imageDigest) || (await isAvailable(deps, image, imageDigest))) continue
@@ -98,23 +110,23 @@ const findRebuilt = async (
 
 const findNewDigests = async (
   { findDigests }: Pick<ApiDeps, 'findDigests'>,
-  asked: WorkloadSpec,
-  present: WorkloadSpec | null,
+  desired: WorkloadSpec,
+  current: WorkloadSpec | null,
   state: State,
 ): Promise<Digests> => {
-  const known = new Set(present?.pod.containers.filter(isPinned).map(({ image }) => image))
-  const unknown = asked.pod.containers.filter(
-    each => isPinned(each) && !known.has(each.image) && askedDigest(each, present) === undefined,
+  const known = new Set(current?.pod.containers.filter(isPinned).map(({ image }) => image))
+  const unknown = desired.pod.containers.filter(
+    each => isPinned(each) && !known.has(each.image) && clientDigest(each, current) === undefined,
   )
   if (unknown.length === 0) return NO_DIGESTS
   const built = builtAmong(unknown, state)
   const others = unknown.filter(({ image }) => !built.has(image ?? ''))
   if (others.length === 0 || findDigests === undefined) return { ...NO_DIGESTS, found: built }
-  const digests = await findDigests(asked.name, others)
+  const digests = await findDigests(desired.name, others)
   return { ...digests, found: new Map([...digests.found, ...built]) }
 }
 
-/** What no registry has goes by its id. */
+/** Returns the IDs of images that were built in the cluster. They have no registry digest, so they are pinned by ID. */
 const builtAmong = (containers: readonly ContainerSpec[], state: State): ReadonlyMap<string, string> =>
   new Map(
     containers.flatMap(({ image }) => {
@@ -123,7 +135,9 @@ const builtAmong = (containers: readonly ContainerSpec[], state: State): Readonl
     }),
   )
 
-/** For the client: images of which nodes may run different versions. A single node can't. */
+/**
+ * Returns a warning for each unpinned image, whose version may differ between nodes. A single-node cluster gets none.
+ */
 export const unpinnedNotes = ({ unknown }: Digests, { nodes }: State): readonly string[] => {
   const isAlone = [...nodes.values()].filter(({ state }) => state !== 'left').length < 2
   return isAlone

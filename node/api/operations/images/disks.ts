@@ -1,4 +1,4 @@
-/** Asks nodes for the free space on the disks of their engines. */
+/** Queries nodes for the free disk space of their container engines. */
 import type { Node } from '../../../../scheduler/index.ts'
 import { within } from '../../../peers/connectivity.ts'
 import type { Call, OperationDeps } from '../operation.ts'
@@ -8,23 +8,23 @@ export type DiskDeps = Pick<OperationDeps, 'clock' | 'engine' | 'gateway' | 'ima
 
 export type ImageDisk = { readonly freeBytes: number; readonly totalBytes: number; readonly isLow: boolean }
 
-/** Of Docker's API. Each node answers for itself. */
+/** A path in Tutti's Docker API. Each node reports its own disk. */
 export const DISK_PATH = '/build/disk'
-const ANSWER_MS_MAX = 2_000
+const TIMEOUT_MS = 2_000
 
-/** Null: unknown. The node is of an earlier version or does not answer, or its engine is on another machine. */
+/** Returns null if the space is unknown: the node is too old or unreachable, or its engine is on another machine. */
 export const fetchImageDisk = async (deps: DiskDeps, call: Call, node: Node): Promise<ImageDisk | null> => {
   if (node.id === deps.node.id) return (await deps.images?.measureDisk?.()) ?? null
-  const answer = await within(deps.clock, ANSWER_MS_MAX, deadline =>
+  const response = await within(deps.clock, TIMEOUT_MS, deadline =>
     callEngine(deps, { ...call, signal: AbortSignal.any([deadline, call.signal]) }, node, {
       method: 'GET',
       path: DISK_PATH,
     }),
   ).catch(() => null)
-  return answer?.status === 200 ? (answer.document as ImageDisk | null) : null
+  return response?.status === 200 ? (response.document as ImageDisk | null) : null
 }
 
-/** For the doctor: the nodes with little space for images, among those that are asked. */
+/** Returns those of the given nodes that are low on disk space for images, for `tutti doctor`. */
 export const findLowDisks = async (
   deps: DiskDeps,
   call: Call,

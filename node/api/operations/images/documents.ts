@@ -1,12 +1,15 @@
-/** Images as all nodes see them: the names that engines show, corrected by those that the cluster knows. Pure. */
+/**
+ * The cluster-wide view of images: merges what the engines list, and corrects their tags with the image names in the
+ * cluster state. Pure.
+ */
+import { type NamedImage, familiarName, imageNamed, namedImages } from '../../../images/names.ts'
 import type { State } from '../../../../scheduler/index.ts'
-import { familiarName, imageNamed, type NamedImage, namedImages } from '../../../images/names.ts'
 import { clusterIdOf, digestFor, isCopyName } from '../../../runtime/images/name.ts'
 import { visibleLabels } from './own-labels.ts'
 
 type Labels = Readonly<Record<string, string>>
 
-/** The fields of an engine's documents that are read here. It has more, which stay as they are. */
+/** The fields of an engine's image document that this file reads. Other fields are passed through. */
 export type ImageDocument = {
   readonly Id: string
   readonly ParentId?: string
@@ -19,55 +22,58 @@ export type ImageDocument = {
   readonly Architecture?: string
   readonly SharedSize?: number
   readonly Labels?: Labels | null
-  /** What its containers begin with. Only `docker image inspect` shows it. */
+  /** The default configuration of the image's containers. Only `docker image inspect` shows it. */
   readonly Config?: { readonly Labels?: Labels | null } | null
 }
 
 type Objects = Pick<State, 'objects'>
 
-/** Engines write it for images without a name. */
+/** The placeholders that engines list for an image without a name. */
 export const NO_TAG = '<none>:<none>'
 export const NO_DIGEST = '<none>@<none>'
-/** What Tutti itself keeps in engines. */
+/** Matches Tutti's internal images. */
 const OWN_REPOSITORY = /^tutti\/pod:/
 
-const isOf = ({ Id, RepoDigests }: ImageDocument, { id, digest }: NamedImage): boolean =>
+const matches = ({ Id, RepoDigests }: ImageDocument, { id, digest }: NamedImage): boolean =>
   Id === id || (digest !== null && (RepoDigests ?? []).some(each => each.endsWith(`@${digest}`)))
 
-/** An engine's image as the cluster knows it: a copy has the ID of its original, and its tag is not shown. */
+/** Maps an image that was copied from another node to the ID of its original, and hides the copy's internal tag. */
 export const withClusterId = <Document extends ImageDocument>(image: Document): Document => {
   const { Id, RepoTags, RepoDigests } = image
   if (!RepoTags?.some(isCopyName)) return image
-  const shown = (names: ImageDocument['RepoTags']): readonly string[] =>
+  const visible = (names: ImageDocument['RepoTags']): readonly string[] =>
     (names ?? []).filter(name => !isCopyName(name))
   return {
     ...image,
     Id: clusterIdOf(Id, RepoTags),
-    RepoTags: shown(RepoTags),
-    RepoDigests: shown(RepoDigests),
+    RepoTags: visible(RepoTags),
+    RepoDigests: visible(RepoDigests),
   }
 }
 
 const withoutNone = (names: ImageDocument['RepoTags']): readonly string[] =>
   (names ?? []).filter(name => name !== NO_TAG && name !== NO_DIGEST)
 
-/** Those that its engine shows, right or not. */
+/** Returns the tags that the engine lists, which may be outdated. */
 export const namesIn = ({ RepoTags }: ImageDocument): readonly string[] => withoutNone(RepoTags)
 
-/** Without names that mean another image by now, and with those that its engine doesn't know. */
+/**
+ * Returns the image's tags: drops those that now refer to another image, and adds the cluster's names that the engine
+ * lacks.
+ */
 const tagsOf = (state: Objects, image: ImageDocument, named: readonly NamedImage[]): readonly string[] => {
-  const shown = namesIn(image).filter(tag => {
-    const meant = imageNamed(state, tag)
-    return meant === null || isOf(image, meant)
+  const visible = namesIn(image).filter(tag => {
+    const target = imageNamed(state, tag)
+    return target === null || matches(image, target)
   })
-  const given = named.filter(each => isOf(image, each)).map(({ name }) => name)
-  return [...new Set([...shown, ...given])].sort()
+  const given = named.filter(each => matches(image, each)).map(({ name }) => name)
+  return [...new Set([...visible, ...given])].sort()
 }
 
 export const isOwnImage = ({ RepoTags }: ImageDocument): boolean =>
   (RepoTags ?? []).some(tag => OWN_REPOSITORY.test(tag))
 
-/** One image as `inspect` shows it. */
+/** Returns an image as `docker image inspect` shows it. */
 export const inspectedImage = <Document extends ImageDocument>(
   state: Objects,
   image: Document,
@@ -78,8 +84,8 @@ export const inspectedImage = <Document extends ImageDocument>(
 })
 
 /**
- * Each image once, however many nodes have it. The newest comes first. Of a name that nobody has given through the cluster, engines may have
- * several images. It means that of the first list.
+ * Merges the engines' lists into one without duplicates, newest first. A tag that was not set through the cluster may
+ * refer to different images on different engines; the first list then wins.
  */
 export const mergedImages = (
   state: Objects,
@@ -87,13 +93,13 @@ export const mergedImages = (
 ): readonly ImageDocument[] => {
   const merged = new Map<string, ImageDocument>()
   const named = namedImages(state)
-  const meant = new Map<string, string>()
+  const target = new Map<string, string>()
   for (const image of lists.flat().map(withClusterId)) {
     if (isOwnImage(image)) continue
     const known = merged.get(image.Id)
     const digests = [...withoutNone(known?.RepoDigests), ...withoutNone(image.RepoDigests)]
-    const own = tagsOf(state, image, named).filter(tag => (meant.get(tag) ?? image.Id) === image.Id)
-    for (const tag of own) meant.set(tag, image.Id)
+    const own = tagsOf(state, image, named).filter(tag => (target.get(tag) ?? image.Id) === image.Id)
+    for (const tag of own) target.set(tag, image.Id)
     const tags = [...(known?.RepoTags ?? []), ...own]
     const containers = [known?.Containers, image.Containers].filter(count => (count ?? -1) >= 0)
     merged.set(image.Id, {
@@ -108,14 +114,20 @@ export const mergedImages = (
   return [...merged.values()].sort((a, b) => Number(b.Created) - Number(a.Created))
 }
 
-/** What makes all nodes run this very image: its digest in the registry of the name, or else its id. */
+/**
+ * Returns the reference that makes all nodes run exactly this image: its digest in the name's registry, or else its ID.
+ */
 export const pinOf = (state: Objects, name: string, image: ImageDocument): string => {
   const named = imageNamed(state, name)
-  // containerd's image store shows a digest for a built image, too.
-  const digest = named !== null && isOf(image, named) ? (named.digest ?? named.id) : null
+  // The cluster's record takes precedence, because containerd's image store also reports a digest for a locally built
+  // image.
+  const digest = named !== null && matches(image, named) ? (named.digest ?? named.id) : null
   return digest ?? digestFor(familiarName(name), image.RepoDigests ?? []) ?? image.Id
 }
 
-/** No name leads to it. Another image that has the same name on another node is no reason to lose it. */
+/**
+ * Whether no tag refers to the image. An image does not become dangling because another node's engine uses its tag for
+ * a different image.
+ */
 export const isDangling = (state: Objects, image: ImageDocument): boolean =>
   tagsOf(state, image, namedImages(state)).length === 0

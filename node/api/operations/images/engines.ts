@@ -1,6 +1,6 @@
 /**
- * Asks the container engines of all nodes: each has only some of the cluster's images. Engines speak Docker's API, and each node answers for
- * its own one when another node asks.
+ * Sends Docker API requests to the container engines of all nodes, because each has only some of the cluster's images.
+ * A request for another node's engine is forwarded to that node.
  */
 import type { Node, State } from '../../../../scheduler/index.ts'
 import { Failure, invalid, messageOf } from '../../../diagnostics/errors.ts'
@@ -11,25 +11,25 @@ import { type ImageDocument, withClusterId } from './documents.ts'
 
 export type EngineCall = {
   readonly method: string
-  /** Without the version: `/images/json`. */
+  /** The path without the version prefix, such as `/images/json`. */
   readonly path: string
   readonly parameters?: Readonly<Record<string, readonly string[]>>
-  /** Of the API, as the client speaks it: `1.41`. Absent: the newest. */
+  /** The client's Docker API version, such as `1.41`. Defaults to the newest. */
   readonly version?: string
-  /** For the engine of this node. */
+  /** Headers, which are sent only to this node's own engine. */
   readonly headers?: Readonly<Record<string, string>>
 }
 
 export type NodeResponse = {
   readonly node: Node
   readonly status: number
-  /** Parsed; null: it is no JSON. */
+  /** The parsed body, or null if it is not JSON. */
   readonly document: unknown
 }
 
 type Deps = Pick<OperationDeps, 'engine' | 'gateway' | 'node' | 'peers'>
 
-/** Those that can be asked now. This node comes first. */
+/** Returns the live nodes that have an engine, this node first. */
 export const engineNodes = ({ node: self, gateway }: Pick<Deps, 'gateway' | 'node'>): readonly Node[] =>
   [...gateway.state().nodes.values()]
     .filter(node => node.state === 'alive' && node.runtime === 'docker')
@@ -38,19 +38,19 @@ export const engineNodes = ({ node: self, gateway }: Pick<Deps, 'gateway' | 'nod
 export const noEngine = ({ nodes }: State, what: string): Failure => {
   const hasDead = [...nodes.values()].some(({ state, runtime }) => state !== 'left' && runtime === 'docker')
   return new Failure(hasDead ? 'E_UNREACHABLE' : 'E_INVALID', {
-    message: `${what} takes a container engine`,
+    message: `${what} requires a container engine`,
     why: hasDead ? 'no node with one is alive' : 'no node of the cluster has one',
     try: hasDead ? 'tutti nodes' : 'install Docker or Podman on a node and restart Tutti there',
   })
 }
 
-/** Throws E_INVALID when this node runs commands without an engine. */
+/** Returns this node's engine. Throws E_INVALID if the node runs host commands without an engine. */
 export const localEngine = ({ engine, node }: Pick<Deps, 'engine' | 'node'>, what: string): EngineProxy => {
   if (engine !== undefined) return engine
   throw invalid({
-    message: `${what} takes a container engine`,
-    why: `node ${node.name} has none, and runs commands of its machine`,
-    try: 'ask for a container on a node with an engine',
+    message: `${what} requires a container engine`,
+    why: `node ${node.name} has none, and runs only host commands`,
+    try: 'use a container on a node with an engine',
   })
 }
 
@@ -61,12 +61,15 @@ export const queryOf = (parameters: EngineCall['parameters'] = {}): string => {
   return pairs.length === 0 ? '' : `?${new URLSearchParams(pairs)}`
 }
 
-/** Nodes of the release before this one refuse newer versions in a path. The header has the client's own. */
+/**
+ * Nodes of the previous release reject newer API versions in the path, so the client's real version travels in
+ * `PEER_HEADER`.
+ */
 const PEER_MINOR_MAX = 41
 export const PEER_HEADER = 'tutti-docker-version'
 const VERSION_PREFIX = /^\/v(\d+\.(\d+))(?=\/)/
 
-/** A request of Docker's API as another node gets it. */
+/** Rewrites a Docker API request for forwarding to another node. */
 export const forPeer = <Request extends Pick<ApiRequest, 'path' | 'headers'>>(request: Request): Request => {
   const [, version, minor] = VERSION_PREFIX.exec(request.path) ?? []
   if (version === undefined || Number(minor) <= PEER_MINOR_MAX) return request
@@ -77,7 +80,7 @@ export const forPeer = <Request extends Pick<ApiRequest, 'path' | 'headers'>>(re
   }
 }
 
-/** Throws E_UNREACHABLE, or E_RUNTIME_UNAVAILABLE. */
+/** Calls one node's engine. Throws E_UNREACHABLE or E_RUNTIME_UNAVAILABLE. */
 export const callEngine = async (
   deps: Deps,
   { caller, requestId, signal }: Call,
@@ -87,9 +90,9 @@ export const callEngine = async (
   if (node.id === deps.node.id) {
     const engine = localEngine(deps, 'this request')
     const own = version === undefined ? {} : { version }
-    const question = { method, path: `${path}${queryOf(parameters)}`, ...own, headers, signal }
-    const answer = await engine.ask(question)
-    return { node, status: answer.status, document: await documentOf(answer.body) }
+    const query = { method, path: `${path}${queryOf(parameters)}`, ...own, headers, signal }
+    const response = await engine.ask(query)
+    return { node, status: response.status, document: await readDocument(response.body) }
   }
   const request = {
     method,
@@ -103,24 +106,21 @@ export const callEngine = async (
     async *bytes() {},
   }
   const reply = await deps.peers.forward(node, forPeer(request))
-  if ('connect' in reply) throw new Failure('E_INTERNAL', `${path} is no connection`)
+  if ('connect' in reply) throw new Failure('E_INTERNAL', `${path} unexpectedly upgraded the connection`)
   const { body, status } = reply
-  return { node, status, document: await documentOf(isPieces(body) ? body : [body]) }
+  const chunks = typeof body === 'string' || body instanceof Uint8Array ? [body] : body
+  return { node, status, document: await readDocument(chunks) }
 }
 
-const isPieces = (
-  body: string | Uint8Array | AsyncIterable<string | Uint8Array>,
-): body is AsyncIterable<string | Uint8Array> => typeof body === 'object' && Symbol.asyncIterator in body
+type Chunks = AsyncIterable<string | Uint8Array> | Iterable<string | Uint8Array>
 
-type Pieces = AsyncIterable<string | Uint8Array> | Iterable<string | Uint8Array>
-
-export const readText = async (body: Pieces): Promise<string> => {
-  const pieces: Uint8Array[] = []
-  for await (const piece of body) pieces.push(Buffer.from(piece))
-  return Buffer.concat(pieces).toString()
+export const readText = async (body: Chunks): Promise<string> => {
+  const chunks: Uint8Array[] = []
+  for await (const chunk of body) chunks.push(Buffer.from(chunk))
+  return Buffer.concat(chunks).toString()
 }
 
-const documentOf = async (body: Pieces): Promise<unknown> => {
+const readDocument = async (body: Chunks): Promise<unknown> => {
   const text = await readText(body)
   try {
     return JSON.parse(text)
@@ -129,30 +129,30 @@ const documentOf = async (body: Pieces): Promise<unknown> => {
   }
 }
 
-/** What all nodes answer that do. Throws when none does. */
+/** Calls the engines of all given nodes, and returns the responses that arrive. Throws if no node responds. */
 export const callEngines = async (
   deps: Deps,
   call: Call,
-  question: EngineCall,
+  query: EngineCall,
   nodes: readonly Node[] = engineNodes(deps),
 ): Promise<readonly NodeResponse[]> => {
   if (nodes.length === 0) throw noEngine(deps.gateway.state(), 'this request')
-  const settled = await Promise.allSettled(nodes.map(node => callEngine(deps, call, node, question)))
-  const answers = settled.flatMap(each => (each.status === 'fulfilled' ? [each.value] : []))
+  const settled = await Promise.allSettled(nodes.map(node => callEngine(deps, call, node, query)))
+  const responses = settled.flatMap(each => (each.status === 'fulfilled' ? [each.value] : []))
   const [failed] = settled.flatMap(each => (each.status === 'rejected' ? [each.reason] : []))
-  if (answers.length > 0 || failed === undefined) return answers
+  if (responses.length > 0 || failed === undefined) return responses
   throw failed instanceof Failure ? failed : new Failure('E_INTERNAL', messageOf(failed), { cause: failed })
 }
 
-/** The message of an engine's refusal. */
+/** Returns the message of an engine's error response. */
 export const engineError = ({ document }: Pick<NodeResponse, 'document'>): string => {
   const { message } = (document ?? {}) as { readonly message?: unknown }
   return typeof message === 'string' ? message : 'the engine gives no reason'
 }
 
-/** Of an answer to `GET /images/json`. Throws what the engine refuses. */
-export const imagesIn = (answer: NodeResponse): readonly ImageDocument[] => {
-  if (answer.status === 200 && Array.isArray(answer.document)) return answer.document.map(withClusterId)
-  const code = answer.status === 400 ? 'E_INVALID' : 'E_RUNTIME_UNAVAILABLE'
-  throw new Failure(code, engineError(answer))
+/** Returns the images in a response to `GET /images/json`. Throws if the response is an error. */
+export const imagesIn = (response: NodeResponse): readonly ImageDocument[] => {
+  if (response.status === 200 && Array.isArray(response.document)) return response.document.map(withClusterId)
+  const code = response.status === 400 ? 'E_INVALID' : 'E_RUNTIME_UNAVAILABLE'
+  throw new Failure(code, engineError(response))
 }

@@ -1,4 +1,4 @@
-/** Images: those of all nodes, and what each name means in the whole cluster. */
+/** Image operations: lists the images of all nodes, and maintains the cluster-wide mapping from names to images. */
 import { hashText } from '../../../../scheduler/index.ts'
 import {
   familiarName,
@@ -29,7 +29,7 @@ import { buildInventory } from './inventory.ts'
 import { checkOwnNames, visibleImages } from './ownership.ts'
 
 type ImageQuery = Pick<EngineCall, 'parameters' | 'version' | 'headers'> & {
-  /** Another node has passed the question on. */
+  /** True if another node forwarded the request, so that only this node's engine is queried. */
   readonly isOfThisNode?: boolean
 }
 
@@ -37,15 +37,18 @@ type ImageEvent = { readonly action: string; readonly name: string; readonly id:
 
 export const imageOperations = (deps: OperationDeps) => {
   const { gateway } = deps
-  /** One request may run several transactions. With the same id, the log would take the second for a retry of the first. */
+  /**
+   * Derives a request id per transaction. With the same id, the log would treat a request's second transaction as a
+   * retry of its first.
+   */
   const callFor = (call: Call, what: string): Call => ({
     ...call,
     requestId: `${call.requestId}.${hashText(what, 0)}`,
   })
 
   /**
-   * `next`: the names that change, with their new images. Writes a tombstone for each built image that loses its name while a version of a
-   * workload pins it, and removes the tombstones that none pins any more.
+   * `next` maps the names that change to their new images. Writes a tombstone for each built image that loses its name
+   * while a workload version pins it, and removes the tombstones that no version pins any more.
    */
   const updateTombstones = async (
     call: Call,
@@ -72,28 +75,28 @@ export const imageOperations = (deps: OperationDeps) => {
   }
 
   return {
-    /** For people. Empty in a cluster without engines. */
+    /** Lists the images for `tutti images`. Empty in a cluster without engines. */
     inventory: operation('list images', VIEWER, async call => {
-      const question = { method: 'GET', path: '/images/json', parameters: { digests: ['1'] } }
-      const answers = engineNodes(deps).length === 0 ? [] : await callEngines(deps, call, question)
+      const query = { method: 'GET', path: '/images/json', parameters: { digests: ['1'] } }
+      const responses = engineNodes(deps).length === 0 ? [] : await callEngines(deps, call, query)
       return buildInventory(
         gateway.state(),
         call.caller,
-        answers.filter(({ status }) => status === 200),
+        responses.filter(({ status }) => status === 200),
       )
     }),
     /**
-     * Those of all nodes that answer, each once, the newest first. A tenant gets its own. `parameters`: as an engine takes them. Throws E_INVALID when no node has an
-     * engine.
+     * Lists the images of all reachable nodes, without duplicates and newest first. A caller bound to a namespace sees
+     * only its own. `parameters` are passed to the engines. Throws E_INVALID if no node has an engine.
      */
-    list: operation('list images', VIEWER, async (call, { isOfThisNode, ...asked }: ImageQuery) => {
+    list: operation('list images', VIEWER, async (call, { isOfThisNode, ...options }: ImageQuery) => {
       const all = engineNodes(deps)
       const nodes = isOfThisNode ? all.filter(({ id }) => id === deps.node.id) : all
-      const question = { method: 'GET', path: '/images/json', ...asked }
-      const answers = await callEngines(deps, call, question, nodes)
-      return visibleImages(call.caller, mergedImages(gateway.state(), answers.map(imagesIn)))
+      const query = { method: 'GET', path: '/images/json', ...options }
+      const responses = await callEngines(deps, call, query, nodes)
+      return visibleImages(call.caller, mergedImages(gateway.state(), responses.map(imagesIn)))
     }),
-    /** Each name means this image from now on, on all nodes. */
+    /** Points each name at its image, on all nodes. */
     name: operation('name images', OPERATOR, async (call, images: readonly NamedImage[]): Promise<void> => {
       const own = callFor(call, images.map(({ name, id }) => `${name} ${id}`).join())
       await transaction(deps, own, async () => {
@@ -106,11 +109,11 @@ export const imageOperations = (deps: OperationDeps) => {
           })
       })
     }),
-    /** What became of an image in an engine, for the audit trail and for those who follow events. */
+    /** Records a change to an image in an engine, for the audit trail and event streams. */
     record: operation('change images', OPERATOR, (call, { action, name, id }: ImageEvent) =>
       recordAuditEvent(deps, call, { action, target: `image/${name}`, detail: id }),
     ),
-    /** Names that nobody has given are left out. */
+    /** Removes image names from the cluster state. Unknown names are ignored. */
     forget: operation('remove names of images', OPERATOR, async (call, names: readonly string[]) => {
       checkOwnNames(call.caller, names)
       const own = callFor(call, names.join())

@@ -1,4 +1,4 @@
-/** Lists each name of an image with the nodes that have it and the workloads that use it. Pure. */
+/** Lists each image name with the nodes that have the image and the workloads that use it. Pure. */
 import type { State } from '../../../../scheduler/index.ts'
 import { type ImageUse, isMeantBy, listImageUses } from '../../../images/names.ts'
 import { isOwn } from '../../requests/access.ts'
@@ -8,24 +8,24 @@ import { imagesIn, type NodeResponse } from './engines.ts'
 import { visibleImages } from './ownership.ts'
 
 export type ImageEntry = {
-  /** Null: it has none, and no workload names it. */
+  /** Null if the image has no name and no workload refers to it. */
   readonly name: string | null
   readonly id: string
   readonly bytes: number
   readonly createdAtMs: number
   readonly nodes: readonly string[]
   readonly workloads: readonly string[]
-  /** Workloads with an earlier version that has the image. */
+  /** The workloads that use the image only in an earlier version, and so need it for a rollback. */
   readonly rollbacks: readonly string[]
 }
 
-/** `answers`: the engines' lists. The newest image comes first. */
+/** `responses` are the engines' image lists. The result is sorted newest first. */
 export const buildInventory = (
   state: State,
   caller: Caller,
-  answers: readonly NodeResponse[],
+  responses: readonly NodeResponse[],
 ): readonly ImageEntry[] => {
-  const lists = answers.map(imagesIn)
+  const lists = responses.map(imagesIn)
   const holders = lists.map(list => new Set(list.map(({ Id }) => Id)))
   const allUses = listImageUses(state).filter(({ workload }) => isOwn(workload, caller))
   const workloadsOf = (uses: readonly ImageUse[]): readonly string[] =>
@@ -39,11 +39,11 @@ export const buildInventory = (
       id,
       bytes,
       createdAtMs: Number(Created) * 1_000,
-      nodes: answers.flatMap(({ node }, at) => (holders[at]?.has(id) ? node.name : [])).sort(),
+      nodes: responses.flatMap(({ node }, at) => (holders[at]?.has(id) ? node.name : [])).sort(),
       workloads,
       rollbacks: workloadsOf(uses).filter(name => !workloads.includes(name)),
     }
-    // A node pulls by digest, which leaves no tag.
+    // Nodes pull by digest, which leaves no tag. The name then comes from a workload or the digest.
     const names = tags.length > 0 ? tags : [uses[0]?.image ?? digests[0] ?? null]
     return names.map(name => ({ name, ...entry }))
   })

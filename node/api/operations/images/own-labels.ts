@@ -1,14 +1,15 @@
 /**
- * Labels by which a node finds its containers. An engine gives those of a container to the image that is made of it, and from there to each new
- * container. None can be left out, but they can be emptied. Pure.
+ * Keeps Tutti's internal container labels out of committed images. A node finds its containers by these labels, and an
+ * engine copies a container's labels to the image and from there to every new container. They cannot be removed, only
+ * set to an empty value. Pure.
  */
 type Labels = Readonly<Record<string, string>>
 
 const PREFIX = 'tutti.'
 
-/** For the image of a container. `asked`: those that the client wants. */
-export const withoutLabels = (labels: Labels | null | undefined, asked: Labels = {}): Labels => ({
-  ...asked,
+/** Returns the labels for committing a container: the `requested` ones, and the internal ones blanked. */
+export const withoutLabels = (labels: Labels | null | undefined, requested: Labels = {}): Labels => ({
+  ...requested,
   ...Object.fromEntries(
     Object.keys(labels ?? {})
       .filter(name => name.startsWith(PREFIX))
@@ -16,7 +17,7 @@ export const withoutLabels = (labels: Labels | null | undefined, asked: Labels =
   ),
 })
 
-/** As clients see the image. */
+/** Hides the blanked internal labels from clients. */
 export const visibleLabels = <L extends Labels | null | undefined>(labels: L): L =>
   labels === null || labels === undefined
     ? labels

@@ -1,4 +1,7 @@
-/** A token for one namespace names and removes only the images below that namespace's prefix. Pure. */
+/**
+ * Tenant isolation for images: a token bound to a namespace may tag and remove only images under that namespace's
+ * prefix. Pure.
+ */
 import { Failure } from '../../../diagnostics/errors.ts'
 import { isOfNamespace, namespacePrefixOf } from '../../../runtime/images/name.ts'
 import type { Caller } from '../../requests/request.ts'
@@ -7,7 +10,7 @@ import type { ImageDocument } from './documents.ts'
 /** Throws E_FORBIDDEN. */
 export const checkOwnNames = ({ namespace, name: caller }: Caller, names: readonly string[]): void => {
   if (namespace === null) return
-  // An engine resolves a digest in any repository.
+  // Digests are rejected, because an engine resolves a digest in any repository.
   const foreign = names.find(name => name.includes('@') || !isOfNamespace(name, namespace))
   if (foreign === undefined) return
   throw new Failure('E_FORBIDDEN', {

@@ -1,4 +1,7 @@
-/** The limits of namespaces: quotas for all pods together, and LimitRanges of Kubernetes' clients for each. They hold for every client. */
+/**
+ * The stored limits of a namespace: ResourceQuotas for all pods together, and LimitRanges for each pod. They apply to
+ * clients of every API.
+ */
 import { defineKind, type Quota, type State } from '../../../../scheduler/index.ts'
 
 export const QUOTA_KIND = defineKind<{ readonly spec?: QuotaDocument }>('resourcequotas', 'kubernetes')
@@ -10,10 +13,10 @@ export const PRIORITY_CLASS_KIND = defineKind<PriorityClass>('priorityclasses', 
 
 type PriorityClass = { readonly value?: number; readonly globalDefault?: boolean }
 
-/** `500m` and `1Gi`, by the name of a resource. */
+/** Quantities such as `500m` and `1Gi`, by resource name. */
 export type Amounts = Readonly<Record<string, string>>
 
-/** As a client of Kubernetes writes it. */
+/** The `spec` of a Kubernetes ResourceQuota. */
 type QuotaDocument = {
   readonly hard?: Amounts
   readonly scopes?: readonly string[]
@@ -38,13 +41,13 @@ export const quotaIn = ({ hard = {}, scopes = [], scopeSelector }: QuotaDocument
 
 export type NamedQuota = Quota & { readonly name: string }
 
-/** The names are without the namespace. */
+/** Returns a namespace's quotas, named without the namespace. */
 export const quotasOf = (state: State, namespace: string): readonly NamedQuota[] =>
   QUOTA_KIND.list(state, namespace).map(row => ({
     name: row.spec.name.slice(row.spec.name.indexOf('/') + 1),
     ...(row.spec.quota ?? quotaIn(QUOTA_KIND.documentOf(row)?.spec ?? {})),
   }))
 
-/** All entries of a namespace's LimitRanges. */
+/** Returns all entries of a namespace's LimitRanges. */
 export const limitItemsOf = (state: State, namespace: string): readonly LimitItem[] =>
   LIMIT_RANGE_KIND.list(state, namespace).flatMap(row => LIMIT_RANGE_KIND.documentOf(row)?.spec?.limits ?? [])

@@ -1,4 +1,7 @@
-/** What a namespace allows its workloads. Every way to apply, scale or start one checks it. */
+/**
+ * Admission against a namespace's quotas and LimitRanges. Every path that applies, scales or starts a workload checks
+ * them.
+ */
 import { type State, sameTemplate, type Workload, type WorkloadSpec } from '../../../../scheduler/index.ts'
 import { hasCode } from '../../../diagnostics/errors.ts'
 import { withoutDigests } from '../images/digests.ts'
@@ -6,16 +9,17 @@ import { checkQuotas } from './quotas.ts'
 import { withinRanges } from './ranges.ts'
 import { checkSpecSize } from './spec-size.ts'
 
-type Wanted = { readonly spec: WorkloadSpec; readonly stopped?: boolean }
+type Change = { readonly spec: WorkloadSpec; readonly stopped?: boolean }
 
 /**
- * The spec of a workload with the defaults of its namespace. A template that stays as it is gets none, because they would replace its pods.
- * `row`: the workload as it is; null: there is none. Throws E_FORBIDDEN, and E_INVALID for a spec that is too large.
+ * Checks the limits, and returns the spec with its namespace's defaults. An unchanged template gets no defaults,
+ * because they would replace its pods. `row` is the stored workload, or null. Throws E_FORBIDDEN, or E_INVALID if the
+ * spec is too large.
  */
 export const withinLimits = (
   state: State,
   row: Workload | null,
-  { spec, stopped = false }: Wanted,
+  { spec, stopped = false }: Change,
 ): WorkloadSpec => {
   checkSpecSize(spec, row?.spec ?? null)
   const before = row && { ...row, spec: withoutDigests(row.spec) }
@@ -25,7 +29,10 @@ export const withinLimits = (
   return allowed
 }
 
-/** How many pods a workload may have, up to `count`, and not fewer than it has: the quotas of its namespace hold for autoscaling too. */
+/**
+ * Caps an autoscaler's `count` at what the quotas allow, by binary search. The cap is never below the workload's
+ * current count.
+ */
 export const countAllowed = (state: State, row: Workload, count: number): number => {
   const isAllowed = (next: number): boolean => {
     try {
@@ -37,16 +44,16 @@ export const countAllowed = (state: State, row: Workload, count: number): number
     }
   }
   if (count <= row.spec.count || isAllowed(count)) return count
-  let [allowed, refused] = [row.spec.count, count]
-  while (refused - allowed > 1) {
-    const next = Math.floor((allowed + refused) / 2)
+  let [allowed, denied] = [row.spec.count, count]
+  while (denied - allowed > 1) {
+    const next = Math.floor((allowed + denied) / 2)
     if (isAllowed(next)) allowed = next
-    else refused = next
+    else denied = next
   }
   return allowed
 }
 
-/** For a workload that keeps its template. Throws E_FORBIDDEN. */
+/** Checks the quotas for scaling or starting a workload, where its template is unchanged. Throws E_FORBIDDEN. */
 export const checkChange = (
   state: State,
   row: Workload | null,

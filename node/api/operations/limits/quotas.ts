@@ -1,4 +1,4 @@
-/** Refuses workloads whose pods would exceed a quota of their namespace, in the words of Kubernetes. */
+/** Rejects workloads whose pods would exceed a quota of their namespace. The error messages are those of Kubernetes. */
 import {
   type ContainerSpec,
   inNamespace,
@@ -45,28 +45,31 @@ const SCOPES: Readonly<Record<string, (spec: WorkloadSpec) => boolean>> = {
 
 export const isKnownScope = (scope: string): boolean => Object.hasOwn(SCOPES, scope)
 
-/** A quota with a scope that Tutti does not know counts no pods. */
+/** Whether the quota's scopes match the workload. A quota with an unknown scope matches no pods. */
 const isWithin = ({ scopes }: Quota, spec: WorkloadSpec): boolean =>
   scopes.every(scope => SCOPES[scope]?.(spec) === true)
 
-/** What the workloads of a namespace take of a quota. */
+/** Returns how much of a quota the namespace's workloads use. */
 export const usedOf = (state: State, namespace: string, quota: Quota): Usage =>
   usageOfNamespace(state, namespace, ({ spec }) => isWithin(quota, spec))
 
 const specified = (container: ContainerSpec): Readonly<Record<string, number>> => {
   const { resources } = container
-  const most: Resources = { ...resources, ...container.limits }
+  const limits: Resources = { ...resources, ...container.limits }
   return {
     cpu: resources.cpuMillis,
     'requests.cpu': resources.cpuMillis,
-    'limits.cpu': most.cpuMillis,
+    'limits.cpu': limits.cpuMillis,
     memory: resources.memoryBytes,
     'requests.memory': resources.memoryBytes,
-    'limits.memory': most.memoryBytes,
+    'limits.memory': limits.memoryBytes,
   }
 }
 
-/** `limits.cpu for: main,side; memory for: main`: a sum with an unknown part would be none. */
+/**
+ * Lists the limited resources that some container does not specify, as in
+ * `limits.cpu for: main,side; memory for: main`. Usage cannot be summed without them.
+ */
 const unspecified = (hard: Amounts, { containers }: WorkloadSpec['pod']): string =>
   Object.keys(hard)
     .toSorted()
@@ -77,14 +80,14 @@ const unspecified = (hard: Amounts, { containers }: WorkloadSpec['pod']): string
     })
     .join('; ')
 
-/** `pods=3,requests.cpu=500m` */
-export const formatPairs = (names: readonly string[], textOf: (name: string) => string): string =>
+/** Formats sorted pairs, as in `pods=3,requests.cpu=500m`. */
+export const formatPairs = (names: readonly string[], format: (name: string) => string): string =>
   names
     .toSorted()
-    .map(name => `${name}=${textOf(name)}`)
+    .map(name => `${name}=${format(name)}`)
     .join(',')
 
-/** Null: the quota has room for it. */
+/** Returns the error message if the request exceeds the quota, and otherwise null. */
 export const formatExceeded = (
   { name: quota, hard }: NamedQuota,
   used: Usage,
@@ -95,26 +98,26 @@ export const formatExceeded = (
     return more > 0 && (used[name] ?? 0) + more > parseAmount(name, hard[name]!)
   })
   if (over.length === 0) return null
-  const textOf = (usage: Usage) => formatPairs(over, name => formatAmount(name, usage[name] ?? 0))
+  const format = (usage: Usage) => formatPairs(over, name => formatAmount(name, usage[name] ?? 0))
   const limited = formatPairs(over, name => hard[name]!)
-  return `exceeded quota: ${quota}, requested: ${textOf(requested)}, used: ${textOf(used)}, limited: ${limited}`
+  return `exceeded quota: ${quota}, requested: ${format(requested)}, used: ${format(used)}, limited: ${limited}`
 }
 
-const refusal = (quota: string, message: string): Failure =>
+const quotaError = (quota: string, message: string): Failure =>
   new Failure('E_FORBIDDEN', {
     message,
     try: 'smaller or fewer pods, or a larger quota',
     facts: { limit: quota },
   })
 
-/** `before`: null for a new workload. Throws E_FORBIDDEN. */
-export const checkQuotas = (state: State, before: Workload | null, asked: Desired): void => {
-  const { spec } = asked
+/** `before` is null for a new workload. Throws E_FORBIDDEN. */
+export const checkQuotas = (state: State, before: Workload | null, desired: Desired): void => {
+  const { spec } = desired
   const namespace = namespaceOf(spec.name)
   const quotas = quotasOf(state, namespace).filter(quota => isWithin(quota, spec))
   if (quotas.length === 0) return
-  const next = usageOf(state, asked)
-  /** `old`: what counts already. */
+  const next = usageOf(state, desired)
+  /** Returns the increase over `old`, the usage that is already counted. */
   const moreThan = (old: Usage): Usage => {
     const more = Object.entries(next).map(([name, amount]) => [name, amount - (old[name] ?? 0)] as const)
     return Object.fromEntries(more.filter(([, amount]) => amount > 0))
@@ -124,26 +127,26 @@ export const checkQuotas = (state: State, before: Workload | null, asked: Desire
   if (next.pods === 0 || (isSame && moreThan(own).pods === undefined)) return
   for (const quota of quotas) {
     const missing = unspecified(quota.hard, spec.pod)
-    if (missing !== '') throw refusal(quota.name, `failed quota: ${quota.name}: must specify ${missing}`)
+    if (missing !== '') throw quotaError(quota.name, `failed quota: ${quota.name}: must specify ${missing}`)
     const requested = moreThan(before !== null && isWithin(quota, before.spec) ? own : {})
     const exceeded = formatExceeded(quota, usedOf(state, namespace, quota), requested)
-    if (exceeded !== null) throw refusal(quota.name, exceeded)
+    if (exceeded !== null) throw quotaError(quota.name, exceeded)
   }
 }
 
 type QuotaInput = {
-  /** With its namespace. */
+  /** The name, including its namespace. */
   readonly name: string
   readonly quota: Quota
   readonly labels: Labels
-  /** As `checkIndex` of the command. 0: it must be new. */
+  /** An optimistic lock, used as the command's `checkIndex`. 0 requires a new quota. */
   readonly lock: number | null
-  /** The document of the client. Absent: it has none. */
+  /** The client's original document, if it has one. */
   readonly manifest?: Manifest
 }
 
 export const quotaOperations = (deps: OperationDeps) => ({
-  /** Those that the caller may see, with what workloads take of them. */
+  /** Lists the quotas that the caller may see, with their usage. */
   list: operation('list quotas', VIEWER, ({ caller }): readonly (NamedQuota & { readonly used: Usage })[] => {
     const state = deps.gateway.state()
     const own = QUOTA_KIND.list(state)
@@ -160,7 +163,9 @@ export const quotaOperations = (deps: OperationDeps) => ({
   put: operation('change quotas', OPERATOR, async (call, input: QuotaInput) => {
     for (const [name, text] of Object.entries(input.quota.hard))
       if (parseQuantity(text) === null)
-        throw new Failure('E_INVALID', `"${text}" is no amount of ${name}`, { facts: { field: name } })
+        throw new Failure('E_INVALID', `"${text}" is not a valid quantity of ${name}`, {
+          facts: { field: name },
+        })
     return putStored(deps, call, { ...input, kind: QUOTA_KIND.name })
   }),
   remove: operation('remove quotas', OPERATOR, (call, { name }: { readonly name: string }) =>

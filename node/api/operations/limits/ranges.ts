@@ -1,4 +1,7 @@
-/** Defaults and bounds for what single pods and containers reserve and may use, in the words of Kubernetes. */
+/**
+ * Applies LimitRanges: defaults and bounds for the requests and limits of single pods and containers. The error
+ * messages are those of Kubernetes.
+ */
 import {
   type ContainerSpec,
   namespaceOf,
@@ -11,13 +14,13 @@ import { Failure } from '../../../diagnostics/errors.ts'
 import { type Amounts, type LimitItem, limitItemsOf } from './documents.ts'
 import { formatAmount, limitsOf, parseAmount } from './usage.ts'
 
-/** 0: it says nothing about it. */
+/** A value of 0 means unspecified. */
 type Bounds = { readonly requests: Resources; readonly limits: Resources }
 
 const KEYS = { cpu: 'cpuMillis', memory: 'memoryBytes' } as const
 type Name = keyof typeof KEYS
 
-/** Nodes of Tutti only have these. */
+/** Returns which of cpu and memory are in `amounts`. Tutti's nodes have no other resources. */
 const namesIn = (amounts: Amounts): readonly Name[] =>
   (Object.keys(KEYS) as Name[]).filter(name => Object.hasOwn(amounts, name))
 
@@ -33,20 +36,20 @@ const withBounds = (container: ContainerSpec, { requests, limits }: Bounds): Con
   return { ...rest, resources: requests, ...(own.length > 0 ? { limits: most } : {}) }
 }
 
-/** Fills in what the container leaves open. */
+/** Fills in the requests and limits that the container does not specify. */
 const withDefaults = (container: ContainerSpec, { default: most = {}, defaultRequest = {} }: LimitItem) => {
   const { requests, limits } = boundsOf(container)
-  const filled = (present: Resources, defaults: Amounts): Resources => {
-    const missing = namesIn(defaults).filter(name => present[KEYS[name]] === 0)
+  const filled = (current: Resources, defaults: Amounts): Resources => {
+    const missing = namesIn(defaults).filter(name => current[KEYS[name]] === 0)
     const values = missing.map(name => [KEYS[name], Math.ceil(parseAmount(name, defaults[name]!))])
-    return { ...present, ...Object.fromEntries(values) }
+    return { ...current, ...Object.fromEntries(values) }
   }
   return withBounds(container, { requests: filled(requests, defaultRequest), limits: filled(limits, most) })
 }
 
-const belowMin = (type: string, name: Name, least: string, { requests, limits }: Bounds): string | null => {
-  const [request, limit, bound] = [requests[KEYS[name]], limits[KEYS[name]], parseAmount(name, least)]
-  const start = `minimum ${name} usage per ${type} is ${least}`
+const belowMin = (type: string, name: Name, min: string, { requests, limits }: Bounds): string | null => {
+  const [request, limit, bound] = [requests[KEYS[name]], limits[KEYS[name]], parseAmount(name, min)]
+  const start = `minimum ${name} usage per ${type} is ${min}`
   if (request === 0) return `${start}.  No request is specified`
   if (request < bound) return `${start}, but request is ${formatAmount(name, request)}`
   return limit > 0 && limit < bound ? `${start}, but limit is ${formatAmount(name, limit)}` : null
@@ -79,7 +82,7 @@ const problemsOf = (item: LimitItem, bounds: Bounds): readonly string[] => {
   return problems.filter(problem => problem !== null)
 }
 
-/** The spec with the defaults of its namespace. Throws E_FORBIDDEN. */
+/** Checks the LimitRanges, and returns the spec with their defaults. Throws E_FORBIDDEN. */
 export const withinRanges = (state: State, spec: WorkloadSpec): WorkloadSpec => {
   const items = limitItemsOf(state, namespaceOf(spec.name))
   if (items.length === 0) return spec

@@ -2,19 +2,27 @@
 import type { WorkloadSpec } from '../../../../scheduler/index.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 
-/** Variables, labels, mounts and every other list or map. Large real pods have several hundred variables. */
+/**
+ * The limit for environment variables, labels, mounts and every other list or map. Large real pods have several hundred
+ * variables.
+ */
 const ENTRIES_MAX = 1_000
-/** Commands may name many files. */
-const WORDS_MAX = 10_000
-const WORD_LISTS: ReadonlySet<string> = new Set(['command', 'entrypoint'])
-/** Of all its texts. Bodies are smaller, but placeholders and defaults expand them. */
+/** The limit for command arguments, which is higher because a command may name many files. */
+const ARGUMENTS_MAX = 10_000
+const ARGUMENT_LISTS: ReadonlySet<string> = new Set(['command', 'entrypoint'])
+/**
+ * The limit on the total length of a spec's strings. Request bodies are smaller, but placeholders and defaults expand
+ * them.
+ */
 const TEXT_LENGTH_MAX = 1.5 * 1024 * 1024
 
-/** Throws E_INVALID. What an earlier version stored may keep its size. `present`: the stored spec, if any. */
-export const checkSpecSize = (spec: WorkloadSpec, present: WorkloadSpec | null): void => {
+/**
+ * `current` is the stored spec, if any. An oversized spec from an earlier version may keep its size. Throws E_INVALID.
+ */
+export const checkSpecSize = (spec: WorkloadSpec, current: WorkloadSpec | null): void => {
   const { entries, length } = measure(spec)
-  if (entries > ENTRIES_MAX) checkEntries(spec, present, '', '')
-  if (length > TEXT_LENGTH_MAX && length > measure(present).length)
+  if (entries > ENTRIES_MAX) checkEntries(spec, current, '', '')
+  if (length > TEXT_LENGTH_MAX && length > measure(current).length)
     throw invalid({
       message: `the workload has ${length} characters of text, and at most ${TEXT_LENGTH_MAX} are allowed`,
       ...ADVICE,
@@ -28,7 +36,10 @@ const ADVICE = {
 
 type Size = { entries: number; length: number }
 
-/** The entries of all lists and maps, and the characters of all texts. Every write pays for this pass, so it allocates little. */
+/**
+ * Counts the entries of all lists and maps, and the characters of all strings. This runs on every write, so it
+ * allocates little.
+ */
 const measure = (value: unknown, size: Size = { entries: 0, length: 0 }): Size => {
   if (typeof value === 'string') size.length += value.length
   else if (typeof value === 'object' && value !== null)
@@ -39,10 +50,10 @@ const measure = (value: unknown, size: Size = { entries: 0, length: 0 }): Size =
   return size
 }
 
-const checkEntries = (value: object, present: unknown, path: string, name: string): void => {
-  const stored = typeof present === 'object' && present !== null ? present : {}
+const checkEntries = (value: object, current: unknown, path: string, name: string): void => {
+  const stored = typeof current === 'object' && current !== null ? current : {}
   const entries = Object.entries(value)
-  const max = WORD_LISTS.has(name) ? WORDS_MAX : ENTRIES_MAX
+  const max = ARGUMENT_LISTS.has(name) ? ARGUMENTS_MAX : ENTRIES_MAX
   if (entries.length > max && entries.length > Object.keys(stored).length)
     throw invalid({
       message: `${path} has ${entries.length} entries, and at most ${max} are allowed`,

@@ -1,4 +1,4 @@
-/** What workloads take of the quota of their namespace. Pure. */
+/** Computes how much of a namespace's quota its workloads use. Pure. */
 import {
   countWanted,
   namespaceOf,
@@ -10,13 +10,13 @@ import {
 } from '../../../../scheduler/index.ts'
 import { formatBytes, formatCpu, parseQuantity } from '../../manifests/kubernetes-quantity.ts'
 
-/** By the name of a resource, as quotas have it: thousandths of a core, bytes, or a count. */
+/** Usage by quota resource name, in millicores, bytes or a count. */
 export type Usage = Readonly<Record<string, number>>
 
-/** A workload as it is, or as a client wants it. */
+/** A stored workload, or the workload that a client requests. */
 export type Desired = Pick<Workload, 'spec' | 'stopped' | 'isAsleep' | 'batch'>
 
-/** What a container may use at most: 0 for no limit. */
+/** Returns the total resource limits of a pod's containers. 0 means no limit. */
 export const limitsOf = ({ containers }: Pick<PodTemplate, 'containers'>): Resources =>
   resourceRequestsOf({
     containers: containers.map(container => ({
@@ -25,7 +25,7 @@ export const limitsOf = ({ containers }: Pick<PodTemplate, 'containers'>): Resou
     })),
   })
 
-/** Pods that it wants, also while they do not run yet. */
+/** Returns the desired number of pods, including those that are not running yet. */
 const countPods = (state: State, workload: Desired): number => {
   const { spec, batch } = workload
   if (batch?.end !== undefined) return 0
@@ -47,7 +47,7 @@ export const usageOf = (state: State, workload: Desired): Usage => {
   }
 }
 
-/** Of all workloads of a namespace for which `isCounted` holds. */
+/** Sums the usage of the namespace's workloads for which `isCounted` is true. */
 export const usageOfNamespace = (
   state: State,
   namespace: string,
@@ -64,10 +64,10 @@ export const usageOfNamespace = (
 const isCpu = (name: string): boolean => /(^|\.)cpu$/.test(name)
 const isBytes = (name: string): boolean => /(^|\.)(memory|storage|ephemeral-storage)$/.test(name)
 
-/** `500m`, `1Gi`, `3` */
+/** Formats an amount in its resource's unit, as in `500m`, `1Gi` or `3`. */
 export const formatAmount = (name: string, amount: number): string =>
   isCpu(name) ? formatCpu(amount) : isBytes(name) ? formatBytes(amount) : String(amount)
 
-/** In the unit of `Usage`. The text has been checked when it was written. */
+/** Parses a quantity into the units of `Usage`. The string was validated when it was stored. */
 export const parseAmount = (name: string, text: string): number =>
   (parseQuantity(text) ?? 0) * (isCpu(name) ? 1_000 : 1)

@@ -1,4 +1,7 @@
-/** Whether the cluster asks its operator for machines, and what it has asked for. */
+/**
+ * Operations of the cluster autoscaler, which calls a webhook or command to add and remove machines: its settings and
+ * its status.
+ */
 import {
   isOpenRequest,
   type MachineHook,
@@ -27,7 +30,7 @@ export type MachinesNow = {
   readonly state: State
 }
 
-/** What is absent stays as it is. */
+/** Absent fields stay unchanged. */
 export type MachinesChange = Partial<Omit<MachineSettings, 'hook'>> & { readonly hook?: MachineHook }
 
 const TRY = 'tutti machines set --max 20 --webhook https://machines.example.org/tutti'
@@ -47,22 +50,26 @@ export const machineOperations = (deps: OperationDeps) => {
     const settings = { hook, min, max, ...times }
     const problem = whyNoMachines(settings)
     if (problem !== null)
-      throw invalid({ message: problem, why: 'the cluster acts on these settings by itself', try: TRY })
+      throw invalid({
+        message: problem,
+        why: 'the cluster autoscaler acts on these settings automatically',
+        try: TRY,
+      })
     const index = await submit(deps, call, { type: 'cluster/SetMachines', settings })
     return { index, changed: JSON.stringify(before) !== JSON.stringify(settings) }
   }
 
   return {
-    /** Null: the cluster asks for none. */
-    read: operation('read what machines were asked for', CLUSTER_VIEWER, (): MachinesNow | null => {
+    /** Returns null if cluster autoscaling is off. */
+    read: operation('read the status of the cluster autoscaler', CLUSTER_VIEWER, (): MachinesNow | null => {
       const state = deps.gateway.state()
       const status = machineStatusOf(state, deps.clock.wallMs())
       return status === null ? null : { machines: state.cluster!.machines!, status, state }
     }),
-    set: operation('change how machines are asked for', ADMIN, set),
-    /** Nodes that were to go stay drained. */
+    set: operation('configure the cluster autoscaler', ADMIN, set),
+    /** Turns cluster autoscaling off. Nodes that were being removed stay drained. */
     off: operation(
-      'change how machines are asked for',
+      'configure the cluster autoscaler',
       ADMIN,
       async (call): Promise<Written & { readonly drained: readonly string[] }> => {
         const { cluster, nodes } = await readForWrite(deps, call)

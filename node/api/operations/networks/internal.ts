@@ -1,4 +1,7 @@
-/** A network that a client created as internal is so for every workload in it, whichever API wrote the workload. Pure. */
+/**
+ * Propagates a Docker network's `internal` flag to every workload in that network, whichever API wrote the workload.
+ * Pure.
+ */
 import {
   defineKind,
   inNamespace,
@@ -9,21 +12,24 @@ import {
 } from '../../../../scheduler/index.ts'
 
 /**
- * The field of a network's stored document that marks it as internal. Networks that earlier versions stored with `Internal` lack it, because
- * their running containers would be cut off from new ones.
+ * The field of a network's stored document that marks it as internal. Networks that earlier versions stored with
+ * `Internal` are deliberately not marked, because their running containers would be cut off from new ones.
  */
 export const INTERNAL_MARK = 'x-tutti-internal'
 
 export const NETWORK_KIND = defineKind<Readonly<Record<string, unknown>>>('network', 'docker')
 
-/** Marks the networks of the workload itself, so that no pod is replaced. `spec` itself when nothing is to be marked. */
+/**
+ * Sets the flag in the workload's networks rather than in the pod template, so that no pod is replaced. Returns the
+ * same `spec` if nothing changes.
+ */
 export const withInternalNetworks = (state: Pick<State, 'objects'>, spec: WorkloadSpec): WorkloadSpec => {
-  const present = podNetworks(spec)
-  const networks = present.map(network => {
+  const current = podNetworks(spec)
+  const networks = current.map(network => {
     const document = NETWORK_KIND.read(state, inNamespace(namespaceOf(spec.name), network.name))
     return network.internal || document?.[INTERNAL_MARK] !== true
       ? network
       : { ...network, internal: true as const }
   })
-  return networks.every((network, at) => network === present[at]) ? spec : { ...spec, networks }
+  return networks.every((network, at) => network === current[at]) ? spec : { ...spec, networks }
 }

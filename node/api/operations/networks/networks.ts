@@ -1,4 +1,7 @@
-/** Networks: groups of pods that find each other by name. A stored object keeps the document of the client that made it. */
+/**
+ * Operations on networks: groups of pods that resolve each other by name. A stored object holds the document of the
+ * client that created the network.
+ */
 import {
   type Labels,
   type Manifest,
@@ -15,16 +18,16 @@ import { NETWORK_KIND, withInternalNetworks } from './internal.ts'
 export type NewNetwork = {
   readonly name: string
   readonly labels: Labels
-  /** JSON, under the name of its dialect. */
+  /** The client's JSON document, with the name of its dialect. */
   readonly manifest: { readonly dialect: string; readonly text: string }
 }
 
 type Membership = {
-  /** With its namespace. */
+  /** The workload's name, including its namespace. */
   readonly workload: string
-  /** Called again when another write comes first. What it throws ends the write. */
-  change(present: readonly PodNetwork[], workload: Workload): readonly PodNetwork[]
-  /** What its client is to read back later. Absent: as it is. */
+  /** Computes the new networks. Called again after a conflicting write; an error aborts the write. */
+  change(current: readonly PodNetwork[], workload: Workload): readonly PodNetwork[]
+  /** Returns the document that the client will read back. If absent, the stored one is unchanged. */
   manifestOf?(workload: Workload): Manifest
 }
 
@@ -33,12 +36,12 @@ export const networkOperations = (deps: OperationDeps) => ({
     putStored(deps, call, { ...network, kind: NETWORK_KIND.name, lock: 0 }),
   ),
 
-  /** `name`: with its namespace. */
+  /** `name` includes the namespace. */
   remove: operation('remove networks', OPERATOR, (call, { name }: { readonly name: string }) =>
     removeStored(deps, call, { kind: NETWORK_KIND.name, name }),
   ),
 
-  /** Its pods run on, and find others at once. */
+  /** Changes a workload's networks. Its pods keep running, and the change takes effect immediately. */
   join: operation('change the networks of workloads', OPERATOR, async (call, membership: Membership) => {
     const { workload: name, change, manifestOf } = membership
     await readForWrite(deps, call)

@@ -1,4 +1,7 @@
-/** Decides whether a caller may run a one-off command. The caller needs all that `tutti apply` of the same workload would need. */
+/**
+ * Admission of one-off commands, which run once and attached, like `docker compose run`. The caller needs the same
+ * permissions as for `tutti apply` of the same workload.
+ */
 import {
   findTarget,
   hasHostCommands,
@@ -24,30 +27,31 @@ type Like = Overrides & { readonly like: string; readonly name: string }
 
 export type OneOffInput = Streams & { readonly source: Like | { readonly spec: WorkloadSpec } }
 
-/** `call`: in whose name the workload is written. */
+/** `call` carries the identity under which the workload is written. */
 export type Admitted = { readonly spec: WorkloadSpec; readonly call: Call }
 
-/** Leaders of earlier protocols would replace a lost pod. */
+/** A leader with an earlier protocol would replace a lost pod, and so run the command twice. */
 const PROTOCOL_MIN = 5
 
 /** Writes nothing. Throws E_FORBIDDEN, E_NOT_FOUND, E_INVALID, E_CONFLICT, E_VERSION. */
 export const admitOneOff = async (deps: OneOffDeps, call: Call, input: OneOffInput): Promise<Admitted> => {
   const { source } = input
   checkCaller(call.caller, 'run one-off commands', OPERATOR)
-  // As for `tutti attach`. Without input, the caller gets what a batch and its logs would give.
+  // Input requires the same permission as `tutti attach`. Without input, the caller gains no more than from a batch job
+  // and its logs.
   if (input.hasInput || input.tty)
     checkCaller(call.caller, 'give input or a terminal to a command', { ...OPERATOR, grant: 'exec' })
   const state = await readForWrite(deps, call)
   checkMembers(state)
-  const asked =
+  const requested =
     'spec' in source
       ? { call, spec: { ...source.spec, name: ownName(source.spec.name, call.caller) } }
       : await resolveModel(deps, call, state, source)
-  const spec = buildOneOff(asked.spec, input)
+  const spec = buildOneOff(requested.spec, input)
   if (state.workloads.has(spec.name) || state.podsByWorkload.has(spec.name))
     throw conflict({ message: `there is a workload ${spec.name} already`, try: 'another --name, or none' })
-  await deps.operations.workloads.planApply.run(asked.call, { spec, keepsCount: false, checkIndex: 0 })
-  return { spec, call: asked.call }
+  await deps.operations.workloads.planApply.run(requested.call, { spec, keepsCount: false, checkIndex: 0 })
+  return { spec, call: requested.call }
 }
 
 const resolveModel = async (deps: OneOffDeps, call: Call, state: State, source: Like): Promise<Admitted> => {
@@ -69,7 +73,10 @@ const resolveModel = async (deps: OneOffDeps, call: Call, state: State, source: 
 
 const PREFERRED_NODES_MAX = 10
 
-/** Where the model's newest pods run or ran, its image is present. Elsewhere the command could wait minutes for a copy. */
+/**
+ * Prefers the nodes that have run the newest pods of `model`, the copied workload, because they have its image.
+ * Elsewhere the command could wait minutes for it.
+ */
 const preferNodesOf = (state: State, model: string, spec: WorkloadSpec): WorkloadSpec => {
   const started = podsOfWorkload(state, model).filter(
     pod => pod.state === 'running' || pod.containers.some(({ runtimeId }) => runtimeId !== null),
@@ -82,7 +89,10 @@ const preferNodesOf = (state: State, model: string, spec: WorkloadSpec): Workloa
   return { ...spec, place: { ...spec.place, constraints: [...spec.place.constraints, preference] } }
 }
 
-/** An admin who borrows a tenant's template does not vouch for its variables and downloads. */
+/**
+ * Drops the caller's host access, because an admin who reuses a tenant's template does not vouch for its variables and
+ * downloads.
+ */
 const withoutHostMounts = (caller: Caller): Caller => ({
   ...caller,
   role: 'operator',

@@ -1,4 +1,7 @@
-/** A one-off command as a session: it creates the workload, attaches to its pod from the first byte, and removes the workload at its end. */
+/**
+ * Runs a one-off command as a session: creates the workload, attaches to its pod from the first byte of output, and
+ * removes the workload afterwards.
+ */
 import {
   type ContainerStatus,
   isEnded,
@@ -12,17 +15,17 @@ import type { Frame, Session } from '../../../runtime/session.ts'
 import { recordAuditEvent } from '../operation.ts'
 import type { Admitted, OneOffDeps } from './admit.ts'
 
-/** A start that takes longer is explained on standard error. */
+/** If the start takes longer than this, the reason is printed on stderr. */
 const QUIET_MS = 5_000
-/** How long no node may fit: one may be about to join, or to free its capacity. */
+/** How long the pod may be unschedulable before the command fails. A node may be about to join or to free capacity. */
 const PENDING_MS_MAX = 10_000
 const TICK_MS = 1_000
-/** Each waits for a leader up to the timeout of a write. */
+/** Each attempt waits for a leader for up to the write timeout. */
 const REMOVE_ATTEMPTS_MAX = 3
-/** As shells and Docker report a command that cannot be found. */
+/** The exit code that shells and Docker use for "command not found". */
 const EXIT_NOT_FOUND = 127
 
-/** Nothing happens before the frames are read. They must be read to their end, also after `close`. */
+/** Nothing happens until the frames are read. They must be read to the end, even after `close`. */
 export const openOneOff = (deps: OneOffDeps, admitted: Admitted): Session =>
   new OneOff(deps, admitted).session
 
@@ -38,7 +41,7 @@ class OneOff {
   readonly #main: WorkloadSpec['pod']['containers'][number]
   readonly #closing = new AbortController()
   readonly #signal: AbortSignal
-  /** Null: the command never started. */
+  /** Resolves with the attach session, or with null if the command never started. */
   readonly #attached = Promise.withResolvers<Session | null>()
   readonly #changes = createNotifier()
   #createdIndex = 0
@@ -105,12 +108,12 @@ class OneOff {
     }
   }
 
-  /** Null: the container has no such command. */
+  /** Returns the started pod, or null if the command was not found in the container. */
   async *#awaitStart(): AsyncGenerator<Frame, Pod | null> {
     const { clock, gateway } = this.#deps
     const { name } = this.#spec
     const sinceMs = clock.monotonicMs()
-    let told: string | null = null
+    let reported: string | null = null
     for (;;) {
       const changed = this.#changes.next()
       const { pod, status } = this.#progress()
@@ -129,15 +132,17 @@ class OneOff {
         })
       if (pod !== undefined) this.#checkStartable(pod)
       const reason = pod?.reason ?? pending ?? null
-      if (waitedMs >= QUIET_MS && reason !== null && reason !== told) {
-        told = reason
+      if (waitedMs >= QUIET_MS && reason !== null && reason !== reported) {
+        reported = reason
         yield this.#note(reason)
       }
       await this.#nextChange(changed)
     }
   }
 
-  /** A pod of a service would wait for a missing secret. Here a person or a script waits. */
+  /**
+   * Fails fast on a missing config or secret. A service's pod would wait for it, but here a user or script is blocked.
+   */
   #checkStartable(pod: Pod): void {
     if (!isEnded(pod.state) && !pod.containers.some(({ trouble }) => trouble?.type === 'config')) return
     throw new Failure('E_DEPLOY_FAILED', {
@@ -147,7 +152,10 @@ class OneOff {
     })
   }
 
-  /** The runtime may have removed the container before the session could ask it. Its node has reported the code. */
+  /**
+   * Reads the exit code from the node's status report, because the runtime may have removed the container before the
+   * session could query it.
+   */
   async #awaitExitCode(): Promise<number> {
     for (;;) {
       const changed = this.#changes.next()
@@ -159,7 +167,7 @@ class OneOff {
     }
   }
 
-  /** Throws when there will be no more progress. */
+  /** Returns the current pod and container status. Throws if no further progress is possible. */
   #progress(): Progress {
     this.#checkOpen()
     const state = this.#deps.gateway.state()
@@ -183,12 +191,12 @@ class OneOff {
   }
 
   async #nextChange(changed: Promise<void>): Promise<void> {
-    const over = new AbortController()
+    const timer = new AbortController()
     await Promise.race([
       changed,
-      pause(this.#deps.clock, TICK_MS, AbortSignal.any([over.signal, this.#signal])),
+      pause(this.#deps.clock, TICK_MS, AbortSignal.any([timer.signal, this.#signal])),
     ])
-    over.abort()
+    timer.abort()
   }
 
   #note(text: string): Frame {
@@ -196,7 +204,7 @@ class OneOff {
     return { type: 'data', stream: 'stderr', bytes: Buffer.from(line) }
   }
 
-  /** Never throws: the exit code matters more, and the leader removes what has ended. */
+  /** Never throws, because the exit code matters more and the leader garbage-collects finished workloads. */
   async #remove(): Promise<void> {
     const { gateway, operations, log } = this.#deps
     const { name } = this.#spec

@@ -1,4 +1,7 @@
-/** The workload of a one-off command: a batch with one pod and no retry, made from a spec or from another workload. Pure. */
+/**
+ * Builds the workload of a one-off command: a batch with one pod and no retries. It comes from a spec, or is copied
+ * from another workload, the "model". Pure.
+ */
 import {
   bareName,
   type ContainerSpec,
@@ -14,20 +17,26 @@ import { invalid, notFound } from '../../../diagnostics/errors.ts'
 import { omitUndefined } from '../../manifests/json.ts'
 import { listed } from '../../requests/names.ts'
 
-/** What differs from the model. */
+/** The settings that override the model's. */
 export type Overrides = Pick<ContainerSpec, 'command' | 'env' | 'entrypoint' | 'user' | 'workingDir'> & {
-  /** Null: the one named `main`, else the first that is neither init nor sidecar. */
+  /**
+   * The container to run. Null picks the one named `main`, or else the first that is neither an init container nor a
+   * sidecar.
+   */
   readonly container: string | null
 }
 
 export type Streams = { readonly hasInput: boolean; readonly tty: boolean }
 
-/** The node that serves the client removes the workload at once. The leader does so when that node has died. */
+/**
+ * A fallback: the node that serves the client removes the workload immediately. If that node dies, the leader removes
+ * it after this TTL.
+ */
 const TTL_AFTER_END_MS = 60_000
 
 const isMain = ({ role }: ContainerSpec): boolean => role === undefined
 
-/** Throws E_INVALID for what a single run cannot be. */
+/** Throws E_INVALID if the spec does not describe a single run. */
 export const buildOneOff = (spec: WorkloadSpec, { hasInput, tty }: Streams): WorkloadSpec => {
   const [main, second] = spec.pod.containers.filter(isMain)
   if (main === undefined || second !== undefined)
@@ -60,8 +69,9 @@ export const buildOneOff = (spec: WorkloadSpec, { hasInput, tty }: Streams): Wor
 }
 
 /**
- * As `docker compose run`: what the model's pods run with, and nothing that brings them traffic. Fields of the workload are copied by name, so
- * that a new one stays out until somebody decides otherwise. `slot`: whose per-slot volumes it mounts. Throws E_NOT_FOUND for a container.
+ * Like `docker compose run`, copies the model's runtime settings but nothing that would route traffic to the pod.
+ * Workload fields are allow-listed, so a new field is not copied by default. `slot` is the replica whose per-slot
+ * volumes are mounted. Throws E_NOT_FOUND for an unknown container.
  */
 export const copyModel = (
   model: WorkloadSpec,
@@ -114,25 +124,26 @@ export const copyModel = (
   }
 }
 
-const findMain = ({ name, pod }: WorkloadSpec, wanted: string | null): ContainerSpec => {
+const findMain = ({ name, pod }: WorkloadSpec, requested: string | null): ContainerSpec => {
   const found =
-    pod.containers.find(container => container.name === (wanted ?? 'main')) ??
-    (wanted === null ? pod.containers.find(isMain) : undefined)
+    pod.containers.find(container => container.name === (requested ?? 'main')) ??
+    (requested === null ? pod.containers.find(isMain) : undefined)
   if (found !== undefined) return found
   throw notFound({
-    message: `${name} has no container ${wanted}`,
+    message: `${name} has no container ${requested}`,
     try: `one of ${listed(pod.containers.map(container => container.name))}`,
   })
 }
 
 const override = (model: ContainerSpec, overrides: Overrides): ContainerSpec => {
   const { role, extraHealth, readiness, startup, hooks, ...checked } = model
-  const kept = Object.entries(checked).filter(([field]) => !SOCKET_FIELDS.has(field))
+  const copied = Object.entries(checked).filter(([field]) => !SOCKET_FIELDS.has(field))
   const { command, env, entrypoint, user, workingDir } = overrides
-  // The caller's shell has expanded what it should. `$$` stands for `$` where references are expanded.
+  // Escapes `$` as `$$` if the container expands variable references, because the caller's shell has already done all
+  // intended expansion.
   const literal = (text: string): string => (model.expandVariables ? text.replaceAll('$', () => '$$') : text)
   return {
-    ...(Object.fromEntries(kept) as ContainerSpec),
+    ...(Object.fromEntries(copied) as ContainerSpec),
     ports: [],
     health: null,
     command: command.length > 0 || entrypoint !== undefined ? command.map(literal) : model.command,
@@ -155,7 +166,10 @@ const SOCKET_FIELDS: ReadonlySet<string> = new Set<keyof ContainerSpec>([
   'socketStreams',
 ])
 
-/** The checks of a sidecar need its ports. They stay on the pod's own address, or get any free port of the node. */
+/**
+ * Unpublishes a sidecar's ports but keeps them for its health checks: on the pod's own address, or on any free host
+ * port.
+ */
 const unpublish = (container: ContainerSpec): ContainerSpec => ({
   ...container,
   ports: container.ports.map(
@@ -167,7 +181,7 @@ const unpublish = (container: ContainerSpec): ContainerSpec => ({
   ),
 })
 
-/** The name of a per-slot volume contains that of its workload. */
+/** Mounts the model's per-slot volume by its full name, which contains the name of the model's workload. */
 const pinToSlot = (mount: Mount, workload: string, slot: number): Mount => {
   if (!('volume' in mount.source) || !mount.source.perSlot) return mount
   const { perSlot, ...source } = mount.source

@@ -1,4 +1,4 @@
-/** A backup as JSON lines: a head, then the encoded state in pieces. The state holds secrets. */
+/** The backup format, as JSON lines: a header, then the encoded state in base64 chunks. The state contains secrets. */
 import { digestSteps, type State, snapshotOf } from '../../../../scheduler/index.ts'
 import { runInSlices } from '../../../actor/steps.ts'
 import type { Clock } from '../../../async/clock.ts'
@@ -11,26 +11,26 @@ export type BackupHead = {
   readonly type: 'head'
   readonly clusterId: string
   readonly clusterName: string
-  /** Of the last log entry in the state. */
+  /** The index and term of the last log entry that the state includes. */
   readonly index: number
   readonly term: number
-  /** The number of recoveries from a lost quorum. */
+  /** The number of forced recoveries from quorum loss. */
   readonly epoch: number
   readonly takenAtMs: number
-  /** The name of the node. `version` is that of its program. */
+  /** The name of the node that took the backup. `version` is that node's Tutti version. */
   readonly takenBy: string
   readonly version: string
-  /** `digestOf` of the state. */
+  /** The state's digest, as `digestOf` computes it. */
   readonly digest: string
-  /** Of the whole state. */
+  /** The size of the whole encoded state. */
   readonly bytes: number
 }
 export type BackupLine = BackupHead | { readonly type: 'piece'; readonly base64: string }
 
-/** The configuration for a member that lost its log. The state follows, as in a backup. */
+/** The Raft configuration for a member that lost its log. The state follows it, as in a backup. */
 export type Readmission = {
   readonly type: 'readmission'
-  /** Of `term`. The member must not vote for another node in that term. */
+  /** The leader of `term`. The member must not vote for another node in that term. */
   readonly leader: string
   readonly term: number
   readonly voters: readonly string[]
@@ -38,10 +38,10 @@ export type Readmission = {
   readonly epoch: { readonly number: number; readonly mark: string }
 }
 
-/** Base64 adds a third. The result is well below the limits of lines and frames. */
-const PIECE_BYTES = 128 * 1024
+/** Even with base64's overhead of a third, a chunk is well below the size limits of lines and frames. */
+const CHUNK_BYTES = 128 * 1024
 
-/** Later changes are not in the backup. */
+/** Snapshots the state immediately, so later changes are not in the backup. */
 export const createBackup = (
   state: State,
   { epoch }: Pick<ConsensusStatus, 'epoch'>,
@@ -62,10 +62,13 @@ export const createBackup = (
     takenBy: node.name,
     version: node.version,
   }
-  return linesOf(head, snapshotOf(state), clock)
+  return encodeLines(head, snapshotOf(state), clock)
 }
 
-/** What a member needs that lost its log. Throws E_NO_LEADER when this node no longer leads. */
+/**
+ * Streams the configuration and state for a member that lost its log. Throws E_NO_LEADER if this node is no longer the
+ * leader.
+ */
 export const createReadmission = (
   state: State,
   status: ConsensusStatus,
@@ -82,7 +85,7 @@ export const createReadmission = (
   })()
 }
 
-async function* linesOf(
+async function* encodeLines(
   head: Omit<BackupHead, 'digest' | 'bytes'>,
   snapshot: ReturnType<typeof snapshotOf>,
   clock: Clock,
@@ -91,6 +94,6 @@ async function* linesOf(
   const { buffer, byteOffset, byteLength } = await runInSlices(encodeSteps(snapshot), clock)
   const bytes = Buffer.from(buffer, byteOffset, byteLength)
   yield { ...head, digest, bytes: byteLength }
-  for (let offset = 0; offset < bytes.byteLength; offset += PIECE_BYTES)
-    yield { type: 'piece', base64: bytes.toString('base64', offset, offset + PIECE_BYTES) }
+  for (let offset = 0; offset < bytes.byteLength; offset += CHUNK_BYTES)
+    yield { type: 'piece', base64: bytes.toString('base64', offset, offset + CHUNK_BYTES) }
 }

@@ -1,21 +1,24 @@
 /**
- * Readmits a member that lost its log. The member has forgotten its votes and the entries that it acknowledged. So the
- * leader first commits a configuration without it. After that, two things hold:
+ * Readmits a member that lost its Raft log. The member has forgotten its votes and the entries that it acknowledged, so
+ * the leader first commits a configuration without it. That guarantees two things:
  *
- * - A candidate with a forgotten vote does not win by it. To be elected it needs that configuration, in which the vote does
- *   not count.
- * - The state that the member gets is newer than every entry that it may have acknowledged.
+ * - No candidate can win with a forgotten vote. To be elected it needs that configuration, in which the vote does not
+ *   count.
+ * - The state that the member receives is newer than every entry that it may have acknowledged.
  */
 import type { NodeId } from '../../../../scheduler/index.ts'
 import type { Consensus } from '../../../consensus/consensus.ts'
 import { conflict, Failure } from '../../../diagnostics/errors.ts'
 
-type Agreement = Pick<Consensus, 'status' | 'state' | 'changeConfiguration' | 'barrier'>
+type Raft = Pick<Consensus, 'status' | 'state' | 'changeConfiguration' | 'barrier'>
 
 const BARRIER_TIMEOUT_MS = 5_000
 
-/** Resolves when the member is outside the configuration, or a new part of it. Throws E_NO_LEADER except on the leader. */
-export const readmit = async (consensus: Agreement, member: NodeId): Promise<void> => {
+/**
+ * Resolves once the member has been removed from the configuration, and possibly added again. Throws E_NO_LEADER on any
+ * node but the leader.
+ */
+export const readmit = async (consensus: Raft, member: NodeId): Promise<void> => {
   const before = consensus.status()
   if (before.role !== 'leader') throw notLeader()
   if (before.isJoint) throw busy()
@@ -28,21 +31,21 @@ export const readmit = async (consensus: Agreement, member: NodeId): Promise<voi
   const [voters, learners] = [without(before.voters), without(before.learners)]
   if (voters.length === 0) throw onlyVoter()
   await consensus.changeConfiguration({ voters, learners })
-  // This restores the number of voters. The quorum keeper may already have chosen another one.
-  if (before.voters.includes(member) && isStill(consensus, voters))
+  // Restores the number of voters, unless the controller that manages voters has already promoted another node.
+  if (before.voters.includes(member) && hasVoters(consensus, voters))
     await consensus.changeConfiguration({ voters: [...before.voters], learners }).catch(() => undefined)
   await consensus.barrier({ timeoutMs: BARRIER_TIMEOUT_MS })
 }
 
-const isStill = (consensus: Agreement, voters: readonly string[]): boolean => {
+const hasVoters = (consensus: Raft, voters: readonly string[]): boolean => {
   const now = consensus.status()
   return !now.isJoint && String([...now.voters].sort()) === String([...voters].sort())
 }
 
 const notLeader = (): Failure =>
   new Failure('E_NO_LEADER', {
-    message: 'this node does not lead',
-    try: 'ask the node that leads: tutti raft',
+    message: 'this node is not the leader',
+    try: 'send the request to the leader: tutti raft',
   })
 
 const busy = (): Failure =>

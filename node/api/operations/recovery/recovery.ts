@@ -19,21 +19,21 @@ import { checkRecovery, findSurvivors } from './survivors.ts'
 
 export type Recovered = Written & {
   readonly term: number
-  /** Of the copy of the node's former log; null: it had none. */
+  /** The path of the copy of the node's previous log, or null if it had none. */
   readonly backupPath: string | null
 }
 
 export const recoveryOperations = (deps: OperationDeps) => {
   const { consensus, gateway, node, log, clock } = deps
   return {
-    /** The whole state. It holds the cluster's key. */
+    /** Streams the whole state, which includes the cluster's private key. */
     backUp: operation('take backups', { ...ADMIN, grant: 'secrets' }, async call => {
       const state = await readForWrite(deps, call)
       recordAuditEvent(deps, call, { action: 'backup', target: 'cluster' })
       return createBackup(state, gateway.status(), node, clock)
     }),
-    survivors: operation('look for survivors', CLUSTER_VIEWER, call => findSurvivors(deps, call)),
-    /** From this node's log, after a permanent loss of quorum. */
+    survivors: operation('list surviving nodes', CLUSTER_VIEWER, call => findSurvivors(deps, call)),
+    /** Forces a new cluster configuration from this node's log, after a permanent loss of quorum. */
     recover: operation('recover the cluster', ADMIN, async (call): Promise<Recovered> => {
       checkLocal(call.caller)
       checkRecovery(node.name, await findSurvivors(deps, call))
@@ -41,16 +41,16 @@ export const recoveryOperations = (deps: OperationDeps) => {
       const { index, term, keptIn } = await consensus.recover()
       recordAuditEvent(deps, call, { action: 'recover', target: 'cluster' })
       const { timeoutMs = WRITE_TIMEOUT_MS } = call
-      // Resolves once the cluster takes writes. If that takes longer, `tutti raft` shows why.
+      // Waits until the cluster accepts writes. If that times out, `tutti raft` shows why.
       await consensus.barrier({ timeoutMs }).catch(() => undefined)
       return { index, changed: true, term, backupPath: keptIn }
     }),
-    /** A member that lost its log calls this itself. */
+    /** Called by the member that lost its log, on its own behalf. */
     readmit: operation('readmit members', ADMIN, async (call, { member }: { readonly member: unknown }) => {
       if (typeof member !== 'string' || call.caller.via !== member)
         throw new Failure('E_FORBIDDEN', {
           message: 'only a member itself may ask to be readmitted',
-          why: 'it must have proven its key on the connection that asks',
+          why: 'the request must come over a connection authenticated with its key',
           try: 'on that machine: tutti repair',
         })
       await readmit(consensus, member as NodeId)
@@ -62,12 +62,15 @@ export const recoveryOperations = (deps: OperationDeps) => {
   }
 }
 
-/** A forwarded request also has a local admin, on the machine of the other member. */
+/**
+ * Requires a caller on this node's unix socket. A request that another member forwards for its own local admin is
+ * rejected.
+ */
 const checkLocal = ({ name }: Caller): void => {
   if (name === 'local') return
   throw new Failure('E_FORBIDDEN', {
     message: 'only the local admin of a node may recover a cluster',
-    why: 'nodes that do not answer are removed, so somebody must check these machines first',
+    why: 'unreachable nodes are removed, so an operator must check those machines first',
     try: 'on a node, over its unix socket: tutti recover',
   })
 }

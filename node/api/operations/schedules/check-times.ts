@@ -1,27 +1,30 @@
-/** Refuses schedules whose time or time zone cannot be read. The state machine knows no calendar. */
+/**
+ * Rejects schedules with an invalid time expression or time zone. This is checked here because the state machine has no
+ * calendar.
+ */
 import { isSame, type Schedule, type WorkloadSpec } from '../../../../scheduler/index.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import { validateTime } from '../../../schedules/calendar.ts'
 import { isTimeZone, timeZones } from '../../../schedules/time-zones.ts'
 import { nearest } from '../../manifests/nearest.ts'
 
-/** `before`: the present spec. What it has already is not checked again. */
+/** `before` is the current spec. An unchanged schedule is not checked again. */
 export const checkScheduleTimes = async (
   before: WorkloadSpec | undefined,
   { schedule }: WorkloadSpec,
 ): Promise<void> => {
   if (schedule === undefined || isSame(before?.schedule, schedule)) return
-  const problem = whyWrongZone(schedule) ?? (await whyWrongText(schedule))
+  const problem = validateZone(schedule) ?? (await validateExpression(schedule))
   if (problem !== null) throw new Failure('E_INVALID', problem, { facts: { field: 'schedule' } })
 }
 
-const whyWrongText = async (schedule: Schedule): Promise<string | null> => {
+const validateExpression = async (schedule: Schedule): Promise<string | null> => {
   if (!('cron' in schedule || 'interval' in schedule)) return null
   const why = await validateTime(schedule)
   return why && `schedule: "${'cron' in schedule ? schedule.cron : schedule.interval}" ${why}`
 }
 
-const whyWrongZone = ({ timeZone }: Schedule): string | null => {
+const validateZone = ({ timeZone }: Schedule): string | null => {
   if (timeZone === undefined || isTimeZone(timeZone)) return null
   const known = timeZones()
   const city = `/${timeZone.toLowerCase().replaceAll(' ', '_')}`

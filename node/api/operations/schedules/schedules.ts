@@ -1,4 +1,4 @@
-/** Runs of templates that a client asks for. */
+/** Starts a run of a scheduled or parameterised workload on demand. */
 import type { Workload } from '../../../../scheduler/index.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { nearest } from '../../manifests/nearest.ts'
@@ -11,19 +11,22 @@ export type RunInput = {
 }
 
 export const scheduleOperations = (deps: OperationDeps) => ({
-  run: operation('run workloads', OPERATOR, async (call, { name: asked, parameters }: RunInput) => {
+  run: operation('run workloads', OPERATOR, async (call, { name: given, parameters }: RunInput) => {
     const { gateway } = deps
-    const name = ownName(asked, call.caller)
+    const name = ownName(given, call.caller)
     const template = gateway.state().workloads.get(name)
     if (template) checkNames(template, parameters)
     const index = await submit(deps, call, { type: 'workload/Run', name, parameters })
-    // The entry creates one workload. It may be over and removed by now.
+    // The log entry creates one workload, which may already have finished and been removed.
     const run = [...gateway.state().workloads.values()].findLast(({ createdIndex }) => createdIndex === index)
     return { index, run: run?.spec.name ?? name }
   }),
 })
 
-/** The state machine refuses them too, and has no guess. */
+/**
+ * Rejects a misspelled parameter with a suggestion. The state machine rejects unknown parameters too, but suggests
+ * nothing.
+ */
 const checkNames = ({ spec }: Workload, given: RunInput['parameters']): void => {
   if (spec.parameters === undefined) return
   const known = Object.keys(spec.parameters)

@@ -1,4 +1,7 @@
-/** Admission of the secrets that concern certificates, for every API: uploaded key pairs, DNS providers and the external account. */
+/**
+ * Admission of certificate-related secrets, for every API: uploaded TLS key pairs, DNS providers for ACME, and the ACME
+ * external account binding.
+ */
 import {
   type Config,
   type ConfigKind,
@@ -25,17 +28,20 @@ type Values = ReadonlyMap<string, Uint8Array>
 type ConfigWrite = {
   readonly name: string
   readonly kind: ConfigKind
-  /** Null: it is new. */
+  /** The stored row, or null if the config is new. */
   readonly row: ConfigRow | null
   /** All values after the write. */
   readonly values: Values
-  /** Some of them are kept from the row, so the caller has not sent them. */
+  /** True if some values are retained from the stored row rather than sent by the caller. */
   readonly keepsValues: boolean
-  /** The client is one of Kubernetes, whose API stores any bytes as a key pair. Charts rely on that for placeholders. */
+  /**
+   * True for Kubernetes clients. That API stores any bytes as a key pair, and Helm charts rely on this for
+   * placeholders.
+   */
   readonly allowsPlaceholder: boolean
 }
 
-/** Ten certificates with large RSA keys have half of this. It limits the time that parsing takes. */
+/** Bounds the parsing time. A chain of ten certificates with large RSA keys is half this size. */
 const PEM_BYTES_MAX = 64 * 1024
 const PAIR = ['tls.crt', 'tls.key']
 const HELP = 'tutti help certificates'
@@ -71,7 +77,10 @@ export const admitCertificateSecret = async (
     throw invalid({ message: `the secret ${name} is invalid: ${result}`, try: HELP })
 }
 
-/** After a write that `checkDnsProviderAccess` has allowed. `data`: as it was written. */
+/**
+ * Records the admin's approval after a write that `checkDnsProviderAccess` has allowed. `data` is the data as it was
+ * stored.
+ */
 export const approveDnsProvider = async (
   deps: Pick<OperationDeps, 'gateway'>,
   call: Call,
@@ -99,10 +108,10 @@ const admitKeyPair = async (
 ): Promise<void> => {
   if (!PAIR.every(key => values.has(key))) return
   const before: Values = row === null ? new Map() : await vault.open(row.spec).catch(() => new Map())
-  const isKept = (key: string): boolean =>
+  const isUnchanged = (key: string): boolean =>
     before.has(key) && Buffer.compare(before.get(key)!, values.get(key)!) === 0
-  // What is stored can be applied again, and its labels and other values can change.
-  if (PAIR.every(isKept)) return
+  // An unchanged key pair is not validated, so it can be applied again and its labels and other values can change.
+  if (PAIR.every(isUnchanged)) return
   const hosts = sitesOf(state)
     .filter(
       ({ host, certificate, https }) =>
@@ -136,9 +145,11 @@ const findProblem = (
   if (typeof pair === 'string') return pair
   const uncovered = [...new Set(hosts)].filter(host => !coversHost(pair, host))
   if (uncovered.length === 0) return findDefect(pair, nowMs)
-  // A site that the certificate has never covered must not block the renewal for the others.
-  const former = parseValues(before)
+  // A site that the certificate has never covered must not block its renewal for the other sites.
+  const previous = parseValues(before)
   const coversNone = hosts.every(host => !coversHost(pair, host))
-  const lost = uncovered.find(host => (typeof former === 'string' ? coversNone : coversHost(former, host)))
+  const lost = uncovered.find(host =>
+    typeof previous === 'string' ? coversNone : coversHost(previous, host),
+  )
   return lost === undefined ? findDefect(pair, nowMs) : formatWrongHost(pair, lost)
 }

@@ -1,4 +1,4 @@
-/** Services: what leads to pods, and names for what is outside the cluster. */
+/** Service operations. A service routes to pods, or gives a cluster DNS name to something outside the cluster. */
 import {
   type Labels,
   type Manifest,
@@ -29,20 +29,20 @@ type Named = { readonly name: string }
 type ServiceChange = Written & { readonly message: string }
 
 export type ExternalService = Named & {
-  /** `10.0.0.5:5432` */
+  /** The external endpoints, such as `10.0.0.5:5432`. */
   readonly to: readonly string[]
   readonly alias: string | null
-  /** `5432`, `15432:5432` */
+  /** The service port, such as `5432`, or with a node port, such as `15432:5432`. */
   readonly port: string | null
 }
 
-/** By a client of another API, with its document. */
+/** A service that a client of another API writes, with that client's document. */
 type WrittenService = Named & {
   readonly service: Service
   readonly labels: Labels
-  /** Absent: as it is. */
+  /** If absent, the stored document is unchanged. */
   readonly manifest?: Manifest
-  /** As `checkIndex` of the command. */
+  /** An optimistic lock, used as the command's `checkIndex`. */
   readonly lock: number | null
 }
 
@@ -51,31 +51,34 @@ const keyOf = (name: string): string => `service/${name}`
 export const serviceOperations = (deps: OperationDeps) => {
   const { gateway } = deps
 
-  const create = async (call: Call, { name: asked, ...outside }: ExternalService): Promise<ServiceChange> => {
+  const create = async (
+    call: Call,
+    { name: given, ...external }: ExternalService,
+  ): Promise<ServiceChange> => {
     const state = await readForWrite(deps, call)
-    const name = ownName(asked, call.caller)
+    const name = ownName(given, call.caller)
     if (state.workloads.has(name) || state.objects.has(keyOf(name)))
       throw new Failure('E_NAME_TAKEN', {
         message: `there is ${state.workloads.has(name) ? 'a workload' : 'a service'} ${name} already`,
-        why: 'each workload has a service by its own name',
+        why: 'each workload has a service with the same name',
         try: `tutti services ${name}`,
       })
-    const service = serviceTo(outside, state)
+    const service = buildService(external, state)
     checkNodePorts(call.caller, state, service)
     const spec = { name, ...service }
     const index = await submit(deps, call, { type: 'object/Put', spec, checkIndex: 0 })
-    const where = service.externalName ?? outside.to.join(', ')
-    return { index, changed: true, message: `service ${name} created: it leads to ${where}` }
+    const where = service.externalName ?? external.to.join(', ')
+    return { index, changed: true, message: `service ${name} created: it routes to ${where}` }
   }
 
   const put = async (
     call: Call,
-    { name: asked, service, labels, manifest, lock: checkIndex }: WrittenService,
+    { name: given, service, labels, manifest, lock: checkIndex }: WrittenService,
   ): Promise<Written> => {
     const state = await readForWrite(deps, call)
-    const name = ownName(asked, call.caller)
-    const former = state.objects.get(keyOf(name))?.spec
-    checkNodePorts(call.caller, state, service, former?.type === 'service' ? former : {})
+    const name = ownName(given, call.caller)
+    const previous = state.objects.get(keyOf(name))?.spec
+    checkNodePorts(call.caller, state, service, previous?.type === 'service' ? previous : {})
     const spec = { name, ...(Object.keys(labels).length > 0 ? { labels } : {}), ...service }
     const index = await submit(deps, call, {
       type: 'object/Put',
@@ -86,14 +89,14 @@ export const serviceOperations = (deps: OperationDeps) => {
     return { index, changed: (gateway.state().objects.get(keyOf(name))?.modifiedIndex ?? index) >= index }
   }
 
-  const remove = async (call: Call, { name: asked }: Named): Promise<ServiceChange> => {
+  const remove = async (call: Call, { name: given }: Named): Promise<ServiceChange> => {
     const state = await readForWrite(deps, call)
-    const name = ownName(asked, call.caller)
+    const name = ownName(given, call.caller)
     const object = state.objects.get(keyOf(name))
     if (object === undefined && state.workloads.has(name))
       throw invalid({
         message: `service ${name} belongs to the workload ${name}`,
-        why: 'it goes with the workload',
+        why: 'it is removed with the workload',
         try: `tutti rm ${name}`,
       })
     if (object === undefined) throw unknownService(name, state)
@@ -106,9 +109,9 @@ export const serviceOperations = (deps: OperationDeps) => {
   }
 
   return {
-    get: operation('read services', VIEWER, ({ caller }, { name: asked }: Named): ServiceView => {
+    get: operation('read services', VIEWER, ({ caller }, { name: given }: Named): ServiceView => {
       const state = gateway.state()
-      const name = ownName(asked, caller)
+      const name = ownName(given, caller)
       const found = servicesOf(state).find(service => service.name === name)
       if (found === undefined) throw unknownService(name, state)
       return found
@@ -119,18 +122,18 @@ export const serviceOperations = (deps: OperationDeps) => {
   }
 }
 
-const serviceTo = ({ to, alias, port }: Omit<ExternalService, 'name'>, { cluster }: State): Service => {
+const buildService = ({ to, alias, port }: Omit<ExternalService, 'name'>, { cluster }: State): Service => {
   if ((alias === null) === (to.length === 0))
-    throw invalidField('to', 'a service leads either to addresses or to an alias: one of them is needed')
+    throw invalidField('to', 'a service requires either addresses or an alias, but not both')
   if (alias !== null) {
     if (port !== null) throw invalidField('port', 'an alias has the ports of its host: leave port out')
     return { type: 'service', externalName: alias }
   }
   const externalEndpoints = to.map(text => parseExternalAddress(text, cluster?.network))
-  return { type: 'service', externalEndpoints, ports: [portOf(port, externalEndpoints[0]!.port)] }
+  return { type: 'service', externalEndpoints, ports: [buildPort(port, externalEndpoints[0]!.port)] }
 }
 
-const portOf = (text: string | null, targetPort: number): ServicePort => {
+const buildPort = (text: string | null, targetPort: number): ServicePort => {
   const parsed = parsePort(text ?? targetPort)
   if (!parsed.ok) throw invalidField('port', `port ${parsed.message}`)
   const { container: port, host, protocol, hostAddress } = parsed.value
@@ -139,7 +142,7 @@ const portOf = (text: string | null, targetPort: number): ServicePort => {
   return { name: 'main', port, targetPort, protocol, ...(host === null ? {} : { nodePort: host }) }
 }
 
-/** Only the caller's own namespace is searched for a guess. */
+/** Suggests only names from the same namespace. */
 const unknownService = (name: string, state: State): Failure => {
   const prefix = name.slice(0, name.lastIndexOf('/') + 1)
   const names = servicesOf(state).map(service => service.name)

@@ -1,4 +1,7 @@
-/** Admission of sites, for every API: a write may add neither a protection that Tutti cannot enforce nor the hostname of another namespace. */
+/**
+ * Admission of sites (HTTP ingress routes), for every API. A write may add neither a security setting that Tutti cannot
+ * enforce nor a hostname of another namespace.
+ */
 
 import {
   findAddedHosts,
@@ -21,15 +24,18 @@ import { findNewRejections } from '../../manifests/fields.ts'
 import { type Call, type OperationDeps, submit, transaction } from '../operation.ts'
 import { checkSiteRules } from './site-rules.ts'
 
-/** Sentences travel in response headers and error messages. */
-const SENTENCES_MAX = 10
-/** One log entry holds a limited number of commands. Further hostnames belong to their oldest site. */
+/** The number of messages is limited because they are sent in response headers and errors. */
+const MESSAGES_MAX = 10
+/**
+ * One log entry holds a limited number of commands. Further hostnames get no claim, and belong to the namespace of
+ * their oldest site.
+ */
 const CLAIMS_MAX = 50
 
-const abridge = (sentences: readonly string[]): readonly string[] =>
-  sentences.length <= SENTENCES_MAX
-    ? sentences
-    : [...sentences.slice(0, SENTENCES_MAX), `and ${sentences.length - SENTENCES_MAX} more settings of sites`]
+const abridge = (messages: readonly string[]): readonly string[] =>
+  messages.length <= MESSAGES_MAX
+    ? messages
+    : [...messages.slice(0, MESSAGES_MAX), `and ${messages.length - MESSAGES_MAX} more settings of sites`]
 
 /** `before` is null for a new object. Throws E_INVALID. */
 export const assertNoNewRejections = (
@@ -46,7 +52,7 @@ export const assertNoNewRejections = (
   })
 }
 
-/** For a write that was accepted. */
+/** Formats the warnings for an accepted write. */
 export const formatSiteWarnings = ({ warnings, rejections }: SettingsReview): readonly string[] =>
   abridge([...rejections.map(rejection => `${rejection}; the site denies requests`), ...warnings])
 
@@ -57,13 +63,13 @@ export const assertHostsAvailable = (state: State, namespace: string, hosts: rea
   for (const host of hosts) {
     const taken = findHostConflict(state, host, namespace, sites)
     if (taken === null) continue
-    const [wanted = '', other = ''] = [host, taken].map(name => name.slice(0, 255) || '*')
+    const [requested = '', other = ''] = [host, taken].map(name => name.slice(0, 255) || '*')
     throw new Failure('E_FORBIDDEN', {
-      message: `the hostname ${wanted} ${taken === host ? 'belongs to' : 'overlaps with one of'} another namespace`,
+      message: `the hostname ${requested} ${taken === host ? 'belongs to' : 'overlaps with one of'} another namespace`,
       why: 'a hostname and its certificate belong to the first namespace that has a site for it',
-      // The names below a wildcard are not the caller's business.
-      try: `an admin can share it: tutti sites share '${host.startsWith('*.') ? wanted : other}' ${namespace}`,
-      facts: { host: wanted, namespace },
+      // For a wildcard, the hint must not reveal the other namespace's hostnames.
+      try: `an admin can share it: tutti sites share '${host.startsWith('*.') ? requested : other}' ${namespace}`,
+      facts: { host: requested, namespace },
     })
   }
 }
@@ -71,7 +77,10 @@ export const assertHostsAvailable = (state: State, namespace: string, hosts: rea
 export const findAddedWorkloadHosts = (row: Workload | null, spec: WorkloadSpec): readonly string[] =>
   findAddedHosts(row === null ? [] : sitesOfSpec(row.spec), sitesOfSpec(spec))
 
-/** Nodes of protocol 4 enforce no rules. The log keeps stored rules from them, but labels and annotations are only text to it. */
+/**
+ * Reports whether any node runs protocol 4, which enforces no site rules. The state machine blocks explicit rules while
+ * such nodes exist, but cannot see rules in labels and annotations.
+ */
 export const clusterAgeOf = (state: State): { readonly hasOlderNodes: boolean } => ({
   hasOlderNodes: protocolLevel(state) < 5,
 })
@@ -80,7 +89,7 @@ export const clusterAgeOf = (state: State): { readonly hasOlderNodes: boolean } 
 export const checkWorkloadRules = (row: Workload | null, spec: WorkloadSpec): Promise<void> =>
   checkSiteRules(row === null ? [] : sitesOfSpec(row.spec), sitesOfSpec(spec))
 
-/** `row`: the workload as it is. Throws E_INVALID or E_FORBIDDEN. */
+/** `row` is the stored workload. Throws E_INVALID or E_FORBIDDEN. */
 export const checkWorkloadSites = (state: State, row: Workload | null, spec: WorkloadSpec): void => {
   assertNoNewRejections(
     row && reviewSiteLabels(row.spec, clusterAgeOf(state)),
@@ -91,15 +100,15 @@ export const checkWorkloadSites = (state: State, row: Workload | null, spec: Wor
 }
 
 type Claim = {
-  /** The key of the row that `write` stores. The claims are removed with it. */
+  /** The key of the row that `write` stores. The claims are removed with that row. */
   readonly owner: string
   readonly namespace: string
   readonly hosts: readonly string[]
 }
 
 /**
- * Optimistic locking for free hostnames: `write` and the claims become one log entry. Of two concurrent writes, the second conflicts on the
- * claim and runs again, so `write` must check the hostnames itself.
+ * Optimistic locking for unclaimed hostnames: `write` and the claims become one log entry. If two writes race, the
+ * second conflicts on the claim and runs again, so `write` must check the hostnames itself.
  */
 export const withHostClaims = async <Result extends { readonly index: number }>(
   deps: Pick<OperationDeps, 'gateway'>,
@@ -108,7 +117,7 @@ export const withHostClaims = async <Result extends { readonly index: number }>(
   write: () => Promise<Result>,
 ): Promise<Result> => {
   const { gateway } = deps
-  // Older members know no groups of commands.
+  // Older members do not support command groups.
   if (hosts.length === 0 || protocolLevel(gateway.state()) < 4) return write()
   const { index, result } = await transaction(deps, call, async () => {
     const state = gateway.state()
@@ -122,7 +131,8 @@ export const withHostClaims = async <Result extends { readonly index: number }>(
     }))
     const written = await write()
     for (const { name, checkIndex } of locks) {
-      // The value differs from that of an outdated claim, so that the write always moves the lock.
+      // The value differs from that of an outdated claim, so that the write always advances the claim's
+      // `modifiedIndex`.
       const labels = { [namespace]: String(checkIndex) }
       const spec = { type: 'stored', kind: HOST_CLAIM, name, labels } as const
       await submit(deps, call, { type: 'object/Put', spec, checkIndex, owner })

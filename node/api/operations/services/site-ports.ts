@@ -1,4 +1,7 @@
-/** Finds the sites whose pods refuse connections. The node that lists the sites connects as its proxy would, so idle sites cost nothing. */
+/**
+ * Finds the sites (HTTP ingress routes) whose pods refuse connections. The probe runs only when sites are listed, and
+ * connects as the node's proxy would, so idle sites cost nothing.
+ */
 import {
   listeningPortsOf,
   type NodeId,
@@ -12,11 +15,11 @@ import type { ApiDeps } from '../../deps.ts'
 type Listed = { readonly site: SiteView; readonly problem: string | null }
 type Deps = Pick<ApiDeps, 'node' | 'isPortRefused'>
 
-/** Each listing opens at most the product of both in connections. The newest sites come first. */
+/** One listing opens at most SITES_MAX × PODS_MAX connections. The newest sites are probed. */
 const SITES_MAX = 128
 const PODS_MAX = 2
 
-/** The same sites, with a problem for each one whose pods all refuse. */
+/** Returns the same sites, with a problem for each site whose probed pods all refuse connections. */
 export const withRefusedPorts = async <Site extends Listed>(
   sites: readonly Site[],
   state: State,
@@ -29,9 +32,11 @@ export const withRefusedPorts = async <Site extends Listed>(
   const findProblem = async (site: SiteView): Promise<string | null> => {
     const served = portOfSite(services.get(site.service), site, id => state.nodes.get(id)?.address)
     const targets = (served?.endpoints ?? []).slice(0, PODS_MAX).flatMap(({ pod: id, own, host }) => {
-      const place = hasPodAddresses ? (own ?? host) : host
+      const endpoint = hasPodAddresses ? (own ?? host) : host
       const pod = id === null ? undefined : state.pods.get(id)
-      return place === null || pod === undefined ? [] : [{ ...place, isProxied: place === host, pod }]
+      return endpoint === null || pod === undefined
+        ? []
+        : [{ ...endpoint, isProxied: endpoint === host, pod }]
     })
     const [first] = targets
     const refusals = await Promise.all(targets.map(isPortRefused))

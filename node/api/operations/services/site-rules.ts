@@ -1,4 +1,7 @@
-/** Site rules in the API: the check that every node could enforce them, and their description for `tutti sites`. */
+/**
+ * Site rules (HTTP middleware such as basic auth and rate limits): validates that every node can enforce them, and
+ * describes them for `tutti sites`.
+ */
 import {
   canonicalText,
   findConfig,
@@ -11,7 +14,7 @@ import {
 } from '../../../../scheduler/index.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 
-/** Of one workload or Ingress. Every node compiles them. */
+/** The limit on regular expressions per workload or Ingress, because every node compiles them. */
 const PATTERNS_MAX = 500
 
 type Ruled = Pick<Site, 'pathPattern' | 'trustedProxies' | 'rules'>
@@ -19,13 +22,16 @@ type Ruled = Pick<Site, 'pathPattern' | 'trustedProxies' | 'rules'>
 const hasRules = ({ pathPattern, trustedProxies, rules }: Ruled): boolean =>
   (pathPattern ?? trustedProxies ?? rules) !== undefined
 
-/** Loads the libraries for patterns and address ranges, which a cluster without rules does not need. */
+/** Lazily loads the libraries for patterns and CIDR ranges, which a cluster without rules does not need. */
 const loadValidator = async (): Promise<(site: Ruled) => string | null> =>
   (await import('../../../network/sites/rules/validate.ts')).findRuleProblem
 
 type Part = { readonly part: Ruled; readonly site: Site }
 
-/** Each distinct pattern, list and rule, by its text. Routers share their middlewares, so there are far fewer than sites times rules. */
+/**
+ * Returns each distinct pattern, proxy list and rule, keyed by its canonical text. Traefik routers share middlewares,
+ * so there are far fewer than sites × rules.
+ */
 const listParts = (sites: readonly Site[]): ReadonlyMap<string, Part> => {
   const parts = new Map<string, Part>()
   const seen = new Set<SiteRule>()
@@ -33,7 +39,7 @@ const listParts = (sites: readonly Site[]): ReadonlyMap<string, Part> => {
     const { pathPattern, trustedProxies, rules = [] } = site
     const headerRules = rules.filter(({ type }) => type === 'headers')
     const own: readonly Ruled[] = [
-      // Nodes also limit the headers of a site as a whole.
+      // A site's header rules are also validated together, because nodes limit their total.
       ...(headerRules.length > 1 ? [{ rules: headerRules }] : []),
       ...(pathPattern === undefined ? [] : [{ pathPattern }]),
       ...(trustedProxies === undefined ? [] : [{ trustedProxies }]),
@@ -48,7 +54,7 @@ const listParts = (sites: readonly Site[]): ReadonlyMap<string, Part> => {
 const hasPattern = ({ part: { pathPattern, rules = [] } }: Part): boolean =>
   pathPattern !== undefined || rules.some(rule => 'pattern' in rule)
 
-/** `before`: the stored sites, whose rules do not block a write. Throws E_INVALID. */
+/** `before` has the stored sites, whose rules never block a write. Throws E_INVALID. */
 export const checkSiteRules = async (before: readonly Site[], after: readonly Site[]): Promise<void> => {
   if (!after.some(hasRules)) return
   const [stored, parts] = [listParts(before), listParts(after)]
@@ -68,10 +74,10 @@ export const checkSiteRules = async (before: readonly Site[], after: readonly Si
   }
 }
 
-/** Sites are immutable, and `tutti sites --watch` asks again and again. */
+/** Caches the validation result per site. Sites are immutable, and `tutti sites --watch` polls. */
 const problems = new WeakMap<SiteView, string | null>()
 
-/** Why the site's rules admit nobody. Null: nothing is known against them. */
+/** Returns why the site's rules deny every request, or null if no problem is known. */
 export const findRulesProblem = async (
   state: Pick<State, 'objects'>,
   site: SiteView,
@@ -97,7 +103,7 @@ const findMissingSecret = (
   return null
 }
 
-/** Every viewer may read it, so it has no user, hash, header value or query. */
+/** Summarises a rule. Every viewer may read the summary, so it has no user names, hashes, header values or queries. */
 export const describeRule = (rule: SiteRule): string => {
   switch (rule.type) {
     case 'ip-filter':

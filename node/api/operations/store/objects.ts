@@ -1,4 +1,7 @@
-/** Objects that Tutti only keeps for the clients of an API: the document is the whole of them. */
+/**
+ * Operations on generic stored objects: documents that Tutti stores for the clients of an API, such as Kubernetes
+ * Ingresses.
+ */
 import { type Labels, type Manifest, protocolLevel, type Stored } from '../../../../scheduler/index.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import { omitUndefined } from '../../manifests/json.ts'
@@ -14,30 +17,32 @@ import {
 } from '../operation.ts'
 import { checkCertificates } from '../tenancy/cluster-configs.ts'
 
-type KeptObject = {
-  /** `ingresses`: a name is unique among the objects of one kind. */
+type ObjectRef = {
+  /** The kind, such as `ingresses`. Names are unique within a kind. */
   readonly kind: string
-  /** With its namespace. */
+  /** The name, including its namespace. */
   readonly name: string
 }
 
-export type StoredInput = KeptObject &
+export type StoredInput = ObjectRef &
   Omit<Stored, 'type'> & {
     readonly labels: Labels
-    /** JSON, under the name of its dialect. Absent: the client has none. */
+    /** The client's JSON document, with the name of its dialect. Absent if the client has none. */
     readonly manifest?: Manifest
-    /** As `checkIndex` of the command. */
+    /** An optimistic lock, used as the command's `checkIndex`. */
     readonly lock: number | null
-    /** `workload/web`: it goes with that. Absent: as it is. */
+    /**
+     * The owner's key, such as `workload/web`. The object is removed with its owner. If absent, the owner is unchanged.
+     */
     readonly owner?: string
   }
 
-type KeptDocument = StoredInput & { readonly manifest: Manifest }
+type DocumentInput = StoredInput & { readonly manifest: Manifest }
 
 export const putStored = async (
   deps: OperationDeps,
   call: Call,
-  { kind, name: asked, labels, lock, manifest, owner, ...fields }: StoredInput,
+  { kind, name: given, labels, lock, manifest, owner, ...fields }: StoredInput,
 ): Promise<Written> => {
   const state = await readForWrite(deps, call)
   if (manifest === undefined && protocolLevel(state) < 4)
@@ -46,9 +51,9 @@ export const putStored = async (
       why: 'some nodes run an older version of Tutti, which cannot read them',
       try: 'tutti nodes -o wide',
     })
-  const name = ownName(asked, call.caller)
-  const former = state.objects.get(`${kind}/${name}`)?.spec
-  checkCertificates(call.caller, name, fields.sites, former?.type === 'stored' ? former.sites : [])
+  const name = ownName(given, call.caller)
+  const previous = state.objects.get(`${kind}/${name}`)?.spec
+  checkCertificates(call.caller, name, fields.sites, previous?.type === 'stored' ? previous.sites : [])
   const labelled = Object.keys(labels).length > 0 ? { labels } : {}
   const spec = { type: 'stored', kind, name, ...labelled, ...omitUndefined(fields) } as const
   const index = await submit(deps, call, {
@@ -66,14 +71,14 @@ export const putStored = async (
 export const removeStored = async (
   deps: OperationDeps,
   call: Call,
-  { kind, name: asked }: KeptObject,
+  { kind, name: given }: ObjectRef,
 ): Promise<Written> => {
   await readForWrite(deps, call)
-  const key = `${kind}/${ownName(asked, call.caller)}`
+  const key = `${kind}/${ownName(given, call.caller)}`
   return { index: await submit(deps, call, { type: 'object/Remove', key, checkIndex: null }), changed: true }
 }
 
 export const objectOperations = (deps: OperationDeps) => ({
-  put: operation('change objects', OPERATOR, (call, input: KeptDocument) => putStored(deps, call, input)),
-  remove: operation('remove objects', OPERATOR, (call, input: KeptObject) => removeStored(deps, call, input)),
+  put: operation('change objects', OPERATOR, (call, input: DocumentInput) => putStored(deps, call, input)),
+  remove: operation('remove objects', OPERATOR, (call, input: ObjectRef) => removeStored(deps, call, input)),
 })

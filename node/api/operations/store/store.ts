@@ -7,11 +7,14 @@ import type { objectOperations, StoredInput } from './objects.ts'
 type PutInput<Document> = Omit<StoredInput, 'kind' | 'manifest' | 'labels' | 'lock'> & {
   readonly document: Document
   readonly labels?: Labels
-  /** Optimistic lock: the `modifiedIndex` that the caller has read, or 0 for a new object. Absent: none. */
+  /**
+   * An optimistic lock: the `modifiedIndex` that the caller has read, or 0 for a new object. If absent, the write is
+   * unconditional.
+   */
   readonly lock?: number | null
 }
 
-/** A caller that is bound to a namespace reaches only the objects in it. Writes require the role operator. */
+/** A caller that is bound to a namespace can access only the objects in it. Writes require the operator role. */
 type Store<Document> = {
   get(call: Call, name: string): ObjectRow | undefined
   list(call: Call): readonly ObjectRow[]

@@ -2,9 +2,9 @@
 import type { ConfigKind, PodTemplate } from '../../../../scheduler/index.ts'
 
 export type ConfigReference = {
-  /** Without the namespace, which is that of the workload. */
+  /** The name without a namespace. It is resolved in the workload's namespace. */
   readonly config: string
-  /** Absent: either kind. */
+  /** Absent if either a config or a secret matches. */
   readonly kind?: ConfigKind
 }
 

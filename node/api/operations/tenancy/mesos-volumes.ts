@@ -1,19 +1,19 @@
 /**
- * The persistent volumes of Mesos roles. Released versions store them in the namespace `default`, so access control keeps them from the callers
- * that are bound to that namespace.
+ * Protects the persistent volumes of Mesos roles. Released versions store them in the namespace `default`, so access
+ * control hides them from callers that are bound to that namespace.
  */
 import { DEFAULT_NAMESPACE, namespaceOf, type WorkloadSpec } from '../../../../scheduler/index.ts'
 import { checkCaller } from '../../requests/access.ts'
 import type { Caller } from '../../requests/request.ts'
 
-/** As `volumeOf` in `mesos/reservations/entries.ts` names them. */
+/** Matches the names that the Mesos dialect gives to persistent volumes. */
 const NAME = /^mesos-[\w-]{0,60}-[0-9a-f]{12}$/
 
-/** `name`: with its namespace. */
+/** `name` includes the namespace. */
 export const isVolumeHiddenFrom = ({ namespace }: Caller, name: string): boolean =>
   namespace !== null && NAME.test(name)
 
-/** `action`: `mount`, `remove`. Throws E_FORBIDDEN, whether or not the volume exists. */
+/** `action` is a verb for the error message, such as `mount`. Throws E_FORBIDDEN, whether or not the volume exists. */
 export const checkMesosVolume = (caller: Caller, action: string, name: string): void => {
   if (NAME.test(name))
     checkCaller(caller, `${action} ${name}, a name that is reserved for the volumes of Mesos roles`, {

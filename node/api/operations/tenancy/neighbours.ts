@@ -1,6 +1,7 @@
 /**
- * Settings of a workload or service that act on other namespaces: their images, preemption, anti-affinity, and ports or addresses of the nodes. Only what a
- * write adds is checked, so a workload that an admin or an earlier version has accepted can still be changed and scaled.
+ * Tenant isolation for settings that affect other namespaces: using their images, preemption, anti-affinity, and host
+ * ports or addresses. Only what a write adds is checked, so a workload that an admin or an earlier version has accepted
+ * can still be changed and scaled.
  */
 
 import { isIPv6 } from 'node:net'
@@ -25,7 +26,7 @@ import { CLUSTER_OPERATOR, OPERATOR } from '../operation.ts'
 
 const HOST_MOUNTS = { ...OPERATOR, grant: 'host-mounts' } as const
 
-/** `row`: the workload as it is. Throws E_FORBIDDEN. */
+/** `row` is the stored workload. Throws E_FORBIDDEN. */
 export const checkNeighbours = (
   caller: Caller,
   state: State,
@@ -46,7 +47,7 @@ export const checkNeighbours = (
   checkSitePorts(caller, state, added(tcpPortsOf(spec), before && tcpPortsOf(before)))
 }
 
-/** For a service of its own. Throws E_FORBIDDEN. */
+/** Checks the node ports of a standalone service. Throws E_FORBIDDEN. */
 export const checkNodePorts = (
   caller: Caller,
   state: State,
@@ -57,7 +58,10 @@ export const checkNodePorts = (
 const added = <Item>(items: readonly Item[] = [], before: readonly Item[] = []): readonly Item[] =>
   items.filter(item => !before.some(known => isSame(known, item)))
 
-/** An admin allows preemption by creating a PriorityClass. The built-in classes have no row. */
+/**
+ * Caps the priority at that of the highest PriorityClass, so an admin allows preemption by creating one. The built-in
+ * classes are not stored and do not count.
+ */
 const checkPriority = (caller: Caller, state: State, priority: number, before: number): void => {
   if (priority <= Math.max(0, before)) return
   const highest = Math.max(
@@ -72,7 +76,10 @@ const checkPriority = (caller: Caller, state: State, priority: number, before: n
   })
 }
 
-/** Hard anti-affinity is mutual: the selected pods stay away from this one. */
+/**
+ * Whether the term repels pods of other namespaces. Hard anti-affinity is symmetric: the selected pods must also avoid
+ * this one.
+ */
 const repelsOthers = ({ selector, atMost, hard }: PodAffinity, namespace: string): boolean => {
   if (!hard || atMost === undefined || selector === 'self') return false
   const namespaces = selector.filter(({ attribute }) => attribute === 'pod.namespace')
@@ -92,7 +99,10 @@ const hostAddressesOf = ({ pod }: WorkloadSpec): readonly string[] =>
 /** Global unicast and unique local addresses. */
 const ROUTED_IPV6 = /^(?:[23]|f[cd])[\da-f]{2,3}:/i
 
-/** Other nodes connect to this address for the pod. They must not take it for their own loopback, nor for another pod or service. */
+/**
+ * Whether other nodes, which connect to this address to reach the pod, would reach something else: themselves, or
+ * another pod or service.
+ */
 const isForeignAddress = (address: string, { cluster }: State): boolean => {
   if (isLoopback(address) || address === '0.0.0.0' || address === '::') return false
   if (isIPv6(address)) return !ROUTED_IPV6.test(address)
@@ -110,7 +120,10 @@ const tcpPortsOf = ({ pod, service = {} }: WorkloadSpec): readonly number[] => [
   ...nodePortsOf(service),
 ]
 
-/** Where nodes answer sites, unless `--site-ports` says otherwise. A published port takes precedence over the sites. */
+/**
+ * The ports on which nodes serve sites, unless `--site-ports` overrides them. A published port takes precedence over
+ * the sites.
+ */
 const SITE_PORTS: readonly number[] = [80, 443]
 
 const checkSitePorts = (caller: Caller, state: State, ports: readonly number[]): void => {
@@ -119,9 +132,9 @@ const checkSitePorts = (caller: Caller, state: State, ports: readonly number[]):
   if (sitesOf(state).every(({ service }) => namespaceOf(service) === caller.namespace)) return
   throw new Failure('E_FORBIDDEN', {
     message: `port ${port} of the nodes serves the sites of other namespaces`,
-    why: 'publishing it would take their visitors, which needs the permission host-mounts',
+    why: 'publishing it would intercept their traffic, which requires the permission host-mounts',
     try: 'a site instead (tutti help web-sites), or another port',
-    // A LoadBalancer of Kubernetes then gets other ports, as when a service has this one.
+    // With this fact, a Kubernetes LoadBalancer Service falls back to other ports, as it does when the port is taken.
     facts: { path: 'nodePort' },
   })
 }

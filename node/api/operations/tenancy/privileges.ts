@@ -1,6 +1,7 @@
 /**
- * Privileged pods: those that the caller could not have written. Whoever controls their input controls them, so a change of a config that they
- * read, a session in them, and a rollback to them take the same permissions as writing them.
+ * Prevents privilege escalation through privileged pods, meaning pods that the caller could not have created.
+ * Controlling such a pod's input controls the pod. So changing a config that it reads, opening a session in it, and
+ * rolling back to it all require the same permissions as creating it.
  */
 import {
   bareName,
@@ -23,13 +24,13 @@ import { clusterConfigsOf } from './cluster-configs.ts'
 import { configReferencesOf } from './config-references.ts'
 
 type Subject = {
-  /** Completes "may not …", and ends with the workload. */
+  /** Completes the error message "the role R may not …", and ends with the workload's name. */
   readonly action: string
   readonly workload: string
   readonly pod: PodTemplate
 }
 
-/** Throws E_FORBIDDEN unless the caller has the permissions that the template took. */
+/** Throws E_FORBIDDEN unless the caller has the permissions that creating the template requires. */
 export const checkPrivileges = (caller: Caller, { action, workload, pod }: Subject): void => {
   const [foreign] = [...volumesOfOthers(pod), ...clusterConfigsOf(workload, pod)]
   if (foreign !== undefined) checkCaller(caller, `${action}, whose pods read ${foreign}`, CLUSTER_OPERATOR)
@@ -41,7 +42,10 @@ export const checkPrivileges = (caller: Caller, { action, workload, pod }: Subje
     })
 }
 
-/** Pods of past generations may still restart, and a failed update returns to an earlier version without a caller. */
+/**
+ * Includes earlier templates, because their pods may still restart and a failed update rolls back automatically,
+ * without a caller to check.
+ */
 const templatesOf = ({
   spec,
   past,
@@ -52,7 +56,10 @@ const templatesOf = ({
   ...versions.map(({ spec: { pod }, generation }) => [pod, `version ${generation} of ${spec.name}`] as const),
 ]
 
-/** Before a config is created, changed or removed. `name`: of its row. Throws E_FORBIDDEN. */
+/**
+ * Checks the workloads that read a config, before it is created, changed or removed. `name` is the name of its row.
+ * Throws E_FORBIDDEN.
+ */
 export const checkConsumers = (
   caller: Caller,
   { workloads }: State,
@@ -63,8 +70,8 @@ export const checkConsumers = (
   const [namespace, bare] = [namespaceOf(name), bareName(name)]
   const isConsumer = (pod: PodTemplate): boolean =>
     configReferencesOf(pod).some(
-      ({ config, kind: wanted = kind }) =>
-        wanted === kind && (config === bare || withKind(config, kind) === bare),
+      ({ config, kind: expected = kind }) =>
+        expected === kind && (config === bare || withKind(config, kind) === bare),
     )
   for (const row of workloads.values()) {
     const workload = row.spec.name
@@ -75,7 +82,10 @@ export const checkConsumers = (
   }
 }
 
-/** Before a session that runs code in a pod or reads from it. Callers of the whole cluster need only the session's permission. Throws E_FORBIDDEN. */
+/**
+ * Checks a session that runs code in a pod or reads from it. Cluster-wide callers need only the session's own
+ * permission. Throws E_FORBIDDEN.
+ */
 export const checkSession = (caller: Caller, { workloads }: State, { workload, generation }: Pod): void => {
   if (caller.namespace === null) return
   const action = `open a session in ${workload}`

@@ -1,13 +1,15 @@
-/** What a move of a volume writes to the state, or why it cannot begin. */
+/** Plans the move of a volume to another node: returns the spec to write, or throws if the move cannot start. */
 import { isEnded, type Node, type ObjectSpec, type State, slotKey } from '../../../../scheduler/index.ts'
 import { conflict, type Failure, invalid } from '../../../diagnostics/errors.ts'
 
 export type VolumeSpec = Extract<ObjectSpec, { readonly type: 'volume' }>
 
-/** `wanted`: null: there is nothing to change. */
-export type PlannedMove = { readonly wanted: VolumeSpec | null; readonly message: string }
+/** `desired` is the spec to write, or null if there is nothing to change. */
+export type PlannedMove = { readonly desired: VolumeSpec | null; readonly message: string }
 
-/** Throws E_CONFLICT or E_INVALID. `isForced`: without the files, if their node has left. */
+/**
+ * With `isForced`, a volume whose node has left the cluster is moved without its files. Throws E_CONFLICT or E_INVALID.
+ */
 export const planMove = (
   state: State,
   { movingTo, ...spec }: VolumeSpec,
@@ -19,10 +21,10 @@ export const planMove = (
   if (home?.id === to.id) {
     const message = `volume ${name} is on ${to.name}`
     return movingTo === undefined
-      ? { wanted: null, message: `${message} already` }
-      : { wanted: spec, message: `${message}, and stays there` }
+      ? { desired: null, message: `${message} already` }
+      : { desired: spec, message: `${message}, and stays there` }
   }
-  if (movingTo === to.id) return { wanted: null, message: `volume ${name} moves to ${to.name} already` }
+  if (movingTo === to.id) return { desired: null, message: `volume ${name} moves to ${to.name} already` }
   if (to.state !== 'alive')
     throw conflict({
       message: `volume ${name} cannot move to ${to.name}`,
@@ -30,9 +32,9 @@ export const planMove = (
       try: 'tutti nodes',
     })
   const there = { ...spec, node: to.id }
-  if (spec.node === null) return { wanted: there, message: `volume ${name} is on ${to.name}` }
+  if (spec.node === null) return { desired: there, message: `volume ${name} is on ${to.name}` }
   if (home === null || home.state === 'left') {
-    if (isForced) return { wanted: there, message: `volume ${name} is on ${to.name}, without files` }
+    if (isForced) return { desired: there, message: `volume ${name} is on ${to.name}, without files` }
     throw noFiles(name, {
       why: 'the node that has them has left the cluster',
       try: `begin with an empty volume: tutti volume move --force ${name} ${to.name}`,
@@ -46,7 +48,7 @@ export const planMove = (
   const users = usersOf(state, name)
   const waiting = users.length === 0 ? '' : `; until then ${users.join(', ')} cannot run`
   return {
-    wanted: { ...spec, movingTo: to.id },
+    desired: { ...spec, movingTo: to.id },
     message: `volume ${name} moves from ${home.name} to ${to.name}${waiting}`,
   }
 }
@@ -54,7 +56,7 @@ export const planMove = (
 const noFiles = (name: string, text: { readonly why: string; readonly try: string }): Failure =>
   conflict({ message: `the files of volume ${name} cannot be copied`, ...text })
 
-/** Pods that have not ended. */
+/** Returns the names of the unfinished pods that use the volume. */
 export const usersOf = ({ pods }: State, name: string): readonly string[] =>
   [...pods.values()]
     .filter(pod => !isEnded(pod.state) && pod.volumes?.includes(name))

@@ -1,4 +1,4 @@
-/** Volumes: where their files are, who uses them, and moves to another node. */
+/** Volume operations: list, create, remove, and move to another node. A volume's files are on one node, its "home". */
 import {
   type Labels,
   type Manifest,
@@ -28,34 +28,34 @@ import {
 import { checkMesosVolume, isVolumeHiddenFrom } from '../tenancy/mesos-volumes.ts'
 import { planMove, usersOf, type VolumeSpec } from './move.ts'
 
-/** Nodes that take longer leave the sizes and directories of their volumes open. */
+/** If a node takes longer, its volumes are listed without sizes and paths. */
 const LIST_TIMEOUT_MS = 3_000
 const REMOVE_TIMEOUT_MS = 60_000
 
 export type VolumeRow = {
   readonly spec: VolumeSpec
-  /** Null: its node has not told. */
+  /** The size on disk. Null if the volume's node has not reported it. */
   readonly bytes: number | null
-  /** `web.2`, of pods that have not ended. */
+  /** The unfinished pods that use the volume, such as `web.2`. */
   readonly users: readonly string[]
 }
 
 type NewVolume = Named & {
-  /** A node. Null: that of its first pod. */
+  /** The node for the volume. Null binds it to the node of its first pod. */
   readonly on: string | null
   readonly isShared: boolean
   readonly labels?: Labels
-  /** For the mount that makes it, as the driver `local` of Docker has them. */
+  /** Mount options, as for Docker's `local` volume driver. */
   readonly options?: Readonly<Record<string, string>>
 }
 
-/** By a client of another API, with its document. */
+/** A volume that a client of another API writes, with that client's document. */
 type WrittenVolume = Named & {
-  /** Null: as it is. */
+  /** The requested size. Null leaves it unchanged. */
   readonly bytes: number | null
   readonly labels: Labels
   readonly manifest: Manifest
-  /** As `checkIndex` of the command. */
+  /** An optimistic lock, used as the command's `checkIndex`. */
   readonly lock: number | null
 }
 
@@ -66,9 +66,9 @@ type Named = { readonly name: string }
 const isVisible = (name: string, caller: Call['caller']): boolean =>
   isOwn(name, caller) && !isVolumeHiddenFrom(caller, name)
 
-/** With its namespace. Throws E_FORBIDDEN. */
-const writableName = (asked: string, { caller }: Call): string => {
-  const name = ownName(asked, caller)
+/** Returns the name with its namespace. Throws E_FORBIDDEN if the caller may not change the volume. */
+const writableName = (given: string, { caller }: Call): string => {
+  const name = ownName(given, caller)
   checkMesosVolume(caller, 'change', name)
   return name
 }
@@ -76,26 +76,26 @@ const writableName = (asked: string, { caller }: Call): string => {
 export const volumeOperations = (deps: OperationDeps) => {
   const { gateway, peers, node: self } = deps
 
-  const ask = async (
+  const callNode = async (
     node: Node,
-    question: VolumeQuestion,
+    query: VolumeQuestion,
     timeoutMs: number,
   ): Promise<PeerReply | undefined> => {
     const signal = AbortSignal.timeout(timeoutMs)
-    const call = { type: 'volume', ...question } as const
+    const call = { type: 'volume', ...query } as const
     const peer: Peer = { id: node.id, name: node.name }
-    const answers =
+    const responses =
       node.id === self.id
         ? (deps.answerVolume?.(call, node.id, signal) ?? [])
-        : peers.volume(peer, question, signal)
-    for await (const answer of answers) return answer
+        : peers.volume(peer, query, signal)
+    for await (const response of responses) return response
     return undefined
   }
 
-  /** By node. Empty for those that do not answer. */
-  const askHomes = async (
+  /** Queries every node that has volumes. Returns the volumes by node, without the nodes that do not respond. */
+  const queryHomes = async (
     state: State,
-    question: VolumeQuestion,
+    query: VolumeQuestion,
   ): Promise<ReadonlyMap<NodeId, ReadonlyMap<string, VolumeHere>>> => {
     const homes = new Set(volumesOf(state).flatMap(({ node }) => (node === null ? [] : [node])))
     const found = new Map<NodeId, ReadonlyMap<string, VolumeHere>>()
@@ -103,9 +103,9 @@ export const volumeOperations = (deps: OperationDeps) => {
       [...homes].map(async id => {
         const node = state.nodes.get(id)
         if (node?.state !== 'alive') return
-        const answer = await ask(node, question, LIST_TIMEOUT_MS).catch(() => undefined)
-        if (answer?.type === 'volumes')
-          found.set(id, new Map(answer.volumes.map(volume => [volume.name, volume])))
+        const response = await callNode(node, query, LIST_TIMEOUT_MS).catch(() => undefined)
+        if (response?.type === 'volumes')
+          found.set(id, new Map(response.volumes.map(volume => [volume.name, volume])))
       }),
     )
     return found
@@ -113,7 +113,7 @@ export const volumeOperations = (deps: OperationDeps) => {
 
   const list = async ({ caller }: Call): Promise<readonly VolumeRow[]> => {
     const state = gateway.state()
-    const found = await askHomes(state, { action: 'list' })
+    const found = await queryHomes(state, { action: 'list' })
     const own = volumesOf(state).filter(({ name }) => isVisible(name, caller))
     return own.map(spec => ({
       spec,
@@ -122,9 +122,9 @@ export const volumeOperations = (deps: OperationDeps) => {
     }))
   }
 
-  const places = async ({ caller }: Call): Promise<ReadonlyMap<string, string>> => {
+  const listPaths = async ({ caller }: Call): Promise<ReadonlyMap<string, string>> => {
     const state = gateway.state()
-    const found = await askHomes(state, { action: 'list', isQuick: true })
+    const found = await queryHomes(state, { action: 'list', isQuick: true })
     return new Map(
       volumesOf(state).flatMap(({ name, node }) => {
         const path = node === null || !isVisible(name, caller) ? undefined : found.get(node)?.get(name)?.path
@@ -144,15 +144,15 @@ export const volumeOperations = (deps: OperationDeps) => {
 
   const write = async (
     call: Call,
-    { name: asked, bytes, labels, manifest, lock: checkIndex }: WrittenVolume,
+    { name: given, bytes, labels, manifest, lock: checkIndex }: WrittenVolume,
   ): Promise<Written> => {
     const state = await readForWrite(deps, call)
-    const name = writableName(asked, call)
+    const name = writableName(given, call)
     const before = state.objects.get(volumeKey(name))?.spec
-    const { labels: _, ...present } =
+    const { labels: _, ...current } =
       before?.type === 'volume' ? before : { type: 'volume' as const, name, node: null }
     const spec = {
-      ...present,
+      ...current,
       ...(bytes === null ? {} : { bytes }),
       ...(Object.keys(labels).length > 0 ? { labels } : {}),
     }
@@ -162,19 +162,19 @@ export const volumeOperations = (deps: OperationDeps) => {
 
   const create = async (
     call: Call,
-    { name: asked, on, isShared, labels = {}, options }: NewVolume,
+    { name: given, on, isShared, labels = {}, options }: NewVolume,
   ): Promise<VolumeChange> => {
     const state = await readForWrite(deps, call)
-    const name = writableName(asked, call)
+    const name = writableName(given, call)
     if (state.objects.has(volumeKey(name)))
       throw new Failure('E_NAME_TAKEN', {
         message: `there is a volume ${name} already`,
         try: 'tutti volume ls',
       })
     const node = on === null ? null : requireNode(state, on)
-    // A mount of the kernel reaches directories and devices of the node, and what other machines have.
+    // Any mount other than a tmpfs can reach the node's directories and devices, or file systems of other machines.
     if (options !== undefined && !isOnlyMemory(options))
-      checkCaller(call.caller, `make volumes by a mount of ${options.device}`, {
+      checkCaller(call.caller, `create volumes that mount ${options.device}`, {
         ...OPERATOR,
         grant: 'host-mounts',
       })
@@ -196,21 +196,22 @@ export const volumeOperations = (deps: OperationDeps) => {
 
   const remove = async (
     call: Call,
-    { name: asked, isForced }: Named & { readonly isForced: boolean },
+    { name: given, isForced }: Named & { readonly isForced: boolean },
   ): Promise<VolumeChange> => {
     const state = await readForWrite(deps, call)
-    const name = writableName(asked, call)
-    const { spec, modifiedIndex } = objectNamed(state, name)
+    const name = writableName(given, call)
+    const { spec, modifiedIndex } = requireVolume(state, name)
     const home = spec.node === null ? undefined : state.nodes.get(spec.node)
-    const isAway = home !== undefined && home.state !== 'alive' && home.state !== 'left'
-    if (isAway && !isForced)
+    const isUnreachable = home !== undefined && home.state !== 'alive' && home.state !== 'left'
+    if (isUnreachable && !isForced)
       throw new Failure('E_UNREACHABLE', {
         message: `volume ${name} cannot be removed now`,
         why: `its files are on node ${home.name}, which is ${home.state}`,
         try: `wait for that node, or leave the files there: tutti volume rm --force ${name}`,
         facts: { node: home.name },
       })
-    // First the object: the state refuses that while a pod uses the volume, and then no pod can begin to.
+    // The object is removed before the files: the state machine rejects that while a pod uses the volume, and
+    // afterwards no pod can start to use it.
     const index = await submit(deps, call, {
       type: 'object/Remove',
       key: volumeKey(name),
@@ -218,10 +219,10 @@ export const volumeOperations = (deps: OperationDeps) => {
     })
     if (home === undefined || home.state === 'left')
       return { index, changed: true, message: `volume ${name} removed` }
-    const answer = isAway
+    const response = isUnreachable
       ? undefined
-      : await ask(home, { action: 'remove', name }, REMOVE_TIMEOUT_MS).catch(thrown => messageOf(thrown))
-    const isGone = typeof answer === 'object' && answer.type === 'volume' && answer.isDone
+      : await callNode(home, { action: 'remove', name }, REMOVE_TIMEOUT_MS).catch(thrown => messageOf(thrown))
+    const isGone = typeof response === 'object' && response.type === 'volume' && response.isDone
     const files = isGone ? 'with its files' : `its files are still on node ${home.name}`
     return { index, changed: true, message: `volume ${name} removed, ${files}` }
   }
@@ -231,42 +232,42 @@ export const volumeOperations = (deps: OperationDeps) => {
     { name, to, isForced }: Named & { readonly to: string; readonly isForced: boolean },
   ): Promise<VolumeChange> => {
     const state = await readForWrite(deps, call)
-    const { spec, modifiedIndex: checkIndex } = objectNamed(state, name)
-    const { wanted, message } = planMove(state, spec, { to: requireNode(state, to), isForced })
-    return wanted === null
+    const { spec, modifiedIndex: checkIndex } = requireVolume(state, name)
+    const { desired, message } = planMove(state, spec, { to: requireNode(state, to), isForced })
+    return desired === null
       ? { index: state.index, changed: false, message }
-      : put(call, wanted, { checkIndex, message })
+      : put(call, desired, { checkIndex, message })
   }
 
-  /** Nothing changes if another node has it by now. */
+  /** Throws E_CONFLICT if the volume has meanwhile been bound to another node. */
   const settle = async (
     call: Call,
-    { name: asked, on }: Named & { readonly on: NodeId },
+    { name: given, on }: Named & { readonly on: NodeId },
   ): Promise<Written> => {
     const state = await readForWrite(deps, call)
-    const name = writableName(asked, call)
+    const name = writableName(given, call)
     const row = state.objects.get(volumeKey(name))
-    const present = row?.spec.type === 'volume' ? row.spec : ({ type: 'volume', name } as const)
-    if ('node' in present && present.node !== null) {
-      if (present.node === on) return { index: state.index, changed: false }
-      throw conflict(`volume ${name} has just been made on another node`)
+    const current = row?.spec.type === 'volume' ? row.spec : ({ type: 'volume', name } as const)
+    if ('node' in current && current.node !== null) {
+      if (current.node === on) return { index: state.index, changed: false }
+      throw conflict(`volume ${name} has just been created on another node`)
     }
-    const spec: VolumeSpec = { ...present, node: on }
+    const spec: VolumeSpec = { ...current, node: on }
     const checkIndex = row?.modifiedIndex ?? 0
     return { index: await submit(deps, call, { type: 'object/Put', spec, checkIndex }), changed: true }
   }
 
   return {
     list: operation('list volumes', VIEWER, (call: Call, _: undefined) => list(call)),
-    /** The directories of volumes on their nodes, by name. */
-    places: operation('list volumes', VIEWER, (call: Call, _: undefined) => places(call)),
+    /** Returns each volume's directory on its node, by volume name. */
+    places: operation('list volumes', VIEWER, (call: Call, _: undefined) => listPaths(call)),
     create: operation('create volumes', OPERATOR, create),
     put: operation('change volumes', OPERATOR, write),
-    /** One that no pod has used yet is on this node from now on. Made when missing. */
+    /** Binds a volume that no pod has used yet to the given node. Creates the volume if it is missing. */
     settle: operation('create volumes', OPERATOR, settle),
-    /** With its files. */
+    /** Removes a volume and its files. */
     remove: operation('remove volumes', OPERATOR, remove),
-    /** Begins the move. The other node carries it out, and goes on with it after an interruption. */
+    /** Starts a move. The target node copies the files, and resumes after an interruption. */
     move: operation('move volumes', CLUSTER_OPERATOR, move),
   }
 }
@@ -274,7 +275,10 @@ export const volumeOperations = (deps: OperationDeps) => {
 const TMPFS_OPTION =
   /^(?:(?:size|mode|uid|gid|nr_blocks|nr_inodes)=\w+%?|(?:no)?(?:exec|suid|dev|atime)|relatime|r[ow])?$/
 
-/** The type alone does not tell: with the option `bind`, the kernel ignores it and mounts the directory that `device` names. */
+/**
+ * Whether the mount is a plain tmpfs. The type alone is not enough: with the option `bind`, the kernel ignores it and
+ * mounts the directory that `device` names.
+ */
 const isOnlyMemory = ({ type, o = '' }: Readonly<Record<string, string>>): boolean =>
   type === 'tmpfs' && o.split(',').every(option => TMPFS_OPTION.test(option))
 
@@ -283,7 +287,7 @@ const volumesOf = (state: State): readonly VolumeSpec[] =>
     .map(({ spec }) => spec)
     .sort((a, b) => (a.name < b.name ? -1 : 1))
 
-const objectNamed = (state: State, name: string) => {
+const requireVolume = (state: State, name: string) => {
   const object = VOLUME_KIND.get(state, name)
   if (object !== undefined) return object
   throw notFound({
