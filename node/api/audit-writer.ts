@@ -1,6 +1,6 @@
 /**
- * Writes audit events that are no commands, such as backups and failed logins, to the log. Equal failed attempts are counted
- * and rate-limited, so that they cannot fill the log.
+ * The audit writer. It appends audit events that have no command of their own, such as backups and failed logins, to
+ * the Raft log. Identical failed attempts are coalesced and rate-limited, so that they cannot fill the log.
  */
 import { type Command, NOTES_MAX, type NodeId, type Note } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
@@ -8,28 +8,37 @@ import type { Consensus } from '../consensus/consensus.ts'
 import { type ErrorCode, failureOf, messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
 
-/** Equal attempts within this time become one event with a count. */
-const GATHER_MS = 5_000
-/** Events about attempts that one node may write at once. After each pause one more is allowed. */
-const TRIED_BURST = 30
-const TRIED_PAUSE_MS = 30_000
-/** Different attempts that wait. More than these are only counted. */
+/** Identical failed attempts within this window are coalesced into one event with a count. */
+const COALESCE_MS = 5_000
+/**
+ * Token bucket for events about failed attempts: a node may write this many at once, and regains one per `REFILL_MS`.
+ */
+const BURST = 30
+const REFILL_MS = 30_000
+/** The maximum number of distinct failed attempts in the queue. Further attempts are only counted. */
 const WAITING_MAX = 24
-/** Completed actions that wait. Only authorised callers cause them, so the limit is against bugs. */
-const ACTS_MAX = 1_000
+/**
+ * The maximum number of completed actions in the queue. Only authorised callers cause them, so this limit guards
+ * against bugs.
+ */
+const ACTIONS_MAX = 1_000
 const SUBMIT_TIMEOUT_MS = 10_000
-/** Until the log has the events. */
+/** The delay between retries. A batch is retried until it is committed. */
 const RETRY_MS = 5_000
-/** A retry would fail again. */
-const FINAL: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['E_INVALID', 'E_FORBIDDEN', 'E_TOO_LARGE'])
+/** Errors that a retry would only repeat. */
+const PERMANENT_ERRORS: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+  'E_INVALID',
+  'E_FORBIDDEN',
+  'E_TOO_LARGE',
+])
 
 export type AuditEvent = Omit<Note, 'seenAtMs'>
 
-export type AuditWriter = { note(sighting: AuditEvent): void; stop(): void }
+export type AuditWriter = { note(event: AuditEvent): void; stop(): void }
 
 type Waiting = { readonly note: Note; count: number }
 
-/** A retry has the same id, so the events are recorded once. */
+/** A retry reuses the request id, so the log records the events only once. */
 type Batch = { readonly requestId: string; readonly command: Extract<Command, { type: 'audit/Note' }> }
 
 export type AuditDeps = {
@@ -41,73 +50,69 @@ export type AuditDeps = {
 }
 
 export const createAuditWriter = ({ node, consensus, clock, randomId, log }: AuditDeps): AuditWriter => {
-  let acts: Note[] = []
-  let leftOut = 0
+  let actions: Note[] = []
+  let omitted = 0
   const waiting = new Map<string, Waiting>()
-  /** Being sent, or waiting for a retry. */
+  /** The batch that is in flight or waits for a retry. */
   let batch: Batch | null = null
   let hasFailed = false
   let isBusy = false
   let isStopped = false
   let cancel: (() => void) | null = null
-  /** When the full burst of events about attempts is allowed again. */
-  let wholeAtMs = 0
+  /** The time at which the token bucket is full again. */
+  let fullAtMs = 0
 
-  const gather = (note: Note): void => {
+  const coalesce = (note: Note): void => {
     const key = [note.who, note.from, note.action, note.target, note.outcome].join('\n')
     const known = waiting.get(key)
     if (known !== undefined) known.count++
     else if (waiting.size < WAITING_MAX) waiting.set(key, { note, count: 1 })
-    else leftOut++
+    else omitted++
   }
 
-  /** Attempts that may be written now. The others wait, and are counted. */
+  /**
+   * Dequeues the failed attempts that the rate limit allows now. The others stay queued, and their counts keep growing.
+   */
   const takeAttempts = (max: number): readonly Note[] => {
     const nowMs = clock.monotonicMs()
-    const owed = Math.ceil(Math.max(0, wholeAtMs - nowMs) / TRIED_PAUSE_MS)
-    const taken = [...waiting].slice(0, Math.max(0, Math.min(max, TRIED_BURST - owed)))
+    const owed = Math.ceil(Math.max(0, fullAtMs - nowMs) / REFILL_MS)
+    const taken = [...waiting].slice(0, Math.max(0, Math.min(max, BURST - owed)))
     for (const [key] of taken) waiting.delete(key)
-    wholeAtMs = Math.max(wholeAtMs, nowMs) + taken.length * TRIED_PAUSE_MS
+    fullAtMs = Math.max(fullAtMs, nowMs) + taken.length * REFILL_MS
     const notes = taken.map(([, { note, count }]) =>
-      count === 1 ? note : { ...note, detail: counted(note, count) },
+      count === 1 ? note : { ...note, detail: withCount(note, count) },
     )
     const last = notes.at(-1)
-    if (leftOut === 0 || last === undefined) return notes
-    const others = `${last.detail === '' ? '' : `${last.detail}; `}${leftOut} others are left out`
-    leftOut = 0
+    if (omitted === 0 || last === undefined) return notes
+    const others = `${last.detail === '' ? '' : `${last.detail}; `}${omitted} others omitted`
+    omitted = 0
     return [...notes.slice(0, -1), { ...last, detail: others }]
   }
 
-  const forget = (): void => {
-    acts = []
-    batch = null
-    waiting.clear()
-  }
-
-  const lost = (notes: readonly Note[], why: string): void => {
+  const logDropped = (notes: readonly Note[], why: string): void => {
     for (const note of notes) log.warn('audit event not recorded', { ...note, error: why })
   }
 
   const nextBatch = (): Batch | null => {
-    const sent = acts.splice(0, NOTES_MAX)
+    const sent = actions.splice(0, NOTES_MAX)
     const notes = [...sent, ...takeAttempts(NOTES_MAX - sent.length)]
     if (notes.length === 0) return null
     const command = { type: 'audit/Note', atMs: clock.wallMs(), node: node.id as NodeId, notes } as const
     return { requestId: randomId(), command }
   }
 
-  /** False: to be sent again. */
+  /** Returns false if the batch must be sent again. */
   const submit = async ({ requestId, command }: Batch): Promise<boolean> => {
     try {
       const outcome = await consensus.submit(command, { requestId, timeoutMs: SUBMIT_TIMEOUT_MS })
-      if (!outcome.ok) lost(command.notes, outcome.refusal.message)
+      if (!outcome.ok) logDropped(command.notes, outcome.refusal.message)
     } catch (thrown) {
-      if (!FINAL.has(failureOf(thrown).code)) {
-        if (!hasFailed) log.warn('audit events wait for the log', { error: messageOf(thrown) })
+      if (!PERMANENT_ERRORS.has(failureOf(thrown).code)) {
+        if (!hasFailed) log.warn('audit events not committed yet, retrying', { error: messageOf(thrown) })
         hasFailed = true
         return false
       }
-      lost(command.notes, messageOf(thrown))
+      logDropped(command.notes, messageOf(thrown))
     }
     hasFailed = false
     return true
@@ -123,8 +128,8 @@ export const createAuditWriter = ({ node, consensus, clock, randomId, log }: Aud
       isBusy = false
     }
     if (batch !== null) schedule(RETRY_MS)
-    else if (acts.length > 0) schedule(0)
-    else if (waiting.size > 0) schedule(GATHER_MS)
+    else if (actions.length > 0) schedule(0)
+    else if (waiting.size > 0) schedule(COALESCE_MS)
   }
 
   const schedule = (delayMs: number): void => {
@@ -134,41 +139,43 @@ export const createAuditWriter = ({ node, consensus, clock, randomId, log }: Aud
   }
 
   return {
-    note(sighting) {
-      const note = { ...sighting, seenAtMs: clock.wallMs() }
+    note(event) {
+      const note = { ...event, seenAtMs: clock.wallMs() }
       log.info('audit event', note)
       if (note.trail === 'tried') {
-        gather(note)
-        if (cancel === null && !isBusy) schedule(GATHER_MS)
+        coalesce(note)
+        if (cancel === null && !isBusy) schedule(COALESCE_MS)
         return
       }
-      if (acts.length < ACTS_MAX) acts.push(note)
-      else lost([note], 'too many events wait for the log')
+      if (actions.length < ACTIONS_MAX) actions.push(note)
+      else logDropped([note], 'the audit queue is full')
       if (!isBusy && batch === null) schedule(0)
     },
     stop() {
       isStopped = true
       cancel?.()
-      lost([...(batch?.command.notes ?? []), ...acts], 'the node stops')
-      forget()
+      logDropped([...(batch?.command.notes ?? []), ...actions], 'the node is stopping')
+      actions = []
+      batch = null
+      waiting.clear()
     },
   }
 }
 
-const counted = ({ detail }: Note, count: number): string =>
+const withCount = ({ detail }: Note, count: number): string =>
   `${detail === '' ? '' : `${detail}, `}${count} times`
 
-type RefusedJoin = {
+type RejectedJoin = {
   readonly peer: string
   readonly host: string
   readonly token: string | null
   readonly code: ErrorCode
 }
 
-/** Writes refused joins to the audit trail. */
+/** Returns a callback that records rejected join attempts in the audit trail. */
 export const auditFailedJoin =
   ({ note }: AuditWriter) =>
-  ({ peer, host, token, code }: RefusedJoin): void =>
+  ({ peer, host, token, code }: RejectedJoin): void =>
     note({
       trail: 'tried',
       who: token === null ? 'unknown' : `token/${token}`,

@@ -1,4 +1,11 @@
-/** What the API needs from the rest of the node. `node/lifecycle/api-deps.ts` provides it. */
+/**
+ * What the API layer needs from the rest of the node. `node/lifecycle/api-deps.ts` provides it.
+ *
+ * Every node serves the whole API. `http/` accepts a request, `logins/` authenticates it, and the router passes it to a
+ * dialect: one of the supported APIs, such as Docker's or Kubernetes'. A dialect only translates. It calls
+ * `operations/`, which authorise and admit the change and submit it to Raft through `gateway/`. So the same rules apply
+ * whichever client is used. `manifests/` lets clients of different APIs edit the same workload.
+ */
 import type { Member } from '../../gossip/index.ts'
 import type { Author, OfferBook, RuntimeKind } from '../../scheduler/index.ts'
 import type { ActorStatus } from '../actor/actor.ts'
@@ -18,17 +25,17 @@ import type { Vault } from '../secrets/vault.ts'
 import type { Transport } from '../transport/transport.ts'
 import type { AuditEvent } from './audit-writer.ts'
 
-/** Whether the container runtime answers now, with a sentence for people. */
+/** Whether the container runtime is reachable now, with a human-readable explanation. */
 export type RuntimeHealth = { readonly isReachable: boolean; readonly text: string }
 
-/** This node. Fixed for the life of the process. */
+/** The identity of this node. It does not change while the process runs. */
 export type LocalNode = {
-  /** Its peer id. */
+  /** The node's peer id. */
   readonly id: string
   readonly name: string
   readonly version: string
   readonly runtime: RuntimeKind
-  /** On the monotonic clock. */
+  /** The start time on the monotonic clock. */
   readonly startedAtMs: number
   readonly dataDirectory: string
 }
@@ -37,26 +44,26 @@ export type ApiDeps = {
   readonly node: LocalNode
   readonly consensus: Consensus
   readonly transport: Pick<Transport, 'call' | 'onCall' | 'connected' | 'missing'>
-  /** As gossip knows them now, this node included. */
+  /** Returns gossip's current member list, including this node. */
   members(): readonly Member[]
-  /** Why each node votes or does not, by node id. Only the leader knows. */
+  /** Returns why each node is or is not a voter, by node id. Only the leader has this information. */
   voteReasons(): ReadonlyMap<string, string>
-  /** For frameworks. Open on the leader only. */
+  /** Resource offers for Mesos frameworks. Only the leader makes offers. */
   readonly offers: OfferBook
-  /** Counters of the live actors. */
+  /** Returns the counters of the running actors. */
   actors(): readonly ActorStatus[]
   readonly localLogs: LocalLogs
-  /** What this node and its containers use now. */
+  /** Returns the current resource usage of this node and its containers. */
   stats(): Promise<NodeUse>
-  /** Absent: this node runs no images. */
+  /** The local image store. Absent if this node does not run images. */
   readonly images?: ImagesHere &
     Pick<NonNullable<Runtime['images']>, 'copyHere'> &
     Partial<Pick<NonNullable<Runtime['images']>, 'makeRoom' | 'measureDisk'>>
-  /** Absent: this node has no engine. */
+  /** Proxies requests to the local container engine. Absent if this node has no engine. */
   readonly engine?: EngineProxy
-  /** Absent: this node runs no images, and can't ask for them. */
+  /** Resolves image names to digests. Absent if this node does not run images, and so cannot look them up. */
   readonly findDigests?: FindDigests
-  /** Whether the port of a pod refuses connections now. Absent: nobody connects to find out. */
+  /** Probes whether a pod's port refuses connections. If absent, ports are not probed. */
   readonly isPortRefused?: (target: {
     readonly address: string
     readonly port: number
@@ -64,35 +71,38 @@ export type ApiDeps = {
   }) => Promise<boolean>
   /** Reads configs, and encrypts secrets. */
   readonly vault: Vault
-  /** Absent or null: this node has no volumes. */
+  /** Handles volume requests for this node. Absent or null if this node has no volumes. */
   readonly answerVolume?: AnswerVolume | null
-  /** With a container of any node. */
+  /** Opens a session (exec, attach, port-forward and so on) with a container on any node. */
   readonly openSession: OpenSession
   /**
-   * Moves this node's work away and ends its membership. The process ends some time after that, because the reply is sent
-   * first. Throws Failure, such as E_NO_QUORUM; then the node stays.
+   * Drains this node and removes it from the cluster. The process exits a little later, so that the reply is sent
+   * first. Throws a Failure such as E_NO_QUORUM, and the node then remains a member.
    */
   leave(by: Author): Promise<void>
-  /** Records an audit event that is no command. */
-  note(sighting: AuditEvent): void
-  /** Absent: nothing may be broken on purpose here. */
+  /** Records an audit event that has no log command of its own. */
+  note(event: AuditEvent): void
+  /** The fault injector. Absent if fault injection is not allowed on this node. */
   readonly chaos?: Chaos
   runtimeHealth(): Promise<RuntimeHealth>
-  /** What does not work in the network of pods and services, as sentences. */
+  /** Returns one message for each current problem of the pod and service network. */
   networkProblems(): readonly string[]
   /** The longest recent delay of the event loop. */
   loopLagMs(): number
   readonly clock: Clock
-  /** For request ids: at least 128 random bits. */
+  /** Generates a request id with at least 128 random bits. */
   randomId(): string
   readonly log: Log
 }
 
 export type ApiOptions = {
-  /** Absolute path of the unix socket; its callers are local admins. */
+  /** The absolute path of the unix socket. Its callers are local admins. */
   readonly socketPath: string
-  /** `HOST:PORT` for callers with a token; port 0: any. It takes TLS, and on loopback also plain HTTP. Null: only the unix socket. */
+  /**
+   * The `HOST:PORT` for callers with a token; port 0 picks a free port. It accepts TLS, and on loopback also plain
+   * HTTP. Null if only the unix socket is served.
+   */
   readonly listen: string | null
-  /** Further host names that clients may use for this node. */
+  /** Additional hostnames that clients may use for this node. */
   readonly hostNames: readonly string[]
 }

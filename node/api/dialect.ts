@@ -1,4 +1,7 @@
-/** An API that every node serves: its routes, and the form of its errors. Each dialect has a folder of its own. */
+/**
+ * The interface of a dialect: one of the APIs that every node serves, such as Docker's or Kubernetes'. A dialect
+ * defines its routes and its error format, and has its own folder in `node/dialects/`.
+ */
 import type { IncomingMessage } from 'node:http'
 import type { Pod, Workload } from '../../scheduler/index.ts'
 import type { Failure } from '../diagnostics/errors.ts'
@@ -9,57 +12,72 @@ import type { Operations } from './operations/operations.ts'
 import type { Reply } from './requests/reply.ts'
 import type { RequestHead, Route, RouteTable } from './requests/route.ts'
 
-/** What a dialect gets. It changes the cluster by `operations` only. */
+/** The dependencies of a dialect. It may change the cluster only through `operations`. */
 export type DialectDeps = OperationDeps & {
   readonly operations: Operations
-  /** The settings in a workload's documents of all dialects that have no effect. Absent: they are not listed. */
+  /**
+   * Lists the settings without effect in a workload's stored documents, across all dialects. If absent, none are
+   * listed.
+   */
   listIgnoredSettings?(workload: Workload): Promise<readonly string[]>
-  /** The ids that Marathon gives to apps and tasks. Mesos lists the same tasks to operators and to Mesos-DNS. Absent: it lists none. */
+  /**
+   * Computes Marathon's app and task ids. The Mesos dialect lists the same tasks to operators and Mesos-DNS, and lists
+   * none if this is absent.
+   */
   readonly appNames?: {
     appOfWorkload(workload: Workload): string
     taskOf(app: string, pod: Pod): string
   }
-  /** `HOST:PORT` of this node for commands that run on it and know neither TLS nor tokens. Opened by the first call. Absent: there is none. */
+  /**
+   * Returns this node's `HOST:PORT` for local processes that support neither TLS nor tokens. The first call opens the
+   * listener. Absent if there is no such listener.
+   */
   processAddress?(): Promise<string>
 }
 
 export type DialectFactory = (deps: DialectDeps) => Dialect
 
-/** Returns the user that a caller acts as by headers of this API; without them, the caller. Throws E_FORBIDDEN and E_INVALID. */
+/**
+ * Returns the user that the request's impersonation headers name, or the caller if there are none. Throws E_FORBIDDEN
+ * or E_INVALID.
+ */
 export type Impersonate = (
   caller: Caller,
   request: Pick<IncomingMessage, 'url' | 'headers' | 'headersDistinct'>,
 ) => Caller
 
-/** Translates between an API and the operations. Its terms stay in its folder. */
+/** Translates between one API and the operations. That API's terms stay inside the dialect's folder. */
 export type Dialect = {
   readonly name: string
   /**
-   * `client`: clients choose it by `?consistency=`. Absent: clients expect the newest state, and get this node's own when
-   * there is no quorum.
+   * `client` means that clients choose the read consistency with `?consistency=`. If absent, reads are linearizable,
+   * and fall back to this node's local state when there is no quorum.
    */
   readonly freshness?: 'client'
-  /** For an API with tokens of its own. They open all APIs. */
+  /** Authenticates tokens that this API issues itself. Such tokens are valid for all APIs. */
   readonly authenticate?: Authenticate
-  /** For an API whose clients may act as another user. It holds for the paths of all APIs. */
+  /** Set if this API's clients may impersonate another user. Impersonation then applies to the paths of all APIs. */
   readonly impersonate?: Impersonate
   /** Called once, before the server starts. */
   mount(routes: RouteTable): void
-  /** Called once, when this node is or becomes a voter. Loads code that would otherwise delay the first write or an election. */
+  /**
+   * Called once, when this node is or becomes a voter. Loads code that would otherwise delay the first write or an
+   * election.
+   */
   preload?(): void
   /**
-   * Further routes, for paths that no other route takes. They are added with the first request for one that this API owns. Absent: none.
-   * Called again when it has thrown, which it may do only before the first route.
+   * Lazily loaded routes. They are added on the first request that this API owns and no mounted route matches. If this
+   * function throws, it is called again later; it may throw only before it yields its first route.
    */
   lateRoutes?(): AsyncIterable<Route>
   /**
-   * Whether a request is for this API, which then answers it, be it by an error. APIs that share a path tell their requests apart by the
-   * method and the headers. Of several that own a request, the first in `DIALECTS` has it.
+   * Whether a request belongs to this API, which then handles it, even if only with an error. APIs that share a path
+   * distinguish their requests by method and headers. If several own a request, the first in `DIALECTS` wins.
    */
   owns(request: RequestHead): boolean
   /**
-   * `status` fits the failure's code, or is 405 for a method that the path does not take. The server adds headers that HTTP
-   * requires, such as `allow`.
+   * Formats an error in this API's style. `status` is that of the failure's code, or 405 for a method that the path
+   * does not allow. The server adds the headers that HTTP requires, such as `allow`.
    */
   errorReply(failure: Failure, request: RequestHead, status: number): Reply
 }

@@ -1,10 +1,13 @@
-/** The files of the dashboard, which `cli/build.mjs` makes from `cli/dashboard/`. They hold nothing about the cluster. */
+/**
+ * Serves the dashboard's static files, which `cli/build.mjs` builds from `cli/dashboard/`. They contain no cluster
+ * data.
+ */
 import { readFile } from 'node:fs/promises'
 import type { Reply } from '../requests/reply.ts'
 
 const FOLDER = new URL('../../../.build/dashboard/', import.meta.url)
 const INDEX = 'index.html'
-/** One level, so that no path leaves the folder. */
+/** Matches file names without a directory part, which prevents path traversal. */
 const FILE = /^\/ui\/([\w-]+\.(html|js|css|svg))$/
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -14,7 +17,10 @@ const TYPES: Readonly<Record<string, string>> = {
   svg: 'image/svg+xml',
 }
 
-/** Only this node's own scripts run. The terminal sets its colours by styles in the page. */
+/**
+ * The Content Security Policy: only this node's own scripts run. Inline styles are allowed because the terminal uses
+ * them for colours.
+ */
 const POLICY = [
   "default-src 'none'",
   "script-src 'self'",
@@ -30,11 +36,11 @@ const HEADERS = {
   'content-security-policy': POLICY,
   'x-content-type-options': 'nosniff',
   'referrer-policy': 'no-referrer',
-  // The next version of the node has other files under the same names.
+  // Browsers must revalidate, because an upgrade changes the files but not their names.
   'cache-control': 'no-cache',
 }
 
-/** Null: there is no such file. */
+/** Returns null if there is no such file. */
 export const dashboardFile = async (path: string): Promise<Reply | null> => {
   const [, name = INDEX, extension = 'html'] = FILE.exec(path) ?? []
   if (name === INDEX && path !== '/' && path !== `/ui/${INDEX}`) return null
@@ -47,5 +53,5 @@ export const dashboardFile = async (path: string): Promise<Reply | null> => {
 const notBuilt: Reply = {
   status: 503,
   headers: { 'content-type': 'text/plain; charset=utf-8' },
-  body: 'The dashboard of this clone is not built yet. Try: npm run setup\n',
+  body: 'The dashboard is not built yet in this checkout. Try: npm run setup\n',
 }

@@ -1,17 +1,18 @@
-/** The values of `?consistency=`: how fresh a read must be. */
+/** Read consistency levels: the values of the `?consistency=` query parameter. */
 import { invalid } from '../../diagnostics/errors.ts'
 import { parseDuration } from '../manifests/quantities.ts'
 import type { ApiRequest } from '../requests/request.ts'
 
 /**
- * `local`: this node's state, at once. `linear`: with every write that was acknowledged before the read. `ageMsMax`: this
- * node's state if it was up to date that recently, else as `linear`.
+ * `local` reads this node's state without waiting. `linear` is linearizable: it includes every write acknowledged
+ * before the read. `ageMsMax` is bounded staleness: it reads this node's state if that was confirmed current within the
+ * bound, and otherwise acts as `linear`.
  */
 export type Consistency = 'local' | 'linear' | { readonly ageMsMax: number }
 
 const BOUND = 'bounded:'
 
-/** Null for any other text. */
+/** Returns null if the string is not a consistency level. */
 export const parseConsistency = (text: string): Consistency | null => {
   if (text === 'local' || text === 'linear') return text
   if (!text.startsWith(BOUND)) return null
@@ -22,15 +23,15 @@ export const parseConsistency = (text: string): Consistency | null => {
 export const formatConsistency = (consistency: Consistency): string =>
   typeof consistency === 'string' ? consistency : `${BOUND}${consistency.ageMsMax}ms`
 
-/** `otherwise`: without the parameter. Throws E_INVALID. */
-export const readConsistency = ({ query }: ApiRequest, otherwise: Consistency): Consistency => {
+/** Reads the query parameter, or returns `fallback` if it is absent. Throws E_INVALID. */
+export const readConsistency = ({ query }: ApiRequest, fallback: Consistency): Consistency => {
   const text = query.consistency
-  if (text === undefined) return otherwise
+  if (text === undefined) return fallback
   const consistency = parseConsistency(text)
   if (consistency !== null) return consistency
   throw invalid({
     message: `consistency must be local, linear or bounded:DURATION, got "${text}"`,
-    why: 'local: at once, with its age; linear: covers every acknowledged write; bounded:500ms: at most that old',
+    why: 'local: may be stale, and reports its age; linear: includes every acknowledged write; bounded:500ms: at most that stale',
     try: '?consistency=bounded:500ms',
     facts: { field: 'consistency' },
   })

@@ -1,11 +1,17 @@
-/** Remembers when this node last confirmed with the leader that its state is up to date. */
+/** Tracks when this node last confirmed with the leader that its state is current, for bounded-staleness reads. */
 import type { Clock } from '../../async/clock.ts'
 import type { Consensus } from '../../consensus/consensus.ts'
 
 export type Freshness = {
-  /** Reaches a read point that covers every write acknowledged before the call. Throws what the barrier throws. */
+  /**
+   * Waits for a read barrier, after which the state includes every write acknowledged before the call. Throws the
+   * barrier's errors.
+   */
   renew(timeoutMs: number): Promise<void>
-  /** The state holds every write that was acknowledged longer ago than this. Null: it was never confirmed. */
+  /**
+   * An upper bound on staleness: the state includes every write acknowledged longer ago than this. Null if no barrier
+   * has succeeded yet.
+   */
   provenAgeMs(): number | null
 }
 
@@ -14,19 +20,20 @@ export const createFreshness = (
   clock: Pick<Clock, 'monotonicMs' | 'wallMs'>,
 ): Freshness => {
   const now = () => ({ monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs() })
-  /** The time before the latest successful barrier. */
-  let asked: ReturnType<typeof now> | null = null
+  /** The time at which the latest successful barrier began. */
+  let confirmed: ReturnType<typeof now> | null = null
   return {
     async renew(timeoutMs) {
       const before = now()
       await consensus.barrier({ timeoutMs })
-      if (asked === null || before.monotonicMs > asked.monotonicMs) asked = before
+      if (confirmed === null || before.monotonicMs > confirmed.monotonicMs) confirmed = before
     },
     provenAgeMs() {
-      if (asked === null) return null
+      if (confirmed === null) return null
       const { monotonicMs, wallMs } = now()
-      // Some monotonic clocks omit suspend. If the wall clock jumps, the only cost is one more barrier.
-      return Math.max(0, monotonicMs - asked.monotonicMs, wallMs - asked.wallMs)
+      // Some monotonic clocks stop during suspend, so the wall clock is checked too. If it jumps, the only cost is one
+      // more barrier.
+      return Math.max(0, monotonicMs - confirmed.monotonicMs, wallMs - confirmed.wallMs)
     },
   }
 }

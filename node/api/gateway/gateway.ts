@@ -1,6 +1,7 @@
 /**
- * What every API uses to submit commands, to read the state at a stated freshness, and to watch it. A refusal of the state
- * machine becomes a Failure that says what, why and what to try.
+ * The API layer's gateway to Raft. Every API uses it to submit commands, to read the state at a chosen consistency, and
+ * to watch for changes. It turns a rejection by the state machine into a Failure that says what happened, why, and what
+ * to try.
  */
 import {
   type ClusterEvent,
@@ -29,37 +30,44 @@ export type { UntimedCommand, Write }
 
 export type Gateway = {
   /**
-   * Resolves with the command's log index once it is applied here. Throws Failure: the state machine's refusal, E_VERSION for a
-   * member that would not understand the command, or E_NO_LEADER, E_NO_QUORUM, E_TIMEOUT, E_BUSY (retry with the same request id).
+   * Resolves with the command's log index once this node has applied it. Throws a Failure: the state machine's
+   * rejection; E_VERSION if an older member would not understand the command; or E_NO_LEADER, E_NO_QUORUM, E_TIMEOUT or
+   * E_BUSY, which may be retried with the same request id.
    */
   submit(intent: UntimedCommand, write: Write): Promise<number>
   /**
-   * All that `act` writes becomes one log entry: it happens as a whole, or not at all. Until then only `act` sees it. `act` reads the state itself,
-   * because it runs again when another write comes first. While a member speaks protocol 3, each write is an entry of its own.
-   * The writes of `act` may share one request id: the transaction numbers them.
+   * Commits all writes of `act` atomically, as one log entry. Until the commit, only `act` sees them. `act` must read
+   * the state itself, because it runs again after a conflicting write. While any member runs protocol 3, each write is
+   * a separate entry. The writes of `act` may share one request id, because the transaction numbers them.
    */
   transaction<Result>(
     write: Write,
     act: () => Promise<Result>,
   ): Promise<{ readonly index: number; readonly result: Result }>
-  /** For an `act` that now waits for something outside of the log, such as the end of a pod. Later writes are entries of their own. */
+  /**
+   * Commits the current transaction early, before its `act` waits for something outside the log, such as a pod's exit.
+   * Later writes are separate entries.
+   */
   commit(): Promise<void>
-  /** Throws E_NO_LEADER, E_NO_QUORUM, E_TIMEOUT or E_BUSY when the replica cannot become that fresh. */
+  /** Throws E_NO_LEADER, E_NO_QUORUM, E_TIMEOUT or E_BUSY if the replica cannot reach the requested consistency. */
   read(consistency: Consistency, timeoutMs: number): Promise<State>
-  /** The replica as it is. */
+  /** Returns the local replica, which may be stale. */
   state(): State
-  /** With the lowest age that is proven, also by a recent linearizable read. */
+  /**
+   * Returns the consensus status. Its `ageMs` is the lowest proven staleness, which a recent linearizable read also
+   * lowers.
+   */
   status(): ConsensusStatus
   /**
-   * Every change of a row from an index on, in order. A slow reader continues where it was, and gets a gap when the next
-   * changes are no longer kept.
+   * Streams every row change from an index on, in order. A slow reader resumes where it was, and gets a gap if its next
+   * changes are no longer retained.
    */
   changes(options: WatchOptions): AsyncIterable<RowChange | Gap>
-  /** The same with all changes of a log entry at once, and with entries that only tell what happened (`audit/Note`). */
+  /** Like `changes`, but grouped by log entry, and including entries that only record an event (`audit/Note`). */
   entries(options: WatchOptions): AsyncIterable<EntryChanges | Gap>
-  /** The same changes in words. Row changes that only keep a row up to date make no event. */
+  /** Streams the changes as human-readable events. Routine row updates produce no event. */
   events(options: WatchOptions): AsyncIterable<ClusterEvent | Gap>
-  /** Calls after each change of the state. The returned function unsubscribes. */
+  /** Calls the listener after each state change. The returned function unsubscribes. */
   subscribe(listener: () => void): () => void
 }
 
@@ -70,7 +78,7 @@ export const createGateway = ({ consensus, clock }: { consensus: Consensus; cloc
     const command = { ...intent, atMs: clock.wallMs() } as Command
     const outcome = await consensus.submit(command, write).catch(thrown => Promise.reject(withHint(thrown)))
     if (outcome.ok) return outcome.index
-    throw refused(outcome.refusal, intent, consensus.state())
+    throw toFailure(outcome.refusal, intent, consensus.state())
   }
   const { draft, transaction, submitAlone } = createTransactions({
     clock,
@@ -83,7 +91,7 @@ export const createGateway = ({ consensus, clock }: { consensus: Consensus; cloc
       const own = draft()
       if (own === null) return submitAlone(intent, write)
       const refusal = own.add(intent)
-      if (refusal !== null) throw refused(refusal, intent, own.state())
+      if (refusal !== null) throw toFailure(refusal, intent, own.state())
       return TRIED_INDEX
     },
     transaction,
@@ -92,7 +100,7 @@ export const createGateway = ({ consensus, clock }: { consensus: Consensus; cloc
       if (!isFreshEnough(freshness, consistency))
         await freshness
           .renew(timeoutMs)
-          .catch(thrown => Promise.reject(tooOld(thrown, consistency, freshness.provenAgeMs())))
+          .catch(thrown => Promise.reject(staleReadError(thrown, consistency, freshness.provenAgeMs())))
       return state()
     },
     state,
@@ -104,7 +112,10 @@ export const createGateway = ({ consensus, clock }: { consensus: Consensus; cloc
   }
 }
 
-/** A faulty member may have written a malformed row. It must not end every reader's stream. */
+/**
+ * Skips an entry with a malformed row. A faulty member may have written one, and it must not break every reader's
+ * stream.
+ */
 const readableEvents = (entry: EntryChanges, state: State): readonly ClusterEvent[] => {
   try {
     return eventsOf(entry, state)
@@ -124,21 +135,21 @@ const withAge = (status: ConsensusStatus, provenAgeMs: number | null): Consensus
   return { ...status, ageMs: provenAgeMs }
 }
 
-/** The error of a read that could not become fresh enough, with the reads that still work. */
-const tooOld = (thrown: unknown, consistency: Consistency, provenAgeMs: number | null): unknown => {
+/** Wraps the error of a read that could not reach its consistency level, and suggests a read that still works. */
+const staleReadError = (thrown: unknown, consistency: Consistency, provenAgeMs: number | null): unknown => {
   if (!(thrown instanceof Failure)) return thrown
   const { code, message, facts, cause } = thrown
-  const known = provenAgeMs === null ? 'never' : `${Math.round(provenAgeMs)} ms ago`
+  const age = provenAgeMs === null ? 'never' : `${Math.round(provenAgeMs)} ms ago`
   return new Failure(code, {
     message: `no ${formatConsistency(consistency)} read is possible now: ${message}`,
-    why: `only the leader of a majority knows what the newest write is; this node last asked it ${known}`,
-    try: 'tutti status, or read what this node has, with its age: consistency local',
+    why: `only a leader with a quorum knows the latest write; this node's last confirmation from it: ${age}`,
+    try: 'tutti status, or accept a stale read from this node: consistency local',
     facts: { ...facts, consistency: formatConsistency(consistency) },
     cause,
   })
 }
 
-/** A failure of consensus, with a hint unless it has one. */
+/** Adds a hint to a consensus failure that has none. */
 const withHint = (thrown: unknown): unknown => {
   if (!(thrown instanceof Failure) || thrown.hint !== undefined) return thrown
   const hint = HINTS[thrown.code]
@@ -163,20 +174,20 @@ const HINTS: { readonly [Code in ErrorCode]?: { readonly why: string; readonly t
   E_BUSY: { why: 'the leader has too many uncommitted writes', try: 'try again in a moment' },
 }
 
-const refused = (refusal: Refusal, whole: UntimedCommand, state: State): Failure => {
+const toFailure = (refusal: Refusal, submitted: UntimedCommand, state: State): Failure => {
   const { part = 0, ...facts } = refusal.facts
-  // Of a group, the error is about the command that refused.
-  const intent = whole.type === 'group/Apply' ? whole.commands[Number(part)]! : whole
-  const guess = refusal.code === 'E_NOT_FOUND' ? guessOf(intent, state) : null
-  const try_ = guess === null ? tryOf(refusal.code, intent) : `did you mean "${guess}"?`
+  // For a group of commands, the error is about the command that was rejected.
+  const intent = submitted.type === 'group/Apply' ? submitted.commands[Number(part)]! : submitted
+  const guess = refusal.code === 'E_NOT_FOUND' ? suggestName(intent, state) : null
+  const hint = guess === null ? hintFor(refusal.code, intent) : `did you mean "${guess}"?`
   return new Failure(refusal.code, {
     message: refusal.message,
-    ...(try_ === null ? {} : { try: try_ }),
+    ...(hint === null ? {} : { try: hint }),
     facts: { ...facts, ...(guess === null ? {} : { guess }) },
   })
 }
 
-const guessOf = (intent: UntimedCommand, state: State): string | null => {
+const suggestName = (intent: UntimedCommand, state: State): string | null => {
   switch (intent.type) {
     case 'workload/Scale':
     case 'workload/Stop':
@@ -192,7 +203,7 @@ const guessOf = (intent: UntimedCommand, state: State): string | null => {
   }
 }
 
-const tryOf = (code: RefusalCode, intent: UntimedCommand): string | null => {
+const hintFor = (code: RefusalCode, intent: UntimedCommand): string | null => {
   const noun = intent.type.slice(0, intent.type.indexOf('/'))
   if (code === 'E_NOT_FOUND')
     return { workload: 'tutti workloads', node: 'tutti nodes', token: 'tutti token ls' }[noun] ?? null

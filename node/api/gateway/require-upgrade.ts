@@ -1,4 +1,7 @@
-/** Refuses commands that a member with an older program would ignore or misread, and names that member. */
+/**
+ * A version gate for rolling upgrades: rejects commands that an older member would ignore or misread, and names that
+ * member.
+ */
 import { newPartOf, olderMembers, protocolLevel, type State } from '../../../scheduler/index.ts'
 import { Failure } from '../../diagnostics/errors.ts'
 import { listed } from '../requests/names.ts'

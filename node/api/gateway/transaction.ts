@@ -1,6 +1,7 @@
 /**
- * Transactions: all writes of a handler become one log entry, so they apply atomically. Until the commit, only the handler sees them. Writes
- * that cannot join that entry get request ids of their own here, so handlers pass the same request to every step.
+ * Transactions: all writes of a handler become one log entry, so they apply atomically. Until the commit, only the
+ * handler sees them. A write that cannot join that entry gets a derived request id here, so handlers pass the same
+ * request to every step.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { createHash } from 'node:crypto'
@@ -21,20 +22,23 @@ import type { Clock } from '../../async/clock.ts'
 import { hasCode } from '../../diagnostics/errors.ts'
 
 export type Write = {
-  /** The same on each retry of one logical write. */
+  /** The idempotency key: the same on each retry of one logical write. */
   readonly requestId: string
   readonly timeoutMs: number
-  /** For the audit trail. */
+  /** The author of the write, for the audit trail. */
   readonly by: Author
 }
 
-/** The log drops requests with longer ids. Some dialects put names into them. */
+/**
+ * The Raft log rejects longer request ids. Some dialects put object names into their ids, so `shortId` hashes long
+ * ones.
+ */
 const REQUEST_ID_LENGTH_MAX = 128
 
 export const shortId = (id: string): string =>
   id.length <= REQUEST_ID_LENGTH_MAX ? id : createHash('sha256').update(id).digest('hex')
 
-/** The row that a command writes. */
+/** Returns the key of the row that a command writes. */
 const subjectOf = (intent: UntimedCommand): unknown => {
   if (intent.type === 'object/Put') return objectKey(intent.spec)
   if (intent.type === 'workload/Apply') return intent.spec.name
@@ -42,7 +46,7 @@ const subjectOf = (intent: UntimedCommand): unknown => {
   return name ?? key ?? pod ?? id ?? ''
 }
 
-/** Writes of others between reading a row and the commit. */
+/** The maximum number of attempts when concurrent writes conflict with a transaction. */
 const ATTEMPTS_MAX = 8
 
 type TransactionDeps = {
@@ -52,7 +56,7 @@ type TransactionDeps = {
   readonly submit: (intent: UntimedCommand, write: Write) => Promise<number>
 }
 
-/** What one handler has written so far. */
+/** The uncommitted writes of one transaction, applied to a fork of the state. */
 class Draft {
   readonly #deps: TransactionDeps
   readonly #write: Write
@@ -61,12 +65,15 @@ class Draft {
   #commands: GroupedCommand[] = []
   readonly #stepCounts = new Map<string, number>()
   isOpen: boolean
-  /** False once the handler has ended. Callbacks that it has left behind still find the draft. */
+  /**
+   * False once the handler has returned. Callbacks that outlive the handler still find the draft in their async
+   * context.
+   */
   isRunning = true
-  /** Of the last entry that the handler wrote, or of the state that it began with. */
+  /** The index of the last entry that the handler wrote. Initially the index of the state that it started from. */
   index: number
 
-  /** `isOpen` false: members do not know groups yet, so each write is an entry of its own. */
+  /** `isOpen` is false if some members do not support command groups yet. Each write is then a separate entry. */
   constructor(deps: TransactionDeps, write: Write, isOpen: boolean) {
     const state = deps.state()
     this.#deps = deps
@@ -86,15 +93,17 @@ class Draft {
       Fork['try']
     >[0])
     if (refusal !== null) return refusal
-    // Others know rows that this handler has written as they were at its start.
+    // Rows written in this draft have the placeholder index `TRIED_INDEX`. A lock on such a row must use the index at
+    // the transaction's start.
     const isOwnLock = 'checkIndex' in intent && intent.checkIndex === TRIED_INDEX
     this.#commands.push((isOwnLock ? { ...intent, checkIndex: this.#startIndex } : intent) as GroupedCommand)
     return null
   }
 
   /**
-   * Returns the write with a request id for one step. Steps are counted per command and row, not in one sequence: a retried request may skip
-   * steps that are done, and each remaining step must still get the id that it had before, or the log would take it for another.
+   * Derives the request id for one step. Steps are counted per command and row, not in one sequence: a retried request
+   * may skip completed steps, and each remaining step must get the same id as before, or the log would deduplicate it
+   * against a different step.
    */
   numberStep(write: Write, step: string): Write {
     if (!this.isRunning) return write
@@ -103,12 +112,12 @@ class Draft {
     return { ...write, requestId: shortId(`${write.requestId}.${step}.${count}`) }
   }
 
-  /** Later writes are entries of their own. */
+  /** Submits the buffered writes. Later writes are separate entries. */
   async commit(): Promise<void> {
     const commands = this.#commands
     this.#commands = []
     this.isOpen = false
-    // More than an entry can have are left to several, in their order.
+    // Commands that exceed the limit of one entry are split over several entries, in order.
     for (let start = 0; start < commands.length; start += GROUP_COMMANDS_MAX) {
       const group = commands.slice(start, start + GROUP_COMMANDS_MAX)
       const intent = group.length === 1 ? group[0]! : ({ type: 'group/Apply', commands: group } as const)
@@ -121,21 +130,24 @@ class Draft {
 
 export const createTransactions = (deps: TransactionDeps) => {
   const drafts = new AsyncLocalStorage<Draft>()
-  /** Of the handler that calls; null: it writes at once. */
+  /** Returns the calling handler's open draft, or null if its writes are submitted immediately. */
   const draft = (): Draft | null => {
     const found = drafts.getStore()
     return found?.isOpen ? found : null
   }
   return {
     draft,
-    /** Submits a write as an entry of its own: outside a transaction, after its commit, or while members know no groups. */
+    /**
+     * Submits a write as a separate entry: outside a transaction, after its commit, or while some members do not
+     * support groups.
+     */
     async submitAlone(intent: UntimedCommand, write: Write): Promise<number> {
       const found = drafts.getStore()
       if (found === undefined) return deps.submit(intent, write)
       found.index = await deps.submit(intent, found.numberStep(write, `${intent.type}.${subjectOf(intent)}`))
       return found.index
     },
-    /** `act` may run again, when another write comes first. */
+    /** Optimistic concurrency: `act` runs again if the commit conflicts with another write. */
     async transaction<Result>(
       given: Write,
       act: () => Promise<Result>,
@@ -148,7 +160,7 @@ export const createTransactions = (deps: TransactionDeps) => {
         const result = await drafts
           .run(own, act)
           .catch(thrown => {
-            // What it has written is forgotten.
+            // Discards the buffered writes.
             own.isOpen = false
             throw thrown
           })
@@ -159,8 +171,7 @@ export const createTransactions = (deps: TransactionDeps) => {
           await own.commit()
           return { index: own.index, result }
         } catch (thrown) {
-          const isOvertaken = hasCode(thrown, 'E_CONFLICT')
-          if (!isOvertaken || attempt === ATTEMPTS_MAX) throw thrown
+          if (!hasCode(thrown, 'E_CONFLICT') || attempt === ATTEMPTS_MAX) throw thrown
         }
       }
     },

@@ -1,25 +1,25 @@
-/** Reads the log of row changes at the reader's own pace: first those that are kept, then new ones as they come. */
+/** Watches the change log at the reader's own pace: first the retained changes, then new ones as they are applied. */
 import type { ChangeLog, EntryChanges } from '../../../scheduler/index.ts'
 import { createNotifier } from '../../async/stream.ts'
 
 export type WatchOptions = {
   /**
-   * The first index to return; 0: the oldest that is kept. An index in the future is waited for. A list that was read at
-   * index N is followed from N + 1 on.
+   * The first log index to return; 0 means the oldest retained one. The watch waits for an index in the future. To
+   * follow a list that was read at index N, pass N + 1.
    */
   readonly fromIndex: number
-  /** Wait for later changes until `signal` aborts. Otherwise it ends at the present index. */
+  /** If true, waits for new changes until `signal` aborts. Otherwise the watch ends at the current index. */
   readonly follow: boolean
   readonly signal: AbortSignal
 }
 
 /**
- * Changes from `fromIndex` on, and before the next item, are no longer kept. The reader must read the state again, or
- * answer 410 Gone where its API has that.
+ * Reports that the changes from `fromIndex` up to the next item are no longer retained. The reader must read the state
+ * again, or respond with 410 Gone if its API has that.
  */
 export type Gap = { readonly type: 'gap'; readonly fromIndex: number }
 
-/** So many entries are held for a reader, however slow it is. */
+/** The batch size, which bounds the entries held in memory for a slow reader. */
 const ENTRIES_READ_MAX = 100
 
 /** The part of `Consensus` that a watch reads. */
@@ -29,7 +29,7 @@ export type ChangeSource = {
   subscribe(listener: () => void): () => void
 }
 
-/** `itemsOf` makes the reader's items from each entry that changed rows. */
+/** `itemsOf` maps each log entry that changed rows to the items that the reader gets. */
 export async function* watchEntries<Item>(
   source: ChangeSource,
   { fromIndex, follow, signal }: WatchOptions,
@@ -47,9 +47,10 @@ export async function* watchEntries<Item>(
       const notified = notifier.next()
       const before = log
       log = source.changes()
-      // The cluster was recovered without this node: what the reader saw beyond that has not happened.
-      const isTakenBack = log !== before && log.firstIndex <= seenIndex
-      if (isTakenBack || nextIndex < log.firstIndex) {
+      // The log was rewound, because the cluster was recovered from another node. Changes that the reader saw past that
+      // point are lost.
+      const isRewound = log !== before && log.firstIndex <= seenIndex
+      if (isRewound || nextIndex < log.firstIndex) {
         const missingIndex = Math.min(nextIndex, log.firstIndex)
         nextIndex = log.firstIndex
         seenIndex = source.state().index

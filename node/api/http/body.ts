@@ -1,4 +1,4 @@
-/** Reads a request's body inside limits of size and time, and parses it as JSON. */
+/** Reads a request body within size and time limits, and parses it as JSON. */
 import type { Clock } from '../../async/clock.ts'
 import { withDeadline } from '../../async/stream.ts'
 import { Failure, invalid } from '../../diagnostics/errors.ts'
@@ -6,26 +6,26 @@ import { limitHeapGrowth } from '../../measures/heap-growth.ts'
 import { findExcess, findJsonExcess } from '../requests/body-limits.ts'
 import type { ApiRequest } from '../requests/request.ts'
 
-/** Of a body that is parsed. One that is read as bytes has no limit. */
+/** The size limit of a parsed body. A body that is streamed as bytes has no limit. */
 export const BODY_BYTES_MAX = 1024 * 1024
-/** Deeper than any spec. A recursive reader could take much more. */
+/** The nesting limit. It is deeper than any spec, and far below what would overflow the stack of a recursive reader. */
 const DEPTH_MAX = 64
-/** For the whole of a body that is parsed, and for each next piece of one that is read as bytes. */
+/** The timeout for a whole parsed body, and for each chunk of a streamed body. */
 const BODY_TIMEOUT_MS = 30_000
 
 export type RequestBody = {
-  /** The announced length; null: there is none. */
+  /** The Content-Length, or null if there is none. */
   readonly lengthBytes: number | null
-  /** Read once. Leaving the iteration early keeps the connection open for the reply. */
+  /** Can be read only once. Leaving the iteration early keeps the connection open for the reply. */
   readonly bytes: AsyncIterable<Uint8Array>
 }
 
-/** The pieces as they come. Throws E_REQUEST_TIMEOUT when the client stops sending, E_INVALID when it goes away. */
+/** Yields chunks as they arrive. Throws E_REQUEST_TIMEOUT if the client stalls, and E_INVALID if it disconnects. */
 export async function* readBytes({ bytes }: RequestBody, clock: Clock): AsyncGenerator<Uint8Array> {
   try {
-    for await (const piece of withDeadline(bytes, BODY_TIMEOUT_MS, clock, tooSlow)) {
-      limitHeapGrowth(piece.byteLength)
-      yield piece
+    for await (const chunk of withDeadline(bytes, BODY_TIMEOUT_MS, clock, tooSlow)) {
+      limitHeapGrowth(chunk.byteLength)
+      yield chunk
     }
   } catch (thrown) {
     throw bodyFailure(thrown)
@@ -35,29 +35,32 @@ export async function* readBytes({ bytes }: RequestBody, clock: Clock): AsyncGen
 const bodyFailure = (thrown: unknown): Failure =>
   thrown instanceof Failure ? thrown : new Failure('E_INVALID', 'the body was cut short', { cause: thrown })
 
-/** The two ways to read one body. After `body`, `bytes` returns the same JSON, so that a request can still be forwarded. */
+/**
+ * Returns the two ways to read a body. After `body`, `bytes` yields the same JSON again, so that the request can still
+ * be forwarded.
+ */
 export const bodyReaders = (body: RequestBody, clock: Clock): Pick<ApiRequest, 'body' | 'bytes'> => {
   let parsed: Promise<unknown> | null = null
   return {
     body: () => (parsed ??= readJson(body, clock)),
-    bytes: () => (parsed === null ? readBytes(body, clock) : jsonOf(parsed)),
+    bytes: () => (parsed === null ? readBytes(body, clock) : reserialize(parsed)),
   }
 }
 
-async function* jsonOf(parsed: Promise<unknown>): AsyncGenerator<Uint8Array> {
+async function* reserialize(parsed: Promise<unknown>): AsyncGenerator<Uint8Array> {
   const value = await parsed
   if (value !== undefined) yield Buffer.from(JSON.stringify(value))
 }
 
-/** The parsed JSON, undefined for an empty body. Throws E_TOO_LARGE, E_INVALID, E_REQUEST_TIMEOUT. */
+/** Returns the parsed JSON, or undefined for an empty body. Throws E_TOO_LARGE, E_INVALID or E_REQUEST_TIMEOUT. */
 export const readJson = async (body: RequestBody, clock: Clock): Promise<unknown> =>
   parseBody(await readWhole(body, clock))
 
 const readWhole = async (body: RequestBody, clock: Clock): Promise<Uint8Array> => {
-  const late = Promise.withResolvers<never>()
-  const cancel = clock.after(BODY_TIMEOUT_MS, () => late.reject(tooSlow()))
+  const timeout = Promise.withResolvers<never>()
+  const cancel = clock.after(BODY_TIMEOUT_MS, () => timeout.reject(tooSlow()))
   try {
-    return await Promise.race([collect(body), late.promise])
+    return await Promise.race([collect(body), timeout.promise])
   } catch (thrown) {
     throw bodyFailure(thrown)
   } finally {
@@ -67,26 +70,26 @@ const readWhole = async (body: RequestBody, clock: Clock): Promise<Uint8Array> =
 
 const collect = async ({ lengthBytes, bytes }: RequestBody): Promise<Uint8Array> => {
   if ((lengthBytes ?? 0) > BODY_BYTES_MAX) throw tooLarge()
-  const pieces: Uint8Array[] = []
+  const chunks: Uint8Array[] = []
   let count = 0
-  for await (const piece of bytes) {
-    limitHeapGrowth(piece.byteLength)
-    count += piece.byteLength
+  for await (const chunk of bytes) {
+    limitHeapGrowth(chunk.byteLength)
+    count += chunk.byteLength
     if (count > BODY_BYTES_MAX) throw tooLarge()
-    pieces.push(piece)
+    chunks.push(chunk)
   }
-  return pieces.length === 1 ? (pieces[0] as Uint8Array) : Buffer.concat(pieces)
+  return chunks.length === 1 ? (chunks[0] as Uint8Array) : Buffer.concat(chunks)
 }
 
 const tooSlow = (): Failure =>
   new Failure('E_REQUEST_TIMEOUT', {
     message: 'the body did not arrive in time',
-    why: `nothing came for ${BODY_TIMEOUT_MS / 1_000} s, or a JSON body took longer than that`,
+    why: `no data arrived for ${BODY_TIMEOUT_MS / 1_000} s, or a JSON body took longer than that`,
   })
 
 /** Throws E_INVALID. */
 export const parseBody = (bytes: Uint8Array): unknown => {
-  const text = utf8Of(bytes)
+  const text = decodeUtf8(bytes)
   if (text.trim() === '') return undefined
   rejectExcess(findJsonExcess(text, DEPTH_MAX))
   let document: unknown
@@ -107,12 +110,15 @@ const rejectExcess = (message: string | null): void => {
   if (message !== null) throw invalid({ message, try: 'tutti help limits' })
 }
 
-/** Fields that hold texts. Their numbers must keep their spelling: `1.10` is not 1.1, and long numbers would be rounded. */
-const TEXT_FIELDS = new Set(['env', 'labels', 'command', 'entrypoint', 'exec', 'sysctls', 'headers'])
-/** Numbers that JavaScript may spell in another way. A match inside a text only costs some time. */
+/**
+ * Fields whose values are strings. A number in them must keep its source text: `1.10` is not 1.1, and long numbers
+ * would be rounded.
+ */
+const STRING_FIELDS = new Set(['env', 'labels', 'command', 'entrypoint', 'exec', 'sysctls', 'headers'])
+/** Matches numbers that JavaScript may print differently. A false match inside a string only costs time. */
 const UNUSUAL_NUMBER = /\d{16}|\.\d{15}|\.\d*0[\s,\]}]|\d[eE][-+\d]|-0/
 
-/** Numbers in text fields become the characters that were sent. */
+/** Parses JSON. In string fields, a number that would print differently is replaced by its source text. */
 const parseJson = (text: string): unknown => {
   if (!UNUSUAL_NUMBER.test(text)) return JSON.parse(text)
   const spellings = new WeakMap<object, Map<string, string>>()
@@ -122,7 +128,7 @@ const parseJson = (text: string): unknown => {
       const siblings = spellings.get(this) ?? new Map<string, string>()
       spellings.set(this, siblings.set(key, source))
     }
-    if (!TEXT_FIELDS.has(key) || typeof value !== 'object' || value === null) return value
+    if (!STRING_FIELDS.has(key) || typeof value !== 'object' || value === null) return value
     for (const [name, spelling] of spellings.get(value) ?? []) Reflect.set(value, name, spelling)
     return value
   }
@@ -131,7 +137,7 @@ const parseJson = (text: string): unknown => {
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true })
 
-const utf8Of = (bytes: Uint8Array): string => {
+const decodeUtf8 = (bytes: Uint8Array): string => {
   try {
     return UTF8.decode(bytes)
   } catch (cause) {
@@ -142,6 +148,6 @@ const utf8Of = (bytes: Uint8Array): string => {
 const tooLarge = (): Failure =>
   new Failure('E_TOO_LARGE', {
     message: 'the body is too large',
-    why: `at most ${BODY_BYTES_MAX / 1024} KiB are taken`,
+    why: `the limit is ${BODY_BYTES_MAX / 1024} KiB`,
     facts: { bytesMax: BODY_BYTES_MAX },
   })

@@ -1,9 +1,9 @@
-/** Reads frames from a connection: so many bytes at a time, however they arrive. */
+/** A buffered reader for framed protocols: returns the requested number of bytes, however the stream is chunked. */
 
 export type ByteReader = {
-  /** Null: the connection has ended before that many. */
+  /** Returns null if the stream ends before `count` bytes. */
   exactly(count: number): Promise<Buffer | null>
-  /** What has arrived of the next bytes, at least one and at most this many. Null: the connection has ended. */
+  /** Returns the available bytes: at least one and at most `countMax`. Returns null if the stream has ended. */
   some(countMax: number): Promise<Buffer | null>
 }
 

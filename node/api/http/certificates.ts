@@ -1,15 +1,18 @@
-/** The server's certificate. It is issued once the cluster's key is known, and renewed after two thirds of its lifetime. */
+/**
+ * The API server's TLS certificate. It is issued once the cluster CA's key is known, and renewed after two thirds of
+ * its lifetime.
+ */
 import type { Cluster } from '../../../scheduler/index.ts'
 import type { Clock } from '../../async/clock.ts'
 import { type Issued, issue } from '../../ca/cluster-ca.ts'
 import type { Log } from '../../diagnostics/log.ts'
 
 /** Timers stop while the machine is suspended, so the expiry is checked this often. */
-const LOOK_EVERY_MS = 15 * 60_000
+const CHECK_EVERY_MS = 15 * 60_000
 
 export type CertificateDeps = {
   cluster(): Cluster | null
-  /** Calls after each change of the state; the returned function ends it. */
+  /** Calls the listener after each state change. The returned function unsubscribes. */
   subscribe(listener: () => void): () => void
   readonly name: string
   readonly hosts: readonly string[]
@@ -17,7 +20,7 @@ export type CertificateDeps = {
   readonly log: Log
 }
 
-/** Calls `use` with each certificate. Open connections keep the one that they began with. */
+/** Calls `use` with each new certificate. Open connections keep the certificate of their handshake. */
 export const startRenewal = (deps: CertificateDeps, use: (issued: Issued) => void): { stop(): void } => {
   const { clock, log } = deps
   let current: Issued | null = null
@@ -35,14 +38,14 @@ export const startRenewal = (deps: CertificateDeps, use: (issued: Issued) => voi
     use(current)
   }
 
-  const look = (): void => {
+  const check = (): void => {
     renewIfDue()
-    const leftMs = current === null ? LOOK_EVERY_MS : dueMs(current) - clock.wallMs()
-    cancel = clock.after(Math.min(LOOK_EVERY_MS, Math.max(1_000, leftMs)), look)
+    const leftMs = current === null ? CHECK_EVERY_MS : dueMs(current) - clock.wallMs()
+    cancel = clock.after(Math.min(CHECK_EVERY_MS, Math.max(1_000, leftMs)), check)
   }
 
   unsubscribe = deps.subscribe(renewIfDue)
-  look()
+  check()
   return {
     stop() {
       cancel()
@@ -53,5 +56,5 @@ export const startRenewal = (deps: CertificateDeps, use: (issued: Issued) => voi
 
 const dueMs = ({ fromMs, untilMs }: Issued): number => fromMs + (2 * (untilMs - fromMs)) / 3
 
-/** A clock that was set back can also make a certificate invalid. */
+/** Renewal is also due if the clock was set back to before the certificate's validity period. */
 const isDue = (issued: Issued, nowMs: number): boolean => nowMs >= dueMs(issued) || nowMs < issued.fromMs

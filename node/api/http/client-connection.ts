@@ -1,6 +1,7 @@
 /**
- * The connection that a request came on: it gives the body, takes the reply, and can be taken over. There are two kinds,
- * because Node stops parsing a connection whose client asks for an upgrade.
+ * The connection that a request arrived on. It supplies the body, carries the reply, and can be taken over (hijacked)
+ * for another protocol. There are two implementations, because Node stops parsing a connection whose client requests an
+ * upgrade.
  */
 import { type IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
@@ -16,11 +17,14 @@ export type ClientConnection = {
   readonly body: RequestBody
   /** Whether the connection can carry another request after the reply. */
   isReusable(): boolean
-  /** Sends the head of a takeover. What is left of the body is the beginning of the input, or skipped. */
+  /**
+   * Sends the response head and returns the raw stream. Unread body bytes are the start of its input on a plain
+   * connection, and are skipped on an upgraded one.
+   */
   takeOver(status: number, headers: Readonly<Record<string, string>>): Promise<Duplex>
 }
 
-/** `expectsContinue`: the client sends its body only after `100 Continue`. */
+/** Wraps an ordinary HTTP request. `expectsContinue` is true if the client sends its body only after `100 Continue`. */
 export const plainConnection = (
   message: IncomingMessage,
   response: ServerResponse,
@@ -33,14 +37,14 @@ export const plainConnection = (
     bytes: {
       [Symbol.asyncIterator]() {
         if (expectsContinue) response.writeContinue()
-        // A destroyed request would close the connection before an error can be sent.
+        // Destroying the request would close the connection before an error can be sent.
         return message.iterator({ destroyOnReturn: false })
       },
     },
   },
   isReusable: () => message.complete,
   async takeOver(_status, headers) {
-    // With neither a length nor chunks, the body lasts until the connection ends.
+    // Without a content-length or chunked encoding, the response body lasts until the connection closes.
     response.removeHeader('transfer-encoding')
     response.writeHead(200, { ...headers, connection: 'close' })
     response.flushHeaders()
@@ -49,8 +53,8 @@ export const plainConnection = (
 })
 
 /**
- * After an `upgrade` event Node does not read the body. Docker's clients send one with `exec/start`. So the first
- * `content-length` bytes on the socket are the body, and the input follows them.
+ * Wraps an upgrade request. After an `upgrade` event Node does not read the body, but Docker clients send one with
+ * `exec/start`. So the first `content-length` bytes on the socket are the body, and the stream's input follows them.
  */
 export const upgradedConnection = (
   message: IncomingMessage,
@@ -66,7 +70,7 @@ export const upgradedConnection = (
     socket.destroySoon()
   })
   socket.on('error', () => socket.destroy())
-  destroyWithClient(socket, clock)
+  destroyOnDisconnect(socket, clock)
   if (head.byteLength > 0) socket.unshift(head)
   const lengthBytes = lengthOf(message)
   let leftBytes = lengthBytes ?? 0
@@ -74,13 +78,13 @@ export const upgradedConnection = (
   async function* read(): AsyncGenerator<Uint8Array> {
     if (message.headers['transfer-encoding'] !== undefined)
       throw invalid({
-        message: 'the body of a request for an upgrade needs a content-length',
-        why: 'only its length tells where the body ends and the new protocol begins',
+        message: 'an upgrade request with a body requires a content-length',
+        why: 'the length marks where the body ends and the new protocol begins',
       })
     while (leftBytes > 0) {
       const chunk = socket.read() as Buffer | null
       if (chunk === null) {
-        if (socket.readableEnded || socket.destroyed) throw new Error('the connection has ended')
+        if (socket.readableEnded || socket.destroyed) throw new Error('the connection has closed')
         await firstOf(socket, 'readable', 'end', 'close')
         continue
       }
@@ -108,20 +112,21 @@ export const upgradedConnection = (
   }
 }
 
-/** So soon is a client missed that has left, while nothing is sent to it. */
-const PRESENCE_CHECK_MS = 1_000
+/** How often an idle connection is probed for a client that has disconnected. */
+const PROBE_EVERY_MS = 1_000
 
 /**
- * Input may wait unread before the end of the connection, and an end may be that of the client's side only. An empty write sends nothing, and
- * fails when nobody is left to read. Over TCP it fails once the system has learned that, by what was sent before or by a keep-alive.
+ * Destroys the socket once its client has disconnected. EOF cannot show that: unread input may precede it, and it may
+ * be only a half-close. An empty write sends nothing, but fails if the peer is gone. Over TCP it fails once the kernel
+ * has learned that from earlier data or a keep-alive.
  */
-const destroyWithClient = (socket: Socket, clock: Clock): void => {
+const destroyOnDisconnect = (socket: Socket, clock: Clock): void => {
   const check = (): void => {
-    // What waits to be sent fails by itself.
+    // A pending write fails without a probe.
     if (socket.writableLength === 0 && socket.writable) socket.write(NOTHING)
-    cancel = clock.after(PRESENCE_CHECK_MS, check)
+    cancel = clock.after(PROBE_EVERY_MS, check)
   }
-  let cancel = clock.after(PRESENCE_CHECK_MS, check)
+  let cancel = clock.after(PROBE_EVERY_MS, check)
   socket.once('close', () => cancel())
 }
 

@@ -1,4 +1,4 @@
-/** Limits the connections of a server, in total and by address, and closes those that send no valid request. */
+/** Limits a server's connections, in total and per IP address, and closes those that send no valid request. */
 import type { Server } from 'node:http'
 import type { Server as NetServer, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
@@ -7,13 +7,16 @@ import { invalid } from '../../diagnostics/errors.ts'
 import type { ThrottledWarnings } from '../../diagnostics/throttled-warnings.ts'
 import { type ErrorReplies, NO_REQUEST } from './errors.ts'
 
-/** Of one server. More are closed at once. */
+/** The limit per listener. Further connections are closed immediately. */
 const CONNECTIONS_MAX = 512
-/** Of one address, so that others can still connect. */
+/** The limit per client IP address. It is lower than the total, so that other clients can still connect. */
 export const CONNECTIONS_PER_IP_MAX = 384
-/** Time for the client to read the end of the answer and to close its side. */
+/** The time that a client gets to read the end of the response and close its side. */
 const CLOSE_DELAY_MS = 500
-/** The same after a takeover. A client that is still starting may write first, and loses the answer if the connection is closed by then. */
+/**
+ * The close delay for a hijacked connection. A client that is still starting may write first, and loses the response if
+ * the connection is closed by then.
+ */
 export const TAKEOVER_CLOSE_DELAY_MS = 10_000
 
 export type ConnectionDeps = {
@@ -25,7 +28,7 @@ export type ConnectionDeps = {
 export const limitConnections = (server: Server, { clock, incidents, errorReply }: ConnectionDeps): void => {
   const counts = new Map<string, number>()
   server.maxConnections = CONNECTIONS_MAX
-  // This event comes before the TLS handshake, so connections without one count too.
+  // This event fires before the TLS handshake, so connections that never complete one are counted too.
   ;(server as NetServer).on('connection', socket => {
     const from = clientKeyOf(socket)
     if (from === null) return
@@ -41,13 +44,16 @@ export const limitConnections = (server: Server, { clock, incidents, errorReply 
       else counts.delete(from)
     })
   })
-  server.on('clientError', (error, socket) => refuse(error, socket as Socket, { clock, errorReply }))
+  server.on('clientError', (error, socket) => rejectMalformed(error, socket as Socket, { clock, errorReply }))
 }
 
-/** An IPv4 address looks the same on an IPv6 socket. */
+/** Returns the client's IP address, with an IPv4-mapped IPv6 address converted to IPv4. */
 export const addressOf = ({ remoteAddress = '' }: Socket): string => remoteAddress.replace(/^::ffff:/, '')
 
-/** The address for the limits. In IPv6 one machine has a network of 64 bits (RFC 4291). Null: the unix socket. */
+/**
+ * Returns the key for per-client limits: the IPv4 address, or the /64 prefix in IPv6, where one host has a whole /64
+ * (RFC 4291). Null for the unix socket.
+ */
 export const clientKeyOf = (socket: Socket): string | null => {
   const address = addressOf(socket)
   if (!address.includes(':')) return address === '' ? null : address
@@ -61,8 +67,8 @@ export const clientKeyOf = (socket: Socket): string | null => {
   return `${groups.slice(0, 4).join(':')}::/64`
 }
 
-/** Answers malformed HTTP, and headers that are too large or too slow, and closes the connection. */
-const refuse = (
+/** Responds to malformed HTTP, and to headers that are too large or too slow, and closes the connection. */
+const rejectMalformed = (
   error: NodeJS.ErrnoException,
   socket: Socket,
   { clock, errorReply }: Pick<ConnectionDeps, 'clock' | 'errorReply'>,
@@ -78,8 +84,8 @@ const refuse = (
 }
 
 /**
- * Ends this side, and a little later the whole connection. If it closed at once with unread input, the system would reset
- * it, and the client could lose the end of the answer. Resolves when it is closed.
+ * Lingering close: half-closes now, and destroys the connection after a delay. Closing at once with unread input would
+ * send a TCP reset, and the client could lose the end of the response. Resolves when the connection is closed.
  */
 export const closeSoon = (connection: Duplex, clock: Clock, delayMs = CLOSE_DELAY_MS): Promise<void> =>
   new Promise(resolve => {

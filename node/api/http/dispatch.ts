@@ -1,4 +1,7 @@
-/** From an authenticated request to its reply: route, role, which node answers, and freshness. */
+/**
+ * Dispatches an authenticated request: finds its route, authorises it, forwards it if it is for another node, and
+ * otherwise brings the state to the required consistency and runs the handler.
+ */
 import type { State } from '../../../scheduler/index.ts'
 import { ERRORS, Failure, notFound } from '../../diagnostics/errors.ts'
 import type { Log } from '../../diagnostics/log.ts'
@@ -15,8 +18,11 @@ import type { ErrorReplies } from './errors.ts'
 import type { Router } from './router.ts'
 
 const READ_TIMEOUT_MS = 5_000
-/** For the newest state that a client expects but did not ask for. After that, it gets the state of this node. */
-const NEWEST_TIMEOUT_MS = 500
+/**
+ * The timeout of an implicit linearizable read, for clients that expect the latest state. After it, they get this
+ * node's local state.
+ */
+const LATEST_TIMEOUT_MS = 500
 
 export type DispatchDeps = {
   readonly router: Router
@@ -25,8 +31,8 @@ export type DispatchDeps = {
   readonly peers: PeerApi
   readonly node: { readonly id: string; readonly name: string }
   readonly log: Log
-  /** Records each request that a known caller was not allowed. */
-  note(sighting: AuditEvent): void
+  /** Records each request that an authenticated caller was denied. */
+  note(event: AuditEvent): void
 }
 
 /** Never throws: failures become replies. */
@@ -35,20 +41,20 @@ export type Dispatch = (request: ApiRequest) => Promise<Answer>
 export const createDispatch = (deps: DispatchDeps): Dispatch => {
   const { router, errorReply, gateway, peers, node, log, note } = deps
 
-  const answer = async (request: ApiRequest): Promise<Answer> => {
+  const handle = async (request: ApiRequest): Promise<Answer> => {
     const match = await router.match(request)
     if (match.type === 'none') throw unknownPath(request)
     if (match.type === 'wrong-method') {
       const allow = match.allowed.join(', ')
       return errorReply(wrongMethod(request, allow), request, { status: 405, headers: { allow } })
     }
-    admit(request, match.route)
+    authorise(request, match.route)
     const other = otherNode(request, gateway.state(), node.id)
     if (other !== null) return peers.forward(other, request)
-    return answerHere(request, match.route, match.params)
+    return handleLocally(request, match.route, match.params)
   }
 
-  const admit = (request: ApiRequest, { access }: Route): void => {
+  const authorise = (request: ApiRequest, { access }: Route): void => {
     try {
       checkAccess(request, access)
     } catch (thrown) {
@@ -65,57 +71,64 @@ export const createDispatch = (deps: DispatchDeps): Dispatch => {
     }
   }
 
-  const answerHere = async (request: ApiRequest, route: Route, params: Params): Promise<Answer> => {
+  const handleLocally = async (request: ApiRequest, route: Route, params: Params): Promise<Answer> => {
     const isRead = route.method === 'GET' || route.method === 'HEAD'
     if (router.dialectOf(request).freshness === 'client') {
       const consistency = readConsistency(request, 'local')
       if (isRead) await gateway.read(consistency, queryTimeout(request, READ_TIMEOUT_MS))
-    } else if (route.isOptimistic) return answerOptimistically(request, route, params)
+    } else if (route.isOptimistic) return handleOptimistically(request, route, params)
     else if (route.access.scope !== 'any') await renewState()
     return route.handler(request, params)
   }
 
-  const renewState = (): Promise<unknown> => gateway.read('linear', NEWEST_TIMEOUT_MS).catch(() => undefined)
+  const renewState = (): Promise<unknown> => gateway.read('linear', LATEST_TIMEOUT_MS).catch(() => undefined)
 
-  /** An old state may be the reason for a refusal, or hide that there is something to change. */
-  const answerOptimistically = async (
+  /**
+   * Runs the handler on the local state first. A stale state may cause a rejection or a 304, so in those cases the
+   * handler runs again on the latest state.
+   */
+  const handleOptimistically = async (
     request: ApiRequest,
     { handler }: Route,
     params: Params,
   ): Promise<Answer> => {
     const { index } = gateway.state()
-    const first = await Promise.try(handler, request, params).catch(refusalOf)
+    const first = await Promise.try(handler, request, params).catch(asClientError)
     if (!(first instanceof Failure) && first.status !== NOT_MODIFIED) return first
     await renewState()
     const state = gateway.state()
-    // What the log has decided stays so.
+    // If the log has already decided this request id, that outcome is final.
     if (state.index > index && !state.requests.has(request.requestId)) return handler(request, params)
     if (first instanceof Failure) throw first
     return first
   }
 
   return async request => {
-    const reply = await answer(request).catch(thrown => {
+    const reply = await handle(request).catch(thrown => {
       if (!(thrown instanceof Failure))
-        log.error('request failed by a bug', { method: request.method, path: request.path, error: thrown })
+        log.error('request failed with an internal error', {
+          method: request.method,
+          path: request.path,
+          error: thrown,
+        })
       return errorReply(thrown, request)
     })
-    // The reply of another node has that node's headers.
+    // A forwarded reply already has the headers of the node that served it.
     if (reply.headers['tutti-node'] !== undefined) return reply
-    return { ...reply, headers: { ...standing(gateway, node.name), ...reply.headers } }
+    return { ...reply, headers: { ...statusHeaders(gateway, node.name), ...reply.headers } }
   }
 }
 
 const NOT_MODIFIED = 304
 
-/** Throws what is no refusal, such as a timeout. */
-const refusalOf = (thrown: unknown): Failure => {
+/** Returns a client error (status below 500), and rethrows anything else, such as a timeout. */
+const asClientError = (thrown: unknown): Failure => {
   if (thrown instanceof Failure && ERRORS[thrown.code].status < 500) return thrown
   throw thrown
 }
 
-/** Which node answers, and how fresh its state is. */
-const standing = (gateway: Gateway, name: string): Readonly<Record<string, string>> => {
+/** Returns the headers that say which node responded and how fresh its state is. */
+const statusHeaders = (gateway: Gateway, name: string): Readonly<Record<string, string>> => {
   const { index } = gateway.state()
   const { term, ageMs } = gateway.status()
   return {
@@ -135,12 +148,15 @@ const unknownPath = ({ method, path }: ApiRequest): Failure =>
 
 const wrongMethod = ({ method, path }: ApiRequest, allowed: string): Failure =>
   new Failure('E_USAGE', {
-    message: `${path} does not take ${method}`,
-    why: `it takes ${allowed}`,
+    message: `${path} does not allow ${method}`,
+    why: `allowed methods: ${allowed}`,
     facts: { method, path },
   })
 
-/** The node that `?node=` names; null: this one. A forwarded request is not forwarded again. */
+/**
+ * Returns the node that `?node=` names, or null if this node serves the request. A forwarded request is never forwarded
+ * again.
+ */
 const otherNode = (request: ApiRequest, state: State, selfId: string): Peer | null => {
   const name = request.query.node
   if (name === undefined || request.isForwarded) return null

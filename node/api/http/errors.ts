@@ -1,17 +1,17 @@
-/** Makes error replies in the form of the API that owns the request. */
+/** Builds error replies in the format of the API that owns the request. */
 import { ERRORS, Failure, messageOf } from '../../diagnostics/errors.ts'
 import type { Reply } from '../requests/reply.ts'
 import type { RequestHead } from '../requests/route.ts'
 import type { Router } from './router.ts'
 
 export type ErrorOptions = {
-  /** In place of the one that fits the failure's code. */
+  /** Overrides the default status of the failure's code. */
   readonly status?: number
-  /** Those that HTTP requires: `allow`, `www-authenticate`. */
+  /** Headers that HTTP requires, such as `allow` and `www-authenticate`. */
   readonly headers?: Readonly<Record<string, string>>
 }
 
-/** Takes anything that was thrown. Never throws. */
+/** Accepts any thrown value. Never throws. */
 export type ErrorReplies = (thrown: unknown, request: RequestHead, options?: ErrorOptions) => Reply
 
 export const createErrorReplies =
@@ -22,7 +22,7 @@ export const createErrorReplies =
     return { ...reply, headers: { ...reply.headers, ...headers } }
   }
 
-/** For failures before there is a request. */
+/** A placeholder for failures that occur before a request has been parsed. */
 export const NO_REQUEST: RequestHead = { method: '', path: '', query: {}, headers: {} }
 
 const asFailure = (thrown: unknown): Failure =>

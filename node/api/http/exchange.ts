@@ -15,18 +15,18 @@ import type { PublicHandler } from './public.ts'
 import { firstOf } from './send.ts'
 import { drainBody } from './unread-body.ts'
 
-/** Streams that may be open at once on one node. Each needs a connection and work behind it. */
+/** The maximum number of concurrent streaming responses on one node. Each holds a connection and ongoing work. */
 export const STREAMS_MAX = 128
-/** Of one address, so that others can still open some. */
+/** The limit per client IP address. It is lower than the total, so that other clients can still open streams. */
 export const STREAMS_PER_IP_MAX = 96
 
-/** What stands between a request and the routes. It differs between the unix socket and TCP. */
+/** The checks that a request passes before it is routed. They differ between the unix socket and TCP. */
 export type ListenerPolicy = {
-  /** Throws E_FORBIDDEN for a foreign web page or an unknown host name. */
+  /** Throws E_FORBIDDEN for a cross-origin request or an unknown hostname. */
   check(request: IncomingMessage): void
-  /** Null: only known callers get an answer. */
+  /** Serves requests that need no credentials. Returns null if the request requires authentication. */
   readonly servePublic: PublicHandler
-  /** Finds the caller by the socket and the headers. Throws E_AUTH. */
+  /** Identifies the caller from the socket and the headers. Throws E_AUTH. */
   authenticate(request: IncomingMessage): Caller | Promise<Caller>
 }
 
@@ -38,18 +38,18 @@ export type ExchangeDeps = IncomingDeps & {
 }
 
 export type Exchanges = {
-  /** Serves one request to its end; never throws. */
+  /** Serves one request to completion. Never throws. */
   serve(client: ClientConnection, policy: ListenerPolicy): Promise<void>
-  /** Ends all streams. Other requests may finish. */
+  /** Aborts all streaming responses. Other requests may finish. */
   abortStreams(): void
   /** Closes the connections of all requests that are still open. */
   destroyAll(): void
 }
 
-/** An open request. Its signal is created on first use, because few requests need one. */
-class Open {
+/** A request in flight. Its abort signal is created lazily, because few requests need one. */
+class InFlight {
   isStream = false
-  /** Null: the unix socket. */
+  /** The client's key for per-IP limits. Null for the unix socket. */
   readonly from: string | null
   #controller: AbortController | null = null
   #isAborted = false
@@ -72,27 +72,27 @@ class Open {
 
 export const createExchanges = (deps: ExchangeDeps): Exchanges => {
   const { dispatch, impersonate, errorReply, log } = deps
-  const open = new Map<Open, ClientConnection>()
+  const open = new Map<InFlight, ClientConnection>()
 
-  const hasRoom = ({ from }: Open): boolean => {
+  const canOpenStream = ({ from }: InFlight): boolean => {
     const streams = [...open.keys()].filter(exchange => exchange.isStream)
     if (streams.length >= STREAMS_MAX) return false
     return from === null || streams.filter(stream => stream.from === from).length < STREAMS_PER_IP_MAX
   }
 
-  const answerTo = async (
+  const handle = async (
     client: ClientConnection,
     policy: ListenerPolicy,
-    exchange: Open,
+    exchange: InFlight,
   ): Promise<Answer> => {
     const { message, body } = client
     policy.check(message)
-    const open = await policy.servePublic(message, body)
-    if (open !== null) return open
+    const publicReply = await policy.servePublic(message, body)
+    if (publicReply !== null) return publicReply
     const caller = impersonate(await policy.authenticate(message), message)
     const answer = await dispatch(buildRequest(message, body, caller, exchange, deps))
     if (!isStream(answer)) return answer
-    if (!hasRoom(exchange)) {
+    if (!canOpenStream(exchange)) {
       exchange.abort()
       throw tooManyStreams()
     }
@@ -100,7 +100,10 @@ export const createExchanges = (deps: ExchangeDeps): Exchanges => {
     return answer
   }
 
-  /** Errors before the dispatcher lack the headers about the cluster's state: the caller may be unknown. */
+  /**
+   * Converts errors raised before dispatch into replies. These omit the cluster status headers, because the caller may
+   * be unauthenticated.
+   */
   const attempt = async (message: IncomingMessage, answer: () => Promise<Answer>): Promise<Answer> => {
     try {
       return await answer()
@@ -114,23 +117,23 @@ export const createExchanges = (deps: ExchangeDeps): Exchanges => {
   return {
     async serve(client, policy) {
       const { message, response } = client
-      const exchange = new Open(clientKeyOf(message.socket))
+      const exchange = new InFlight(clientKeyOf(message.socket))
       open.set(exchange, client)
-      // The client has gone, so its work is aborted.
+      // Aborts the request's work if the client disconnects before the response is complete.
       response.once('close', () => response.writableFinished || exchange.abort())
       try {
-        const answer = await attempt(message, () => answerTo(client, policy, exchange))
+        const answer = await attempt(message, () => handle(client, policy, exchange))
         if (isTakeover(answer)) {
           const connection = await client.takeOver(answer.status, answer.headers)
-          // A client that leaves is an error of its connection, at any time. The end of the connection follows.
+          // A client may disconnect at any time, which emits an error. The error is ignored, because `close` follows.
           connection.on('error', () => undefined).once('close', () => exchange.abort())
           if (connection.destroyed) exchange.abort()
           await answer.connect(connection)
-          // It no longer counts as a stream, but `destroyAll` must still find it.
+          // The exchange no longer counts against the stream limit, but stays in `open` for `destroyAll`.
           exchange.isStream = false
           await closeSoon(connection, deps.clock, TAKEOVER_CLOSE_DELAY_MS)
         } else {
-          // A reply in pieces may be made of the body.
+          // A streaming reply may still read the request body, so that body is not drained.
           if (!isStream(answer)) await drainBody(client, deps.clock)
           await writeReply(client, answer)
         }
@@ -155,30 +158,30 @@ const tooManyStreams = (): Failure =>
   new Failure('E_BUSY', {
     message: 'this node has too many open streams',
     why: `at most ${STREAMS_MAX} streams may be open at once, ${STREAMS_PER_IP_MAX} of them from one address`,
-    try: 'ask another node with --connect, or end some of them',
+    try: 'use another node with --connect, or close some streams',
   })
 
-/** No faster than the client reads. */
+/** Writes the reply with backpressure. */
 const writeReply = async (client: ClientConnection, { status, headers, body }: Reply): Promise<void> => {
   const { message, response } = client
   if (response.destroyed) return
   // A connection with an unread body cannot carry another request.
-  const ending = client.isReusable() ? {} : { connection: 'close' }
+  const closing = client.isReusable() ? {} : { connection: 'close' }
   const [, idleSeconds] = /^timeout=(\d+)$/.exec(headers['keep-alive'] ?? '') ?? []
-  // After Node has set its own time.
+  // Overrides the keep-alive timeout, after Node has set its default on `finish`.
   if (idleSeconds !== undefined)
     response.once('finish', () => message.socket.setTimeout(Number(idleSeconds) * 1_000))
   if (typeof body === 'string' || body instanceof Uint8Array) {
-    // With a length, head and body are sent together and without chunks.
-    response.writeHead(status, { 'content-length': Buffer.byteLength(body), ...headers, ...ending })
+    // With a content-length, the head and body are sent together and without chunked encoding.
+    response.writeHead(status, { 'content-length': Buffer.byteLength(body), ...headers, ...closing })
     return void response.end(message.method === 'HEAD' ? undefined : body)
   }
-  response.writeHead(status, { ...headers, ...ending })
+  response.writeHead(status, { ...headers, ...closing })
   if (message.method === 'HEAD') return void response.end()
   response.flushHeaders()
-  for await (const piece of body) {
+  for await (const chunk of body) {
     if (response.destroyed) return
-    if (piece.length > 0 && !response.write(piece)) await firstOf(response, 'drain', 'close')
+    if (chunk.length > 0 && !response.write(chunk)) await firstOf(response, 'drain', 'close')
   }
   response.end()
 }

@@ -1,4 +1,4 @@
-/** Makes requests for the routes, from HTTP messages and from requests that other nodes forward. */
+/** Builds `ApiRequest`s from HTTP messages, and from requests that other nodes forward. */
 import type { IncomingMessage } from 'node:http'
 import type { Clock } from '../../async/clock.ts'
 import { invalid } from '../../diagnostics/errors.ts'
@@ -10,9 +10,9 @@ import { bodyReaders, type RequestBody } from './body.ts'
 import { withoutWebSocketBearer } from './websocket/bearer.ts'
 
 const REQUEST_ID = /^[\w.:-]{1,128}$/
-/** They authenticate the caller. Routes and other nodes never see them. */
+/** Headers that carry credentials. They are stripped before a request reaches a route or another node. */
 const CREDENTIALS: ReadonlySet<string> = new Set(['authorization', 'proxy-authorization', 'cookie'])
-/** Pages put theirs there. */
+/** Browsers send their token in this header when they open a WebSocket. */
 const PROTOCOLS = 'sec-websocket-protocol'
 
 export type IncomingDeps = {
@@ -20,10 +20,10 @@ export type IncomingDeps = {
   randomId(): string
 }
 
-/** For errors: nothing is checked yet. Never throws. */
+/** Parses a request head without validation, for error replies. Never throws. */
 export const parseHead = ({ method = '', url = '', headers }: IncomingMessage): RequestHead => {
   const [path, text] = splitOnce(url, '?')
-  return { method, path, query: lastValuesOf(parametersOf(text)), headers: textsOf(headers) }
+  return { method, path, query: lastValuesOf(parseQuery(text)), headers: cleanHeaders(headers) }
 }
 
 /** Throws E_INVALID for a target that is not a path, and for a malformed request id. */
@@ -36,13 +36,13 @@ export const buildRequest = (
 ): ApiRequest => {
   const [path, text] = splitOnce(message.url ?? '', '?')
   if (!path.startsWith('/')) throw invalid('the request target must be a path')
-  const parameters = parametersOf(text)
+  const parameters = parseQuery(text)
   return {
     method: message.method ?? '',
     path,
     query: lastValuesOf(parameters),
     parameters,
-    headers: textsOf(message.headers),
+    headers: cleanHeaders(message.headers),
     caller,
     requestId: requestIdOf(message, randomId),
     isForwarded: false,
@@ -53,7 +53,7 @@ export const buildRequest = (
   }
 }
 
-/** A request that another node forwards. */
+/** Builds the request for a call that another node has forwarded. */
 export const buildForwardedRequest = (request: IncomingRequest, clock: Clock): ApiRequest => ({
   ...request,
   query: lastValuesOf(request.parameters),
@@ -61,14 +61,14 @@ export const buildForwardedRequest = (request: IncomingRequest, clock: Clock): A
   ...bodyReaders({ lengthBytes: null, bytes: request.content }, clock),
 })
 
-/** The URL parser is not used, because it would rewrite `..` and accept another host. */
+/** Splits at the first `mark`. The URL parser is avoided, because it would normalise `..` and accept another host. */
 const splitOnce = (text: string, mark: string): readonly [string, string] => {
   const at = text.indexOf(mark)
   return at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)]
 }
 
-/** `a=1&a=2&b=` is `{ a: ['1', '2'], b: [''] }`. */
-const parametersOf = (text: string): Readonly<Record<string, readonly string[]>> => {
+/** Parses a query string: `a=1&a=2&b=` becomes `{ a: ['1', '2'], b: [''] }`. */
+const parseQuery = (text: string): Readonly<Record<string, readonly string[]>> => {
   const values = new Map<string, string[]>()
   for (const [name, value] of new URLSearchParams(text)) {
     const known = values.get(name)
@@ -81,7 +81,7 @@ const parametersOf = (text: string): Readonly<Record<string, readonly string[]>>
 const lastValuesOf = (parameters: ApiRequest['parameters']): Readonly<Record<string, string>> =>
   Object.fromEntries(Object.entries(parameters).map(([name, values]) => [name, values.at(-1) ?? '']))
 
-const textsOf = (headers: IncomingMessage['headers']): Readonly<Record<string, string>> =>
+const cleanHeaders = (headers: IncomingMessage['headers']): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(headers)
       .filter(([name, value]) => value !== undefined && !CREDENTIALS.has(name))

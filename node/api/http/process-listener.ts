@@ -1,6 +1,7 @@
 /**
- * An address on loopback for programs that were written for servers without TLS and logins, such as the executors of Mesos' frameworks. It is
- * not open to all users of the machine: a request needs a token, in its headers or in the environment of the process that sends it.
+ * A loopback listener for programs that expect a server without TLS or authentication, such as Mesos executors. It is
+ * not open to every local user: a request needs a token, either in its headers or in the environment of the sending
+ * process.
  */
 import { readFile } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'
@@ -17,9 +18,9 @@ import type { PublicHandler } from './public.ts'
 import type { TcpAddress } from './socket.ts'
 
 const HOST = '127.0.0.1'
-/** Running programs know the port by their environment, so it outlives the node's process. */
+/** Stores the port across daemon restarts, because running executors have it in their environment. */
 const PORT_FILE = 'process-port'
-/** What Mesos' agent calls it. */
+/** The name of the environment variable, as the Mesos agent defines it. */
 export const TOKEN_VARIABLE = 'MESOS_EXECUTOR_AUTHENTICATION_TOKEN'
 
 type ListenerDeps = {
@@ -34,9 +35,9 @@ type ListenerDeps = {
 }
 
 export type ProcessListener = {
-  /** Opens the address again that an earlier run had. Never throws. */
+  /** Reopens the port that the previous run used, if any. Never throws. */
   resume(): Promise<void>
-  /** Opens it if need be. Throws E_PORT_IN_USE, or the error of the disk. */
+  /** Returns `HOST:PORT`, and opens the listener on first use. Throws E_PORT_IN_USE or a disk error. */
   address(): Promise<string>
 }
 
@@ -47,7 +48,7 @@ export const createProcessListener = ({
   open,
 }: ListenerDeps): ProcessListener => {
   let opening: Promise<string> | null = null
-  /** One look at all processes serves all requests of a connection. */
+  /** Caches the token per connection, because finding it scans all processes. */
   const tokens = new WeakMap<Socket, Promise<string | null>>()
 
   const tokenOf = ({ headers, socket }: IncomingMessage): Promise<string | null> | string => {
@@ -70,9 +71,9 @@ export const createProcessListener = ({
     })
   }
 
-  const openAt = async (wanted: number): Promise<string> => {
-    const { port } = await open({ host: HOST, port: wanted }, { servePublic: () => null, authenticate })
-    if (port !== wanted) await writeDurably(directory, PORT_FILE, `${port}\n`)
+  const openAt = async (requested: number): Promise<string> => {
+    const { port } = await open({ host: HOST, port: requested }, { servePublic: () => null, authenticate })
+    if (port !== requested) await writeDurably(directory, PORT_FILE, `${port}\n`)
     return `${HOST}:${port}`
   }
 
@@ -91,7 +92,7 @@ export const createProcessListener = ({
       const port = Number(text)
       if (!(port > 0 && port <= 65_535)) return
       await address(port).catch(thrown => {
-        const advice = hasCode(thrown, 'E_PORT_IN_USE') ? 'executors that run must be started again' : ''
+        const advice = hasCode(thrown, 'E_PORT_IN_USE') ? 'running executors must be restarted' : ''
         log.warn('the address for executors is not open', { error: messageOf(thrown), port, advice })
       })
     },

@@ -1,11 +1,13 @@
-/** Finds the API that a request is for, and the route that answers it. The one home of find-my-way. */
+/**
+ * Finds the dialect (API) that owns a request, and the matching route. This is the only file that imports find-my-way.
+ */
 import findMyWay from 'find-my-way'
 import { Failure } from '../../diagnostics/errors.ts'
 import type { Dialect } from '../dialect.ts'
 import type { Method, Params, RequestHead, Route, RouteTable } from '../requests/route.ts'
 
 const METHODS: readonly Method[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE']
-/** Enough for the longest name with its namespace, percent-encoded. The limit of a request's head is the same. */
+/** Enough for the longest percent-encoded name with its namespace. It equals the size limit of a request head. */
 const PARAM_CHARACTERS_MAX = 16 * 1024
 
 export type Match =
@@ -15,18 +17,23 @@ export type Match =
 
 export type Router = {
   dialectOf(request: RequestHead): Dialect
-  /** Throws E_INVALID for a path whose percent-encoding is broken, and what `lateRoutes` throws. */
+  /** Throws E_INVALID for malformed percent-encoding, and rethrows errors from `lateRoutes`. */
   match(request: RequestHead): Promise<Match>
 }
 
-/** Each API has its own routes, so several may have the same path. The first API also answers requests that none owns. */
+/**
+ * Each dialect has its own route table, so several may use the same path. The first dialect also handles requests that
+ * none owns.
+ */
 export const createRouter = (dialects: readonly [Dialect, ...Dialect[]]): Router => {
   const matchers = new Map(dialects.map(dialect => [dialect, createMatcher(dialect)]))
   const dialectOf: Router['dialectOf'] = request => dialects.find(({ owns }) => owns(request)) ?? dialects[0]
   return { dialectOf, match: request => matchers.get(dialectOf(request))!(request) }
 }
 
-/** Late routes are loaded with the first request that needs one. So a node whose cluster has no clients of that API needs less memory. */
+/**
+ * Loads a dialect's late routes on the first request that needs them, which saves memory when no client uses that API.
+ */
 const createMatcher = (dialect: Dialect): Router['match'] => {
   const routes = createRoutes()
   dialect.mount(routes)
@@ -54,7 +61,7 @@ const createMatcher = (dialect: Dialect): Router['match'] => {
 export const createRoutes = (): RouteTable & { match(method: string, path: string): Match } => {
   const routes = findMyWay({ ignoreTrailingSlash: true, maxParamLength: PARAM_CHARACTERS_MAX })
   return {
-    // find-my-way only finds the route, which is its store. It never calls a handler.
+    // find-my-way is used only for lookup: the route is its `store` value, and the handler is never called.
     add: route => routes.on(route.method, route.path, () => undefined, route),
     match(method, path) {
       assertDecodable(path)

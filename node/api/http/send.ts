@@ -1,8 +1,8 @@
-/** Writes to clients no faster than they read, so that nothing piles up in memory. */
+/** Writes to clients with backpressure, so that output does not accumulate in memory. */
 import type { EventEmitter } from 'node:events'
 import type { Duplex } from 'node:stream'
 
-/** Resolves with the first of these events. */
+/** Resolves when the first of these events fires. */
 export const firstOf = (source: EventEmitter, ...events: readonly string[]): Promise<void> =>
   new Promise(resolve => {
     const settle = (): void => {
@@ -12,7 +12,7 @@ export const firstOf = (source: EventEmitter, ...events: readonly string[]): Pro
     for (const event of events) source.on(event, settle)
   })
 
-/** To a connection that a reply has taken over. Resolves when the client can take more, or is gone. */
+/** Writes to a hijacked connection. Resolves when the client can accept more data, or has disconnected. */
 export const send = async (connection: Duplex, bytes: Uint8Array): Promise<void> => {
   if (!connection.destroyed && !connection.write(bytes)) await firstOf(connection, 'drain', 'close')
 }

@@ -1,4 +1,11 @@
-/** The HTTP server of a node, on the unix socket and optionally on TCP: limits, authentication, start and stop. */
+/**
+ * The node's HTTP API server: listeners, limits, authentication, start and stop.
+ *
+ * It always listens on a unix socket, whose callers are local admins, and optionally on TCP, where callers need a
+ * token. Each listener has a policy for origin checks and authentication. `exchange.ts` applies that policy to a
+ * request and writes the reply, `dispatch.ts` authorises the request and runs its route, and `router.ts` picks the
+ * dialect. So all APIs share the same ports, logins and limits.
+ */
 
 import { createServer, type IncomingMessage, type Server, type ServerOptions } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
@@ -30,14 +37,14 @@ import { webSocketBearer } from './websocket/bearer.ts'
 const HEADERS_MAX = 100
 /** How long open requests may take to finish when the node stops. */
 const DRAIN_MS = 1_000
-/** For a token that this node does not know yet. */
+/** How long to wait for the replica to catch up when a request has a token that this node does not know yet. */
 const CATCH_UP_MS = 500
 
 /**
- * Other requests are answered without an upgrade. Java's client offers `h2c` with every request. A body in chunks needs
- * Node's parser, which an upgrade stops. Node before 24.9 ignores this function.
+ * Decides whether to honour an Upgrade header; other requests are served as plain HTTP. Java's client offers `h2c` with
+ * every request. A chunked body needs Node's parser, which an upgrade stops. Node before 24.9 ignores this callback.
  */
-const isUpgradeWanted = ({ headers }: IncomingMessage): boolean =>
+const shouldUpgrade = ({ headers }: IncomingMessage): boolean =>
   !/^(h2c|tls)/i.test(headers.upgrade ?? '') && headers['transfer-encoding'] === undefined
 
 export const SERVER_LIMITS: ServerOptions = {
@@ -47,22 +54,25 @@ export const SERVER_LIMITS: ServerOptions = {
   requestTimeout: 0,
   keepAliveTimeout: 5_000,
   connectionsCheckingInterval: 5_000,
-  // Detects that the reader of an idle stream has gone.
+  // TCP keep-alive detects that the reader of an idle stream has disconnected.
   keepAlive: true,
   keepAliveInitialDelay: 15_000,
-  shouldUpgradeCallback: isUpgradeWanted,
+  shouldUpgradeCallback: shouldUpgrade,
 }
 
 const TLS = {
   minVersion: 'TLSv1.2',
-  // A silent client would hold one of the few connections.
+  // Without this timeout, an idle client would hold one of the limited connections.
   handshakeTimeout: 10_000,
 } as const
 
-/** A client may end its input and still read the output of a takeover. HTTP servers without TLS have it anyway. */
+/**
+ * A client may half-close a hijacked connection and still read the output. Plain HTTP servers allow this by default,
+ * TLS servers do not.
+ */
 const HALF_OPEN = { allowHalfOpen: true } as const
 
-/** Of Kubernetes' API in pods. */
+/** The hostnames under which pods reach the Kubernetes API. */
 const POD_NAMES = [
   'kubernetes.default.svc',
   'kubernetes.default.svc.cluster.local',
@@ -81,20 +91,23 @@ const LOCAL: Caller = {
 
 export type ApiServer = {
   /**
-   * Opens the socket and the TCP address. It takes TLS, and on loopback also plain HTTP. Throws E_CONFLICT (another node runs in this data
-   * directory), E_PORT_IN_USE, E_INVALID. Then nothing stays open.
+   * Opens the unix socket and the TCP address, which accepts TLS, and on loopback also plain HTTP. Throws E_CONFLICT
+   * (another node runs in this data directory), E_PORT_IN_USE or E_INVALID, and then leaves nothing open.
    */
   start(): Promise<void>
-  /** Opens it at this address of the node too, with TLS and under the names that Kubernetes' API has in pods. Resolves with the port. */
+  /**
+   * Also listens on this address of the node, with TLS and the in-cluster hostnames of the Kubernetes API. Resolves
+   * with the port.
+   */
   listenForPods(address: string): Promise<number>
   /**
-   * Opens it on loopback for commands of this machine that know neither TLS nor tokens, see `process-listener.ts`. Resolves with `HOST:PORT`,
-   * which stays the same after a restart.
+   * Also listens on loopback for local processes that support neither TLS nor tokens; see `process-listener.ts`.
+   * Resolves with `HOST:PORT`, which stays the same after a restart.
    */
   listenForProcesses(): Promise<string>
-  /** Ends streams, gives other requests a moment to finish, and closes everything. Idempotent. */
+  /** Aborts streams, gives other requests a moment to finish, and closes everything. Idempotent. */
   stop(): Promise<void>
-  /** `http://host:port` or `https://host:port` of the TCP address while it is open, else null. */
+  /** Returns `http://host:port` or `https://host:port` of the TCP listener, or null if it is not open. */
   url(): string | null
 }
 
@@ -103,7 +116,7 @@ export type ServerDeps = Pick<ApiDeps, 'node' | 'consensus' | 'clock' | 'log' | 
   readonly impersonate: Impersonate
   readonly errorReply: ErrorReplies
   readonly logins: Pick<Logins, 'callerOf'>
-  /** For requests without credentials. */
+  /** Serves requests without credentials. */
   readonly servePublic: PublicHandler
   readonly authenticateOthers: AuthDeps['authenticateOthers']
 }
@@ -121,7 +134,7 @@ export const createApiServer = (options: ApiOptions, deps: ServerDeps): ApiServe
     catchUp: () => deps.consensus.barrier({ timeoutMs: CATCH_UP_MS }).catch(() => undefined),
   })
   let servers: Server[] = []
-  /** Those without a request included, which HTTP servers do not know. */
+  /** All open sockets, including those that have sent no request yet, which the HTTP servers do not track. */
   const sockets = new Set<Socket>()
   let url: string | null = null
   let isStopped = false
@@ -146,7 +159,7 @@ export const createApiServer = (options: ApiOptions, deps: ServerDeps): ApiServe
       }),
   })
 
-  const keepTrack = (server: NetServer): void => {
+  const trackSockets = (server: NetServer): void => {
     server.on('connection', socket => {
       sockets.add(socket)
       socket.once('close', () => sockets.delete(socket))
@@ -154,34 +167,35 @@ export const createApiServer = (options: ApiOptions, deps: ServerDeps): ApiServe
   }
 
   const openLocal = async (): Promise<void> => {
-    const server = equip(createServer(SERVER_LIMITS), { exchanges, clock }, localPolicy)
+    const server = addHandlers(createServer(SERVER_LIMITS), { exchanges, clock }, localPolicy)
     limitConnections(server, limits)
-    keepTrack(server)
+    trackSockets(server)
     await listenOnSocket(server, options.socketPath)
     servers.push(server)
-    // Only containers that mount it need this, and some file systems know no second name for a file.
+    // A failure is not fatal: only containers that mount the socket need this, and some file systems do not support
+    // hard links.
     await shareSocket(options.socketPath).catch(thrown =>
       deps.log.warn('containers cannot mount the API’s socket', { error: messageOf(thrown) }),
     )
   }
 
   const openTcp = async (
-    wanted: TcpAddress,
+    requested: TcpAddress,
     { hosts, scheme, servePublic, authenticate }: TcpPolicy,
   ): Promise<TcpAddress> => {
-    let own = ownNamesOn(hosts, wanted.port)
+    let own = ownNamesOn(hosts, requested.port)
     const tlsOptions = { ...TLS, ...HALF_OPEN }
     const bare =
       scheme === 'http' ? createServer(SERVER_LIMITS) : createTlsServer({ ...SERVER_LIMITS, ...tlsOptions })
-    const server = equip(
+    const server = addHandlers(
       bare as Server,
       { exchanges, clock },
       { ...remotePolicy(of => own[of], servePublic), ...(authenticate && { authenticate }) },
     )
     const tls = scheme === 'http' ? acceptTlsToo(server, tlsOptions, clock) : (bare as TlsServer)
     limitConnections(server, limits)
-    keepTrack(server)
-    const address = await listenOnTcp(server, wanted)
+    trackSockets(server)
+    const address = await listenOnTcp(server, requested)
     if (isStopped) {
       await closeServer(server)
       throw new Failure('E_BUSY', 'this node is stopping')
@@ -193,10 +207,10 @@ export const createApiServer = (options: ApiOptions, deps: ServerDeps): ApiServe
   }
 
   const openRemote = async (listen: string): Promise<void> => {
-    const wanted = parseTcpAddress(listen)
-    const scheme = isLoopback(wanted.host) ? 'http' : 'https'
-    const hosts = ownHosts(wanted.host, [deps.node.name, ...options.hostNames])
-    const { host, port } = await openTcp(wanted, { hosts, scheme, servePublic: deps.servePublic })
+    const requested = parseTcpAddress(listen)
+    const scheme = isLoopback(requested.host) ? 'http' : 'https'
+    const hosts = ownHosts(requested.host, [deps.node.name, ...options.hostNames])
+    const { host, port } = await openTcp(requested, { hosts, scheme, servePublic: deps.servePublic })
     url = `${scheme}://${host.includes(':') ? `[${host}]` : host}:${port}`
   }
 
@@ -204,8 +218,8 @@ export const createApiServer = (options: ApiOptions, deps: ServerDeps): ApiServe
     directory: deps.node.dataDirectory,
     authenticateOthers: deps.authenticateOthers,
     log: deps.log,
-    open: (wanted, policy) =>
-      openTcp(wanted, { ...policy, hosts: ['localhost', wanted.host], scheme: 'http' }),
+    open: (requested, policy) =>
+      openTcp(requested, { ...policy, hosts: ['localhost', requested.host], scheme: 'http' }),
   })
 
   const stop = async (): Promise<void> => {
@@ -253,19 +267,22 @@ type Scheme = 'http' | 'https'
 type TcpPolicy = {
   readonly hosts: readonly string[]
   readonly scheme: Scheme
-  /** For requests without credentials. */
+  /** Serves requests without credentials. */
   readonly servePublic: PublicHandler
-  /** Absent: by the token of the request. */
+  /** Defaults to authentication by the request's token. */
   readonly authenticate?: ListenerPolicy['authenticate']
 }
 
-/** Pages of the node have the scheme of the connection that they ask on. */
+/** Returns the allowed origins per scheme. A dashboard page has the same scheme as the connections that it opens. */
 const ownNamesOn = (hosts: readonly string[], port: number): Readonly<Record<Scheme, OwnNames>> => ({
   http: ownNames(hosts, { scheme: 'http', port }),
   https: ownNames(hosts, { scheme: 'https', port }),
 })
 
-/** Before the cluster's key is in the state there is no certificate, and handshakes fail. */
+/**
+ * Installs and renews the server's certificate. Until the cluster CA's key is in the state there is none, and
+ * handshakes fail.
+ */
 const certify = (
   server: TlsServer,
   hosts: readonly string[],
@@ -283,7 +300,7 @@ const certify = (
     ({ key, cert }) => server.setSecureContext({ ...TLS, key, cert }),
   )
 
-const equip = (
+const addHandlers = (
   server: Server,
   { exchanges, clock }: { readonly exchanges: Exchanges; readonly clock: Clock },
   policy: ListenerPolicy,

@@ -1,4 +1,4 @@
-/** Opens the unix socket, which other users can never access, and the TCP address. */
+/** Binds the API's listeners: the unix socket, which other users can never access, and the TCP address. */
 import { link, lstat, mkdir, rm, unlink } from 'node:fs/promises'
 import type { ListenOptions, Server } from 'node:net'
 import { basename, join } from 'node:path'
@@ -7,15 +7,18 @@ import { sharedSocketFolder } from '../../files/paths.ts'
 import { isSocketLive } from '../../files/unix-socket.ts'
 import { formatHostPort } from '../../transport/host-port.ts'
 
-/** On Linux `sun_path` has 108 bytes with the final zero. */
+/** On Linux `sun_path` has 108 bytes, including the terminating NUL. */
 const SOCKET_PATH_BYTES_MAX = 107
 const PRIVATE_UMASK = 0o177
-/** Clients that come while the node is busy. One more is refused at once on the socket. */
+/**
+ * The listen backlog, for clients that connect while the node is busy. When it is full, the unix socket refuses
+ * connections immediately.
+ */
 const BACKLOG = 4_096
 
 /**
- * Binds with mode 0600, and replaces the socket file of a dead node. Throws E_CONFLICT when a node answers on it or it is
- * not a socket, E_INVALID when the path is too long.
+ * Binds with mode 0600, and replaces a stale socket file. Throws E_CONFLICT if a node is listening on the path or it is
+ * not a socket, and E_INVALID if the path is too long.
  */
 export const listenOnSocket = async (server: Server, path: string): Promise<void> => {
   if (Buffer.byteLength(path) > SOCKET_PATH_BYTES_MAX)
@@ -26,13 +29,13 @@ export const listenOnSocket = async (server: Server, path: string): Promise<void
       facts: { path },
     })
   await removeStale(path)
-  // libuv binds a path within this call, so the umask affects nothing else.
-  const former = process.umask(PRIVATE_UMASK)
+  // libuv binds the path synchronously, so the temporary umask affects nothing else.
+  const previous = process.umask(PRIVATE_UMASK)
   let listening: Promise<void>
   try {
     listening = listen(server, { path })
   } finally {
-    process.umask(former)
+    process.umask(previous)
   }
   await listening.catch(cause => {
     throw conflict({
@@ -44,7 +47,7 @@ export const listenOnSocket = async (server: Server, path: string): Promise<void
   })
 }
 
-/** Shows the socket a second time, in a folder without anything else. */
+/** Hard-links the socket into an otherwise empty folder, which containers can mount. */
 export const shareSocket = async (path: string): Promise<void> => {
   const folder = sharedSocketFolder(path)
   const shared = join(folder, basename(path))
@@ -58,7 +61,7 @@ const removeStale = async (path: string): Promise<void> => {
   if (file === null) return
   if (!file.isSocket())
     throw conflict({
-      message: `${path} is in the way`,
+      message: `${path} already exists`,
       why: 'it is not a socket',
       try: `move it away: mv ${path} ${path}.old`,
       facts: { path },
@@ -66,7 +69,7 @@ const removeStale = async (path: string): Promise<void> => {
   if (await isSocketLive(path))
     throw conflict({
       message: 'another node already runs in this data directory',
-      why: `it answers on ${path}`,
+      why: `it is listening on ${path}`,
       try: 'choose another directory with --data, or stop the other node first',
       facts: { path },
     })
@@ -104,7 +107,7 @@ const bindFailure = ({ host, port }: TcpAddress, cause: NodeJS.ErrnoException): 
     return new Failure('E_PORT_IN_USE', {
       message: `the API address ${formatHostPort({ host, port })} is in use`,
       why: 'another program, maybe another node, listens there',
-      try: `see who: ss -ltnp 'sport = :${port}', or choose another address with --api HOST:PORT`,
+      try: `find the process: ss -ltnp 'sport = :${port}', or choose another address with --api HOST:PORT`,
       ...options,
     })
   return invalid({

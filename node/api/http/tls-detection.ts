@@ -1,15 +1,21 @@
-/** Takes TLS on the port of a plain server, too. Some clients, such as kubectl, send a token over TLS only. */
+/**
+ * Protocol sniffing: lets a plain HTTP server accept TLS on the same port. Some clients, such as kubectl, send a token
+ * only over TLS.
+ */
 import type { Server } from 'node:http'
 import type { Socket } from 'node:net'
 import { createServer, type TlsOptions, type Server as TlsServer } from 'node:tls'
 import type { Clock } from '../../async/clock.ts'
 
-/** A TLS connection begins with a record of this type: the handshake. No HTTP request does. */
+/** The first byte of a TLS connection: the record type "handshake". No HTTP request begins with it. */
 const HANDSHAKE = 0x16
-/** For the first byte, which tells the two apart. */
-const SILENCE_MS_MAX = 10_000
+/** The timeout for the first byte, which identifies the protocol. */
+const FIRST_BYTE_TIMEOUT_MS = 10_000
 
-/** Call it before the server listens. The result has no certificate yet, and so refuses handshakes. */
+/**
+ * Must be called before the server listens. The returned TLS server has no certificate yet, so handshakes fail until it
+ * gets one.
+ */
 export const acceptTlsToo = (server: Server, options: TlsOptions, clock: Clock): TlsServer => {
   const [serve] = server.listeners('connection') as ((this: Server, socket: Socket) => void)[]
   server.removeAllListeners('connection')
@@ -18,10 +24,10 @@ export const acceptTlsToo = (server: Server, options: TlsOptions, clock: Clock):
 
   server.on('connection', socket => {
     const destroy = (): void => void socket.destroy()
-    const cancel = clock.after(SILENCE_MS_MAX, destroy)
-    const look = (): void => {
+    const cancel = clock.after(FIRST_BYTE_TIMEOUT_MS, destroy)
+    const sniff = (): void => {
       const first = socket.read(1) as Buffer | null
-      if (first === null) return void socket.once('readable', look)
+      if (first === null) return void socket.once('readable', sniff)
       cancel()
       socket.off('error', destroy).off('end', destroy)
       socket.unshift(first)
@@ -29,7 +35,7 @@ export const acceptTlsToo = (server: Server, options: TlsOptions, clock: Clock):
       else serve!.call(server, socket)
     }
     socket.once('close', cancel).on('error', destroy).on('end', destroy)
-    look()
+    sniff()
   })
   return tls
 }

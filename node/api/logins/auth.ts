@@ -1,6 +1,6 @@
 /**
- * Authenticates callers on the TCP address by their bearer token, or by the session of a browser. Tokens are in the replicated state, so a
- * revocation holds at once.
+ * Authenticates TCP callers by bearer token or browser session. Tokens are in the replicated state, so a revocation
+ * takes effect immediately.
  */
 import { timingSafeEqual } from 'node:crypto'
 import type { State, Token } from '../../../scheduler/index.ts'
@@ -12,23 +12,26 @@ import type { AuditEvent } from '../audit-writer.ts'
 import { isSession, type Logins } from './logins.ts'
 import { createAttempts } from './rate-limit.ts'
 
-/** The hash of no secret. An unknown token takes as long to check as a known one. */
+/** A dummy hash, so that an unknown token takes as long to check as a known one. */
 const NO_HASH = '0'.repeat(64)
 
 export type Credentials = {
   readonly authorization: string | undefined
-  /** Where the connection comes from. */
+  /** The client's IP address. */
   readonly address: string
-  /** Of the request. */
+  /** The request path. */
   readonly path: string
 }
 
-/** Null: it is no token of this API. Throws E_AUTH. */
+/**
+ * Authenticates a token that a dialect has issued. Returns null if the token is not one of that dialect's. Throws
+ * E_AUTH.
+ */
 export type Authenticate = (proof: {
   readonly token: string
-  /** Of the request. */
+  /** The request path. */
   readonly path: string
-  /** Where the connection comes from. */
+  /** The client's IP address. */
   readonly address: string
 }) => Caller | null
 
@@ -36,11 +39,14 @@ export type AuthDeps = {
   state(): State
   readonly clock: Clock
   readonly logins: Pick<Logins, 'callerOf'>
-  /** For tokens that an API has of its own. */
+  /** Authenticates tokens that dialects issue themselves, such as service account tokens. */
   readonly authenticateOthers: Authenticate
   /** Records each failed login. */
-  note(sighting: AuditEvent): void
-  /** Resolves when `state` is as new as that of the leader, or after a moment without one. Absent: it is always new. */
+  note(event: AuditEvent): void
+  /**
+   * Resolves when `state` has caught up with the leader, or after a short timeout. Absent if the state is always
+   * current.
+   */
   catchUp?(): Promise<unknown>
 }
 
@@ -51,8 +57,8 @@ export const createAuthenticator = (deps: AuthDeps): Authenticator => {
   const { state, clock, logins, note, authenticateOthers } = deps
   const attempts = createAttempts()
   const check = ({ authorization, address, path }: Credentials): Caller => {
-    if (authorization === undefined) throw refused('this address takes requests with a token only')
-    const text = tokenIn(authorization)
+    if (authorization === undefined) throw authError('this address requires a token')
+    const text = extractToken(authorization)
     const session = text !== undefined && isSession(text) ? text : null
     const given = text === undefined || session !== null ? null : parsedOrNull(text)
     const token = given === null ? undefined : state().tokens.get(given.id)
@@ -62,7 +68,7 @@ export const createAuthenticator = (deps: AuthDeps): Authenticator => {
       if (session !== null) return logins.callerOf(session, address)
       const other =
         text === undefined || given !== null ? null : authenticateOthers({ token: text, path, address })
-      return other ?? callerOf(given, token, { nowMs: clock.wallMs(), address })
+      return other ?? verifyToken(given, token, { nowMs: clock.wallMs(), address })
     } catch (thrown) {
       attempts.failed(key, clock.monotonicMs())
       note({
@@ -77,38 +83,43 @@ export const createAuthenticator = (deps: AuthDeps): Authenticator => {
       throw thrown
     }
   }
-  return proof => {
-    const given = parsedOrNull(tokenIn(proof.authorization ?? '') ?? '')
-    if (given === null || isProven(given, state().tokens.get(given.id)) || deps.catchUp === undefined)
-      return check(proof)
-    attempts.check(proof.address, clock.monotonicMs())
-    // Another node may have just made it.
-    return deps.catchUp().then(() => check(proof))
+  return credentials => {
+    const given = parsedOrNull(extractToken(credentials.authorization ?? '') ?? '')
+    if (given === null || hasValidSecret(given, state().tokens.get(given.id)) || deps.catchUp === undefined)
+      return check(credentials)
+    attempts.check(credentials.address, clock.monotonicMs())
+    // The token may have just been created on another node.
+    return deps.catchUp().then(() => check(credentials))
   }
 }
 
-/** `Bearer TOKEN`. Clients of Marathon write `token=TOKEN`, and those that only know passwords have the token as one, for any user. */
-const tokenIn = (authorization: string): string | undefined => {
+/**
+ * Extracts the token from `Bearer TOKEN`, from Marathon's `token=TOKEN`, or from the password of basic auth, with any
+ * user name.
+ */
+const extractToken = (authorization: string): string | undefined => {
   const [, scheme, text] = /^(Bearer|Basic) +(\S+)$/i.exec(authorization) ?? []
   if (text === undefined) return /^token=(\S+)$/i.exec(authorization)?.[1]
   if (scheme!.toLowerCase() === 'bearer') return text
   return /^[^:]*:(\S+)$/.exec(Buffer.from(text, 'base64').toString())?.[1]
 }
 
-const isProven = ({ secret }: { readonly secret: string }, token: Token | undefined): boolean =>
+const hasValidSecret = ({ secret }: { readonly secret: string }, token: Token | undefined): boolean =>
   isSameHash(hashSecret(secret), token?.secretHash ?? NO_HASH)
 
-/** Unknown, wrong and join tokens get the same answer, so that it does not help to guess. */
-const callerOf = (
+/**
+ * Unknown tokens, wrong secrets and join tokens all get the same error, so that it does not help an attacker to guess.
+ */
+const verifyToken = (
   given: { readonly secret: string } | null,
   token: Token | undefined,
   { nowMs, address }: { readonly nowMs: number; readonly address: string },
 ): Caller => {
-  if (given === null) throw refused('the token is malformed')
-  const isRight = isProven(given, token)
-  if (token === undefined || !isRight || token.kind !== 'api') throw refused('the token is not valid')
-  if (token.revoked) throw refused(`token ${token.id} is revoked`)
-  if (token.expiresAtMs <= nowMs) throw refused(`token ${token.id} has expired`)
+  if (given === null) throw authError('the token is malformed')
+  const isValid = hasValidSecret(given, token)
+  if (token === undefined || !isValid || token.kind !== 'api') throw authError('the token is not valid')
+  if (token.revoked) throw authError(`token ${token.id} is revoked`)
+  if (token.expiresAtMs <= nowMs) throw authError(`token ${token.id} has expired`)
   return {
     role: token.role,
     name: `token/${token.id}`,
@@ -132,9 +143,9 @@ const isSameHash = (a: string, b: string): boolean => {
   return left.length === right.length && timingSafeEqual(left, right)
 }
 
-const refused = (message: string): Failure =>
+const authError = (message: string): Failure =>
   new Failure('E_AUTH', {
     message,
-    why: 'only the unix socket takes requests without a token',
+    why: 'only the unix socket accepts requests without a token',
     try: 'on a node: tutti token create --role viewer, then tutti login, or TUTTI_TOKEN=… tutti status',
   })

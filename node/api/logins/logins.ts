@@ -1,6 +1,7 @@
 /**
- * Lets people in with a browser: a code that works once, and then a session. A session is no row of the state: every node checks it by the
- * cluster's key. So it goes on without a quorum, after a restart, and on another node.
+ * Browser logins: a one-time code is exchanged for a session token. Sessions are stateless: every node verifies their
+ * HMAC with a key derived from the cluster's key. So a session works without a quorum, after a restart, and on any
+ * node.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import type { Cluster, State } from '../../../scheduler/index.ts'
@@ -9,9 +10,9 @@ import { sessionKeyOf } from '../../ca/session-key.ts'
 import { Failure } from '../../diagnostics/errors.ts'
 import { type Caller, isGrant, isRole } from '../../peers/caller.ts'
 
-/** Long enough for a slow browser to start. */
+/** The lifetime of a login code, long enough for a slow browser to start. */
 export const CODE_MS = 60_000
-/** A working day. The tokens of callers may end it earlier. */
+/** The lifetime of a session: a working day. It ends earlier if the caller's token expires or is revoked. */
 export const SESSION_MS = 12 * 3_600_000
 const CODES_MAX = 100
 
@@ -19,18 +20,21 @@ const PREFIX = 'tuttis1'
 const PATTERN = /^tuttis1\.([\w-]{1,2048})\.([\w-]{43})$/
 
 export type Logins = {
-  /** Lets its reader in as this caller, once. Throws E_FORBIDDEN for a service account and for a user that another caller acts as. */
+  /**
+   * Creates a one-time code that logs its holder in as this caller. Throws E_FORBIDDEN for service accounts and
+   * impersonated users.
+   */
   createCode(caller: Caller): string
-  /** The session for a code. Throws E_AUTH for one that is unknown, used or too old. */
+  /** Exchanges a code for a session. Throws E_AUTH if the code is unknown, used or expired. */
   redeem(code: string): string
-  /** Throws E_AUTH for a session that has ended. */
+  /** Throws E_AUTH if the session is invalid or has expired. */
   callerOf(session: string, address: string): Caller
 }
 
 export type LoginDeps = {
   state(): State
   readonly clock: Clock
-  /** At least 128 random bits. */
+  /** Generates at least 128 random bits. */
   randomId(): string
 }
 
@@ -39,20 +43,20 @@ type Claims = Pick<Caller, 'name' | 'role' | 'namespace' | 'grants'> & { readonl
 export const isSession = (text: string): boolean => text.startsWith(`${PREFIX}.`)
 
 export const createLogins = ({ state, clock, randomId }: LoginDeps): Logins => {
-  /** The oldest first. */
+  /** Unredeemed codes, oldest first. */
   const codes = new Map<string, { readonly caller: Caller; readonly untilMs: number }>()
   return {
     createCode(caller) {
       if (caller.name.startsWith('system:serviceaccount:'))
         throw new Failure('E_FORBIDDEN', {
-          message: 'service accounts get no session',
+          message: 'service accounts cannot create a session',
           why: 'it would outlive their pod and their roles',
           try: 'tutti ui, on a node',
         })
       if (caller.impersonation !== undefined)
         throw new Failure(
           'E_FORBIDDEN',
-          `${caller.impersonation.by} acts as ${caller.name}, who gets no session`,
+          `${caller.impersonation.by} impersonates ${caller.name}, and so cannot create a session`,
         )
       const code = randomId()
       if (codes.size >= CODES_MAX) codes.delete(codes.keys().next().value as string)
@@ -64,18 +68,18 @@ export const createLogins = ({ state, clock, randomId }: LoginDeps): Logins => {
       codes.delete(code)
       if (found === undefined || found.untilMs <= clock.monotonicMs())
         throw new Failure('E_AUTH', {
-          message: 'this link has been used, or is too old',
+          message: 'this link has been used or has expired',
           why: `it works once, within ${CODE_MS / 1_000} s`,
           try: 'tutti ui',
         })
       const { role, namespace, grants } = found.caller
-      // What only the local admin may do, no browser may.
+      // A browser gets a different name, so that it cannot do what is reserved for the local admin.
       const name = found.caller.name === 'local' ? 'local/browser' : found.caller.name
       return sign({ name, role, namespace, grants, untilMs: clock.wallMs() + SESSION_MS }, clusterOf(state()))
     },
     callerOf(session, address) {
-      const claims = claimsOf(session, clusterOf(state()))
-      if (claims === null || claims.untilMs <= clock.wallMs()) throw over('it lasts 12 hours')
+      const claims = verifySession(session, clusterOf(state()))
+      if (claims === null || claims.untilMs <= clock.wallMs()) throw expired('it lasts 12 hours')
       checkToken(claims.name, state(), clock.wallMs())
       const { name, role, namespace, grants } = claims
       return { name, role, namespace, grants, via: null, from: address }
@@ -96,25 +100,25 @@ const sign = (claims: Claims, cluster: Cluster): string => {
   return [PREFIX, payload, macOf(payload, cluster).toString('base64url')].join('.')
 }
 
-/** Null: it is not from this cluster. */
-const claimsOf = (session: string, cluster: Cluster): Claims | null => {
+/** Returns the session's claims, or null if this cluster did not sign it. */
+const verifySession = (session: string, cluster: Cluster): Claims | null => {
   const [, payload, mac] = PATTERN.exec(session) ?? []
   if (payload === undefined || mac === undefined) return null
   const [given, own] = [Buffer.from(mac, 'base64url'), macOf(payload, cluster)]
   if (given.byteLength !== own.byteLength || !timingSafeEqual(given, own)) return null
   const claims = JSON.parse(Buffer.from(payload, 'base64url').toString()) as Claims
-  // A later version may know others.
+  // A session from a newer version may have roles or grants that this version does not know.
   return isRole(claims.role) && claims.grants.every(isGrant) ? claims : null
 }
 
-/** A session ends with the token that it came from. */
+/** A session is valid only as long as the token that created it. */
 const checkToken = (name: string, { tokens }: State, nowMs: number): void => {
   const [, id] = /^token\/(.+)$/.exec(name) ?? []
   if (id === undefined) return
   const token = tokens.get(id)
   if (token === undefined || token.revoked || token.expiresAtMs <= nowMs)
-    throw over(`token ${id}, which it came from, is not valid any more`)
+    throw expired(`token ${id}, which created it, is no longer valid`)
 }
 
-const over = (why: string): Failure =>
-  new Failure('E_AUTH', { message: 'this session has ended', why, try: 'tutti ui' })
+const expired = (why: string): Failure =>
+  new Failure('E_AUTH', { message: 'this session has expired', why, try: 'tutti ui' })

@@ -1,11 +1,14 @@
-/** Short forms that people know from `docker run` and compose files: mounts, devices, limits. Pure; each refusal completes a sentence. */
+/**
+ * Parses the short syntax of `docker run` and compose files for mounts, devices and ulimits. Pure. Each error message
+ * is a predicate, such as "must be …", to which the caller prepends the field name.
+ */
 import { isMap } from './json.ts'
 import { type Parsed, refuse } from './quantities.ts'
 
-/** The one key that configs and secrets of Docker and compose files have. */
+/** The single data key of a config or secret that comes from Docker or a compose file. */
 export const CONTENT_KEY = 'content'
 
-/** A mount in the form of a workload file. */
+/** A mount, with the field names of a Tutti workload file. */
 export type MountFields = {
   readonly path: string
   readonly volume?: string
@@ -16,7 +19,7 @@ export type MountFields = {
   readonly propagation?: 'host-to-container' | 'bidirectional'
 }
 
-/** `A=1`, split at the first separator. Without a separator there is no value. */
+/** Splits a pair such as `A=1` at the first separator. Without a separator, the value is absent. */
 export const splitPair = (
   text: string,
   separator: string | RegExp,
@@ -25,7 +28,7 @@ export const splitPair = (
   return at < 0 ? [text] : [text.slice(0, at), text.slice(at + 1)]
 }
 
-/** Docker's names; those that begin with r also take the mounts below the path. */
+/** Docker's mount propagation modes. Those that begin with r are recursive. */
 const PROPAGATION: Readonly<Record<string, MountFields['propagation']>> = {
   private: undefined,
   rprivate: undefined,
@@ -35,11 +38,14 @@ const PROPAGATION: Readonly<Record<string, MountFields['propagation']>> = {
   rshared: 'bidirectional',
 }
 
-/** Docker's name for it, with the mounts below the path. */
+/** Maps each propagation mode to Docker's name for its recursive variant. */
 export const PROPAGATION_NAMES = { 'host-to-container': 'rslave', bidirectional: 'rshared' } as const
 
-/** `Z` and `z` label files for SELinux, and the others are hints for a Mac. */
-const WITHOUT_EFFECT = new Set(['rw', 'z', 'Z', 'cached', 'delegated', 'consistent', 'nocopy'])
+/**
+ * Mount options that are ignored: `Z` and `z` relabel files for SELinux, and the others are defaults or hints for
+ * Docker on macOS.
+ */
+const IGNORED_OPTIONS = new Set(['rw', 'z', 'Z', 'cached', 'delegated', 'consistent', 'nocopy'])
 
 export const parsePropagation = (word: string): Parsed<Pick<MountFields, 'propagation'>> => {
   if (!Object.hasOwn(PROPAGATION, word))
@@ -53,7 +59,7 @@ export const parsePropagation = (word: string): Parsed<Pick<MountFields, 'propag
   return { ok: true, value: propagation === undefined ? {} : { propagation } }
 }
 
-/** A directory that its pod alone has is named by its path. */
+/** Derives the name of a pod's emptyDir volume from its mount path. */
 export const emptyDirName = (path: string): string =>
   path
     .toLowerCase()
@@ -61,22 +67,24 @@ export const emptyDirName = (path: string): string =>
     .replace(/^-|-$/g, '')
     .slice(0, 63) || 'root'
 
-/** `data:/var/lib/data`, `/etc/hosts:/etc/hosts:ro`, `/cache`. A missing path of the host is made, as Docker does. */
+/**
+ * Parses `data:/var/lib/data`, `/etc/hosts:/etc/hosts:ro` or `/cache`. A missing host path is created, as in Docker.
+ */
 export const parseMount = (value: unknown): Parsed<MountFields> => {
   const parts = typeof value === 'string' ? value.split(':') : []
   const [source = '', path = source, options = '', more] = parts
   if (!path.startsWith('/') || source === '' || more !== undefined)
     return refuse('must be a mount such as "data:/var/lib/data" or "/srv/www:/www:ro"', value)
   if (parts.length === 1) return { ok: true, value: { path, emptyDir: emptyDirName(path) } }
-  if (/^[.~]/.test(source)) return refuse('must have the whole path of the host, which begins with /', value)
+  if (/^[.~]/.test(source)) return refuse('must have an absolute host path, which begins with /', value)
   let fields: MountFields = source.startsWith('/')
     ? { path, hostPath: source, create: 'directory' }
     : { path, volume: source }
   for (const option of options.split(',')) {
     if (option === 'ro' || option === 'readonly') fields = { ...fields, readOnly: true }
-    else if (option !== '' && !WITHOUT_EFFECT.has(option)) {
+    else if (option !== '' && !IGNORED_OPTIONS.has(option)) {
       const propagation = parsePropagation(option)
-      if (!propagation.ok) return refuse('has an option that is none of ro, rw, rslave and rshared', option)
+      if (!propagation.ok) return refuse('has an option other than ro, rw, rslave and rshared', option)
       fields = { ...fields, ...propagation.value }
     }
   }
@@ -85,7 +93,7 @@ export const parseMount = (value: unknown): Parsed<MountFields> => {
 
 export type DeviceFields = { readonly hostPath: string; readonly path: string; readonly permissions: string }
 
-/** `/dev/fuse`, `/dev/sda:/dev/xvda`, `/dev/snd:/dev/snd:r`. */
+/** Parses `/dev/fuse`, `/dev/sda:/dev/xvda` or `/dev/snd:/dev/snd:r`. */
 export const parseDevice = (value: unknown): Parsed<DeviceFields> => {
   const match = /^(\/[^:]+)(?::(\/[^:]+))?(?::([rwm]{1,3}))?$/.exec(typeof value === 'string' ? value : '')
   if (match === null) return refuse('must be a device such as /dev/fuse or "/dev/sda:/dev/xvda:r"', value)
@@ -95,24 +103,26 @@ export const parseDevice = (value: unknown): Parsed<DeviceFields> => {
 
 const LIMIT_MAX = Number.MAX_SAFE_INTEGER
 
-/** `1024`, `"1024:2048"`, `[1024, 2048]`, `{ soft: 1024, hard: 2048 }`; -1 and `unlimited` are no limit. */
+/**
+ * Parses `1024`, `"1024:2048"`, `[1024, 2048]` or `{ soft: 1024, hard: 2048 }`. Both -1 and `unlimited` mean no limit.
+ */
 export const parseUlimit = (value: unknown): Parsed<readonly [soft: number, hard: number]> => {
   const { soft = undefined, hard = soft } = isMap(value)
     ? (value as { readonly soft?: unknown; readonly hard?: unknown })
     : {}
   const parts = Array.isArray(value) ? value : soft === undefined ? String(value).split(':') : [soft, hard]
-  const [first, second = first, more] = parts.map(limitOf)
-  const isRight =
+  const [first, second = first, more] = parts.map(parseLimit)
+  const isValid =
     typeof first === 'number' &&
     typeof second === 'number' &&
     more === undefined &&
     (second === -1 || (first !== -1 && first <= second))
-  return isRight
+  return isValid
     ? { ok: true, value: [first, second] }
     : refuse('must be a limit such as 1024, or a soft and a hard one such as "1024:2048"', value)
 }
 
-const limitOf = (value: unknown): number | null => {
+const parseLimit = (value: unknown): number | null => {
   if (value === 'unlimited' || value === -1 || value === '-1') return -1
   const number = typeof value === 'string' && /^\d{1,16}$/.test(value) ? Number(value) : value
   return typeof number === 'number' && Number.isInteger(number) && number >= 0 && number <= LIMIT_MAX
@@ -120,6 +130,6 @@ const limitOf = (value: unknown): number | null => {
     : null
 }
 
-/** `A=1`. A name without a value removes the variable of the image, which has no effect here. */
-export const parseEnv = (texts: readonly string[]): Readonly<Record<string, string>> =>
-  Object.fromEntries(texts.map(text => splitPair(text, '=')).filter(([, value]) => value !== undefined))
+/** Parses `A=1` entries. In Docker, a name without a value unsets the image's variable; here it is ignored. */
+export const parseEnv = (entries: readonly string[]): Readonly<Record<string, string>> =>
+  Object.fromEntries(entries.map(text => splitPair(text, '=')).filter(([, value]) => value !== undefined))

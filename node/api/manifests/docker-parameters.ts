@@ -1,6 +1,7 @@
 /**
- * Parses the flags of `docker run`, given by their long names, into the fields of a container and its pod, and writes them back. Fleet units have the
- * flags as words, and Mesos documents as `parameters`. The syntax of the values is in `docker-flags.ts`, which workload files and the CLI use too. Pure.
+ * Parses `docker run` flags, given by their long names, into the fields of a container and its pod, and writes them
+ * back. Fleet units have these flags as command-line arguments, and Mesos documents as `parameters`. The value syntax
+ * is in `docker-flags.ts`, which workload files and the CLI use too. Pure.
  */
 import type { ContainerSpec, Mount, PodTemplate } from '../../../scheduler/index.ts'
 import { invalid } from '../../diagnostics/errors.ts'
@@ -11,40 +12,40 @@ import { parseTmpfsOptions } from './tmpfs-options.ts'
 
 export type DockerFlag = readonly [name: string, value: string]
 
-/** Null: the text is no such value. */
-type Parser<Value> = { readonly wanted: string; parse(text: string): Value | null }
+/** `parse` returns null for an invalid value. `expected` describes a valid one, for the error message. */
+type Parser<Value> = { readonly expected: string; parse(text: string): Value | null }
 
 const SIZE: Parser<number> = {
-  wanted: 'a size such as 64m',
+  expected: 'a size such as 64m',
   parse(text) {
     const parsed = parseMemory(text)
     return parsed.ok ? parsed.value : null
   },
 }
 const SWAP: Parser<number> = {
-  wanted: 'a size such as 64m, or -1',
+  expected: 'a size such as 64m, or -1',
   parse: text => (text === '-1' ? -1 : SIZE.parse(text)),
 }
 const INTEGER: Parser<number> = {
-  wanted: 'an integer',
+  expected: 'an integer',
   parse: text => (/^-?\d{1,15}$/.test(text) ? Number(text) : null),
 }
-const SWITCH: Parser<boolean> = {
-  wanted: 'true or false',
+const BOOLEAN: Parser<boolean> = {
+  expected: 'true or false',
   parse: text => (/^(?:|1|true)$/i.test(text) ? true : /^(?:0|false)$/i.test(text) ? false : null),
 }
 const CPU_SET: Parser<string> = {
-  wanted: 'a list such as 0-3,6',
+  expected: 'a list such as 0-3,6',
   parse: text => (/^[\d,-]{1,256}$/.test(text) ? text : null),
 }
 
-/** Flags that are a field of Docker's HostConfig. */
+/** Flags that map directly to a field of Docker's HostConfig. */
 const OPTIONS = new Map<string, readonly [field: string, parser: Parser<unknown>]>([
   ['shm-size', ['ShmSize', SIZE]],
-  ['init', ['Init', SWITCH]],
+  ['init', ['Init', BOOLEAN]],
   ['memory-swap', ['MemorySwap', SWAP]],
   ['memory-swappiness', ['MemorySwappiness', INTEGER]],
-  ['oom-kill-disable', ['OomKillDisable', SWITCH]],
+  ['oom-kill-disable', ['OomKillDisable', BOOLEAN]],
   ['oom-score-adj', ['OomScoreAdj', INTEGER]],
   ['pids-limit', ['PidsLimit', INTEGER]],
   ['cpu-shares', ['CpuShares', INTEGER]],
@@ -53,11 +54,14 @@ const OPTIONS = new Map<string, readonly [field: string, parser: Parser<unknown>
   ['blkio-weight', ['BlkioWeight', INTEGER]],
 ])
 
-/** With the value `host`, these share a namespace with the node. */
+/** Flags that share a Linux namespace with the node when their value is `host`. */
 const NAMESPACES = { net: 'network', pid: 'pid', ipc: 'ipc', uts: 'uts', userns: 'user' } as const
 const DNS_LISTS = { dns: 'servers', 'dns-search': 'search', 'dns-option': 'options' } as const
 
-/** What every document with such flags supports. The last four have no effect: Tutti has its own labels, names and logs. */
+/**
+ * The flags that every document format supports. The last four are ignored, because Tutti has its own labels, names and
+ * logs.
+ */
 export const BASIC_FLAGS: readonly string[] =
   `env volume ulimit device cap-add cap-drop security-opt group-add add-host workdir user hostname entrypoint label name log-driver
   log-opt`.split(/\s+/)
@@ -69,10 +73,10 @@ export const ALL_FLAGS: readonly string[] = [
   ...['read-only', 'stop-signal', 'sysctl', 'tmpfs'],
 ]
 
-const parseValue = <Value>(key: string, text: string, { wanted, parse }: Parser<Value>): Value => {
+const parseValue = <Value>(key: string, text: string, { expected, parse }: Parser<Value>): Value => {
   const value = parse(text)
   if (value !== null) return value
-  throw invalid(`the parameter ${key} must be ${wanted}, got "${text.slice(0, 100)}"`)
+  throw invalid(`the parameter ${key} must be ${expected}, got "${text.slice(0, 100)}"`)
 }
 
 const unwrap = <Value>(key: string, parsed: Parsed<Value>): Value => {
@@ -94,7 +98,7 @@ const parseVolume = (text: string): Mount => {
   return { path, source: volume === undefined ? { emptyDir } : { volume }, ...options }
 }
 
-/** `/run:rw,noexec,size=64m` */
+/** Parses a value such as `/run:rw,noexec,size=64m`. */
 const parseTmpfs = (text: string): Mount => {
   const [path, options = ''] = splitPair(text, ':')
   const { unknown, size = '0', restrictions, access } = parseTmpfsOptions(options)
@@ -103,7 +107,7 @@ const parseTmpfs = (text: string): Mount => {
   return { path, source: { emptyDir: emptyDirName(path), memoryBytes, ...restrictions }, ...access }
 }
 
-/** `NAME=VALUE` texts as a map. The last value of a name counts, and the name `__proto__` is ignored. */
+/** Parses `NAME=VALUE` strings into a map. The last value of a name wins, and the name `__proto__` is ignored. */
 const parsePairs = <Value>(
   texts: readonly string[],
   separator: string,
@@ -118,7 +122,7 @@ const parsePairs = <Value>(
 
 export type DockerSettings = {
   readonly env: Record<string, string>
-  /** Docker's flag takes one word. Here it may be repeated, once for each word. */
+  /** Docker's `--entrypoint` accepts one argument. Here the flag may be repeated, once for each argument. */
   readonly entrypoint: readonly string[]
   readonly user?: string
   readonly mounts: readonly Mount[]
@@ -126,11 +130,11 @@ export type DockerSettings = {
   readonly pod: Partial<PodTemplate>
 }
 
-/** Settings for which a document has a syntax of its own. */
+/** Settings that a document expresses in its own fields rather than as flags. */
 export type HostAccess = { readonly isPrivileged: boolean; readonly hasHostNetwork: boolean }
 
-/** The caller rejects the flags that its document does not support. Throws E_INVALID. */
-export const parseDockerFlags = (flags: readonly DockerFlag[], asked: HostAccess): DockerSettings => {
+/** The caller must already have rejected the flags that its format does not support. Throws E_INVALID. */
+export const parseDockerFlags = (flags: readonly DockerFlag[], access: HostAccess): DockerSettings => {
   const all = (key: string): readonly string[] =>
     flags.flatMap(([name, value]) => (name === key ? [value] : []))
   const last = <Value>(key: string, parser: Parser<Value>): Value | undefined =>
@@ -138,9 +142,9 @@ export const parseDockerFlags = (flags: readonly DockerFlag[], asked: HostAccess
       .map(text => parseValue(key, text, parser))
       .at(-1)
   const isShared = (key: string): boolean => {
-    const usual = key === 'net' ? 'bridge' : 'private'
-    const parse = (text: string) => (text === 'host' ? true : text === usual ? false : null)
-    return last(key, { wanted: `host or ${usual}`, parse }) ?? (key === 'net' && asked.hasHostNetwork)
+    const byDefault = key === 'net' ? 'bridge' : 'private'
+    const parse = (text: string) => (text === 'host' ? true : text === byDefault ? false : null)
+    return last(key, { expected: `host or ${byDefault}`, parse }) ?? (key === 'net' && access.hasHostNetwork)
   }
   const user = all('user').at(-1)
   return {
@@ -157,8 +161,8 @@ export const parseDockerFlags = (flags: readonly DockerFlag[], asked: HostAccess
         ?.toUpperCase()
         .replace(/^(?!SIG)/, 'SIG'),
       security: omitUnset({
-        privileged: asked.isPrivileged && (true as const),
-        readOnlyRootFilesystem: last('read-only', SWITCH) === true && (true as const),
+        privileged: access.isPrivileged && (true as const),
+        readOnlyRootFilesystem: last('read-only', BOOLEAN) === true && (true as const),
         capAdd: all('cap-add'),
         capDrop: all('cap-drop'),
         devices: all('device').map(text => unwrap('device', parseDevice(text))),
@@ -182,7 +186,7 @@ export const parseDockerFlags = (flags: readonly DockerFlag[], asked: HostAccess
   }
 }
 
-/** The `BASIC_FLAGS`, except for variables, mounts, the user and the entrypoint. */
+/** Writes the `BASIC_FLAGS`, except for environment variables, mounts, the user and the entrypoint. */
 export const writeBasicFlags = (
   { workingDir, groups = [], ulimits = {}, security = {} }: ContainerSpec,
   { hostname, hostAliases = {} }: PodTemplate,
@@ -203,7 +207,7 @@ export const writeBasicFlags = (
   ]
 }
 
-/** The other flags, except for tmpfs mounts and the host network. */
+/** Writes the flags that are not in `BASIC_FLAGS`, except for tmpfs mounts and the host network. */
 export const writeExtendedFlags = (container: ContainerSpec, pod: PodTemplate): readonly DockerFlag[] => {
   const { dockerOptions = {}, security, stopSignal } = container
   const { dns = {}, sysctls = {}, hostNamespaces = [] } = pod

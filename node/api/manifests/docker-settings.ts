@@ -1,4 +1,7 @@
-/** The Docker `parameters` of documents for Mesos, Marathon and Chronos: flags of `docker run` as a list of `{ key, value }`. Pure. */
+/**
+ * The Docker `parameters` of Mesos, Marathon and Chronos documents: `docker run` flags as a list of `{ key, value }`.
+ * Pure.
+ */
 import type { ContainerSpec, PodTemplate } from '../../../scheduler/index.ts'
 import { invalid } from '../../diagnostics/errors.ts'
 import {
@@ -19,26 +22,26 @@ const ALIASES = new Map([
   ['dns-opt', 'dns-option'],
 ])
 
-/** `place`: the path of the parameters in the document. Throws E_INVALID. */
+/** `path` is the location of the parameters in the document, for error messages. Throws E_INVALID. */
 export const readDockerSettings = (
   docker: DocumentReader,
-  place: string,
-  asked: HostAccess,
+  path: string,
+  access: HostAccess,
 ): DockerSettings => {
   const flags = docker.maps('parameters').map((parameter): DockerFlag => {
     const [name, value] = [parameter.text('key'), parameter.text('value', '')]
     const key = ALIASES.get(name) ?? name
     if (ALL_FLAGS.includes(key)) return [key, value]
     throw invalid({
-      message: `${place} has "${key.slice(0, 100)}", which is not supported`,
-      why: `there are ${ALL_FLAGS.join(', ')}`,
+      message: `${path} has "${key.slice(0, 100)}", which is not supported`,
+      why: `the supported parameters are ${ALL_FLAGS.join(', ')}`,
       try: 'one of these, or a workload file (tutti help workload-file)',
     })
   })
-  return parseDockerFlags(flags, asked)
+  return parseDockerFlags(flags, access)
 }
 
-/** The settings for which a document has no other field. */
+/** Writes, as parameters, the settings for which a document has no dedicated field. */
 export const writeDockerSettings = (container: ContainerSpec, pod: PodTemplate): readonly JsonMap[] =>
   [
     ...(isShellForm(container)

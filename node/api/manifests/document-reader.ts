@@ -1,14 +1,16 @@
-/** Reads the fields of a document. A value of the wrong type throws an error with its place in the document. */
+/**
+ * Typed access to the fields of a JSON document. A value of the wrong type throws an error that names the field's path.
+ */
 import { type Failure, invalidField } from '../../diagnostics/errors.ts'
 import type { Json, JsonMap } from './json.ts'
 import { formatValue } from './quantities.ts'
 
-/** One map of a document. Null counts as absent, because clients written in Go send it for fields that are not set. */
+/** Reads one map of a document. Null is treated as absent, because Go clients send it for unset fields. */
 export class DocumentReader {
   readonly #fields: JsonMap
   readonly #path: string
 
-  /** `path`: where the map is, for errors; empty for the whole document. */
+  /** `path` is the map's location, for error messages. It is empty for the document's root. */
   constructor(value: Json, path = '') {
     if (typeof value !== 'object' || value === null || Array.isArray(value))
       throw wrongType(path === '' ? 'the document' : path, 'a map', value)
@@ -17,29 +19,29 @@ export class DocumentReader {
   }
 
   has(name: string): boolean {
-    return this.#valueOf(name) !== undefined
+    return this.value(name) !== undefined
   }
 
-  /** Of its fields, those that are null included. */
+  /** Returns the field names, including those whose value is null. */
   names(): readonly string[] {
     return Object.keys(this.#fields)
   }
 
-  /** As it is, for fields that are passed on. Null counts as absent. */
+  /** Returns the raw value, for fields that are passed through. Null is treated as absent. */
   value(name: string): Json | undefined {
-    return this.#valueOf(name)
+    return Object.hasOwn(this.#fields, name) ? (this.#fields[name] ?? undefined) : undefined
   }
 
-  /** Without `absent`, the field is required. */
-  text(name: string, absent?: string): string {
-    return this.#read(name, 'text', value => (typeof value === 'string' ? value : undefined), absent)
+  /** Reads a string. Without a `fallback`, the field is required. */
+  text(name: string, fallback?: string): string {
+    return this.#read(name, 'a string', value => (typeof value === 'string' ? value : undefined), fallback)
   }
 
-  number(name: string, absent?: number): number {
-    return this.#read(name, 'a number', value => (typeof value === 'number' ? value : undefined), absent)
+  number(name: string, fallback?: number): number {
+    return this.#read(name, 'a number', value => (typeof value === 'number' ? value : undefined), fallback)
   }
 
-  /** Of a field in seconds. Undefined: absent. */
+  /** Reads a field in seconds and returns milliseconds, or undefined if the field is absent. */
   ms(name: string): number | undefined {
     return this.has(name) ? this.number(name) * 1_000 : undefined
   }
@@ -56,25 +58,25 @@ export class DocumentReader {
     return this.has(name) ? this.number(name) : null
   }
 
-  /** Absent: empty. */
+  /** Reads a list of strings. Defaults to an empty list. */
   texts(name: string): readonly string[] {
-    const isTexts = (value: Json): value is readonly string[] =>
+    const isStrings = (value: Json): value is readonly string[] =>
       Array.isArray(value) && value.every(item => typeof item === 'string')
-    return this.#read(name, 'a list of texts', value => (isTexts(value) ? value : undefined), [])
+    return this.#read(name, 'a list of strings', value => (isStrings(value) ? value : undefined), [])
   }
 
-  /** Names and texts, such as labels. Absent: empty. */
+  /** Reads a map of strings, such as labels. Defaults to an empty map. */
   textMap(name: string): Readonly<Record<string, string>> {
     const map = this.map(name)
     return Object.fromEntries(Object.keys(map.#fields).map(key => [key, map.text(key)]))
   }
 
-  /** Absent: an empty map. */
+  /** Reads a nested map. Defaults to an empty map. */
   map(name: string): DocumentReader {
-    return new DocumentReader(this.#valueOf(name) ?? {}, this.#pathOf(name))
+    return new DocumentReader(this.value(name) ?? {}, this.#pathOf(name))
   }
 
-  /** The maps of a list. Absent: none. */
+  /** Reads a list of maps. Defaults to an empty list. */
   maps(name: string): readonly DocumentReader[] {
     const items = this.#read(name, 'a list', value => (Array.isArray(value) ? value : undefined), [])
     return items.map((item: Json, at) => new DocumentReader(item, `${this.#pathOf(name)}[${at}]`))
@@ -82,22 +84,18 @@ export class DocumentReader {
 
   #read<Value>(
     name: string,
-    wanted: string,
+    expected: string,
     take: (value: Json) => Value | undefined,
-    absent: Value | undefined,
+    fallback: Value | undefined,
   ): Value {
-    const value = this.#valueOf(name)
+    const value = this.value(name)
     if (value === undefined) {
-      if (absent !== undefined) return absent
+      if (fallback !== undefined) return fallback
       throw invalidField(this.#pathOf(name), `${this.#pathOf(name)} is missing`)
     }
     const taken = take(value)
-    if (taken === undefined) throw wrongType(this.#pathOf(name), wanted, value)
+    if (taken === undefined) throw wrongType(this.#pathOf(name), expected, value)
     return taken
-  }
-
-  #valueOf(name: string): Json | undefined {
-    return Object.hasOwn(this.#fields, name) ? (this.#fields[name] ?? undefined) : undefined
   }
 
   #pathOf(name: string): string {
@@ -105,5 +103,5 @@ export class DocumentReader {
   }
 }
 
-export const wrongType = (path: string, wanted: string, value: Json): Failure =>
-  invalidField(path, `${path} must be ${wanted}, got ${formatValue(value)}`)
+export const wrongType = (path: string, expected: string, value: Json): Failure =>
+  invalidField(path, `${path} must be ${expected}, got ${formatValue(value)}`)

@@ -1,6 +1,7 @@
 /**
- * To a client of Docker, the engine's socket is that of the API it talks to, so containers that mount it get Tutti's. Pure. Programs that
- * watch each machine, in global workloads, keep the engine of their node.
+ * Rewrites mounts of the Docker socket. A Docker client expects that path to be the API it talks to, so containers that
+ * mount it get Tutti's API socket. Per-node monitoring agents in global workloads keep their node's real engine socket.
+ * Pure.
  */
 import type { Mount } from '../../../scheduler/index.ts'
 import { MOUNTED_SOCKET } from '../../files/paths.ts'
@@ -12,7 +13,7 @@ export const hostPathFor = (path: string): string => (path === ENGINE_SOCKET ? M
 export const withApiSocket = (mounts: readonly Mount[]): readonly Mount[] =>
   replaced(mounts, ENGINE_SOCKET, MOUNTED_SOCKET)
 
-/** As these clients name it. */
+/** The reverse of `withApiSocket`: shows the mount under the path that Docker clients use. */
 export const withEngineSocket = (mounts: readonly Mount[]): readonly Mount[] =>
   replaced(mounts, MOUNTED_SOCKET, ENGINE_SOCKET)
 

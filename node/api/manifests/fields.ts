@@ -1,4 +1,7 @@
-/** What each field of a dialect's documents does in Tutti, as a table. Requests are checked against it. */
+/**
+ * Field tables. Each dialect (supported API) has a table that says how Tutti treats every field of its documents, and
+ * requests are checked against it.
+ */
 import {
   classifyUnknown,
   isSame,
@@ -12,7 +15,7 @@ import type { Json, JsonMap } from './json.ts'
 import { nearest } from './nearest.ts'
 import { childOf, type PathNode, pathTree, rowsOf } from './paths.ts'
 
-/** A field of a workload's spec: `count`, `pod.containers[].image`. */
+/** The path of a field in a workload spec, such as `count` or `pod.containers[].image`. */
 export type SpecPath = PathOf<WorkloadSpec>
 type PathOf<Value> = Value extends readonly (infer Item)[]
   ? `[]${Below<Item>}`
@@ -21,36 +24,45 @@ type PathOf<Value> = Value extends readonly (infer Item)[]
     : never
 type Below<Value> = '' | (Value extends readonly unknown[] ? PathOf<Value> : `.${PathOf<Value>}`)
 
-/** A value that is accepted all the same, such as the default of the original server, or a predicate for such values. */
+/**
+ * The value that is accepted although its field is unsupported, such as the original server's default, or a predicate
+ * for such values.
+ */
 type Unless = Json | ((value: Json) => boolean)
 type Unsupported = ({ readonly unless?: Unless } & UnsupportedSetting) | ByValue
 
-/** For a field whose class depends on its value, even on `false`. Null: the value asks for nothing that Tutti lacks. */
+/**
+ * Classifies a field by its value, even a falsy one. `classify` returns null if the value requests nothing unsupported.
+ */
 type ByValue = { readonly classify: (value: Json) => UnsupportedSetting | null }
 
 /**
- * - a field of the spec, or several: `read` and `write` translate it
- * - `stored`: it has no effect, and no client needs one
+ * How Tutti treats a document field:
+ * - one or more spec paths: the dialect's `read` and `write` translate it
+ * - `stored`: it is stored without effect, and no client depends on one
  * - `output`: Tutti computes it for responses and ignores it in requests
  * - `warned`: it has no effect, and the client gets a warning
- * - `refused`: it is protective or essential, so the request fails
+ * - `refused`: it is a security or otherwise essential setting, so the request fails
  *
- * A field without a row gets a warning, or is rejected if its name suggests a protection.
+ * A field that is not in the table gets a warning, or is rejected if its name suggests a security setting.
  */
 export type Field = SpecPath | readonly SpecPath[] | 'stored' | 'output' | Unsupported
 
-/** By path, such as `spec.containers[].image`. A row also covers the fields below it that have no row of their own. */
+/**
+ * A field table, keyed by paths such as `spec.containers[].image`. An entry also covers nested fields that have no
+ * entry of their own.
+ */
 export type Fields = PathNode<Field>
 export const fieldTable = (fields: Readonly<Record<string, Field>>): Fields => pathTree(fields)
 
 export type CheckedDocument = {
-  /** Without the fields that are output. */
+  /** The document without its `output` fields. */
   readonly document: Json
-  /** A sentence for each field that has no effect. */
+  /** One message for each field that has no effect. */
   readonly warnings: readonly string[]
 }
 
-const PROBLEMS_TOLD_MAX = 10
+const REJECTIONS_LISTED_MAX = 10
 /** Warnings travel in response headers, whose size clients limit. */
 const WARNINGS_MAX = 30
 /** Real documents have up to about 15 levels. */
@@ -62,8 +74,8 @@ const isDeeper = (value: Json, levels: number): boolean =>
   (levels === 0 || Object.values(value).some(inner => isDeeper(inner, levels - 1)))
 
 /**
- * The rejections that a write adds. An earlier version may have stored a setting that is rejected now; its object can still be scaled, labelled and
- * stopped. `readStored` is called only if there are rejections.
+ * Returns the rejections that a write adds. An earlier version may have stored a setting that is rejected now, and its
+ * object can still be scaled, labelled and stopped. `readStored` is called only if there are rejections.
  */
 export const findNewRejections = (
   rejections: readonly string[],
@@ -73,12 +85,12 @@ export const findNewRejections = (
   return rejections.filter(rejection => !stored.has(rejection))
 }
 
-/** Throws E_INVALID that names each rejected setting and says what to do instead. */
+/** Throws an E_INVALID that names each rejected setting and says what to do instead. */
 export const assertEnforceable = ({ rejections }: Pick<SettingsReview, 'rejections'>): void => {
   if (rejections.length === 0) return
   throw invalid({
-    message: rejections.slice(0, PROBLEMS_TOLD_MAX).join('\n'),
-    why: 'Tutti refuses fields that it cannot honour, and has changed nothing',
+    message: rejections.slice(0, REJECTIONS_LISTED_MAX).join('\n'),
+    why: 'Tutti rejects fields that it cannot honour, and has changed nothing',
   })
 }
 
@@ -112,7 +124,10 @@ export const reviewFields = (fields: Fields, received: Json): CheckedDocument & 
     else warnings.push(`${path} is not a known field and has no effect${hint}`)
   }
 
-  /** The value without output; undefined: nothing is left. `covering` is the row above it that says what it does. */
+  /**
+   * Returns the value without `output` fields, or undefined if nothing is left. `covering` is the table entry inherited
+   * from a parent field.
+   */
   const check = (
     value: Json,
     path: string,
@@ -137,22 +152,22 @@ export const reviewFields = (fields: Fields, received: Json): CheckedDocument & 
         .filter(item => item !== undefined)
     }
     if (typeof value !== 'object' || value === null) return value
-    const kept = Object.entries(value as JsonMap).map(([name, inner]) => {
+    const entries = Object.entries(value as JsonMap).map(([name, inner]) => {
       const child = childOf(node, name)
       if (child === undefined && field === undefined) {
-        reportUnknown(below(path, name), name, inner, node.children.keys())
+        reportUnknown(joinPath(path, name), name, inner, node.children.keys())
         return [name, inner] as const
       }
-      return [name, check(inner, below(path, name), child, field)] as const
+      return [name, check(inner, joinPath(path, name), child, field)] as const
     })
-    return Object.fromEntries(kept.filter((entry): entry is [string, Json] => entry[1] !== undefined))
+    return Object.fromEntries(entries.filter((entry): entry is [string, Json] => entry[1] !== undefined))
   }
 
   const document = check(received, '', fields, undefined) ?? {}
   return { document, warnings, rejections }
 }
 
-const below = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`)
+const joinPath = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`)
 
 const isUnsupported = (field: Field): field is Unsupported =>
   typeof field === 'object' && !Array.isArray(field)
@@ -162,20 +177,24 @@ const settingOf = (field: Unsupported, value: Json): UnsupportedSetting | null =
   return isUnset(value, field.unless) ? null : field
 }
 
-/** Clients written in Go send the zero value of fields that their user has not set. */
+/** Go clients send the zero value for fields that their user has not set. */
 const isUnset = (value: Json, unless: Unless | undefined): boolean =>
   !value ||
   (typeof value === 'object' && Object.keys(value).length === 0) ||
   (typeof unless === 'function' ? unless(value) : unless !== undefined && isSame(value, unless))
 
-/** `pod.containers[0].image` as the document names it; null: the document has no such field. */
+/**
+ * Translates a spec path such as `pod.containers[0].image` to the document's path. Null if the document has no such
+ * field.
+ */
 export const findDocumentPath = (fields: Fields, specPath: string): string | null => {
-  const wanted = specPath.replace(/\[\d+\]/g, '[]')
+  const pattern = specPath.replace(/\[\d+\]/g, '[]')
   let best: { readonly path: string; readonly length: number } | null = null
   for (const [path, field] of rowsOf(fields)) {
     if (isUnsupported(field)) continue
     for (const target of [field].flat()) {
-      const isAbove = wanted === target || wanted.startsWith(`${target}.`) || wanted.startsWith(`${target}[`)
+      const isAbove =
+        pattern === target || pattern.startsWith(`${target}.`) || pattern.startsWith(`${target}[`)
       if (isAbove && target.length > (best?.length ?? 0)) best = { path, length: target.length }
     }
   }

@@ -1,43 +1,44 @@
-/** A three-way merge of JSON documents: what has changed between two versions is changed in a third one. */
+/** A three-way merge of JSON documents: applies the changes between two versions to a third. */
 import { isSame } from '../../../scheduler/index.ts'
 import { isMap, type Json, type JsonMap } from './json.ts'
 import { childOf, type PathNode, pathTree } from './paths.ts'
 
-/** The text by which an item of a list is recognised in another version of the list. */
+/** Returns the merge key, which identifies a list item across versions of the list. */
 export type KeyOf = (item: Json) => string
 
 /**
- * - a function: how the items of this list match
+ * How one field is merged:
+ * - a function: the merge key of this list's items
  * - `atomic`: a changed list or map is replaced as one value
- * - `removed-whole`: a removed map is removed with the fields that only `ours` has, such as a probe
+ * - `removed-whole`: removing the map, such as a probe, also removes the fields that only `ours` has
  */
 export type MergeRule = KeyOf | 'atomic' | 'removed-whole'
 
-/** By path. Without a rule, maps in lists match by `name`, and other lists are atomic. */
+/** Merge rules by path. Without a rule, lists of maps are merged by `name`, and other lists are atomic. */
 export type MergeRules = PathNode<MergeRule>
 export const mergeRules = (rules: Readonly<Record<string, MergeRule>>): MergeRules => pathTree(rules)
 
-/** By the values of these fields: `byFields('containerPort', 'protocol')`. */
+/** Keys items by the values of these fields, as in `byFields('containerPort', 'protocol')`. */
 export const byFields =
   (...names: readonly string[]): KeyOf =>
   item =>
     names.map(name => (isMap(item) ? JSON.stringify(fieldOf(item, name)) : '')).join(' ')
 
-/** By the text before a sign: `A` of `A=1`. */
+/** Keys items by the text before a separator: `A` for `A=1`. */
 export const byPrefix =
-  (sign: string): KeyOf =>
+  (separator: string): KeyOf =>
   item =>
-    String(item).split(sign, 1)[0]!
+    String(item).split(separator, 1)[0]!
 
-/** By the whole item, as in a set. */
+/** Keys items by their whole value, which treats the list as a set. */
 export const byValue: KeyOf = item => JSON.stringify(item)
 
-/** An absent value. */
+/** A JSON value, or undefined if it is absent. */
 type Maybe = Json | undefined
 
 /**
- * Applies the changes from `base` to `theirs` to `ours`. All that `base` and `theirs` have in common stays as it is in `ours`, and so
- * does what only `ours` has.
+ * Applies the changes from `base` to `theirs` to `ours`. A field that is equal in `base` and `theirs` keeps its value
+ * from `ours`, and so does a field that only `ours` has.
  */
 export const merge = (base: Json, ours: Json, theirs: Json, rules?: MergeRules): Json =>
   mergeValues(base, ours, theirs, rules) as Json
@@ -45,7 +46,7 @@ export const merge = (base: Json, ours: Json, theirs: Json, rules?: MergeRules):
 const mergeValues = (base: Maybe, ours: Maybe, theirs: Maybe, rules: MergeRules | undefined): Maybe => {
   if (isSame(base, theirs)) return ours
   if (rules?.value === 'atomic' || (rules?.value === 'removed-whole' && theirs === undefined)) return theirs
-  // A removed map or list loses only what `base` had of it.
+  // When `theirs` removes a map or list, `ours` loses only the entries that were in `base`.
   if (isMap(ours) && (isMap(theirs) || (isMap(base) && theirs === undefined))) {
     const merged = mergeMaps(isMap(base) ? base : {}, ours, theirs ?? {}, rules)
     return theirs === undefined && Object.keys(merged).length === 0 ? undefined : merged
@@ -58,11 +59,11 @@ const mergeValues = (base: Maybe, ours: Maybe, theirs: Maybe, rules: MergeRules 
   return theirs
 }
 
-/** Without a rule of its own, only a list of maps is merged item by item. */
+/** Whether the value is a list that is merged item by item. Without a merge key, only lists of maps are. */
 const isListOf = (value: Maybe, keyOf: KeyOf): value is readonly Json[] =>
   Array.isArray(value) && (keyOf !== nameOf || value.every(isMap))
 
-/** Items without a name match by their order. */
+/** The default merge key. Items without a name are matched by position. */
 const nameOf: KeyOf = item => {
   const name = (item as JsonMap).name
   return typeof name === 'string' ? name : ''
@@ -97,19 +98,19 @@ const mergeLists = (
   const itemRules = childOf(rules, '[]')
   const merged = new Map<string, Json>()
   for (const key of new Set([...own.keys(), ...after.keys()])) {
-    // An item is removed as a whole.
+    // An item that `theirs` removes is removed entirely, even if `ours` has added fields to it.
     if (before.has(key) && !after.has(key)) continue
     const item = mergeValues(before.get(key), own.get(key), after.get(key), itemRules)
     if (item !== undefined) merged.set(key, item)
   }
-  const isKept = (key: string): boolean => merged.has(key)
-  const ownOrder = [...own.keys()].filter(isKept)
-  const newOrder = [...after.keys()].filter(isKept)
-  const order = isReordered(before, after) ? weave(newOrder, ownOrder) : weave(ownOrder, newOrder)
+  const isMerged = (key: string): boolean => merged.has(key)
+  const ownOrder = [...own.keys()].filter(isMerged)
+  const newOrder = [...after.keys()].filter(isMerged)
+  const order = isReordered(before, after) ? interleave(newOrder, ownOrder) : interleave(ownOrder, newOrder)
   return order.map(key => merged.get(key)!)
 }
 
-/** Items with the same key are told apart by their order. */
+/** Indexes a list by merge key. Duplicate keys are distinguished by their order. */
 const byKey = (list: readonly Json[], keyOf: KeyOf): ReadonlyMap<string, Json> => {
   const counts = new Map<string, number>()
   return new Map(
@@ -128,8 +129,10 @@ const isReordered = (before: ReadonlyMap<string, Json>, after: ReadonlyMap<strin
   return left.some((key, position) => key !== right[position])
 }
 
-/** The keys of `order`, each followed by those that only `others` has behind it. */
-const weave = (order: readonly string[], others: readonly string[]): readonly string[] => {
+/**
+ * Returns the keys of `order`, and inserts each key that only `others` has after the key that precedes it in `others`.
+ */
+const interleave = (order: readonly string[], others: readonly string[]): readonly string[] => {
   const known = new Set(order)
   const first: string[] = []
   const behind = new Map<string, string[]>()

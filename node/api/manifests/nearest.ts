@@ -2,23 +2,28 @@
 
 const NAME_CHARACTERS_MAX = 128
 
-/** Null when every name differs in more than a third of its letters. One letter may always differ. */
-export const nearest = (wanted: string, names: Iterable<string>): string | null => {
-  if (wanted.length > NAME_CHARACTERS_MAX) return null
+/**
+ * Returns null if every name's edit distance exceeds a third of the input's length. A distance of one is always
+ * accepted.
+ */
+export const nearest = (input: string, names: Iterable<string>): string | null => {
+  if (input.length > NAME_CHARACTERS_MAX) return null
   let best: { readonly name: string; readonly distance: number } | null = null
   for (const name of names) {
     if (name.length > NAME_CHARACTERS_MAX) continue
-    const distance = isBeginning(wanted, name) ? 1 : distanceBetween(wanted, name)
-    if (distance > Math.max(1, Math.floor(wanted.length / 3))) continue
+    const distance = isPrefix(input, name) ? 1 : editDistance(input, name)
+    if (distance > Math.max(1, Math.floor(input.length / 3))) continue
     if (best === null || distance < best.distance) best = { name, distance }
   }
   return best?.name ?? null
 }
 
-const isBeginning = (wanted: string, name: string): boolean => wanted.length >= 3 && name.startsWith(wanted)
+const isPrefix = (input: string, name: string): boolean => input.length >= 3 && name.startsWith(input)
 
-/** Edits between two words: insert, delete, replace a character, swap two neighbours (optimal string alignment). */
-const distanceBetween = (a: string, b: string): number => {
+/**
+ * The optimal string alignment distance: counts insertions, deletions, substitutions and swaps of adjacent characters.
+ */
+const editDistance = (a: string, b: string): number => {
   let twoAbove: number[] = []
   let above = Array.from({ length: b.length + 1 }, (_, column) => column)
   for (let row = 1; row <= a.length; row++) {

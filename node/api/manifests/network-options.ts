@@ -4,7 +4,10 @@ import { isMap, type Json } from './json.ts'
 
 export const ONE_NETWORK = 'all containers have addresses of one network, which Tutti gives them'
 
-/** `enable_icc=false` isolates a network's containers from each other, and `encrypted` asks for IPsec. */
+/**
+ * Rejects security options: `enable_icc=false` isolates a network's containers from each other, and `encrypted`
+ * requests IPsec.
+ */
 export const classifyNetworkOptions = (options: Json): UnsupportedSetting | null => {
   if (!isMap(options) || Object.keys(options).length === 0) return null
   if (Object.hasOwn(options, 'encrypted') && options.encrypted !== 'false')

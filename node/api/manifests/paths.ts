@@ -1,6 +1,8 @@
-/** Values for places in a document, such as `spec.containers[].env.*`. Looked up one step at a time. */
+/**
+ * A trie that maps document paths, such as `spec.containers[].env.*`, to values. It is looked up one segment at a time.
+ */
 
-/** `[]` is any item of a list, `*` any name of a map. */
+/** A node of the trie. The segment `[]` matches any list item, and `*` any map key. */
 export type PathNode<Value> = {
   readonly value?: Value
   readonly children: ReadonlyMap<string, PathNode<Value>>
@@ -8,21 +10,21 @@ export type PathNode<Value> = {
 
 type WritableNode<Value> = { value?: Value; readonly children: Map<string, WritableNode<Value>> }
 
-/** `a.b[].c` has the steps `a`, `b`, `[]` and `c`. */
+/** Splits a path into segments: `a.b[].c` becomes `a`, `b`, `[]` and `c`. */
 const stepsOf = (path: string): readonly string[] => path.replaceAll('[]', '.[]').split('.')
 
-/** Made at its first use: the program has many, and most clusters need few of them. */
+/** Builds the trie lazily, because the daemon defines many of them and most clusters use few. */
 export const pathTree = <Value>(values: Readonly<Record<string, Value>>): PathNode<Value> => {
-  let made: PathNode<Value>['children'] | null = null
+  let built: PathNode<Value>['children'] | null = null
   return {
     get children() {
-      made ??= childrenOf(values)
-      return made
+      built ??= buildChildren(values)
+      return built
     },
   }
 }
 
-const childrenOf = <Value>(values: Readonly<Record<string, Value>>): PathNode<Value>['children'] => {
+const buildChildren = <Value>(values: Readonly<Record<string, Value>>): PathNode<Value>['children'] => {
   const root: WritableNode<Value> = { children: new Map() }
   for (const [path, value] of Object.entries(values)) {
     let node = root
@@ -42,7 +44,7 @@ export const childOf = <Value>(
 ): PathNode<Value> | undefined =>
   node?.children.get(step) ?? (step === '[]' ? undefined : node?.children.get('*'))
 
-/** Every path that has a value. */
+/** Yields every path that has a value. */
 export function* rowsOf<Value>(node: PathNode<Value>, path = ''): Generator<readonly [string, Value]> {
   if (node.value !== undefined) yield [path, node.value]
   for (const [step, child] of node.children)

@@ -1,4 +1,7 @@
-/** How amounts, ports and conditions are written in workload files and flags. Pure; each refusal is the end of a sentence. */
+/**
+ * Parses the quantities, durations, ports and placement constraints of workload files and CLI flags. Pure. Each error
+ * message is a predicate, such as "must be …", to which the caller prepends the field name.
+ */
 import type { Constraint, ConstraintOperator } from '../../../scheduler/index.ts'
 import { withUnameArch } from './architectures.ts'
 
@@ -11,7 +14,7 @@ export type ParsedPort = {
   readonly container: number
   readonly host: number | null
   readonly protocol: 'tcp' | 'udp'
-  /** Absent: the node's address. */
+  /** The host IP address to bind. Defaults to the node's address. */
   readonly hostAddress?: string
 }
 
@@ -41,7 +44,7 @@ const MEMORY_UNITS: Readonly<Record<string, number>> = {
   ti: 2 ** 40,
   tib: 2 ** 40,
 }
-/** From large to small, in which order a duration names them. */
+/** In descending order, which is the order in which a duration must list them. */
 const DURATION_UNITS = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 } as const
 const DURATION = new RegExp(
   `^${Object.keys(DURATION_UNITS)
@@ -49,7 +52,7 @@ const DURATION = new RegExp(
     .join('')}$`,
 )
 
-/** The value as a person wrote it, short enough for a sentence. */
+/** Formats a value for an error message, and truncates a long one. */
 export const formatValue = (value: unknown): string => {
   if (value === undefined) return 'nothing'
   if (Array.isArray(value)) return 'a list'
@@ -63,20 +66,20 @@ export const refuse = (message: string, value: unknown): Parsed<never> => ({
   message: `${message}, got ${formatValue(value)}`,
 })
 
-/** `0.5`, `"0.5"` or `"500m"` as thousandths of a core. */
+/** Parses `0.5`, `"0.5"` or `"500m"` into millicores. */
 export const parseCpu = (value: unknown): Parsed<number> => {
   const match = /^(\d{1,9}(?:\.\d{1,6})?)(m?)$/.exec(String(value))
   const exact = match === null ? Number.NaN : Number(match[1]) * (match[2] === 'm' ? 1 : 1000)
   const millis = Math.round(exact)
-  // 0 is no limit at all: the opposite of what was asked for.
-  if (exact > 0 && millis === 0) return refuse('must be 0.001 cores at least, or 0 for no limit', value)
+  // Rounding to 0 would mean no limit, the opposite of what was requested.
+  if (exact > 0 && millis === 0) return refuse('must be at least 0.001 cores, or 0 for no limit', value)
   if ((typeof value === 'number' || typeof value === 'string') && millis >= 0 && millis <= CORES_MAX * 1000) {
     return { ok: true, value: millis }
   }
   return refuse('must be a number of cores such as 0.5 or "500m"', value)
 }
 
-/** Bytes of a number, or of `128M`, `128Mi`, `1.5GiB`: every unit is binary, as in Docker. */
+/** Parses a number, `128M`, `128Mi` or `1.5GiB` into bytes. All units are binary, as in Docker. */
 export const parseMemory = (value: unknown): Parsed<number> => {
   const match = /^(\d{1,16}(?:\.\d{1,6})?)\s?([a-zA-Z]{0,3})$/.exec(String(value))
   const unit = MEMORY_UNITS[match?.[2]?.toLowerCase() ?? '']
@@ -87,7 +90,10 @@ export const parseMemory = (value: unknown): Parsed<number> => {
   return refuse('must be a number of bytes such as 128M or 1.5G', value)
 }
 
-/** Milliseconds of `500ms`, `5s`, `1.5m`, `1m30s`, `1d`, or of a bare number of seconds; null when it is none of these. */
+/**
+ * Parses `500ms`, `5s`, `1.5m`, `1m30s`, `1d` or a bare number of seconds into milliseconds. Null if the string is none
+ * of these.
+ */
 export const toMillis = (text: string): number | null => {
   const match = DURATION.exec(/^[\d.]+$/.test(text) ? `${text}s` : text)
   if (match === null || text === '') return null
@@ -101,26 +107,29 @@ export const parseDuration = (value: unknown): Parsed<number> => {
   return refuse('must be a duration such as 500ms, 5s or 1m30s', value)
 }
 
-/** A duration of at least one millisecond: something that is waited for again and again. */
+/** Parses the period of something that repeats, which must be at least one millisecond. */
 export const parseInterval = (value: unknown): Parsed<number> => {
   const parsed = parseDuration(value)
-  return parsed.ok && parsed.value === 0 ? refuse('must be longer than nothing', value) : parsed
+  return parsed.ok && parsed.value === 0 ? refuse('must be greater than zero', value) : parsed
 }
 
-/** The address of an IPv6 host stands in brackets. Behind an address, the host port may be empty. */
+/** An IPv6 host address is in brackets. After an address, the host port may be empty. */
 const PORT =
   /^(?:(?:(\d{1,3}(?:\.\d{1,3}){3}|\[[\da-fA-F:.]{2,45}\]):(\d{0,5})|(\d{1,5})):)?(\d{1,5})(?:\/(tcp|udp))?$/
 
-/** `80`, `"80/udp"`, `"8080:80"`, `"127.0.0.1:8080:80/udp"`. Container port 0: the process is told its port as PORT. */
+/**
+ * Parses `80`, `"80/udp"`, `"8080:80"` or `"127.0.0.1:8080:80/udp"`. With container port 0, the process gets its port
+ * in `$PORT`.
+ */
 export const parsePort = (value: unknown): Parsed<ParsedPort> => {
   const match = PORT.exec(String(value))
   const [, address, addressPort, plainPort, containerPort, protocol] = match ?? []
   const hostPort = addressPort ?? plainPort ?? ''
   const host = hostPort === '' ? null : Number(hostPort)
   const container = Number(containerPort)
-  const isRight =
+  const isValid =
     match !== null && container <= PORT_MAX && (host === null || (host >= 1 && host <= PORT_MAX))
-  if (!isRight || (typeof value !== 'number' && typeof value !== 'string')) {
+  if (!isValid || (typeof value !== 'number' && typeof value !== 'string')) {
     return refuse('must be a port such as 80, "8080:80" or "53/udp"', value)
   }
   const port = { name: null, container, host, protocol: protocol === 'udp' ? 'udp' : 'tcp' } as const
@@ -134,7 +143,7 @@ const condition = (
   values: readonly string[],
 ): Omit<Constraint, 'hard' | 'weight'> => ({ attribute, operator, values })
 
-/** In time linear in the text: no two neighbouring parts of these patterns take the same characters. */
+/** Runs in linear time (no ReDoS), because adjacent parts of these patterns never match the same characters. */
 const parseCondition = (text: string): Omit<Constraint, 'hard' | 'weight'> | null => {
   const exists = /^(?:exists\s+([\w./-]+)|([\w./-]+)\s+exists)$/.exec(text)
   if (exists !== null) return condition(exists[1] ?? exists[2] ?? '', 'exists', [])
@@ -155,24 +164,27 @@ const parseCondition = (text: string): Omit<Constraint, 'hard' | 'weight'> | nul
 }
 
 /**
- * `zone==eu`, `zone!=eu`, `disk in ssd,nvme`, `disk notin hdd`, `disk > 100`, `exists gpu`, `name =~ ^a`. A trailing ` ~` makes it
- * a wish instead of a demand, ` ~80` one with weight 80.
+ * Parses `zone==eu`, `zone!=eu`, `disk in ssd,nvme`, `disk notin hdd`, `disk > 100`, `exists gpu` or `name =~ ^a`. A
+ * trailing ` ~` makes the constraint soft (a preference), and ` ~80` also gives it the weight 80.
  */
 export const parseConstraint = (value: unknown): Parsed<Constraint> => {
   const text = typeof value === 'string' ? value.trim() : ''
-  // The ~ of =~ makes no wish.
-  const wish = /(?<!=)~\s*(\d{1,3})?$/.exec(text)
-  const found = parseCondition(text.slice(0, wish?.index).trim())
+  // The ~ of the operator =~ does not mark a soft constraint.
+  const soft = /(?<!=)~\s*(\d{1,3})?$/.exec(text)
+  const found = parseCondition(text.slice(0, soft?.index).trim())
   if (found === null) {
     const message = /^!\s*exists\b/.test(text)
-      ? 'cannot ask for the absence of a label; use KEY!=VALUE, which a node without KEY meets'
+      ? 'cannot require the absence of a label; use KEY!=VALUE, which matches a node without KEY'
       : 'must be a condition such as zone==eu, "disk in ssd,nvme" or "exists gpu"'
     return refuse(message, value)
   }
-  const weight = wish?.[1] === undefined ? SOFT_WEIGHT_DEFAULT : Number(wish[1])
+  const weight = soft?.[1] === undefined ? SOFT_WEIGHT_DEFAULT : Number(soft[1])
   if (weight < 1 || weight > 100) return refuse('must have a weight from 1 to 100 after the ~', value)
-  return { ok: true, value: { ...withUnameArch(found), hard: wish === null, weight } }
+  return { ok: true, value: { ...withUnameArch(found), hard: soft === null, weight } }
 }
 
-/** Of a schedule: `R5/2026-12-24T18:00:00Z/P1D`, `2026-12-24/P1D` and `PT15M` are ISO 8601 intervals. All other texts are for cron. */
+/**
+ * Whether a schedule is an ISO 8601 interval, such as `R5/2026-12-24T18:00:00Z/P1D`, `2026-12-24/P1D` or `PT15M`. Any
+ * other string is a cron expression.
+ */
 export const isInterval = (text: string): boolean => /^(?:R\d*\/|P|\d{4}-\d)/.test(text)

@@ -1,6 +1,7 @@
 /**
- * The rule by which clients of several APIs share a workload. Each API's last document is stored as its manifest. A read returns
- * the manifest with the fields that have changed since. A write changes only the fields that differ from what its client read.
+ * Lets clients of several APIs (dialects) share one workload, by three-way merges. The last document that each API
+ * wrote is stored as that API's manifest. A read returns the manifest, updated with the fields that have changed since.
+ * A write changes only the fields that differ from what a read would return.
  */
 import {
   compareText,
@@ -23,30 +24,36 @@ import {
 import type { Json } from './json.ts'
 import { byFields, byValue, type MergeRule, type MergeRules, merge, mergeRules } from './merge.ts'
 
-/** How a dialect translates its documents. `read` and `write` are pure. */
+/** How a dialect translates between its documents and workload specs. `read` and `write` are pure. */
 export type Translation = {
-  /** The dialect under which manifests are stored: `kubernetes`. */
+  /** The dialect name under which manifests are stored, such as `kubernetes`. */
   readonly name: string
   readonly fields: Fields
-  /** For documents. */
+  /** The merge rules for this dialect's documents. */
   readonly rules?: MergeRules
   /**
-   * The spec that a complete document asks for. It takes names that the dialect lacks from `current`, such as that of a container, and
-   * leaves out optional fields that have their default value. Throws a Failure that names the document's field.
+   * Translates a complete document to a spec. Names that the dialect lacks, such as a container's, come from `current`.
+   * Optional fields with their default value are omitted. Throws a Failure that names the document's field.
    */
   read(document: Json, current: WorkloadSpec | null): WorkloadSpec
-  /** Of a document that `read` takes: what has no effect because of its value, not of its field. A sentence each. Absent: nothing. */
+  /**
+   * Returns one warning for each setting that is ignored because of its value rather than its field. Called only for
+   * documents that `read` accepts.
+   */
   warningsOf?(document: Json): readonly string[]
-  /** The shortest document that describes the spec, as far as the dialect can. */
+  /** Returns the shortest document that describes the spec, as far as the dialect can express it. */
   write(spec: WorkloadSpec): Json
-  /** Mends references within a merged document, where clients have other names than `written`, what `write` made. Absent: there are none. */
+  /**
+   * Repairs references within a merged document, where the client's names differ from those in `written`, the output of
+   * `write`. Absent if the dialect has no such references.
+   */
   repair?(merged: Json, written: Json): Json
 }
 
-/** The part of a workload's row that the rule needs. */
+/** The fields of a stored workload that this file needs. */
 export type Row = { readonly spec: WorkloadSpec; readonly manifests?: Readonly<Record<string, string>> }
 
-/** Lists of maps without a name. Each needs a rule below, or the compiler names it. */
+/** The paths of all lists of maps that have no `name` field. The compiler requires a rule in `SPEC_RULES` for each. */
 type UnnamedLists<Value, Path extends string = ''> = Value extends readonly (infer Item)[]
   ? Item extends object
     ? (Item extends { readonly name: string } ? never : Path) | UnnamedLists<Item, `${Path}[]`>
@@ -60,7 +67,7 @@ type UnnamedLists<Value, Path extends string = ''> = Value extends readonly (inf
       }[keyof Value & string]
     : never
 
-/** How two versions of a spec are merged. Lists of texts that are sets, not sequences, need a rule too. */
+/** The merge rules for specs. A list of strings also needs a rule if it is a set rather than a sequence. */
 const SPEC_RULES = mergeRules({
   'place.constraints': byValue,
   'place.anyOf': byValue,
@@ -80,65 +87,71 @@ const SPEC_RULES = mergeRules({
 export const mergeSpecs = (base: WorkloadSpec, ours: WorkloadSpec, theirs: WorkloadSpec): WorkloadSpec =>
   merge(base as Json, ours as Json, theirs as Json, SPEC_RULES) as WorkloadSpec
 
-/** Rows never change, so each is merged once: a list may show thousands. */
-const shownDocuments = new WeakMap<Translation, WeakMap<Row, Shown>>()
+/** Caches the rendered document per row. Rows are immutable, and one list request may render thousands. */
+const caches = new WeakMap<Translation, WeakMap<Row, Rendered>>()
 
-type Shown = { readonly document: Json; readonly isManifest: boolean }
+type Rendered = { readonly document: Json; readonly isManifest: boolean }
 
-const shownOf = (translation: Translation): WeakMap<Row, Shown> => {
-  const known = shownDocuments.get(translation) ?? new WeakMap<Row, Shown>()
-  shownDocuments.set(translation, known)
-  return known
+const cacheOf = (translation: Translation): WeakMap<Row, Rendered> => {
+  const cache = caches.get(translation) ?? new WeakMap<Row, Rendered>()
+  caches.set(translation, cache)
+  return cache
 }
 
-const shownBy = (translation: Translation, row: Row): Shown => {
-  const known = shownOf(translation)
-  const shown = known.get(row) ?? updatedManifest(translation, row)
-  known.set(row, shown)
-  return shown
+const render = (translation: Translation, row: Row): Rendered => {
+  const cache = cacheOf(translation)
+  const rendered = cache.get(row) ?? updatedManifest(translation, row)
+  cache.set(row, rendered)
+  return rendered
 }
 
-/** What a GET returns, before the dialect adds its output. Callers don't change it. */
-export const renderDocument = (translation: Translation, row: Row): Json => shownBy(translation, row).document
+/** Returns the document for a GET, before the dialect adds its output fields. Callers must not mutate it. */
+export const renderDocument = (translation: Translation, row: Row): Json => render(translation, row).document
 
-/** Whether nothing that the dialect shows has changed since its last document. */
+/** Whether no field that the dialect shows has changed since its last write. */
 export const isAsWritten = (translation: Translation, row: Row): boolean =>
-  shownBy(translation, row).isManifest
+  render(translation, row).isManifest
 
 /**
- * A new workload shows the document that it was made of, so the answer to its client takes no further translation. `present`: as for
- * `acceptDocument`.
+ * Primes the cache for a new workload with the document that created it, so that the response needs no further
+ * translation. `current` is as in `acceptDocument`.
  */
 export const cacheDocument = (
   translation: Translation,
   row: Row,
   { spec, manifest: { dialect, text } }: Accepted['change'],
-  present = row.spec,
+  current = row.spec,
 ): void => {
-  if (row.manifests?.[dialect] === text && isSame(present, spec))
-    shownOf(translation).set(row, { document: JSON.parse(text) as Json, isManifest: true })
+  if (row.manifests?.[dialect] === text && isSame(current, spec))
+    cacheOf(translation).set(row, { document: JSON.parse(text) as Json, isManifest: true })
 }
 
-const updatedManifest = ({ name, rules, read, ...dialect }: Translation, { spec, manifests }: Row): Shown => {
+const updatedManifest = (
+  { name, rules, read, ...dialect }: Translation,
+  { spec, manifests }: Row,
+): Rendered => {
   const write = (each: WorkloadSpec): Json => dialect.write(withSortedMaps(each))
   const written = write(spec)
   const text = manifests?.[name]
   if (text === undefined) return { document: written, isManifest: false }
   const manifest = JSON.parse(text) as Json
-  let asked: WorkloadSpec
+  let desired: WorkloadSpec
   try {
-    asked = read(manifest, spec)
+    desired = read(manifest, spec)
   } catch (thrown) {
-    // Another version of the program took this document. The workload can still be shown.
+    // Another Tutti version accepted this manifest and this one does not. The workload is rendered from its spec alone.
     if (thrown instanceof Failure) return { document: written, isManifest: false }
     throw thrown
   }
-  const base = write(asked)
+  const base = write(desired)
   const merged = merge(base, manifest, written, rules)
   return { document: dialect.repair?.(merged, written) ?? merged, isManifest: isSame(base, written) }
 }
 
-/** Maps have no order. Without one, a list that `write` makes of a map would seem to change. */
+/**
+ * Sorts map keys recursively. Otherwise a list that `write` derives from a map would appear to change with the key
+ * order.
+ */
 const withSortedMaps = <Value>(value: Value): Value => {
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) return value.map(withSortedMaps) as Value
@@ -147,37 +160,38 @@ const withSortedMaps = <Value>(value: Value): Value => {
 }
 
 export type Accepted = {
-  /** For the command `workload/Apply`. */
+  /** The fields for the `workload/Apply` command. */
   readonly change: {
     readonly spec: WorkloadSpec
     readonly manifest: { readonly dialect: string; readonly text: string }
   }
-  /** For the client: fields of its document that have no effect. */
+  /** Warnings for the client about fields that have no effect. */
   readonly warnings: readonly string[]
 }
 
 /**
- * What a complete document changes; `row` is null for a new workload. Throws E_INVALID in the words of the document. A patch is
- * applied to the shown document first. `applyComputed` submits the result. `present`: the spec of the row without what no document describes.
+ * Computes the change that a complete document requests; `applyComputed` submits it. `row` is null for a new workload.
+ * A patch must first be applied to the rendered document. `current` is the row's spec without the fields that no
+ * document describes. Throws E_INVALID with the document's field names.
  */
 export const acceptDocument = (
   translation: Translation,
   row: Row | null,
   received: Json,
-  present = row?.spec ?? null,
+  current = row?.spec ?? null,
 ): Accepted => {
   const { document, warnings, rejections } = reviewFields(translation.fields, received)
   assertEnforceable({ rejections: findNewRejections(rejections, () => storedRejections(translation, row)) })
-  const asked = translation.read(document, present)
+  const desired = translation.read(document, current)
   const spec =
-    row === null || present === null
-      ? asked
+    row === null || current === null
+      ? desired
       : withNonRoot(
-          mergeSpecs(translation.read(renderDocument(translation, row), present), present, asked),
-          asked,
+          mergeSpecs(translation.read(renderDocument(translation, row), current), current, desired),
+          desired,
           findUnenforcedNonRoot(translation, row),
         )
-  if (rejections.length > 0 && !sameTemplate(spec.pod, present!.pod)) assertEnforceable({ rejections })
+  if (rejections.length > 0 && !sameTemplate(spec.pod, current!.pod)) assertEnforceable({ rejections })
   const problems = validateSpec(spec)
   if (problems.length > 0) throw new InvalidDocument(translation, problems)
   const manifest = { dialect: translation.name, text: JSON.stringify(document) }
@@ -190,7 +204,10 @@ export const acceptDocument = (
 const isNonRoot = ({ pod }: WorkloadSpec, container: string): boolean =>
   pod.containers.some(({ name, security }) => name === container && security?.runAsNonRoot)
 
-/** Containers with `runAsNonRoot` in the manifest only, as versions before protocol 5 stored it. */
+/**
+ * Lists the containers that have `runAsNonRoot` in the manifest but not in the spec, as versions before protocol 5
+ * stored it.
+ */
 const findUnenforcedNonRoot = (translation: Translation, { spec, manifests }: Row): readonly string[] => {
   const text = manifests?.[translation.name]
   if (!text?.includes('runAsNonRoot')) return []
@@ -200,7 +217,10 @@ const findUnenforcedNonRoot = (translation: Translation, { spec, manifests }: Ro
     .filter(name => isNonRoot(written, name) && !isNonRoot(spec, name))
 }
 
-/** A merge takes the setting of those containers for unchanged, and would leave it unenforced. */
+/**
+ * Sets `runAsNonRoot` for the `unenforced` containers. The merge sees that setting as unchanged, and would leave it
+ * unenforced.
+ */
 const withNonRoot = (
   spec: WorkloadSpec,
   requested: WorkloadSpec,
@@ -219,7 +239,7 @@ const storedRejections = ({ name, fields }: Translation, row: Row | null): reado
   return text === undefined ? [] : reviewFields(fields, JSON.parse(text) as Json).rejections
 }
 
-/** A sentence for each setting of the row's manifest that has no effect. */
+/** Returns one message for each setting in the row's manifest that has no effect. */
 export const reviewManifest = (translation: Translation, row: Row): readonly string[] => {
   const text = row.manifests?.[translation.name]
   if (text === undefined) return []
@@ -236,9 +256,9 @@ export const reviewManifest = (translation: Translation, row: Row): readonly str
   }
 }
 
-/** The spec that a document asks for is wrong. */
+/** The error for a document that translates to an invalid spec. */
 export class InvalidDocument extends Failure {
-  /** `path`: of the field in the document. */
+  /** Each problem's `path` is that of the field in the document, not in the spec. */
   readonly problems: readonly Problem[]
 
   constructor({ fields }: Translation, problems: readonly Problem[]) {

@@ -1,12 +1,13 @@
-/** Command lines in one text, split as a POSIX shell would, without expanding anything. */
+/** Splits a command line into arguments as a POSIX shell would, without any expansion. */
 
 export type Words =
   | { readonly ok: true; readonly words: readonly string[] }
   | { readonly ok: false; readonly message: string }
 
 /**
- * Blanks separate; '…' is literal; "…" knows \" \\ \$ \`; a backslash elsewhere takes the next character as it is. A
- * backslash before a line end joins the two lines.
+ * Whitespace separates arguments. Single quotes are literal. Inside double quotes, a backslash escapes only a double
+ * quote, backslash, dollar sign or backtick; elsewhere it escapes any character. A backslash before a newline joins the
+ * two lines.
  */
 export const splitWords = (text: string): Words => {
   const words: string[] = []
@@ -41,29 +42,32 @@ export const splitWords = (text: string): Words => {
 }
 
 const QUOTED = /\\[\s\S]|'[^']*'|"(?:\\[\s\S]|[^"\\])*"/g
-/** `&&`, `|`, `>`, `2>&1`, `>/dev/null`; the rest of what a shell knows is also a usual part of arguments. */
+/**
+ * Matches shell operators such as `&&`, `|`, `>`, `2>&1` and `>/dev/null`. Other shell syntax is also common in
+ * ordinary arguments.
+ */
 const OPERATOR = /^(?:&&|\|\|?|&|<|[\d&]?>>?(?:&\d|\/\S+)?)$/
-/** Variables that a pod has from Tutti, and the output of a command. */
+/** Matches references to the environment variables that Tutti sets, and command substitution. */
 const EXPANSION = /\$(?:\{?(?:PORT|HOST|TUTTI_)\w*\}?|\()/
 
-/** `find` takes a `;` after these. */
+/** The options of `find` that are terminated by a `;` argument. */
 const TAKES_SEMICOLON = /^-(?:exec|ok)(?:dir)?$/
 /**
- * Java's frameworks, such as Spring, fill in `${PORT}` by themselves, in any argument. A command that begins with a flag
- * belongs to the image's own program, which may be one of those.
+ * Matches commands that may expand `${PORT}` themselves, as Java frameworks such as Spring do. A command that begins
+ * with a flag is passed to the image's entrypoint, which may be such a program.
  */
-const FILLS_IN = /^-|(?:^|\/)java$/
+const SELF_EXPANDING = /^-|(?:^|\/)java$/
 
-/** The first word, outside of quotes, that means something to a shell and nothing to a program. */
+/** Returns the first unquoted token that only a shell would interpret, or null if there is none. */
 export const findShellSyntax = (text: string): string | null => {
   const words = text.replace(QUOTED, 'x').trim().split(/\s+/)
-  const fillsIn = FILLS_IN.test(words[0] ?? '')
+  const isSelfExpanding = SELF_EXPANDING.test(words[0] ?? '')
   const isFind = words.some(word => TAKES_SEMICOLON.test(word))
   for (const [at, word] of words.entries()) {
     const isEnd = word.endsWith(';') && at < words.length - 1 && !(isFind && word === ';')
     if (OPERATOR.test(word) || isEnd) return word
     const expansion = EXPANSION.exec(word)?.[0]
-    if (expansion !== undefined && !(fillsIn && expansion.startsWith('${'))) return expansion
+    if (expansion !== undefined && !(isSelfExpanding && expansion.startsWith('${'))) return expansion
   }
   return null
 }

@@ -1,17 +1,20 @@
-/** Host names and paths of sites, as the model has them. Pure. */
+/** Normalises the hostnames and paths of sites (HTTP ingress routes). Pure. */
 import { domainToASCII } from 'node:url'
 
 const HOST = /^(?:\*\.)?[^\s/:*]+$/
 
-/** In lower case, and names in other alphabets as DNS has them. Null: it is no host name. */
+/** Returns the hostname in lower case and Punycode, or null if the string is not a hostname. */
 export const siteHost = (text: string): string | null => {
   const plain = text.trim().replace(/\.$/, '')
   if (!HOST.test(plain)) return null
-  const isWild = plain.startsWith('*.')
-  const ascii = domainToASCII(isWild ? plain.slice(2) : plain)
-  return ascii === '' ? null : `${isWild ? '*.' : ''}${ascii}`
+  const isWildcard = plain.startsWith('*.')
+  const ascii = domainToASCII(isWildcard ? plain.slice(2) : plain)
+  return ascii === '' ? null : `${isWildcard ? '*.' : ''}${ascii}`
 }
 
-/** Below `/api/` is below `/api`, and everything is below `/`: undefined. */
+/**
+ * Strips trailing slashes from a path prefix: `/api/` becomes `/api`, and `/`, which matches everything, becomes
+ * undefined.
+ */
 export const sitePath = (path: string | undefined, isExact: boolean): string | undefined =>
   path === undefined || isExact ? path : path.replace(/(?<!\/)\/+$/, '') || undefined

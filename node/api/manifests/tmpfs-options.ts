@@ -4,13 +4,16 @@ import type { DocumentReader } from './document-reader.ts'
 
 const MODE_DEFAULT = /^mode=0?1777$/
 
-/** The `options` of a directory in memory. `mode=1777` is the default, and options such as `size` and `ro` have fields of their own. */
+/**
+ * Selects the `options` to store for a tmpfs mount. `mode=1777` is the default, and options such as `size` and `ro`
+ * have their own fields.
+ */
 export const tmpfsOptionsOf = (all: readonly string[]): { readonly options?: readonly string[] } => {
   const options = [...new Set(all)].filter(option => isTmpfsOption(option) && !MODE_DEFAULT.test(option))
   return options.length === 0 ? {} : { options }
 }
 
-/** Whether the option is implemented, or asks for what a directory in memory has by default. */
+/** Whether the option is implemented, or only requests a tmpfs default. */
 export const isKnownTmpfsOption = (option: string): boolean =>
   isTmpfsOption(option) || /^(?:|rw|ro|exec|suid|dev|size=.*)$/.test(option)
 
@@ -23,7 +26,7 @@ type TmpfsOptions = {
   readonly access: { readonly readOnly?: true }
 }
 
-/** `rw,noexec,size=64m`: what follows the path in `--tmpfs`. */
+/** Parses the options after the path in `--tmpfs`, such as `rw,noexec,size=64m`. */
 export const parseTmpfsOptions = (text: string): TmpfsOptions => {
   const all = text.split(',')
   return {
@@ -34,7 +37,7 @@ export const parseTmpfsOptions = (text: string): TmpfsOptions => {
   }
 }
 
-/** From `TmpfsOptions` of the Engine API: `{ Mode: 448, Options: [["noexec"], ["uid", "5"]] }`. */
+/** Reads the Engine API's `TmpfsOptions`, such as `{ Mode: 448, Options: [["noexec"], ["uid", "5"]] }`. */
 export const readTmpfsOptions = (fields: DocumentReader): { readonly options?: readonly string[] } => {
   const mode = fields.number('Mode', 0)
   const listed = fields.value('Options')

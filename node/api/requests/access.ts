@@ -1,4 +1,7 @@
-/** Access control: an operation declares the role and permission that it takes, and a caller has some. */
+/**
+ * Role-based access control (RBAC): each operation declares the role and permission that it requires, and each caller
+ * has a role and permissions.
+ */
 import {
   type Grant,
   inNamespace,
@@ -12,13 +15,13 @@ import { type Caller, ROLE_RANKS } from '../../peers/caller.ts'
 import type { ApiRequest } from './request.ts'
 
 export type Access = {
-  /** The least role that may call it. */
+  /** The lowest role that may call the operation. */
   readonly role: Role
-  /** A permission that it takes beside the role. Admins have all of them. */
+  /** A permission that is required in addition to the role. Admins have all permissions. */
   readonly grant?: Grant
   /**
-   * `namespace`: a caller that is bound to a namespace sees and changes only that. `cluster`: such a caller is refused.
-   * `any`: the answer is only about the caller and the program.
+   * What a caller that is bound to a namespace may do. `namespace`: see and change only its own namespace. `cluster`:
+   * nothing, it is denied. `any`: everything, because the response concerns only the caller and the daemon.
    */
   readonly scope: 'namespace' | 'cluster' | 'any'
 }
@@ -31,9 +34,9 @@ export const checkAccess = ({ caller, method, path }: ApiRequest, access: Access
 export const hasGrant = ({ role, grants }: Caller, grant: Grant): boolean =>
   role === 'admin' || grants.includes(grant)
 
-/** `action` completes "may not …". Throws E_FORBIDDEN. */
+/** `action` completes the error message "the role R may not …". Throws E_FORBIDDEN. */
 export const checkCaller = (caller: Caller, action: string, { role, grant, scope }: Access): void => {
-  const refuse = (why: string, hint: string): never => {
+  const deny = (why: string, hint: string): never => {
     const facts = {
       caller: caller.name,
       role: caller.role,
@@ -48,25 +51,25 @@ export const checkCaller = (caller: Caller, action: string, { role, grant, scope
     })
   }
   if (ROLE_RANKS[caller.role] < ROLE_RANKS[role])
-    refuse(
-      `it takes the role ${role}; ${caller.name} has ${caller.role}`,
+    deny(
+      `it requires the ${role} role; ${caller.name} has ${caller.role}`,
       `on a node: tutti token create --role ${role}`,
     )
   if (grant !== undefined && !hasGrant(caller, grant))
-    refuse(
-      `it takes the permission ${grant}, which no role but admin brings`,
+    deny(
+      `it requires the permission ${grant}, which only admins have by default`,
       `on a node: tutti token create --role ${role} --allow ${grant}`,
     )
   if (scope === 'cluster' && caller.namespace !== null)
-    refuse(
-      `it is about the whole cluster; ${caller.name} is bound to the namespace ${caller.namespace}`,
+    deny(
+      `it is cluster-wide; ${caller.name} is bound to the namespace ${caller.namespace}`,
       `on a node: tutti token create --role ${role}`,
     )
 }
 
 /**
- * The names in a route's parameters with the namespace of a bound caller. Throws E_FORBIDDEN for another namespace, whether
- * or not it exists.
+ * Qualifies the names in a route's parameters with the caller's namespace, if it is bound to one. Throws E_FORBIDDEN
+ * for any other namespace, whether or not that exists.
  */
 export const withinNamespace = (params: Names, { caller }: ApiRequest, state: State): Names =>
   caller.namespace === null
@@ -80,13 +83,19 @@ export const withinNamespace = (params: Names, { caller }: ApiRequest, state: St
 
 type Names = Readonly<Record<string, string>>
 
-/** `ownName` for what may also be the id of a pod. Never for a name to write: an id has no slash, so it would be in the default namespace. */
+/**
+ * Like `ownName`, but also accepts a pod id. Never use it for a name to write: an id has no slash, so it would land in
+ * the default namespace.
+ */
 export const ownTarget = (text: string, caller: Caller, state: State): string => {
   const pod = state.pods.get(text as PodId)
   return pod !== undefined && isOwn(pod.workload, caller) ? text : ownName(text, caller)
 }
 
-/** The name of a workload, slot or object with the namespace of a bound caller. Other callers write it themselves. */
+/**
+ * Qualifies the name of a workload, slot or object with the caller's namespace, if it is bound to one. Other callers
+ * qualify names themselves.
+ */
 export const ownName = (text: string, caller: Caller): string => {
   const { namespace } = caller
   if (namespace === null) return text.startsWith('default/') ? text.slice('default/'.length) : text

@@ -1,16 +1,23 @@
 /**
- * Limits on the structure of request bodies, the same for all APIs and encodings. Handlers run on the thread that also sends heartbeats,
- * and their work grows with the number of values rather than bytes. `cli/docs/limits.md` states the figures. Pure.
+ * Limits on the structure of request bodies, the same for all APIs and encodings. Handlers run on the thread that also
+ * sends heartbeats, and their work grows with the number of values rather than bytes. `cli/docs/limits.md` documents
+ * the limits. Pure.
  */
 import { isMap } from '../manifests/json.ts'
 
-/** Scalars, lists and maps in one body. A large Deployment has some thousands. */
+/** The limit on scalars, lists and maps in one body. A large Deployment has a few thousand. */
 export const BODY_VALUES_MAX = 30_000
-/** Entries of one list or map. */
+/** The limit on the entries of one list or map. */
 const ENTRIES_MAX = 10_000
-/** Maps in one list: containers, ports, rules. Each is validated and translated, and some are compared with all others. */
+/**
+ * The limit on maps in one list, such as containers, ports or rules. Each is validated and translated, and some are
+ * compared pairwise.
+ */
 const LISTED_MAPS_MAX = 2_000
-/** Warnings, errors and managed fields name a value by its path, so a long key is repeated for every value below it. */
+/**
+ * Paths are limited because warnings, errors and managed fields name a value by its path, which repeats a long key for
+ * every nested value.
+ */
 const PATH_LENGTH_MAX = 8_192
 const PATHS_LENGTH_MAX = 16 * 1024 * 1024
 const SHOWN_PATH_LENGTH_MAX = 100
@@ -22,7 +29,10 @@ export const TOO_MANY_VALUES = `the body has more than ${BODY_VALUES_MAX} values
 
 const tooDeep = (depthMax: number): string => `the body nests more than ${depthMax} levels deep`
 
-/** The nesting depth and an upper bound of the number of values, in one pass that allocates nothing. The text need not be valid. */
+/**
+ * Returns the nesting depth and an upper bound on the number of values, in one pass without allocation. The JSON need
+ * not be valid.
+ */
 export const measureJson = (text: string): { readonly depth: number; readonly values: number } => {
   let [level, depth, values] = [0, 0, 1]
   for (let at = 0; at < text.length; at++) {
@@ -41,14 +51,20 @@ export const measureJson = (text: string): { readonly depth: number; readonly va
   return { depth, values }
 }
 
-/** The limit that a JSON text exceeds, as a sentence; null: none. Call it before `JSON.parse`, and `findExcess` after. */
+/**
+ * Returns an error message if the JSON text exceeds a limit, or null. Call it before `JSON.parse`, and `findExcess`
+ * afterwards.
+ */
 export const findJsonExcess = (text: string, depthMax: number): string | null => {
   const { depth, values } = measureJson(text)
   if (depth > depthMax) return tooDeep(depthMax)
   return values > BODY_VALUES_MAX ? TOO_MANY_VALUES : null
 }
 
-/** The limit that a decoded document exceeds, as a sentence; null: none. Stops at the first one, so it also ends on a cycle. */
+/**
+ * Returns an error message if a decoded document exceeds a limit, or null. It stops at the first violation, so it also
+ * terminates on a cycle.
+ */
 export const findExcess = (document: unknown, depthMax: number): string | null => {
   const path: string[] = []
   let [values, pathsLength] = [0, 0]

@@ -1,18 +1,18 @@
-/** Counts the requests that this node answers, and how long they take. */
+/** Request metrics: counts the requests that this node serves, and records a latency histogram. */
 import type { Clock } from '../../async/clock.ts'
 
-/** Upper bounds, in seconds. */
+/** The upper bounds of the histogram buckets, in seconds. */
 export const DURATION_BOUNDS = [0.005, 0.025, 0.1, 0.5, 2.5, 10] as const
 
 export type Durations = {
   readonly count: number
   readonly sum: number
-  /** How many were as fast as each bound, or faster. */
+  /** The cumulative bucket counts: how many requests took at most each bound. */
   readonly within: readonly number[]
 }
 
 export type RequestCounts = {
-  /** By method and status, such as `GET 200`. */
+  /** Request counts by method and status, such as `GET 200`. */
   readonly byResult: ReadonlyMap<string, number>
   readonly durations: Durations
 }
@@ -29,17 +29,17 @@ export const createRequestCounter = (
   let [count, sum] = [0, 0]
   return {
     counts: () => ({ byResult, durations: { count, sum, within } }),
-    // The time of a stream is that to its beginning.
-    counted: answerTo => async request => {
+    // For a stream, the duration is the time until the response begins.
+    counted: handle => async request => {
       const startedMs = clock.monotonicMs()
-      const answer = await answerTo(request)
+      const response = await handle(request)
       const seconds = (clock.monotonicMs() - startedMs) / 1_000
-      const result = `${request.method} ${answer.status}`
+      const result = `${request.method} ${response.status}`
       byResult.set(result, (byResult.get(result) ?? 0) + 1)
       for (const [at, bound] of DURATION_BOUNDS.entries()) if (seconds <= bound) within[at]!++
       count++
       sum += seconds
-      return answer
+      return response
     },
   }
 }

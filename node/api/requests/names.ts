@@ -1,11 +1,14 @@
-/** Finds nodes and workloads by name, and names by node id. */
+/** Looks up nodes and workloads by name, and node names by id. */
 import { type Node, type NodeId, namespaceOf, type State } from '../../../scheduler/index.ts'
 import { notFound } from '../../diagnostics/errors.ts'
 import { nearest } from '../manifests/nearest.ts'
 
 const ID_CHARACTERS_SHOWN = 12
 
-/** By name or id. Of several nodes with the name, the one that is still a member. Throws E_NOT_FOUND with a guess. */
+/**
+ * Finds a node by name or id. If several nodes have the name, prefers the one that is still a member. Throws
+ * E_NOT_FOUND with a suggestion.
+ */
 export const requireNode = (state: State, name: string): Node => {
   const byId = state.nodes.get(name as NodeId)
   if (byId !== undefined) return byId
@@ -22,13 +25,13 @@ export const requireNode = (state: State, name: string): Node => {
   })
 }
 
-/** The end of the id for a node that is not in the state yet. */
+/** Returns the node's name, or the end of its id if the node is not in the state yet. */
 export const nameOfNode = (state: State, id: string): string =>
   state.nodes.get(id as NodeId)?.name ?? id.slice(-ID_CHARACTERS_SHOWN)
 
 const NAMES_LISTED_MAX = 10
 
-/** `ash, birch and 3 more` */
+/** Formats a list of names and truncates a long one, as in `ash, birch and 3 more`. */
 export const listed = (names: readonly string[]): string => {
   const rest = names.length - NAMES_LISTED_MAX
   const shown = names.slice(0, NAMES_LISTED_MAX).join(', ')
@@ -36,11 +39,11 @@ export const listed = (names: readonly string[]): string => {
 }
 
 /**
- * The workload whose name is closest to a mistyped one. Only its namespace is searched, so that others stay hidden.
- * `more`: further candidates.
+ * Returns the workload name closest to a mistyped one. Only the same namespace is searched, so that other namespaces
+ * stay hidden. `more` adds further candidates.
  */
-export const nearestWorkload = (wanted: string, state: State, more: Iterable<string> = []): string | null => {
-  const namespace = namespaceOf(wanted)
+export const nearestWorkload = (input: string, state: State, more: Iterable<string> = []): string | null => {
+  const namespace = namespaceOf(input)
   const names = [...state.workloads.keys()].filter(name => namespaceOf(name) === namespace)
-  return nearest(wanted, [...names, ...more])
+  return nearest(input, [...names, ...more])
 }

@@ -1,26 +1,26 @@
-/** The two kinds of answers to a request: a reply with a body, and one that takes the connection over. */
+/** The two kinds of response: a `Reply` with a body, and a `Takeover`, which hijacks the connection. */
 import type { Duplex } from 'node:stream'
 
 export type Reply = {
   readonly status: number
-  /** Lower-case names. With `keep-alive: timeout=SECONDS`, the idle connection stays open for that time. */
+  /** Header names are lower case. With `keep-alive: timeout=SECONDS`, the idle connection stays open for that time. */
   readonly headers: Readonly<Record<string, string>>
-  /** All at once, or in pieces. The server takes the next piece when the last one is sent. */
+  /** The whole body, or a stream of chunks. The server pulls the next chunk only when the previous one is sent. */
   readonly body: string | Uint8Array | AsyncIterable<string | Uint8Array>
 }
 
 /**
- * A reply after whose head the connection carries another protocol, in both directions. A client that asked for an upgrade
- * gets `status`, usually 101, and the headers `connection` and `upgrade`. Any other client gets 200, and sends its input as
- * the body of the request.
+ * A hijacked connection: after the response head it carries another protocol, in both directions. A client that
+ * requested an upgrade gets `status`, usually 101, and the headers `connection` and `upgrade`. Any other client gets
+ * 200, and sends its input as the request body.
  */
 export type Takeover = {
   readonly status: number
-  /** Lower-case names. */
+  /** Header names are lower case. */
   readonly headers: Readonly<Record<string, string>>
   /**
-   * Called when the head is sent. The connection closes when the promise settles. The request's signal aborts when the
-   * client has gone. A client may end its side first and still read.
+   * Called after the head is sent. The connection closes when the promise settles. The request's signal aborts when the
+   * client disconnects. A client may half-close and still read.
    */
   connect(connection: Duplex): Promise<void>
 }
@@ -33,10 +33,10 @@ export const json = (value: unknown, status = 200): Reply => ({
   body: `${JSON.stringify(value)}\n`,
 })
 
-/** 204: done, and there is nothing to say. */
+/** A reply without a body. Defaults to 204 No Content. */
 export const empty = (status = 204): Reply => ({ status, headers: {}, body: '' })
 
-/** A stream of values, one JSON text a line. */
+/** Streams the values as newline-delimited JSON. */
 export const jsonLines = (values: AsyncIterable<unknown>): Reply => ({
   status: 200,
   headers: { 'content-type': 'application/x-ndjson' },
@@ -47,6 +47,6 @@ async function* linesOf(values: AsyncIterable<unknown>): AsyncGenerator<string> 
   for await (const value of values) yield `${JSON.stringify(value)}\n`
 }
 
-/** Whether it may stay open for long. */
+/** Whether the response is streamed or hijacked, and so may be long-lived. */
 export const isStream = (reply: Reply | Takeover): boolean =>
   isTakeover(reply) || !(typeof reply.body === 'string' || reply.body instanceof Uint8Array)

@@ -1,4 +1,7 @@
-/** A request as routes get it, from a client or another node. Its caller is authenticated, and everything else is unchecked. */
+/**
+ * The request that routes receive, from a client or another node. Its caller is authenticated, but nothing else is
+ * validated.
+ */
 import type { Author } from '../../../scheduler/index.ts'
 import { invalid, invalidField } from '../../diagnostics/errors.ts'
 import type { Caller } from '../../peers/caller.ts'
@@ -7,7 +10,7 @@ import { isMap } from '../manifests/json.ts'
 
 export type { Caller }
 
-/** The caller as the audit trail names it: `token/b7k` from `192.0.2.1 as jane`. */
+/** Describes the caller for the audit trail, such as `token/b7k` from `192.0.2.1 as jane`. */
 export const authorOf = ({ name, from, via, impersonation }: Caller): Author => {
   const parts = [from, impersonation && `as ${name}`, via && `via ${via}`].filter(part => part)
   return { who: impersonation?.by ?? name, from: parts.length === 0 ? null : parts.join(' ') }
@@ -15,31 +18,40 @@ export const authorOf = ({ name, from, via, impersonation }: Caller): Author => 
 
 export type ApiRequest = {
   readonly method: string
-  /** Without the query, still percent-encoded. */
+  /** The path without the query string, still percent-encoded. */
   readonly path: string
-  /** The last value of each parameter. */
+  /** The last value of each query parameter. */
   readonly query: Readonly<Record<string, string>>
-  /** Every value of each parameter, in order. */
+  /** All values of each query parameter, in order. */
   readonly parameters: Readonly<Record<string, readonly string[]>>
-  /** Lower-case names. Without `authorization`, `proxy-authorization` and `cookie`, which hold credentials. */
+  /**
+   * Header names are lower case. `authorization`, `proxy-authorization` and `cookie` are removed, because they hold
+   * credentials.
+   */
   readonly headers: Readonly<Record<string, string>>
   readonly caller: Caller
-  /** The same on each retry of one logical write. */
+  /** The idempotency key: the same on each retry of one logical write. */
   readonly requestId: string
-  /** True: another node forwarded it. It is not forwarded again. */
+  /** True if another node forwarded the request. It is then not forwarded again. */
   readonly isForwarded: boolean
-  /** Aborts when the client has gone. All work for the request must end then. */
+  /** Aborts when the client disconnects. All work for the request must then stop. */
   readonly signal: AbortSignal
-  /** The parsed JSON, undefined when there is none. Read on the first call. Throws E_TOO_LARGE, E_INVALID, E_REQUEST_TIMEOUT. */
+  /**
+   * Returns the parsed JSON, or undefined for an empty body. The first call reads it. Throws E_TOO_LARGE, E_INVALID or
+   * E_REQUEST_TIMEOUT.
+   */
   body(): Promise<unknown>
   /**
-   * The body as it was sent, of any size. A slow reader slows the client. Read it once, and instead of `body`. Throws
-   * E_INVALID when the client goes away, E_REQUEST_TIMEOUT when it stops sending.
+   * Streams the raw body, of any size, with backpressure. Call it once, and instead of `body`. Throws E_INVALID if the
+   * client disconnects, and E_REQUEST_TIMEOUT if it stalls.
    */
   bytes(): AsyncIterable<Uint8Array>
 }
 
-/** `1`, `true` and an empty value are true; absent, `0` and `false` are false. Throws E_INVALID for others. */
+/**
+ * Reads a boolean query parameter. `1`, `true` and an empty value are true; absent, `0` and `false` are false. Throws
+ * E_INVALID otherwise.
+ */
 export const queryFlag = (request: ApiRequest, name: string): boolean => {
   const text = request.query[name]
   if (text === undefined || text === '0' || text === 'false') return false
@@ -47,7 +59,7 @@ export const queryFlag = (request: ApiRequest, name: string): boolean => {
   throw invalidField(name, `${name} must be 1 or 0, got "${text}"`)
 }
 
-/** A whole number of the query within limits, null when absent. Throws E_INVALID. */
+/** Reads an integer query parameter within the limits. Null if it is absent. Throws E_INVALID. */
 export const queryInteger = (
   request: ApiRequest,
   name: string,
@@ -57,19 +69,18 @@ export const queryInteger = (
   if (text === undefined) return null
   const value = /^\d{1,15}$/.test(text) ? Number(text) : Number.NaN
   if (value >= limits.min && value <= limits.max) return value
-  throw invalidField(
-    name,
-    `${name} must be a whole number from ${limits.min} to ${limits.max}, got "${text}"`,
-  )
+  throw invalidField(name, `${name} must be an integer from ${limits.min} to ${limits.max}, got "${text}"`)
 }
 
 const TIMEOUT_MS_MAX = 120_000
 
-/** `?timeout=`: how many milliseconds a read or write may wait for the leader. Throws E_INVALID. */
-export const queryTimeout = (request: ApiRequest, otherwiseMs: number): number =>
-  queryInteger(request, 'timeout', { min: 1, max: TIMEOUT_MS_MAX }) ?? otherwiseMs
+/** Reads `?timeout=`: how many milliseconds a read or write may wait for the leader. Throws E_INVALID. */
+export const queryTimeout = (request: ApiRequest, defaultMs: number): number =>
+  queryInteger(request, 'timeout', { min: 1, max: TIMEOUT_MS_MAX }) ?? defaultMs
 
-/** The body as a map with these fields only. No body is an empty one. Throws E_INVALID. */
+/**
+ * Reads the body as a JSON object that has only `known` fields. A missing body is treated as `{}`. Throws E_INVALID.
+ */
 export const readFields = async (request: ApiRequest, known: readonly string[]): Promise<DocumentReader> => {
   const body = (await request.body()) ?? {}
   if (!isMap(body)) throw invalid('the body must be a JSON object')
@@ -77,11 +88,11 @@ export const readFields = async (request: ApiRequest, known: readonly string[]):
   if (unknown === undefined) return new DocumentReader(body)
   throw invalid({
     message: `unknown field "${unknown}"`,
-    why: known.length === 0 ? 'this request takes no fields' : `it takes ${known.join(', ')}`,
+    why: known.length === 0 ? 'this request accepts no fields' : `it accepts ${known.join(', ')}`,
     facts: { field: unknown },
   })
 }
 
-/** An object whose values are all texts, such as labels. */
+/** Whether the value is an object of strings, such as labels. */
 export const isStringMap = (value: unknown): value is Readonly<Record<string, string>> =>
   isMap(value) && Object.values(value).every(text => typeof text === 'string')

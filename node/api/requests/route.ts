@@ -1,4 +1,4 @@
-/** Where a request goes: a method and a path, what they take, and the function that answers. */
+/** A route: a method and a path, the access that they require, and the handler. */
 import type { Access } from './access.ts'
 import type { Reply, Takeover } from './reply.ts'
 import type { ApiRequest } from './request.ts'
@@ -13,15 +13,22 @@ export type Handler = (request: ApiRequest, params: Params) => Answer | Promise<
 export type Method = 'GET' | 'HEAD' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
 
 export type Route = {
-  /** HEAD is needed only where its headers differ from those of GET. Otherwise GET answers it, without a body. */
+  /**
+   * A HEAD route is needed only if its headers differ from those of GET. Otherwise the GET route serves HEAD, without a
+   * body.
+   */
   readonly method: Method
-  /** As find-my-way writes it: `/tutti/v1/workloads/:name`. A `*` at the end takes the rest of the path, slashes included. */
+  /**
+   * A find-my-way pattern, such as `/tutti/v1/workloads/:name`. A trailing `*` matches the rest of the path, including
+   * slashes.
+   */
   readonly path: string
-  /** Checked before the body is read. */
+  /** The required access, which is checked before the body is read. */
   readonly access: Access
   /**
-   * A write that first runs on the state of this node, without asking the leader for the newest one. Its commands need locks: the log refuses
-   * what was computed from an old row. When the client would be refused, the handler runs again on the newest state.
+   * Marks a write that first runs on this node's local state, without a linearizable read. Its commands must use
+   * optimistic locks, so that the log rejects anything computed from a stale row. If the request would be rejected, the
+   * handler runs again on the latest state.
    */
   readonly isOptimistic?: true
   readonly handler: Handler
@@ -34,8 +41,8 @@ export const route = (method: Method, path: string, access: Access, handler: Han
   handler,
 })
 
-/** Where dialects put their routes. Two routes for one method and path are a bug and throw. */
+/** The table in which a dialect registers its routes. Adding two routes for one method and path is a bug and throws. */
 export type RouteTable = { add(route: Route): void }
 
-/** What is known of a request before its caller is authenticated. */
+/** The parts of a request that are known before its caller is authenticated. */
 export type RequestHead = Pick<ApiRequest, 'method' | 'path' | 'query' | 'headers'>

@@ -1,16 +1,16 @@
-/** What a request asked for and has no effect, for the client. Pure. */
+/** Formats warnings for the client, about requested settings that have no effect, as an HTTP header. Pure. */
 
-/** Headers have no other characters, and names of fields may. */
+/** Header values must be printable ASCII, but the field names in a warning may not be. */
 const NOT_PRINTABLE = /[^\x20-\x7e]/g
 
-/** Clients reject responses with long headers: Node.js from 16 KiB on. */
+/** Clients reject responses with large headers; the limit of Node.js is 16 KiB. */
 const HEADER_LENGTH_MAX = 12 * 1024
 const WARNING_LENGTH_MAX = 1_024
 
 const formatWarning = (text: string): string =>
   `299 - ${JSON.stringify(text.slice(0, WARNING_LENGTH_MAX)).replace(NOT_PRINTABLE, '?')}`
 
-/** As HTTP has it. Some clients print each of them. */
+/** Builds the HTTP `Warning` header. Some clients, such as kubectl, print each warning. */
 export const warningHeader = (warnings: readonly string[]): { readonly warning?: string } => {
   const distinct = new Set(warnings)
   const values: string[] = []

@@ -1,6 +1,6 @@
 /**
- * Pages can't send `authorization` with a WebSocket. As Kubernetes has it, the token is then one of the protocols that they offer, in
- * base64url.
+ * Bearer tokens for WebSockets. Browsers cannot set `authorization` on a WebSocket, so they offer the token as a
+ * base64url subprotocol, as in Kubernetes.
  */
 import type { IncomingHttpHeaders } from 'node:http'
 
@@ -8,7 +8,7 @@ const PREFIX = 'base64url.bearer.authorization.k8s.io.'
 
 const protocolsOf = (text: string): readonly string[] => text.split(',').map(name => name.trim())
 
-/** As the header `authorization` would have it. Undefined: there is none. */
+/** Returns the token in the form of an `authorization` header, or undefined if there is none. */
 export const webSocketBearer = (headers: IncomingHttpHeaders): string | undefined => {
   if (headers.upgrade?.toLowerCase() !== 'websocket') return undefined
   const given = protocolsOf(headers['sec-websocket-protocol'] ?? '').find(name => name.startsWith(PREFIX))
@@ -17,7 +17,7 @@ export const webSocketBearer = (headers: IncomingHttpHeaders): string | undefine
     : `Bearer ${Buffer.from(given.slice(PREFIX.length), 'base64url').toString()}`
 }
 
-/** For the routes, which never see credentials. */
+/** Removes the token from the list of subprotocols, because routes must never see credentials. */
 export const withoutWebSocketBearer = (protocols: string): string =>
   protocolsOf(protocols)
     .filter(name => !name.startsWith(PREFIX))

@@ -29,7 +29,7 @@ export class DeferredConnection extends Duplex {
     this.#connection?.resume()
   }
 
-  /** The header and the payload of a frame leave in one write. */
+  /** Sends a frame's header and payload in one write. */
   override _writev(chunks: { chunk: Uint8Array }[], done: () => void): void {
     if (this.#connection === null) done()
     else send(this.#connection, Buffer.concat(chunks.map(({ chunk }) => chunk))).then(done, done)

@@ -13,11 +13,14 @@ export const wantsWebSocket = ({ headers }: Pick<ApiRequest, 'headers'>): boolea
 
 export type Handshake<Protocol extends string> = {
   readonly protocol: Protocol
-  /** The reply with the status 101. The connection closes when `serve` settles. */
+  /** Returns the 101 reply. The connection closes when `serve` settles. */
   accept(serve: (socket: WebSocket, connection: Duplex) => Promise<void>): Takeover
 }
 
-/** Selects the client's first known subprotocol. A client that offers none gets `''`, if that is known. Throws E_INVALID. */
+/**
+ * Selects the first offered subprotocol that is in `known`. A client that offers none gets `''`, if `known` has it.
+ * Throws E_INVALID.
+ */
 export const handshake = async <Protocol extends string>(
   { headers }: Pick<ApiRequest, 'headers'>,
   known: readonly Protocol[],

@@ -7,9 +7,9 @@ export type Message = { readonly bytes: Buffer; readonly isText: boolean }
 export type WebSocket = {
   /** Ends when the client closes the socket, disconnects or violates the protocol. */
   readonly messages: AsyncIterable<Message>
-  /** Sends one message. Resolves when the client can take more, or is gone. */
+  /** Sends one message. Resolves when the client can accept more, or has disconnected. */
   send(bytes: Uint8Array, type: 'text' | 'binary'): Promise<void>
-  /** Nothing is sent after this. */
+  /** Starts the closing handshake. Nothing is sent afterwards. */
   close(): void
 }
 
@@ -38,7 +38,10 @@ export const wrapEndpoint = (endpoint: Endpoint): WebSocket => {
   }
 }
 
-/** Splits a payload for a session, whose frames may travel to another node and must stay small. */
+/**
+ * Splits a payload into chunks for an exec or attach session, whose frames may be relayed to another node and must stay
+ * small.
+ */
 export function* splitPayload(bytes: Buffer): Generator<Buffer> {
   for (let at = 0; at < bytes.length; at += CHUNK_BYTES_MAX) yield bytes.subarray(at, at + CHUNK_BYTES_MAX)
 }

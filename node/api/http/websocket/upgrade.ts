@@ -1,4 +1,4 @@
-/** Runs the handshake of `ws` on a stream. This file is loaded with the first WebSocket. */
+/** Runs the handshake of `ws` on a stream. This file is loaded lazily, on the first WebSocket. */
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { type WebSocket as Endpoint, WebSocketServer } from 'ws'
@@ -10,14 +10,14 @@ const SERVER_OPTIONS = {
   clientTracking: false,
   // A message is buffered whole. A larger one closes the socket with 1009.
   maxPayload: 32 * 1024 * 1024,
-  // kubectl pings every 5 s, also while a pager keeps it from reading. This allows for half a day.
+  // kubectl pings every 5 s, even while a pager keeps it from reading the pongs. This limit covers half a day.
   maxPendingAutoPongs: 10_000,
   skipUTF8Validation: true,
 }
 
 type Upgraded = { readonly endpoint: Endpoint; readonly acceptKey: string }
 
-/** Null: the key is missing or malformed. */
+/** Resolves with null if the key is missing or malformed. */
 export const upgrade = (stream: Duplex, version: string, key: string | undefined): Promise<Upgraded | null> =>
   new Promise(resolve => {
     const headers = { upgrade: 'websocket', 'sec-websocket-version': version, 'sec-websocket-key': key }
