@@ -144,7 +144,7 @@ story('login proves the server by the token, and keeps both for its owner alone'
   assert.is((await afar(['scale', 'sleeper=1', '-d'])).code, 0)
   const refused = await afar(['token', 'ls'])
   assert.is(refused.code, 5)
-  assert.match(refused.stderr, /takes the role admin; token\/\w+ has operator/)
+  assert.match(refused.stderr, /requires the admin role; token\/\w+ has operator/)
   const other = await afar(['login', `${birch.address}:${PLAIN_PORT}`, '--name', 'other'], {
     TUTTI_TOKEN: token,
     XDG_CONFIG_HOME: join(home, 'other'),

@@ -73,7 +73,7 @@ test('one command, and every node answers with a certificate', async () => {
     assert.match((await visit(address)).text, '<title>Shop 1</title><p>https')
   const doctor = await cluster.tutti(cluster.node(0), ['doctor', '-o', 'json'])
   const checks = JSON.parse(doctor.stdout).items as readonly Diagnosis[]
-  assert.is(checks.find(({ check }) => check === 'sites')?.text, 'all are answered')
+  assert.is(checks.find(({ check }) => check === 'sites')?.text, 'all are served')
   assert.equal(
     checks.filter(({ check, state }) => state === 'failure' && !TIMED_CHECKS.includes(check)),
     [],

@@ -51,7 +51,7 @@ start('the socket of a dead node is replaced, and any other file is kept', async
   writeFileSync(file, 'precious')
   const failure = await failureOf(createApi(optionsFor(directory, 'file', false), world.deps('ash')).start())
   assert.is(failure.code, 'E_CONFLICT')
-  assert.match(failure.message, 'in the way')
+  assert.match(failure.message, 'already exists')
   assert.ok(statSync(file).isFile())
 })
 

@@ -96,11 +96,7 @@ export const parseBody = (bytes: Uint8Array): unknown => {
   try {
     document = parseJson(text)
   } catch (cause) {
-    throw invalid({
-      message: 'the body is not valid JSON',
-      why: (cause as Error).message,
-      cause,
-    })
+    throw invalid({ message: 'the body is not valid JSON', why: (cause as Error).message, cause })
   }
   rejectExcess(findExcess(document, DEPTH_MAX))
   return document

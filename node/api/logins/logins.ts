@@ -9,6 +9,7 @@ import type { Clock } from '../../async/clock.ts'
 import { sessionKeyOf } from '../../ca/session-key.ts'
 import { Failure } from '../../diagnostics/errors.ts'
 import { type Caller, isGrant, isRole } from '../../peers/caller.ts'
+import { requireCluster } from '../requests/names.ts'
 
 /** The lifetime of a login code, long enough for a slow browser to start. */
 export const CODE_MS = 60_000
@@ -75,21 +76,17 @@ export const createLogins = ({ state, clock, randomId }: LoginDeps): Logins => {
       const { role, namespace, grants } = found.caller
       // A browser gets a different name, so that it cannot do what is reserved for the local admin.
       const name = found.caller.name === 'local' ? 'local/browser' : found.caller.name
-      return sign({ name, role, namespace, grants, untilMs: clock.wallMs() + SESSION_MS }, clusterOf(state()))
+      const untilMs = clock.wallMs() + SESSION_MS
+      return sign({ name, role, namespace, grants, untilMs }, requireCluster(state()))
     },
     callerOf(session, address) {
-      const claims = verifySession(session, clusterOf(state()))
+      const claims = verifySession(session, requireCluster(state()))
       if (claims === null || claims.untilMs <= clock.wallMs()) throw expired('it lasts 12 hours')
       checkToken(claims.name, state(), clock.wallMs())
       const { name, role, namespace, grants } = claims
       return { name, role, namespace, grants, via: null, from: address }
     },
   }
-}
-
-const clusterOf = ({ cluster }: State): Cluster => {
-  if (cluster !== null) return cluster
-  throw new Failure('E_CONFLICT', { message: 'this node belongs to no cluster yet', try: 'tutti status' })
 }
 
 const macOf = (payload: string, cluster: Cluster): Buffer =>

@@ -48,13 +48,10 @@ type Process = {
   readonly value: string | null
 }
 
-const readText = (path: string): Promise<string> => readFile(path, 'latin1').catch(() => '')
+const read = (path: string): Promise<string> => readFile(path, 'latin1').catch(() => '')
 
-const readProcess = async (pid: string, variable: string): Promise<Process> => {
-  const [environment, stat] = await Promise.all([
-    readText(`/proc/${pid}/environ`),
-    readText(`/proc/${pid}/stat`),
-  ])
+const readRow = async (pid: string, variable: string): Promise<Process> => {
+  const [environment, stat] = await Promise.all([read(`/proc/${pid}/environ`), read(`/proc/${pid}/stat`)])
   const pair = environment.split('\0').find(text => text.startsWith(`${variable}=`))
   const [, parent = ''] = stat
     .slice(stat.lastIndexOf(')') + 1)
@@ -89,13 +86,13 @@ const inherited = (rows: ReadonlyMap<string, Process>, row: Process): string | n
  * another machine.
  */
 export const readPeerVariable = async (connection: Connection, variable: string): Promise<string | null> => {
-  const tables = await Promise.all(['tcp', 'tcp6'].map(name => readText(`/proc/net/${name}`)))
+  const tables = await Promise.all(['tcp', 'tcp6'].map(name => read(`/proc/net/${name}`)))
   const inode = tables.map(table => findPeerInode(table, connection)).find(each => each !== null)
   if (inode === undefined) return null
   const pids = (await readdir('/proc').catch(() => [])).filter(name => /^\d+$/.test(name))
   const rows = new Map<string, Process>()
   for (let at = 0; at < pids.length; at += BATCH)
-    for (const row of await Promise.all(pids.slice(at, at + BATCH).map(pid => readProcess(pid, variable))))
+    for (const row of await Promise.all(pids.slice(at, at + BATCH).map(pid => readRow(pid, variable))))
       rows.set(row.pid, row)
   for (const row of rows.values()) {
     const value = inherited(rows, row)

@@ -29,10 +29,7 @@ export const chaosOperations = (deps: OperationDeps) => {
     )
     const [pod] = own
     if (pod === undefined)
-      throw notFound({
-        message: `${node.name} runs no such pod`,
-        try: `tutti ps node/${node.name}`,
-      })
+      throw notFound({ message: `${node.name} runs no such pod`, try: `tutti ps node/${node.name}` })
     const killed = { type: 'signal', pod: pod.id, container: null, signal: 'KILL' } as const
     const session = await openSessionFor(deps, call, killed)
     for await (const _ of session.frames);

@@ -116,9 +116,4 @@ export const noLeader = (): Failure =>
   new Failure('E_NO_LEADER', { message: 'the cluster has no leader at the moment', try: 'tutti raft' })
 
 const notVoting = (node: string): Failure =>
-  invalid({
-    message: `${node} cannot lead`,
-    why: 'it is not a voter',
-    try: 'tutti nodes',
-    facts: { node },
-  })
+  invalid({ message: `${node} cannot lead`, why: 'it is not a voter', try: 'tutti nodes', facts: { node } })

@@ -117,10 +117,11 @@ const operationsFor = (deps: OperationDeps, kind: ConfigKind) => {
         .filter(({ spec }) => !isConfigHiddenFrom(caller, spec.name))
         .sort((a, b) => (a.spec.name < b.spec.name ? -1 : 1)),
     ),
-    get: operation(`read ${kind}s`, VIEWER, (call, { name }: Named): ConfigRow => {
-      const state = gateway.state()
-      return requireRow(state, nameFor(call, 'read', name))
-    }),
+    get: operation(
+      `read ${kind}s`,
+      VIEWER,
+      (call, { name }: Named): ConfigRow => requireRow(gateway.state(), nameFor(call, 'read', name)),
+    ),
     put: operation(`change ${kind}s`, writer, async (call, change: ConfigChange): Promise<ConfigWritten> => {
       await readForWrite(deps, call)
       const name = nameFor(call, 'change', change.name)
@@ -140,10 +141,7 @@ const operationsFor = (deps: OperationDeps, kind: ConfigKind) => {
         ...(input.whenUnused ? { whenUnused: true as const } : {}),
       } as const
       const index = await gateway.submit(intent, writeOf(call)).catch(thrown => {
-        throw inUse(
-          thrown,
-          usersOfConfig(gateway.state(), name).map(({ spec }) => spec.name),
-        )
+        throw usersOfConfig(gateway.state(), name).length > 0 ? inUse(thrown) : thrown
       })
       return { index, changed: true, name }
     }),
@@ -160,7 +158,7 @@ const write = async (
   kind: ConfigKind,
 ): Promise<ConfigWritten> => {
   const { gateway, vault } = deps
-  const { name } = change
+  const { name, manifest } = change
   const { requestId, ...how } = writeOf(call)
   for (let attempt = 1; ; attempt++) {
     const state = gateway.state()
@@ -201,7 +199,7 @@ const write = async (
       row,
       values: new Map([...unsent, ...incoming]),
       keepsValues: unsent.length > 0,
-      allowsPlaceholder: change.manifest?.dialect === 'kubernetes',
+      allowsPlaceholder: manifest?.dialect === 'kubernetes',
     })
     const labels = change.labels ?? row?.spec.labels ?? {}
     const spec: NamedConfig = {
@@ -217,13 +215,7 @@ const write = async (
       // Older nodes neither know this field nor update mounted files in place.
       const inPlace = protocolLevel(gateway.state()) >= 5 ? ({ updatesInPlace: true } as const) : {}
       const index = await gateway.submit(
-        {
-          type: 'object/Put',
-          spec,
-          checkIndex,
-          ...inPlace,
-          ...(change.manifest ? { manifest: change.manifest } : {}),
-        },
+        { type: 'object/Put', spec, checkIndex, ...inPlace, ...(manifest && { manifest }) },
         // Each attempt needs its own request id.
         { ...how, requestId: attempt === 1 ? requestId : `${requestId}.${attempt}` },
       )
@@ -312,8 +304,8 @@ const unknownConfig = (state: State, name: string, kind: ConfigKind, other: Conf
   })
 }
 
-const inUse = (thrown: unknown, users: readonly string[]): unknown => {
-  if (!hasCode(thrown, 'E_CONFLICT') || users.length === 0) return thrown
+const inUse = (thrown: unknown): unknown => {
+  if (!hasCode(thrown, 'E_CONFLICT')) return thrown
   return conflict({
     message: thrown.message,
     why: 'their containers could not start without it',

@@ -16,7 +16,7 @@ import {
   weakenedBy,
 } from '../../../scheduler/index.ts'
 import { checkCaller, hasGrant } from '../requests/access.ts'
-import { type Call, OPERATOR } from './operation.ts'
+import { type Call, CLUSTER_OPERATOR, HOST_ACCESS } from './operation.ts'
 import { checkCertificates, checkClusterConfig, clusterConfigsOf } from './tenancy/cluster-configs.ts'
 import { checkMesosMounts } from './tenancy/mesos-volumes.ts'
 import { checkNeighbours } from './tenancy/neighbours.ts'
@@ -24,7 +24,6 @@ import { checkPrivileges } from './tenancy/privileges.ts'
 
 /** The maximum number of reasons that an error lists. */
 const REASONS_MAX = 3
-const GRANT = 'host-mounts'
 
 /**
  * Whether the template and parameters are unchanged. Parameters become environment variables, so they are as sensitive
@@ -47,19 +46,18 @@ export const checkIsolation = ({ caller }: Call, row: Workload | null, spec: Wor
     url !== row?.spec.autoscale?.query?.url &&
     isLoopback(URL.parse(url)?.hostname ?? '')
   )
-    checkCaller(caller, `query ${url}, which is on the node's loopback`, { ...OPERATOR, grant: GRANT })
+    checkCaller(caller, `query ${url}, which is on the node's loopback`, HOST_ACCESS)
   const reasons = weakenedBy(pod)
   const [volume] = volumesOfOthers(pod)
   const [config] = clusterConfigsOf(name, pod)
   if (reasons.length === 0 && volume === undefined && config === undefined) return
   if (isUnchanged(row, spec)) return
   if (config !== undefined) checkClusterConfig(caller, 'give pods', config)
-  if (volume !== undefined)
-    checkCaller(caller, `mount the volume ${volume}`, { ...OPERATOR, scope: 'cluster' })
+  if (volume !== undefined) checkCaller(caller, `mount the volume ${volume}`, CLUSTER_OPERATOR)
   if (reasons.length === 0) return
   const more = reasons.length > REASONS_MAX ? ` and ${reasons.length - REASONS_MAX} more` : ''
   const what = `${reasons.slice(0, REASONS_MAX).join(', ')}${more}`
-  checkCaller(caller, `run pods that can reach their node (${what})`, { ...OPERATOR, grant: GRANT })
+  checkCaller(caller, `run pods that can reach their node (${what})`, HOST_ACCESS)
 }
 
 /**
@@ -106,7 +104,7 @@ export const withNodeAccess = (
   const mayReach =
     (hasHostCommands(pod) || urls.length > 0) &&
     protocolLevel(state) >= 4 &&
-    ((isAsBefore && hadAccess) || (hasGrant(caller, GRANT) && isAuthor))
+    ((isAsBefore && hadAccess) || (hasGrant(caller, HOST_ACCESS.grant) && isAuthor))
   if (mayReach === mayReachNode) return spec
   return { ...spec, pod: mayReach ? { ...pod, mayReachNode: true } : pod }
 }

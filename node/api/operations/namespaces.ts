@@ -165,10 +165,7 @@ export const namespaceOperations = (deps: OperationDeps, contents: Contents) => 
     remove: operation('remove namespaces', CLUSTER_OPERATOR, async (call, { name, mark }: Removal) => {
       const state = await readForWrite(deps, call)
       if (name === DEFAULT_NAMESPACE)
-        throw invalid({
-          message: `the namespace ${name} cannot be removed`,
-          why: 'each cluster has it',
-        })
+        throw invalid({ message: `the namespace ${name} cannot be removed`, why: 'each cluster has it' })
       if (!state.objects.has(namespaceKey(name)) && isEmpty(state, name))
         throw new Failure('E_NOT_FOUND', `there is no namespace ${name}`, { facts: { namespace: name } })
       if (hasSecrets(state, name))

@@ -52,6 +52,9 @@ export const CLUSTER_VIEWER = { role: 'viewer', scope: 'cluster' } as const sati
 export const CLUSTER_OPERATOR = { role: 'operator', scope: 'cluster' } as const satisfies Access
 export const ADMIN = { role: 'admin', scope: 'cluster' } as const satisfies Access
 
+/** Required for anything that can reach a node's files, devices or network. */
+export const HOST_ACCESS = { ...OPERATOR, grant: 'host-mounts' } as const satisfies Access
+
 export type OperationDeps = ApiDeps & {
   readonly gateway: Gateway
   readonly peers: PeerApi

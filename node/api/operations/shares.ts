@@ -144,14 +144,9 @@ export const shareOperations = (deps: OperationDeps) => {
     const state = await readForWrite(deps, call)
     const share = changed(settingsOf(state, tenant) ?? {}, change)
     if (change.guarantee && !isForced) checkGuarantees(state, tenant, share)
-    const lock = SHARE_KIND.get(state, shareObjectOf(tenant))?.modifiedIndex ?? 0
-    return putStored(deps, call, {
-      kind: SHARE_KIND.name,
-      name: shareObjectOf(tenant),
-      labels: {},
-      lock,
-      share,
-    })
+    const name = shareObjectOf(tenant)
+    const lock = SHARE_KIND.get(state, name)?.modifiedIndex ?? 0
+    return putStored(deps, call, { kind: SHARE_KIND.name, name, labels: {}, lock, share })
   }
 
   const remove = async (call: Call, input: { readonly tenant: string }): Promise<Written> => {

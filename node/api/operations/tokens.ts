@@ -1,9 +1,10 @@
 /**
  * API tokens and join tokens. A token's secret appears only in the result of `create`; the Raft log stores its hash.
  */
-import type { Grant, Role, State } from '../../../scheduler/index.ts'
+import type { Grant, Role } from '../../../scheduler/index.ts'
 import { conflict, type Failure, invalidField } from '../../diagnostics/errors.ts'
 import { createToken } from '../../membership/token.ts'
+import { requireCluster } from '../requests/names.ts'
 import { ADMIN, type OperationDeps, operation, submit } from './operation.ts'
 
 const TTL_MS_MIN = 1_000
@@ -40,7 +41,7 @@ export const tokenOperations = (deps: OperationDeps) => {
       checkToken(input)
       const state = gateway.state()
       const { ttlMs, ...fields } = input
-      const { id, text, ...hashes } = createToken(clusterKeyOf(state))
+      const { id, text, ...hashes } = createToken(requireCluster(state).publicKey)
       const secretHash = input.kind === 'join' ? hashes.joinHash : hashes.secretHash
       const expiresAtMs = clock.wallMs() + ttlMs
       await submit(deps, call, { type: 'token/Create', token: { ...fields, id, secretHash, expiresAtMs } })
@@ -57,11 +58,6 @@ export const tokenOperations = (deps: OperationDeps) => {
       return { index, changed: !wasRevoked }
     }),
   }
-}
-
-const clusterKeyOf = ({ cluster }: State): string => {
-  if (cluster !== null) return cluster.publicKey
-  throw conflict({ message: 'this node belongs to no cluster yet', try: 'tutti status' })
 }
 
 const secretGone = (): Failure =>

@@ -12,7 +12,7 @@ import {
   type Workload,
   type WorkloadSpec,
 } from '../../../scheduler/index.ts'
-import { Failure, hasCode, notFound } from '../../diagnostics/errors.ts'
+import { Failure, hasCode, invalidField, notFound } from '../../diagnostics/errors.ts'
 import type { UntimedCommand } from '../gateway/gateway.ts'
 import { type Json, omitUndefined } from '../manifests/json.ts'
 import {
@@ -258,9 +258,7 @@ export const workloadOperations = (deps: OperationDeps) => {
     }),
     scale: operation('scale workloads', OPERATOR, (call, { name, count }: Scaling) => {
       if (!Number.isSafeInteger(count) || count < 0)
-        throw new Failure('E_INVALID', 'count must be a non-negative integer', {
-          facts: { field: 'count' },
-        })
+        throw invalidField('count', 'count must be a non-negative integer')
       const fullName = qualify(name, call)
       checkChange(gateway.state(), rowOf(fullName), { count })
       return change(call, { type: 'workload/Scale', name: fullName, count })

@@ -1,6 +1,6 @@
-/** Looks up nodes and workloads by name, and node names by id. */
-import { type Node, type NodeId, namespaceOf, type State } from '../../../scheduler/index.ts'
-import { notFound } from '../../diagnostics/errors.ts'
+/** Looks up the cluster, nodes and workloads by name, and node names by id. */
+import { type Cluster, type Node, type NodeId, namespaceOf, type State } from '../../../scheduler/index.ts'
+import { conflict, notFound } from '../../diagnostics/errors.ts'
 import { nearest } from '../manifests/nearest.ts'
 
 const ID_CHARACTERS_SHOWN = 12
@@ -28,6 +28,12 @@ export const requireNode = (state: State, name: string): Node => {
 /** Returns the node's name, or the end of its id if the node is not in the state yet. */
 export const nameOfNode = (state: State, id: string): string =>
   state.nodes.get(id as NodeId)?.name ?? id.slice(-ID_CHARACTERS_SHOWN)
+
+/** Throws E_CONFLICT if this node has not created or joined a cluster yet. */
+export const requireCluster = ({ cluster }: State): Cluster => {
+  if (cluster !== null) return cluster
+  throw conflict({ message: 'this node belongs to no cluster yet', try: 'tutti status' })
+}
 
 const NAMES_LISTED_MAX = 10
 

@@ -64,14 +64,8 @@ test('errors have the form of their API, also for unknown paths and callers', as
   const { local, remote } = await start()
   for (const [door, method, path, status, text] of [
     [local, 'GET', '/echo/none', 404, '/echo/none: E_NOT_FOUND there is no GET /echo/none'],
-    [local, 'PUT', '/echo/json', 405, '/echo/json: E_USAGE /echo/json does not take PUT'],
-    [
-      remote,
-      'GET',
-      '/echo/binary',
-      401,
-      '/echo/binary: E_AUTH this address takes requests with a token only',
-    ],
+    [local, 'PUT', '/echo/json', 405, '/echo/json: E_USAGE /echo/json does not allow PUT'],
+    [remote, 'GET', '/echo/binary', 401, '/echo/binary: E_AUTH this address requires a token'],
   ] as const) {
     const answer = await ask(door, path, { method })
     assert.equal([answer.status, answer.text], [status, text])

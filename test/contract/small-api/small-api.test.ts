@@ -97,17 +97,10 @@ test('its errors have its own form, wherever they come from', async () => {
   for (const [door, method, path, body, status, oops] of [
     [local, 'GET', '/small/apps/none', undefined, 404, 'there is no workload none'],
     [local, 'GET', '/small/none', undefined, 404, 'there is no GET /small/none'],
-    [local, 'DELETE', '/small/apps', undefined, 405, '/small/apps does not take DELETE'],
+    [local, 'DELETE', '/small/apps', undefined, 405, '/small/apps does not allow DELETE'],
     [local, 'PUT', '/small/apps/web/size', '{', 400, 'the body is not valid JSON'],
-    [
-      local,
-      'PUT',
-      '/small/apps/web/size',
-      { size: -1 },
-      400,
-      'count must be a whole number that is not negative',
-    ],
-    [remote, 'GET', '/small/apps', undefined, 401, 'this address takes requests with a token only'],
+    [local, 'PUT', '/small/apps/web/size', { size: -1 }, 400, 'count must be a non-negative integer'],
+    [remote, 'GET', '/small/apps', undefined, 401, 'this address requires a token'],
   ] as const) {
     const answer = await ask(door, path, { method, body })
     assert.equal([answer.status, answer.json()], [status, { oops }], `${method} ${path}`)

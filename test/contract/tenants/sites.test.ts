@@ -73,7 +73,7 @@ test('every API rejects a protective label, and warns of a harmless one', async 
 test('a stored protective label denies its route, and its workload can still be changed', async () => {
   const { world, admin, diagnose } = await start()
   world.apply(spec('web', { labels: PASSWORD }))
-  assert.match(await diagnose(), /a\.org is not answered: .*basicauth/)
+  assert.match(await diagnose(), /a\.org is not served: .*basicauth/)
   const { text } = await admin.must('POST', WORKLOADS, workloadOf('web', {}, { labels: PASSWORD, count: 3 }))
   assert.match(text, 'the site denies requests')
   await admin.must('POST', `${WORKLOADS}/web/scale`, { count: 2 })

@@ -90,7 +90,7 @@ test('a day of attempts from many addresses writes few events, and counts those 
   const all = written.flat()
   assert.ok(all.length <= 30 + 2 * 24 * 60 + 2, `${all.length} notes`)
   assert.ok(written.every(list => list.length <= NOTES_MAX))
-  const leftOut = all.map(({ detail }) => Number(/(\d+) others are left out/.exec(detail)?.[1] ?? 0))
+  const leftOut = all.map(({ detail }) => Number(/(\d+) others omitted/.exec(detail)?.[1] ?? 0))
   const waiting = 24 * 60 * 200 - all.length - leftOut.reduce((sum, count) => sum + count, 0)
   assert.ok(waiting >= 0 && waiting <= 400, `${waiting} are not accounted for yet`)
 })

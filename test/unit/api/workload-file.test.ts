@@ -228,7 +228,7 @@ test('each error has the place, the fault and a suggestion', () => {
     [{ name: 'web', pod: { containers: [] } }, /^pod\.containers: must have a length of at least 1$/],
     [{ name: 'web', pod: { containers: [{}] } }, /^pod\.containers\[0\]\.command: /],
     [web({ mounts: ['data'] }), /^pod\.containers\[0\]\.mounts\[0\]: must be a mount such as/],
-    [web({ mounts: ['./www:/www'] }), /must have the whole path of the host/],
+    [web({ mounts: ['./www:/www'] }), /must have an absolute host path/],
     [
       web({ mounts: [{ path: '/a', volume: 'a', mode: '0444' }] }),
       /mounts\[0\]: has mode, which belongs to a config$/,

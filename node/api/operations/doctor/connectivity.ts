@@ -20,17 +20,13 @@ export const abridge = (items: readonly string[]): string =>
 
 /** Checks all pairs of nodes, not only the pairs that include this node. */
 export const checkReach = (views: readonly NodeConnectivity[]): Diagnosis => {
-  const unreachable = views.flatMap(({ from, sights }) =>
+  const broken = views.flatMap(({ from, sights }) =>
     sights
       .filter(({ tookMs }) => tookMs === null)
       .map(({ node, why }) => `${from} does not reach ${node}${why === null ? '' : ` (${why})`}`),
   )
-  if (unreachable.length > 0)
-    return warning(
-      'reachability',
-      abridge(unreachable),
-      'open port 7701 between those nodes, in both directions',
-    )
+  if (broken.length > 0)
+    return warning('reachability', abridge(broken), 'open port 7701 between those nodes, in both directions')
   const all = views.flatMap(({ from, sights }) => sights.map(sight => ({ from, ...sight })))
   const slowest = all.reduce<(typeof all)[number] | null>(
     (worst, one) => ((one.tookMs ?? 0) > (worst?.tookMs ?? -1) ? one : worst),

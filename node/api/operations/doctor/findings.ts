@@ -38,7 +38,8 @@ export const collectFindings = async (deps: FindingsDeps, view: ViewInput, call:
   const { state, status, missing, self } = view
   const { dataDirectory } = deps.node
   const own = [...state.nodes.values()].find(node => node.id === self.id)
-  const living = [...state.nodes.values()].filter(node => node.state === 'alive')
+  const members = [...state.nodes.values()].filter(node => node.state !== 'left')
+  const living = members.filter(node => node.state === 'alive')
   const others = living.filter(node => node.id !== self.id && node.stopped === undefined)
   const peers = others.filter(node => !missing.has(node.id)).slice(0, PEERS_ASKED_MAX)
   const hosts = [own, ...peers].flatMap(node => node?.address ?? [])
@@ -77,11 +78,11 @@ export const collectFindings = async (deps: FindingsDeps, view: ViewInput, call:
     voters: status.voters.map(id => nameOfNode(state, id)),
     toleratesCount: failureTolerance(view),
     criticalRegion: criticalRegionOf(view),
-    members: [...state.nodes.values()].filter(node => node.state !== 'left').length,
-    dead: [...state.nodes.values()].filter(node => node.state === 'dead').map(node => node.name),
+    members: members.length,
+    dead: members.filter(node => node.state === 'dead').map(node => node.name),
     stopped: living.filter(node => node.stopped !== undefined).map(node => node.name),
     unconnected: others.filter(node => missing.has(node.id)).map(node => node.name),
-    protocols: protocolsOf(state),
+    protocols: members.map(node => ({ node: node.name, protocol: protocolOf(node) })),
     diskFatal: status.fatal,
     lastWriteMs: status.writes?.lastMs ?? null,
     sync,
@@ -108,11 +109,6 @@ export const collectFindings = async (deps: FindingsDeps, view: ViewInput, call:
     views,
   }
 }
-
-const protocolsOf = (state: State): Findings['protocols'] =>
-  [...state.nodes.values()]
-    .filter(node => node.state !== 'left')
-    .map(node => ({ node: node.name, protocol: protocolOf(node) }))
 
 type CallOptions = { readonly clock: Clock; readonly signal: AbortSignal; readonly timeoutMs: number }
 

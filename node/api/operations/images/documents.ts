@@ -2,8 +2,9 @@
  * The cluster-wide view of images: merges what the engines list, and corrects their tags with the image names in the
  * cluster state. Pure.
  */
-import { type NamedImage, familiarName, imageNamed, namedImages } from '../../../images/names.ts'
+
 import type { State } from '../../../../scheduler/index.ts'
+import { familiarName, imageNamed, type NamedImage, namedImages } from '../../../images/names.ts'
 import { clusterIdOf, digestFor, isCopyName } from '../../../runtime/images/name.ts'
 import { visibleLabels } from './own-labels.ts'
 

@@ -1,4 +1,5 @@
 /** Image operations: lists the images of all nodes, and maintains the cluster-wide mapping from names to images. */
+
 import { hashText } from '../../../../scheduler/index.ts'
 import {
   familiarName,
@@ -65,11 +66,7 @@ export const imageOperations = (deps: OperationDeps) => {
       if (named === undefined || (named !== null && idsOfName(named).includes(id))) continue
       if (state.objects.has(key) || added.has(key)) continue
       added.add(key)
-      await submit(deps, call, {
-        type: 'object/Put',
-        spec: tombstoneSpec(image, id),
-        checkIndex: null,
-      })
+      await submit(deps, call, { type: 'object/Put', spec: tombstoneSpec(image, id), checkIndex: null })
     }
     for (const key of unneeded) await submit(deps, call, { type: 'object/Remove', key, checkIndex: null })
   }
@@ -102,11 +99,7 @@ export const imageOperations = (deps: OperationDeps) => {
       await transaction(deps, own, async () => {
         await updateTombstones(own, new Map(images.map(image => [image.name, image])))
         for (const image of images)
-          await submit(deps, own, {
-            type: 'object/Put',
-            spec: specOfName(image),
-            checkIndex: null,
-          })
+          await submit(deps, own, { type: 'object/Put', spec: specOfName(image), checkIndex: null })
       })
     }),
     /** Records a change to an image in an engine, for the audit trail and event streams. */
@@ -121,11 +114,7 @@ export const imageOperations = (deps: OperationDeps) => {
         await updateTombstones(own, new Map(names.map(name => [familiarName(name), null])))
         for (const name of names)
           if (imageNamed(gateway.state(), name) !== null)
-            await submit(deps, own, {
-              type: 'object/Remove',
-              key: keyOfName(name),
-              checkIndex: null,
-            })
+            await submit(deps, own, { type: 'object/Remove', key: keyOfName(name), checkIndex: null })
       })
     }),
   }

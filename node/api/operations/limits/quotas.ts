@@ -12,7 +12,7 @@ import {
   type Workload,
   type WorkloadSpec,
 } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../diagnostics/errors.ts'
+import { Failure, invalidField } from '../../../diagnostics/errors.ts'
 import { parseQuantity } from '../../manifests/kubernetes-quantity.ts'
 import { isOwn } from '../../requests/access.ts'
 import { OPERATOR, type OperationDeps, operation, VIEWER } from '../operation.ts'
@@ -163,9 +163,7 @@ export const quotaOperations = (deps: OperationDeps) => ({
   put: operation('change quotas', OPERATOR, async (call, input: QuotaInput) => {
     for (const [name, text] of Object.entries(input.quota.hard))
       if (parseQuantity(text) === null)
-        throw new Failure('E_INVALID', `"${text}" is not a valid quantity of ${name}`, {
-          facts: { field: name },
-        })
+        throw invalidField(name, `"${text}" is not a valid quantity of ${name}`)
     return putStored(deps, call, { ...input, kind: QUOTA_KIND.name })
   }),
   remove: operation('remove quotas', OPERATOR, (call, { name }: { readonly name: string }) =>

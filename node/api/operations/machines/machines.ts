@@ -52,7 +52,7 @@ export const machineOperations = (deps: OperationDeps) => {
     if (problem !== null)
       throw invalid({
         message: problem,
-        why: 'the cluster autoscaler acts on these settings automatically',
+        why: 'the cluster autoscaler acts on these settings',
         try: TRY,
       })
     const index = await submit(deps, call, { type: 'cluster/SetMachines', settings })
@@ -61,7 +61,7 @@ export const machineOperations = (deps: OperationDeps) => {
 
   return {
     /** Returns null if cluster autoscaling is off. */
-    read: operation('read the status of the cluster autoscaler', CLUSTER_VIEWER, (): MachinesNow | null => {
+    read: operation('read the cluster autoscaler', CLUSTER_VIEWER, (): MachinesNow | null => {
       const state = deps.gateway.state()
       const status = machineStatusOf(state, deps.clock.wallMs())
       return status === null ? null : { machines: state.cluster!.machines!, status, state }

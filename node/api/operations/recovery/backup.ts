@@ -3,9 +3,10 @@ import { digestSteps, type State, snapshotOf } from '../../../../scheduler/index
 import { runInSlices } from '../../../actor/steps.ts'
 import type { Clock } from '../../../async/clock.ts'
 import type { ConsensusStatus } from '../../../consensus/consensus.ts'
-import { conflict, Failure } from '../../../diagnostics/errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import { encodeSteps } from '../../../encoding/codec.ts'
 import type { LocalNode } from '../../deps.ts'
+import { requireCluster } from '../../requests/names.ts'
 
 export type BackupHead = {
   readonly type: 'head'
@@ -48,9 +49,8 @@ export const createBackup = (
   node: LocalNode,
   clock: Clock,
 ): AsyncIterable<BackupLine> => {
-  const { cluster, index, term } = state
-  if (cluster === null)
-    throw conflict({ message: 'this node belongs to no cluster yet', try: 'tutti status' })
+  const { index, term } = state
+  const cluster = requireCluster(state)
   const head = {
     type: 'head' as const,
     clusterId: cluster.id,

@@ -3,7 +3,7 @@
  * most advanced log.
  */
 import { compareText } from '../../../../scheduler/index.ts'
-import { conflict, Failure, messageOf } from '../../../diagnostics/errors.ts'
+import { conflict, messageOf } from '../../../diagnostics/errors.ts'
 import { ownRequest, replyText } from '../../../peers/forwarding.ts'
 import type { Peer } from '../../../peers/peer.ts'
 import type { Call, OperationDeps } from '../operation.ts'
@@ -60,7 +60,7 @@ const fetchStatus = async (
     const [answer] = (JSON.parse(await replyText(reply)) as { readonly items: readonly RaftView[] }).items
     return { name: node.name, answer: answer ?? 'it returned no status' }
   } catch (thrown) {
-    return { name: node.name, answer: thrown instanceof Failure ? thrown.message : messageOf(thrown) }
+    return { name: node.name, answer: messageOf(thrown) }
   } finally {
     cancel()
   }

@@ -3,7 +3,7 @@
  * calendar.
  */
 import { isSame, type Schedule, type WorkloadSpec } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../diagnostics/errors.ts'
+import { invalidField } from '../../../diagnostics/errors.ts'
 import { validateTime } from '../../../schedules/calendar.ts'
 import { isTimeZone, timeZones } from '../../../schedules/time-zones.ts'
 import { nearest } from '../../manifests/nearest.ts'
@@ -15,7 +15,7 @@ export const checkScheduleTimes = async (
 ): Promise<void> => {
   if (schedule === undefined || isSame(before?.schedule, schedule)) return
   const problem = validateZone(schedule) ?? (await validateExpression(schedule))
-  if (problem !== null) throw new Failure('E_INVALID', problem, { facts: { field: 'schedule' } })
+  if (problem !== null) throw invalidField('schedule', problem)
 }
 
 const validateExpression = async (schedule: Schedule): Promise<string | null> => {

@@ -1,6 +1,6 @@
 /** Validates the addresses outside the cluster to which a service may route. */
-import { BlockList, isIPv4 } from 'node:net'
-import type { ClusterNetwork } from '../../../../scheduler/index.ts'
+import { isIPv4 } from 'node:net'
+import { type ClusterNetwork, isInRange } from '../../../../scheduler/index.ts'
 import { invalidField } from '../../../diagnostics/errors.ts'
 
 type Address = { readonly address: string; readonly port: number }
@@ -13,18 +13,9 @@ export const parseExternalAddress = (text: string, network: ClusterNetwork | und
     throw invalidField('to', `to must be ADDRESS:PORT such as 10.0.0.5:5432, got "${text.slice(0, 100)}"`)
   if (!isIPv4(address))
     throw invalidField('to', `${address.slice(0, 100)} is not an IPv4 address; for a hostname, use --alias`)
-  if (isIn(address, ['127.0.0.0/8']))
+  if (isInRange(address, '127.0.0.0/8'))
     throw invalidField('to', `${address} is a loopback address, so a service cannot route to it`)
-  if (network !== undefined && isIn(address, [network.pods, network.services]))
+  if (network !== undefined && [network.pods, network.services].some(range => isInRange(address, range)))
     throw invalidField('to', `${address} is in a range of the cluster's own network`)
   return { address, port: number }
-}
-
-const isIn = (address: string, ranges: readonly string[]): boolean => {
-  const list = new BlockList()
-  for (const range of ranges) {
-    const [first = '', length = ''] = range.split('/')
-    list.addSubnet(first, Number(length))
-  }
-  return list.check(address)
 }

@@ -84,7 +84,7 @@ export const serviceOperations = (deps: OperationDeps) => {
       type: 'object/Put',
       spec,
       checkIndex,
-      ...(manifest ? { manifest } : {}),
+      ...(manifest && { manifest }),
     })
     return { index, changed: (gateway.state().objects.get(keyOf(name))?.modifiedIndex ?? index) >= index }
   }

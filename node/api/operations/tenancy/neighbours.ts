@@ -22,9 +22,7 @@ import { isOfOtherNamespace } from '../../../runtime/images/name.ts'
 import { checkCaller, hasGrant } from '../../requests/access.ts'
 import type { Caller } from '../../requests/request.ts'
 import { PRIORITY_CLASS_KIND } from '../limits/documents.ts'
-import { CLUSTER_OPERATOR, OPERATOR } from '../operation.ts'
-
-const HOST_MOUNTS = { ...OPERATOR, grant: 'host-mounts' } as const
+import { CLUSTER_OPERATOR, HOST_ACCESS } from '../operation.ts'
 
 /** `row` is the stored workload. Throws E_FORBIDDEN. */
 export const checkNeighbours = (
@@ -43,7 +41,7 @@ export const checkNeighbours = (
     if (repelsOthers(affinity, caller.namespace))
       checkCaller(caller, 'keep the pods of other namespaces away by anti-affinity', CLUSTER_OPERATOR)
   for (const address of added(hostAddressesOf(spec), before && hostAddressesOf(before)))
-    if (isForeignAddress(address, state)) checkCaller(caller, `publish a port on ${address}`, HOST_MOUNTS)
+    if (isForeignAddress(address, state)) checkCaller(caller, `publish a port on ${address}`, HOST_ACCESS)
   checkSitePorts(caller, state, added(tcpPortsOf(spec), before && tcpPortsOf(before)))
 }
 

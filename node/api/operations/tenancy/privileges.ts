@@ -19,7 +19,7 @@ import {
 } from '../../../../scheduler/index.ts'
 import { checkCaller } from '../../requests/access.ts'
 import type { Caller } from '../../requests/request.ts'
-import { CLUSTER_OPERATOR, OPERATOR } from '../operation.ts'
+import { CLUSTER_OPERATOR, HOST_ACCESS } from '../operation.ts'
 import { clusterConfigsOf } from './cluster-configs.ts'
 import { configReferencesOf } from './config-references.ts'
 
@@ -36,10 +36,7 @@ export const checkPrivileges = (caller: Caller, { action, workload, pod }: Subje
   if (foreign !== undefined) checkCaller(caller, `${action}, whose pods read ${foreign}`, CLUSTER_OPERATOR)
   const [reason] = pod.mayReachNode && hasHostCommands(pod) ? ['a command of the host'] : weakenedBy(pod)
   if (reason !== undefined)
-    checkCaller(caller, `${action}, whose pods can reach their node (${reason})`, {
-      ...OPERATOR,
-      grant: 'host-mounts',
-    })
+    checkCaller(caller, `${action}, whose pods can reach their node (${reason})`, HOST_ACCESS)
 }
 
 /**

@@ -17,6 +17,7 @@ import { requireNode } from '../../requests/names.ts'
 import {
   type Call,
   CLUSTER_OPERATOR,
+  HOST_ACCESS,
   OPERATOR,
   type OperationDeps,
   operation,
@@ -174,10 +175,7 @@ export const volumeOperations = (deps: OperationDeps) => {
     const node = on === null ? null : requireNode(state, on)
     // Any mount other than a tmpfs can reach the node's directories and devices, or file systems of other machines.
     if (options !== undefined && !isOnlyMemory(options))
-      checkCaller(call.caller, `create volumes that mount ${options.device}`, {
-        ...OPERATOR,
-        grant: 'host-mounts',
-      })
+      checkCaller(call.caller, `create volumes that mount ${options.device}`, HOST_ACCESS)
     if (isShared && node !== null) throw invalid('a shared volume is on every node: leave the node out')
     const spec: VolumeSpec = {
       type: 'volume',

@@ -58,7 +58,7 @@ const voterDies = async (cluster: LabCluster, voter: Host, other: Host): Promise
   assert.is.not(nodes.find(({ name }) => name === voter.name)?.state, 'dead', 'nobody may decide that')
   const advice = await other.tutti(['doctor'])
   assert.is(advice.code, 1)
-  assert.match(advice.stdout, /the only voter, h\d, does not answer: writes wait/)
+  assert.match(advice.stdout, /the only voter, h\d, is unreachable: writes are blocked/)
   assert.match(advice.stdout, /if they are lost permanently: \S+ recover --dry-run/)
 }
 

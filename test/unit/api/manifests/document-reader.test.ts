@@ -22,12 +22,12 @@ test('fields are read by type, and absent ones have their default', () => {
 test('an error names the place, the type and the value', () => {
   const cases: readonly [() => unknown, string][] = [
     [() => reader.text('none'), 'none is missing'],
-    [() => reader.text('count'), 'count must be text, got 2'],
+    [() => reader.text('count'), 'count must be a string, got 2'],
     [() => reader.number('name'), 'name must be a number, got "web"'],
     [() => reader.flag('name'), 'name must be true or false, got "web"'],
     [() => reader.maps('labels'), 'labels must be a list, got a map'],
-    [() => reader.textMap('labels'), 'labels.b must be text, got 1'],
-    [() => reader.maps('items')[1]!.texts('args'), 'items[1].args must be a list of texts, got a list'],
+    [() => reader.textMap('labels'), 'labels.b must be a string, got 1'],
+    [() => reader.maps('items')[1]!.texts('args'), 'items[1].args must be a list of strings, got a list'],
     [() => reader.map('items'), 'items must be a map, got a list'],
     [() => new DocumentReader('x'), 'the document must be a map, got "x"'],
   ]

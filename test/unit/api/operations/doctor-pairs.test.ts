@@ -23,7 +23,7 @@ test('when all nodes reach each other, the slowest connection is named', () => {
   const found = checkReach([view('ash', 'birch'), view('birch', 'ash', { tookMs: 80.5 })])
   assert.equal(
     [found.state, found.text],
-    ['ok', 'all 2 ways are open; the slowest is from birch to ash, 80.5 ms there and back'],
+    ['ok', 'all 2 paths are open; the slowest is from birch to ash, with a round trip of 80.5 ms'],
   )
   assert.is(checkReach([{ from: 'ash', mtu: null, sights: [] }]).text, 'no other node to reach')
 })

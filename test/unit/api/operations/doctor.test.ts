@@ -119,7 +119,7 @@ test('the clock check tells nodes that do not answer from a cluster of one', () 
     diagnose({ ...WELL, members, clocks: [] }).find(({ check }) => check === 'clock')?.text
   assert.equal(
     [textOf(1), textOf(3)],
-    ['no other node to compare with', 'not compared: no other node answered in time'],
+    ['no other node to compare with', 'not compared: no other node responded in time'],
   )
 })
 
@@ -138,11 +138,11 @@ test('the doctor names the kind of network of this node, and what it would take 
   const reason = 'Tutti does not run as root'
   assert.is(
     textOf({ own: { pods: 'host-ports', services: 'proxy', reason } }),
-    `pods of this node have only ports of it: ${reason}`,
+    `pods on this node use only host ports: ${reason}`,
   )
   assert.is(
     textOf({ withoutAddresses: ['birch'] }),
-    'pods have addresses of their own; the kernel forwards to services; only ports of the node on birch',
+    'pods have addresses of their own; the kernel forwards to services; only host ports on birch',
   )
 })
 

@@ -116,7 +116,7 @@ test('a quota with a wrong amount is refused', async () => {
     .put.run(call(), { name: 'small', labels: {}, lock: null, quota })
     .then(
       () => assert.unreachable('it has no meaning'),
-      thrown => assert.match(String(thrown), /"much" is no amount of cpu/),
+      thrown => assert.match(String(thrown), /"much" is not a valid quantity of cpu/),
     )
   assert.is(world.log.state.objects.size, 0)
 })

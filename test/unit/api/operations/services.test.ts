@@ -62,7 +62,7 @@ test('a name for what is outside the cluster is created and removed', async () =
   const made = await houseWithNetwork()
   const to = ['192.0.2.7:5432', '192.0.2.8:5432']
   const db = await post(made.local, '/services', { name: 'db', to, port: '15432:5432' })
-  assert.match(db.text, 'service db created: it leads to 192.0.2.7:5432, 192.0.2.8:5432')
+  assert.match(db.text, 'service db created: it routes to 192.0.2.7:5432, 192.0.2.8:5432')
   assert.is((await post(made.local, '/services', { name: 'mail', alias: 'smtp.example.com' })).status, 200)
   const [first, second] = await listOf<ServiceView>(made, 'services')
   assert.equal([first?.outside, first?.ports[0]?.port, first?.ports[0]?.nodePort], [to, 5432, 15_432])
@@ -78,12 +78,12 @@ test('what cannot be a service is refused with what to do', async () => {
     (await post(made.local, '/services', { name: 'db', ...input })).error().message
   const to = ['192.0.2.7:80']
   assert.match(await refusalOf({ name: 'web', to }), 'there is a workload web already')
-  assert.match(await refusalOf({}), 'either to addresses or to an alias')
-  assert.match(await refusalOf({ to: ['db.example.com:5432'] }), 'a host name is an alias')
+  assert.match(await refusalOf({}), 'either addresses or an alias')
+  assert.match(await refusalOf({ to: ['db.example.com:5432'] }), 'for a hostname, use --alias')
   assert.match(await refusalOf({ to: ['192.0.2.7'] }), 'must be ADDRESS:PORT')
   assert.match(await refusalOf({ to, port: 'http' }), 'port must be a port')
   // That of this test's own server.
-  assert.match(await refusalOf({ to: [`127.0.0.1:${made.remote.port}`] }), 'another machine for each node')
+  assert.match(await refusalOf({ to: [`127.0.0.1:${made.remote.port}`] }), 'is a loopback address')
   assert.match(await refusalOf({ to: ['10.84.1.1:80'] }), "the cluster's own network")
   const removal = await ask(made.local, '/tutti/v1/services/web', { method: 'DELETE' })
   assert.match(removal.text, 'tutti rm web')
