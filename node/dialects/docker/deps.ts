@@ -1,11 +1,11 @@
-/** What the routes of Docker's API need from the node, and the form of the functions behind them. */
+/** The dependencies of the Docker routes, and the signature of their handlers. */
 import type { DialectDeps } from '../../api/dialect.ts'
 import type { ApiRequest } from '../../api/requests/request.ts'
 import type { Answer } from '../../api/requests/route.ts'
 
 export type DockerDeps = DialectDeps
 
-/** Does something for a request. `Given`: what that is about, such as a container. */
+/** A request handler. `Given` lists its extra arguments, such as a container. */
 export type Act<Given extends readonly unknown[] = [], Result = Answer> = (
   deps: DockerDeps,
   request: ApiRequest,

@@ -1,4 +1,15 @@
-/** Docker's API, so that its unmodified clients show the pods of the whole cluster from any node. */
+/**
+ * The Docker Engine API, including swarm mode. Unmodified Docker clients can connect to any node, and see the whole
+ * cluster as one engine.
+ *
+ * Containers, tasks, networks and volumes are views that are derived from the replicated state, so all nodes agree on
+ * them. `docker create` and `docker service create` translate their body into a workload and store the body too, so
+ * that `inspect` returns what the client sent. A container from `docker create` is called a plain container. Requests
+ * that need a real engine (images, builds, files) are proxied to the engine of the right node.
+ *
+ * From the bottom up: `protocol/` has the wire conventions, `model/` derives containers from pods, and `engine/` calls
+ * the engines. Each other folder serves one group of routes.
+ */
 import type { Dialect } from '../../api/dialect.ts'
 import type { Route, RouteTable } from '../../api/requests/route.ts'
 import { BODIES } from './bodies/names.ts'
@@ -22,13 +33,13 @@ import { serviceRoutes } from './swarm/services/routes.ts'
 import { checkVersion } from './versions.ts'
 import { volumeRoutes } from './volumes/routes.ts'
 
-/** Clients put the version that they speak before each path, `/v1.41/info`, or leave it out. */
+/** Clients may prefix each path with their API version, as in `/v1.41/info`. */
 const VERSION_PREFIX = '/v:apiVersion(^\\d+\\.\\d+$)'
 
-/** The first part of every path of Docker's, whether it has a route here or not. */
-const FOLDERS =
+/** The first segments of all Docker API paths, including those without a route here. */
+const PATH_ROOTS =
   '_ping auth build commit configs containers distribution events exec images info networks nodes plugins secrets services session swarm system tasks version volumes'
-const OWN_PATH = new RegExp(`^(/v\\d+\\.\\d+)?/(${FOLDERS.replaceAll(' ', '|')})(/|$)`)
+const OWN_PATH = new RegExp(`^(/v\\d+\\.\\d+)?/(${PATH_ROOTS.replaceAll(' ', '|')})(/|$)`)
 
 export const dockerDialect = (deps: DockerDeps): Dialect => ({
   name: 'docker',
@@ -61,7 +72,7 @@ export const dockerDialect = (deps: DockerDeps): Dialect => ({
   },
 })
 
-/** The fields of the body have their documented names for the route, however the client writes them. */
+/** Normalizes the case of the body's field names before the route's handler reads them. */
 const withDocumentedNames = (route: Route): Route => {
   const names = route.method === 'POST' ? BODIES[route.path] : undefined
   if (names === undefined) return route
@@ -73,7 +84,7 @@ const withDocumentedNames = (route: Route): Route => {
   }
 }
 
-/** Clients leave the slash of `prod/web.1` as it is. */
+/** Also registers the route with a namespace segment, because clients do not escape the slash in `prod/web.1`. */
 const addWithNamespace = (routes: RouteTable, route: Route): void => {
   const handler: Route['handler'] = (request, { namespace, name = '', id = '' }) => {
     checkVersion(request)

@@ -1,4 +1,4 @@
-/** Passes what a client asks on to the engine of this node, and the answer back as it comes. */
+/** Proxies a client's request to this node's engine, and streams the response back. */
 
 import type { Reply } from '../../api/requests/reply.ts'
 import type { ApiRequest } from '../../api/requests/request.ts'
@@ -8,20 +8,20 @@ import type { Container } from './containers/containers.ts'
 import { hasPod } from './containers/plain.ts'
 import { spokenVersion } from './versions.ts'
 
-/** What the engine needs to know beside the path: the form of the body, and who its registries take the client for. */
+/** The headers that the engine needs: the body's content type and the client's registry credentials. */
 const PASSED_HEADERS = ['content-type', 'x-registry-auth', 'x-registry-config']
 
 export const passedHeaders = ({ headers }: ApiRequest): Readonly<Record<string, string>> =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => PASSED_HEADERS.includes(name)))
 
 type EngineQuery = {
-  /** As the engine knows it, with its query. */
+  /** The engine's path, including the query string. */
   readonly path: string
-  /** Absent: that of the request. */
+  /** Defaults to the request's method. */
   readonly method?: string
-  /** Passes the body of the request on. */
+  /** Whether to forward the request's body. */
   readonly hasBody?: boolean
-  /** Instead of the body of the request. */
+  /** A body to send instead of the request's body. */
   readonly body?: AsyncIterable<Uint8Array>
 }
 
@@ -46,15 +46,20 @@ export const replyOf = ({ status, headers, body }: EngineResponse): Reply => ({ 
 
 const ENGINE_ID = /^[0-9a-f]{64}/
 
-/** The id by which its engine knows a container. Throws E_CONFLICT before its first start, and E_INVALID for a command of a node without an engine. */
+export const engineIdOrNull = ({ status }: Container): string | null =>
+  ENGINE_ID.exec(status?.runtimeId ?? '')?.[0] ?? null
+
+/**
+ * Returns the engine's ID of a container. Throws E_CONFLICT before the first start, and E_INVALID for a host process on
+ * a node without an engine.
+ */
 export const engineIdOf = (container: Container): string => {
-  const { runtimeId = null } = container.status ?? {}
-  const [id] = ENGINE_ID.exec(runtimeId ?? '') ?? []
-  if (hasPod(container) && id !== undefined) return id
-  if (hasPod(container) && runtimeId !== null)
+  const id = engineIdOrNull(container)
+  if (hasPod(container) && id !== null) return id
+  if (hasPod(container) && container.status?.runtimeId != null)
     throw invalid({
-      message: `this takes a container engine, and ${container.name} has none`,
-      why: 'its node runs it as a command of the machine',
+      message: `this requires a container engine, and ${container.name} has none`,
+      why: 'its node runs it as a host process',
       try: `docker cp ${container.name}:. - for its files; exec, logs, top and stats work too`,
     })
   throw conflict(`Container ${container.name} has not been started yet`)

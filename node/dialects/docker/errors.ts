@@ -1,4 +1,4 @@
-/** Docker's form of an error: one message, which its clients print as it is. */
+/** Formats a Failure as a Docker error: a single message, which clients print verbatim. */
 
 import { json, type Reply } from '../../api/requests/reply.ts'
 import type { Failure } from '../../diagnostics/errors.ts'

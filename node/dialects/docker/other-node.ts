@@ -1,4 +1,4 @@
-/** Requests that only one node can answer: the one that runs the container, or that has the image. */
+/** Forwards requests that only one node can serve: the node that runs the container or has the image. */
 import type { NodeId } from '../../../scheduler/index.ts'
 import { forPeer } from '../../api/operations/images/engines.ts'
 import { nameOfNode } from '../../api/requests/names.ts'
@@ -7,7 +7,9 @@ import type { Answer } from '../../api/requests/route.ts'
 import { conflict, Failure } from '../../diagnostics/errors.ts'
 import type { DockerDeps } from './deps.ts'
 
-/** Answers here when `node` is this one, and otherwise passes the whole request on. The same route then answers there. */
+/**
+ * Calls `here` if `node` is this node. Otherwise forwards the whole request to `node`, where the same route handles it.
+ */
 export const answerOn = async (
   { node: self, gateway, peers }: DockerDeps,
   request: ApiRequest,
@@ -16,11 +18,11 @@ export const answerOn = async (
 ): Promise<Answer> => {
   if (node === self.id) return here()
   const state = gateway.state()
-  // The other node has sent it here: their states differ for a moment.
+  // Never forward twice. The sender's state briefly differs from this node's.
   if (request.isForwarded)
     throw conflict({
-      message: `what was asked for has just moved to node ${nameOfNode(state, node)}`,
-      try: 'the same again',
+      message: `the requested object has just moved to node ${nameOfNode(state, node)}`,
+      try: 'again',
     })
   const other = state.nodes.get(node)
   if (other?.state === 'alive') return peers.forward(other, forPeer(request))

@@ -1,4 +1,4 @@
-/** The settings of this node's engine: clients read its drivers, registries and runtimes before they use them. */
+/** The settings of this node's engine. Clients read its drivers, registries and runtimes before they use them. */
 
 import { readText } from '../../api/operations/images/engines.ts'
 import type { ApiRequest } from '../../api/requests/request.ts'
@@ -6,14 +6,14 @@ import { Failure } from '../../diagnostics/errors.ts'
 import type { Act, DockerDeps } from './deps.ts'
 import { askEngine } from './engine.ts'
 
-/** An engine that hangs must not hold up the answer for long. */
-const ANSWER_MS_MAX = 2_000
+/** Limits how long an unresponsive engine can delay the response. */
+const TIMEOUT_MS = 2_000
 
 export type Fields = Readonly<Record<string, unknown>>
 
 export type Component = { readonly Name: string; readonly Version: string; readonly Details?: Fields }
 
-/** On nodes without an engine, and for callers who may see no node. They are what an engine has that nobody has set up. */
+/** The settings of an unconfigured engine. Used on nodes without an engine, and for namespace-scoped callers. */
 const DEFAULTS = {
   Images: 0,
   Driver: 'none',
@@ -59,11 +59,13 @@ const DEFAULTS = {
   SecurityOptions: [],
 } as const satisfies Fields
 
-/** Empty: this node has no engine, it gives no answer, or the caller may see no node. */
-const askOwn = async (deps: DockerDeps, request: ApiRequest, path: string): Promise<Fields> => {
+/**
+ * Returns an empty object if this node has no engine, the engine does not respond, or the caller is namespace-scoped.
+ */
+const queryLocal = async (deps: DockerDeps, request: ApiRequest, path: string): Promise<Fields> => {
   const { engine } = deps
   if (engine === undefined || request.caller.namespace !== null) return {}
-  const signal = AbortSignal.any([request.signal, AbortSignal.timeout(ANSWER_MS_MAX)])
+  const signal = AbortSignal.any([request.signal, AbortSignal.timeout(TIMEOUT_MS)])
   try {
     const { status, body } = await askEngine(engine, { ...request, signal }, { path })
     const text = await readText(body)
@@ -75,15 +77,15 @@ const askOwn = async (deps: DockerDeps, request: ApiRequest, path: string): Prom
   }
 }
 
-/** As `GET /info` of an engine has them. */
+/** Returns the engine's response to `GET /info`, merged over the defaults. */
 export const settingsOfEngine = async (deps: DockerDeps, request: ApiRequest): Promise<Fields> => ({
   ...DEFAULTS,
-  ...(await askOwn(deps, request, '/info')),
+  ...(await queryLocal(deps, request, '/info')),
 })
 
-/** The engine and its parts, as `GET /version` of an engine lists them. */
+/** Returns the components that the engine lists in `GET /version`. */
 export const componentsOfEngine: Act<[], readonly Component[]> = async (deps, request) => {
-  const { Components = [] } = await askOwn(deps, request, '/version')
+  const { Components = [] } = await queryLocal(deps, request, '/version')
   return (Components as readonly Component[]).map(each =>
     each.Name === 'Engine' ? { ...each, Name: 'Docker' } : each,
   )

@@ -1,25 +1,27 @@
-/** Reads query parameters as Docker's clients write them. Throws E_INVALID. */
+/** Parses query parameters in the formats that Docker clients send. Throws E_INVALID. */
 
 import type { ApiRequest } from '../../api/requests/request.ts'
 import { type Failure, invalidField } from '../../diagnostics/errors.ts'
 
 type Query = Pick<ApiRequest, 'query'>
 
-const NO = ['', '0', 'no', 'false', 'none']
+const FALSE_VALUES = ['', '0', 'no', 'false', 'none']
 
 /** docker sends `1`, docker-compose `True`. */
 export const boolOf = ({ query }: Query, name: string): boolean =>
-  !NO.includes((query[name] ?? '').trim().toLowerCase())
+  !FALSE_VALUES.includes((query[name] ?? '').trim().toLowerCase())
 
-/** Null when absent, or below 0 as docker-compose says it. */
+/** Returns null if the parameter is absent or negative. docker-compose sends a negative value for "no limit". */
 export const countOf = ({ query }: Query, name: string): number | null => {
   const text = query[name] ?? ''
   if (text === '') return null
-  if (!/^-?\d{1,9}$/.test(text)) throw wrongValue(name, text, 'a whole number')
+  if (!/^-?\d{1,9}$/.test(text)) throw wrongValue(name, text, 'an integer')
   return Number(text) < 0 ? null : Number(text)
 }
 
-/** Milliseconds since the epoch, from `SECONDS.NANOSECONDS`; null when absent. */
+/**
+ * Parses `SECONDS.NANOSECONDS` or a date into milliseconds since the epoch. Returns null if the parameter is absent.
+ */
 export const instantOf = ({ query }: Query, name: string): number | null => {
   const text = query[name] ?? ''
   if (text === '') return null
@@ -29,5 +31,5 @@ export const instantOf = ({ query }: Query, name: string): number | null => {
   return seconds * 1_000
 }
 
-export const wrongValue = (name: string, text: string, wanted: string): Failure =>
-  invalidField(name, `${name} must be ${wanted}, got "${text}"`)
+export const wrongValue = (name: string, text: string, expected: string): Failure =>
+  invalidField(name, `${name} must be ${expected}, got "${text}"`)

@@ -1,11 +1,14 @@
-/** What a client asks of the server itself: which version of the API it speaks, and how it is. */
+/** The routes about the server itself: ping, version, info, disk usage and plugins. */
+
 import { machine, release } from 'node:os'
 import { goArchOf } from '../../api/manifests/architectures.ts'
+import { CLUSTER_VIEWER } from '../../api/operations/operation.ts'
 import { viewInputOf } from '../../api/operations/view-input.ts'
 import { json } from '../../api/requests/reply.ts'
 import { type Handler, type Route, route } from '../../api/requests/route.ts'
 import { notFound } from '../../diagnostics/errors.ts'
 import type { DockerDeps } from './deps.ts'
+import { diskUse } from './images/disk-use.ts'
 import { componentsOfEngine, settingsOfEngine } from './own-engine.ts'
 import { API_VERSION, dialogueOf, newestFor } from './versions.ts'
 import { infoFor, infoOf, type Platform, versionOf } from './view-system.ts'
@@ -27,7 +30,7 @@ export const systemRoutes = (deps: DockerDeps): readonly Route[] => {
         'api-version': API_VERSION,
         ostype: platform.os,
         'docker-experimental': 'false',
-        // The classic one: for BuildKit, clients want a connection to one engine.
+        // Advertises the classic builder, because for BuildKit clients need a direct connection to one engine.
         'builder-version': '1',
         swarm: 'active/manager',
         'cache-control': 'no-cache, no-store, must-revalidate',
@@ -44,6 +47,7 @@ export const systemRoutes = (deps: DockerDeps): readonly Route[] => {
         ),
       ),
     ),
+    route('GET', '/system/df', CLUSTER_VIEWER, request => diskUse(deps, request)),
     route('GET', '/info', any, async request => {
       const settings = await settingsOfEngine(deps, request)
       const userAgent = request.headers['user-agent']
@@ -53,14 +57,12 @@ export const systemRoutes = (deps: DockerDeps): readonly Route[] => {
   ]
 }
 
-const get = (path: string, handler: Handler): Route => ({ method: 'GET', path, access: any, handler })
-
-/** After this answer, clients look for an object of another kind. */
+/** After this 404, `docker inspect` tries the next object type. */
 const missing: Handler = (_request, { name }) => {
   throw notFound(`plugin "${name}" not found`)
 }
 
 export const OBJECT_ROUTES: readonly Route[] = [
-  get('/plugins', () => json([])),
-  get('/plugins/:name/json', missing),
+  route('GET', '/plugins', any, () => json([])),
+  route('GET', '/plugins/:name/json', any, missing),
 ]

@@ -4,54 +4,59 @@ import { PEER_HEADER } from '../../api/operations/images/engines.ts'
 import type { ApiRequest } from '../../api/requests/request.ts'
 import { invalid } from '../../diagnostics/errors.ts'
 
-/** The newest one, and the one that paths without a version mean. docker, compose 2 and 5 speak the lower of this and their own. */
+/**
+ * The newest version, and the default for unversioned paths. docker and Compose 2 and 5 negotiate the lower of this
+ * version and their own.
+ */
 export const API_VERSION = '1.52'
-/** docker-py 7 refuses less. */
+/** docker-py 7 rejects lower versions. */
 export const API_VERSION_MIN = '1.24'
 
 /**
- * Some clients speak whatever `GET /version` states, even if they do not know it. They are told the newest one that they were written for.
+ * Some clients use whatever version `GET /version` reports, even one that they do not support. They get the newest
+ * version that they were written for.
  */
-const KNOWN_TO: readonly (readonly [userAgent: string, version: string])[] = [
+const NEWEST_BY_CLIENT: readonly (readonly [userAgent: string, version: string])[] = [
   ['docker-compose/1.', '1.41'],
   ['docker-sdk-python/', '1.44'],
 ]
 
 export const newestFor = (userAgent = ''): string =>
-  KNOWN_TO.find(([start]) => userAgent.startsWith(start))?.[1] ?? API_VERSION
+  NEWEST_BY_CLIENT.find(([start]) => userAgent.startsWith(start))?.[1] ?? API_VERSION
 
 /**
- * What a reply must look like for its client. Later versions mostly add fields, which older clients ignore. By the version history of
- * Docker's API, these differ before 1.42, where Tutti has no other reply:
- *
- * | request | clients below | get |
- * |---|---|---|
- * | GET /networks | 1.28 | `Containers` of each network, as GET /networks/NAME has it |
- * | POST /containers/ID/wait | 1.30 | no headers before the container ends; they do not need that |
- * | GET /containers/json, /containers/ID/json | 1.25 | the state `exited` instead of `removing` |
- * | GET /info | 1.25 | `SecurityOptions` as `seccomp` instead of `name=seccomp,profile=default` |
- * | GET /images/json | 1.41 | the parameter `filter`, a name, beside `filters` |
+ * The client's API version, which determines the shape of a response. Later versions mostly add fields, which older
+ * clients ignore. According to Docker's API version history, clients below 1.42 expect these differences, which Tutti
+ * does not emulate:
+ * - below 1.25: the state `exited` instead of `removing` in container lists and inspections
+ * - below 1.25: `SecurityOptions` in GET /info as `seccomp` instead of `name=seccomp,profile=default`
+ * - below 1.28: `Containers` for each network in GET /networks, as in GET /networks/NAME
+ * - below 1.30: no headers from POST /containers/ID/wait until the container exits; they do not need this
+ * - below 1.41: the parameter `filter`, a name, in addition to `filters` in GET /images/json
  */
 export type Dialogue = {
-  /** The client speaks an older version, and does not know what is new in this one. */
+  /** Whether the client's version is older than `version`. */
   isBelow(version: string): boolean
-  /** The client expects what this version has removed. Paths without a version keep all fields, for the scripts that read them. */
+  /**
+   * Whether the client expects the fields that `version` removed. Unversioned paths keep all fields, for scripts that
+   * read them.
+   */
   keepsFieldsOf(version: string): boolean
 }
 
 type Head = Pick<ApiRequest, 'path'> & Partial<Pick<ApiRequest, 'headers' | 'isForwarded'>>
 
 export const dialogueOf = (request: Head): Dialogue => {
-  const spoken = spokenVersion(request)
-  const isBelow = (version: string): boolean => numberOf(spoken ?? API_VERSION) < numberOf(version)
-  return { isBelow, keepsFieldsOf: version => spoken === undefined || isBelow(version) }
+  const requested = spokenVersion(request)
+  const isBelow = (version: string): boolean => numberOf(requested ?? API_VERSION) < numberOf(version)
+  return { isBelow, keepsFieldsOf: version => requested === undefined || isBelow(version) }
 }
 
 export const speaksBelow = (request: Head, version: string): boolean => dialogueOf(request).isBelow(version)
 
 const PREFIX = /^\/v(\d+\.\d+)(?=\/)/
 
-/** Undefined: the path has none. */
+/** Returns undefined for an unversioned path. */
 export const spokenVersion = ({ path, headers, isForwarded }: Head): string | undefined => {
   const [, version] = PREFIX.exec(path) ?? []
   return version === undefined || isForwarded !== true ? version : (headers?.[PEER_HEADER] ?? version)
@@ -62,7 +67,7 @@ const numberOf = (version: string): number => {
   return Number(major) * 1_000 + Number(minor)
 }
 
-/** Refuses other versions in the words of Docker's own servers. */
+/** Rejects unsupported versions with Docker's wording. */
 export const checkVersion = (request: Head): void => {
   const version = spokenVersion(request)
   if (version === undefined) return

@@ -1,4 +1,4 @@
-/** The cluster as `docker info` and `docker version` show it: as if it were one engine. Pure. */
+/** `docker info` and `docker version`, which present the cluster as a single engine. Pure. */
 import { type Node, namespaceOf } from '../../../scheduler/index.ts'
 import { mapOf, omitKeys } from '../../api/manifests/json.ts'
 import type { ViewInput } from '../../api/operations/view-input.ts'
@@ -10,19 +10,19 @@ import { swarmInfoOf, versionFor } from './swarm/cluster/swarm-view.ts'
 import { presentNodes } from './swarm/view-nodes.ts'
 import { API_VERSION_MIN, type Dialogue } from './versions.ts'
 
-/** The machine that answers. */
+/** The machine that serves the request. */
 export type Platform = {
-  /** As Go calls them: `linux`, `amd64`. */
+  /** Go's names for the OS and architecture, such as `linux` and `amd64`. */
   readonly os: string
   readonly arch: string
-  /** As `uname -m` and `uname -r` call them. */
+  /** The output of `uname -m` and `uname -r`. */
   readonly machine: string
   readonly kernel: string
-  /** Clients show it as the version of Go: `node24.11.0`. */
+  /** Clients display this as the Go version: `node24.11.0`. */
   readonly runtime: string
 }
 
-/** The programs below this one follow it: the engine of this node, and what that consists of. */
+/** Lists Tutti as the first component, followed by this node's engine and the engine's components. */
 export const versionOf = (
   { version, apiVersion }: { readonly version: string; readonly apiVersion: string },
   platform: Platform,
@@ -45,12 +45,12 @@ export const versionOf = (
 
 type InfoOptions = {
   readonly platform: Platform
-  /** Of this node's engine. */
+  /** The settings of this node's engine. */
   readonly settings: Fields
   readonly userAgent?: string | undefined
 }
 
-/** To a caller who is bound to a namespace, only how many containers it has there, and nothing about the nodes. */
+/** A namespace-scoped caller gets the container counts of that namespace, and nothing about the nodes. */
 export const infoOf = (
   input: ViewInput,
   { namespace }: Pick<Caller, 'namespace'>,
@@ -63,7 +63,7 @@ export const infoOf = (
   const paused = states.filter(each => each === 'paused').length
   const running = states.filter(isShownByDefault).length - paused
   const members = namespace === null ? presentNodes(state) : []
-  const living = members.filter(node => node.state === 'alive')
+  const alive = members.filter(node => node.state === 'alive')
   return {
     ...settings,
     ID: state.cluster?.id ?? '',
@@ -78,16 +78,19 @@ export const infoOf = (
     Architecture: platform.machine,
     KernelVersion: platform.kernel,
     OperatingSystem: 'Tutti',
-    NCPU: Math.floor(living.reduce((sum, node) => sum + node.capacity.cpuMillis, 0) / 1_000),
-    MemTotal: living.reduce((sum, node) => sum + node.capacity.memoryBytes, 0),
+    NCPU: Math.floor(alive.reduce((sum, node) => sum + node.capacity.cpuMillis, 0) / 1_000),
+    MemTotal: alive.reduce((sum, node) => sum + node.capacity.memoryBytes, 0),
     SystemStatus: nodeLines(members),
     Swarm: swarmInfoOf(input, namespace !== null),
-    ...ABILITIES,
+    ...FEATURES,
   }
 }
 
-/** The client warns about each one that is missing, and prints the warnings. What a node's engine lacks, the node says itself: `tutti doctor`. */
-const ABILITIES = {
+/**
+ * All features are reported as supported, because the client prints a warning for each missing one. `tutti doctor`
+ * reports what a node's engine lacks.
+ */
+const FEATURES = {
   MemoryLimit: true,
   SwapLimit: true,
   KernelMemory: true,
@@ -103,7 +106,7 @@ const ABILITIES = {
   Warnings: [],
 } as const
 
-/** In the form of the classic Swarm: pairs, the node's own ones indented. */
+/** Builds classic Swarm's `SystemStatus`: key-value pairs, indented for each node. */
 const nodeLines = (nodes: readonly Node[]): readonly (readonly [string, string])[] => [
   ['Nodes', String(nodes.length)],
   ...nodes
@@ -114,8 +117,8 @@ const nodeLines = (nodes: readonly Node[]): readonly (readonly [string, string])
     ]),
 ]
 
-/** By the version that they came with. */
-const NEW: readonly (readonly [version: string, names: readonly string[]])[] = [
+/** Fields by the API version that added them. */
+const ADDED: readonly (readonly [version: string, names: readonly string[]])[] = [
   ['1.44', ['CDISpecDirs']],
   ['1.46', ['Containerd']],
   ['1.49', ['FirewallBackend']],
@@ -123,8 +126,8 @@ const NEW: readonly (readonly [version: string, names: readonly string[]])[] = [
   ['1.53', ['NRI']],
 ]
 
-/** By the version that they went with. */
-const GONE: readonly (readonly [version: string, names: readonly string[]])[] = [
+/** Fields by the API version that removed them. */
+const REMOVED: readonly (readonly [version: string, names: readonly string[]])[] = [
   ['1.42', ['KernelMemory']],
   ['1.50', ['BridgeNfIptables', 'BridgeNfIp6tables']],
   ['1.52', ['KernelMemoryTCP']],
@@ -139,8 +142,8 @@ const COMMITS = ['ContainerdCommit', 'RuncCommit', 'InitCommit']
 
 export const infoFor = (info: Fields, { isBelow, keepsFieldsOf }: Dialogue): Fields => {
   const names = [
-    ...NEW.filter(([version]) => isBelow(version)),
-    ...GONE.filter(([version]) => !keepsFieldsOf(version)),
+    ...ADDED.filter(([version]) => isBelow(version)),
+    ...REMOVED.filter(([version]) => !keepsFieldsOf(version)),
   ].flatMap(([, each]) => each)
   const keepsCommits = keepsFieldsOf('1.49')
   const commitOf = (value: unknown): Fields => {

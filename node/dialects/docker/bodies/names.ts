@@ -1,4 +1,4 @@
-/** The fields of the bodies that Docker's clients send, by the definitions of its API up to version 1.52. */
+/** The documented field names of Docker's request bodies, up to API version 1.52. */
 import type { Names } from './spelling.ts'
 
 const HEALTH = 'Test Interval Timeout Retries StartPeriod StartInterval'
@@ -124,7 +124,7 @@ export const SERVICE = {
   },
 } as const satisfies Names
 
-/** Of a secret or a config. */
+/** The body of a secret or config. */
 export const STORED_FILE = {
   '': 'Name Labels Data',
   Driver: DRIVER,
@@ -146,7 +146,7 @@ const SWARM = {
 
 const ADDRESSES = 'ListenAddr AdvertiseAddr DataPathAddr DataPathPort'
 
-/** By the path of the route. */
+/** The field names of each request body, by route path. */
 export const BODIES: Readonly<Record<string, Names>> = {
   '/containers/create': CONTAINER,
   '/containers/:name/update': HOST_CONFIG,

@@ -1,4 +1,7 @@
-/** Docker's containers as found in the state: one for each container of each pod, with an id and a name that all nodes agree on. */
+/**
+ * Derives Docker containers from the cluster state: one for each container of each pod, with an ID and a name that all
+ * nodes agree on.
+ */
 import { createHash } from 'node:crypto'
 import {
   type ContainerSpec,
@@ -17,32 +20,35 @@ import { awaitedPod, isPlain } from './plain.ts'
 export type Container = {
   /** 64 hexadecimal digits. */
   readonly id: string
-  /** `web.2`, `web.2.log` for a further container, `db` for a plain one; without Docker's leading slash. */
+  /**
+   * The name without Docker's leading slash: `web.2`, `web.2.log` for a sidecar, or `db` for a plain container (one
+   * from `docker create`).
+   */
   readonly name: string
   readonly createdAtMs: number
-  /** Within its pod: `main`. */
+  /** The container's name within its pod, such as `main`. */
   readonly containerName: string
   readonly pod: Pod
-  /** What the pod runs by; null: its workload is gone. */
+  /** The workload revision that the pod runs. Null if the workload was removed. */
   readonly revision: Revision | null
   readonly spec: ContainerSpec | null
-  /** What its node reported; null: nothing yet. */
+  /** The status that the node reported. Null before the first report. */
   readonly status: ContainerStatus | null
 }
 
 const ID_DIGITS = 64
-/** As many digits as `docker ps` shows. */
+/** The length of an ID in `docker ps`. */
 const SHORT_ID_DIGITS = 12
 
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex')
 
-/** Most pods have a container of the same name, and a list needs the hash for each one. */
+/** Caches hashes of container names. Most pods use the same name, and a list request needs the hash for every pod. */
 const nameHashes = new Map<string, string>()
 const NAME_HASHES_MAX = 1_000
 
 const hashOfName = (name: string): string => {
-  const known = nameHashes.get(name)
-  if (known !== undefined) return known
+  const cached = nameHashes.get(name)
+  if (cached !== undefined) return cached
   if (nameHashes.size >= NAME_HASHES_MAX) nameHashes.clear()
   const hash = sha256(name)
   nameHashes.set(name, hash)
@@ -50,19 +56,22 @@ const hashOfName = (name: string): string => {
 }
 
 /**
- * The id of a pod's first container begins with the pod's, as in `tutti ps`. The others must differ within the digits
- * that `docker ps` shows.
+ * The ID of a pod's first container starts with the pod ID that `tutti ps` shows. The other containers get unrelated
+ * hashes, so that their short IDs in `docker ps` differ.
  */
 const containerId = (pod: Pod, name: string, position: number): string =>
   position === 0 ? `${pod.id}${hashOfName(name)}`.slice(0, ID_DIGITS) : sha256(`${pod.id}/${name}`)
 
-/** The containers of a pod, in the order of its template. Of a plain container, only the last pod has it. */
+/**
+ * Returns a pod's containers in template order. A plain container outlives its pods, and is returned only for its
+ * current pod.
+ */
 export const containersOf = (state: State, pod: Pod): readonly Container[] => {
   const workload = state.workloads.get(pod.workload)
   const plain = workload !== undefined && isPlain(workload) ? workload : null
-  const isLast = isNamesake(state, pod)
+  const isLast = ownsSlotName(state, pod)
   if (plain !== null && !isLast) return []
-  // The template of an ended pod may be forgotten. That of a plain container is the present one.
+  // The revision of a terminated pod may have been pruned. A plain container then uses the current revision.
   const revision = revisionOf(workload, pod.generation) ?? (plain && revisionOf(plain, plain.generation))
   const specs = revision?.pod.containers ?? []
   const names = specs.length > 0 ? specs.map(({ name }) => name) : pod.containers.map(({ name }) => name)
@@ -81,19 +90,19 @@ export const containersOf = (state: State, pod: Pod): readonly Container[] => {
   }))
 }
 
-/** Of all pods, and those that were made and never started. */
+/** Lists the containers of all pods, and the plain containers that were created but never started. */
 export const allContainers = (state: State): readonly Container[] => [
   ...[...state.pods.values()].flatMap(pod => containersOf(state, pod)),
   ...[...state.workloads.values()].flatMap(workload => unstartedOf(state, workload)),
 ]
 
-/** The plain container of a workload that has had no pod yet. */
+/** Returns the workload's plain container if the workload has never had a pod. */
 export const unstartedOf = (state: State, workload: Workload): readonly Container[] =>
   isPlain(workload) && !state.podsByWorkload.has(workload.spec.name)
     ? containersOf(state, awaitedPod(workload))
     : []
 
-/** Rows never change, and a list needs the hash for each one. */
+/** Caches IDs by workload row. Rows are immutable, and a list request needs every ID. */
 const plainIds = new WeakMap<Workload, string>()
 
 const plainId = (state: State, workload: Workload): string => {
@@ -102,10 +111,13 @@ const plainId = (state: State, workload: Workload): string => {
   return id
 }
 
-/** The newest live pod of a slot has the slot's name, and the last one when none lives. */
-const isNamesake = (state: State, pod: Pod): boolean => {
+/**
+ * Whether the pod is named after its slot (`web.2`). That is the slot's newest live pod, or its last pod if none is
+ * live.
+ */
+const ownsSlotName = (state: State, pod: Pod): boolean => {
   const ids = state.podsBySlot.get(slotKey(pod.workload, pod.slot)) ?? []
   const pods = [...ids].map(id => state.pods.get(id)!)
-  const namesake = pods.findLast(other => !isEnded(other.state)) ?? pods.at(-1)
-  return namesake === undefined || namesake.id === pod.id
+  const owner = pods.findLast(other => !isEnded(other.state)) ?? pods.at(-1)
+  return owner === undefined || owner.id === pod.id
 }

@@ -1,25 +1,29 @@
-/** What only the engine of a container knows: its process, its image, its files. Without an answer, clients get what the state has. */
+/**
+ * Adds the details that only a container's engine knows: process, image and file paths. If the engine does not respond,
+ * clients get only what the cluster state has.
+ */
 import type { Node } from '../../../../scheduler/index.ts'
 import { type Json, type JsonMap, mapOf, omitUnset } from '../../../api/manifests/json.ts'
 import { engineNodes } from '../../../api/operations/images/engines.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import type { DockerDeps } from '../deps.ts'
+import { engineIdOrNull } from '../engine.ts'
 import { askNode } from '../images/engines.ts'
 import type { Container } from './containers.ts'
 import { hasPod } from './plain.ts'
 import type { ContainerSummary } from './view-list.ts'
 
-/** A node that hangs must not hold up the answer for long. */
-const ANSWER_MS_MAX = 3_000
+/** Limits how long an unresponsive node can delay the response. */
+const TIMEOUT_MS = 3_000
 
 const withDeadline = (request: ApiRequest): ApiRequest => ({
   ...request,
-  signal: AbortSignal.any([request.signal, AbortSignal.timeout(ANSWER_MS_MAX)]),
+  signal: AbortSignal.any([request.signal, AbortSignal.timeout(TIMEOUT_MS)]),
 })
 
-/** Null: the node or its engine does not answer, or knows nothing of it. */
-const askFor = async (
+/** Returns null if the node or its engine does not respond, or responds with an error such as 404. */
+const tryGet = async (
   deps: DockerDeps,
   request: ApiRequest,
   node: Node,
@@ -27,8 +31,8 @@ const askFor = async (
   parameters: Readonly<Record<string, readonly string[]>>,
 ): Promise<Json | null> => {
   try {
-    const answer = await askNode(deps, withDeadline(request), node, { method: 'GET', path, parameters })
-    return answer.status === 200 ? (answer.document as Json) : null
+    const reply = await askNode(deps, withDeadline(request), node, { method: 'GET', path, parameters })
+    return reply.status === 200 ? (reply.document as Json) : null
   } catch (thrown) {
     request.signal.throwIfAborted()
     if (thrown instanceof Failure || (thrown as Error).name === 'TimeoutError') return null
@@ -36,11 +40,10 @@ const askFor = async (
   }
 }
 
-const ENGINE_ID = /^[0-9a-f]{64}/
-const engineIdOrNull = ({ status }: Container): string | null =>
-  ENGINE_ID.exec(status?.runtimeId ?? '')?.[0] ?? null
-
-/** `shown`: what the state has. Another node that has the container returns the whole. */
+/**
+ * `shown` is the inspect result built from the cluster state. If the container is on another node, that node returns
+ * the complete result.
+ */
 export const withEngineFacts = async (
   deps: DockerDeps,
   request: ApiRequest,
@@ -57,21 +60,24 @@ export const withEngineFacts = async (
     return shown
   const size: Readonly<Record<string, readonly string[]>> = hasSize ? { size: ['1'] } : {}
   const path = `/containers/${isHere ? id : container.id}/json`
-  const answer = mapOf((await askFor(deps, request, node, path, size)) ?? undefined)
-  if (answer.Id === undefined) return shown
-  if (!isHere) return answer
+  const reply = mapOf((await tryGet(deps, request, node, path, size)) ?? undefined)
+  if (reply.Id === undefined) return shown
+  if (!isHere) return reply
   const settings = mapOf(shown.NetworkSettings)
-  const [, sandbox] = SANDBOX.exec(String(mapOf(answer.HostConfig).NetworkMode)) ?? []
-  if (sandbox === undefined || settings.IPAddress !== '') return merged(shown, answer)
-  const host = mapOf((await askFor(deps, request, node, `/containers/${sandbox}/json`, {})) ?? undefined)
+  const [, sandbox] = SANDBOX.exec(String(mapOf(reply.HostConfig).NetworkMode)) ?? []
+  if (sandbox === undefined || settings.IPAddress !== '') return merge(shown, reply)
+  const host = mapOf((await tryGet(deps, request, node, `/containers/${sandbox}/json`, {})) ?? undefined)
   const NetworkSettings = withEngineAddress(settings, mapOf(host.NetworkSettings))
-  return merged({ ...shown, NetworkSettings }, answer)
+  return merge({ ...shown, NetworkSettings }, reply)
 }
 
-/** The network of another container. */
+/** Matches the network mode of a container that joins the network of its pod's sandbox container. */
 const SANDBOX = /^container:([0-9a-f]{64})$/
 
-/** Where pods have no addresses in the cluster, that of the engine counts for all containers beside them. */
+/**
+ * Fills in the address that the engine assigned. Used when pods have no cluster addresses; containers on the same node
+ * can reach it.
+ */
 const withEngineAddress = (shown: JsonMap, engine: JsonMap): JsonMap => {
   const joined = Object.values(mapOf(engine.Networks)).map(each => mapOf(each))
   const { IPAddress, IPPrefixLen, Gateway } = joined.find(each => each.IPAddress) ?? {}
@@ -84,7 +90,7 @@ const withEngineAddress = (shown: JsonMap, engine: JsonMap): JsonMap => {
   return { ...shown, ...address, Networks: Object.fromEntries(networks) }
 }
 
-const OWN = [
+const ENGINE_FIELDS = [
   'Image',
   'ResolvConfPath',
   'HostnamePath',
@@ -97,13 +103,16 @@ const OWN = [
   'AppArmorProfile',
   'GraphDriver',
 ]
-/** Of HostConfig: what an engine chooses unless it is told. */
-const CHOSEN = ['CgroupnsMode', 'Runtime', 'MaskedPaths', 'ReadonlyPaths', 'MemorySwap']
+/** The `HostConfig` fields for which the engine chooses a default. */
+const ENGINE_DEFAULTS = ['CgroupnsMode', 'Runtime', 'MaskedPaths', 'ReadonlyPaths', 'MemorySwap']
 
-/** Names, ids, labels and networks stay those of the cluster: the engine knows the pod's sandbox instead. */
-const merged = (shown: JsonMap, engine: JsonMap): JsonMap => {
+/**
+ * Merges in the engine's details. Names, IDs, labels and networks keep the cluster's values, because the engine's
+ * describe the pod's sandbox.
+ */
+const merge = (shown: JsonMap, engine: JsonMap): JsonMap => {
   const [state, config, host] = [mapOf(shown.State), mapOf(shown.Config), mapOf(shown.HostConfig)]
-  const [known, asked, chosen] = [mapOf(engine.State), mapOf(engine.Config), mapOf(engine.HostConfig)]
+  const [known, engineConfig, chosen] = [mapOf(engine.State), mapOf(engine.Config), mapOf(engine.HostConfig)]
   const pick = (from: JsonMap, names: readonly string[]): JsonMap =>
     Object.fromEntries(names.flatMap(name => (from[name] === undefined ? [] : [[name, from[name]]])))
   const isSame = known.Running === state.Running
@@ -117,16 +126,16 @@ const merged = (shown: JsonMap, engine: JsonMap): JsonMap => {
   const { Mounts, Config, NetworkSettings, Node, ...above } = shown
   return {
     ...above,
-    ...pick(engine, OWN),
+    ...pick(engine, ENGINE_FIELDS),
     ...(hasProgram ? {} : pick(engine, ['Path', 'Args'])),
     State: { ...state, ...(isSame ? pick(known, ['Pid', 'StartedAt', 'FinishedAt']) : {}) },
-    HostConfig: { ...host, ...pick(chosen, CHOSEN) },
+    HostConfig: { ...host, ...pick(chosen, ENGINE_DEFAULTS) },
     ...pick(engine, ['SizeRw', 'SizeRootFs']),
     Mounts: (Array.isArray(Mounts) ? Mounts : []).map(mount => {
       const point = mapOf(mount)
       return point.Type === 'volume' ? { ...point, Source: sources.get(point.Destination) ?? '' } : point
     }),
-    Config: { ...config, ...(hasProgram ? {} : pick(asked, ['Cmd', 'Entrypoint'])) },
+    Config: { ...config, ...(hasProgram ? {} : pick(engineConfig, ['Cmd', 'Entrypoint'])) },
     ...(NetworkSettings === undefined ? {} : { NetworkSettings }),
     ...(Node === undefined ? {} : { Node }),
   }
@@ -134,7 +143,7 @@ const merged = (shown: JsonMap, engine: JsonMap): JsonMap => {
 
 type Sizes = { readonly SizeRw?: number; readonly SizeRootFs?: number }
 
-/** For `docker ps --size`: each engine is asked once. Rows of nodes that do not answer stay without. */
+/** Adds sizes for `docker ps --size`, with one request per engine. Rows from unresponsive nodes get no size. */
 export const withSizes = async <Row extends Pick<ContainerSummary, 'Id'>>(
   deps: DockerDeps,
   request: ApiRequest,
@@ -143,13 +152,13 @@ export const withSizes = async <Row extends Pick<ContainerSummary, 'Id'>>(
   const nodes = engineNodes(deps).filter(
     ({ id }) => rows.some(([{ pod }]) => pod.node === id) && (!request.isForwarded || id === deps.node.id),
   )
-  const answers = await Promise.all(
-    nodes.map(node => askFor(deps, request, node, '/containers/json', { all: ['1'], size: ['1'] })),
+  const replies = await Promise.all(
+    nodes.map(node => tryGet(deps, request, node, '/containers/json', { all: ['1'], size: ['1'] })),
   )
-  // This node's engine knows its own ids, and other nodes answer with those of the cluster.
+  // The local engine responds with engine IDs, and other nodes respond with cluster IDs.
   const sizes = new Map(
-    answers.flatMap(answer =>
-      Array.isArray(answer) ? answer.map(each => [mapOf(each).Id, each as Sizes] as const) : [],
+    replies.flatMap(reply =>
+      Array.isArray(reply) ? reply.map(each => [mapOf(each).Id, each as Sizes] as const) : [],
     ),
   )
   return rows.map(([container, row]) => {

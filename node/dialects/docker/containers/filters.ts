@@ -1,4 +1,6 @@
-/** The filters of `docker ps`. They throw E_INVALID, and E_NOT_FOUND for a container or node that they name. */
+/**
+ * The filters of `docker ps`. They throw E_INVALID for a bad value, and E_NOT_FOUND for an unknown container or node.
+ */
 import { compilePattern, type State } from '../../../../scheduler/index.ts'
 import { requireNode } from '../../../api/requests/names.ts'
 import type { Caller } from '../../../api/requests/request.ts'
@@ -35,13 +37,13 @@ export const CONTAINER_FILTERS: FilterTable<Container, Scope> = {
     return container => values.includes(healthOf(container))
   },
   exited: values => {
-    const codes = values.map(text => numberOf('exited', text))
+    const codes = values.map(text => parseInteger('exited', text))
     return container =>
       ['exited', 'dead'].includes(stateOf(container)) && codes.includes(exitCodeOf(container))
   },
   ancestor: values => {
-    const images = values.map(wholeImage)
-    return container => images.includes(wholeImage(imageOf(container))) || hasDigest(container, values)
+    const images = values.map(normalizeImage)
+    return container => images.includes(normalizeImage(imageOf(container))) || hasDigest(container, values)
   },
   before: ([text = ''], { state, caller }) => {
     const { createdAtMs } = findContainer(state, text, caller)
@@ -63,12 +65,12 @@ export const CONTAINER_FILTERS: FilterTable<Container, Scope> = {
     return container =>
       portsOf(state, container).some(port => ranges.some(isIn => isIn(port.PrivatePort, port.Type)))
   },
-  // All but plain containers belong to a service.
+  // Every container is a service's task, except for plain containers (those from `docker create`).
   'is-task': ([text = '']) => {
-    const isWanted = ['true', '1'].includes(text)
-    if (!isWanted && !['false', '0'].includes(text))
-      throw invalidValue('is-task', text, 'it is true or false')
-    return container => !isPlainContainer(container) === isWanted
+    const isTask = ['true', '1'].includes(text)
+    if (!isTask && !['false', '0'].includes(text))
+      throw invalidValue('is-task', text, 'it must be true or false')
+    return container => !isPlainContainer(container) === isTask
   },
   volume: values => container =>
     mountPointsOf(container).some(
@@ -81,14 +83,14 @@ export const CONTAINER_FILTERS: FilterTable<Container, Scope> = {
     })
     return container => names.some(name => membershipsOf(state, container).has(name))
   },
-  // As in the classic Swarm.
+  // This filter comes from classic Swarm.
   node: (values, { state }) => {
     const nodes = values.map(name => requireNode(state, name).id)
     return ({ pod }) => nodes.includes(pod.node)
   },
 }
 
-/** `sha256:…`, or the digits of it that `docker images` shows. */
+/** Matches `sha256:…`, or the short image ID that `docker images` shows. */
 const hasDigest = ({ spec }: Container, values: readonly string[]): boolean =>
   values.some(
     text =>
@@ -96,10 +98,15 @@ const hasDigest = ({ spec }: Container, values: readonly string[]): boolean =>
       spec?.imageDigest?.replace(/^sha256:/, '').startsWith(text.replace(/^sha256:/, '')),
   )
 
-/** Of all patterns of one filter. Matching takes time for each alternative and repeat, for every character of every container. */
+/**
+ * Limits the total complexity of one filter's patterns. Each alternative and repetition costs time for every character
+ * of every container's name or ID.
+ */
 const BRANCHES_MAX = 300
 
-/** An upper bound, as if each counted repeat applied to the whole pattern. Plain names have none. */
+/**
+ * Returns an upper bound, as if each counted repetition applied to the whole pattern. A literal name has no branches.
+ */
 const countBranches = (pattern: string): number => {
   const counts = [...pattern.matchAll(/(\d{1,3}),?\}/g)].map(([, count]) => Math.max(1, Number(count)))
   return counts.reduce((product, count) => product * count, pattern.split(/[*+?|]/).length) - 1
@@ -128,27 +135,27 @@ const anyPattern = (
 
 const checkValues = (name: string, values: readonly string[], known: readonly string[]): void => {
   const unknown = values.find(value => !known.includes(value))
-  if (unknown !== undefined) throw invalidValue(name, unknown, `it is one of ${known.join(', ')}`)
+  if (unknown !== undefined) throw invalidValue(name, unknown, `it must be one of ${known.join(', ')}`)
 }
 
-const numberOf = (name: string, text: string): number => {
+const parseInteger = (name: string, text: string): number => {
   if (/^\d{1,9}$/.test(text)) return Number(text)
-  throw invalidValue(name, text, 'it is a number')
+  throw invalidValue(name, text, 'it must be an integer')
 }
 
-/** `8080`, `8080/udp`, `8000-8080/tcp` */
+/** Parses `8080`, `8080/udp` or `8000-8080/tcp` into a predicate. */
 const portRange = (name: string, text: string): ((port: number, protocol: string) => boolean) => {
   const match = /^(\d{1,5})(?:-(\d{1,5}))?(?:\/(tcp|udp))?$/.exec(text)
-  if (match === null) throw invalidValue(name, text, 'it is a port such as 8080, 53/udp or 8000-8080')
-  const [, first, last = first, wanted = 'tcp'] = match
-  return (port, protocol) => port >= Number(first) && port <= Number(last) && protocol === wanted
+  if (match === null) throw invalidValue(name, text, 'it must be a port such as 8080, 53/udp or 8000-8080')
+  const [, first, last = first, expected = 'tcp'] = match
+  return (port, protocol) => port >= Number(first) && port <= Number(last) && protocol === expected
 }
 
 const invalidValue = (name: string, text: string, why: string): Failure =>
   invalid({ message: `invalid filter '${name}=${text}'`, why })
 
-/** With what may be left out: `busybox` is `docker.io/library/busybox:latest`. */
-const wholeImage = (image: string): string => {
+/** Normalizes an image reference, so that `busybox` equals `docker.io/library/busybox:latest`. */
+const normalizeImage = (image: string): string => {
   const short = image.replace(/^docker\.io\//, '').replace(/^library\//, '')
   const name = short.slice(short.lastIndexOf('/') + 1)
   return short === '' || /[:@]/.test(name) ? short : `${short}:latest`

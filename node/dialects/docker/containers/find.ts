@@ -1,4 +1,4 @@
-/** Finds the container that a client names: by its name, its id or the start of it, or the name of a workload with one pod. */
+/** Finds a container by name, ID, ID prefix, or the name of a workload with one pod. */
 import {
   inNamespace,
   isEnded,
@@ -15,34 +15,34 @@ import { type Container, containersOf, unstartedOf } from './containers.ts'
 import { resolveNameAlias } from './name-alias.ts'
 import { isPlain } from './plain.ts'
 
-type Bound = Pick<Caller, 'namespace'>
+type Scoped = Pick<Caller, 'namespace'>
 
-/** Throws E_NOT_FOUND, also for what is in another namespace than the caller's. */
-export const findContainer = (state: State, text: string, caller: Bound): Container => {
-  const name = wholeName(resolveNameAlias(text.replace(/^\//, '')), caller)
+/** Throws E_NOT_FOUND, also for a container outside the caller's namespace. */
+export const findContainer = (state: State, text: string, caller: Scoped): Container => {
+  const name = qualifyName(resolveNameAlias(text.replace(/^\//, '')), caller)
   const isOwn = ({ workload }: Pick<Pod, 'workload'>): boolean =>
     caller.namespace === null || namespaceOf(workload) === caller.namespace
   const workload = state.workloads.get(name)
   const [unstarted] = workload === undefined ? [] : unstartedOf(state, workload)
-  // The error of `byWorkload` lists pods.
+  // Check the namespace first, because the error of `byWorkload` reveals pod names.
   const named = isOwn({ workload: name })
     ? (unstarted ?? plainNamed(state, name) ?? byWorkload(state, name) ?? byName(state, name))
     : null
   if (named !== null && isOwn(named.pod)) return named
   const [found, ...others] = byId(state, text, isOwn)
-  // Scripts look for these very words.
+  // Scripts match this exact message.
   if (found === undefined) throw notFound(`No such container: ${text}`)
   if (others.length === 0) return found
   throw invalid(`Multiple IDs found with provided prefix: ${text}`)
 }
 
-/** To a caller who is bound to a namespace, a bare name is one of its own. */
-const wholeName = (text: string, { namespace }: Bound): string => {
+/** Qualifies a bare name with the namespace of a namespace-scoped caller. */
+const qualifyName = (text: string, { namespace }: Scoped): string => {
   if (text.startsWith('default/')) return text.slice('default/'.length)
   return namespace === null || text.includes('/') ? text : inNamespace(namespace, text)
 }
 
-/** The slot's name is all of it, or ends at one of its dots: `web.2.log`. */
+/** The slot's name (`web.2`) is either the whole name or a prefix that ends at a dot, as in `web.2.log`. */
 const byName = (state: State, name: string): Container | null => {
   for (let end = name.length; end > 0; end = name.lastIndexOf('.', end - 1)) {
     for (const id of state.podsBySlot.get(name.slice(0, end)) ?? []) {
@@ -53,7 +53,7 @@ const byName = (state: State, name: string): Container | null => {
   return null
 }
 
-/** A plain container has the name of its workload. */
+/** Finds a plain container (one from `docker create`), which is named after its workload. */
 const plainNamed = (state: State, name: string): Container | null => {
   const workload = state.workloads.get(name)
   if (workload === undefined || !isPlain(workload)) return null
@@ -78,15 +78,15 @@ const byWorkload = (state: State, name: string): Container | null => {
 }
 
 const ID_PREFIX = /^[0-9a-f]{1,64}$/
-/** An engine's own id may be shortened to what `docker ps` shows there. */
+/** The engine's own container ID also matches, down to the length that the engine's `docker ps` shows. */
 const ENGINE_ID_DIGITS_MIN = 12
 
 const byId = (state: State, text: string, isOwn: (pod: Pod) => boolean): readonly Container[] => {
   if (!ID_PREFIX.test(text)) return []
-  const isMeant = ({ id, status }: Container): boolean =>
+  const matches = ({ id, status }: Container): boolean =>
     id.startsWith(text) ||
     (text.length >= ENGINE_ID_DIGITS_MIN && status?.runtimeId?.startsWith(text) === true)
-  // The id of a first container begins with its pod's, so that most pods are ruled out without a hash.
+  // A first container's ID starts with its pod's ID, so most pods are ruled out without hashing.
   const mayHave = ({ id, containers }: Pod): boolean =>
     id.startsWith(text.slice(0, id.length)) ||
     containers.length !== 1 ||
@@ -97,7 +97,7 @@ const byId = (state: State, text: string, isOwn: (pod: Pod) => boolean): readonl
   const unstarted = [...state.workloads.values()]
     .flatMap(workload => unstartedOf(state, workload))
     .filter(({ pod }) => isOwn(pod))
-  return [...ofPods, ...unstarted].filter(isMeant)
+  return [...ofPods, ...unstarted].filter(matches)
 }
 
 const isOfPlain = (state: State, { workload: name }: Pod): boolean => {

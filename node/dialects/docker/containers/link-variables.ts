@@ -1,6 +1,6 @@
 /**
- * Variables that tell a plain container about those that it is linked to, with the names and values of Docker's engines: `DB_PORT_5432_TCP_ADDR`.
- * Engines make them only in the network whose containers have no names. Pure.
+ * Docker's legacy link environment variables, such as `DB_PORT_5432_TCP_ADDR`, which describe the linked containers to
+ * a container. Docker sets them only on the default bridge network, which has no DNS names. Pure.
  */
 import {
   bareName,
@@ -17,7 +17,7 @@ import type { RunSource } from '../../../agent/assignments/assignments.ts'
 type Exposed = { readonly container: number; readonly protocol: string }
 
 type Linked = {
-  /** Of the container that has the link. */
+  /** The name of the container that declares the link. */
   readonly by: string
   readonly alias: string
   readonly address: string
@@ -25,21 +25,21 @@ type Linked = {
   readonly env: Readonly<Record<string, string>>
 }
 
-/** The other container has them from its image, or for itself alone. */
-const NOT_TOLD = new Set(['HOME', 'PATH'])
+/** Variables of the linked container that are not exported, because they come from its image or apply only to it. */
+const NOT_EXPORTED = new Set(['HOME', 'PATH'])
 
 type Variables = readonly (readonly [name: string, value: string])[]
 
-/** First by number, then TCP before the others. */
-const inOrder = (ports: readonly Exposed[]): readonly Exposed[] =>
+/** Sorts ports by number, with TCP first. */
+const sortPorts = (ports: readonly Exposed[]): readonly Exposed[] =>
   ports
     .filter(({ container }) => container > 0)
     .toSorted(
       (a, b) => a.container - b.container || Number(b.protocol === 'tcp') - Number(a.protocol === 'tcp'),
     )
 
-/** Ports that follow each other are also told as a range. */
-const rangesOf = (ports: readonly Exposed[]): readonly (readonly [first: Exposed, last: Exposed])[] => {
+/** Finds runs of consecutive ports, which are also exported as ranges. */
+const findRanges = (ports: readonly Exposed[]): readonly (readonly [first: Exposed, last: Exposed])[] => {
   const ranges: [first: Exposed, last: Exposed][] = []
   for (const port of ports) {
     const range = ranges.at(-1)
@@ -50,14 +50,14 @@ const rangesOf = (ports: readonly Exposed[]): readonly (readonly [first: Exposed
 }
 
 export const variablesOfLink = ({ by, alias, address, ports, env }: Linked): Variables => {
-  const start = alias.toUpperCase().replaceAll('-', '_')
+  const prefix = alias.toUpperCase().replaceAll('-', '_')
   const urlOf = ({ container, protocol }: Exposed): string => `${protocol}://${address}:${container}`
   const nameOf = ({ container, protocol }: Exposed): string =>
-    `${start}_PORT_${container}_${protocol.toUpperCase()}`
-  const [first, ...more] = inOrder(ports)
+    `${prefix}_PORT_${container}_${protocol.toUpperCase()}`
+  const [first, ...more] = sortPorts(ports)
   const all = first === undefined ? [] : [first, ...more]
   return [
-    ...(first === undefined ? [] : [[`${start}_PORT`, urlOf(first)] as const]),
+    ...(first === undefined ? [] : [[`${prefix}_PORT`, urlOf(first)] as const]),
     ...all.flatMap((port): Variables => {
       const name = nameOf(port)
       return [
@@ -67,7 +67,7 @@ export const variablesOfLink = ({ by, alias, address, ports, env }: Linked): Var
         [`${name}_PROTO`, port.protocol],
       ]
     }),
-    ...rangesOf(all).flatMap(([from, to]): Variables => {
+    ...findRanges(all).flatMap(([from, to]): Variables => {
       const name = nameOf(from)
       return [
         [`${name}_START`, urlOf(from)],
@@ -76,14 +76,14 @@ export const variablesOfLink = ({ by, alias, address, ports, env }: Linked): Var
         [`${name}_PORT_END`, `${to.container}`],
       ]
     }),
-    [`${start}_NAME`, `/${by}/${alias}`],
+    [`${prefix}_NAME`, `/${by}/${alias}`],
     ...Object.entries(env)
-      .filter(([name]) => !NOT_TOLD.has(name))
-      .map(([name, value]) => [`${start}_ENV_${name}`, value] as const),
+      .filter(([name]) => !NOT_EXPORTED.has(name))
+      .map(([name, value]) => [`${prefix}_ENV_${name}`, value] as const),
   ]
 }
 
-/** Only of those that have an address of their own now. */
+/** Returns the variables for the linked containers that currently have an IP address. */
 export const linkVariables = (
   { pod, template }: Pick<RunSource, 'pod' | 'template'>,
   _spec: unknown,

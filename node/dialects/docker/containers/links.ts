@@ -1,4 +1,7 @@
-/** What `docker run --link` has made: the links of a container, and the names that others have by them. Pure. */
+/**
+ * Legacy links (`docker run --link`): a container's links, and the extra names that they give to the linked containers.
+ * Pure.
+ */
 import {
   bareName,
   inNamespace,
@@ -14,7 +17,7 @@ import { isPlain } from './plain.ts'
 
 type Link = { readonly alias: string; readonly workload: string }
 
-/** Those in a network with names are settings of its endpoint. */
+/** Returns the links on the default bridge network. On a user-defined network, links are endpoint settings instead. */
 export const linksOf = (workload: Pick<Workload, 'spec'>): readonly Link[] => {
   const { name, pod, networks = pod.networks } = workload.spec
   if (pod.hostAliases === undefined || networks !== undefined || !isPlain(workload)) return []
@@ -23,13 +26,13 @@ export const linksOf = (workload: Pick<Workload, 'spec'>): readonly Link[] => {
   )
 }
 
-/** `/db:/web/database`, as an engine shows them. */
+/** Formats links as Docker does: `/db:/web/database`. */
 export const linkTexts = (workload: Pick<Workload, 'spec'>): readonly string[] =>
   linksOf(workload).map(
     ({ alias, workload: target }) => `/${bareName(target)}:/${bareName(workload.spec.name)}/${alias}`,
   )
 
-/** By the workload of the linked container: `/web/database`. */
+/** Returns the link names, such as `/web/database`, by the workload of the linked container. */
 export const namesByLinks = ({
   workloads,
 }: Pick<State, 'workloads'>): ReadonlyMap<string, readonly string[]> => {
@@ -40,7 +43,7 @@ export const namesByLinks = ({
   return names
 }
 
-/** For `docker rm --link`. Throws what is wrong with the name. */
+/** Returns the error for `docker rm --link`, which always fails. Throws if the parent container does not exist. */
 export const whyLinked = (state: State, text: string, caller: Caller): Failure => {
   const [parent = '', alias] = text.replace(/^\//, '').split('/')
   const { pod } = findContainer(state, parent, caller)

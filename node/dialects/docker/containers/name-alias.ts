@@ -1,10 +1,9 @@
 /**
- * A second name without a slash for containers in namespaces: `prod~web.2` for `prod/web.2`. The docker command of versions after 29.3 takes
- * every name with a slash for a legacy link and hides it, so `docker ps` would show no name at all.
+ * A slash-free alias for containers in namespaces: `prod~web.2` for `prod/web.2`. After version 29.3, the docker CLI
+ * treats any name with a slash as a legacy link and hides it, so `docker ps` would show no name.
  */
-import type { ContainerSummary } from './view-list.ts'
 
-/** No workload name contains it, and neither shells nor URLs nor `docker cp` give it a meaning inside a word. */
+/** No workload name contains a tilde, and it has no special meaning inside a word in shells, URLs or `docker cp`. */
 const SEPARATOR = '~'
 const DOCKER_COMMAND = /^Docker-Client\/(\d+)\.(\d+)/
 
@@ -15,7 +14,7 @@ export const hidesNamesWithSlash = (userAgent = ''): boolean => {
 }
 
 /** Each name in a row begins with a slash, and the first name is the container's own. */
-export const withNameAlias = <Row extends Pick<ContainerSummary, 'Names'>>(row: Row): Row => {
+export const withNameAlias = <Row extends { readonly Names: readonly string[] }>(row: Row): Row => {
   const name = row.Names[0]?.slice(1) ?? ''
   return name.includes('/') ? { ...row, Names: [...row.Names, `/${name.replace('/', SEPARATOR)}`] } : row
 }

@@ -1,19 +1,19 @@
 /**
- * Plain containers, as `docker create` makes them: each is a workload whose containers outlive its pods. So one container goes through
- * several pods, and has none before its first start. Pure.
+ * Plain containers, which `docker create` creates. Each is a workload whose container outlives its pods: the container
+ * has no pod before its first start, and gets a new pod for each start. Pure.
  */
 import type { NodeId, Pod, PodId, Workload } from '../../../../scheduler/index.ts'
 
 export const isPlain = ({ spec }: Pick<Workload, 'spec'>): boolean => spec.pod.keepContainers === true
 
-/** Clients steer it as one container: a plain one, or the only pod of a service. */
+/** Whether clients control the workload as one container: a plain container, or a service with at most one replica. */
 export const isSingle = (workload: Pick<Workload, 'spec'>): boolean =>
   workload.spec.count <= 1 && (isPlain(workload) || workload.spec.kind === 'service')
 
 const NO_POD = '' as PodId
 const NO_NODE = '' as NodeId
 
-/** In place of the pod that the container has not had yet. */
+/** Returns a placeholder pod for a container that has never been started. */
 export const awaitedPod = ({
   spec,
   generation,
@@ -42,5 +42,5 @@ export const awaitedPod = ({
   stateChangedAtMs: createdAtMs,
 })
 
-/** Whether a pod exists that has the container: then some node can tell of it. */
+/** Whether the container has a real pod, so that a node can report on it. */
 export const hasPod = ({ pod }: { readonly pod: Pod }): boolean => pod.id !== NO_POD

@@ -1,4 +1,4 @@
-/** Containers: those of all pods of the cluster, whichever node is asked. */
+/** The read-only container routes. Every node serves the containers of the whole cluster. */
 import { isEnded, type State } from '../../../../scheduler/index.ts'
 import { localEngine } from '../../../api/operations/images/engines.ts'
 import { openSessionFor, SESSION_ACCESS } from '../../../api/operations/sessions.ts'
@@ -35,7 +35,7 @@ export const containerRoutes = (deps: DockerDeps): readonly Route[] => {
   const logsReply = createLogsReply(deps)
   return [
     route('GET', '/containers/json', viewer, async request => {
-      const found = listed(gateway.state(), request, clock.wallMs())
+      const found = listContainers(gateway.state(), request, clock.wallMs())
       const rows = boolOf(request, 'size')
         ? await withSizes(deps, request, found)
         : found.map(([, row]) => row)
@@ -66,7 +66,7 @@ export const containerRoutes = (deps: DockerDeps): readonly Route[] => {
   ]
 }
 
-const listed = (
+const listContainers = (
   state: State,
   request: ApiRequest,
   nowMs: number,
@@ -90,7 +90,7 @@ const listed = (
     .map(container => [container, summaryOf(state, container, shown)])
 }
 
-/** The same order on every node. */
+/** Breaks ties by name, so that the order is the same on every node. */
 const newestFirst = (a: Container, b: Container): number =>
   b.createdAtMs - a.createdAtMs || (a.name < b.name ? -1 : 1)
 
@@ -109,22 +109,22 @@ export const engineRoutes = (deps: DockerDeps): readonly Route[] =>
     },
   }))
 
-const EVERY_MS = 1_000
+const STATS_INTERVAL_MS = 1_000
 
-export const statsReply: Act<[name: string]> = async ({ gateway, clock, operations }, request, name) => {
+const statsReply: Act<[name: string]> = async ({ gateway, clock, operations }, request, name) => {
   const container = findContainer(gateway.state(), name, request.caller)
   const { pod, containerName } = container
   const read = async () => {
     const [found] = await operations.stats.pods.run(request, each => each.id === pod.id)
     const uses = (found?.containers ?? []).flatMap(({ use }) => (use === null ? [] : [use]))
     const own = uses.find(use => use.container === containerName)
-    // The containers of a pod share its network. Only one of them has its figures.
+    // A pod's containers share a network namespace, and only one of them reports its counters.
     const ofNetwork = uses.find(use => use.receivedBytes !== null)
     const machine = gateway.state().nodes.get(pod.node)?.capacity ?? { cpuMillis: 0, memoryBytes: 0 }
     const times = { nowMs: clock.wallMs(), systemMs: clock.monotonicMs() }
     return statsOf(container, own === undefined ? null : { own, ofNetwork }, machine, times)
   }
-  // As the engine has it, the client wants a stream unless it says no.
+  // As in Docker, streaming is the default.
   if (request.query.stream !== undefined && !boolOf(request, 'stream')) return json(await read())
   const isRunning = () => {
     const now = gateway.state().pods.get(pod.id)
@@ -133,7 +133,7 @@ export const statsReply: Act<[name: string]> = async ({ gateway, clock, operatio
   async function* frames() {
     do {
       yield await read()
-      await pause(clock, EVERY_MS, request.signal)
+      await pause(clock, STATS_INTERVAL_MS, request.signal)
     } while (isRunning())
   }
   return jsonLines(frames())
@@ -141,14 +141,14 @@ export const statsReply: Act<[name: string]> = async ({ gateway, clock, operatio
 
 const PS_ARGS_DEFAULT = '-ef'
 
-export const topReply = async (deps: DockerDeps, request: ApiRequest, name: string): Promise<Reply> => {
+const topReply = async (deps: DockerDeps, request: ApiRequest, name: string): Promise<Reply> => {
   const container = findContainer(deps.gateway.state(), name, request.caller)
   if (stateOf(container) !== 'running') throw conflict(`Container ${container.id} is not running`)
   const session = await openSessionFor(deps, request, {
     type: 'processes',
     pod: container.pod.id,
     container: container.containerName,
-    // The client sends an empty text when no arguments are given.
+    // The client sends an empty string when there are no arguments.
     psArgs: request.query.ps_args || PS_ARGS_DEFAULT,
   })
   const chunks: Uint8Array[] = []

@@ -1,17 +1,17 @@
-/** How Docker names the states of a container, and the sentence that `docker ps` shows for it. Pure. */
+/** Maps pod states to Docker's container states, and formats the status column of `docker ps`. Pure. */
 import { isEnded, isRestarting } from '../../../../scheduler/index.ts'
 import type { Container } from './containers.ts'
 
 export type ContainerState = 'created' | 'running' | 'paused' | 'restarting' | 'exited' | 'dead'
 
-/** Docker's `none` stands for a container without a health check. */
+/** `none` means that the container has no health check. */
 export type HealthStatus = 'none' | 'starting' | 'healthy' | 'unhealthy'
 
-/** As `docker create` makes it. */
+/** Whether the container was created by `docker create`. */
 export const isPlainContainer = ({ revision }: Pick<Container, 'revision'>): boolean =>
   revision?.pod.keepContainers === true
 
-/** Its command does not exist, or may not be run. An engine then shows it as before its first start. */
+/** Whether the container's command was not found or not executable. Docker then reports the state `created`. */
 export const hasFailedToStart = ({ pod, status, revision }: Container): boolean =>
   isPlainContainer({ revision }) &&
   isEnded(pod.state) &&
@@ -32,20 +32,21 @@ export const stateOf = (container: Container): ContainerState => {
     : 'created'
 }
 
-/** `docker ps` shows these without `-a`. */
+/** Whether `docker ps` lists this state without `-a`. */
 export const isShownByDefault = (state: ContainerState): boolean =>
   state === 'running' || state === 'restarting' || state === 'paused'
 
 export const healthOf = ({ pod, spec, status }: Container): HealthStatus => {
   if (spec === null || pod.health === 'none') return 'none'
-  // The check of an image is in no spec. A pod with one container and no other check shows that it has one by its health.
+  // An image's HEALTHCHECK is not in the spec. If a single-container pod has no other probe, a known health result
+  // implies such a check.
   const mayHaveImageCheck = pod.containers.length === 1 && !spec.readiness && !spec.startup && !spec.hooks
-  const isVerdict = pod.health !== 'unknown' && status?.state === 'running'
-  if (spec.health === null && !(mayHaveImageCheck && isVerdict)) return 'none'
+  const hasResult = pod.health !== 'unknown' && status?.state === 'running'
+  if (spec.health === null && !(mayHaveImageCheck && hasResult)) return 'none'
   return pod.health === 'unknown' ? 'starting' : pod.health
 }
 
-/** The exit code of a killed container. Containers whose own code is unknown get it, too. */
+/** The exit code after SIGKILL. Also used when the real exit code is unknown. */
 const EXIT_CODE_KILLED = 137
 
 export const exitCodeOf = ({ pod, status }: Pick<Container, 'pod' | 'status'>): number => {
@@ -53,10 +54,10 @@ export const exitCodeOf = ({ pod, status }: Pick<Container, 'pod' | 'status'>): 
   return pod.state === 'stopped' || pod.state === 'failed' || pod.state === 'lost' ? EXIT_CODE_KILLED : 0
 }
 
-/** Docker's codes for a command that may not be run, one that does not exist, and what else hinders a start. */
+/** Docker's exit codes for a command that is not executable, a command that is not found, and other start failures. */
 const EXIT_CODES_UNSTARTED: readonly number[] = [126, 127, 128]
 
-/** As `docker ps` shows it: `Up 5 minutes (healthy)`. */
+/** Formats the status as `docker ps` does: `Up 5 minutes (healthy)`. */
 export const statusText = (container: Container, nowMs: number): string => {
   const state = stateOf(container)
   const sinceMs =
@@ -77,7 +78,10 @@ export const statusText = (container: Container, nowMs: number): string => {
   }
 }
 
-/** The last start, as far as the state knows; without a time of the container, of an ended pod only the first. */
+/**
+ * Returns the time of the last start. If the container reported none, falls back to the pod's times: for a terminated
+ * pod, its creation time.
+ */
 export const startedAtMsOf = ({ pod, status }: Pick<Container, 'pod' | 'status'>): number =>
   status?.startedAtMs ?? (isEnded(pod.state) ? pod.createdAtMs : (pod.readyAtMs ?? pod.stateChangedAtMs))
 
@@ -93,7 +97,7 @@ const SECOND = 1_000
 const MINUTE = 60 * SECOND
 const HOUR = 60 * MINUTE
 
-/** In Docker's words (docker/go-units, HumanDuration): scripts read them. */
+/** Formats a duration with Docker's wording (docker/go-units, HumanDuration), which scripts parse. */
 export const durationText = (ms: number): string => {
   const seconds = Math.floor(Math.max(0, ms) / SECOND)
   const minutes = Math.floor(ms / MINUTE)

@@ -1,10 +1,13 @@
-/** `Config` and `HostConfig` of `docker inspect`: what was asked for, with the defaults of an engine, in its order. Pure. */
+/**
+ * Builds `Config` and `HostConfig` for `docker inspect`: the requested values plus Docker's defaults, in Docker's field
+ * order. Pure.
+ */
 import { type Json, type JsonMap, listOf, mapOf, omitKeys } from '../../../api/manifests/json.ts'
 import type { Dialogue } from '../versions.ts'
 
 const SHM_BYTES = 64 * 2 ** 20
 
-/** Of HostConfig. Undefined: left out unless it is set. */
+/** The defaults of `HostConfig`. An undefined field is omitted unless the client set it. */
 const HOST: Readonly<Record<string, Json | undefined>> = {
   Binds: null,
   ContainerIDFile: '',
@@ -124,16 +127,16 @@ const isEmpty = (value: Json | undefined): boolean =>
   value === '' ||
   (typeof value === 'object' && Object.keys(value).length === 0)
 
-/** An empty value of a client stands for the default, and lists stay as they are. */
+/** Replaces empty values with their defaults. Empty arrays are preserved. */
 const withDefaults = (given: JsonMap, defaults: Readonly<Record<string, Json | undefined>>): JsonMap => {
-  const entries = Object.entries(defaults).map(([name, usual]): [string, Json | undefined] => {
+  const entries = Object.entries(defaults).map(([name, fallback]): [string, Json | undefined] => {
     const value = given[name]
-    return [name, isEmpty(value) && !Array.isArray(value) ? usual : value]
+    return [name, isEmpty(value) && !Array.isArray(value) ? fallback : value]
   })
   return Object.fromEntries(entries.filter((entry): entry is [string, Json] => entry[1] !== undefined))
 }
 
-/** Kernels do not limit it any more. */
+/** Fields for kernel memory limits, which current kernels no longer enforce. */
 const KERNEL_MEMORY = ['KernelMemory', 'KernelMemoryTCP']
 
 export const hostConfigOf = (document: JsonMap, { isBelow, keepsFieldsOf }: Dialogue): JsonMap => {
@@ -141,9 +144,9 @@ export const hostConfigOf = (document: JsonMap, { isBelow, keepsFieldsOf }: Dial
   const [network] = Object.keys(mapOf(document.NetworkingConfig, 'EndpointsConfig'))
   const policy = mapOf(given.RestartPolicy)
   const log = mapOf(given.LogConfig)
-  const bindings = Object.entries(mapOf(given.PortBindings)).map(([port, places]) => [
+  const bindings = Object.entries(mapOf(given.PortBindings)).map(([port, hosts]) => [
     port,
-    listOf(places).map(place => ({ HostIp: '', HostPort: '', ...mapOf(place) })),
+    listOf(hosts).map(host => ({ HostIp: '', HostPort: '', ...mapOf(host) })),
   ])
   const devices = listOf(given.Devices).map(device => {
     const { PathOnHost = '' } = mapOf(device)
@@ -153,7 +156,7 @@ export const hostConfigOf = (document: JsonMap, { isBelow, keepsFieldsOf }: Dial
     {
       ...given,
       ...(isEmpty(given.NetworkMode) && network !== undefined ? { NetworkMode: network } : {}),
-      // Clients write zeros for what they leave to the engine.
+      // Clients send 0 or -1 for values that they leave to the engine.
       ...(given.MemorySwappiness === -1 ? { MemorySwappiness: null } : {}),
       ShmSize: given.ShmSize || null,
       PidsLimit: given.PidsLimit || null,

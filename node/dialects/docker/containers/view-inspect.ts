@@ -1,4 +1,6 @@
-/** One container as `docker inspect` shows it, as far as the state knows it. Its engine adds the rest: see inspect-reply.ts. Pure. */
+/**
+ * Builds the result of `docker inspect` from the cluster state. engine-facts.ts adds what only the engine knows. Pure.
+ */
 import { isEnded, type State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { nameOfNode } from '../../../api/requests/names.ts'
@@ -22,23 +24,23 @@ import { configOf, hostConfigOf } from './view-config.ts'
 import { imageOf, labelsOf, portsOf, wordsOf } from './view-list.ts'
 import { mountPointsOf } from './view-mounts.ts'
 
-/** Go's zero time: it has not happened. */
+/** Go's zero time, which marks an event that has not happened. */
 const NEVER = '0001-01-01T00:00:00Z'
 const SHORT_ID_LENGTH = 12
 
-const timeOf = (atMs: number | null): string => (atMs === null ? NEVER : new Date(atMs).toISOString())
+const formatTime = (atMs: number | null): string => (atMs === null ? NEVER : new Date(atMs).toISOString())
 
-/** In the order of an engine. */
+/** The fields are in Docker's order. */
 export const inspectionOf = (state: State, container: Container, dialogue: Dialogue): JsonMap => {
   const { id, name, pod } = container
   const [Path = '', ...Args] = wordsOf(container)
   const document = documentOf(state, container)
   return {
     Id: id,
-    Created: timeOf(container.createdAtMs),
+    Created: formatTime(container.createdAtMs),
     Path,
     Args,
-    State: conditionOf(container),
+    State: buildState(container),
     Image: container.spec?.imageDigest ?? '',
     ResolvConfPath: '',
     HostnamePath: '',
@@ -86,13 +88,13 @@ const withLinks = (state: State, { pod }: Container, document: JsonMap): JsonMap
 const hostnameOf = (container: Container): string =>
   isPlainContainer(container) ? container.id.slice(0, SHORT_ID_LENGTH) : container.name.replace(/^.*\//, '')
 
-const conditionOf = (container: Container): object => {
+const buildState = (container: Container): object => {
   const { pod, status } = container
   const state = stateOf(container)
   const health = healthOf(container)
   const hasEnded = isEnded(pod.state) || state === 'exited'
   const isLive = state === 'running' || state === 'paused'
-  // An engine tells only why a container could not start.
+  // Docker reports an error only when a container failed to start.
   const isErrorShown = !isPlainContainer(container) || hasFailedToStart(container)
   return {
     Status: state,
@@ -104,8 +106,8 @@ const conditionOf = (container: Container): object => {
     Pid: 0,
     ExitCode: isLive || (state === 'created' && !hasFailedToStart(container)) ? 0 : exitCodeOf(container),
     Error: isErrorShown ? (pod.reason ?? '') : '',
-    StartedAt: timeOf(state === 'created' ? null : startedAtMsOf(container)),
-    FinishedAt: timeOf(hasEnded && state !== 'created' ? endedAtMsOf(container) : null),
+    StartedAt: formatTime(state === 'created' ? null : startedAtMsOf(container)),
+    FinishedAt: formatTime(hasEnded && state !== 'created' ? endedAtMsOf(container) : null),
     ...(health === 'none' ? {} : { Health: { Status: health, FailingStreak: 0, Log: [] } }),
   }
 }
@@ -115,7 +117,7 @@ const exposedPorts = ({ spec }: Container): JsonMap =>
 
 type Binding = { readonly HostIp: string; readonly HostPort: string }
 
-/** Null: only other containers reach it. */
+/** Returns the host bindings of each port. Null marks a port that is exposed but not published. */
 const openPorts = (
   state: State,
   container: Container,
@@ -129,7 +131,7 @@ const openPorts = (
   return ports
 }
 
-/** The classic Swarm has this field; `docker inspect -f '{{.Node.Name}}'` shows it. */
+/** Builds classic Swarm's `Node` field, as used by `docker inspect -f '{{.Node.Name}}'`. */
 const nodeOf = (state: State, id: Container['pod']['node']): object => {
   const node = state.nodes.get(id)
   return {

@@ -10,26 +10,26 @@ import { healthOf, isPlainContainer, isShownByDefault, stateOf, statusText } fro
 import { mountPointsOf } from './view-mounts.ts'
 
 export type PortSummary = {
-  /** Absent, as the port of the node: only other containers reach it. */
+  /** `IP` and `PublicPort` are absent for a port that is exposed but not published. */
   readonly IP?: string
   readonly PrivatePort: number
   readonly PublicPort?: number
   readonly Type: string
 }
 
-type Shown = {
+type ListContext = {
   readonly nowMs: number
-  /** All of the state. */
+  /** All networks, computed once per list. */
   readonly networks: readonly DockerNetwork[]
   readonly dialogue: Dialogue
-  /** Of the state, see links.ts. */
+  /** The link names of all containers, computed once per list (see links.ts). */
   readonly linked: ReadonlyMap<string, readonly string[]>
 }
 
 export const summaryOf = (
   state: State,
   container: Container,
-  { nowMs, networks, dialogue, linked }: Shown,
+  { nowMs, networks, dialogue, linked }: ListContext,
 ) => {
   const Networks = endpointsOf(state, container, { networks, dialogue })
   const [network = 'none'] = Object.keys(Networks)
@@ -61,7 +61,7 @@ export const summaryOf = (
 /** A row of `GET /containers/json`. */
 export type ContainerSummary = ReturnType<typeof summaryOf>
 
-/** Only the client's document has them. */
+/** Reads annotations from the client's stored document, because the spec does not have them. */
 const annotationsOf = (state: State, container: Container): Readonly<Record<string, string>> | undefined => {
   const manifest = state.workloads.get(container.pod.workload)?.manifests?.docker
   if (!isPlainContainer(container) || manifest?.includes('"Annotations"') !== true) return undefined
@@ -71,19 +71,19 @@ const annotationsOf = (state: State, container: Container): Readonly<Record<stri
   return HostConfig?.Annotations ?? undefined
 }
 
-/** The program and its arguments. */
+/** Returns the executable and its arguments. */
 export const wordsOf = ({ spec }: Container): readonly string[] => [
   ...(spec?.entrypoint ?? []),
   ...(spec?.command ?? []),
 ]
 
-/** As an engine joins them: arguments with spaces stand in quotes. */
+/** Joins the command as Docker does, quoting arguments that contain spaces. */
 const commandText = (container: Container): string =>
   wordsOf(container)
-    .map((word, at) => (at > 0 && word.includes(' ') ? `'${word}'` : word))
+    .map((arg, at) => (at > 0 && arg.includes(' ') ? `'${arg}'` : arg))
     .join(' ')
 
-/** Empty for a command of the process runtime: the client shows `<no image>`. */
+/** Empty for a host process, for which the client shows `<no image>`. */
 export const imageOf = ({ spec, status }: Container): string => status?.image ?? spec?.image ?? ''
 
 export const portsOf = (state: State, { pod, containerName, spec }: Container): readonly PortSummary[] => {
@@ -93,7 +93,7 @@ export const portsOf = (state: State, { pod, containerName, spec }: Container): 
     .filter(port => port.owner === containerName)
     .map(({ name, container, host, protocol }) => ({
       IP: declared.get(name)?.hostAddress ?? address,
-      // Declared as 0, a port is the same inside and outside.
+      // A container port of 0 means the same number as the host port.
       PrivatePort: container === 0 ? host : container,
       PublicPort: host,
       Type: protocol,
@@ -108,8 +108,8 @@ const innerPortOf = ({ container, protocol }: Port): PortSummary => ({
 })
 
 /**
- * Of a plain container, those that its client has given it. Others also show where they belong: under the names that Swarm's containers
- * have, and the node's name.
+ * A plain container (one from `docker create`) has only its client's labels. Other containers also get Swarm's node and
+ * service labels, and the node's name.
  */
 export const labelsOf = (state: State, container: Container): Readonly<Record<string, string>> => {
   const { pod, revision } = container

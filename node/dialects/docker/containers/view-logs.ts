@@ -1,4 +1,4 @@
-/** The reply to `docker logs` and `docker service logs`: which lines, and what stands before each. */
+/** The response to `docker logs` and `docker service logs`: filters the lines and adds their prefixes. */
 import type { LogsInput } from '../../../api/operations/logs.ts'
 import type { PodLogLine } from '../../../api/operations/pod-logs.ts'
 import type { Reply } from '../../../api/requests/reply.ts'
@@ -10,15 +10,15 @@ import { frameOf, streamTypeFor } from '../sessions/converse.ts'
 export type LogLine = Omit<PodLogLine, 'container'>
 
 export type LogForm = {
-  /** False for the output of a terminal. */
+  /** Whether to use Docker's multiplexed stream format. False for a container with a TTY. */
   readonly hasFrames: boolean
   readonly stdout: boolean
   readonly stderr: boolean
   readonly timestamps: boolean
-  /** What `--details` puts before a line; null without it. */
+  /** Returns a line's prefix for `--details`. Null without that flag. */
   readonly details: ((line: LogLine) => string) | null
   readonly sinceMs: number | null
-  /** Later lines end the output. */
+  /** The first line after this time ends the output. */
   readonly untilMs: number | null
 }
 
@@ -29,24 +29,24 @@ export async function* framedLines(lines: AsyncIterable<LogLine>, form: LogForm)
     if (form.sinceMs !== null && atMs < form.sinceMs) continue
     const stream = line.stream === 'stdout' ? 'stdout' : 'stderr'
     if (!form[stream]) continue
-    const bytes = Buffer.from(`${textOf(line, form)}\n`)
+    const bytes = Buffer.from(`${formatLine(line, form)}\n`)
     yield form.hasFrames ? frameOf(stream, bytes) : bytes
   }
 }
 
-const textOf = (line: LogLine, { timestamps, details }: LogForm): string => {
+const formatLine = (line: LogLine, { timestamps, details }: LogForm): string => {
   const text = line.stream === 'gap' ? `tutti: lines are missing: ${line.line}` : line.line
-  const words = [timestamps ? nanoTime(line.at) : null, details?.(line) ?? null, text]
-  return words.filter(word => word !== null).join(' ')
+  const parts = [timestamps ? nanoTime(line.at) : null, details?.(line) ?? null, text]
+  return parts.filter(part => part !== null).join(' ')
 }
 
-/** Always with nine digits, so that the lines align: `2026-01-31T12:00:00.123000000Z`. */
+/** Pads the fraction to nine digits, so that lines align: `2026-01-31T12:00:00.123000000Z`. */
 const nanoTime = (iso: string): string => iso.replace(/(\.\d{3})Z$/, '$1000000Z')
 
 type LogsSource = Pick<LogsInput, 'target' | 'container'> & {
-  /** Its output has no frames. */
+  /** The output of a TTY is not multiplexed. */
   readonly isTerminal: boolean
-  /** What `--details` puts before a line. */
+  /** Returns a line's prefix for `--details`. */
   details(line: LogLine): string
 }
 

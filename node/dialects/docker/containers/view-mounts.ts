@@ -1,4 +1,4 @@
-/** What is mounted in a container, as `docker ps` and `docker inspect` show it. Pure. */
+/** A container's mounts as `docker ps` and `docker inspect` show them. Pure. */
 import { type Mount, volumeNameOf } from '../../../../scheduler/index.ts'
 import { PROPAGATION_NAMES } from '../../../api/manifests/docker-flags.ts'
 import { withEngineSocket } from '../../../api/manifests/engine-socket.ts'
@@ -7,7 +7,7 @@ import type { Container } from './containers.ts'
 export const mountPointsOf = ({ spec, pod }: Container) =>
   withEngineSocket(spec?.mounts ?? []).map(mount => mountPointOf(mount, pod))
 
-/** `Source`: on the node; empty: only its engine knows it. */
+/** `Source` is the host path. It is empty for a volume, whose path only the engine knows. */
 const mountPointOf = (mount: Mount, { workload, slot }: Container['pod']) => {
   const { path: Destination, source, readOnly = false, propagation } = mount
   const [Mode, RW] = [readOnly ? 'ro' : '', !readOnly]
@@ -19,6 +19,6 @@ const mountPointOf = (mount: Mount, { workload, slot }: Container['pod']) => {
     const Propagation = propagation === undefined ? 'rprivate' : PROPAGATION_NAMES[propagation]
     return { Type: 'bind', Source: source.hostPath, Destination, Mode, RW, Propagation }
   }
-  // Configs are files in memory, too.
+  // Configs are also in-memory files, so they appear as tmpfs.
   return { Type: 'tmpfs', Source: '', Destination, Mode, RW, Propagation: '' }
 }

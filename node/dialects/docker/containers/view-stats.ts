@@ -1,6 +1,6 @@
 /**
- * What a container uses, as `docker stats` reads it. The client computes the use of the processor from the difference of two counts: what
- * the container has spent, and what its machine could have.
+ * A container's resource usage in the format of `docker stats`. The client computes the CPU percentage from the deltas
+ * of two counters: the container's CPU time and the machine's total CPU time.
  */
 import type { ContainerUse } from '../../../peers/stats-message.ts'
 import type { Container } from './containers.ts'
@@ -10,7 +10,7 @@ const SECOND_MS = 1_000
 
 export type Machine = { readonly cpuMillis: number; readonly memoryBytes: number }
 
-/** Clients take whole numbers only, and say `EOF` to any other. */
+/** The counters must be integers: clients fail with `EOF` on fractions. */
 const cpuStats = (usedMs: number, cores: number, systemMs: number) => ({
   cpu_usage: {
     total_usage: Math.round(usedMs * NS_PER_MS),
@@ -22,8 +22,8 @@ const cpuStats = (usedMs: number, cores: number, systemMs: number) => ({
   throttling_data: { periods: 0, throttled_periods: 0, throttled_time: 0 },
 })
 
-/** Of a container that does not run, as the engine has it. */
-const nothingOf = ({ id, name }: Container) => {
+/** The stats that Docker returns for a container that is not running. */
+const emptyStats = ({ id, name }: Container) => {
   const cpu = {
     cpu_usage: { total_usage: 0, usage_in_kernelmode: 0, usage_in_usermode: 0 },
     throttling_data: { periods: 0, throttled_periods: 0, throttled_time: 0 },
@@ -65,27 +65,33 @@ const networkStats = (receivedBytes: number, sentBytes: number) => ({
   tx_dropped: 0,
 })
 
-/** Of a running container. Clients subtract these from the memory, where they are 0 already: which one depends on the client. */
+/**
+ * Clients subtract one of these page cache counters from the memory usage; which one depends on the client. The usage
+ * already excludes the cache, so all are 0.
+ */
 const CACHES = { cache: 0, inactive_file: 0, total_inactive_file: 0 }
 
 export type Use = {
   readonly own: ContainerUse
-  /** The container whose figures have the network of the pod. */
+  /** The usage of the container that reports the pod's network counters. */
   readonly ofNetwork: ContainerUse | undefined
 }
 
-/** `use` null: it does not run. `machine`: that of its node. `systemMs`: grows with the time, like the count of a machine's kernel. */
+/**
+ * `use` is null if the container is not running. `machine` is its node's capacity. `systemMs` is a monotonic time that
+ * replaces the kernel's CPU counter.
+ */
 export const statsOf = (
   container: Container,
   use: Use | null,
   machine: Machine,
   { nowMs, systemMs }: { readonly nowMs: number; readonly systemMs: number },
 ) => {
-  if (use === null) return nothingOf(container)
+  if (use === null) return emptyStats(container)
   const { own, ofNetwork } = use
   const cores = Math.max(1, Math.round(machine.cpuMillis / 1_000))
   const lastMs = own.cpuMillis ?? 0
-  // Nodes of an earlier version tell only of the last second.
+  // Nodes of older versions report only the last second's usage.
   const spentMs = Math.max(own.cpuSpentMs ?? 0, lastMs)
   return {
     id: container.id,

@@ -1,4 +1,7 @@
-/** Events of networks, volumes and plain containers, which are changes of their rows, and of the containers that use them. Pure. */
+/**
+ * Derives the events of networks, volumes and plain containers (those from `docker create`) from changes to the cluster
+ * state. Pure.
+ */
 import {
   type ClusterObject,
   isSame,
@@ -14,7 +17,7 @@ import { isConnected, membershipsOf } from '../networks/endpoints.ts'
 import { shownName } from '../networks/names.ts'
 import { allNetworks, madeNetwork } from '../networks/networks.ts'
 
-const EVERYBODY = { namespace: null }
+const ALL_NAMESPACES = { namespace: null }
 
 export const objectEvents = (
   state: State,
@@ -36,7 +39,7 @@ export const objectEvents = (
 
 type Use = 'begins' | 'ends'
 
-/** A container has its networks and volumes while it runs. */
+/** Returns the connect and mount events of a container's start, or the disconnect and unmount events of its exit. */
 export const useEvents = (state: State, container: Container, use: Use): readonly UntimedEvent[] => {
   const names = [...membershipsOf(state, container).keys()]
   const networks = networkEvents(state, container, names, use === 'begins' ? 'connect' : 'disconnect')
@@ -50,7 +53,7 @@ const networkEvents = (
   names: readonly string[],
   Action: 'connect' | 'disconnect',
 ): readonly UntimedEvent[] =>
-  allNetworks(state, EVERYBODY)
+  allNetworks(state, ALL_NAMESPACES)
     .filter(({ name }) => names.includes(name))
     .map(({ id: ID, name, driver: type, scope }) => ({
       Type: 'network',
@@ -62,20 +65,20 @@ const networkEvents = (
 const volumeEvents = ({ id: container, pod, spec }: Container, use: Use): readonly UntimedEvent[] =>
   (spec?.mounts ?? []).flatMap(({ source, path, readOnly }): readonly UntimedEvent[] => {
     if (!('volume' in source)) return []
-    const place = { destination: path, propagation: '', 'read/write': String(readOnly !== true) }
-    const Attributes = { container, driver: 'local', ...(use === 'begins' ? place : {}) }
+    const mount = { destination: path, propagation: '', 'read/write': String(readOnly !== true) }
+    const Attributes = { container, driver: 'local', ...(use === 'begins' ? mount : {}) }
     const Actor = { ID: volumeNameOf(pod.workload, pod.slot, source), Attributes }
     return [{ Type: 'volume', Action: use === 'begins' ? 'mount' : 'unmount', Actor, scope: 'local' }]
   })
 
-/** Of running containers whose workload joins or leaves networks. */
+/** Returns the events of running containers whose workload joins or leaves networks. */
 export const membershipEvents = (
   state: State,
   before: Workload,
   after: Workload,
 ): readonly UntimedEvent[] => {
-  const [former, present] = [before, after].map(({ spec }) => podNetworks(spec))
-  if (former === undefined || present === undefined || isSame(former, present)) return []
+  const [previous, current] = [before, after].map(({ spec }) => podNetworks(spec))
+  if (previous === undefined || current === undefined || isSame(previous, current)) return []
   const { name } = after.spec
   const namesIn = (workload: Workload, container: Container): readonly string[] => {
     const workloads = new Map([[name, workload]])
@@ -118,7 +121,7 @@ export const plainEvents = (
     },
     scope: 'local',
   })
-  // Another name takes the place of the row, with the same identity.
+  // A rename deletes the row and inserts one with the same creation index, which must not appear as destroy and create.
   if (before === null) return row.createdIndex === index ? [event('create', row)] : []
   if (after === null) {
     const renamed = [...state.workloads.values()].find(

@@ -1,4 +1,7 @@
-/** `docker events`: what happened to containers, services and nodes, one JSON text a line. */
+/**
+ * `docker events`: streams the events of containers, images, networks, volumes, services and nodes, as one JSON object
+ * per line.
+ */
 import type { RowChange } from '../../../../scheduler/index.ts'
 import { isOwn } from '../../../api/requests/access.ts'
 import type { ApiRequest, Caller } from '../../../api/requests/request.ts'
@@ -11,7 +14,10 @@ import { dialogueOf } from '../versions.ts'
 import { verbEvents } from './verbs.ts'
 import { type DockerEvent, eventAt, eventsOf, NANOS_PER_MS, type Removed } from './view-events.ts'
 
-/** Timers of more than 24 days end at once. So much later, the next event ends the stream. */
+/**
+ * A timer longer than about 24 days would fire at once. For a later `until`, the first event after that time ends the
+ * stream instead.
+ */
 const DELAY_MS_MAX = 2 ** 31 - 1
 
 type Matches = (event: DockerEvent, values: readonly string[]) => boolean
@@ -21,7 +27,7 @@ const isActor =
   ({ Type, Actor: { ID, Attributes } }, values) =>
     Type === type && values.some(text => ID.startsWith(text) || Attributes.name === text)
 
-/** Of kinds of objects that have no events here. */
+/** The filter for object types that have no events here. */
 const never: Matches = () => false
 
 const FILTERS: Readonly<Record<string, Matches>> = {
@@ -30,7 +36,7 @@ const FILTERS: Readonly<Record<string, Matches>> = {
   node: isActor('node'),
   type: ({ Type }, values) => values.includes(Type),
   scope: ({ scope }, values) => values.includes(scope),
-  // `health_status` stands for both `health_status: healthy` and `health_status: unhealthy`.
+  // `health_status` matches both `health_status: healthy` and `health_status: unhealthy`.
   event: ({ Action }, values) => values.includes(Action) || values.includes(Action.split(':')[0]!),
   image: ({ Type, Actor: { ID, Attributes } }, values) => {
     const { image = '' } = Type === 'image' ? { image: Attributes.name } : Attributes
@@ -46,36 +52,36 @@ const FILTERS: Readonly<Record<string, Matches>> = {
   volume: isActor('volume'),
 }
 
-type Wanted = {
-  isWanted(event: DockerEvent): boolean
+type Selection = {
+  matches(event: DockerEvent): boolean
   readonly sinceMs: number | null
   readonly untilMs: number | null
 }
 
 export const eventRoutes = ({ gateway, clock }: DockerDeps): readonly Route[] => {
-  /** Earlier events tell of containers that have gone since. */
+  /** Collects the removed workloads, because past events refer to containers that no longer exist. */
   const readRemoved = async (removed: Removed, signal: AbortSignal): Promise<void> => {
     for await (const change of gateway.changes({ fromIndex: 0, follow: false, signal }))
       if (!('type' in change) && change.table === 'workload' && change.after === null)
         removed.set(change.before!.spec.name, { workload: change.before!, hasPod: false })
   }
 
-  /** With `until`, ends at that time even when nothing happens. */
+  /** Streams the events. With `until`, the stream ends at that time even if no event occurs. */
   async function* read(
     { caller, signal }: ApiRequest,
     textOf: EventForm['textOf'],
-    { isWanted, sinceMs, untilMs }: Wanted,
+    { matches, sinceMs, untilMs }: Selection,
   ): AsyncGenerator<string> {
-    const over = new AbortController()
+    const deadline = new AbortController()
     const removed: Removed = new Map()
     const nowMs = clock.wallMs()
     const follow = untilMs === null || untilMs > nowMs
     const isTimed = untilMs !== null && follow && untilMs - nowMs <= DELAY_MS_MAX
-    const cancel = isTimed ? clock.after(untilMs - nowMs, () => over.abort()) : null
+    const cancel = isTimed ? clock.after(untilMs - nowMs, () => deadline.abort()) : null
     const entries = gateway.entries({
       fromIndex: sinceMs === null ? gateway.state().index + 1 : 0,
       follow,
-      signal: AbortSignal.any([signal, over.signal]),
+      signal: AbortSignal.any([signal, deadline.signal]),
     })
     try {
       if (sinceMs !== null) await readRemoved(removed, signal)
@@ -87,14 +93,14 @@ export const eventRoutes = ({ gateway, clock }: DockerDeps): readonly Route[] =>
             .filter(({ workload }) => workload === null || isOwn(workload, caller))
             .map(({ event, atMs }) => eventAt(event, atMs)),
           ...entry.changes
-            .filter(change => isSeen(change, caller))
+            .filter(change => isVisible(change, caller))
             .flatMap(change => eventsOf(state, change, removed)),
         ]
         for (const event of events) {
           const atMs = event.timeNano / NANOS_PER_MS
           if (sinceMs !== null && atMs < sinceMs) continue
           if (untilMs !== null && atMs > untilMs) return
-          const text = isWanted(event) ? textOf(event) : null
+          const text = matches(event) ? textOf(event) : null
           if (text !== null) yield text
         }
       }
@@ -109,7 +115,7 @@ export const eventRoutes = ({ gateway, clock }: DockerDeps): readonly Route[] =>
         status: 200,
         headers: { 'content-type': contentType },
         body: read(request, textOf, {
-          isWanted: requestFilter(request, FILTERS),
+          matches: requestFilter(request, FILTERS),
           sinceMs: instantOf(request, 'since'),
           untilMs: instantOf(request, 'until'),
         }),
@@ -118,8 +124,8 @@ export const eventRoutes = ({ gateway, clock }: DockerDeps): readonly Route[] =>
   ]
 }
 
-/** A node is in no namespace. */
-const isSeen = (change: RowChange, caller: Caller): boolean => {
+/** Whether the caller may see the change. Nodes belong to no namespace, so namespace-scoped callers do not see them. */
+const isVisible = (change: RowChange, caller: Caller): boolean => {
   switch (change.table) {
     case 'pod':
       return isOwn((change.after ?? change.before)!.workload, caller)
@@ -132,19 +138,19 @@ const isSeen = (change: RowChange, caller: Caller): boolean => {
   }
 }
 
-/** Clients that keep a list must read it again, so the stream ends instead of passing over events. */
+/** The stream fails instead of skipping events, so that a client that caches a list knows to fetch it again. */
 const tooSlow = (): Failure =>
-  new Failure('E_BUSY', 'the client read so slowly that the next events are not kept any more')
+  new Failure('E_BUSY', 'the client read too slowly, and the next events are no longer retained')
 
 const LINES = 'application/x-ndjson'
-/** Each text begins with this byte (RFC 7464). */
+/** JSON text sequences (RFC 7464), in which each record starts with the `RECORD` byte. */
 const SEQUENCE = 'application/json-seq'
 const RECORD = '\u001e'
 const OFFERED = ['application/jsonl', LINES, SEQUENCE]
 
-export type EventForm = {
+type EventForm = {
   readonly contentType: string
-  /** Null: the version has no such event. */
+  /** Formats an event. Returns null if the client's API version does not have it. */
   textOf(event: DockerEvent): string | null
 }
 

@@ -1,10 +1,13 @@
-/** Events of what clients did with containers without a change of their rows. They come from the audit trail, which all nodes have. Pure. */
+/**
+ * Events for client actions that do not change the state, such as exec, attach or pull. They are derived from the audit
+ * trail, which all nodes have. Pure.
+ */
 import type { EntryChanges, Note, State } from '../../../../scheduler/index.ts'
 import { type Container, containersOf } from '../containers/containers.ts'
 import type { UntimedEvent } from './objects.ts'
 import { attributesOf } from './view-events.ts'
 
-/** By the action in the audit trail. */
+/** Maps an audit action to Docker's event actions. */
 const ACTIONS: Readonly<Record<string, (detail: string) => readonly string[]>> = {
   exec: command => [`exec_create: ${command}`, `exec_start: ${command}`],
   attach: () => ['attach'],
@@ -12,12 +15,12 @@ const ACTIONS: Readonly<Record<string, (detail: string) => readonly string[]>> =
   extract: () => ['extract-to-dir'],
   processes: () => ['top'],
   kill: () => ['kill'],
-  // The same on nodes without an engine.
+  // Nodes without an engine record a kill as `signal`.
   signal: () => ['kill'],
   export: () => ['export'],
 }
 
-/** `workload`: of the container. Null: it is about an image, which all namespaces share. */
+/** `workload` is the container's workload. It is null for an image event, because all namespaces share images. */
 export type VerbEvent = {
   readonly workload: string | null
   readonly atMs: number
@@ -32,7 +35,7 @@ export const verbEvents = (
   return command.notes.flatMap((note): readonly VerbEvent[] => {
     if (note.target.startsWith(IMAGE)) return imageEvents(note)
     const actions = note.outcome === 'ok' ? ACTIONS[note.action] : undefined
-    const found = actions === undefined ? null : containerOf(state, note)
+    const found = actions === undefined ? null : findTarget(state, note)
     if (actions === undefined || found === null) return []
     const { container, detail } = found
     return actions(detail).map(Action => ({
@@ -49,7 +52,7 @@ export const verbEvents = (
 }
 
 const IMAGE = 'image/'
-/** These are about a name, and the others about an image. */
+/** Actions whose actor is an image name. For the other actions, the actor is an image ID. */
 const BY_NAME = ['pull', 'push']
 
 const imageEvents = ({
@@ -69,8 +72,10 @@ const imageEvents = ({
 
 const POD = 'pod/'
 
-/** `in log: cat x` stands for a container that is not the first one. */
-const containerOf = (
+/**
+ * Finds the container of an audit note. A detail such as `in log: cat x` names a container other than the pod's first.
+ */
+const findTarget = (
   state: State,
   { target, detail }: Note,
 ): { readonly container: Container; readonly detail: string } | null => {

@@ -1,4 +1,4 @@
-/** Changes of rows as the events that `docker events` shows. Pure. */
+/** Converts changes of the cluster state to the events of `docker events`. Pure. */
 import {
   type ContainerStatus,
   isEnded,
@@ -19,7 +19,7 @@ export type DockerEvent = UntimedEvent & {
   /** Seconds since the epoch. */
   readonly time: number
   readonly timeNano: number
-  /** Of containers and images only, for clients from before API 1.22: the action, the id and the image. */
+  /** Legacy fields of container and image events, for clients older than API 1.22: the action, the ID and the image. */
   readonly status?: string
   readonly id?: string
   readonly from?: string
@@ -28,22 +28,24 @@ export type DockerEvent = UntimedEvent & {
 export const NANOS_PER_MS = 1_000_000
 const REMOVED_MAX = 1_000
 
-/** Plain containers that were removed while their last pod ran, by name. Each reader of events has its own. */
+/**
+ * The plain containers (those from `docker create`) that were removed, by name. `hasPod` is set while the last pod
+ * still runs. Each event stream has its own map.
+ */
 export type Removed = Map<string, { readonly workload: Workload; hasPod: boolean }>
 
-/** `state`: for names and labels; it may be newer than the change. */
-export const eventsOf = (state: State, change: RowChange, removed: Removed): readonly DockerEvent[] => {
-  return untimedEventsOf(state, change, removed).map(event => eventAt(event, change.atMs))
-}
+/** `state` provides names and labels, and may be newer than the change. */
+export const eventsOf = (state: State, change: RowChange, removed: Removed): readonly DockerEvent[] =>
+  untimedEventsOf(state, change, removed).map(event => eventAt(event, change.atMs))
 
 export const eventAt = (event: UntimedEvent, atMs: number): DockerEvent => ({
   ...event,
-  ...oldFieldsOf(event),
+  ...legacyFields(event),
   time: Math.floor(atMs / 1_000),
   timeNano: atMs * NANOS_PER_MS,
 })
 
-const oldFieldsOf = ({ Type, Action, Actor }: UntimedEvent): Pick<DockerEvent, 'status' | 'id' | 'from'> => {
+const legacyFields = ({ Type, Action, Actor }: UntimedEvent): Pick<DockerEvent, 'status' | 'id' | 'from'> => {
   if (Type !== 'container' && Type !== 'image') return {}
   const from = Type === 'container' ? { from: Actor.Attributes.image ?? '' } : {}
   return { status: Action, id: Actor.ID, ...from }
@@ -66,7 +68,7 @@ const untimedEventsOf = (state: State, change: RowChange, removed: Removed): rea
 
 type PodChange = Extract<RowChange, { readonly table: 'pod' }>
 
-/** The container of a removed workload goes when its pod has ended. */
+/** The container of a removed workload gets its `destroy` event when its pod has terminated. */
 const eventsOfPod = (
   state: State,
   { before, after }: PodChange,
@@ -86,7 +88,7 @@ const podEvents = (state: State, before: Pod | null, after: Pod | null): readonl
   if (pod === null) return []
   return containersOf(state, pod).flatMap(container =>
     actionsOf(container.containerName, before, after).flatMap(({ action, attributes = {} }) => {
-      // It exists before and after its pods.
+      // A plain container outlives its pods, so its workload produces these two events.
       if (isPlainContainer(state, container) && (action === 'create' || action === 'destroy')) return []
       const event: UntimedEvent = {
         Type: 'container',
@@ -119,7 +121,7 @@ const actionsOf = (name: string, before: Pod | null, after: Pod | null): readonl
   const [was, is] = [statusOf(before, name), statusOf(after, name)]
   const hasRun = was?.state === 'running'
   const runs = is?.state === 'running' && !isEnded(after.state)
-  // Reports may pass over the moment between two runs.
+  // Status reports may skip the exited state between two runs.
   const isNewRun = runs && hasRun && (was.runtimeId !== is.runtimeId || after.restarts > before.restarts)
   const hasDied = (hasRun && !runs) || isNewRun || (was?.state !== 'exited' && is?.state === 'exited')
   const isStopped = isEnded(after.state) && !isEnded(before.state) && after.desired === 'stopped'
@@ -130,7 +132,7 @@ const actionsOf = (name: string, before: Pod | null, after: Pod | null): readonl
     ...(runs && hasRun && was.isPaused !== is.isPaused
       ? [{ action: is.isPaused ? 'pause' : 'unpause' }]
       : []),
-    ...(runs && isVerdict(after.health) && after.health !== before.health
+    ...(runs && isKnownHealth(after.health) && after.health !== before.health
       ? [{ action: `health_status: ${after.health}` }]
       : []),
   ]
@@ -142,7 +144,7 @@ const statusOf = (pod: Pod, name: string): ContainerStatus | undefined =>
 const exitOf = (status: ContainerStatus | undefined): Readonly<Record<string, string>> =>
   status?.exitCode == null ? {} : { exitCode: String(status.exitCode) }
 
-const isVerdict = (health: Pod['health']): boolean => health === 'healthy' || health === 'unhealthy'
+const isKnownHealth = (health: Pod['health']): boolean => health === 'healthy' || health === 'unhealthy'
 
 const swarmEvent = (
   Type: 'service' | 'node',
@@ -178,7 +180,7 @@ const serviceEvents = (
   after: Workload | null,
 ): readonly UntimedEvent[] => {
   const workload = after ?? before
-  // Pods and pending slots change the row, too.
+  // Pods and pending slots also change the row, but not its `modifiedIndex`.
   if (workload === null || before?.modifiedIndex === after?.modifiedIndex) return []
   const { name } = workload.spec
   const id = serviceId(state, workload)

@@ -1,4 +1,6 @@
-/** Images as each version of Docker's API shows them, whichever version the engine speaks that has them. Pure. */
+/**
+ * Adapts image documents to the client's API version, regardless of the version of the engine that has the image. Pure.
+ */
 import { isUnset, type JsonMap, omitKeys } from '../../../api/manifests/json.ts'
 import { type ImageDocument, NO_DIGEST, NO_TAG } from '../../../api/operations/images/documents.ts'
 import type { Dialogue } from '../versions.ts'
@@ -6,13 +8,13 @@ import type { Dialogue } from '../versions.ts'
 const sizeFor = ({ Size }: ImageDocument, { keepsFieldsOf }: Dialogue): object =>
   Size !== undefined && keepsFieldsOf('1.44') ? { VirtualSize: Size } : {}
 
-/** What is new in each version, and what only newer engines tell. */
+/** Returns the fields that are newer than the client's version. Only newer engines report them. */
 const unknownTo = ({ isBelow }: Dialogue): readonly string[] => [
   ...(isBelow('1.47') ? ['Manifests'] : []),
   ...(isBelow('1.48') ? ['Descriptor'] : []),
 ]
 
-/** As in `GET /images/json`. */
+/** Adapts an entry of `GET /images/json`. */
 export const listedImage = (image: ImageDocument, dialogue: Dialogue): ImageDocument => {
   const [tags, digests] = [image.RepoTags ?? [], image.RepoDigests ?? []]
   const isNameless = tags.length === 0 && dialogue.keepsFieldsOf('1.43')
@@ -24,33 +26,33 @@ export const listedImage = (image: ImageDocument, dialogue: Dialogue): ImageDocu
   }
 }
 
-/** These fields belong to containers. Images have them empty. */
-const OF_CONTAINERS =
+/** `Config` fields that apply only to containers, and are empty in images. */
+const CONTAINER_ONLY =
   'Hostname Domainname AttachStdin AttachStdout AttachStderr Tty OpenStdin StdinOnce Image NetworkDisabled MacAddress StopTimeout'.split(
     ' ',
   )
-const LEFT_OUT_EMPTY = ['Parent', 'Comment', 'DockerVersion', 'Author']
+const OMITTED_IF_EMPTY = ['Parent', 'Comment', 'DockerVersion', 'Author']
 
 const emptyIn = (document: object, names: readonly string[] = Object.keys(document)): readonly string[] => {
   const fields = document as JsonMap
   return names.filter(name => isUnset(fields[name]))
 }
 
-/** As in `GET /images/NAME/json`. */
+/** Adapts the response to `GET /images/NAME/json`. */
 export const inspectedFor = (image: ImageDocument, dialogue: Dialogue): ImageDocument => {
   const { keepsFieldsOf } = dialogue
   const { Config } = image
-  const gone = [
+  const omitted = [
     'VirtualSize',
     ...unknownTo(dialogue),
     ...(keepsFieldsOf('1.45') ? [] : ['Container', 'ContainerConfig']),
-    ...(keepsFieldsOf('1.52') ? [] : emptyIn(image, LEFT_OUT_EMPTY)),
+    ...(keepsFieldsOf('1.52') ? [] : emptyIn(image, OMITTED_IF_EMPTY)),
   ]
   return {
-    ...omitKeys(image, gone),
+    ...omitKeys(image, omitted),
     ...sizeFor(image, dialogue),
     ...(Config && !keepsFieldsOf('1.50')
-      ? { Config: omitKeys(Config, [...OF_CONTAINERS, ...(keepsFieldsOf('1.52') ? [] : emptyIn(Config))]) }
+      ? { Config: omitKeys(Config, [...CONTAINER_ONLY, ...(keepsFieldsOf('1.52') ? [] : emptyIn(Config))]) }
       : {}),
   }
 }

@@ -1,4 +1,4 @@
-/** `docker commit`: an image of the files of a container, made where the container is. */
+/** `docker commit`: creates an image from a container's file system, on the container's node. */
 
 import { localEngine, queryOf, readText } from '../../../api/operations/images/engines.ts'
 import { withoutLabels } from '../../../api/operations/images/own-labels.ts'
@@ -29,14 +29,14 @@ export const commitContainer = async (deps: DockerDeps, request: ApiRequest): Pr
     const inspected = await engine.ask({ method: 'GET', path: `/containers/${id}/json`, signal })
     if (inspected.status !== 200) return replyOf(inspected)
     const { Config } = JSON.parse(await readText(inspected.body))
-    const asked = ((await request.body()) ?? {}) as { readonly Labels?: Readonly<Record<string, string>> }
-    const body = Buffer.from(JSON.stringify({ ...asked, Labels: withoutLabels(Config.Labels, asked.Labels) }))
+    const given = ((await request.body()) ?? {}) as { readonly Labels?: Readonly<Record<string, string>> }
+    const body = Buffer.from(JSON.stringify({ ...given, Labels: withoutLabels(Config.Labels, given.Labels) }))
     const path = `/commit${queryOf({ ...request.parameters, container: [id] })}`
     const headers = { 'content-type': 'application/json' }
-    const answer = await engine.ask({ method: 'POST', path, headers, body, signal })
-    if (answer.status !== 201) return replyOf(answer)
-    const made: unknown = JSON.parse(await readText(answer.body))
+    const reply = await engine.ask({ method: 'POST', path, headers, body, signal })
+    if (reply.status !== 201) return replyOf(reply)
+    const created: unknown = JSON.parse(await readText(reply.body))
     if (repo !== '') await giveNames(deps, request, [name])
-    return json(made, 201)
+    return json(created, 201)
   })
 }

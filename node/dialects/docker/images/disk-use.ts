@@ -1,4 +1,4 @@
-/** `docker system df`: what the engines of all nodes keep, each thing once. */
+/** `docker system df`: the disk usage of all nodes' engines, with each object listed once. */
 
 import { type ImageDocument, mergedImages } from '../../../api/operations/images/documents.ts'
 import { localEngine, queryOf } from '../../../api/operations/images/engines.ts'
@@ -18,10 +18,10 @@ import { listedImage } from './by-version.ts'
 import { askAll } from './engines.ts'
 import { containersWith } from './users.ts'
 
-/** Under which the runtime notes the name in the cluster. */
+/** The label in which the runtime records a volume's cluster name. */
 const VOLUME_LABEL = 'tutti.volume'
 
-/** Of an engine's answer, what is read here. */
+/** The fields of an engine's response that are used here. */
 type DiskUse = {
   readonly LayersSize?: number
   readonly Images?: readonly ImageDocument[] | null
@@ -43,7 +43,7 @@ type VolumeUse = { readonly UsageData: { readonly Size: number; readonly RefCoun
 type CacheRecord = { readonly Size?: number; readonly InUse?: boolean; readonly Shared?: boolean }
 
 type DiskItems = {
-  /** With what images share counted once. */
+  /** The size of all image layers, counting shared layers once. */
   readonly layersBytes: number
   readonly images: readonly ImageDocument[]
   readonly containers: readonly (ContainerSummary & Sized)[]
@@ -54,14 +54,14 @@ type DiskItems = {
 type Summary = {
   readonly ActiveCount: number
   readonly TotalCount: number
-  /** Bytes, as the next one. */
+  /** `TotalSize` and `Reclaimable` are in bytes. */
   readonly TotalSize: number
   readonly Reclaimable: number
 }
 
 const ACTIVE = ['running', 'paused', 'restarting']
 
-const summed = <Item>(
+const summarize = <Item>(
   items: readonly Item[],
   bytesOf: (item: Item) => number,
   isActive: (item: Item) => boolean,
@@ -79,31 +79,31 @@ const summed = <Item>(
 
 const summaryOfImages = ({ images, layersBytes }: DiskItems): Summary => {
   const ownBytes = ({ Size = 0, SharedSize = 0 }: ImageDocument): number => Size - Math.max(0, SharedSize)
-  return { ...summed(images, ownBytes, ({ Containers = 0 }) => Containers !== 0), TotalSize: layersBytes }
+  return { ...summarize(images, ownBytes, ({ Containers = 0 }) => Containers !== 0), TotalSize: layersBytes }
 }
 
 const summaryOfContainers = ({ containers }: DiskItems): Summary =>
-  summed(
+  summarize(
     containers,
     ({ SizeRw = 0 }) => SizeRw,
     ({ State }) => ACTIVE.includes(State),
   )
 
 const summaryOfVolumes = ({ volumes }: DiskItems): Summary =>
-  summed(
+  summarize(
     volumes,
     ({ UsageData }) => Math.max(0, UsageData.Size),
     ({ UsageData }) => UsageData.RefCount > 0,
   )
 
 const summaryOfBuildCache = ({ buildCache }: DiskItems): Summary =>
-  summed(
+  summarize(
     buildCache,
     ({ Size = 0, Shared }) => (Shared === true ? 0 : Size),
     ({ InUse }) => InUse === true,
   )
 
-/** What `type` chooses, and its names in a reply, before API 1.52 and since. */
+/** For each value of the `type` parameter: its response field before API 1.52 (`old`) and since (`name`). */
 const KINDS = {
   image: { old: 'Images', name: 'ImageUsage', items: 'images', summaryOf: summaryOfImages },
   container: {
@@ -122,8 +122,8 @@ const KINDS = {
 } as const
 type Kind = keyof typeof KINDS
 
-/** Throws E_INVALID in the words of an engine. */
-const kindsIn = ({ parameters: { type = [] } }: ApiRequest, { isBelow }: Dialogue): readonly Kind[] => {
+/** Parses the `type` parameter. Throws E_INVALID with Docker's wording. */
+const parseKinds = ({ parameters: { type = [] } }: ApiRequest, { isBelow }: Dialogue): readonly Kind[] => {
   const all = Object.keys(KINDS) as readonly Kind[]
   if (isBelow('1.42') || type.length === 0) return all
   const unknown = type.find(each => !Object.hasOwn(KINDS, each))
@@ -134,17 +134,17 @@ const kindsIn = ({ parameters: { type = [] } }: ApiRequest, { isBelow }: Dialogu
 export const diskUse = async (deps: DockerDeps, request: ApiRequest): Promise<Reply> => {
   const path = '/system/df'
   const dialogue = dialogueOf(request)
-  // With `verbose`, engines leave out the fields that are read here.
+  // With `verbose`, engines omit the fields that are read here.
   const { verbose: _, ...parameters } = request.parameters
-  const kinds = kindsIn(request, dialogue)
+  const kinds = parseKinds(request, dialogue)
   if (request.isForwarded)
     return replyOf(
       await askEngine(localEngine(deps, 'docker system df'), request, {
         path: `${path}${queryOf(parameters)}`,
       }),
     )
-  const answers = await askAll(deps, request, { method: 'GET', path, parameters })
-  const uses = answers.flatMap(({ status, document }) => (status === 200 ? [document as DiskUse] : []))
+  const replies = await askAll(deps, request, { method: 'GET', path, parameters })
+  const uses = replies.flatMap(({ status, document }) => (status === 200 ? [document as DiskUse] : []))
   const state = deps.gateway.state()
   const shown = {
     nowMs: deps.clock.wallMs(),
@@ -189,7 +189,7 @@ export const diskUse = async (deps: DockerDeps, request: ApiRequest): Promise<Re
   })
 }
 
-/** Version 1.52 has them, too, for clients that do not ask for the new ones. */
+/** Returns the legacy fields. API 1.52 still includes them unless the client sets `verbose`. */
 const oldFields = (found: DiskItems, kinds: readonly Kind[]): object => ({
   ...(kinds.includes('image') ? { LayersSize: found.layersBytes } : {}),
   ...Object.fromEntries(kinds.map(kind => [KINDS[kind].old, found[KINDS[kind].items]])),

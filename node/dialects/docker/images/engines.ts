@@ -1,4 +1,5 @@
-/** Asks the engines of the nodes in the version of Docker's API that the client speaks. */
+/** Queries the engines of the cluster's nodes, using the client's API version. */
+
 import type { Node, NodeId } from '../../../../scheduler/index.ts'
 import {
   callEngine,
@@ -16,21 +17,23 @@ import { spokenVersion } from '../versions.ts'
 
 export type EngineQuery = Pick<EngineCall, 'method' | 'path' | 'parameters'>
 
-/** This node, to ask its engine alone. */
+/** Returns this node's row, for querying only the local engine. */
 export const thisNode = (deps: DockerDeps): Node => {
   const self = deps.gateway.state().nodes.get(deps.node.id as NodeId)
   if (self !== undefined) return self
-  throw conflict(`node ${deps.node.name} is no member of the cluster yet`)
+  throw conflict(`node ${deps.node.name} is not a member of the cluster yet`)
 }
 
-/** The node that takes new images, builds and what else needs just any engine. Throws E_INVALID when no node has one. */
+/**
+ * Returns a node for pulls, builds and other work that any engine can do. Throws E_INVALID if no node has an engine.
+ */
 export const anyEngineNode = (deps: DockerDeps, what: string): NodeId => {
   const [first] = engineNodes(deps)
   if (first !== undefined) return first.id
   throw noEngine(deps.gateway.state(), what)
 }
 
-/** What the client says about itself with every question. */
+/** Returns the client's API version and the headers to forward with each query. */
 export const spokenBy = (request: ApiRequest): Pick<EngineCall, 'version' | 'headers'> => {
   const version = spokenVersion(request)
   return { ...(version === undefined ? {} : { version }), headers: passedHeaders(request) }
@@ -41,12 +44,12 @@ export const askNode = (
   deps: DockerDeps,
   request: ApiRequest,
   node: Node,
-  question: EngineQuery,
-): Promise<NodeResponse> => callEngine(deps, request, node, { ...question, ...spokenBy(request) })
+  query: EngineQuery,
+): Promise<NodeResponse> => callEngine(deps, request, node, { ...query, ...spokenBy(request) })
 
-/** What all nodes answer that do. Throws when none does. */
+/** Returns the responses of all nodes that respond. Throws if none does. */
 export const askAll = (
   deps: DockerDeps,
   request: ApiRequest,
-  question: EngineQuery,
-): Promise<readonly NodeResponse[]> => callEngines(deps, request, { ...question, ...spokenBy(request) })
+  query: EngineQuery,
+): Promise<readonly NodeResponse[]> => callEngines(deps, request, { ...query, ...spokenBy(request) })

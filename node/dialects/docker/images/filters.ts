@@ -4,16 +4,19 @@ import type { Act } from '../deps.ts'
 import { ageAndLabels, type Filters } from '../filters.ts'
 import { imageOf } from './find.ts'
 
-/** Engines answer `reference`, which is a pattern of theirs. The others are about names or images of all nodes, or newer than many engines. */
+/**
+ * Engines evaluate `reference`, which uses their pattern syntax. The other filters are evaluated here, because they
+ * need the names or images of all nodes, or are newer than many engines.
+ */
 export const LIST_FILTERS = ['reference', 'dangling', 'before', 'since', 'label', 'label!', 'until']
 export const PRUNE_FILTERS = ['dangling', 'label', 'label!', 'until']
 
 type Matches = (image: ImageDocument) => boolean
 
-/** `dangling` is not among them. Throws E_NOT_FOUND for another image that there is not. */
+/** The caller applies `dangling`. Throws E_NOT_FOUND if `before` or `since` names an unknown image. */
 export const imageFilter: Act<[Filters], Matches> = async (deps, request, filters) => {
-  const isMeant = ageAndLabels(filters, deps.clock.wallMs())
-  const all: Matches[] = [image => isMeant(image.Labels ?? {}, createdMsOf(image))]
+  const matchesBase = ageAndLabels(filters, deps.clock.wallMs())
+  const all: Matches[] = [image => matchesBase(image.Labels ?? {}, createdMsOf(image))]
   for (const name of filters.get('before') ?? []) {
     const { image } = await imageOf(deps, request, name)
     all.push(other => createdMsOf(other) < createdMsOf(image))
@@ -25,7 +28,7 @@ export const imageFilter: Act<[Filters], Matches> = async (deps, request, filter
   return image => all.every(matches => matches(image))
 }
 
-/** Lists have whole seconds, and an image alone has a time in words. */
+/** Truncates to seconds, because lists have Unix seconds and `inspect` has an ISO timestamp. */
 const createdMsOf = ({ Created = 0 }: ImageDocument): number =>
   typeof Created === 'number' ? Created * 1_000 : Math.floor(Date.parse(Created) / 1_000) * 1_000
 

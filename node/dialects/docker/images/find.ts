@@ -1,4 +1,5 @@
-/** Finds the image that a client names, on whichever node has it. */
+/** Finds an image by name or ID on any node. */
+
 import type { Node } from '../../../../scheduler/index.ts'
 import {
   type ImageDocument,
@@ -17,43 +18,49 @@ import { askNode } from './engines.ts'
 import { giveNames } from './finish.ts'
 
 export type FoundImage = {
-  /** One that has it. */
+  /** A node that has the image. */
   readonly node: Node
-  /** As `docker image inspect` shows it. */
+  /** The result of `docker image inspect`. */
   readonly image: ImageDocument
-  /** What that node takes for the image. In the engine of this node, a copy may have another ID than its original. */
+  /** The image's ID in that node's engine. A copy may have a different ID than its original. */
   readonly localId: string
-  /** For `imageDigest` of a container: so every node runs this very image, whatever it has under the name. */
+  /**
+   * The value for a container's `imageDigest`. It makes every node run exactly this image, whatever the name means
+   * locally.
+   */
   readonly pin: string
 }
 
-/** Names, digests and ids, and nothing that would lead to another path of the engine. */
+/** Matches names, digests and IDs, but nothing that could traverse to another engine path. */
 const REFERENCE = /^\w[\w.-]*(:\w[\w.-]*)?(\/\w[\w.-]*)*(:\w[\w.-]*)?(@\w+:[0-9a-f]+)?$/
 
-/** Throws E_INVALID, in Docker's words. */
+/** Throws E_INVALID with Docker's wording. */
 export const checkReference = (reference: string): string => {
   if (REFERENCE.test(reference)) return reference
   throw invalid('invalid reference format')
 }
 
-/** Engines look for the part behind the `@` among digests of registries only, and by an id for it. */
-const questionsFor = (name: string, named: NamedImage | null): readonly string[] => {
+/**
+ * Returns the references to try. Engines match the part after `@` only against registry digests, so it is also tried as
+ * an image ID.
+ */
+const candidatesFor = (name: string, named: NamedImage | null): readonly string[] => {
   if (named !== null) return [named.id, ...(named.digest === null ? [] : [`${name}@${named.digest}`])]
   const [, id] = /@(sha256:[0-9a-f]{64})$/.exec(name) ?? []
   return id === undefined ? [name] : [name, id]
 }
 
 /**
- * Null: no node has it. This node is asked first, and the others only if it lacks the image. A request that another node passes on is about
- * this node's images, unless `isAnywhere`.
+ * Returns null if no node has the image. Queries this node first, and the others only on a miss. A forwarded request
+ * searches only this node, unless `isAnywhere` is set.
  */
 export const findImage = async (
   deps: DockerDeps,
   request: ApiRequest,
-  asked: string,
+  given: string,
   { isAnywhere = !request.isForwarded }: { readonly isAnywhere?: boolean } = {},
 ): Promise<FoundImage | null> => {
-  const name = checkReference(asked)
+  const name = checkReference(given)
   const { namespace } = request.caller
   if (namespace !== null && isOfOtherNamespace(name, namespace)) return null
   const state = deps.gateway.state()
@@ -61,24 +68,24 @@ export const findImage = async (
   const isHere = ({ id }: Node): boolean => id === deps.node.id
   const others = isAnywhere ? nodes.filter(node => !isHere(node)) : []
   const here = nodes.find(isHere)
-  const askFor = (reference: string, node: Node): Promise<NodeResponse> =>
+  const inspect = (reference: string, node: Node): Promise<NodeResponse> =>
     askNode(deps, request, node, { method: 'GET', path: `/images/${reference}/json` })
   const named = imageNamed(state, name)
   if (here !== undefined && named?.keepers[0] === here.id) {
-    // It was built here, and maybe again since, with the engine itself.
-    const found = foundIn(await askFor(name, here))
+    // The image was built on this node, and may have been rebuilt directly on the engine since.
+    const found = foundIn(await inspect(name, here))
     if (found !== null && found.image.Id !== named.id) {
       if (request.method !== 'GET') await giveNames(deps, request, [name])
       return { ...found, pin: pinOf(state, name, found.image) }
     }
   }
-  for (const reference of questionsFor(name, named)) {
-    const ask = (node: Node): Promise<NodeResponse> => askFor(reference, node)
+  for (const reference of candidatesFor(name, named)) {
+    const query = (node: Node): Promise<NodeResponse> => inspect(reference, node)
     const isId = here !== undefined && reference.startsWith('sha256:')
     const found =
-      (here === undefined ? null : foundIn(await ask(here))) ??
-      (isId ? foundIn(await askFor(copyNameOf(reference), here)) : null) ??
-      (await firstOf(others.map(node => ask(node).then(foundIn))))
+      (here === undefined ? null : foundIn(await query(here))) ??
+      (isId ? foundIn(await inspect(copyNameOf(reference), here)) : null) ??
+      (await firstOf(others.map(node => query(node).then(foundIn))))
     if (found === null) continue
     const image = inspectedImage(state, found.image)
     return { ...found, image, pin: pinOf(state, name, found.image) }
@@ -86,20 +93,20 @@ export const findImage = async (
   return null
 }
 
-const foundIn = (answer: NodeResponse): Omit<FoundImage, 'pin'> | null => {
-  const { node, status, document } = answer
+const foundIn = (reply: NodeResponse): Omit<FoundImage, 'pin'> | null => {
+  const { node, status, document } = reply
   if (status === 200) {
     const image = document as ImageDocument
     return isOwnImage(image) ? null : { node, image: withClusterId(image), localId: image.Id }
   }
   if (status === 404) return null
-  throw new Failure(status === 400 ? 'E_INVALID' : 'E_RUNTIME_UNAVAILABLE', engineError(answer))
+  throw new Failure(status === 400 ? 'E_INVALID' : 'E_RUNTIME_UNAVAILABLE', engineError(reply))
 }
 
-/** A node that does not answer has no image for now. */
-const firstOf = async <Found>(asked: readonly Promise<Found | null>[]): Promise<Found | null> => {
+/** Resolves to the first non-null result. A failed query counts as a miss. */
+const firstOf = async <Found>(queries: readonly Promise<Found | null>[]): Promise<Found | null> => {
   const { promise: first, resolve } = Promise.withResolvers<Found | null>()
-  const all = asked.map(each =>
+  const all = queries.map(each =>
     each.then(
       found => void (found !== null && resolve(found)),
       () => undefined,
@@ -109,7 +116,7 @@ const firstOf = async <Found>(asked: readonly Promise<Found | null>[]): Promise<
   return first
 }
 
-/** Throws E_NOT_FOUND: clients pull the image then, or look for an object of another kind. */
+/** Throws E_NOT_FOUND, upon which clients pull the image or try another object type. */
 export const imageOf = async (
   deps: DockerDeps,
   request: ApiRequest,

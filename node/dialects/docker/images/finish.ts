@@ -1,4 +1,8 @@
-/** Answers of an engine that has made or fetched images: their names hold for the whole cluster before the client sees the end. */
+/**
+ * Completes a build, pull, push or load: registers the image names in the cluster before the client sees the end of the
+ * engine's response.
+ */
+
 import { hashText, type Node, type NodeId } from '../../../../scheduler/index.ts'
 import { type ImageDocument, withClusterId } from '../../../api/operations/images/documents.ts'
 import { engineNodes, localEngine } from '../../../api/operations/images/engines.ts'
@@ -13,15 +17,18 @@ import { replyOf } from '../engine.ts'
 import { askNode, thisNode } from './engines.ts'
 import { errorLine, type ProgressLine, seeLines } from './json-stream.ts'
 
-/** Calls `finish` with all that the engine has said, unless that was an error. What `finish` throws becomes the last line. */
+/**
+ * Streams the response and calls `see` for each line. Then calls `finish`, unless the engine reported an error. An
+ * error from `finish` becomes the last line.
+ */
 export const withFinish = (
-  answer: EngineResponse,
+  reply: EngineResponse,
   see: (line: ProgressLine) => void,
   finish: () => Promise<unknown>,
 ): Reply => {
-  if (answer.status !== 200) return replyOf(answer)
+  if (reply.status !== 200) return replyOf(reply)
   let hasFailed = false
-  const lines = seeLines(answer.body, line => {
+  const lines = seeLines(reply.body, line => {
     if (line.error !== undefined || line.errorDetail !== undefined) hasFailed = true
     see(line)
   })
@@ -34,13 +41,16 @@ export const withFinish = (
       yield errorLine(messageOf(thrown))
     }
   }
-  return { ...replyOf(answer), body: body() }
+  return { ...replyOf(reply), body: body() }
 }
 
-/** `isInRegistry`: the image has just been pulled or pushed under these names. */
+/** `isInRegistry` is set if the image was just pulled or pushed under these names. */
 type Origin = Pick<NamedImage, 'variants'> & { readonly isInRegistry?: boolean }
 
-/** What this node's engine has under the names is what they mean from now on, on all nodes. */
+/**
+ * Registers the names cluster-wide: on all nodes, each name now resolves to the image that it has in this node's
+ * engine.
+ */
 export const giveNames: Act<[readonly string[], Origin?], readonly NamedImage[]> = async (
   deps,
   request,
@@ -58,16 +68,19 @@ export const giveNames: Act<[readonly string[], Origin?], readonly NamedImage[]>
     if (status !== 200) continue
     const { Id: id, RepoDigests } = withClusterId(document as ImageDocument)
     const shown = digestFor(name, RepoDigests ?? [])
-    // containerd's image store shows the ID of each named image as a digest, whether or not a registry has it.
+    // containerd's image store reports every named image's ID as a digest, even if no registry has the image.
     const digest = isInRegistry || shown !== (document as ImageDocument).Id ? shown : null
-    images.push({ name, id, digest, keepers: digest === null ? keepersOf(deps, name) : [], ...variants })
+    images.push({ name, id, digest, keepers: digest === null ? chooseHolders(deps, name) : [], ...variants })
   }
   await deps.operations.images.name.run(request, images)
   return images
 }
 
-/** This node and another one, in another zone if there is one. Names choose different ones. */
-const keepersOf = (deps: DockerDeps, name: string): readonly NodeId[] => {
+/**
+ * Chooses the nodes that store the image: this node and one other, preferably in another zone. Rendezvous hashing by
+ * name spreads the copies.
+ */
+const chooseHolders = (deps: DockerDeps, name: string): readonly NodeId[] => {
   const self = thisNode(deps)
   const rank = ({ id, labels }: Node): number =>
     (labels.zone === self.labels.zone ? 1 : 0) + hashText(`${name} ${id}`, 0) / 2 ** 32
@@ -78,7 +91,7 @@ const keepersOf = (deps: DockerDeps, name: string): readonly NodeId[] => {
 
 type ImageAction = 'create' | 'delete' | 'import' | 'load' | 'pull' | 'push' | 'save' | 'tag' | 'untag'
 
-/** `id`: empty where only the name is known. */
+/** Records an image event in the audit trail. `id` is empty if only the name is known. */
 export const recordImage = async (
   { operations }: DockerDeps,
   request: ApiRequest,

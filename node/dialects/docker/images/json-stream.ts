@@ -1,44 +1,43 @@
-/** Progress as engines tell it: one JSON text a line, passed on as it comes. */
+/** Docker's progress stream: one JSON object per line, forwarded as it arrives. */
 
-/** The fields that are read here. */
+/** The fields of a progress line that are used here. */
 export type ProgressLine = {
   readonly stream?: string
   readonly status?: string
-  /** The same as `errorDetail` from engines of before that field. */
+  /** The legacy form of `errorDetail`, from older engines. */
   readonly error?: string
   readonly errorDetail?: { readonly message?: string }
   readonly aux?: { readonly ID?: string }
 }
 
-/** Longer lines have no progress, and are passed on unread. */
+/** Longer lines are not progress messages, and are forwarded without being interpreted. */
 const LINE_CHARACTERS_MAX = 1_000_000
 
 export const lineOf = (value: ProgressLine): Uint8Array => Buffer.from(`${JSON.stringify(value)}\r\n`)
 
 export const errorLine = (message: string): Uint8Array => lineOf({ errorDetail: { message }, error: message })
 
-/** Calls `see` with each line. Passes the bytes on as they are. */
+/** Calls `see` with each line, and forwards the bytes unchanged. */
 export async function* seeLines(
   body: AsyncIterable<Uint8Array>,
   see: (line: ProgressLine) => void,
 ): AsyncGenerator<Uint8Array> {
   const decoder = new TextDecoder()
-  let open = ''
+  let partial = ''
   const seeText = (text: string): void => {
-    const line = parsed(text)
+    const line = parseLine(text)
     if (line !== null) see(line)
   }
   for await (const bytes of body) {
-    const lines = (open + decoder.decode(bytes, { stream: true })).split('\n')
-    open = (lines.pop() ?? '').slice(0, LINE_CHARACTERS_MAX)
+    const lines = (partial + decoder.decode(bytes, { stream: true })).split('\n')
+    partial = (lines.pop() ?? '').slice(0, LINE_CHARACTERS_MAX)
     for (const line of lines) seeText(line)
     yield bytes
   }
-  seeText(open)
+  seeText(partial)
 }
 
-const parsed = (text: string): ProgressLine | null => {
-  if (text.trim() === '') return null
+const parseLine = (text: string): ProgressLine | null => {
   try {
     return JSON.parse(text) as ProgressLine
   } catch {

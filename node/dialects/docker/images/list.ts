@@ -1,4 +1,4 @@
-/** The images of all nodes as one list, with Docker's filters. */
+/** `docker images`: the images of all nodes as one filtered list. */
 import type { ImageDocument } from '../../../api/operations/images/documents.ts'
 import { json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
@@ -18,7 +18,7 @@ export const listImages = async (deps: DockerDeps, request: ApiRequest): Promise
   const matches = await imageFilter(deps, request, filters)
   const images = await allImages(deps, request, filters.get('reference'))
   const parents = new Set(images.map(({ ParentId }) => ParentId))
-  const isWanted = (image: ImageDocument): boolean =>
+  const isListed = (image: ImageDocument): boolean =>
     matches(image) &&
     (dangling === null || dangling === isDangling(image)) &&
     !(dangling === true && parents.has(image.Id))
@@ -28,17 +28,17 @@ export const listImages = async (deps: DockerDeps, request: ApiRequest): Promise
   const countOf = (image: ImageDocument): number =>
     containers === null ? -1 : containersWith(state, image, containers).length
   return json(
-    images.filter(isWanted).map(image => listedImage({ ...image, Containers: countOf(image) }, dialogue)),
+    images.filter(isListed).map(image => listedImage({ ...image, Containers: countOf(image) }, dialogue)),
   )
 }
 
-/** Each once. A request that another node passes on is about this node alone. */
+/** Lists each image once. A forwarded request lists only this node's images. */
 export const allImages = async (
   deps: DockerDeps,
   request: ApiRequest,
   references: readonly string[] = [],
 ): Promise<readonly ImageDocument[]> => {
-  // docker-compose names the repository in a way of its own.
+  // docker-compose passes the repository in the legacy `filter` parameter.
   const { filter = '' } = request.query
   const reference = [...references, ...(filter === '' ? [] : [filter])]
   const parameters = {

@@ -13,18 +13,21 @@ import { imageFilter, PRUNE_FILTERS } from './filters.ts'
 import { type Removed, removeFrom } from './remove.ts'
 import { isNeeded } from './users.ts'
 
-/** What no name leads to. With `dangling=false` also what no container or workload needs. */
+/**
+ * Removes dangling (untagged) images. With `dangling=false`, also removes tagged images that no container or workload
+ * needs.
+ */
 export const pruneImages = async (deps: DockerDeps, request: ApiRequest): Promise<Reply> => {
   const filters = filtersOf(request, PRUNE_FILTERS)
   const isOnlyDangling = flagIn(filters, 'dangling') ?? true
   const matches = await imageFilter(deps, request, filters)
   const parameters = { all: ['1'], digests: ['1'] }
-  const answers = await askAll(deps, request, { method: 'GET', path: '/images/json', parameters })
+  const replies = await askAll(deps, request, { method: 'GET', path: '/images/json', parameters })
   const { gateway, operations } = deps
   const state = gateway.state()
-  const lists = answers.map(imagesIn)
+  const lists = replies.map(imagesIn)
   const known = new Map(lists.flat().map(image => [image.Id, image]))
-  // Copies don't know what they were built from.
+  // Copies have no `ParentId`, so prefer the original.
   for (const image of lists.flat()) if (image.ParentId) known.set(image.Id, image)
   const parents = new Set([...known.values()].map(({ ParentId }) => ParentId))
   const named = new Set([...known.values()].filter(image => !isDangling(state, image)).map(({ Id }) => Id))
@@ -37,19 +40,19 @@ export const pruneImages = async (deps: DockerDeps, request: ApiRequest): Promis
   let SpaceReclaimed = 0
   for (const image of mergedImages(state, lists).filter(isUnneeded)) {
     try {
-      const gone = await removeFrom(deps, request, answers, { image, name: null })
+      const gone = await removeFrom(deps, request, replies, { image, name: null })
       await operations.images.forget.run(request, image.RepoTags ?? [])
       SpaceReclaimed += freedBytes(image, gone, known)
       removed.push(...gone)
     } catch (thrown) {
-      // A container that is only the engine's uses it.
+      // A conflict means that a container outside Tutti uses the image.
       if (!hasCode(thrown, 'E_CONFLICT')) throw thrown
     }
   }
   return json({ ImagesDeleted: removed.length === 0 ? null : removed, SpaceReclaimed })
 }
 
-/** Without the layers of the image that it was built from, if that stays. */
+/** Returns the bytes freed, excluding the layers of a parent image that remains. */
 const freedBytes = (
   image: ImageDocument,
   gone: readonly Removed[],
@@ -68,8 +71,8 @@ export const pruneBuilds = async (deps: DockerDeps, request: ApiRequest): Promis
     const whole = `${path}${queryOf(request.parameters)}`
     return replyOf(await askEngine(localEngine(deps, 'docker builder prune'), request, { path: whole }))
   }
-  const answers = await askAll(deps, request, { method: 'POST', path, parameters: request.parameters })
-  const results = answers.flatMap(({ status, document }) =>
+  const replies = await askAll(deps, request, { method: 'POST', path, parameters: request.parameters })
+  const results = replies.flatMap(({ status, document }) =>
     status === 200
       ? [document as { readonly CachesDeleted?: readonly string[] | null; readonly SpaceReclaimed?: number }]
       : [],

@@ -18,25 +18,25 @@ import { allImages } from './list.ts'
 /** A colon before the last slash belongs to the port of a registry. */
 const TAG = /:[^:/]+$/
 
-/** The parameter `tag` stands above the one in the name. */
+/** The `tag` parameter overrides the tag in the name. */
 export const pushImage = async (deps: DockerDeps, request: ApiRequest, name: string): Promise<Answer> => {
   checkReference(name)
   const { tag = '' } = request.query
   const own = TAG.exec(name)?.[0]
   const names =
-    tag !== '' ? [`${name.replace(TAG, '')}:${tag}`] : own ? [name] : await namesIn(deps, request, name)
+    tag !== '' ? [`${name.replace(TAG, '')}:${tag}`] : own ? [name] : await listTags(deps, request, name)
   const [first = name] = names
   const found = await findImage(deps, request, first, { isAnywhere: true })
   if (names.length === 0 || found === null) return missing(name)
-  // Several images may be on several nodes. They are gathered on one.
+  // Several images may be on different nodes, so they are first copied to one node.
   const node = request.isForwarded || names.length > 1 ? anyEngineNode(deps, 'docker push') : found.node.id
   return answerOn(deps, request, node, async () => {
     for (const each of names) await bringHere(deps, request, each)
     const path = `/images/${name}/push${queryOf(request.parameters)}`
-    const answer = await askEngine(localEngine(deps, 'docker push'), request, { path })
-    // From now on its registry has it.
+    const reply = await askEngine(localEngine(deps, 'docker push'), request, { path })
+    // After the push, the names are recorded as available in the registry.
     return withFinish(
-      answer,
+      reply,
       () => undefined,
       async () => {
         for (const name of names) await recordImage(deps, request, 'push', { name: familiarName(name) })
@@ -46,7 +46,10 @@ export const pushImage = async (deps: DockerDeps, request: ApiRequest, name: str
   })
 }
 
-/** An engine has begun its answer by the time it looks for the image. docker-py reads lines only of answers without a length. */
+/**
+ * Reports a missing image inside a 200 response, as Docker does. The body is chunked, because docker-py streams lines
+ * only from responses without a length.
+ */
 const missing = (name: string): Answer => ({
   status: 200,
   headers: { 'content-type': 'application/json' },
@@ -58,8 +61,8 @@ async function* linesOfMissing(name: string): AsyncGenerator<Uint8Array> {
   yield errorLine(`An image does not exist locally with the tag: ${familiarName(name).replace(TAG, '')}`)
 }
 
-/** `docker push --all-tags` */
-const namesIn: Act<[repository: string], readonly string[]> = async (deps, request, repository) => {
+/** Lists the repository's tags, for `docker push --all-tags`. */
+const listTags: Act<[repository: string], readonly string[]> = async (deps, request, repository) => {
   const images = await allImages(deps, { ...request, isForwarded: false, query: {} })
   const isIn = (name: string): boolean => repositoryOf(name) === repositoryOf(familiarName(repository))
   return images.flatMap(({ RepoTags }) => RepoTags ?? []).filter(isIn)

@@ -1,4 +1,5 @@
-/** `docker rmi`: from all nodes that have the image. */
+/** `docker rmi`: removes an image from all nodes that have it. */
+
 import type { Node } from '../../../../scheduler/index.ts'
 import { type ImageDocument, mergedImages, namesIn } from '../../../api/operations/images/documents.ts'
 import {
@@ -39,31 +40,31 @@ export const removeImage = async (deps: DockerDeps, request: ApiRequest, name: s
   const { namespace } = request.caller
   if (!copied.some(each => namespace !== null && isOfNamespace(each.name, namespace)))
     checkOwnNames(request.caller, [name])
-  // Another node removes it everywhere, and this one from its own engine.
+  // The forwarding node coordinates the removal, so this node removes the image only from its own engine.
   if (request.isForwarded) {
     const path = `/images/${name}${queryOf(request.parameters)}`
     return replyOf(await askEngine(localEngine(deps, 'docker rmi'), request, { path }))
   }
   const { image } = await imageOf(deps, request, name)
-  const question = { method: 'GET', path: '/images/json', parameters: { all: ['1'], digests: ['1'] } }
-  const answers = await askAll(deps, request, question)
+  const query = { method: 'GET', path: '/images/json', parameters: { all: ['1'], digests: ['1'] } }
+  const replies = await askAll(deps, request, query)
   const state = deps.gateway.state()
-  const known = mergedImages(state, answers.map(imagesIn)).find(({ Id }) => Id === image.Id) ?? image
+  const known = mergedImages(state, replies.map(imagesIn)).find(({ Id }) => Id === image.Id) ?? image
   const tags = namesIn(known)
   const tag = tags.find(each => each === familiarName(name)) ?? null
-  // A tenant must not remove an image by its ID, with the names that others have given it.
+  // A namespace-scoped caller must not remove an image by ID, which would also remove other namespaces' tags.
   if (tag === null) checkOwnNames(request.caller, [known.Id])
   const isLast = tag === null || tags.length === 1
-  // Of Tutti's command line, which removes old builds.
+  // Tutti's CLI sets `unneeded` when it removes old builds.
   if (boolOf(request, 'unneeded') && isNeeded(state, known))
     throw conflict(`conflict: a workload needs ${name}`)
   if (isLast) checkUnused(deps, request, known, tag)
-  const removed = await removeFrom(deps, request, answers, { image: known, name: isLast ? null : tag })
+  const removed = await removeFrom(deps, request, replies, { image: known, name: isLast ? null : tag })
   await deps.operations.images.forget.run(request, isLast ? tags : [tag])
   return json(removed)
 }
 
-/** In the words of Docker's own servers. `name`: null when the client names the id. */
+/** Throws E_CONFLICT with Docker's wording if the image is in use. `name` is null if the client gave an ID. */
 const checkUnused = (
   deps: DockerDeps,
   request: ApiRequest,
@@ -74,83 +75,91 @@ const checkUnused = (
   const running = users.find(container => isShownByDefault(stateOf(container)))
   const user = running ?? users[0]
   const isForced = boolOf(request, 'force')
-  const refuse = (what: string): never => {
+  const reject = (what: string): never => {
     throw conflict(`conflict: ${what}`)
   }
   if (name === null && (image.RepoTags ?? []).length > 1 && !isForced)
-    refuse(
+    reject(
       `unable to delete ${shortId(image)} (must be forced) - image is referenced in multiple repositories`,
     )
   if (user === undefined) return
   const id = user.id.slice(0, ID_DIGITS_SHOWN)
   if (name !== null && !isForced)
-    refuse(
+    reject(
       `unable to remove repository reference "${name}" (must force) - container ${id} is using its referenced image ${shortId(image)}`,
     )
   if (name === null && running !== undefined)
-    refuse(
+    reject(
       `unable to delete ${shortId(image)} (cannot be forced) - image is being used by running container ${id}`,
     )
   if (name === null && !isForced)
-    refuse(
+    reject(
       `unable to delete ${shortId(image)} (must be forced) - image is being used by stopped container ${id}`,
     )
 }
 
 /**
- * No container of the cluster has the image any more, but a node may still be removing the last one. A container that is only the engine's stays.
+ * Retries on 409 for a limited time, because a node may still be removing the last container that used the image. A
+ * conflict with a container outside Tutti persists.
  */
-const withPatience: Act<[() => Promise<NodeResponse>], NodeResponse> = async ({ clock }, { signal }, ask) => {
+const retryConflict: Act<[() => Promise<NodeResponse>], NodeResponse> = async (
+  { clock },
+  { signal },
+  send,
+) => {
   const untilMs = clock.monotonicMs() + REMOVAL_MS_MAX
   for (;;) {
-    const answer = await ask()
-    if (answer.status !== 409 || clock.monotonicMs() > untilMs || signal.aborted) return answer
+    const reply = await send()
+    if (reply.status !== 409 || clock.monotonicMs() > untilMs || signal.aborted) return reply
     await new Promise<void>(done => clock.after(REMOVAL_CHECK_MS, done))
   }
 }
 
-type Unwanted = {
-  /** With the names of all nodes. */
+type Removal = {
+  /** The image with its tags from all nodes. */
   readonly image: ImageDocument
-  /** The only one to remove. Null: all, and the image. */
+  /** The only tag to remove. Null removes all tags and the image. */
   readonly name: string | null
 }
 
-/** From the engines that have it. `answers`: their lists. Throws what one refuses. */
+/**
+ * Removes the image from the engines that have it. `replies` has their image lists. Throws if an engine rejects the
+ * removal.
+ */
 export const removeFrom = async (
   deps: DockerDeps,
   request: ApiRequest,
-  answers: readonly NodeResponse[],
-  { image, name }: Unwanted,
+  replies: readonly NodeResponse[],
+  { image, name }: Removal,
 ): Promise<readonly Removed[]> => {
   const { force = [], noprune = [] } = request.parameters
-  const keepUnder = async (node: Node, { Id }: ImageDocument, name: string): Promise<void> => {
+  const addOtherTag = async (node: Node, { Id }: ImageDocument, name: string): Promise<void> => {
     const [, repo = '', tag = ''] = /^(.*):(.*)$/.exec(namesIn(image).find(each => each !== name) ?? '') ?? []
     const parameters = { repo: [repo], tag: [tag] }
     await askNode(deps, request, node, { method: 'POST', path: `/images/${Id}/tag`, parameters })
   }
-  const removeOn = async (answer: NodeResponse): Promise<readonly Removed[]> => {
-    const held = imagesIn(answer).find(({ Id }) => Id === image.Id)
+  const removeOn = async (reply: NodeResponse): Promise<readonly Removed[]> => {
+    const held = imagesIn(reply).find(({ Id }) => Id === image.Id)
     if (held === undefined) return []
     const tags = namesIn(held)
     const references =
       name === null
         ? [...tags, copyNameOf(held.Id), ...(tags.length === 0 ? [held.Id] : [])]
         : tags.filter(tag => tag === name)
-    // An engine drops an image with its last name, and this one has others in the cluster.
-    if (name !== null && references.length === tags.length) await keepUnder(answer.node, image, name)
+    // An engine deletes an image with its last local tag, so first add one of the image's other cluster tags.
+    if (name !== null && references.length === tags.length) await addOtherTag(reply.node, image, name)
     const removed: Removed[] = []
     for (const reference of references) {
-      const question = { method: 'DELETE', path: `/images/${reference}`, parameters: { force, noprune } }
-      const result = await withPatience(deps, request, () => askNode(deps, request, answer.node, question))
+      const query = { method: 'DELETE', path: `/images/${reference}`, parameters: { force, noprune } }
+      const result = await retryConflict(deps, request, () => askNode(deps, request, reply.node, query))
       if (result.status === 200) removed.push(...(result.document as Removed[]))
-      // Nodes may share an engine.
+      // Ignore 404: nodes may share an engine.
       else if (result.status !== 404)
         throw new Failure(result.status === 409 ? 'E_CONFLICT' : 'E_RUNTIME_UNAVAILABLE', engineError(result))
     }
     return removed
   }
-  const removed = (await Promise.all(answers.map(removeOn))).flat()
+  const removed = (await Promise.all(replies.map(removeOn))).flat()
   const untagged = name === null ? namesIn(image) : [name]
   const all = [
     ...untagged.map(Untagged => ({ Untagged })),

@@ -1,4 +1,4 @@
-/** What clients ask about one image. Names may have any number of slashes. */
+/** The routes for a single image. They use a wildcard path, because image names may contain any number of slashes. */
 
 import {
   type ImageDocument,
@@ -54,28 +54,28 @@ type Platform = { readonly os: string; readonly architecture: string; readonly v
 
 const inspectImage = async (deps: DockerDeps, request: ApiRequest, name: string): Promise<Reply> => {
   const dialogue = dialogueOf(request)
-  const details = detailsIn(request, dialogue)
+  const details = parseDetails(request, dialogue)
   const { node, image, localId } = await imageOf(deps, request, name).catch(thrown => {
-    // Engines name it twice.
+    // Docker's message has the name twice.
     const isRefused = thrown instanceof Failure && ['E_NOT_FOUND', 'E_INVALID'].includes(thrown.code)
     throw isRefused ? new Failure(thrown.code, `no such image: ${name}: ${thrown.message}`) : thrown
   })
   if (details === null) return json(inspectedFor(image, dialogue))
   const { platform, parameters } = details
-  const answer = await askNode(deps, request, node, {
+  const reply = await askNode(deps, request, node, {
     method: 'GET',
     path: `/images/${localId}/json`,
     parameters,
   })
-  if (answer.status !== 200)
-    throw new Failure(answer.status === 404 ? 'E_NOT_FOUND' : 'E_RUNTIME_UNAVAILABLE', engineError(answer))
-  const exact = answer.document as ImageDocument & { readonly Os?: string; readonly Architecture?: string }
+  if (reply.status !== 200)
+    throw new Failure(reply.status === 404 ? 'E_NOT_FOUND' : 'E_RUNTIME_UNAVAILABLE', engineError(reply))
+  const exact = reply.document as ImageDocument & { readonly Os?: string; readonly Architecture?: string }
   // Older engines have one platform for each image, and ignore the parameter.
   const own = `${exact.Os}/${exact.Architecture}`
-  const wanted = platform === null ? own : `${platform.os}/${platform.architecture}`
-  if (own !== wanted)
+  const requested = platform === null ? own : `${platform.os}/${platform.architecture}`
+  if (own !== requested)
     throw notFound(
-      `image with reference ${name} was found but its platform (${own}) does not match the specified platform (${wanted})`,
+      `image with reference ${name} was found but its platform (${own}) does not match the specified platform (${requested})`,
     )
   return json(inspectedFor(inspectedImage(deps.gateway.state(), withClusterId(exact)), dialogue))
 }
@@ -85,17 +85,17 @@ type Details = {
   readonly parameters: Readonly<Record<string, readonly string[]>>
 }
 
-/** Null: nothing special is asked. Throws E_INVALID in the words of an engine. */
-const detailsIn = (request: ApiRequest, { isBelow }: Dialogue): Details | null => {
+/** Parses `manifests` and `platform`. Returns null if neither is set. Throws E_INVALID with Docker's wording. */
+const parseDetails = (request: ApiRequest, { isBelow }: Dialogue): Details | null => {
   const hasManifests = !isBelow('1.48') && boolOf(request, 'manifests')
   const text = isBelow('1.49') ? '' : (request.query.platform ?? '')
   if (hasManifests && text !== '')
     throw invalid('conflicting options: manifests and platform options cannot both be set')
-  if (text !== '') return { platform: platformOf(text), parameters: { platform: [text] } }
+  if (text !== '') return { platform: parsePlatform(text), parameters: { platform: [text] } }
   return hasManifests ? { platform: null, parameters: { manifests: ['1'] } } : null
 }
 
-const platformOf = (text: string): Platform => {
+const parsePlatform = (text: string): Platform => {
   let platform: Partial<Platform> | null
   try {
     platform = JSON.parse(text)
@@ -118,7 +118,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
 
 const PATH = /^(?:\/v\d+\.\d+)?\/images\/(.+)$/
 
-const textIn = ({ path }: ApiRequest): string => decodeURIComponent(PATH.exec(path)?.[1] ?? '')
+const subpathOf = ({ path }: ApiRequest): string => decodeURIComponent(PATH.exec(path)?.[1] ?? '')
 
 export const oneImageRoutes = (deps: DockerDeps): readonly Route[] => {
   const route = (method: Method, access: Route['access']): Route => ({
@@ -126,8 +126,8 @@ export const oneImageRoutes = (deps: DockerDeps): readonly Route[] => {
     path: '/images/*',
     access,
     handler(request) {
-      const [, name = '', word = ''] = /^(.+)\/([a-z]+)$/.exec(textIn(request)) ?? []
-      const key = `${method} ${word}`
+      const [, name = '', verb = ''] = /^(.+)\/([a-z]+)$/.exec(subpathOf(request)) ?? []
+      const key = `${method} ${verb}`
       const act = Object.hasOwn(VERBS, key) ? VERBS[key] : undefined
       if (act === undefined) throw notFound('page not found')
       return act(deps, request, name)
@@ -140,7 +140,7 @@ export const oneImageRoutes = (deps: DockerDeps): readonly Route[] => {
       method: 'DELETE',
       path: '/images/*',
       access: OPERATOR,
-      handler: request => removeImage(deps, request, textIn(request)),
+      handler: request => removeImage(deps, request, subpathOf(request)),
     },
   ]
 }

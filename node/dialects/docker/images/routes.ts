@@ -1,9 +1,9 @@
-/** Images of all nodes: `docker images`, `docker pull`, `docker build` and what belongs to them. */
+/** The image routes, across all nodes: `docker images`, `docker pull`, `docker build` and related commands. */
 
 import { DISK_PATH } from '../../../api/operations/images/disks.ts'
 import type { ImageDocument } from '../../../api/operations/images/documents.ts'
 import { localEngine, queryOf } from '../../../api/operations/images/engines.ts'
-import { CLUSTER_OPERATOR, CLUSTER_VIEWER, OPERATOR, VIEWER } from '../../../api/operations/operation.ts'
+import { CLUSTER_OPERATOR, OPERATOR, VIEWER } from '../../../api/operations/operation.ts'
 import { SESSION_ACCESS } from '../../../api/operations/sessions.ts'
 import { checkCaller } from '../../../api/requests/access.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
@@ -17,7 +17,6 @@ import { answerOn } from '../other-node.ts'
 import { buildImage, listBuilders } from './build/build.ts'
 import { describeDisk } from './build/space.ts'
 import { commitContainer } from './commit.ts'
-import { diskUse } from './disk-use.ts'
 import { anyEngineNode, askNode, thisNode } from './engines.ts'
 import { giveNames, recordImage, withFinish } from './finish.ts'
 import { listImages } from './list.ts'
@@ -27,8 +26,8 @@ import { loadImages, saveImages } from './save.ts'
 
 const VERSION = /^\/v\d+\.\d+(?=\/)/
 
-/** What any engine answers in the same way, because it asks a registry. */
-const askRegistry = (deps: DockerDeps, request: ApiRequest, what: string) =>
+/** Proxies a request that only queries a registry, so any engine can serve it. */
+const queryRegistry = (deps: DockerDeps, request: ApiRequest, what: string) =>
   answerOn(deps, request, anyEngineNode(deps, what), async () => {
     const path = `${request.path.replace(VERSION, '')}${queryOf(request.parameters)}`
     const hasBody = request.method === 'POST'
@@ -50,12 +49,11 @@ export const imageRoutes = (deps: DockerDeps): readonly Route[] => {
     route('POST', '/images/load', CLUSTER_OPERATOR, loadImages),
     route('POST', '/images/prune', CLUSTER_OPERATOR, pruneImages),
     route('POST', '/build/prune', CLUSTER_OPERATOR, pruneBuilds),
-    route('GET', '/images/search', VIEWER, (_deps, request) => askRegistry(deps, request, 'docker search')),
+    route('GET', '/images/search', VIEWER, (_deps, request) => queryRegistry(deps, request, 'docker search')),
     route('GET', '/distribution/*', VIEWER, (_deps, request) =>
-      askRegistry(deps, request, 'docker manifest inspect'),
+      queryRegistry(deps, request, 'docker manifest inspect'),
     ),
-    route('POST', '/auth', VIEWER, (_deps, request) => askRegistry(deps, request, 'docker login')),
-    route('GET', '/system/df', CLUSTER_VIEWER, diskUse),
+    route('POST', '/auth', VIEWER, (_deps, request) => queryRegistry(deps, request, 'docker login')),
     route('POST', '/build', OPERATOR, buildImage),
     route('GET', '/build/nodes', OPERATOR, listBuilders),
     route('GET', DISK_PATH, VIEWER, describeDisk),
@@ -65,11 +63,11 @@ export const imageRoutes = (deps: DockerDeps): readonly Route[] => {
   ]
 }
 
-export /** `docker pull` and `docker import`: one node takes the image, and the others get it from there or from its registry. */
+/** `docker pull` and `docker import`. One node gets the image, and the others later fetch it from that node or from the registry. */
 const createImage = (deps: DockerDeps, request: ApiRequest): ReturnType<Route['handler']> => {
   const isImport = (request.query.fromSrc ?? '') !== ''
   const what = `docker ${isImport ? 'import' : 'pull'}`
-  // It may give any name to anything.
+  // An import can give any name to any content, so it requires cluster scope.
   if (isImport) checkCaller(request.caller, 'import images', CLUSTER_OPERATOR)
   else checkKeepsBuilt(deps, request)
   if (isClusterName(request.query.fromImage ?? ''))
@@ -78,15 +76,15 @@ const createImage = (deps: DockerDeps, request: ApiRequest): ReturnType<Route['h
     )
   return answerOn(deps, request, anyEngineNode(deps, what), async () => {
     const path = `/images/create${queryOf(request.parameters)}`
-    const answer = await askEngine(localEngine(deps, what), request, { path, hasBody: isImport })
+    const reply = await askEngine(localEngine(deps, what), request, { path, hasBody: isImport })
     let imported = ''
     return withFinish(
-      answer,
+      reply,
       ({ status = '' }) => {
         if (isImport && status.startsWith('sha256:')) imported = status
       },
       async () => {
-        const names = await namesOf(deps, request)
+        const names = await listNames(deps, request)
         await giveNames(deps, request, names, { isInRegistry: !isImport })
         if (isImport) return recordImage(deps, request, 'import', { id: imported })
         const { fromImage = '', tag = '' } = request.query
@@ -97,7 +95,10 @@ const createImage = (deps: DockerDeps, request: ApiRequest): ReturnType<Route['h
   })
 }
 
-/** Names of images hold for all namespaces, and a pull would replace an image that was built here by that of a registry. Throws E_FORBIDDEN. */
+/**
+ * Image names are shared by all namespaces, so a namespace-scoped pull must not replace an image that was built in the
+ * cluster. Throws E_FORBIDDEN.
+ */
 const checkKeepsBuilt = ({ gateway }: DockerDeps, { caller, query }: ApiRequest): void => {
   if (caller.namespace === null) return
   const repository = repositoryOf(query.fromImage ?? '')
@@ -113,8 +114,8 @@ const checkKeepsBuilt = ({ gateway }: DockerDeps, { caller, query }: ApiRequest)
     )
 }
 
-/** The names that the client has asked for. Without a tag or digest, these are all of a repository. */
-const namesOf = async (deps: DockerDeps, request: ApiRequest): Promise<readonly string[]> => {
+/** Returns the requested image names. Without a tag or digest, these are all tags of the repository. */
+const listNames = async (deps: DockerDeps, request: ApiRequest): Promise<readonly string[]> => {
   const { fromImage = '', repo = '', tag = '' } = request.query
   if (fromImage === '') return repo === '' ? [] : [tag === '' ? repo : `${repo}:${tag}`]
   if (tag.includes(':') || fromImage.includes('@')) return []

@@ -1,4 +1,5 @@
-/** `docker save` and `docker load`: one archive with images that several nodes may have. */
+/** `docker save` and `docker load`. The images of one archive may come from several nodes. */
+
 import { localEngine, queryOf } from '../../../api/operations/images/engines.ts'
 import { CLUSTER_OPERATOR } from '../../../api/operations/operation.ts'
 import { checkCaller } from '../../../api/requests/access.ts'
@@ -13,10 +14,10 @@ import { imageOf } from './find.ts'
 import { giveNames, recordImage, withFinish } from './finish.ts'
 
 export const saveImages: Act<[names: readonly string[]]> = async (deps, request, names) => {
-  // Files of images may hold secrets.
+  // An image's files may contain secrets.
   checkCaller(request.caller, 'read the files of images', CLUSTER_OPERATOR)
   const [first = '', ...others] = names
-  // A single one is saved where it is.
+  // A single image is saved on a node that already has it.
   const node =
     others.length === 0 && !request.isForwarded
       ? (await imageOf(deps, request, first)).node.id
@@ -29,16 +30,16 @@ export const saveImages: Act<[names: readonly string[]]> = async (deps, request,
   })
 }
 
-/** Engines tell it only in words. */
+/** Engines report the loaded names only in this message. */
 const LOADED = /^Loaded image: (\S+)/
 
 export const loadImages = (deps: DockerDeps, request: ApiRequest): Promise<Answer> =>
   answerOn(deps, request, anyEngineNode(deps, 'docker load'), async () => {
     const path = `/images/load${queryOf(request.parameters)}`
-    const answer = await askEngine(localEngine(deps, 'docker load'), request, { path, hasBody: true })
+    const reply = await askEngine(localEngine(deps, 'docker load'), request, { path, hasBody: true })
     const names: string[] = []
     return withFinish(
-      answer,
+      reply,
       ({ stream = '' }) => {
         const [, name] = LOADED.exec(stream) ?? []
         if (name !== undefined) names.push(name)

@@ -4,7 +4,7 @@ import type { ImageDocument } from '../../../api/operations/images/documents.ts'
 import { familiarName, isBuilt, listImageUses } from '../../../images/names.ts'
 import { allContainers, type Container } from '../containers/containers.ts'
 
-const isOf =
+const usesImage =
   ({ Id, RepoTags, RepoDigests }: ImageDocument) =>
   ({ image, imageDigest }: Pick<ContainerSpec, 'image' | 'imageDigest'>): boolean => {
     if (image === null) return false
@@ -13,19 +13,25 @@ const isOf =
     return digest === Id || (RepoDigests ?? []).some(each => each.endsWith(`@${digest}`))
   }
 
-/** `image`: with the names and digests of all nodes. `containers`: all of the state, for lists of images. */
+/**
+ * `image` must have the tags and digests from all nodes. Pass `containers` to avoid recomputing them for each image of
+ * a list.
+ */
 export const containersWith = (
   state: State,
   image: ImageDocument,
   containers: readonly Container[] = allContainers(state),
 ): readonly Container[] => {
-  const isUser = isOf(image)
+  const isUser = usesImage(image)
   return containers.filter(({ spec }) => spec !== null && isUser(spec))
 }
 
-/** Also by a workload that has no pods now, and by its earlier versions if no registry has the image. */
+/**
+ * Whether a container or workload needs the image. Includes workloads without pods, and their earlier versions if no
+ * registry has the image.
+ */
 export const isNeeded = (state: State, image: ImageDocument): boolean => {
-  const isUser = isOf(image)
+  const isUser = usesImage(image)
   const templates = [...state.workloads.values()].flatMap(({ spec, past }) => [spec, ...past])
   const isEarlier = listImageUses(state).some(
     use => use.ids.includes(image.Id) && isBuilt(state, use.image, use.imageDigest),

@@ -18,20 +18,20 @@ import { connectedTo } from './view.ts'
 
 export const create = async ({ gateway, operations }: DockerDeps, request: ApiRequest): Promise<Reply> => {
   const body = ((await request.body()) ?? {}) as Json
-  const { name: asked, labels, document, warnings } = acceptNetwork(body)
-  const name = keptName(asked)
+  const { name: given, labels, document, warnings } = acceptNetwork(body)
+  const name = keptName(given)
   const mark = new DocumentReader(document).flag('Internal') ? { [INTERNAL_MARK]: true } : {}
   const manifest = { dialect: 'docker', text: JSON.stringify({ ...mapOf(document), ...mark }) }
-  const whole = nameFor(name, request.caller)
+  const qualified = nameFor(name, request.caller)
   const isTaken = (): boolean =>
-    allNetworks(gateway.state(), request.caller).some(network => network.name === whole)
-  const taken = new Failure('E_NAME_TAKEN', `network with name ${asked} already exists`)
+    allNetworks(gateway.state(), request.caller).some(network => network.name === qualified)
+  const taken = new Failure('E_NAME_TAKEN', `network with name ${given} already exists`)
   if (isTaken()) throw taken
   await operations.networks.create.run(request, { name, labels, manifest }).catch(thrown => {
-    // Another client was faster.
+    // Another client may have created the network concurrently.
     throw hasCode(thrown, 'E_CONFLICT') && isTaken() ? taken : thrown
   })
-  const { id } = findNetwork(gateway.state(), asked, request.caller)
+  const { id } = findNetwork(gateway.state(), given, request.caller)
   return json({ Id: id, Warning: warnings.join('\n') }, 201)
 }
 
@@ -61,7 +61,7 @@ export const prune: Act = async ({ gateway, operations, clock }, request) => {
   const removed: string[] = []
   for (const network of allNetworks(state, request.caller).filter(matches).filter(isUnused)) {
     await operations.networks.remove.run(
-      // As with the original, each is removed on its own.
+      // As in Docker, each network is removed separately, not in one transaction.
       { caller, signal, requestId: `${requestId}.${removed.length}` },
       { name: network.name },
     )
@@ -72,7 +72,10 @@ export const prune: Act = async ({ gateway, operations, clock }, request) => {
 
 type User = { readonly name: string; readonly isService: boolean }
 
-/** Containers that run, and services that are to have some. A stopped container does not keep its network, as in Docker. */
+/**
+ * Returns the running containers and the services that use the network. As in Docker, a stopped container does not
+ * block its removal.
+ */
 export const usersOf = (state: State, network: Pick<DockerNetwork, 'name'>): readonly User[] => {
   const services = [...state.workloads.values()].filter(
     workload =>
@@ -102,7 +105,7 @@ const FIELDS = fieldTable({
   ConfigFrom: 'stored',
   Labels: 'stored',
   Options: { classify: classifyNetworkOptions },
-  // Docker's clients always name these drivers.
+  // Docker clients always send the default IPAM driver.
   'IPAM.Driver': { warned: ONE_NETWORK, unless: 'default' },
   'IPAM.Options': { warned: ONE_NETWORK },
   'IPAM.Config': { warned: ONE_NETWORK },
@@ -114,12 +117,12 @@ const OTHER_DRIVERS = ['macvlan', 'ipvlan']
 export type AcceptedNetwork = {
   readonly name: string
   readonly labels: Readonly<Record<string, string>>
-  /** As the client sent it. */
+  /** The body as the client sent it. */
   readonly document: Json
   readonly warnings: readonly string[]
 }
 
-/** Throws a Failure, in the words of Docker's servers where they have some. */
+/** Validates the body. Throws a Failure, with Docker's wording where Docker has one. */
 export const acceptNetwork = (received: Json): AcceptedNetwork => {
   const body = new DocumentReader(received)
   const name = body.text('Name', '')
@@ -145,7 +148,7 @@ const checkDriver = (driver: string): void => {
   throw notFound(`plugin "${driver}" not found`)
 }
 
-/** Containers have no addresses of it, but clients expect back what they wrote. */
+/** Validates the subnet. Containers get no addresses from it, but clients expect to read it back. */
 const checkSubnet = (subnet: string): void => {
   const [address = '', bits = ''] = subnet.split('/')
   const isIpv4 = parseRange(`${address}/32`) !== null && /^\d+$/.test(bits) && Number(bits) <= 32

@@ -1,4 +1,4 @@
-/** Which networks a container is in, and its address there, as Docker shows it. Pure. */
+/** A container's network endpoints: the networks that it is connected to, and its address in each. Pure. */
 import { createHash } from 'node:crypto'
 import {
   gatewayOf,
@@ -17,10 +17,10 @@ import { shownName } from './names.ts'
 import { allNetworks, type DockerNetwork, isPredefined } from './networks.ts'
 import type { EndpointSettings, SettingsByNetwork } from './settings.ts'
 
-/** As `docker ps` shows it. Docker makes it a name of the container. */
+/** The length of an ID in `docker ps`. Docker also uses the short ID as a DNS name. */
 const SHORT_ID_LENGTH = 12
 
-/** By the name of the network, with its namespace. Empty: the container has left all of them. */
+/** Returns the container's networks by namespace-qualified name. Empty if it was disconnected from all of them. */
 export const membershipsOf = (
   state: State,
   { pod, revision }: Pick<Container, 'pod' | 'revision'>,
@@ -34,18 +34,18 @@ export const membershipsOf = (
   if (networks === undefined && template?.networks?.length === 0) return only('none')
   const namespace = namespaceOf(pod.workload)
   return new Map(
-    podNetworks(workload.spec, template).map(network => [wholeName(namespace, network.name), network]),
+    podNetworks(workload.spec, template).map(network => [qualifyName(namespace, network.name), network]),
   )
 }
 
 const only = (name: string): ReadonlyMap<string, PodNetwork> => new Map([[name, { name, aliases: [] }]])
 
-const wholeName = (namespace: string, name: string): string =>
+const qualifyName = (namespace: string, name: string): string =>
   isPredefined(name) ? name : inNamespace(namespace, name)
 
-type Shown = {
+type ViewOptions = {
   readonly dialogue: Dialogue
-  /** All of the state, for lists of containers. */
+  /** All networks. Pass them to avoid recomputing them for each container of a list. */
   readonly networks?: readonly DockerNetwork[]
   readonly settings?: SettingsByNetwork
 }
@@ -53,7 +53,7 @@ type Shown = {
 export const endpointsOf = (
   state: State,
   container: Container,
-  { dialogue, networks = allNetworks(state, { namespace: null }), settings = {} }: Shown,
+  { dialogue, networks = allNetworks(state, { namespace: null }), settings = {} }: ViewOptions,
 ): Readonly<Record<string, ReturnType<typeof endpointIn>>> =>
   Object.fromEntries(
     [...membershipsOf(state, container)].map(([name, { name: ownName, aliases }]) => {
@@ -66,11 +66,14 @@ export const endpointsOf = (
     }),
   )
 
-/** As an engine has it beside the ports. For older clients, the fields of the first network stand above all others, too. */
-export const networkSettingsOf = (state: State, container: Container, shown: Shown): object => {
-  const Networks = endpointsOf(state, container, shown)
+/**
+ * Builds `NetworkSettings` without `Ports`. For older clients, the first network's fields are repeated at the top
+ * level.
+ */
+export const networkSettingsOf = (state: State, container: Container, options: ViewOptions): object => {
+  const Networks = endpointsOf(state, container, options)
   const own = { SandboxID: '', SandboxKey: '' }
-  if (!shown.dialogue.keepsFieldsOf('1.52')) return { ...own, Networks }
+  if (!options.dialogue.keepsFieldsOf('1.52')) return { ...own, Networks }
   const [first] = Object.values(Networks)
   return {
     Bridge: '',
@@ -100,7 +103,7 @@ type Membership = {
   readonly given?: Partial<EndpointSettings>
 }
 
-/** As in `NetworkSettings.Networks` of a container. */
+/** Builds an entry of a container's `NetworkSettings.Networks`. */
 const endpointIn = (
   state: State,
   container: Container,
@@ -112,7 +115,7 @@ const endpointIn = (
   const { network } = state.cluster ?? {}
   const number = state.nodes.get(pod.node)?.number
   const [shortId, hostname] = [container.id.slice(0, SHORT_ID_LENGTH), revision?.pod.hostname ?? '']
-  // docker-compose 1 gives a new container its names when it finds no id among them.
+  // docker-compose 1 sets a new container's aliases only if the short ID is not among them.
   const own = hasPod(container) && keepsFieldsOf('1.45') ? [shortId, hostname] : []
   const namesIn = (names: readonly string[]): readonly string[] | null => {
     const known = [...new Set(names)].filter(each => each !== '')
@@ -122,7 +125,7 @@ const endpointIn = (
     IPAMConfig: given.IPAMConfig ?? null,
     Links: given.Links ?? null,
     Aliases: namesIn([...aliases, ...own]),
-    // As an engine has it: it joins its networks at its first start.
+    // As in Docker, a container joins its networks at its first start.
     NetworkID: hasPod(container) ? id : '',
     EndpointID: isActive ? endpointId(container.id, name) : '',
     Gateway: address !== '' && network && number !== undefined ? gatewayOf(network, number) : '',
@@ -140,11 +143,11 @@ const endpointIn = (
   }
 }
 
-/** Of the range that all containers have their addresses of. */
+/** Returns the prefix length of the cluster's pod CIDR. */
 export const prefixLengthOf = ({ cluster }: State): number =>
   Number(cluster?.network?.pods.split('/')[1] ?? 0)
 
-/** A container has an endpoint while it runs. */
+/** Whether the container has endpoints, which it does while it runs. */
 export const isConnected = (container: Container): boolean =>
   hasPod(container) && !isEnded(container.pod.state) && container.pod.state !== 'assigned'
 

@@ -19,7 +19,7 @@ import { type DockerNetwork, isPredefined } from './networks.ts'
 
 type Matches = (network: DockerNetwork) => boolean
 
-/** Names of networks that a running container is in. */
+/** Returns the names of the networks that have a running container. */
 const usedNetworks = (state: State): ReadonlySet<string> =>
   new Set(
     allContainers(state)
@@ -28,11 +28,11 @@ const usedNetworks = (state: State): ReadonlySet<string> =>
   )
 
 const FILTERS: FilterTable<DockerNetwork, State> = {
-  /** Those that are predefined are always in use. */
+  /** Predefined networks are never dangling. */
   dangling: (values, state) => {
     const used = usedNetworks(state)
-    const isWanted = flagIn(new Map([['dangling', values]]), 'dangling')
-    return ({ name }) => isWanted === (!isPredefined(name) && !used.has(name))
+    const isDangling = flagIn(new Map([['dangling', values]]), 'dangling')
+    return ({ name }) => isDangling === (!isPredefined(name) && !used.has(name))
   },
   ...withAnyValue<DockerNetwork>({
     driver: ({ driver }, values) => values.includes(driver),
@@ -51,10 +51,10 @@ const FILTERS: FilterTable<DockerNetwork, State> = {
 export const networkFilter = (request: Pick<ApiRequest, 'query'>, state: State): Matches =>
   filterBy(filtersOf(request, Object.keys(FILTERS)), FILTERS, state)
 
-/** Those that clients made before a time and that no running container is in. */
+/** Selects the client-created networks that have no running container and match the age and label filters. */
 export const pruneFilter = (request: Pick<ApiRequest, 'query'>, state: State, nowMs: number): Matches => {
   const used = usedNetworks(state)
-  const isMeant = ageAndLabels(filtersOf(request, ['label', 'label!', 'until']), nowMs)
+  const matches = ageAndLabels(filtersOf(request, ['label', 'label!', 'until']), nowMs)
   return ({ name, source, labels, createdAtMs }) =>
-    source === 'made' && !used.has(name) && isMeant(labels, createdAtMs)
+    source === 'made' && !used.has(name) && matches(labels, createdAtMs)
 }

@@ -15,7 +15,7 @@ import { isPlain } from '../containers/plain.ts'
 import { isConnected, membershipsOf } from './endpoints.ts'
 import { type DockerNetwork, isPredefined } from './networks.ts'
 
-/** Throws E_CONFLICT for a pod that is one of several: the networks are those of its workload. */
+/** Throws E_CONFLICT if the workload has other pods, because networks are set per workload. */
 export const checkAlone = (state: State, { pod, name }: Container): void => {
   const workload = state.workloads.get(pod.workload)
   if (workload === undefined || isPlain(workload)) return
@@ -29,24 +29,24 @@ export const checkAlone = (state: State, { pod, name }: Container): void => {
   })
 }
 
-/** Throws a Failure in the words of Docker's servers. */
+/** Returns the update that connects the container. Throws a Failure with Docker's wording. */
 export const joined = (
   state: State,
   container: Container,
   network: DockerNetwork,
   aliases: readonly string[],
-): ((present: readonly PodNetwork[], workload: Workload) => readonly PodNetwork[]) => {
+): ((current: readonly PodNetwork[], workload: Workload) => readonly PodNetwork[]) => {
   const { name } = network
-  const present = membershipsOf(state, container)
-  if (name === 'host' || present.has('host'))
+  const current = membershipsOf(state, container)
+  if (name === 'host' || current.has('host'))
     throw invalid('container cannot be disconnected from host network or connected to host network')
-  if (name === 'none' || present.has('none'))
+  if (name === 'none' || current.has('none'))
     throw invalid(
       'container cannot be connected to multiple networks with one of the networks in private (none) mode',
     )
   if (network.document.ConfigOnly)
     throw new Failure('E_FORBIDDEN', `cannot connect container to configuration-only network: ${name}`)
-  if (present.has(name) && isConnected(container))
+  if (current.has(name) && isConnected(container))
     throw new Failure('E_FORBIDDEN', `endpoint with name ${container.name} already exists in network ${name}`)
   if (isPredefined(name) && aliases.length > 0)
     throw invalid('network-scoped alias is supported only for containers in user defined networks')
@@ -56,16 +56,16 @@ export const joined = (
   ]
 }
 
-/** A container that names no network is in the default one. */
+/** A container that specifies no network is in the default network. */
 const orDefault = (networks: readonly PodNetwork[], spec: Workload['spec']): readonly PodNetwork[] =>
   (spec.networks ?? spec.pod.networks) === undefined ? [{ name: NAMELESS_NETWORK, aliases: [] }] : networks
 
-/** Throws a Failure in the words of Docker's servers. */
+/** Returns the update that disconnects the container. Throws a Failure with Docker's wording. */
 export const left = (
   state: State,
   container: Container,
   { name }: DockerNetwork,
-): ((present: readonly PodNetwork[], workload: Workload) => readonly PodNetwork[]) => {
+): ((current: readonly PodNetwork[], workload: Workload) => readonly PodNetwork[]) => {
   if (name === 'host' || membershipsOf(state, container).has('host'))
     throw invalid('container cannot be disconnected from host network or connected to host network')
   if (!membershipsOf(state, container).has(name))

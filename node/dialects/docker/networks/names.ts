@@ -1,19 +1,19 @@
 /**
- * Engines take any text as the name of a network, and the cluster only letters, digits and `_ . : @ -`. Others are written there as `@` and
- * their bytes: `my net` is `my@20net`. Pure.
+ * Escapes network names. Docker allows any string, but the cluster allows only letters, digits and `_ . : @ -`. Each
+ * byte of any other character is stored as `@` and two hexadecimal digits: `my net` becomes `my@20net`. Pure.
  */
 
-/** Names begin with a letter or digit. Another sign at the start stands behind this. */
+/** Stored names must start with a letter or digit, so any other name gets this prefix. */
 const START = 'n@00'
-const OTHERS = /[^\w.:@/-]|@(?=[0-9a-f]{2})/gu
+const ESCAPED = /[^\w.:@/-]|@(?=[0-9a-f]{2})/gu
 
-const codeOf = (sign: string): string =>
-  [...Buffer.from(sign)].map(byte => `@${byte.toString(16).padStart(2, '0')}`).join('')
+const escapeChar = (char: string): string =>
+  [...Buffer.from(char)].map(byte => `@${byte.toString(16).padStart(2, '0')}`).join('')
 
-/** `text`: may have a namespace. */
+/** `text` may have a namespace prefix, which is not escaped. */
 export const keptName = (text: string): string => {
   const at = text.indexOf('/') + 1
-  const own = text.slice(at).replace(OTHERS, codeOf)
+  const own = text.slice(at).replace(ESCAPED, escapeChar)
   return `${text.slice(0, at)}${/^[A-Za-z0-9]/.test(own) || own === '' ? '' : START}${own}`
 }
 

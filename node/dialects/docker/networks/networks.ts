@@ -1,4 +1,7 @@
-/** Docker's networks as found in the state: those that an engine always has, those that clients have made, and those that workloads name. */
+/**
+ * Derives Docker networks from the cluster state: the predefined ones, those that clients created, and those that
+ * workloads only reference.
+ */
 
 import { createHash } from 'node:crypto'
 import {
@@ -17,7 +20,7 @@ import { type Failure, invalid, notFound } from '../../../diagnostics/errors.ts'
 import { rowId } from '../../../encoding/row-id.ts'
 import { keptName } from './names.ts'
 
-/** The body of `POST /networks/create`, as far as it was given. */
+/** The stored body of `POST /networks/create`. */
 type NetworkDocument = {
   readonly Driver?: string
   readonly Scope?: string
@@ -36,16 +39,16 @@ type NetworkDocument = {
 }
 
 export type DockerNetwork = {
-  /** 64 hexadecimal digits, or 25 characters for the whole swarm, as Docker has them. */
+  /** 64 hexadecimal digits, or 25 for a swarm-scoped network, as in Docker. */
   readonly id: string
-  /** With its namespace. */
+  /** The namespace-qualified name. */
   readonly name: string
   readonly driver: string
   readonly scope: 'local' | 'swarm'
   readonly labels: Labels
   readonly createdAtMs: number
   readonly document: NetworkDocument
-  /** `predefined`: every engine has it. `made`: by a client. `named`: only workloads name it. */
+  /** `predefined`: built into every engine. `created`: created by a client. `named`: only referenced by workloads. */
   readonly source: 'predefined' | 'made' | 'named'
 }
 
@@ -64,13 +67,13 @@ const PREDEFINED: readonly (readonly [
 
 export const isPredefined = (name: string): boolean => PREDEFINED.some(([other]) => other === name)
 
-/** All that the caller may see, by name. */
+/** Lists the networks that the caller may see, sorted by name. */
 export const allNetworks = (state: State, caller: Pick<Caller, 'namespace'>): readonly DockerNetwork[] => {
-  const made = NETWORK_KIND.list(state)
+  const created = NETWORK_KIND.list(state)
     .filter(({ spec }) => isOwn(spec.name, caller))
     .map(row => madeNetwork(state, row))
-  const known = new Set(made.map(({ name }) => name))
-  const all = [...predefined(state), ...made, ...namedNetworks(state, caller, known)]
+  const known = new Set(created.map(({ name }) => name))
+  const all = [...predefined(state), ...created, ...namedNetworks(state, caller, known)]
   return all.sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
@@ -96,7 +99,7 @@ export const madeNetwork = ({ cluster }: State, row: ClusterObject): DockerNetwo
   }
 }
 
-/** Workloads of other APIs may name networks that no client has created. */
+/** Workloads from other APIs may reference networks that no client has created. */
 const namedNetworks = (
   { workloads, cluster }: State,
   caller: Pick<Caller, 'namespace'>,
@@ -135,18 +138,20 @@ const kindOf = (
 const hashOf = (cluster: string, name: string): string =>
   createHash('sha256').update(`${cluster}/network/${name}`).digest('hex')
 
-/** Throws E_NOT_FOUND in the words of Docker's servers, which scripts and clients look for. */
+/**
+ * Finds a network by ID, name or ID prefix. Throws E_NOT_FOUND with Docker's wording, which scripts and clients match.
+ */
 export const findNetwork = (state: State, text: string, caller: Pick<Caller, 'namespace'>): DockerNetwork => {
   const networks = allNetworks(state, caller)
-  const whole = networks.find(({ id, name }) => id === text || name === nameFor(keptName(text), caller))
-  if (whole !== undefined) return whole
+  const exact = networks.find(({ id, name }) => id === text || name === nameFor(keptName(text), caller))
+  if (exact !== undefined) return exact
   const [found, ...others] = text === '' ? [] : networks.filter(({ id }) => id.startsWith(text))
   if (found === undefined) throw unknownNetwork(text)
   if (others.length === 0) return found
   throw invalid(`network ${text} is ambiguous (${others.length + 1} matches found based on ID prefix)`)
 }
 
-/** With the namespace of a bound caller. */
+/** Qualifies a bare name with the namespace of a namespace-scoped caller. */
 export const nameFor = (text: string, { namespace }: Pick<Caller, 'namespace'>): string => {
   if (text.startsWith('default/')) return text.slice('default/'.length)
   return namespace === null || text.includes('/') || isPredefined(text) ? text : inNamespace(namespace, text)

@@ -1,7 +1,11 @@
-/** Docker's networks: groups of containers that find each other by name. All have addresses of one network (node/docs/network.md). */
+/**
+ * The network routes. A Docker network is a group of containers that resolve each other by name. All networks share one
+ * address range (node/docs/network.md).
+ */
 import type { NodeId } from '../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import type { Json } from '../../../api/manifests/json.ts'
+import { OPERATOR, VIEWER } from '../../../api/operations/operation.ts'
 import { empty, json } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
@@ -17,15 +21,12 @@ import { allNetworks, findNetwork, unknownNetwork } from './networks.ts'
 import { connectedBy } from './settings.ts'
 import { inspectionOf, summaryOf } from './view.ts'
 
-const VIEWER = { role: 'viewer', scope: 'namespace' } as const
-const OPERATOR = { role: 'operator', scope: 'namespace' } as const
-
 export const networkRoutes = (deps: DockerDeps): readonly Route[] => {
   const { gateway, operations, node } = deps
   const self = node.id as NodeId
 
-  /** The container that the body names, and the network of the path. */
-  const asked = async (request: ApiRequest, name: string) => {
+  /** Resolves the container in the body and the network in the path. */
+  const resolve = async (request: ApiRequest, name: string) => {
     const body = new DocumentReader(((await request.body()) ?? {}) as Json)
     const state = gateway.state()
     const network = findNetwork(state, name, request.caller)
@@ -46,7 +47,7 @@ export const networkRoutes = (deps: DockerDeps): readonly Route[] => {
       const state = gateway.state()
       const network = findNetwork(state, name, request.caller)
       const scope = request.query.scope ?? ''
-      // A swarm has these two as well, because services may use them.
+      // These two networks also exist in swarm scope, because services may use them.
       const isInBoth = network.name === 'host' || network.name === 'bridge'
       if (scope !== '' && scope !== network.scope && !isInBoth) throw unknownNetwork(name)
       return json(
@@ -62,7 +63,7 @@ export const networkRoutes = (deps: DockerDeps): readonly Route[] => {
     route('POST', '/networks/prune', OPERATOR, request => prune(deps, request)),
     route('DELETE', '/networks/:name', OPERATOR, (request, { name = '' }) => remove(deps, request, name)),
     route('POST', '/networks/:name/connect', OPERATOR, async (request, { name = '' }) => {
-      const { body, state, network, container } = await asked(request, name)
+      const { body, state, network, container } = await resolve(request, name)
       const endpoint = body.map('EndpointConfig')
       const change = joined(state, container, network, endpoint.texts('Aliases'))
       const manifestOf = connectedBy(endpoint, shownName(network.name))
@@ -75,7 +76,7 @@ export const networkRoutes = (deps: DockerDeps): readonly Route[] => {
       return empty(200)
     }),
     route('POST', '/networks/:name/disconnect', OPERATOR, async (request, { name = '' }) => {
-      const { state, network, container } = await asked(request, name)
+      const { state, network, container } = await resolve(request, name)
       const change = left(state, container, network)
       await operations.networks.join.run(request, { workload: container.pod.workload, change })
       return empty(200)

@@ -1,4 +1,7 @@
-/** What clients say about containers in networks, beside the aliases. It has no effect, but they expect it back from `inspect`. Pure. */
+/**
+ * Endpoint settings other than aliases. They have no effect, but are stored because clients expect `inspect` to return
+ * them. Pure.
+ */
 import type { Manifest, Workload } from '../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import type { Json, JsonMap } from '../../../api/manifests/json.ts'
@@ -10,18 +13,21 @@ export type EndpointSettings = {
   readonly GwPriority: Json
 }
 
-/** By the name or id of the network, as the client has it. */
+/** The key is the network's name or ID, as the client sent it. */
 export type SettingsByNetwork = Readonly<Record<string, Partial<EndpointSettings>>>
 
 const FIELDS = ['IPAMConfig', 'Links', 'DriverOpts', 'GwPriority'] as const
 
-/** Of `docker network connect`. Those of `docker create` are in its own document. */
+/**
+ * The manifest that stores the settings from `docker network connect`. Those from `docker create` are in the
+ * container's own document.
+ */
 const DIALECT = 'docker-endpoints'
 
 const connected = ({ manifests }: Pick<Workload, 'manifests'>): SettingsByNetwork =>
   JSON.parse(manifests?.[DIALECT] ?? '{}') as SettingsByNetwork
 
-/** `document`: the body of `docker create`. */
+/** `document` is the body of `docker create`. */
 export const settingsOf = (
   workload: Pick<Workload, 'manifests'> | undefined,
   { NetworkingConfig }: JsonMap,
@@ -32,7 +38,7 @@ export const settingsOf = (
   return { ...EndpointsConfig, ...(workload === undefined ? {} : connected(workload)) }
 }
 
-/** Undefined: the client says nothing, and has said nothing before. */
+/** Returns a function that builds the updated manifest, or undefined if the client sent no settings. */
 export const connectedBy = (
   endpoint: DocumentReader,
   network: string,

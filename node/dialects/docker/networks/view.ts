@@ -17,13 +17,13 @@ import { endpointId, isConnected, membershipsOf, prefixLengthOf } from './endpoi
 import { shownName } from './names.ts'
 import type { DockerNetwork } from './networks.ts'
 
-type Shown = { readonly self: NodeId; readonly dialogue: Dialogue; readonly isVerbose?: boolean }
+type ViewOptions = { readonly self: NodeId; readonly dialogue: Dialogue; readonly isVerbose?: boolean }
 
-/** Without its containers, as lists show it. `self`: this node is the gateway. */
+/** Builds a list entry, which has no containers. The gateway is that of the node `self`. */
 export const summaryOf = (
   state: State,
   network: DockerNetwork,
-  { self, dialogue: { isBelow } }: Shown,
+  { self, dialogue: { isBelow } }: ViewOptions,
 ): object => {
   const { id, name, driver, scope, labels, createdAtMs, document } = network
   const { IPAM } = document
@@ -60,16 +60,16 @@ const rangeOf = ({ cluster, nodes }: State, self: NodeId): readonly object[] => 
   return [{ Subnet: network.pods, ...(number === undefined ? {} : { Gateway: gatewayOf(network, number) }) }]
 }
 
-/** `caller`: the predefined networks have the containers of all namespaces, and it sees those of its own. */
+/** Lists only the containers that `caller` may see, because predefined networks span all namespaces. */
 export const inspectionOf = (
   state: State,
   network: DockerNetwork,
-  shown: Shown & { readonly caller: Pick<Caller, 'namespace'> },
+  options: ViewOptions & { readonly caller: Pick<Caller, 'namespace'> },
 ): object => ({
-  ...summaryOf(state, network, shown),
+  ...summaryOf(state, network, options),
   Containers: Object.fromEntries(
     connectedTo(state, network)
-      .filter(({ pod }) => isOwn(pod.workload, shown.caller))
+      .filter(({ pod }) => isOwn(pod.workload, options.caller))
       .map(container => [
         container.id,
         {
@@ -82,23 +82,23 @@ export const inspectionOf = (
         },
       ]),
   ),
-  ...(shown.isVerbose && network.scope === 'swarm' ? { Services: tasksOf(state, network) } : {}),
-  ...(shown.dialogue.isBelow('1.52') ? {} : { Status: { IPAM: { Subnets: addressesIn(state) } } }),
+  ...(options.isVerbose && network.scope === 'swarm' ? { Services: tasksOf(state, network) } : {}),
+  ...(options.dialogue.isBelow('1.52') ? {} : { Status: { IPAM: { Subnets: countAddresses(state) } } }),
 })
 
-/** Of the range of all containers. */
-const addressesIn = ({ cluster, nodes, pods }: State): object => {
+/** Counts the used and free addresses of the cluster's pod CIDR. */
+const countAddresses = ({ cluster, nodes, pods }: State): object => {
   const { network } = cluster ?? {}
   if (network === undefined) return {}
   const total = 2 ** (32 - Number(network.pods.split('/')[1]))
-  // Each node has one as the gateway of its containers.
+  // Each node uses one address as the gateway of its containers.
   const gateways = [...nodes.values()].filter(({ number }) => number !== undefined).length
   const own = [...pods.values()].filter(({ address, state }) => address !== undefined && !isEnded(state))
   const IPsInUse = gateways + own.length
   return { [network.pods]: { IPsInUse, DynamicIPsAvailable: total - IPsInUse } }
 }
 
-/** Those that run. */
+/** Lists the running containers in the network. */
 export const connectedTo = (state: State, { name }: Pick<DockerNetwork, 'name'>): readonly Container[] =>
   allContainers(state).filter(
     container => isConnected(container) && membershipsOf(state, container).has(name),

@@ -1,11 +1,11 @@
-/** What `docker cp` wants to know of a file before its content: read from the first header of its archive. */
+/** The file metadata that `docker cp` needs before the content, read from the archive's first tar header. */
 import { basename } from 'node:path/posix'
 import { extract, type Header } from 'tar-stream'
 
-/** A header with a long name or attributes has records before it. */
+/** Extended records for long names or attributes may precede the first header. */
 export const FIRST_HEADER_BYTES_MAX = 1024 * 1024
 
-/** The header of the first file; null when these bytes do not hold all of it. */
+/** Returns the first file's header, or null if the bytes do not contain all of it. */
 export const firstHeader = (archive: Uint8Array): Promise<Header | null> =>
   new Promise(resolve => {
     const parser = extract()
@@ -13,7 +13,7 @@ export const firstHeader = (archive: Uint8Array): Promise<Header | null> =>
       resolve(header)
       parser.destroy()
     })
-    // The archive goes on: the end of these bytes is an error to the parser.
+    // These bytes are only a prefix of the archive, which the parser reports as an error.
     parser.once('error', () => resolve(null))
     parser.once('close', () => resolve(null))
     parser.end(archive)
@@ -40,7 +40,7 @@ const goMode = ({ mode, type }: Header): number =>
     (mode & PERMISSIONS) + (TYPE_BITS[type] ?? 0),
   )
 
-/** The header `X-Docker-Container-Path-Stat`. */
+/** Builds the value of the `X-Docker-Container-Path-Stat` header. */
 export const statHeader = (path: string, header: Header): string => {
   const stat = {
     name: basename(path) || '/',

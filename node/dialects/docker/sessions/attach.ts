@@ -1,4 +1,4 @@
-/** Connects a client with a container's own command, which may start later. */
+/** Attaches a client to a container's main process, which may not have started yet. */
 import type { Duplex } from 'node:stream'
 import { isEnded, type PodId } from '../../../../scheduler/index.ts'
 import { send } from '../../../api/http/send.ts'
@@ -12,13 +12,13 @@ import { framedLines } from '../containers/view-logs.ts'
 import type { DockerDeps } from '../deps.ts'
 import { type Conversation, converse } from './converse.ts'
 
-/** What a client asks for. */
+/** The streams and detach keys that the client requests. */
 export type AttachRequest = Pick<Conversation, 'stdin' | 'stdout' | 'stderr'> & {
   readonly detachKeys: Uint8Array
 }
 
 export type AttachOptions = AttachRequest & {
-  /** The log entry after which the next start counts. */
+  /** Only a pod that is created after this log index counts as the next start. */
   readonly index: number
 }
 
@@ -31,17 +31,17 @@ export const open = (
   openSessionFor(deps, request, { type: 'attach', pod: pod.id, container: containerName, fromStart })
 
 /**
- * As engines do: the end of the input ends that of a command which takes input once. From a terminal, or a command that takes more input
- * later, the client is detached then.
+ * Decides what the end of the client's input does, as Docker does. With `StdinOnce` and no TTY, it closes the process's
+ * stdin. With a TTY, or if stdin stays open, it detaches the client.
  */
 export const shapeOf = ({ spec }: Container, { detachKeys, ...streams }: AttachRequest): Conversation => {
   const tty = spec?.tty === true
   if (!streams.stdin || spec?.stdin === undefined) return { ...streams, tty, inputEnds: 'nothing' }
-  if (tty) return { ...streams, tty, inputEnds: 'conversation', detachKeys }
-  return spec.stdin === 'once' ? { ...streams, tty } : { ...streams, tty, inputEnds: 'conversation' }
+  if (tty) return { ...streams, tty, inputEnds: 'session', detachKeys }
+  return spec.stdin === 'once' ? { ...streams, tty } : { ...streams, tty, inputEnds: 'session' }
 }
 
-/** What the container has printed so far. */
+/** Sends the container's existing logs. */
 export const sendEarlierOutput = async (
   { operations }: DockerDeps,
   request: ApiRequest,
@@ -50,39 +50,40 @@ export const sendEarlierOutput = async (
   { stdout, stderr }: AttachRequest,
 ): Promise<void> => {
   const target = { pods: () => [pod], isOnePod: true }
-  const asked = { target, container: containerName, follow: false, tail: null }
+  const query = { target, container: containerName, follow: false, tail: null }
   const form = { stdout, stderr, timestamps: false, details: null, sinceMs: null, untilMs: null }
-  const lines = await operations.logs.read.run(request, asked)
+  const lines = await operations.logs.read.run(request, query)
   for await (const bytes of framedLines(lines, { ...form, hasFrames: spec?.tty !== true }))
     await send(connection, bytes)
 }
 
 /**
- * Clients attach before they start a container, and want its output from the first byte on. The session opens while the container
- * starts: a short command may have ended, and its container may be removed, before this node learns of either.
+ * Attaches to the container's next start. Clients attach before they start a container, and expect all of its output.
+ * The session opens during the start, because a short command may exit, and its container be removed, before this node
+ * learns of either.
  */
 export const attachToNext = async (
   deps: DockerDeps,
   request: ApiRequest,
   versions: AsyncIterable<Container | null>,
   connection: Duplex,
-  { index, ...wanted }: AttachOptions,
+  { index, ...streams }: AttachOptions,
 ): Promise<void> => {
-  /** Older nodes open sessions only with what has begun. */
-  let refusing: PodId | null = null
+  /** The pod whose node rejected an early attach. Older nodes open sessions only for started containers. */
+  let rejectedPod: PodId | null = null
   for await (const next of versions) {
     if (next === null) return
     const { pod, status } = next
     if (pod.createdIndex <= index) continue
-    const hasBegun = status !== null && status.state !== 'waiting'
-    if (hasFailedToStart(next) || (!hasBegun && isEnded(pod.state))) return
-    if (!hasBegun && refusing === pod.id) continue
+    const hasStarted = status !== null && status.state !== 'waiting'
+    if (hasFailedToStart(next) || (!hasStarted && isEnded(pod.state))) return
+    if (!hasStarted && rejectedPod === pod.id) continue
     try {
       const session = await open(deps, request, next, true)
-      return void (await converse(session, connection, shapeOf(next, wanted)))
+      return void (await converse(session, connection, shapeOf(next, streams)))
     } catch (thrown) {
-      if (hasBegun || failureOf(thrown).code !== 'E_CONFLICT') throw thrown
-      refusing = pod.id
+      if (hasStarted || failureOf(thrown).code !== 'E_CONFLICT') throw thrown
+      rejectedPod = pod.id
     }
   }
 }

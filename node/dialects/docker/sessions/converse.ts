@@ -1,4 +1,7 @@
-/** Connects a client with a session: its input to the container, the container's output to it. */
+/**
+ * Pipes a hijacked connection (an HTTP connection upgraded to a raw stream) to and from an attach or exec session. Also
+ * implements Docker's multiplexed stream format and detach keys.
+ */
 import type { Duplex } from 'node:stream'
 import { send } from '../../../api/http/send.ts'
 import { failureOf, invalid } from '../../../diagnostics/errors.ts'
@@ -6,36 +9,41 @@ import { FRAME_BYTES_MAX, type Session } from '../../../runtime/session.ts'
 import { speaksBelow } from '../versions.ts'
 
 export type Conversation = {
-  /** The output is sent as it is; without a terminal in frames that name the stream. */
+  /** With a TTY, output is sent raw. Otherwise it is multiplexed in frames that identify the stream. */
   readonly tty: boolean
   readonly stdin: boolean
   readonly stdout: boolean
   readonly stderr: boolean
-  /** What ends with this client's input. Absent: that of the command. `nothing`: the client goes on reading. */
-  readonly inputEnds?: 'conversation' | 'nothing'
-  /** They end this client's input. Absent: none do. */
+  /**
+   * What closes when the client's input ends: the whole `session`, or `nothing`. If absent, the process's stdin closes.
+   */
+  readonly inputEnds?: 'session' | 'nothing'
+  /** The key sequence that ends the client's input. Absent if there is none. */
   readonly detachKeys?: Uint8Array
 }
 
-/** Until the session ends, which a client that hangs up brings about. The exit code, if it is known. Throws what breaks the session. */
+/**
+ * Pipes until the session ends or the client disconnects. Returns the exit code, or null if it is unknown. Throws if
+ * the session fails.
+ */
 export const converse = async (
   session: Session,
   connection: Duplex,
-  shape: Conversation,
+  streams: Conversation,
 ): Promise<number | null> => {
   connection.once('close', session.close)
   connection.on('error', () => session.close())
   if (connection.destroyed) session.close()
-  void passInput(session, connection, shape).catch(() => session.close())
+  void passInput(session, connection, streams).catch(() => session.close())
   for await (const frame of session.frames) {
     if (frame.type === 'exit') return frame.code
-    if (frame.type !== 'data' || frame.stream === 'stdin' || !shape[frame.stream]) continue
-    await send(connection, shape.tty ? frame.bytes : frameOf(frame.stream, frame.bytes))
+    if (frame.type !== 'data' || frame.stream === 'stdin' || !streams[frame.stream]) continue
+    await send(connection, streams.tty ? frame.bytes : frameOf(frame.stream, frame.bytes))
   }
   return null
 }
 
-/** As part of the output: the head of the reply has left. */
+/** Writes an error to the output stream, because the response headers were already sent. */
 export const tellFailure = (
   connection: Duplex,
   { tty }: Pick<Conversation, 'tty'>,
@@ -52,28 +60,32 @@ const passInput = async (
   { stdin, inputEnds, detachKeys }: Conversation,
 ): Promise<void> => {
   if (!stdin) {
-    // What is read and dropped also shows when the client hangs up.
+    // Discard the input. Reading it also detects a disconnect.
     connection.resume()
     if (inputEnds === undefined) await session.write({ type: 'end', stream: 'stdin' })
     return
   }
   const input = connection.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>
-  for await (const chunk of detachKeys === undefined ? input : untilDetached(input, detachKeys))
-    for (let start = 0; start < chunk.length; start += FRAME_BYTES_MAX)
-      await session.write({
-        type: 'data',
-        stream: 'stdin',
-        bytes: chunk.subarray(start, start + FRAME_BYTES_MAX),
-      })
-  if (inputEnds === 'conversation') session.close()
+  await writeInput(session, detachKeys === undefined ? input : untilDetached(input, detachKeys))
+  if (inputEnds === 'session') session.close()
   else if (inputEnds === undefined) await session.write({ type: 'end', stream: 'stdin' })
+}
+
+/** Writes the bytes to the session's stdin, split at the maximum frame size. */
+export const writeInput = async (session: Session, input: AsyncIterable<Uint8Array>): Promise<void> => {
+  for await (const chunk of input)
+    for (let at = 0; at < chunk.length; at += FRAME_BYTES_MAX)
+      await session.write({ type: 'data', stream: 'stdin', bytes: chunk.subarray(at, at + FRAME_BYTES_MAX) })
 }
 
 const STREAM_NUMBERS = { stdin: 0, stdout: 1, stderr: 2 } as const
 const HEADER_BYTES = 8
 const LENGTH_AT = 4
 
-/** `isRaw`: of a terminal, without frames. Older clients know one type for both. */
+/**
+ * Returns the stream's content type. `isRaw` is set for a TTY. Clients older than API 1.42 get the raw type in both
+ * cases.
+ */
 export const streamTypeFor = (request: Parameters<typeof speaksBelow>[0], isRaw: boolean): string =>
   `application/vnd.docker.${isRaw || speaksBelow(request, '1.42') ? 'raw' : 'multiplexed'}-stream`
 
@@ -85,28 +97,34 @@ export const frameOf = (stream: keyof typeof STREAM_NUMBERS, bytes: Uint8Array):
   return frame
 }
 
-const USUAL = Uint8Array.of(0x10, 0x11)
+const DEFAULT_KEYS = Uint8Array.of(0x10, 0x11)
 const CONTROL = /^ctrl-([a-z@[\\\]^_])$/
 const CONTROL_BITS = 0x1f
 const DELETE = 0x7f
 
-/** Of the parameter `detachKeys`: characters, `ctrl-` with a character, and `DEL`, between commas. Throws E_INVALID. */
+/**
+ * Parses the `detachKeys` parameter: a comma-separated list of characters, `ctrl-` combinations and `DEL`. Throws
+ * E_INVALID.
+ */
 export const detachKeysOf = (text = ''): Uint8Array =>
-  text === '' ? USUAL : Uint8Array.from(text.split(','), name => keyOf(name, text))
+  text === '' ? DEFAULT_KEYS : Uint8Array.from(text.split(','), name => parseKey(name, text))
 
-const keyOf = (name: string, all: string): number => {
+const parseKey = (name: string, all: string): number => {
   const control = CONTROL.exec(name)?.[1]
   if (control !== undefined) return control.toUpperCase().charCodeAt(0) & CONTROL_BITS
   if (name === 'DEL') return DELETE
   if (Buffer.byteLength(name) === 1) return name.charCodeAt(0)
   throw invalid({
     message: `Invalid detach keys (${all}) provided`,
-    why: `"${name}" is no key`,
+    why: `"${name}" is not a key`,
     try: 'ctrl-p,ctrl-q',
   })
 }
 
-/** The input up to the keys, which are not passed on. The first of them wait until it is clear whether the others follow. */
+/**
+ * Yields the input up to the detach sequence, which is not forwarded. A partial match is held back until it completes
+ * or fails.
+ */
 export async function* untilDetached(
   input: AsyncIterable<Uint8Array>,
   keys: Uint8Array,

@@ -1,7 +1,9 @@
 /**
- * `docker cp` with a container that has never been started. No node has it yet, so its image has its files. What is copied into it becomes
- * another image, with which the container starts wherever it is placed. What is copied into one of its volumes makes the volume.
+ * `docker cp` for a container that has never been started. No node has the container yet, so its files come from its
+ * image. Copying into it commits a new image, which the container then starts from on any node. Copying into one of its
+ * volumes creates the volume.
  */
+
 import type { NodeId } from '../../../../scheduler/index.ts'
 import { localEngine, queryOf, readText } from '../../../api/operations/images/engines.ts'
 import { empty } from '../../../api/requests/reply.ts'
@@ -17,7 +19,7 @@ import { answerOn } from '../other-node.ts'
 import { type EarlyVolume, firstNodeOf, makeHere, volumeAt } from './early-volumes.ts'
 import { createStandIn, refusedBy, type StandIn } from './stand-in.ts'
 
-/** For any request to `/containers/NAME/archive`. */
+/** Handles any request to `/containers/NAME/archive`. */
 export const archiveOfUnstarted: Act<[Container]> = async (deps, request, container) => {
   const { spec, name } = container
   if (spec === null || spec.image === null)
@@ -28,7 +30,7 @@ export const archiveOfUnstarted: Act<[Container]> = async (deps, request, contai
     (request.query.path ?? '').replace(/(?<!\/)\/+$/, ''),
   )
   const from = exactName(spec.image, spec.imageDigest)
-  const chosen = volume === null ? null : homeOf(deps, request, container, volume)
+  const chosen = volume === null ? null : chooseNode(deps, request, container, volume)
   // The node that has the volume may lack the image.
   const { node, image, localId } = await imageOf(
     deps,
@@ -40,28 +42,34 @@ export const archiveOfUnstarted: Act<[Container]> = async (deps, request, contai
   return answerOn(deps, request, home, async () => {
     const id = home === node.id ? localId : await bringHere(deps, request, from)
     const engine = localEngine(deps, 'docker cp')
-    const mounts = volume === null ? [] : [await mountOf(deps, request, volume)]
+    const mounts = volume === null ? [] : [await prepareMount(deps, request, volume)]
     const stand = await createStandIn(engine, { image: id, config: image.Config, mounts }, request.signal)
-    return archiveOf(deps, request, { container, stand, isKept: volume !== null })
+    return copyArchive(deps, request, { container, stand, isInVolume: volume !== null })
   })
 }
 
-/** Where the container is to run, if the request makes the volume. Null: any node that has the image will do. */
-const homeOf = (
+/**
+ * Returns the volume's node, or the node where the container would be placed if this request creates the volume. Null
+ * if any node with the image can serve the request.
+ */
+const chooseNode = (
   { gateway, clock, node }: DockerDeps,
   { method, isForwarded }: ApiRequest,
   { pod }: Container,
   { home }: EarlyVolume,
 ): NodeId | null => {
   if (home !== null || method !== 'PUT') return home
-  // Another node has chosen this one.
+  // If the request was forwarded, the sender has already chosen this node.
   return isForwarded ? (node.id as NodeId) : firstNodeOf(gateway.state(), pod.workload, clock.wallMs())
 }
 
-/** A volume without any writes yet has the files of the image, as the one that the engine makes for the stand-in. */
-const mountOf = async (deps: DockerDeps, request: ApiRequest, volume: EarlyVolume): Promise<object> => {
-  const isMade = request.method === 'PUT' || volume.home !== null
-  const Source = isMade
+/**
+ * To read a volume that does not exist yet, the temporary container mounts an anonymous volume, which the engine
+ * likewise fills from the image.
+ */
+const prepareMount = async (deps: DockerDeps, request: ApiRequest, volume: EarlyVolume): Promise<object> => {
+  const isNamed = request.method === 'PUT' || volume.home !== null
+  const Source = isNamed
     ? { Source: await makeHere(deps, localEngine(deps, 'docker cp'), request, volume) }
     : {}
   return { Type: 'volume', Target: volume.path, ...Source }
@@ -70,29 +78,37 @@ const mountOf = async (deps: DockerDeps, request: ApiRequest, volume: EarlyVolum
 type Copied = {
   readonly container: Container
   readonly stand: StandIn
-  /** The files are in a volume, and need no image. */
-  readonly isKept: boolean
+  /** Whether the path is in a volume, so that no image must be committed. */
+  readonly isInVolume: boolean
 }
 
-const archiveOf: Act<[Copied]> = async (deps, request, { container: { name, pod, spec }, stand, isKept }) => {
+const copyArchive: Act<[Copied]> = async (
+  deps,
+  request,
+  { container: { name, pod, spec }, stand, isInVolume },
+) => {
   const engine = localEngine(deps, 'docker cp')
   const { method, signal } = request
-  const asked = { method, path: `/containers/${stand.id}/archive${queryOf(request.parameters)}`, signal }
-  const refused = (text: string): Failure => refusedBy(text, { id: stand.id, name })
+  const query = { method, path: `/containers/${stand.id}/archive${queryOf(request.parameters)}`, signal }
+  const toFailure = (text: string): Failure => refusedBy(text, { id: stand.id, name })
   try {
     if (method !== 'PUT') {
-      const answer = await engine.ask(asked)
-      if (answer.status !== 200) throw refused(await readText(answer.body))
-      return { ...replyOf(answer), body: until(answer.body, stand.remove) }
+      const reply = await engine.ask(query)
+      if (reply.status !== 200) throw toFailure(await readText(reply.body))
+      return { ...replyOf(reply), body: withCleanup(reply.body, stand.remove) }
     }
     const headers = { 'content-type': 'application/x-tar' }
-    const answer = await engine.ask({ ...asked, headers, body: request.bytes() })
-    const said = await readText(answer.body)
-    if (answer.status !== 200) throw refused(said)
-    if (!isKept) {
-      const made = await engine.ask({ method: 'POST', path: `/commit?container=${stand.id}&pause=0`, signal })
-      const text = await readText(made.body)
-      if (made.status !== 201) throw refused(text)
+    const reply = await engine.ask({ ...query, headers, body: request.bytes() })
+    const replyText = await readText(reply.body)
+    if (reply.status !== 200) throw toFailure(replyText)
+    if (!isInVolume) {
+      const committed = await engine.ask({
+        method: 'POST',
+        path: `/commit?container=${stand.id}&pause=0`,
+        signal,
+      })
+      const text = await readText(committed.body)
+      if (committed.status !== 201) throw toFailure(text)
       const { Id: digest } = JSON.parse(text) as { readonly Id: string }
       const change = { name: pod.workload, from: spec?.imageDigest, digest }
       await deps.operations.containers.setImage.run(request, change)
@@ -105,7 +121,7 @@ const archiveOf: Act<[Copied]> = async (deps, request, { container: { name, pod,
   }
 }
 
-async function* until(
+async function* withCleanup(
   bytes: AsyncIterable<Uint8Array>,
   end: () => Promise<void>,
 ): AsyncGenerator<Uint8Array> {

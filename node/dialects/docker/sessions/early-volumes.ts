@@ -1,7 +1,8 @@
 /**
- * Volumes of a container that has never been started. What is copied there must be in the volume itself, so that makes it on one node.
- * The container then starts there.
+ * Volumes of a container that has never been started. Files that are copied there must be in the real volume, so the
+ * copy creates the volume on one node. The container later starts on that node.
  */
+
 import { type Mount, type NodeId, type State, volumeKey, volumeNameOf } from '../../../../scheduler/index.ts'
 import { planApply } from '../../../api/operations/dry-run.ts'
 import { queryOf, readText } from '../../../api/operations/images/engines.ts'
@@ -13,15 +14,18 @@ import type { DockerDeps } from '../deps.ts'
 import { refusedBy } from './stand-in.ts'
 
 export type EarlyVolume = {
-  /** With its namespace. */
+  /** The namespace-qualified name. */
   readonly name: string
-  /** In the container. */
+  /** The mount path in the container. */
   readonly path: string
-  /** Null: no node has it yet. */
+  /** The node that has the volume. Null if no node has it yet. */
   readonly home: NodeId | null
 }
 
-/** Null: the path is in no volume. Throws E_CONFLICT for a directory that only a started container has. */
+/**
+ * Returns null if the path is not in a mount. Throws E_CONFLICT for a mount that exists only after the container
+ * starts.
+ */
 export const volumeAt = (state: State, container: Container, path: string): EarlyVolume | null => {
   const mount = container.spec?.mounts
     ?.filter(each => `${path}/`.startsWith(`${each.path}/`))
@@ -37,11 +41,14 @@ export const volumeAt = (state: State, container: Container, path: string): Earl
     volume?.shared === true ||
     volume?.options !== undefined
   )
-    throw notYet(container, path, mount)
+    throw notMounted(container, path, mount)
   return { name, path: mount.path, home: volume?.node ?? null }
 }
 
-/** Where the container would run if it were started now: by its constraints, and beside its other volumes. Throws E_PLACEMENT. */
+/**
+ * Returns the node where the container would be placed now, given its constraints and its other volumes. Throws
+ * E_PLACEMENT.
+ */
 export const firstNodeOf = (state: State, name: string, atMs: number): NodeId => {
   const { spec } = state.workloads.get(name)!
   const { plan } = planApply(state, { type: 'workload/Apply', spec, checkIndex: null, atMs })
@@ -57,23 +64,23 @@ export const firstNodeOf = (state: State, name: string, atMs: number): NodeId =>
   })
 }
 
-const notYet = ({ name }: Container, path: string, { source }: Mount): Failure =>
+const notMounted = ({ name }: Container, path: string, { source }: Mount): Failure =>
   conflict({
     message: `${path} of container ${name} is in a ${'hostPath' in source ? 'directory of its node' : 'volume'}, which no node has mounted yet`,
-    try: `docker start ${name}, and then the same again`,
+    try: `docker start ${name}, and then copy again`,
   })
 
-/** Labels by which the runtime of a node finds its volumes in the engine. */
+/** The labels by which a node's runtime finds its volumes in the engine. */
 const labelsOf = ({ gateway, node }: DockerDeps, name: string): Readonly<Record<string, string>> => ({
   'tutti.cluster': gateway.state().cluster?.id ?? '',
   'tutti.node': node.id,
   'tutti.volume': name,
 })
 
-/** For the first version of its files. */
-const FIRST = { 'tutti.volume-version': '1' } as const
+/** Marks the first version of the volume's data. */
+const FIRST_VERSION = { 'tutti.volume-version': '1' } as const
 
-/** The volume is on this node from now on. Returns its name in the engine. */
+/** Assigns the volume to this node, and creates it in the engine if necessary. Returns its name in the engine. */
 export const makeHere = async (
   deps: DockerDeps,
   engine: EngineProxy,
@@ -82,7 +89,8 @@ export const makeHere = async (
 ): Promise<string> => {
   if (home === null)
     await deps.operations.volumes.settle.run(
-      // First, because the engine makes the volume for this node. Without files it is only an empty volume.
+      // Assign first, because the engine creates the volume for this node. If the copy then fails, only an empty volume
+      // remains.
       { caller, signal, requestId: `${requestId}.volume` },
       { name, on: deps.node.id as NodeId },
     )
@@ -93,16 +101,16 @@ export const makeHere = async (
   const { Volumes } = JSON.parse(await readText(listed.body)) as {
     readonly Volumes?: readonly { readonly Name: string }[] | null
   }
-  const [present] = Volumes ?? []
-  if (present !== undefined) return present.Name
-  const made = await engine.ask({
+  const [existing] = Volumes ?? []
+  if (existing !== undefined) return existing.Name
+  const created = await engine.ask({
     method: 'POST',
     path: '/volumes/create',
     headers: { 'content-type': 'application/json' },
-    body: Buffer.from(JSON.stringify({ Labels: { ...labels, ...FIRST } })),
+    body: Buffer.from(JSON.stringify({ Labels: { ...labels, ...FIRST_VERSION } })),
     signal,
   })
-  const text = await readText(made.body)
-  if (made.status !== 201) throw refusedBy(text)
+  const text = await readText(created.body)
+  if (created.status !== 201) throw refusedBy(text)
   return (JSON.parse(text) as { readonly Name: string }).Name
 }

@@ -1,6 +1,6 @@
 /**
- * The commands that clients have asked for, from `exec/create` until some time after their end. The node that was asked
- * keeps each one; its id names that node, so that any other one finds it.
+ * Exec instances, from `exec/create` until some time after they exit. Each is held in memory by the node that created
+ * it. Its ID encodes that node, so that other nodes can forward requests.
  */
 import { createHash } from 'node:crypto'
 import type { Duplex } from 'node:stream'
@@ -12,7 +12,10 @@ import type { Session, SessionRequest } from '../../../runtime/session.ts'
 import type { Container } from '../containers/containers.ts'
 import { type Conversation, converse, tellFailure } from './converse.ts'
 
-/** The oldest that do not run are forgotten first: clients ask for the exit code right after the end. */
+/**
+ * At this limit the oldest instances that are not running are evicted. Clients read the exit code right after the exit,
+ * so they do not need old ones.
+ */
 const EXECS_MAX = 1_000
 const NODE_DIGITS = 12
 const RANDOM_DIGITS = 32
@@ -21,19 +24,19 @@ export type ExecRequest = Extract<SessionRequest, { type: 'exec' }>
 
 type Exec = {
   readonly id: string
-  /** Its pod's, for those who are bound to a namespace. */
+  /** The pod's workload, for authorizing namespace-scoped callers. */
   readonly workload: string
   readonly containerId: string
   readonly request: ExecRequest
   readonly shape: Conversation
 }
 
-/** What becomes of a command. */
+/** The mutable state of an exec instance. */
 export type Run = {
   session: Session | null
   isRunning: boolean
   exitCode: number | null
-  /** The size of the client's window, if it arrives before the session is open. */
+  /** The client's terminal size, stored in case it arrives before the session opens. */
   size: { readonly columns: number; readonly rows: number } | null
 }
 
@@ -43,7 +46,7 @@ type ExecTable = {
   /** Throws E_BUSY. */
   create(container: Container, request: ExecRequest, shape: Conversation): Exec
   get(id: string): ExecEntry | null
-  /** The node that keeps a command, by its id; null when that one is unknown. */
+  /** Returns the node that holds the exec instance, or null if the ID matches no node. */
   keeperOf(id: string, state: State): Node | null
 }
 
@@ -77,16 +80,19 @@ const tooMany = (): Failure =>
   new Failure('E_BUSY', {
     message: 'too many commands run through this node',
     why: `at most ${EXECS_MAX} may run at once`,
-    try: 'ask another node, or end some of them',
+    try: 'another node, or stop some of them',
   })
 
-/** Docker's code for a failure of its own, as opposed to one of the command. */
+/** Docker's exit code for a failure of the daemon, as opposed to one of the command. */
 const SERVER_FAILED_CODE = 125
 
-/** The client that listens to a command. */
+/** The client that is attached to the command. */
 type Listener = { readonly connection: Duplex; readonly shape: Conversation }
 
-/** Until the command has ended, or the signal aborts. Never throws: what goes wrong is part of the output, for the head of the reply has left. */
+/**
+ * Runs until the command exits or the signal aborts. Never throws: errors go to the output stream, because the response
+ * headers were already sent.
+ */
 export const runExec = async (
   deps: SessionsDeps,
   { exec, run }: ExecEntry,
@@ -99,7 +105,7 @@ export const runExec = async (
     if (run.size !== null) await session.write({ type: 'resize', ...run.size })
     run.exitCode =
       listener === null
-        ? await outlast(session)
+        ? await waitForExit(session)
         : await converse(session, listener.connection, listener.shape)
   } catch (thrown) {
     run.exitCode = SERVER_FAILED_CODE
@@ -110,8 +116,8 @@ export const runExec = async (
   }
 }
 
-/** Waits for the end of a command without a connected client. */
-const outlast = async (session: Session): Promise<number | null> => {
+/** Waits for a detached command to exit. */
+const waitForExit = async (session: Session): Promise<number | null> => {
   await session.write({ type: 'end', stream: 'stdin' })
   for await (const frame of session.frames) if (frame.type === 'exit') return frame.code
   return null

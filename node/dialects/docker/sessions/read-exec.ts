@@ -1,4 +1,4 @@
-/** Reads the body of `exec/create`. Pure. */
+/** Parses the bodies of `exec/create` and `exec/start`. Pure. */
 import { z } from 'zod'
 import { type Failure, invalid } from '../../../diagnostics/errors.ts'
 import type { Container } from '../containers/containers.ts'
@@ -7,7 +7,7 @@ import type { ExecRequest, Run } from './exec-table.ts'
 
 const flag = z.boolean().nullish()
 
-/** Fields that Tutti does not know change nothing, as at Docker's own servers. */
+/** Unknown fields are ignored, as in Docker. */
 const BODY = z.object({
   Cmd: z.array(z.string()).min(1),
   Env: z.array(z.string()).nullish(),
@@ -33,7 +33,7 @@ export const readExec = (body: unknown, { pod, containerName }: Container): Read
   if (!read.success) {
     const [issue] = read.error.issues
     if (issue?.path[0] === 'Cmd') throw invalid('No exec command specified')
-    throw wrong(read.error)
+    throw toFailure(read.error)
   }
   const { Cmd, Env, User, WorkingDir, Tty, AttachStdin, AttachStdout, AttachStderr, Privileged } = read.data
   return {
@@ -42,10 +42,10 @@ export const readExec = (body: unknown, { pod, containerName }: Container): Read
       pod: pod.id,
       container: containerName,
       command: Cmd,
-      env: Object.fromEntries((Env ?? []).map(pairOf)),
+      env: Object.fromEntries((Env ?? []).map(parseVariable)),
       tty: Tty === true,
-      ...(isText(User) ? { user: User } : {}),
-      ...(isText(WorkingDir) ? { workingDir: WorkingDir } : {}),
+      ...(isNonEmpty(User) ? { user: User } : {}),
+      ...(isNonEmpty(WorkingDir) ? { workingDir: WorkingDir } : {}),
       ...(Privileged === true ? { privileged: true } : {}),
     },
     shape: {
@@ -64,12 +64,12 @@ type ReadStart = {
 }
 
 /**
- * The body of `exec/start`. `created`: the streams that the command was created with. What the client gets depends on the start alone: as
- * it is, or in frames that name the stream. Without frames, an engine leaves the errors of a command out that has no terminal.
+ * Parses the body of `exec/start`. `created` has the streams from `exec/create`. Only the start's `Tty` decides whether
+ * the output is raw or multiplexed. In raw mode, Docker drops the stderr of a command that has no TTY.
  */
 export const readStart = (body: unknown, created: Conversation): ReadStart => {
   const read = START.safeParse(body)
-  if (!read.success) throw wrong(read.error)
+  if (!read.success) throw toFailure(read.error)
   const { Detach, Tty, ConsoleSize } = read.data ?? {}
   const tty = Tty === true
   const [rows = 0, columns = 0] = ConsoleSize ?? []
@@ -80,14 +80,14 @@ export const readStart = (body: unknown, created: Conversation): ReadStart => {
   }
 }
 
-const wrong = ({ issues: [issue] }: z.ZodError): Failure => {
+const toFailure = ({ issues: [issue] }: z.ZodError): Failure => {
   const field = issue?.path.join('.') ?? ''
   return invalid(`${field === '' ? 'the body' : field}: ${issue?.message ?? 'not understood'}`)
 }
 
-const isText = (text: string | null | undefined): text is string => text != null && text !== ''
+const isNonEmpty = (text: string | null | undefined): text is string => text != null && text !== ''
 
-const pairOf = (text: string): readonly [name: string, value: string] => {
+const parseVariable = (text: string): readonly [name: string, value: string] => {
   const at = text.indexOf('=')
   return at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)]
 }

@@ -1,16 +1,17 @@
-/** `docker cp`: files of a container as a tar archive, in both directions. */
+/** `docker cp`: copies files to and from a container as a tar archive. */
 
 import { openSessionFor, SESSION_ACCESS } from '../../../api/operations/sessions.ts'
 import { empty, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Method, Route } from '../../../api/requests/route.ts'
 import { Failure, hasCode, invalid, notFound } from '../../../diagnostics/errors.ts'
-import { FRAME_BYTES_MAX, type Session, type SessionRequest } from '../../../runtime/session.ts'
+import type { Session, SessionRequest } from '../../../runtime/session.ts'
 import type { Container } from '../containers/containers.ts'
 import { findContainer } from '../containers/find.ts'
 import { hasPod } from '../containers/plain.ts'
 import type { DockerDeps } from '../deps.ts'
 import { FIRST_HEADER_BYTES_MAX, firstHeader, statHeader } from './archive-stat.ts'
+import { writeInput } from './converse.ts'
 import { archiveOfUnstarted } from './early-files.ts'
 
 export const archiveRoutes = (deps: DockerDeps): readonly Route[] => {
@@ -19,14 +20,14 @@ export const archiveRoutes = (deps: DockerDeps): readonly Route[] => {
     { pod, containerName }: Container,
     request: ApiRequest,
   ): Promise<Session> => {
-    const asked: SessionRequest = { type, pod: pod.id, container: containerName, path: pathOf(request) }
-    return openSessionFor(deps, request, asked)
+    const target: SessionRequest = { type, pod: pod.id, container: containerName, path: pathOf(request) }
+    return openSessionFor(deps, request, target)
   }
 
   const route = (
     method: Method,
     type: 'archive' | 'extract',
-    answer: (session: Session, request: ApiRequest) => Promise<Reply>,
+    respond: (session: Session, request: ApiRequest) => Promise<Reply>,
   ): Route => ({
     method,
     path: '/containers/:name/archive',
@@ -35,7 +36,7 @@ export const archiveRoutes = (deps: DockerDeps): readonly Route[] => {
       const container = findContainer(deps.gateway.state(), name, request.caller)
       if (!hasPod(container)) return archiveOfUnstarted(deps, request, container)
       try {
-        return await answer(await open(type, container, request), request)
+        return await respond(await open(type, container, request), request)
       } catch (thrown) {
         throw asMissing(thrown, pathOf(request), name)
       }
@@ -44,16 +45,16 @@ export const archiveRoutes = (deps: DockerDeps): readonly Route[] => {
 
   return [
     route('HEAD', 'archive', async (session, request) => {
-      const { headers } = await begin(session, pathOf(request))
+      const { headers } = await readHead(session, pathOf(request))
       session.close()
       return { status: 200, headers, body: '' }
     }),
     route('GET', 'archive', async (session, request) => {
-      const { headers, bytes } = await begin(session, pathOf(request))
+      const { headers, bytes } = await readHead(session, pathOf(request))
       return { status: 200, headers, body: bytes }
     }),
     route('PUT', 'extract', async (session, request) => {
-      // What stops the container's side also ends the upload.
+      // If the upload fails, closing the session also ends the loop below.
       void upload(session, request.bytes()).catch(session.close)
       for await (const frame of session.frames)
         if (frame.type === 'exit' && frame.code === 0) return empty(200)
@@ -62,7 +63,7 @@ export const archiveRoutes = (deps: DockerDeps): readonly Route[] => {
   ]
 }
 
-/** In the words that clients know. */
+/** Rewrites a missing-file error to Docker's wording, which clients match. */
 const asMissing = (thrown: unknown, path: string, name: string): unknown =>
   hasCode(thrown, 'E_NOT_FOUND') && 'path' in thrown.facts
     ? notFound(`Could not find the file ${path} in container ${name}`)
@@ -74,8 +75,8 @@ const pathOf = ({ query }: ApiRequest): string => {
   return path
 }
 
-/** The head tells what the first file is, so that much of the archive is read before it. */
-const begin = async (
+/** Reads the archive up to its first tar header, because a response header describes the first file. */
+const readHead = async (
   session: Session,
   path: string,
 ): Promise<{ readonly headers: Reply['headers']; readonly bytes: AsyncIterable<Uint8Array> }> => {
@@ -91,13 +92,13 @@ const begin = async (
       'content-type': 'application/x-tar',
       'x-docker-container-path-stat': statHeader(path, header),
     }
-    return { headers, bytes: following(read, rest) }
+    return { headers, bytes: prepend(read, rest) }
   }
   session.close()
   throw new Failure('E_INTERNAL', `${path} cannot be copied: its archive is empty or damaged`)
 }
 
-async function* following(first: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* prepend(first: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   yield first
   yield* rest
 }
@@ -115,12 +116,6 @@ async function* outputOf(session: Session): AsyncGenerator<Uint8Array> {
 }
 
 const upload = async (session: Session, bytes: AsyncIterable<Uint8Array>): Promise<void> => {
-  for await (const chunk of bytes)
-    for (let start = 0; start < chunk.length; start += FRAME_BYTES_MAX)
-      await session.write({
-        type: 'data',
-        stream: 'stdin',
-        bytes: chunk.subarray(start, start + FRAME_BYTES_MAX),
-      })
+  await writeInput(session, bytes)
   await session.write({ type: 'end', stream: 'stdin' })
 }

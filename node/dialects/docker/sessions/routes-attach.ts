@@ -1,5 +1,6 @@
-/** `docker attach` and `docker wait`: the output of a container, and its exit code at the end. */
+/** `docker attach` and `docker wait`: a container's output and its exit code. */
 import { isEnded } from '../../../../scheduler/index.ts'
+import { VIEWER } from '../../../api/operations/operation.ts'
 import { SESSION_ACCESS } from '../../../api/operations/sessions.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
@@ -15,11 +16,11 @@ import { speaksBelow } from '../versions.ts'
 import { type AttachRequest, attachToNext, open, sendEarlierOutput, shapeOf } from './attach.ts'
 import { converse, detachKeysOf, streamTypeFor, tellFailure } from './converse.ts'
 
-/** Older engines take any other word for the default. */
+/** The valid wait conditions. Before API 1.42, any other value means the default. */
 const CONDITIONS = ['', 'not-running', 'next-exit', 'removed']
 
-/** Of an attachment, as engines say it. */
-const HINDRANCES: Readonly<Partial<Record<ContainerState, string>>> = {
+/** The states that prevent an attach, with Docker's wording. */
+const ATTACH_ERRORS: Readonly<Partial<Record<ContainerState, string>>> = {
   paused: 'is paused, unpause the container before attach',
   restarting: 'is restarting, wait until the container is running',
 }
@@ -27,29 +28,24 @@ const HINDRANCES: Readonly<Partial<Record<ContainerState, string>>> = {
 export const attachRoutes = (deps: DockerDeps): readonly Route[] => {
   const { gateway } = deps
   return [
-    route(
-      'POST',
-      '/containers/:name/wait',
-      { role: 'viewer', scope: 'namespace' },
-      (request, { name = '' }) => {
-        const { condition = '' } = request.query
-        if (!speaksBelow(request, '1.42') && !CONDITIONS.includes(condition))
-          throw invalid(`invalid condition: "${condition}"`)
-        return {
-          status: 200,
-          headers: { 'content-type': 'application/json' },
-          body: exitOf(deps, findContainer(gateway.state(), name, request.caller), request),
-        }
-      },
-    ),
+    route('POST', '/containers/:name/wait', VIEWER, (request, { name = '' }) => {
+      const { condition = '' } = request.query
+      if (!speaksBelow(request, '1.42') && !CONDITIONS.includes(condition))
+        throw invalid(`invalid condition: "${condition}"`)
+      return {
+        status: 200,
+        headers: { 'content-type': 'application/json' },
+        body: exitOf(deps, findContainer(gateway.state(), name, request.caller), request),
+      }
+    }),
     route('POST', '/containers/:name/attach', SESSION_ACCESS.attach, async (request, { name = '' }) => {
       const { index } = gateway.state()
       const container = findContainer(gateway.state(), name, request.caller)
       const state = stateOf(container)
-      const hindrance = HINDRANCES[state]
-      if (hindrance !== undefined) throw conflict(`container ${name} ${hindrance}`)
+      const error = ATTACH_ERRORS[state]
+      if (error !== undefined) throw conflict(`container ${name} ${error}`)
       const versions = versionsOf(gateway, container, { fromIndex: index + 1, signal: request.signal })
-      const wanted: AttachRequest = {
+      const streams: AttachRequest = {
         stdin: boolOf(request, 'stdin'),
         stdout: boolOf(request, 'stdout'),
         stderr: boolOf(request, 'stderr'),
@@ -61,12 +57,12 @@ export const attachRoutes = (deps: DockerDeps): readonly Route[] => {
         status: 101,
         headers: { 'content-type': streamTypeFor(request, container.spec?.tty === true) },
         async connect(connection) {
-          const shape = shapeOf(container, wanted)
+          const shape = shapeOf(container, streams)
           try {
             if (session !== null) return void (await converse(session, connection, shape))
             if (hasLogs && state !== 'created')
-              await sendEarlierOutput(deps, request, container, connection, wanted)
-            if (isFollowed) await attachToNext(deps, request, versions, connection, { ...wanted, index })
+              await sendEarlierOutput(deps, request, container, connection, streams)
+            if (isFollowed) await attachToNext(deps, request, versions, connection, { ...streams, index })
           } catch (thrown) {
             tellFailure(connection, shape, thrown)
           }
@@ -82,7 +78,10 @@ export const attachRoutes = (deps: DockerDeps): readonly Route[] => {
   ]
 }
 
-/** One line of JSON. The head of the reply leaves before it: clients wait for that before they start the container. */
+/**
+ * Yields the exit code as one line of JSON. The response headers are sent first, because clients wait for them before
+ * they start the container.
+ */
 export const exitOf = (
   { gateway }: Pick<DockerDeps, 'gateway'>,
   container: Container,
@@ -90,22 +89,22 @@ export const exitOf = (
 ): AsyncGenerator<string> => {
   const fromIndex = gateway.state().index + 1
   const versions = versionsOf(gateway, container, { fromIndex, signal })
-  return exitIn(versions, container, { condition: query.condition, signal })
+  return awaitExit(versions, container, { condition: query.condition, signal })
 }
 
-async function* exitIn(
+async function* awaitExit(
   versions: AsyncIterable<Container | null>,
   container: Container,
   { condition, signal }: { readonly condition: string | undefined; readonly signal: AbortSignal },
 ): AsyncGenerator<string> {
   const isUp = ['running', 'restarting', 'paused'].includes(stateOf(container))
-  // As engines do, any other word stands for the default.
+  // As in Docker, any other condition means the default, `not-running`.
   const isAwaited = condition === 'next-exit' || condition === 'removed' || isUp
   let last = container
   if (isAwaited)
     for await (const next of versions) {
       if (next === null) break
-      const hasExited = exitsOf(next) !== exitsOf(last) && isNewExit(next)
+      const hasExited = exitKeyOf(next) !== exitKeyOf(last) && isNewExit(next)
       last = next
       if (hasExited && condition !== 'removed') break
     }
@@ -113,8 +112,8 @@ async function* exitIn(
   yield `${JSON.stringify({ StatusCode: exitCodeOf(last), Error: null })}\n`
 }
 
-/** Differs after each exit. */
-const exitsOf = ({ pod, status }: Container): string =>
+/** Returns a key that changes with each exit. */
+const exitKeyOf = ({ pod, status }: Container): string =>
   `${pod.id} ${status?.restarts ?? 0} ${isEnded(pod.state) || status?.state === 'exited'}`
 
 const isNewExit = ({ pod, status }: Container): boolean =>

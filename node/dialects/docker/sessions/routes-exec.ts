@@ -1,4 +1,7 @@
-/** `docker exec`: a command is created, started over a connection of its own, and asked for its exit code at the end. */
+/**
+ * `docker exec`: the client creates an exec instance, starts it over a hijacked connection, and finally inspects it for
+ * the exit code.
+ */
 
 import { forPeer } from '../../../api/operations/images/engines.ts'
 import { SESSION_ACCESS } from '../../../api/operations/sessions.ts'
@@ -14,24 +17,24 @@ import { countOf } from '../parameters.ts'
 import { streamTypeFor } from './converse.ts'
 import { createExecTable, type ExecEntry, runExec } from './exec-table.ts'
 
-type Here = (entry: ExecEntry, request: ApiRequest) => Answer | Promise<Answer>
+type ExecHandler = (entry: ExecEntry, request: ApiRequest) => Answer | Promise<Answer>
 
 export const execRoutes = (deps: DockerDeps): readonly Route[] => {
   const { gateway, node, peers, randomId } = deps
   const table = createExecTable(node.id, randomId)
 
-  /** By the node that keeps the command, wherever the client asks. */
-  const byKeeper =
-    (here: Here): Handler =>
+  /** Handles the request on the node that holds the exec instance, forwarding it if necessary. */
+  const onOwner =
+    (here: ExecHandler): Handler =>
     (request, { id = '' }) => {
       const entry = table.get(id)
       if (entry !== null && isOwn(entry.exec.workload, request.caller)) return here(entry, request)
-      const keeper = table.keeperOf(id, gateway.state())
-      if (keeper === null || keeper.id === node.id) throw notFound(`No such exec instance: ${id}`)
-      return peers.forward(keeper, forPeer(request))
+      const owner = table.keeperOf(id, gateway.state())
+      if (owner === null || owner.id === node.id) throw notFound(`No such exec instance: ${id}`)
+      return peers.forward(owner, forPeer(request))
     }
 
-  const start: Here = async (entry, request) => {
+  const start: ExecHandler = async (entry, request) => {
     const { readStart } = await import('./read-exec.ts')
     const { isDetached, shape, size } = readStart(await request.body(), entry.exec.shape)
     const { exec, run } = entry
@@ -39,7 +42,7 @@ export const execRoutes = (deps: DockerDeps): readonly Route[] => {
     run.isRunning = true
     run.size ??= size
     if (isDetached) {
-      // It goes on when the client has gone.
+      // A detached command keeps running after the client disconnects.
       void runExec(deps, entry, { caller: request.caller, signal: new AbortController().signal }, null)
       return empty(200)
     }
@@ -62,16 +65,16 @@ export const execRoutes = (deps: DockerDeps): readonly Route[] => {
       const state = stateOf(container)
       if (state === 'paused') throw conflict(`Container ${name} is paused, unpause the container before exec`)
       if (state !== 'running') throw conflict(`Container ${container.id} is not running`)
-      // Loaded on demand: zod takes about four megabytes, and most nodes never need it.
+      // Loaded lazily: zod uses about 4 MB, and most nodes never need it.
       const { readExec } = await import('./read-exec.ts')
       const { request: command, shape } = readExec(await request.body(), container)
       return json({ Id: table.create(container, command, shape).id }, 201)
     }),
-    route('POST', '/exec/:id/start', byKeeper(start)),
+    route('POST', '/exec/:id/start', onOwner(start)),
     route(
       'POST',
       '/exec/:id/resize',
-      byKeeper(async ({ run }, request) => {
+      onOwner(async ({ run }, request) => {
         const [columns, rows] = [countOf(request, 'w') ?? 0, countOf(request, 'h') ?? 0]
         run.size = { columns, rows }
         await run.session?.write({ type: 'resize', columns, rows })
@@ -81,7 +84,7 @@ export const execRoutes = (deps: DockerDeps): readonly Route[] => {
     route(
       'GET',
       '/exec/:id/json',
-      byKeeper(entry => json(viewOf(entry))),
+      onOwner(entry => json(viewOf(entry))),
     ),
   ]
 }

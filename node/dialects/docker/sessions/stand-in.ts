@@ -1,4 +1,7 @@
-/** A container that stands in for one that no node has yet: the same image, and never started. */
+/**
+ * A temporary engine container that gives access to the files of a container that no node has yet. It uses the same
+ * image and is never started.
+ */
 
 import { readText } from '../../../api/operations/images/engines.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
@@ -7,10 +10,10 @@ import type { EngineProxy } from '../../../runtime/engine-proxy.ts'
 export type StandIn = { readonly id: string; remove(): Promise<void> }
 
 type Options = {
-  /** Its id. */
+  /** The image's ID. */
   readonly image: string
   readonly config?: { readonly [name: string]: unknown } | null | undefined
-  /** In the words of an engine. */
+  /** Mounts in the format of Docker's `HostConfig.Mounts`. */
   readonly mounts?: readonly object[]
 }
 
@@ -27,20 +30,20 @@ export const createStandIn = async (
     ...(hasCommand ? {} : { Cmd: ['true'] }),
     HostConfig: { Mounts: mounts },
   }
-  const answer = await engine.ask({
+  const reply = await engine.ask({
     method: 'POST',
     path: '/containers/create',
     headers: { 'content-type': 'application/json' },
     body: Buffer.from(JSON.stringify(body)),
     signal,
   })
-  const text = await readText(answer.body)
-  if (answer.status !== 201) throw refusedBy(text)
+  const text = await readText(reply.body)
+  if (reply.status !== 201) throw refusedBy(text)
   const { Id: id } = JSON.parse(text) as { readonly Id: string }
   return {
     id,
     async remove() {
-      // Also when the client has gone.
+      // Uses its own abort signal, so that the cleanup also runs after the client disconnects.
       const path = `/containers/${id}?force=1&v=1`
       const { body: rest } = await engine.ask({
         method: 'DELETE',
@@ -52,7 +55,7 @@ export const createStandIn = async (
   }
 }
 
-/** `text`: the reply of the engine; that to a HEAD is empty. */
+/** Converts an engine's error response to a Failure. `text` is the body, which is empty for a HEAD request. */
 export const refusedBy = (text: string, { id = '', name = '' } = {}): Failure => {
   const { message } = (text === '' ? { message: 'Could not find the file' } : JSON.parse(text)) as {
     readonly message: string

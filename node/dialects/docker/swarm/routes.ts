@@ -1,4 +1,7 @@
-/** What `docker node`, `docker service` and `docker stack` read: Tutti's nodes, workloads and pods, as a swarm has them. */
+/**
+ * The read-only routes of `docker node`, `docker service` and `docker stack`. Nodes, workloads and pods appear as swarm
+ * nodes, services and tasks.
+ */
 import {
   isEnded,
   isOutdated,
@@ -8,6 +11,7 @@ import {
   type State,
   type Workload,
 } from '../../../../scheduler/index.ts'
+import { CLUSTER_VIEWER, VIEWER } from '../../../api/operations/operation.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { json } from '../../../api/requests/reply.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
@@ -21,14 +25,11 @@ import { findNode, presentNodes, swarmNodeOf } from './view-nodes.ts'
 import { modeNameOf, serviceId, serviceOf } from './view-services.ts'
 import { type Task, tasksOf } from './view-tasks.ts'
 
-const nodeAccess = { role: 'viewer', scope: 'cluster' } as const
-const access = { role: 'viewer', scope: 'namespace' } as const
-
 export const swarmRoutes = (deps: DockerDeps): readonly Route[] => {
   const { gateway } = deps
   const logsReply = createLogsReply(deps)
   return [
-    route('GET', '/nodes', nodeAccess, request => {
+    route('GET', '/nodes', CLUSTER_VIEWER, request => {
       const input = viewInputOf(deps)
       const matches = requestFilter<Node>(request, {
         id: ({ id }, values) => isPrefix(id, values),
@@ -44,11 +45,11 @@ export const swarmRoutes = (deps: DockerDeps): readonly Route[] => {
           .map(node => swarmNodeOf(input, node)),
       )
     }),
-    route('GET', '/nodes/:name', nodeAccess, (_request, { name = '' }) => {
+    route('GET', '/nodes/:name', CLUSTER_VIEWER, (_request, { name = '' }) => {
       const input = viewInputOf(deps)
       return json(swarmNodeOf(input, findNode(input.state, name)))
     }),
-    route('GET', '/services', access, request => {
+    route('GET', '/services', VIEWER, request => {
       const state = gateway.state()
       const matches = requestFilter<Workload>(request, {
         id: (workload, values) => isPrefix(serviceId(state, workload), values),
@@ -63,22 +64,22 @@ export const swarmRoutes = (deps: DockerDeps): readonly Route[] => {
           .map(workload => serviceOf(state, workload, { hasStatus })),
       )
     }),
-    route('GET', '/services/:name', access, (request, { name = '' }) => {
+    route('GET', '/services/:name', VIEWER, (request, { name = '' }) => {
       const state = gateway.state()
       const service = findService(state, name, request.caller)
       return json(serviceOf(state, service, { isWhole: boolOf(request, 'insertDefaults') }))
     }),
-    route('GET', '/services/:name/logs', access, (request, { name = '' }) => {
+    route('GET', '/services/:name/logs', VIEWER, (request, { name = '' }) => {
       const { spec } = findService(gateway.state(), name, request.caller)
       const pods = (state: State) => podsOfWorkload(state, spec.name).filter(pod => !isEnded(pod.state))
       return logsReply(request, {
         target: { pods, isOnePod: false },
         container: null,
         isTerminal: spec.pod.containers.some(({ tty }) => tty === true),
-        details: line => originOf(gateway.state(), line),
+        details: line => formatDetails(gateway.state(), line),
       })
     }),
-    route('GET', '/tasks', access, request => {
+    route('GET', '/tasks', VIEWER, request => {
       const state = gateway.state()
       const matches = requestFilter<TaskRow>(request, {
         id: ({ task }, values) => isPrefix(task.ID, values),
@@ -95,7 +96,7 @@ export const swarmRoutes = (deps: DockerDeps): readonly Route[] => {
       const rows = ownServices(state, request.caller).flatMap(workload => taskRows(state, workload))
       return json(rows.filter(matches).map(({ task }) => task))
     }),
-    route('GET', '/tasks/:name', access, ({ caller }, { name = '' }) => {
+    route('GET', '/tasks/:name', VIEWER, ({ caller }, { name = '' }) => {
       const state = gateway.state()
       const tasks = ownServices(state, caller).flatMap(workload => tasksOf(state, workload))
       const task = tasks.find(({ ID, Name }) => ID === name || Name === name)
@@ -108,7 +109,7 @@ export const swarmRoutes = (deps: DockerDeps): readonly Route[] => {
 type TaskRow = {
   readonly task: Task
   readonly workload: Workload
-  /** The name of its node; undefined for a slot that waits. */
+  /** The name of the task's node. Undefined for a pending task. */
   readonly node: string | undefined
   readonly isUpToDate: boolean
 }
@@ -120,8 +121,8 @@ const taskRows = (state: State, workload: Workload): readonly TaskRow[] =>
     return { task, workload, node, isUpToDate: pod === undefined || !isOutdated(pod, workload) }
   })
 
-/** The client makes names of these ids, by asking for the task and its node. */
-const originOf = (state: State, { pod: name, node: nodeName }: LogLine): string => {
+/** Builds a log line's details. The client resolves these IDs to names by inspecting the task and its node. */
+const formatDetails = (state: State, { pod: name, node: nodeName }: LogLine): string => {
   const ids = [...(state.podsBySlot.get(name) ?? [])]
   const pod = ids.map(id => state.pods.get(id)!).findLast(one => state.nodes.get(one.node)?.name === nodeName)
   const workload = pod === undefined ? undefined : state.workloads.get(pod.workload)

@@ -1,9 +1,9 @@
-/** The lock of Docker's swarm mode: who changes an object names the version that they have read. */
+/** Optimistic locking in swarm mode: a client that updates an object sends the version that it read. */
 
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { conflict, type Failure, invalid } from '../../../diagnostics/errors.ts'
 
-/** In the words of Docker's servers, which clients look for. */
+/** Parses the `version` parameter. The error uses Docker's wording, which clients match. */
 export const versionOf = ({ query: { version = '' } }: ApiRequest, kind: string): number => {
   if (/^\d{1,15}$/.test(version)) return Number(version)
   throw invalid(
@@ -11,7 +11,7 @@ export const versionOf = ({ query: { version = '' } }: ApiRequest, kind: string)
   )
 }
 
-/** `what`: such as `the service`. */
+/** `what` names the object, such as `the service`. */
 export const outOfSequence = (what: string): Failure =>
   conflict({
     message: 'rpc error: code = Unknown desc = update out of sequence',

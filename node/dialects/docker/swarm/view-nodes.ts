@@ -11,7 +11,7 @@ export const availabilityOf = ({
 }: Pick<Node, 'schedulable' | 'cordoned'>): Availability =>
   schedulable ? (cordoned ? 'pause' : 'active') : 'drain'
 
-/** Voters are managers here: Tutti has no roles, but Docker's clients ask who holds the quorum. */
+/** Raft voters appear as managers. Tutti has no node roles, but Docker clients expect managers to form the quorum. */
 export const roleOf = (
   { status }: Pick<ViewInput, 'status'>,
   { id }: Pick<Node, 'id'>,
@@ -20,11 +20,11 @@ export const roleOf = (
 export const presentNodes = ({ nodes }: State): readonly Node[] =>
   [...nodes.values()].filter(node => node.state !== 'left')
 
-/** By name, id or the start of an id. */
+/** Finds a node by name, ID or ID prefix. */
 export const findNode = (state: State, text: string): Node => {
   const nodes = presentNodes(state)
-  const whole = nodes.find(({ id, name }) => id === text || name === text)
-  const [found, ...others] = whole === undefined ? nodes.filter(({ id }) => id.startsWith(text)) : [whole]
+  const exact = nodes.find(({ id, name }) => id === text || name === text)
+  const [found, ...others] = exact === undefined ? nodes.filter(({ id }) => id.startsWith(text)) : [exact]
   if (found === undefined) throw notFound(`node ${text} not found`)
   if (others.length === 0) return found
   throw invalid(`node ${text} is ambiguous (${others.length + 1} matches found)`)

@@ -20,16 +20,16 @@ import { SERVICES } from './services/translation.ts'
 type Rollout = NonNullable<Workload['rollout']>
 
 const ID_DIGITS = 25
-/** All services are in one. */
+/** The network ID of every service's virtual IP. */
 const NETWORK = 'tutti'
 
 export const serviceId = (state: State, workload: Workload): string =>
   rowId(state.cluster?.id ?? '', workload).slice(0, ID_DIGITS)
 
 export type ServiceOptions = {
-  /** With the defaults that the client has left out. */
+  /** Whether to add all defaults (`insertDefaults`). */
   readonly isWhole?: boolean
-  /** With the number of its tasks. */
+  /** Whether to add the task counts. */
   readonly hasStatus?: boolean
 }
 
@@ -73,7 +73,7 @@ export const serviceOf = (
 
 const countsOf = (state: State, workload: Workload): object => {
   const states = podsOfWorkload(state, workload.spec.name).map(pod => pod.state)
-  const count = (wanted: string): number => states.filter(each => each === wanted).length
+  const count = (podState: string): number => states.filter(each => each === podState).length
   return {
     RunningTasks: count('running'),
     DesiredTasks: countWanted(state, workload),
@@ -81,7 +81,7 @@ const countsOf = (state: State, workload: Workload): object => {
   }
 }
 
-/** Clients count only the tasks of the last one. */
+/** Clients count only the tasks of a job's latest iteration. */
 export const jobIterationOf = ({ generation }: Workload): object => ({ Index: generation })
 
 export type ServiceMode = 'replicated' | 'global' | 'replicated-job'
@@ -92,7 +92,8 @@ export const modeNameOf = ({ kind }: WorkloadSpec): ServiceMode => {
 }
 
 /**
- * Null: there is none since the last change by a client. Clients that wait for a change end with `completed`, and fail with `paused`.
+ * Returns null if no rollout has started since the last client change. A client that waits for an update succeeds on
+ * `completed` and fails on `paused`.
  */
 const updateStatusOf = (workload: Workload): object | null => {
   const { modifiedAtMs = 0, isPaused, spec } = workload
@@ -115,10 +116,10 @@ const updateStateOf = ({ state, undoes }: Rollout, isPaused: boolean): string =>
 }
 
 const messageOf = ({ state, undoes, reason }: Rollout, isPaused: boolean, name: string): string => {
-  if (isPaused) return `a client has paused it; to go on: tutti resume ${name}`
+  if (isPaused) return `a client has paused it; to continue: tutti resume ${name}`
   switch (state) {
     case 'waiting':
-      return `its first tasks run; to go on: tutti promote ${name}`
+      return `its first tasks run; to continue: tutti promote ${name}`
     case 'failed':
       return reason ?? 'update failed'
     case 'done':
@@ -128,7 +129,7 @@ const messageOf = ({ state, undoes, reason }: Rollout, isPaused: boolean, name: 
   }
 }
 
-/** Those of every node, then those of the pods' nodes. */
+/** Lists the ingress ports, then the host-mode ports. */
 const portsOf = ({ spec, assigned }: Workload): readonly object[] => {
   const served = (spec.service?.ports ?? []).flatMap(({ name, protocol, port, targetPort, nodePort }) => {
     const published = nodePort ?? assigned?.nodePorts?.[name]

@@ -1,4 +1,4 @@
-/** Pods, and slots that wait for one, as `docker service ps` shows them. Pure. */
+/** Pods and pending slots as the swarm tasks that `docker service ps` shows. Pure. */
 import {
   inNamespace,
   isEnded,
@@ -58,7 +58,7 @@ const taskOfPod = (state: State, workload: Workload, pod: Pod) => {
   }
 }
 
-/** Scripts read the address of a task there. */
+/** Builds `NetworksAttachments`, where scripts read a task's address. */
 const attachmentsOf = (state: State, { spec }: Workload, { address }: Pod): object => {
   const names = namedNetworks(spec).map(({ name }) => inNamespace(namespaceOf(spec.name), name))
   if (names.length === 0) return {}
@@ -72,7 +72,7 @@ const attachmentsOf = (state: State, { spec }: Workload, { address }: Pod): obje
   }
 }
 
-/** A task of a job is to end by itself. */
+/** A job's task is expected to run to completion. */
 const desiredStateOf = ({ spec }: Workload, { state, desired }: Pod): string => {
   if (spec.kind === 'batch' && (state === 'succeeded' || !isEnded(state))) return 'complete'
   return isEnded(state) || desired === 'stopped' ? 'shutdown' : 'running'
@@ -92,7 +92,7 @@ const taskOfSlot = (state: State, workload: Workload, { slot, reason, sinceMs }:
   }
 }
 
-/** Docker counts the tasks of a job from 0. */
+/** Returns the fields that all tasks have. Docker numbers a job's slots from 0. */
 const commonOf = (state: State, workload: Workload, slot: number, node: string) => {
   const { spec } = workload
   return {

@@ -14,29 +14,29 @@ import { speaksBelow } from '../versions.ts'
 import { pruneFilter } from './filters.ts'
 import { allVolumes, findVolume, usersOfVolumes, viewOf, volumesOf, withoutNode } from './volumes.ts'
 
-/** As an engine names a volume without a name. */
+/** Generates a name for an anonymous volume, in Docker's format. */
 const newName = (random: string): string => createHash('sha256').update(random).digest('hex')
 
-/** As with an engine, one of the same name is fine. */
+/** As in Docker, creating a volume that already exists succeeds. */
 export const create = async (deps: DockerDeps, request: ApiRequest): Promise<Reply> => {
   const { gateway, operations, randomId } = deps
   const body = ((await request.body()) ?? {}) as Json
   const state = gateway.state()
   const bare = (name: string): string => withoutNode(state, name).name.replace(/^.*\//, '')
-  const { name: asked, ...wanted } = acceptVolume(body, bare)
-  const name = asked || newName(randomId())
+  const { name: given, ...spec } = acceptVolume(body, bare)
+  const name = given || newName(randomId())
   const found = withoutNode(state, name)
-  const place = { ...found, name: ownName(found.name, request.caller) }
-  const isThere = (): boolean => gateway.state().objects.has(volumeKey(place.name))
-  if (!isThere())
+  const target = { ...found, name: ownName(found.name, request.caller) }
+  const exists = (): boolean => gateway.state().objects.has(volumeKey(target.name))
+  if (!exists())
     await operations.volumes.create
-      .run(request, { ...wanted, name: place.name, on: wanted.isShared ? null : place.node })
+      .run(request, { ...spec, name: target.name, on: spec.isShared ? null : target.node })
       .catch(thrown => {
-        // Another client was faster.
-        if (!isThere()) throw thrown
+        // Another client may have created the volume concurrently.
+        if (!exists()) throw thrown
       })
   const paths = await operations.volumes.places.run(request, undefined)
-  return json(viewOf(findVolume(gateway.state(), place.name, request.caller), paths), 201)
+  return json(viewOf(findVolume(gateway.state(), target.name, request.caller), paths), 201)
 }
 
 export const remove: Act<[text: string]> = async ({ gateway, operations }, request, text) => {
@@ -59,25 +59,27 @@ const isKnown = (state: State, text: string, { caller }: ApiRequest): boolean =>
 export const prune = async (deps: DockerDeps, request: ApiRequest): Promise<Reply> => {
   const { gateway, operations } = deps
   const state = gateway.state()
-  // Later clients ask for those with a name by a filter.
+  // Since API 1.42, named volumes are pruned only with the `all` filter.
   const isAll = speaksBelow(request, '1.42')
   const matches = pruneFilter(request, state, isAll)
-  const unused = allVolumes(state, request.caller).filter(matches)
+  const unused = allVolumes(state, request.caller)
+    .filter(matches)
+    .map(({ name }) => name)
   const sizes = unused.length === 0 ? [] : await operations.volumes.list.run(request, undefined)
   const removed = await removeAll(deps, request, unused)
   const bytes = sizes.filter(({ spec }) => removed.includes(spec.name)).map(({ bytes: size }) => size ?? 0)
   return json({ VolumesDeleted: removed, SpaceReclaimed: bytes.reduce((sum, size) => sum + size, 0) })
 }
 
-/** Skips volumes that are in use by now, or whose node is away. Returns the names of those that it has removed. */
+/** Skips volumes that are now in use or whose node is unreachable. Returns the names of the removed volumes. */
 const removeAll = async (
   { operations }: DockerDeps,
   { caller, signal, requestId }: Pick<ApiRequest, 'caller' | 'signal' | 'requestId'>,
-  volumes: readonly { readonly name: string }[],
+  names: readonly string[],
 ): Promise<readonly string[]> => {
   const removed: string[] = []
-  for (const [number, { name }] of volumes.entries()) {
-    // As with the original, each is removed on its own.
+  for (const [number, name] of names.entries()) {
+    // As in Docker, each volume is removed separately, not in one transaction.
     const call = { caller, signal, requestId: `${requestId}.volume${number}` }
     try {
       await operations.volumes.remove.run(call, { name, isForced: false })
@@ -90,7 +92,7 @@ const removeAll = async (
   return removed
 }
 
-/** `docker rm -v`: the volumes without a name of a workload that has been removed, unless others mount them. */
+/** `docker rm -v`: removes the anonymous volumes of a removed workload, unless other containers mount them. */
 export const removeUnnamedOf = async (
   deps: DockerDeps,
   request: Pick<ApiRequest, 'caller' | 'signal' | 'requestId'>,
@@ -101,11 +103,7 @@ export const removeUnnamedOf = async (
   const unused = volumesOf(spec).filter(
     name => isUnnamedVolume(name) && !users.has(name) && state.objects.has(volumeKey(name)),
   )
-  await removeAll(
-    deps,
-    request,
-    unused.map(name => ({ name })),
-  )
+  await removeAll(deps, request, unused)
 }
 
 const FIELDS = fieldTable({
@@ -118,42 +116,45 @@ const FIELDS = fieldTable({
 
 const NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/
 const OPTIONS = ['type', 'device', 'o']
-/** All nodes see the same files there. */
+/** Network file systems, on which all nodes see the same files. */
 const REMOTE_TYPES = ['nfs', 'nfs4', 'cifs', 'smb3', 'ceph']
 
 export type AcceptedVolume = {
-  /** Empty: the client has none. */
+  /** Empty for an anonymous volume. */
   readonly name: string
   readonly labels: Readonly<Record<string, string>>
   readonly options?: Readonly<Record<string, string>>
   readonly isShared: boolean
 }
 
-/** `bare`: the name without node and namespace. Throws a Failure, in the words of Docker's servers where they have some. */
+/**
+ * Validates the body. `bare` strips the node and namespace from a name. Throws a Failure, with Docker's wording where
+ * Docker has one.
+ */
 export const acceptVolume = (received: Json, bare: (name: string) => string): AcceptedVolume => {
   checkFields(FIELDS, received)
   const body = new DocumentReader(received)
   const name = body.text('Name', '')
   const driver = body.text('Driver', '') || 'local'
-  const refuse = (why: string, code: 'E_INVALID' | 'E_NOT_FOUND' = 'E_INVALID') =>
+  const reject = (why: string, code: 'E_INVALID' | 'E_NOT_FOUND' = 'E_INVALID') =>
     new Failure(code, `create ${name}: ${why}`)
   const own = bare(name)
   if (own.length === 1)
-    throw refuse('volume name is too short, names should be at least two alphanumeric characters')
+    throw reject('volume name is too short, names should be at least two alphanumeric characters')
   if (name !== '' && !NAME.test(own))
-    throw refuse(
+    throw reject(
       `"${name}" includes invalid characters for a local volume name, only "[a-zA-Z0-9][a-zA-Z0-9_.-]" are allowed. If you intended to pass a host directory, use absolute path`,
     )
   if (driver !== 'local')
-    throw refuse(`error looking up volume plugin ${driver}: plugin "${driver}" not found`, 'E_NOT_FOUND')
+    throw reject(`error looking up volume plugin ${driver}: plugin "${driver}" not found`, 'E_NOT_FOUND')
   const options = body.textMap('DriverOpts')
   const names = Object.keys(options)
   if (names.includes('size'))
-    throw refuse('quota size requested but no quota support; for a volume in memory: type=tmpfs, o=size=SIZE')
+    throw reject('quota size requested but no quota support; for a volume in memory: type=tmpfs, o=size=SIZE')
   const unknown = names.find(option => !OPTIONS.includes(option))
-  if (unknown !== undefined) throw refuse(`invalid option: "${unknown}"`)
+  if (unknown !== undefined) throw reject(`invalid option: "${unknown}"`)
   const missing = names.length === 0 ? undefined : ['device', 'type'].find(option => !options[option])
-  if (missing !== undefined) throw refuse(`missing required option: "${missing}"`)
+  if (missing !== undefined) throw reject(`missing required option: "${missing}"`)
   return {
     name,
     labels: body.textMap('Labels'),

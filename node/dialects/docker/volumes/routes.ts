@@ -1,4 +1,4 @@
-/** Volumes of the cluster. Each is on one node, and the containers that mount it run there. */
+/** The volume routes. Each volume is on one node, and the containers that mount it run on that node. */
 
 import { json } from '../../../api/requests/reply.ts'
 import { type Route, route } from '../../../api/requests/route.ts'

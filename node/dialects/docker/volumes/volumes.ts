@@ -1,4 +1,7 @@
-/** Docker's volumes as found in the state: those that clients have made, and those that workloads name. Pure. */
+/**
+ * Derives Docker volumes from the cluster state: those that exist as objects, and those that workloads only reference.
+ * Pure.
+ */
 import {
   type Labels,
   type NodeId,
@@ -13,21 +16,21 @@ import { notFound } from '../../../diagnostics/errors.ts'
 import { allContainers, type Container } from '../containers/containers.ts'
 
 export type DockerVolume = {
-  /** With its namespace. */
+  /** The namespace-qualified name. */
   readonly name: string
-  /** Where its files are. Null: no pod has used it yet, or each node has its own. */
+  /** The node that has the data. Null if no pod has used the volume yet, or if each node has its own. */
   readonly node: NodeId | null
   readonly labels: Labels
   readonly options: Readonly<Record<string, string>> | null
   readonly createdAtMs: number
-  /** False: a workload names it that has not run yet. */
+  /** False if the volume is only referenced by a workload that has not run yet. */
   readonly isMade: boolean
 }
 
-type Bound = Pick<Caller, 'namespace'>
+type Scoped = Pick<Caller, 'namespace'>
 
-/** All that the caller may see, by name. */
-export const allVolumes = (state: State, caller: Bound): readonly DockerVolume[] => {
+/** Lists the volumes that the caller may see, sorted by name. */
+export const allVolumes = (state: State, caller: Scoped): readonly DockerVolume[] => {
   const volumes = new Map<string, DockerVolume>()
   for (const { spec, createdAtMs = 0 } of VOLUME_KIND.list(state))
     if (isOwn(spec.name, caller))
@@ -46,13 +49,13 @@ export const allVolumes = (state: State, caller: Bound): readonly DockerVolume[]
   return [...volumes.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-/** Of slot 1, with the namespace. */
+/** Returns the namespace-qualified names of the volumes that the workload's first slot mounts. */
 export const volumesOf = ({ name, pod }: WorkloadSpec): readonly string[] =>
   pod.containers.flatMap(({ mounts = [] }) =>
     mounts.flatMap(({ source }) => ('volume' in source ? [volumeNameOf(name, 1, source)] : [])),
   )
 
-/** Classic Swarm put the node before the name: `ash/data`. */
+/** Splits off the node prefix that classic Swarm used, as in `ash/data`. */
 export const withoutNode = (
   state: State,
   text: string,
@@ -62,8 +65,8 @@ export const withoutNode = (
   return isNode && rest.length > 0 ? { name: rest.join('/'), node: first } : { name: text, node: null }
 }
 
-/** Throws E_NOT_FOUND in the words of Docker's servers. */
-export const findVolume = (state: State, text: string, caller: Bound): DockerVolume => {
+/** Throws E_NOT_FOUND with Docker's wording. */
+export const findVolume = (state: State, text: string, caller: Scoped): DockerVolume => {
   const volumes = allVolumes(state, caller)
   const { name, node } = withoutNode(state, text)
   const found =
@@ -76,7 +79,7 @@ export const findVolume = (state: State, text: string, caller: Bound): DockerVol
 const isOn = ({ nodes }: State, volume: DockerVolume, node: string): boolean =>
   volume.node === null || nodes.get(volume.node)?.name === node
 
-/** The containers that mount each volume, whether they run or not. */
+/** Returns the containers that mount each volume, including stopped ones. */
 export const usersOfVolumes = (state: State): ReadonlyMap<string, readonly Container[]> => {
   const users = new Map<string, Container[]>()
   for (const container of allContainers(state)) {
@@ -90,7 +93,7 @@ export const usersOfVolumes = (state: State): ReadonlyMap<string, readonly Conta
   return users
 }
 
-/** `paths`: the directories of volumes on their nodes, by name. */
+/** `paths` maps volume names to their directories on their nodes. */
 export const viewOf = (
   { name, labels, options, createdAtMs }: DockerVolume,
   paths: ReadonlyMap<string, string>,

@@ -1,10 +1,13 @@
-/** The short form of a mount: `data:/var/lib/data`, `/srv/www:/www:ro`. Docker's own errors name what is wrong with it. Pure. */
+/**
+ * Parses and formats the short mount syntax: `data:/var/lib/data`, `/srv/www:/www:ro`. Errors use Docker's wording.
+ * Pure.
+ */
 import type { Mount } from '../../../../../scheduler/index.ts'
 import { PROPAGATION_NAMES, parsePropagation } from '../../../../api/manifests/docker-flags.ts'
 import { invalid } from '../../../../diagnostics/errors.ts'
 
 export type Bind = {
-  /** Null: a volume without a name. */
+  /** Null for an anonymous volume. */
   readonly source: string | null
   readonly path: string
   readonly readOnly: boolean
@@ -12,8 +15,8 @@ export type Bind = {
 }
 
 const ACCESS = ['ro', 'rw']
-/** Labels for SELinux, and hints for a Mac. */
-const OTHERS = ['z', 'Z', 'nocopy', 'cached', 'delegated', 'consistent']
+/** Options that are accepted and ignored: SELinux labels, `nocopy`, and consistency hints for macOS. */
+const IGNORED = ['z', 'Z', 'nocopy', 'cached', 'delegated', 'consistent']
 
 export const checkPath = (path: string): string => {
   if (!path.startsWith('/')) throw invalid(`invalid mount path: '${path}' mount path must be absolute`)
@@ -29,7 +32,7 @@ export const readBind = (text: string): Bind => {
   const options = mode === '' ? [] : mode.split(',')
   const known = options.map(option => ({ option, propagation: parsePropagation(option) }))
   const isKnown = ({ option, propagation }: (typeof known)[number]): boolean =>
-    ACCESS.includes(option) || OTHERS.includes(option) || propagation.ok
+    ACCESS.includes(option) || IGNORED.includes(option) || propagation.ok
   const isContradictory = ACCESS.every(access => options.includes(access))
   if (isContradictory || !known.every(isKnown)) throw invalid(`invalid mode: ${mode}`)
   const [propagation] = known.flatMap(each => (each.propagation.ok ? [each.propagation.value] : []))
@@ -46,5 +49,5 @@ export const writeBind = (source: string, { path, readOnly, propagation }: Mount
   return [source, path, ...(options.length === 0 ? [] : [options.join(',')])].join(':')
 }
 
-/** Where it is mounted: another source at the same path replaces it. */
+/** Returns the mount's target path. It is the merge key: another source at the same path replaces the mount. */
 export const pathOfBind = (text: string): string => text.split(':').slice(0, 2).at(-1)!

@@ -1,4 +1,7 @@
-/** What a version of Docker's API refuses, ignores or fills in of a new container, as engines do it. Pure. */
+/**
+ * Adapts the body of `docker create` to the client's API version: rejects, drops or defaults fields as Docker does.
+ * Pure.
+ */
 
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
@@ -7,10 +10,10 @@ import type { Dialogue } from '../../versions.ts'
 
 export type BodyOfVersion = { readonly body: JsonMap; readonly warnings: readonly string[] }
 
-/** Options of each type of mount, and of no other. */
-const OPTIONS_OF = { VolumeOptions: 'volume', BindOptions: 'bind', TmpfsOptions: 'tmpfs' } as const
+/** The only mount type that may have each options field. */
+const MOUNT_TYPES = { VolumeOptions: 'volume', BindOptions: 'bind', TmpfsOptions: 'tmpfs' } as const
 
-/** Throws E_INVALID in the words of an engine. */
+/** Throws E_INVALID with Docker's wording. */
 export const bodyOfVersion = (body: JsonMap, dialogue: Dialogue): BodyOfVersion => {
   const reader = new DocumentReader(body)
   const host = reader.map('HostConfig')
@@ -43,7 +46,7 @@ export const bodyOfVersion = (body: JsonMap, dialogue: Dialogue): BodyOfVersion 
 
 const checkMounts = (mounts: readonly DocumentReader[]): void => {
   for (const mount of mounts)
-    for (const [options, type] of Object.entries(OPTIONS_OF))
+    for (const [options, type] of Object.entries(MOUNT_TYPES))
       if (mount.has(options) && mount.text('Type', '') !== type)
         throw invalid(`${options} must not be specified on mount type "${mount.text('Type', '')}"`)
 }
@@ -54,7 +57,7 @@ const ignored = ({ isBelow, keepsFieldsOf }: Dialogue): readonly string[] => [
   ...(isBelow('1.43') ? ['Annotations'] : []),
 ]
 
-/** Any free port of the node. */
+/** Replaces each empty list of bindings with one binding to any free host port. */
 const withAnyPort = (bindings: DocumentReader, empty: readonly string[]): JsonMap =>
   Object.fromEntries(
     bindings

@@ -1,4 +1,7 @@
-/** What `docker create` applies: the body, completed as an engine does, and how it is read while the workload is new. */
+/**
+ * Prepares what `docker create` applies: the body merged with the image's config, and a translation that resolves
+ * references to other objects.
+ */
 import {
   bareName,
   isEnded,
@@ -24,28 +27,28 @@ import { CONTAINERS } from './translation.ts'
 
 export type ContainerToCreate = {
   readonly body: Json
-  /** Its `Config`. */
+  /** The image's `Config`. */
   readonly image: JsonMap
   readonly state: State
   readonly caller: Pick<Caller, 'namespace'>
-  /** Random text, of which unnamed volumes get their names. */
+  /** A random string from which the names of anonymous volumes are derived. */
   readonly seed: string
 }
 
-/** For `operations.workloads.applyDocument`. Throws E_INVALID in the words of Docker's own servers. */
+/** Returns the input for `operations.workloads.applyDocument`. Throws E_INVALID with Docker's wording. */
 export const containerToCreate = ({
   body,
   image,
   ...cluster
 }: ContainerToCreate): { readonly document: Json; readonly translation: Translation } => {
   const given = withWordLists(body)
-  const surroundings = surroundingsOf(cluster)
+  const context = buildContext(cluster)
   const document = withImageConfig(withSwarmLabels(given as JsonMap, cluster), image)
   checkBody(new DocumentReader(document))
   const removed = removedVariables(given, image)
   const translation: Translation = {
     ...CONTAINERS,
-    read: (each, current) => readContainer(each, current, surroundings),
+    read: (each, current) => readContainer(each, current, context),
     warningsOf: each => [
       ...(CONTAINERS.warningsOf?.(each) ?? []),
       ...removed.map(name => `the variable ${name} of the image cannot be removed: give it an empty value`),
@@ -54,11 +57,12 @@ export const containerToCreate = ({
   return { document, translation }
 }
 
-const NEIGHBOUR = /^affinity:container==(~?)([\w./-]+)$/
+const AFFINITY = /^affinity:container==(~?)([\w./-]+)$/
 
 /**
- * Expressions of classic Swarm stand among the variables, and Swarm moves them to labels. docker-compose wants a new container beside the
- * one that it replaces, which has ended by then: their volumes bring them together.
+ * Moves classic Swarm's scheduling expressions from the environment variables to labels, as Swarm does. Drops an
+ * affinity to a container that is not running: docker-compose sets one to the stopped container that it replaces, and
+ * their shared volumes already co-locate the two.
  */
 const withSwarmLabels = (body: JsonMap, { state, caller }: Cluster): JsonMap => {
   const reader = new DocumentReader(body)
@@ -67,18 +71,20 @@ const withSwarmLabels = (body: JsonMap, { state, caller }: Cluster): JsonMap => 
     return hasPod({ pod }) && !isEnded(pod.state)
   }
   const given = reader.texts('Env').filter(text => {
-    const [, soft, name] = NEIGHBOUR.exec(text) ?? []
+    const [, soft, name] = AFFINITY.exec(text) ?? []
     if (name === undefined) return true
     return soft === '~'
-      ? isThere(() => findContainer(state, name, caller)) && isUp(name)
-      : found(() => isUp(name))
+      ? exists(() => findContainer(state, name, caller)) && isUp(name)
+      : resolve(() => isUp(name))
   })
   const { env, labels } = placementOf({ env: given, labels: reader.textMap('Labels') }, name => name)
   if (env.length === reader.texts('Env').length) return body
   return { ...body, Env: env, Labels: labels }
 }
 
-/** Named without a value, for an engine to leave them out. */
+/**
+ * Returns the image's environment variables that the client lists without a value, which tells Docker to unset them.
+ */
 const removedVariables = (body: Json, image: JsonMap): readonly string[] => {
   const own = new DocumentReader(image).texts('Env').map(text => text.split('=', 1)[0])
   return new DocumentReader(body).texts('Env').filter(text => !text.includes('=') && own.includes(text))
@@ -86,24 +92,24 @@ const removedVariables = (body: Json, image: JsonMap): readonly string[] => {
 
 type Cluster = Omit<ContainerToCreate, 'body' | 'image'>
 
-const surroundingsOf = ({ state, caller, seed }: Cluster): Surroundings => ({
+const buildContext = ({ state, caller, seed }: Cluster): Surroundings => ({
   unnamedVolume: path => unnamedVolumeOf(seed, path),
-  mountsOf: name => found(() => sharedMounts(findContainer(state, name, caller))),
+  mountsOf: name => resolve(() => sharedMounts(findContainer(state, name, caller))),
   sharesDirectories: name =>
-    found(() => {
+    resolve(() => {
       const { pod, spec } = findContainer(state, name, caller)
       const hasDirectories = spec?.mounts?.some(({ source }) => 'hostPath' in source) === true
       return hasDirectories && hasPod({ pod }) && !isEnded(pod.state)
     }),
-  networkName: text => found(() => bareName(findNetwork(state, text, caller).name)),
+  networkName: text => resolve(() => bareName(findNetwork(state, text, caller).name)),
   workloadName: name =>
-    found(
+    resolve(
       () => bareName(findContainer(state, name, caller).pod.workload),
       `could not get container for ${name}: `,
     ),
 })
 
-const isThere = (find: () => unknown): boolean => {
+const exists = (find: () => unknown): boolean => {
   try {
     find()
     return true
@@ -113,17 +119,17 @@ const isThere = (find: () => unknown): boolean => {
   }
 }
 
-/** docker takes 404 for a missing image, and pulls it. */
-const found = <Value>(find: () => Value, before = ''): Value => {
+/** Converts E_NOT_FOUND to E_INVALID, because the docker CLI interprets a 404 as a missing image and pulls it. */
+const resolve = <Value>(find: () => Value, prefix = ''): Value => {
   try {
     return find()
   } catch (thrown) {
-    if (hasCode(thrown, 'E_NOT_FOUND')) throw invalid(before + thrown.message)
+    if (hasCode(thrown, 'E_NOT_FOUND')) throw invalid(prefix + thrown.message)
     throw thrown
   }
 }
 
-/** Directories in memory belong to one pod. */
+/** Returns the mounts that `VolumesFrom` inherits. An `emptyDir` belongs to one pod, so it is skipped. */
 const sharedMounts = ({ spec, pod }: Container): readonly Mount[] =>
   (spec?.mounts ?? []).flatMap(mount => {
     const { source } = mount
@@ -132,7 +138,7 @@ const sharedMounts = ({ spec, pod }: Container): readonly Mount[] =>
     return [{ ...mount, source: { volume: bareName(volumeNameOf(pod.workload, pod.slot, source)) } }]
   })
 
-/** The client's entries come first and take precedence. */
+/** Maps that are merged with the image's. The client's entries take precedence. */
 const MAPS = ['ExposedPorts', 'Labels', 'Volumes']
 const VALUES = ['User', 'WorkingDir', 'StopSignal', 'Shell']
 
@@ -144,8 +150,8 @@ export const withImageConfig = (body: JsonMap, image: JsonMap): JsonMap => {
   for (const name of MAPS) set(name, { ...mapOf(image[name]), ...mapOf(body[name]) })
   for (const name of VALUES) if (isUnset(body[name])) set(name, image[name])
   set('Env', [...listOf(body.Env), ...missingVariables(listOf(body.Env), listOf(image.Env))])
-  set('Healthcheck', healthOf(mapOf(body.Healthcheck), mapOf(image.Healthcheck)))
-  // An entrypoint of the client is not for the command of the image.
+  set('Healthcheck', mergeHealth(mapOf(body.Healthcheck), mapOf(image.Healthcheck)))
+  // If the client sets an entrypoint, the image's command does not apply.
   if (isUnset(body.Entrypoint)) {
     if (isUnset(body.Cmd)) set('Cmd', image.Cmd)
     if (body.Entrypoint === undefined || body.Entrypoint === null) set('Entrypoint', image.Entrypoint)
@@ -160,8 +166,8 @@ const missingVariables = (own: readonly Json[], others: readonly Json[]): readon
   return others.filter(variable => !known.has(nameOf(variable)))
 }
 
-/** Times may be given without a test: then that of the image runs in these. */
-const healthOf = (own: JsonMap, image: JsonMap): JsonMap => {
+/** The client may set timings without a test. The image's test then runs with those timings. */
+const mergeHealth = (own: JsonMap, image: JsonMap): JsonMap => {
   const set = Object.entries(own).filter(([, value]) => !isUnset(value))
   return { ...image, ...Object.fromEntries(set) }
 }

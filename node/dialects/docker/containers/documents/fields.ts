@@ -1,12 +1,15 @@
-/** What each field of the body of `POST /containers/create` does, as a table. */
+/**
+ * The field table of `POST /containers/create`: each field maps to spec paths, or is only stored, causes a warning, or
+ * is rejected.
+ */
 import { DOCKER_OPTIONS } from '../../../../../scheduler/index.ts'
 import { type Field, fieldTable } from '../../../../api/manifests/fields.ts'
 
 const FOR_WINDOWS = { warned: 'it is for Windows' } as const
 const NO_FIXED_ADDRESS = { warned: 'containers have no fixed addresses' } as const
-const NO_DRIVER = { warned: 'make the volume with its driver first, by docker volume create' } as const
+const NO_DRIVER = { warned: 'create the volume with its driver first, using docker volume create' } as const
 
-/** Those that Tutti passes on to the engine. */
+/** The `HostConfig` options that Tutti passes through to the engine. */
 const OPTIONS = Object.fromEntries(
   Object.keys(DOCKER_OPTIONS).map((name): [string, Field] => [
     `HostConfig.${name}`,
@@ -60,7 +63,7 @@ const NETWORKING: Readonly<Record<string, Field>> = {
   ),
 }
 
-const RIGHTS: Readonly<Record<string, Field>> = {
+const PRIVILEGES: Readonly<Record<string, Field>> = {
   'HostConfig.CapAdd': 'pod.containers[].security.capAdd',
   'HostConfig.CapDrop': ['pod.containers[].security.capDrop', 'pod.containers[].security.capAdd'],
   'HostConfig.Privileged': 'pod.containers[].security.privileged',
@@ -75,7 +78,7 @@ const RIGHTS: Readonly<Record<string, Field>> = {
   },
 }
 
-const AMOUNTS: Readonly<Record<string, Field>> = {
+const RESOURCES: Readonly<Record<string, Field>> = {
   'HostConfig.Memory': ['pod.containers[].resources.memoryBytes', 'pod.containers[].limits.memoryBytes'],
   'HostConfig.MemoryReservation': 'pod.containers[].resources.memoryBytes',
   'HostConfig.NanoCpus': 'pod.containers[].resources.cpuMillis',
@@ -90,7 +93,7 @@ const AMOUNTS: Readonly<Record<string, Field>> = {
 }
 
 export const CONTAINER_FIELDS = fieldTable({
-  // dockerode repeats it from the address.
+  // dockerode copies this query parameter into the body.
   name: 'stored',
   Image: 'pod.containers[].image',
   Cmd: 'pod.containers[].command',
@@ -127,6 +130,6 @@ export const CONTAINER_FIELDS = fieldTable({
   ...OPTIONS,
   ...MOUNTS,
   ...NETWORKING,
-  ...RIGHTS,
-  ...AMOUNTS,
+  ...PRIVILEGES,
+  ...RESOURCES,
 })

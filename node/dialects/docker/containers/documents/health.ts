@@ -1,50 +1,56 @@
-/** Health checks, which containers and services write in the same way. Pure. */
+/** Translates health checks, which have the same format for containers and swarm services. Pure. */
 import type { HealthCheck } from '../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitUnset } from '../../../../api/manifests/json.ts'
 
 const NANOS_PER_MS = 1_000_000
 const SHELL = ['/bin/sh', '-c'] as const
-/** Of an engine. */
-const USUAL = { intervalMs: 30_000, timeoutMs: 30_000, startPeriodMs: 0, threshold: 3 } as const
+/** Docker's defaults. */
+const DEFAULTS = { intervalMs: 30_000, timeoutMs: 30_000, startPeriodMs: 0, threshold: 3 } as const
 
-/** Docker only reports them: an unhealthy container runs on. `shell`: the container's `Shell`; empty: the default. */
+/**
+ * Reads a container's health check. Docker only reports the result, so an unhealthy container keeps running. `shell` is
+ * the container's `Shell`, or empty for the default.
+ */
 export const readReported = (fields: DocumentReader, shell: readonly string[]): HealthCheck | null => {
   const check = readHealth(fields, shell.length > 0 ? shell : SHELL)
   return check && { ...check, onFailure: 'report' }
 }
 
-/** Null for `NONE`, and without a test: then there is only that of the image. A value of 0 stands for the default. */
+/**
+ * Returns null if the test is `NONE` or missing. Without a test, only the image's check exists. A value of 0 selects
+ * the default.
+ */
 export const readHealth = (fields: DocumentReader, shell: readonly string[] = SHELL): HealthCheck | null => {
-  const [type, ...words] = fields.texts('Test')
+  const [type, ...args] = fields.texts('Test')
   if (type !== 'CMD' && type !== 'CMD-SHELL') return null
   const ms = (name: string): number => Math.ceil(fields.number(name, 0) / NANOS_PER_MS)
   return {
     type: 'exec',
-    command: type === 'CMD' ? words : [...shell, words.join(' ')],
-    intervalMs: ms('Interval') || USUAL.intervalMs,
-    timeoutMs: ms('Timeout') || USUAL.timeoutMs,
+    command: type === 'CMD' ? args : [...shell, args.join(' ')],
+    intervalMs: ms('Interval') || DEFAULTS.intervalMs,
+    timeoutMs: ms('Timeout') || DEFAULTS.timeoutMs,
     startPeriodMs: ms('StartPeriod'),
-    threshold: fields.number('Retries', 0) || USUAL.threshold,
+    threshold: fields.number('Retries', 0) || DEFAULTS.threshold,
   }
 }
 
 export const writeHealth = (health: HealthCheck | null): Json =>
-  health && { Test: testOf(health), ...writeTimes(health) }
+  health && { Test: formatTest(health), ...writeTimes(health) }
 
 export const writeTimes = (health: HealthCheck): JsonMap => {
   const nanos = (name: 'intervalMs' | 'timeoutMs' | 'startPeriodMs'): number =>
-    health[name] === USUAL[name] ? 0 : health[name] * NANOS_PER_MS
+    health[name] === DEFAULTS[name] ? 0 : health[name] * NANOS_PER_MS
   return omitUnset({
     Interval: nanos('intervalMs'),
     Timeout: nanos('timeoutMs'),
     StartPeriod: nanos('startPeriodMs'),
-    Retries: health.threshold === USUAL.threshold ? 0 : health.threshold,
+    Retries: health.threshold === DEFAULTS.threshold ? 0 : health.threshold,
   }) as JsonMap
 }
 
-/** Docker knows commands only. Tutti's own checks are shown in words that Docker does not run. */
-const testOf = (health: HealthCheck): readonly string[] => {
+/** Docker supports only command checks. Tutti's other checks are displayed with test types that Docker does not run. */
+const formatTest = (health: HealthCheck): readonly string[] => {
   switch (health.type) {
     case 'exec': {
       const [shell, option, text, more] = health.command

@@ -1,4 +1,8 @@
-/** Files from outside the image, in the five ways in which Docker's clients ask for them. Pure. */
+/**
+ * Translates mounts, which Docker clients specify in five ways: `Binds`, `Mounts`, `Tmpfs`, `Volumes` and
+ * `VolumesFrom`. Pure.
+ */
+
 import { compareText, type Mount, type MountSource } from '../../../../../scheduler/index.ts'
 import { PROPAGATION_NAMES, parsePropagation } from '../../../../api/manifests/docker-flags.ts'
 import type { DocumentReader } from '../../../../api/manifests/document-reader.ts'
@@ -12,28 +16,28 @@ import { isUnnamed, type Surroundings } from './surroundings.ts'
 export const readMounts = (
   body: DocumentReader,
   host: DocumentReader,
-  surroundings: Surroundings,
+  context: Surroundings,
 ): readonly Mount[] => {
-  const unnamed = (path: string): MountSource => ({ volume: surroundings.unnamedVolume(path) })
+  const anonymous = (path: string): MountSource => ({ volume: context.unnamedVolume(path) })
   const tmpfs = host.textMap('Tmpfs')
   const own: readonly Mount[] = [
     ...host.texts('Binds').map(text => {
       const { source, readOnly, ...rest } = readBind(text)
-      return mountOf(rest, source === null ? unnamed(rest.path) : sourceOf(source), readOnly)
+      return mountOf(rest, source === null ? anonymous(rest.path) : sourceOf(source), readOnly)
     }),
-    ...host.maps('Mounts').map(mount => readMount(mount, unnamed)),
+    ...host.maps('Mounts').map(mount => readMount(mount, anonymous)),
     ...Object.entries(tmpfs).map(([path, options]) => readTmpfs(checkPath(path), options)),
   ]
-  const twice = own.find(({ path }, at) => own.findIndex(other => other.path === path) !== at)
-  if (twice !== undefined) throw invalid(`Duplicate mount point: ${twice.path}`)
+  const duplicate = own.find(({ path }, at) => own.findIndex(other => other.path === path) !== at)
+  if (duplicate !== undefined) throw invalid(`Duplicate mount point: ${duplicate.path}`)
   const volumes = body
     .map('Volumes')
     .names()
-    .map(path => ({ path: checkPath(path), source: unnamed(path) }))
-  return firstOfEach([...withApiSocket(own), ...readVolumesFrom(host, surroundings), ...volumes])
+    .map(path => ({ path: checkPath(path), source: anonymous(path) }))
+  return dedupeByPath([...withApiSocket(own), ...readVolumesFrom(host, context), ...volumes])
 }
 
-/** An engine makes a missing directory of its machine. */
+/** In the short syntax, Docker creates the host directory of a bind mount if it is missing. */
 const sourceOf = (source: string): MountSource =>
   source.startsWith('/') ? { hostPath: source, create: 'directory' } : { volume: source }
 
@@ -47,13 +51,16 @@ const mountOf = (
   ...(readOnly ? { readOnly: true } : {}),
 })
 
-/** A path that two sources name has the first of them. They have one order, whichever way the client asks for them. */
-const firstOfEach = (mounts: readonly Mount[]): readonly Mount[] =>
+/**
+ * Keeps the first mount of each path. Sorts by path, so that the order does not depend on the syntax that the client
+ * used.
+ */
+const dedupeByPath = (mounts: readonly Mount[]): readonly Mount[] =>
   mounts
     .filter(({ path }, at) => mounts.findIndex(other => other.path === path) === at)
     .toSorted((a, b) => compareText(a.path, b.path))
 
-/** `db`, `db:ro` */
+/** Reads `VolumesFrom` entries such as `db` or `db:ro`. */
 const readVolumesFrom = (host: DocumentReader, { mountsOf }: Surroundings): readonly Mount[] =>
   host.texts('VolumesFrom').flatMap(text => {
     const [name = '', mode = 'rw'] = text.split(':')
@@ -62,10 +69,10 @@ const readVolumesFrom = (host: DocumentReader, { mountsOf }: Surroundings): read
     return mountsOf(name).map(mount => (mode === 'ro' ? { ...mount, readOnly: true as const } : mount))
   })
 
-const readMount = (mount: DocumentReader, unnamed: (path: string) => MountSource): Mount => {
+const readMount = (mount: DocumentReader, anonymous: (path: string) => MountSource): Mount => {
   const type = mount.text('Type', '')
   const source = mount.text('Source', '')
-  const refuse = (why: string): Failure => invalid(`invalid mount config for type "${type}": ${why}`)
+  const reject = (why: string): Failure => invalid(`invalid mount config for type "${type}": ${why}`)
   const path = mount.text('Target', '')
   if (type === 'image')
     throw invalid({
@@ -73,12 +80,12 @@ const readMount = (mount: DocumentReader, unnamed: (path: string) => MountSource
       why: 'nodes mount volumes, directories and memory only',
       try: 'COPY --from=IMAGE in a Dockerfile, or docker cp into a volume',
     })
-  if (!['bind', 'volume', 'tmpfs'].includes(type)) throw refuse('mount type unknown')
-  if (path === '') throw refuse('field Target must not be empty')
-  if (!path.startsWith('/')) throw refuse(`invalid mount path: '${path}' mount path must be absolute`)
+  if (!['bind', 'volume', 'tmpfs'].includes(type)) throw reject('mount type unknown')
+  if (path === '') throw reject('field Target must not be empty')
+  if (!path.startsWith('/')) throw reject(`invalid mount path: '${path}' mount path must be absolute`)
   const readOnly = mount.flag('ReadOnly')
   if (type === 'tmpfs') {
-    if (source !== '') throw refuse('field Source must not be specified')
+    if (source !== '') throw reject('field Source must not be specified')
     const tmpfs = mount.map('TmpfsOptions')
     return mountOf(
       { path },
@@ -87,27 +94,27 @@ const readMount = (mount: DocumentReader, unnamed: (path: string) => MountSource
     )
   }
   if (type === 'volume') {
-    if (source === '' && readOnly) throw refuse('must not set ReadOnly mode when using anonymous volumes')
+    if (source === '' && readOnly) throw reject('must not set ReadOnly mode when using anonymous volumes')
     const subPath = mount.map('VolumeOptions').text('Subpath', '')
     return mountOf(
       { path, ...(subPath === '' ? {} : { subPath }) },
-      source === '' ? unnamed(path) : { volume: source },
+      source === '' ? anonymous(path) : { volume: source },
       readOnly,
     )
   }
-  if (source === '') throw refuse('field Source must not be empty')
-  if (!source.startsWith('/')) throw refuse(`invalid mount path: '${source}' mount path must be absolute`)
+  if (source === '') throw reject('field Source must not be empty')
+  if (!source.startsWith('/')) throw reject(`invalid mount path: '${source}' mount path must be absolute`)
   const options = mount.map('BindOptions')
   const mode = options.text('Propagation', '') || 'rprivate'
   const propagation = parsePropagation(mode)
-  if (!propagation.ok) throw refuse(`invalid propagation mode: ${mode}`)
+  if (!propagation.ok) throw reject(`invalid propagation mode: ${mode}`)
   const create = options.flag('CreateMountpoint') ? { create: 'directory' as const } : {}
   return mountOf({ path, ...propagation.value }, { hostPath: source, ...create }, readOnly)
 }
 
-/** Each has its own, so its name must differ where the path does. */
+/** Each tmpfs is a separate `emptyDir`, so different paths must produce different names. */
 const inMemory = (path: string, memoryBytes: number): MountSource => ({
-  emptyDir: `tmpfs${path.replace(/[^A-Za-z0-9.]/gu, sign => (sign === '/' ? '-' : `_${sign.codePointAt(0)}_`))}`,
+  emptyDir: `tmpfs${path.replace(/[^A-Za-z0-9.]/gu, char => (char === '/' ? '-' : `_${char.codePointAt(0)}_`))}`,
   memoryBytes,
 })
 

@@ -1,4 +1,4 @@
-/** Networks, names and namespaces of a container. Pure. */
+/** Translates a container's networks, DNS settings, links and host namespaces. Pure. */
 import { type Dns, isHostAddress, type PodNetwork, type PodTemplate } from '../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitUnset } from '../../../../api/manifests/json.ts'
@@ -9,7 +9,7 @@ import type { Surroundings } from './surroundings.ts'
 type Settings = Partial<PodTemplate>
 type Namespace = NonNullable<PodTemplate['hostNamespaces']>[number]
 
-/** The field that shares it with the node. */
+/** The `HostConfig` field that shares each Linux namespace with the host. */
 const NAMESPACES: readonly (readonly [field: string, namespace: Namespace])[] = [
   ['NetworkMode', 'network'],
   ['PidMode', 'pid'],
@@ -19,8 +19,8 @@ const NAMESPACES: readonly (readonly [field: string, namespace: Namespace])[] = 
 ]
 const HOST = 'host'
 const NONE = 'none'
-/** The network of containers that ask for no other. */
-const USUAL = ['', 'default', 'bridge']
+/** Names of the default network. */
+const DEFAULT_NAMES = ['', 'default', 'bridge']
 
 export const readNetworking = (
   body: DocumentReader,
@@ -39,8 +39,8 @@ export const readNetworking = (
       hostNamespaces: shared.map(([, namespace]) => namespace),
       dns,
       hostAliases: Object.fromEntries([
-        ...linksOf(body, host).map(text => linkOf(text, workloadName)),
-        ...host.texts('ExtraHosts').map(hostOf),
+        ...linksOf(body, host).map(text => parseLink(text, workloadName)),
+        ...host.texts('ExtraHosts').map(parseHost),
       ]),
       sysctls: host.textMap('Sysctls'),
     }),
@@ -53,8 +53,8 @@ const linksOf = (body: DocumentReader, host: DocumentReader): readonly string[] 
   return [...host.texts('Links'), ...endpoints.names().flatMap(name => endpoints.map(name).texts('Links'))]
 }
 
-/** `db`, `db:database`, `/db:/web/database` */
-const linkOf = (
+/** Parses a link such as `db`, `db:database` or `/db:/web/database`. */
+const parseLink = (
   text: string,
   workloadName: Surroundings['workloadName'],
 ): readonly [alias: string, workload: string] => {
@@ -62,15 +62,15 @@ const linkOf = (
   return [alias.slice(alias.lastIndexOf('/') + 1), workloadName(name)]
 }
 
-/** `db:10.0.0.1`, `db:fe80::1`. */
-const hostOf = (text: string): readonly [name: string, address: string] => {
+/** Parses an `ExtraHosts` entry such as `db:10.0.0.1` or `db:fe80::1`. */
+const parseHost = (text: string): readonly [name: string, address: string] => {
   const at = text.indexOf(':')
   const address = text.slice(at + 1).replace(/^\[|\]$/g, '')
   if (!isHostAddress(address)) throw invalid(`invalid IP address in add-host: "${address}"`)
   return [text.slice(0, at), address]
 }
 
-/** Null: the usual one, or that of the node. */
+/** Returns null for the default network and for the host network. */
 const readNetworks = (
   body: DocumentReader,
   mode: string,
@@ -79,8 +79,8 @@ const readNetworks = (
   if (mode === NONE || body.flag('NetworkDisabled')) return []
   if (mode === HOST) return null
   const endpoints = body.map('NetworkingConfig').map('EndpointsConfig')
-  const others = endpoints.names().filter(name => !USUAL.includes(name))
-  const names = [...new Set([...(USUAL.includes(mode) ? [] : [mode]), ...others])]
+  const others = endpoints.names().filter(name => !DEFAULT_NAMES.includes(name))
+  const names = [...new Set([...(DEFAULT_NAMES.includes(mode) ? [] : [mode]), ...others])]
   const networks = names.map(name => ({
     name: networkName(name),
     aliases: endpoints.map(name).texts('Aliases'),

@@ -1,15 +1,18 @@
-/** Ports of a container: `ExposedPorts` are open to other containers, and `PortBindings` on the node, too. Pure. */
+/**
+ * Translates a container's ports. Other containers can reach `ExposedPorts`, and `PortBindings` are also published on
+ * the node. Pure.
+ */
 import type { Port } from '../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
 import { invalid } from '../../../../diagnostics/errors.ts'
 
-type Inner = Pick<Port, 'container' | 'protocol'>
+type Target = Pick<Port, 'container' | 'protocol'>
 
 const PORT = /^(\d{1,5})(?:\/(tcp|udp))?$/
 const PORT_MAX = 65_535
 
-const innerOf = (text: string): Inner => {
+const parsePort = (text: string): Target => {
   const [, digits = '', protocol = 'tcp'] = PORT.exec(text) ?? []
   const container = Number(digits)
   if (digits === '' || container > PORT_MAX)
@@ -17,9 +20,12 @@ const innerOf = (text: string): Inner => {
   return { container, protocol: protocol === 'udp' ? 'udp' : 'tcp' }
 }
 
-const keyOf = ({ container, protocol }: Inner): string => `${container}/${protocol}`
+const keyOf = ({ container, protocol }: Target): string => `${container}/${protocol}`
 
-/** `current`: their names are kept. On the node's own network, all that a container listens on is open there. */
+/**
+ * Ports that exist in `current` keep their names. With host networking nothing is published, because the container
+ * listens on the node directly.
+ */
 export const readPorts = (
   body: DocumentReader,
   host: DocumentReader,
@@ -28,28 +34,30 @@ export const readPorts = (
   const bindings = host.map('PortBindings')
   const isOnHost = host.text('NetworkMode', '') === 'host'
   const bound = bindings.names().flatMap(name => {
-    const port = innerOf(name)
-    const places = bindings.maps(name).map(readBinding)
-    return isOnHost ? [] : places.map((place, at) => ({ name: nameOf(port, at, current), ...port, ...place }))
+    const port = parsePort(name)
+    const hosts = bindings.maps(name).map(readBinding)
+    return isOnHost
+      ? []
+      : hosts.map((fields, at) => ({ name: nameOf(port, at, current), ...port, ...fields }))
   })
   const boundKeys = new Set(bound.map(keyOf))
-  const place = host.flag('PublishAllPorts') && !isOnHost ? {} : { internal: true as const }
+  const fields = host.flag('PublishAllPorts') && !isOnHost ? {} : { internal: true as const }
   const exposed = body
     .map('ExposedPorts')
     .names()
-    .map(innerOf)
+    .map(parsePort)
     .filter(port => !boundKeys.has(keyOf(port)))
-    .map(port => ({ name: nameOf(port, 0, current), ...port, host: null, ...place }))
+    .map(port => ({ name: nameOf(port, 0, current), ...port, host: null, ...fields }))
   return [...bound, ...exposed]
 }
 
-/** `at`: one port of the container may be on several of the node. */
-const nameOf = (port: Inner, at: number, current: readonly Port[]): string => {
-  const usual = `port-${port.container}${port.protocol === 'udp' ? '-udp' : ''}${at === 0 ? '' : `-${at + 1}`}`
-  return current.filter(other => keyOf(other) === keyOf(port))[at]?.name ?? usual
+/** `at` is the index of the binding: one container port may be published on several host ports. */
+const nameOf = (port: Target, at: number, current: readonly Port[]): string => {
+  const fallback = `port-${port.container}${port.protocol === 'udp' ? '-udp' : ''}${at === 0 ? '' : `-${at + 1}`}`
+  return current.filter(other => keyOf(other) === keyOf(port))[at]?.name ?? fallback
 }
 
-/** All addresses of the node are meant by both. */
+/** Host IPs that mean all of the node's addresses. */
 const ANY_ADDRESS = ['', '0.0.0.0', '::']
 
 const readBinding = (binding: DocumentReader): Pick<Port, 'host' | 'hostAddress'> => {
@@ -58,7 +66,7 @@ const readBinding = (binding: DocumentReader): Pick<Port, 'host' | 'hostAddress'
   if (!/^(?:\d{1,5}(?:-\d{1,5})?)?$/.test(text) || text.split('-').some(port => Number(port) > PORT_MAX))
     throw invalid(`invalid port specification: "${text}"`)
   return {
-    // Of a range, any free port will do.
+    // A port range is treated as any free port.
     host: Number(text) > 0 ? Number(text) : null,
     ...(ANY_ADDRESS.includes(address) ? {} : { hostAddress: address }),
   }

@@ -1,4 +1,4 @@
-/** From the body of `POST /containers/create` to the spec of a workload with one container. Pure. */
+/** Translates the body of `POST /containers/create` into the spec of a single-container workload. Pure. */
 import type {
   ContainerSpec,
   PodTemplate,
@@ -19,31 +19,31 @@ import { readRights } from './rights.ts'
 import { type Surroundings, surroundingsIn } from './surroundings.ts'
 
 const MS_PER_SECOND = 1_000
-/** As an engine has them. */
+/** Docker's restart backoff. */
 const BACKOFF = { backoffMs: 100, backoffMsMax: 60_000 } as const
-/** It is valid, and `applyDocument` replaces it. */
+/** A valid placeholder name, which `applyDocument` replaces. */
 const NAME_UNKNOWN = 'container'
 
-/** Docker's clients may send a single word as a text for these. */
-const WORD_LISTS = ['Cmd', 'Entrypoint', 'Shell']
+/** Argument arrays that Docker clients may also send as a single string. */
+const ARGV_FIELDS = ['Cmd', 'Entrypoint', 'Shell']
 
 export const readContainer = (
   document: Json,
   current: WorkloadSpec | null,
-  surroundings: Surroundings = surroundingsIn(current),
+  context: Surroundings = surroundingsIn(current),
 ): WorkloadSpec => {
   const body = new DocumentReader(withWordLists(document))
   const host = body.map('HostConfig')
-  const { place, ...swarm } = readPlacement(body, host, surroundings)
+  const { place, ...swarm } = readPlacement(body, host, context)
   return {
     name: current?.name ?? NAME_UNKNOWN,
     kind: 'service',
     count: 1,
     pod: {
       labels: body.textMap('Labels'),
-      containers: [readMain(body, host, surroundings, current?.pod.containers[0])],
+      containers: [readMain(body, host, context, current?.pod.containers[0])],
       ...readNames(body),
-      ...readNetworking(body, host, surroundings),
+      ...readNetworking(body, host, context),
       keepContainers: true,
     },
     place: { strategy: 'spread', spread: [], maxPerNode: null, ...place },
@@ -54,7 +54,10 @@ export const readContainer = (
   }
 }
 
-/** The expressions of classic Swarm are in the labels: `docker create` has moved those of the variables there. */
+/**
+ * Reads classic Swarm's scheduling expressions from the labels. `docker create` has already moved those in environment
+ * variables to the labels.
+ */
 const readPlacement = (
   body: DocumentReader,
   host: DocumentReader,
@@ -77,7 +80,7 @@ export const withWordLists = (document: Json): Json => {
   return Object.fromEntries(
     entries.map(([name, value]) => [
       name,
-      WORD_LISTS.includes(name) && typeof value === 'string' ? [value] : value,
+      ARGV_FIELDS.includes(name) && typeof value === 'string' ? [value] : value,
     ]),
   )
 }
@@ -85,7 +88,7 @@ export const withWordLists = (document: Json): Json => {
 const readMain = (
   body: DocumentReader,
   host: DocumentReader,
-  surroundings: Surroundings,
+  context: Surroundings,
   current: ContainerSpec | undefined,
 ): ContainerSpec => {
   const entrypoint = body.texts('Entrypoint')
@@ -97,16 +100,16 @@ const readMain = (
     ports: readPorts(body, host, current?.ports ?? []),
     health: readReported(body.map('Healthcheck'), body.texts('Shell')),
     ...readAmounts(host),
-    // An empty word stands for none.
+    // `['']` clears the image's entrypoint.
     ...(body.has('Entrypoint') ? { entrypoint: entrypoint[0] === '' ? [] : entrypoint } : {}),
     ...omitUnset({
       workingDir: body.text('WorkingDir', ''),
       user: body.text('User', ''),
       groups: host.texts('GroupAdd'),
-      stopSignal: signalOf(body.text('StopSignal', '')),
+      stopSignal: parseSignal(body.text('StopSignal', '')),
       tty: body.flag('Tty') && (true as const),
       stdin: body.flag('OpenStdin') && (body.flag('StdinOnce') ? 'once' : 'open'),
-      mounts: readMounts(body, host, surroundings),
+      mounts: readMounts(body, host, context),
       ulimits: readUlimits(host),
       security: readRights(host),
       dockerOptions: readOptions(host),
@@ -114,14 +117,14 @@ const readMain = (
   } as ContainerSpec
 }
 
-/** By number, as Linux has them. */
+/** Linux signal names, ordered by number. */
 const SIGNALS =
   'HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS'.split(
     ' ',
   )
 
-/** `SIGTERM`, `term`, `15` */
-const signalOf = (text: string): string => {
+/** Normalizes `SIGTERM`, `term` or `15` to `SIGTERM`. */
+const parseSignal = (text: string): string => {
   if (text === '') return ''
   const name = /^\d+$/.test(text) ? SIGNALS[Number(text) - 1] : text.toUpperCase().replace(/^SIG/, '')
   if (name === undefined || !(SIGNALS.includes(name) || /^RTM(?:IN|AX)/.test(name)))

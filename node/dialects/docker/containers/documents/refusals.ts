@@ -1,9 +1,9 @@
-/** What an engine refuses about a new container, in its own words, which clients and scripts know. Pure. */
+/** Validates a new container as Docker does. The errors use Docker's wording, which clients and scripts match. Pure. */
 
 import type { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { invalid } from '../../../../diagnostics/errors.ts'
 
-/** Null: nothing is wrong. */
+/** Returns an error message, or a falsy value if the body is valid. */
 type Check = (body: DocumentReader, host: DocumentReader) => string | false | null | undefined
 
 const MEMORY_BYTES_MIN = 6 * 2 ** 20
@@ -15,8 +15,8 @@ const OOM_SCORE_MAX = 1_000
 const CONFIG: readonly Check[] = [
   body => !body.has('Cmd') && [undefined, ''].includes(body.texts('Entrypoint')[0]) && 'No command specified',
   body => {
-    const wrong = body.texts('Env').find(text => text === '' || text.startsWith('='))
-    return wrong !== undefined && `invalid environment variable: ${wrong}`
+    const bad = body.texts('Env').find(text => text === '' || text.startsWith('='))
+    return bad !== undefined && `invalid environment variable: ${bad}`
   },
   body => {
     const directory = body.text('WorkingDir', '')
@@ -37,7 +37,7 @@ const CONFIG: readonly Check[] = [
   body => body.map('Healthcheck').number('Retries', 0) < 0 && 'Retries in Healthcheck cannot be negative',
 ]
 
-const LIFE: readonly Check[] = [
+const LIFECYCLE: readonly Check[] = [
   (_, host) => {
     const policy = host.map('RestartPolicy')
     const [name, count] = [policy.text('Name', ''), policy.number('MaximumRetryCount', 0)]
@@ -50,7 +50,7 @@ const LIFE: readonly Check[] = [
   },
 ]
 
-const AMOUNTS: readonly Check[] = [
+const RESOURCES: readonly Check[] = [
   (_, host) => {
     const [memory = 0, swap = 0, reservation = 0] = ['Memory', 'MemorySwap', 'MemoryReservation'].map(name =>
       host.number(name, 0),
@@ -96,14 +96,14 @@ const AMOUNTS: readonly Check[] = [
   },
 ]
 
-const isOfContainer = (mode: string): boolean => mode.startsWith('container:')
+const isContainerMode = (mode: string): boolean => mode.startsWith('container:')
 
 const NAMESPACES: readonly Check[] = [
   (body, host) => {
     const mode = host.text('NetworkMode', '')
     if (mode === 'host' && host.texts('Links').length > 0)
       return "conflicting options: host type networking can't be used with links. This would result in undefined behavior"
-    if (!isOfContainer(mode)) return null
+    if (!isContainerMode(mode)) return null
     if (mode === 'container:') return 'Invalid network mode: invalid container format container:<name|id>'
     const conflicts: readonly (readonly [boolean, string])[] = [
       [body.text('Hostname', '') !== '', 'hostname and the network mode'],
@@ -129,16 +129,16 @@ const NAMESPACES: readonly Check[] = [
     return !['', 'host', 'private'].includes(mode) && `invalid cgroup namespace mode: ${mode}`
   },
   (_, host) => {
-    const wrong = host.texts('ExtraHosts').find(text => !/^[^:]+:./.test(text))
-    return wrong !== undefined && `bad format for add-host: "${wrong}"`
+    const bad = host.texts('ExtraHosts').find(text => !/^[^:]+:./.test(text))
+    return bad !== undefined && `bad format for add-host: "${bad}"`
   },
   (_, host) => {
-    const wrong = host.texts('Links').find(text => text === '' || text.split(':').length > 2)
-    return wrong !== undefined && `bad format for links: ${wrong}`
+    const bad = host.texts('Links').find(text => text === '' || text.split(':').length > 2)
+    return bad !== undefined && `bad format for links: ${bad}`
   },
 ]
 
-/** Namespaces of other containers. Only those of one pod share theirs. */
+/** Fields that can join another container's namespace. In Tutti, only containers of the same pod share namespaces. */
 const SHARED: Readonly<Record<string, string>> = {
   NetworkMode: 'network',
   PidMode: 'PID',
@@ -146,17 +146,17 @@ const SHARED: Readonly<Record<string, string>> = {
 }
 
 const checkShared: Check = (_, host) => {
-  const field = Object.keys(SHARED).find(name => isOfContainer(host.text(name, '')))
+  const field = Object.keys(SHARED).find(name => isContainerMode(host.text(name, '')))
   return (
     field !== undefined &&
     `${host.text(field)} as the ${SHARED[field]} namespace is not supported: describe both containers as one pod, for tutti apply`
   )
 }
 
-/** Throws E_INVALID for the first thing that is wrong. `body`: with the config of the image. */
+/** Throws E_INVALID for the first failed check. `body` must already be merged with the image's config. */
 export const checkBody = (body: DocumentReader): void => {
   const host = body.map('HostConfig')
-  for (const check of [...CONFIG, ...LIFE, ...AMOUNTS, ...NAMESPACES, checkShared]) {
+  for (const check of [...CONFIG, ...LIFECYCLE, ...RESOURCES, ...NAMESPACES, checkShared]) {
     const message = check(body, host)
     if (message) throw invalid(message)
   }

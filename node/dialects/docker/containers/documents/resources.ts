@@ -1,10 +1,13 @@
-/** What an engine limits, and its other settings of HostConfig. A memory limit without a reservation is reserved, too. Pure. */
+/**
+ * Translates resource limits and the pass-through options of `HostConfig`. A memory limit without a reservation is also
+ * reserved. Pure.
+ */
 import { type ContainerSpec, DOCKER_OPTIONS } from '../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { isUnset, type Json, type JsonMap, omitUnset } from '../../../../api/manifests/json.ts'
 
 const NANOCPUS_PER_MILLI = 1_000_000
-/** Microseconds, as an engine has it. */
+/** Docker's default CFS period, in microseconds. */
 const CPU_PERIOD = 100_000
 
 type Amounts = Pick<ContainerSpec, 'resources' | 'limits'>
@@ -16,7 +19,10 @@ export const readAmounts = (host: DocumentReader): Amounts => {
   return reservation === 0 && isReserved ? { resources } : { resources, limits: { memoryBytes: memory } }
 }
 
-/** No client sends that. It stands for a limit of which nothing is reserved, as other APIs know it. */
+/**
+ * Whether the field is an explicit null, which no client sends. A null `MemoryReservation` represents a limit without
+ * any reservation, which other APIs can express.
+ */
 const isNull = (host: DocumentReader, name: string): boolean => host.names().includes(name) && !host.has(name)
 
 const readCpu = (host: DocumentReader): number => {
@@ -41,12 +47,15 @@ export const writeAmounts = ({ resources, limits }: Amounts): JsonMap => {
 
 type Options = NonNullable<ContainerSpec['dockerOptions']>
 
-/** An empty list has a meaning there: nothing of the kernel is hidden. */
-const EMPTY_COUNTS = ['MaskedPaths', 'ReadonlyPaths']
-/** docker says it for "not set". */
+/** Fields for which an empty list is meaningful: no kernel paths are masked or read-only. */
+const KEEP_EMPTY = ['MaskedPaths', 'ReadonlyPaths']
+/** The value that the docker CLI sends for "not set". */
 const SWAPPINESS_UNSET = -1
 
-/** Tutti runs commands below an init that passes signals on. An engine does not, unless it is asked to. */
+/**
+ * Reads the pass-through options. Tutti runs an init process that forwards signals by default and Docker does not, so
+ * `Init` becomes false unless requested.
+ */
 export const readOptions = (host: DocumentReader): Options => {
   const given = Object.keys(DOCKER_OPTIONS)
     .filter(name => name !== 'Init')
@@ -56,13 +65,13 @@ export const readOptions = (host: DocumentReader): Options => {
 }
 
 const isGiven = (name: string, value: Json | undefined): boolean => {
-  if (EMPTY_COUNTS.includes(name) && Array.isArray(value)) return true
+  if (KEEP_EMPTY.includes(name) && Array.isArray(value)) return true
   if (isUnset(value) || (name === 'MemorySwappiness' && value === SWAPPINESS_UNSET)) return false
-  return name !== 'LogConfig' || !isUsualLog(value as JsonMap)
+  return name !== 'LogConfig' || !isDefaultLog(value as JsonMap)
 }
 
-/** Tutti then also limits the size of the logs. */
-const isUsualLog = ({ Type, Config }: JsonMap): boolean =>
+/** Whether the log config is Docker's default. In that case Tutti also limits the size of the logs. */
+const isDefaultLog = ({ Type, Config }: JsonMap): boolean =>
   (Type === undefined || Type === '' || Type === 'json-file') && isUnset(Config)
 
 export const writeOptions = ({ image, dockerOptions = {} }: ContainerSpec): JsonMap => {

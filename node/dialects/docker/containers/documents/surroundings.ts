@@ -1,28 +1,37 @@
-/** What the body of a new container names, or leaves to the engine. Later it is found in the workload's spec. Pure. */
+/**
+ * Resolves what a container's body refers to or leaves to the engine. At creation the values come from the cluster
+ * state; afterwards they come from the workload's spec. Pure.
+ */
 import { createHash } from 'node:crypto'
 import type { Mount, WorkloadSpec } from '../../../../../scheduler/index.ts'
 import { keptName } from '../../networks/names.ts'
 
 export type Surroundings = {
-  /** The name of a volume for which the client has none. */
+  /** Returns the name of the anonymous volume at `path`. */
   unnamedVolume(path: string): string
-  /** Of a container in `VolumesFrom`. */
+  /** Returns the mounts of a container in `VolumesFrom`. */
   mountsOf(container: string): readonly Mount[]
-  /** Whether it runs, and has directories of its node: then a container with its mounts must run there, too. */
+  /**
+   * Whether the container is running and has bind mounts. A container that inherits those mounts must run on the same
+   * node.
+   */
   sharesDirectories(container: string): boolean
-  /** Of a network that is named by its name or id. */
+  /** Resolves a network's name or ID to its name. */
   networkName(text: string): string
-  /** The workload of a container in `Links`. */
+  /** Returns the workload of a container in `Links`. */
   workloadName(container: string): string
 }
 
-const UNNAMED = /^[0-9a-f]{64}$/
+const ANONYMOUS = /^[0-9a-f]{64}$/
 
-/** An engine gives such names to volumes without one, and removes them with their container if asked to. */
+/**
+ * Whether the mount is an anonymous volume. Docker names these with 64 hexadecimal digits, and `docker rm -v` removes
+ * them with their container.
+ */
 export const isUnnamed = (mount: Mount): mount is Mount & { readonly source: { readonly volume: string } } =>
-  'volume' in mount.source && UNNAMED.test(mount.source.volume)
+  'volume' in mount.source && ANONYMOUS.test(mount.source.volume)
 
-/** `seed`: of the container. */
+/** Derives the name of an anonymous volume. `seed` is unique to the container. */
 export const unnamedVolumeOf = (seed: string, path: string): string =>
   createHash('sha256').update(`${seed}\0${path}`).digest('hex')
 

@@ -1,4 +1,5 @@
-/** Plain containers: the body of `POST /containers/create`, and the workload that it asks for. */
+/** The two-way translation between the body of `POST /containers/create` and a workload. */
+
 import type { ContainerSpec, RestartPolicy, State, WorkloadSpec } from '../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitUnset } from '../../../../api/manifests/json.ts'
@@ -19,7 +20,7 @@ import { writeRights } from './rights.ts'
 type Warn = (body: DocumentReader, host: DocumentReader) => readonly string[]
 
 const WARNINGS: readonly Warn[] = [
-  // The first two are an engine's own words.
+  // The first two warnings use Docker's wording.
   (_, host) =>
     host.text('NetworkMode', '') === 'host' && host.map('PortBindings').names().length > 0
       ? ['Published ports are discarded when using host network mode']
@@ -137,12 +138,12 @@ export const CONTAINERS: Translation = {
   warningsOf,
 }
 
-/** Empty for a container whose workload is gone. */
+/** Returns the container's create body. Empty if its workload was removed. */
 export const documentOf = (state: State, { pod, revision, spec }: Container): JsonMap => {
   const workload = state.workloads.get(pod.workload)
   if (workload === undefined || revision === null || spec === null) return {}
-  const isPresent = revision.generation === workload.generation && revision.pod.containers[0] === spec
-  if (isPresent) return renderDocument(CONTAINERS, workload) as JsonMap
+  const isCurrent = revision.generation === workload.generation && revision.pod.containers[0] === spec
+  if (isCurrent) return renderDocument(CONTAINERS, workload) as JsonMap
   const { restart } = revision
   return CONTAINERS.write({
     ...workload.spec,

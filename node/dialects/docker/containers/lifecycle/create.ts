@@ -1,4 +1,4 @@
-/** `docker create`: a workload for one container, which has no pod before its first start. */
+/** `docker create`: creates a single-container workload, which has no pod until its first start. */
 
 import { isMap, type JsonMap } from '../../../../api/manifests/json.ts'
 import { json, type Reply } from '../../../../api/requests/reply.ts'
@@ -18,8 +18,8 @@ export const createContainer = async (deps: DockerDeps, request: ApiRequest): Pr
   const document = await request.body()
   if (!isMap(document) || typeof document.Image !== 'string')
     throw invalid('Config cannot be empty in order to create a container')
-  const asked = (request.query.name ?? '').replace(/^\//, '') || randomName(gateway.state(), randomId)
-  const name = checkFreeName(gateway.state(), asked, caller)
+  const requested = (request.query.name ?? '').replace(/^\//, '') || randomName(gateway.state(), randomId)
+  const name = checkFreeName(gateway.state(), requested, caller)
   const { body, warnings: ofVersion } = bodyOfVersion(document as JsonMap, dialogueOf(request))
   const { pin, image } = await imageOf(deps, request, document.Image)
   const input = {
@@ -36,7 +36,7 @@ export const createContainer = async (deps: DockerDeps, request: ApiRequest): Pr
     imageDigests: new Map([[document.Image, pin]]),
   } as const
   const { warnings } = await operations.workloads.applyDocument.run(request, input).catch(thrown => {
-    // Another client was faster.
+    // Another client may have taken the name concurrently.
     if (hasCode(thrown, 'E_CONFLICT')) checkFreeName(gateway.state(), name, caller)
     throw thrown
   })

@@ -1,4 +1,8 @@
-/** Signals, pauses and the size of the terminal: the container's engine carries them out, or its node's own runtime. They change no row. */
+/**
+ * Kill, pause, unpause and resize. The container's engine performs these actions, or the node's process runtime if
+ * there is no engine. They do not change the desired state.
+ */
+
 import { slotKey } from '../../../../../scheduler/index.ts'
 import { engineError } from '../../../../api/operations/images/engines.ts'
 import { recordAuditEvent } from '../../../../api/operations/operation.ts'
@@ -16,9 +20,12 @@ import type { Container } from '../containers.ts'
 import { stateOf } from '../state.ts'
 import { versionsOf } from './follow.ts'
 
-const REFUSED = 400
+const ERROR_STATUS_MIN = 400
 
-/** `verb`: what stands behind the container's id. Answers as its engine does, with the cluster's id of the container. */
+/**
+ * `verb` is the path segment after the container ID. Returns the engine's response, with the engine's container ID
+ * replaced by the cluster's.
+ */
 export const byEngine = (
   deps: DockerDeps,
   request: ApiRequest,
@@ -30,20 +37,20 @@ export const byEngine = (
     if (deps.engine === undefined)
       return bySession(deps, request, container, verb, parameters.signal?.[0] ?? '')
     const id = engineIdOf(container)
-    const question = { method: 'POST', path: `/containers/${id}/${verb}`, parameters }
-    const answer = await askNode(deps, request, thisNode(deps), question)
-    if (answer.status < REFUSED) {
+    const query = { method: 'POST', path: `/containers/${id}/${verb}`, parameters }
+    const reply = await askNode(deps, request, thisNode(deps), query)
+    if (reply.status < ERROR_STATUS_MIN) {
       const { workload, slot } = container.pod
       const target = `pod/${slotKey(workload, slot)}`
       if (verb !== 'resize') recordAuditEvent(deps, request, { action: verb, target })
-      return empty(answer.status)
+      return empty(reply.status)
     }
-    return dockerError(conflict(engineError(answer).replaceAll(id, container.id)), answer.status)
+    return dockerError(conflict(engineError(reply).replaceAll(id, container.id)), reply.status)
   })
 
 type Deps = SessionsDeps & Pick<DockerDeps, 'node'>
 
-/** `signal`: what `kill` sends. */
+/** Performs the action through a runtime session, on a node without an engine. `signal` is used only by `kill`. */
 export const bySession = async (
   deps: Deps,
   request: ApiRequest,
@@ -64,20 +71,23 @@ export const bySession = async (
       return empty()
     default:
       throw conflict({
-        message: `${verb} takes a container engine`,
-        why: `node ${deps.node.name} has none, and runs ${container.name} as a command of its machine`,
+        message: `${verb} requires a container engine`,
+        why: `node ${deps.node.name} has none, and runs ${container.name} as a host process`,
       })
   }
 }
 
-type Act = { readonly type: 'signal'; readonly signal: string } | { readonly type: 'pause' | 'unpause' }
+type Control = { readonly type: 'signal'; readonly signal: string } | { readonly type: 'pause' | 'unpause' }
 
-/** On any node, and whatever else is on its way to the container. Resolves once it is sent or done. */
+/**
+ * Signals, pauses or unpauses a container on any node, independently of other pending operations on it. Resolves once
+ * the signal is sent or the action is done.
+ */
 export const steer = async (
   deps: SessionsDeps,
   request: ApiRequest,
   { pod, containerName }: Container,
-  act: Act,
+  act: Control,
 ): Promise<void> => {
   const { frames } = await openSessionFor(deps, request, { pod: pod.id, container: containerName, ...act })
   for await (const _ of frames);
@@ -85,7 +95,10 @@ export const steer = async (
 
 const SEEN_MS_MAX = 3_000
 
-/** Answers once this node's state shows it, because clients look at the container right after. */
+/**
+ * Responds once this node's state shows the change (or after a timeout), because clients inspect the container right
+ * afterwards.
+ */
 export const pauseContainer = async (
   deps: DockerDeps,
   request: ApiRequest,
@@ -93,10 +106,10 @@ export const pauseContainer = async (
   verb: 'pause' | 'unpause',
 ): Promise<Answer> => {
   const fromIndex = deps.gateway.state().index
-  const answer = await byEngine(deps, request, container, verb)
-  if ('connect' in answer || answer.status >= REFUSED) return answer
+  const reply = await byEngine(deps, request, container, verb)
+  if ('connect' in reply || reply.status >= ERROR_STATUS_MIN) return reply
   const signal = AbortSignal.any([request.signal, AbortSignal.timeout(SEEN_MS_MAX)])
   for await (const version of versionsOf(deps.gateway, container, { fromIndex, signal }))
     if (version === null || (stateOf(version) === 'paused') === (verb === 'pause')) break
-  return answer
+  return reply
 }

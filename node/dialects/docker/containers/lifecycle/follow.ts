@@ -1,18 +1,19 @@
-/** What becomes of one container, whichever pod has it and whatever it is called by then. */
+/** Watches one container across pod replacements and renames. */
 import { isEnded, type Pod, type RowChange, type State } from '../../../../../scheduler/index.ts'
 import type { Gateway } from '../../../../api/gateway/gateway.ts'
 import { allContainers, type Container } from '../containers.ts'
 import { hasPod, isSingle } from '../plain.ts'
 
 export type FollowOptions = {
-  /** The first log entry that counts. */
+  /** The first log index to watch. */
   readonly fromIndex: number
   readonly signal: AbortSignal
 }
 
 /**
- * The container after each change of it, of its pod or of its workload. Null comes last: it is removed, and has ended. Without that,
- * the signal has aborted. To be called at once when the container was found: it may be removed before the first version is read.
+ * Yields the container after each change to it, its pod or its workload. Yields null last once the container is removed
+ * and has terminated; otherwise ends when the signal aborts. Call this right after finding the container, which may be
+ * removed before the first value is read.
  */
 export const versionsOf = (
   gateway: Pick<Gateway, 'state' | 'changes'>,
@@ -24,7 +25,10 @@ export const versionsOf = (
   return versionsSince(gateway, { container, singleIndex }, options)
 }
 
-/** `singleIndex`: the log entry that created the workload, if the container goes on in its next pod. Names can change. */
+/**
+ * `singleIndex` is the workload's creation index if the container continues in the workload's next pod, and null
+ * otherwise. The index identifies the workload, whose name can change.
+ */
 async function* versionsSince(
   gateway: Pick<Gateway, 'state' | 'changes'>,
   { container, singleIndex }: { readonly container: Container; readonly singleIndex: number | null },
@@ -40,7 +44,7 @@ async function* versionsSince(
       current = found
       name = current.pod.workload
     } else if (change.table === 'workload' && createdIndexOf(change) === singleIndex) {
-      // A new name deletes the row and writes it again.
+      // A rename deletes the row and inserts it again.
       isRemoved = change.after === null && !hasWorkloadOf(gateway.state(), singleIndex)
       name = change.after?.spec.name ?? name
     } else if (change.table === 'pod') {
@@ -68,7 +72,7 @@ const withPod = (container: Container, pod: Pod): Container => ({
   status: pod.containers.find(({ name }) => name === container.containerName) ?? null,
 })
 
-/** Until the present pod of the container has ended, or the signal aborts. */
+/** Waits until the container's current pod has terminated, or the signal aborts. */
 export const untilEnded = async (
   gateway: Pick<Gateway, 'state' | 'changes'>,
   container: Container,

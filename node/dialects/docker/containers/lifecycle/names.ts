@@ -1,4 +1,4 @@
-/** Names of containers: which are allowed, which are taken, one for a container that its client gives none, and `docker rename`. */
+/** Container names: validation, conflict detection, random names and `docker rename`. */
 import { type State, slotKey } from '../../../../../scheduler/index.ts'
 import { ownName } from '../../../../api/requests/access.ts'
 import { empty } from '../../../../api/requests/reply.ts'
@@ -9,23 +9,26 @@ import type { Act } from '../../deps.ts'
 import { type Container, containersOf, unstartedOf } from '../containers.ts'
 import { isPlain } from '../plain.ts'
 
-/** As an engine has them. Behind a namespace, too. */
+/** Docker's rule for names, with an optional namespace prefix. */
 const NAME = /^(?:[^/]+\/)?[a-zA-Z0-9][a-zA-Z0-9_.-]+$/
 
-/** Returns the name with its namespace. Throws E_INVALID, and E_CONFLICT in Docker's words when it is taken: clients look for them. */
+/**
+ * Returns the namespace-qualified name. Throws E_INVALID, or E_CONFLICT if the name is taken, with the Docker wording
+ * that clients match.
+ */
 export const checkFreeName = (state: State, text: string, caller: Caller): string => {
   if (!NAME.test(text))
     throw invalid(`Invalid container name (${text}), only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed`)
   const name = ownName(text, caller)
-  const id = holderOf(state, name)
+  const id = findHolder(state, name)
   if (id === null) return name
   throw conflict(
     `Conflict. The container name "/${name}" is already in use by container "${id}". You have to remove (or rename) that container to be able to reuse that name.`,
   )
 }
 
-/** The id of the container with this name, or that of a workload with several. */
-const holderOf = (state: State, name: string): string | null => {
+/** Returns the ID of the container or multi-container workload that has this name, or null if the name is free. */
+const findHolder = (state: State, name: string): string | null => {
   const workload = state.workloads.get(name)
   const pods = [...(state.podsByWorkload.get(name) ?? []), ...(state.podsBySlot.get(name) ?? [])]
   const containers = [
@@ -48,7 +51,7 @@ const INSTRUMENTS =
 
 const HEX_DIGITS = 8
 
-/** `randomId`: with at least 32 random bits in its first hexadecimal digits. */
+/** `randomId` must return at least 32 random bits in its leading hexadecimal digits. */
 export const randomName = (state: State, randomId: () => string): string => {
   for (let attempt = 1; ; attempt++) {
     const number = Number.parseInt(randomId().slice(0, HEX_DIGITS), 16)
@@ -56,9 +59,9 @@ export const randomName = (state: State, randomId: () => string): string => {
       ADJECTIVES[number % ADJECTIVES.length],
       INSTRUMENTS[Math.floor(number / ADJECTIVES.length) % INSTRUMENTS.length],
     ]
-    // Most are free. A number makes it certain.
+    // Most names are free. After a collision, a numeric suffix guarantees that the loop ends.
     const name = `${adjective}_${instrument}${attempt === 1 ? '' : attempt}`
-    if (holderOf(state, name) === null) return name
+    if (findHolder(state, name) === null) return name
   }
 }
 

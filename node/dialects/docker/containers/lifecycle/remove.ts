@@ -31,28 +31,32 @@ export const removeContainer = async (
   const name = pod.workload
   const workload = gateway.state().workloads.get(name)
   if (workload === undefined || workload.spec.count > 1 || workload.spec.kind === 'global') {
-    // A global workload has no count to lower: as in a swarm, another pod follows.
+    // A global workload cannot be scaled down. As in Swarm, the pod is replaced.
     const scalesDown = isUp(container) && workload?.spec.kind !== 'global'
     const input = { pod: pod.id, graceMs: 0, ...(scalesDown ? { scalesDown: true as const } : {}) }
     const index = await operations.containers.removePod.run(request, input)
     await untilEnded(gateway, container, { fromIndex: index, signal: request.signal })
     return empty()
   }
-  // What only the removal ends has its usual time to stop. What is forced has none.
+  // A running container (forced removal) is killed at once. Anything else that the removal stops gets its normal grace
+  // period.
   const { index } = await transaction(deps, request, async () => {
     if (isUp(container)) await operations.containers.stop.run(request, { name, graceMs: 0 })
     await operations.workloads.remove.run(request, { name })
   })
   await untilEnded(deps.gateway, container, { fromIndex: index, signal: request.signal })
-  // Volumes are in use until then. If this node dies first, `docker volume prune` finds them.
+  // The volumes are in use until the pod terminates. If this node crashes first, `docker volume prune` removes them.
   if (withVolumes) await removeUnnamedOf(deps, request, workload.spec)
   return empty()
 }
 
-/** Plain containers that do not run. Ended pods of other workloads are history, which Tutti removes itself. */
+/**
+ * Removes stopped plain containers (those from `docker create`). Tutti itself garbage-collects the terminated pods of
+ * other workloads.
+ */
 export const pruneContainers = async (deps: DockerDeps, request: ApiRequest): Promise<Reply> => {
   const { gateway, operations, clock } = deps
-  const isMeant = ageAndLabels(filtersOf(request, ['label', 'label!', 'until']), clock.wallMs())
+  const matches = ageAndLabels(filtersOf(request, ['label', 'label!', 'until']), clock.wallMs())
   const state = gateway.state()
   const removed = allContainers(state).filter(container => {
     const workload = state.workloads.get(container.pod.workload)
@@ -62,16 +66,16 @@ export const pruneContainers = async (deps: DockerDeps, request: ApiRequest): Pr
       workload.spec.count <= 1 &&
       isOwn(workload.spec.name, request.caller) &&
       !isUp(container) &&
-      isMeant(labelsOf(state, container), container.createdAtMs)
+      matches(labelsOf(state, container), container.createdAtMs)
     )
   })
-  // Their engines free the space later.
+  // Measure before removing: the engines free the space asynchronously.
   const sizes = await withSizes(
     deps,
     request,
     removed.map(container => [container, { Id: container.id }]),
   )
-  // As with the original, each is removed on its own.
+  // As in Docker, each container is removed separately, not in one transaction.
   for (const [position, { pod }] of removed.entries()) {
     const each = { ...request, requestId: `${request.requestId}.${position}` }
     await operations.workloads.remove.run(each, { name: pod.workload })

@@ -1,9 +1,12 @@
-/** From `docker create` to `docker rm`: plain containers, and the pods of other workloads as far as they can be steered one by one. */
+/**
+ * The lifecycle routes, from `docker create` to `docker rm`. They serve plain containers, and pods of other workloads
+ * where an action can apply to a single pod.
+ */
 
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import type { Answer, Handler, Method, Route } from '../../../../api/requests/route.ts'
 import { conflict } from '../../../../diagnostics/errors.ts'
-import type { DockerDeps } from '../../deps.ts'
+import type { Act, DockerDeps } from '../../deps.ts'
 import { boolOf, countOf } from '../../parameters.ts'
 import type { Container } from '../containers.ts'
 import { findContainer } from '../find.ts'
@@ -17,8 +20,6 @@ import { startContainer } from './start.ts'
 import { isUp, restartContainer, stopBySignal, stopContainer } from './stop.ts'
 import { updateContainer } from './update.ts'
 
-type Act = (request: ApiRequest, container: Container) => Promise<Answer>
-
 export const lifecycleRoutes = (deps: DockerDeps): readonly Route[] => {
   const route = (method: Method, path: string, handler: Handler): Route => ({
     method,
@@ -26,9 +27,9 @@ export const lifecycleRoutes = (deps: DockerDeps): readonly Route[] => {
     access: { role: 'operator', scope: 'namespace' },
     handler,
   })
-  const verb = (method: Method, path: string, act: Act): Route =>
+  const verb = (method: Method, path: string, act: Act<[Container]>): Route =>
     route(method, `/:name${path}`, (request, { name = '' }) =>
-      act(request, findContainer(deps.gateway.state(), name, request.caller)),
+      act(deps, request, findContainer(deps.gateway.state(), name, request.caller)),
     )
   const remove: (request: ApiRequest, name: string) => Promise<Answer> = async (request, name) => {
     const state = deps.gateway.state()
@@ -41,52 +42,45 @@ export const lifecycleRoutes = (deps: DockerDeps): readonly Route[] => {
   return [
     route('POST', '/create', request => createContainer(deps, request)),
     route('POST', '/prune', request => pruneContainers(deps, request)),
-    {
-      ...verb('POST', '/start', (request, container) => startContainer(deps, request, container)),
-      isOptimistic: true,
-    },
-    verb('POST', '/stop', (request, container) => {
+    { ...verb('POST', '/start', startContainer), isOptimistic: true },
+    verb('POST', '/stop', (_deps, request, container) => {
       const { signal = '' } = request.query
       return signal === '' || isStopSignal(signal, container)
-        ? stopContainer(deps, request, container, graceOf(request))
-        : stopBySignal(deps, request, container, { signal, graceMs: graceOf(request) })
+        ? stopContainer(deps, request, container, parseGrace(request))
+        : stopBySignal(deps, request, container, { signal, graceMs: parseGrace(request) })
     }),
-    verb('POST', '/restart', (request, container) => {
+    verb('POST', '/restart', (_deps, request, container) => {
       const { signal = '' } = request.query
       if (signal === '' || isStopSignal(signal, container) || !isUp(container))
-        return restartContainer(deps, request, container, graceOf(request))
+        return restartContainer(deps, request, container, parseGrace(request))
       throw conflict({
         message: `Cannot restart container ${container.id} by ${signal}`,
         why: 'nodes restart containers by their own stop signal',
         try: 'docker stop with that signal, and docker start',
       })
     }),
-    verb('POST', '/kill', (request, container) => killContainer(deps, request, container)),
-    verb('POST', '/pause', (request, container) => {
-      checkRunning(container)
+    verb('POST', '/kill', killContainer),
+    verb('POST', '/pause', (_deps, request, container) => {
+      if (!isUp(container)) throw conflict(`Container ${container.id} is not running`)
       return pauseContainer(deps, request, container, 'pause')
     }),
-    verb('POST', '/unpause', (request, container) => {
+    verb('POST', '/unpause', (_deps, request, container) => {
       if (isUp(container)) return pauseContainer(deps, request, container, 'unpause')
       throw conflict(`Container ${container.id} is not paused`)
     }),
-    verb('POST', '/rename', (request, container) => renameContainer(deps, request, container)),
-    verb('POST', '/update', (request, container) => updateContainer(deps, request, container)),
+    verb('POST', '/rename', renameContainer),
+    verb('POST', '/update', updateContainer),
     route('DELETE', '/:name', (request, { name = '' }) => remove(request, name)),
-    // The name of a link, `web/db`, as docker sends it.
+    // The docker CLI sends a link name such as `web/db` with its slash unescaped.
     route('DELETE', '/*', (request, { '*': name = '' }) => remove(request, name)),
   ]
-}
-
-const checkRunning = (container: Container): void => {
-  if (!isUp(container)) throw conflict(`Container ${container.id} is not running`)
 }
 
 const MS_PER_SECOND = 1_000
 const GRACE_MS_MAX = 24 * 3_600 * MS_PER_SECOND
 
-/** Below 0: without an end, as far as there is such a time. */
-const graceOf = (request: ApiRequest): number | undefined => {
+/** Parses the grace period `t`. A negative value means no limit, which is approximated by the maximum. */
+const parseGrace = (request: ApiRequest): number | undefined => {
   if ((request.query.t ?? '').startsWith('-')) return GRACE_MS_MAX
   const seconds = countOf(request, 't')
   return seconds === null ? undefined : seconds * MS_PER_SECOND

@@ -1,4 +1,4 @@
-/** `docker start`: answers when the container runs, or with the reason why it does not. */
+/** `docker start`: responds once the container runs, or with the reason why it cannot start. */
 import {
   bareName,
   isEnded,
@@ -24,14 +24,17 @@ export const startContainer: Act<[Container]> = async (deps, request, container)
   const index = await deps.operations.containers.start.run(request, { name })
   const problem = await problemOfStart(deps, request, container, index)
   if (problem === null) return empty()
-  await endFailed(deps, request, container).catch(thrown => {
-    // With --rm it is removed at once.
+  await stopFailed(deps, request, container).catch(thrown => {
+    // With --rm, the failed container is already removed.
     if (failureOf(thrown).code !== 'E_NOT_FOUND') throw thrown
   })
   throw problem
 }
 
-/** Other workloads start new pods by themselves. What has ended stays as it was. */
+/**
+ * Only a plain container (one from `docker create`) or a stopped single-pod service can be started. Other workloads
+ * replace their terminated pods automatically.
+ */
 const checkStartable = ({ gateway }: DockerDeps, { name, pod }: Container): void => {
   const workload = gateway.state().workloads.get(pod.workload)
   if (workload !== undefined && (isPlain(workload) || (isSingle(workload) && workload.stopped)))
@@ -52,17 +55,18 @@ const checkLinks = (state: State, workload: Workload): void => {
 }
 
 /**
- * Stops the container, which would start later otherwise. The start has to be tried first, so this is an entry of its own. If this node dies
- * before, the cluster goes on trying, as after `docker run -d --restart`.
+ * Stops a container that failed to start, so that it does not start later. This is a separate log entry, because the
+ * start must be attempted first. If this node crashes in between, the cluster keeps retrying, as after
+ * `docker run -d --restart`.
  */
-const endFailed = async (deps: DockerDeps, request: ApiRequest, { id, pod }: Container): Promise<void> => {
+const stopFailed = async (deps: DockerDeps, request: ApiRequest, { id, pod }: Container): Promise<void> => {
   const end = { ...request, requestId: `${request.requestId}.stop` }
   const fromIndex = await deps.operations.containers.stop.run(end, { name: pod.workload, graceMs: 0 })
   const now = findContainer(deps.gateway.state(), id, request.caller)
   await untilEnded(deps.gateway, now, { fromIndex, signal: request.signal })
 }
 
-/** Null: it has started. `index`: of the command that starts it. */
+/** Waits for the start, and returns its failure or null on success. `index` is the log index of the start command. */
 export const problemOfStart = async (
   { gateway }: DockerDeps,
   { signal }: ApiRequest,
@@ -73,17 +77,15 @@ export const problemOfStart = async (
     if (version === null) return notFound(`No such container: ${container.id}`)
     const { pod, status } = version
     if (pod.createdIndex <= index) {
-      const why = whyPending(gateway.state(), version)
+      const why = pendingReason(gateway.state(), version)
       if (why !== null) return new Failure('E_PLACEMENT', why)
       continue
     }
     if (status?.startedAtMs !== undefined || status?.state === 'running') return null
-    if (isEnded(pod.state) || (pod.failures ?? 0) > 0) return startFailure(pod.reason ?? 'it has not started')
+    if (isEnded(pod.state) || (pod.failures ?? 0) > 0) return invalid(pod.reason ?? 'it has not started')
   }
   return null
 }
 
-const whyPending = ({ workloads }: State, { pod }: Container): string | null =>
+const pendingReason = ({ workloads }: State, { pod }: Container): string | null =>
   workloads.get(pod.workload)?.pending[0]?.reason ?? null
-
-const startFailure = (reason: string): Failure => invalid(reason)

@@ -1,4 +1,4 @@
-/** `docker stop` and `docker restart`: they answer when the container has ended, or runs again. */
+/** `docker stop` and `docker restart`. They respond once the container has exited or is running again. */
 
 import { empty } from '../../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
@@ -16,11 +16,14 @@ import { problemOfStart, startContainer } from './start.ts'
 export const isUp = (container: Container): boolean =>
   ['running', 'restarting', 'paused'].includes(stateOf(container))
 
-/** A pod of another workload is replaced. `graceMs`: before SIGKILL; undefined: as the container has it. */
+/**
+ * Stopping a pod of a multi-pod workload replaces the pod. `graceMs` is the time until SIGKILL, and defaults to the
+ * container's own setting.
+ */
 export const stopContainer: Act<[Container, number?]> = async (deps, request, container, graceMs) => {
   if (!isUp(container)) return empty(304)
   if (container.pod.desired === 'stopped') {
-    await hurry(deps, request, container, graceMs)
+    await expediteStop(deps, request, container, graceMs)
     return empty()
   }
   const { containers } = deps.operations
@@ -31,9 +34,13 @@ export const stopContainer: Act<[Container, number?]> = async (deps, request, co
   return empty()
 }
 
-/** The next pod goes on with the container of a plain one. */
+/**
+ * Restarts by replacing the pod. For a plain container (one from `docker create`), the new pod reuses the engine's
+ * container.
+ */
 export const restartContainer: Act<[Container, number?]> = async (deps, request, container, graceMs) => {
-  if (isUp(container) && container.pod.desired === 'stopped') await hurry(deps, request, container, graceMs)
+  if (isUp(container) && container.pod.desired === 'stopped')
+    await expediteStop(deps, request, container, graceMs)
   const now = findContainer(deps.gateway.state(), container.id, request.caller)
   if (!isUp(now)) {
     await startContainer(deps, request, now)
@@ -49,43 +56,43 @@ export const restartContainer: Act<[Container, number?]> = async (deps, request,
   return empty()
 }
 
-/** What an engine gives containers that say nothing else. */
+/** Docker's default grace period. */
 const GRACE_MS = 10_000
 
-/** For a container that is stopping already, and may have a longer grace period than this request gives it. */
-const hurry = async (
+/** Enforces this request's grace period on a container that is already stopping, possibly with a longer one. */
+const expediteStop = async (
   deps: DockerDeps,
   request: ApiRequest,
   container: Container,
   graceMs = container.revision?.pod.stopGraceMs ?? GRACE_MS,
 ): Promise<void> => {
-  if (await endsWithin(deps, request, container, graceMs)) return
+  if (await exitsWithin(deps, request, container, graceMs)) return
   await steer(deps, request, container, { type: 'signal', signal: 'KILL' }).catch(thrown => {
-    // It has just ended.
+    // E_CONFLICT means that the container has just exited.
     if (failureOf(thrown).code !== 'E_CONFLICT') throw thrown
   })
   await untilEnded(deps.gateway, container, { fromIndex: deps.gateway.state().index, signal: request.signal })
 }
 
-/** False: it has not ended in that time. */
-const endsWithin = async (
+/** Returns whether the container exits within `ms`. */
+const exitsWithin = async (
   { gateway, clock }: DockerDeps,
   { signal }: ApiRequest,
   container: Container,
   ms: number,
 ): Promise<boolean> => {
   if (ms === 0) return false
-  const late = new AbortController()
-  const cancel = clock.after(ms, () => late.abort())
-  const options = { fromIndex: gateway.state().index, signal: AbortSignal.any([signal, late.signal]) }
+  const timeout = new AbortController()
+  const cancel = clock.after(ms, () => timeout.abort())
+  const options = { fromIndex: gateway.state().index, signal: AbortSignal.any([signal, timeout.signal]) }
   await untilEnded(gateway, container, options)
   cancel()
-  return !late.signal.aborted
+  return !timeout.signal.aborted
 }
 
 /**
- * `docker stop --signal`: another signal than the container's own. Nodes send their own when they stop a container, so this one must be
- * enough for it to end.
+ * `docker stop --signal` with a signal other than the container's stop signal. A regular stop always sends the stop
+ * signal, so this sends the requested signal directly, and kills the container after the grace period.
  */
 export const stopBySignal = async (
   deps: DockerDeps,
@@ -102,16 +109,16 @@ export const stopBySignal = async (
     })
   await steer(deps, request, container, { type: 'signal', signal })
   const ms = graceMs ?? container.revision?.pod.stopGraceMs ?? GRACE_MS
-  return (await endsWithin(deps, request, container, ms))
+  return (await exitsWithin(deps, request, container, ms))
     ? empty()
     : stopContainer(deps, request, container, 0)
 }
 
-/** Whether its restart policy starts it again when it ends by itself or by a signal. */
+/** Whether the restart policy restarts the container after it exits or is killed by a signal. */
 export const restartsAfterEnd = ({ gateway }: DockerDeps, { pod }: Container): boolean =>
   gateway.state().workloads.get(pod.workload)?.spec.restart.policy !== 'never'
 
-/** It has a workload of its own, which has no other pod. */
+/** Whether the container is its workload's only pod. */
 export const isAlone = ({ gateway }: DockerDeps, { pod }: Container): boolean => {
   const workload = gateway.state().workloads.get(pod.workload)
   return workload !== undefined && isSingle(workload)

@@ -1,4 +1,4 @@
-/** `docker update`: limits and the restart policy change in place. */
+/** `docker update`: changes resource limits and the restart policy in place. */
 import { hasHostCommands } from '../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { checkFields } from '../../../../api/manifests/fields.ts'
@@ -13,7 +13,7 @@ import { CONTAINERS } from '../documents/translation.ts'
 import { isPlain } from '../plain.ts'
 import { isUp } from './stop.ts'
 
-/** Those of HostConfig that an engine changes in a running container. */
+/** The `HostConfig` fields that Docker can change in a running container. */
 const ADJUSTABLE: ReadonlySet<string> = new Set([
   'BlkioWeight',
   'CpuPeriod',
@@ -44,23 +44,23 @@ export const updateContainer: Act<[Container]> = async ({ gateway, operations },
   if (Object.keys(changes).length === 0) return json({ Warnings: null })
   const shown = renderDocument(CONTAINERS, workload) as JsonMap
   const host = (shown.HostConfig ?? {}) as JsonMap
-  const problem = problemOf(host, changes)
+  const problem = validateUpdate(host, changes)
   if (problem !== null) throw conflict(`Cannot update container ${container.id}: ${problem}`)
   const document = { ...shown, HostConfig: { ...host, ...changes } } as Json
   checkBody(new DocumentReader(document))
   const { name } = workload.spec
-  // The new policy does not start a container that has ended.
+  // A new restart policy must not start a stopped container.
   const rest = isUp(container) ? {} : { stopped: true as const }
   const input = { name, translation: CONTAINERS, document, lock: null, ...rest }
   const { warnings } = await operations.workloads.applyDocument.run(request, input)
-  // The client got the warnings about all other fields when it created the container.
+  // The client already got the warnings about the other fields when it created the container.
   const known = new Set(checkFields(CONTAINERS.fields, shown).warnings)
-  const told = [...warnings.filter(warning => !known.has(warning)), ...unlimited(container, changes)]
-  return json({ Warnings: told.length === 0 ? null : told })
+  const all = [...warnings.filter(warning => !known.has(warning)), ...limitWarnings(container, changes)]
+  return json({ Warnings: all.length === 0 ? null : all })
 }
 
-/** Commands of the host are held to no limits. */
-const unlimited = ({ name, pod }: Container, changes: JsonMap): readonly string[] => {
+/** Warns that limits are not enforced for host processes. */
+const limitWarnings = ({ name, pod }: Container, changes: JsonMap): readonly string[] => {
   const limits = Object.keys(changes).filter(field => field !== 'RestartPolicy')
   if (!hasHostCommands(pod) || limits.length === 0) return []
   return [
@@ -68,20 +68,20 @@ const unlimited = ({ name, pod }: Container, changes: JsonMap): readonly string[
   ]
 }
 
-/** Clients send the zero values of what their users have not set. */
+/** Clients send zero values for the fields that the user did not set. */
 const isSet = (value: unknown): boolean => {
   if (typeof value !== 'object' || value === null) return Boolean(value)
   return Object.values(value).some(isSet)
 }
 
-/** In the words of an engine, as far as it has some. */
-const problemOf = (host: JsonMap, changes: JsonMap): string | null => {
+/** Returns the first error, in Docker's wording where Docker has one, or null if the update is valid. */
+const validateUpdate = (host: JsonMap, changes: JsonMap): string | null => {
   const fixed = Object.keys(changes).find(name => !ADJUSTABLE.has(name))
   if (fixed !== undefined)
     return `${fixed} stays as it was created: docker rm, and docker run with the new value`
   const is = (map: JsonMap, name: string): boolean => Number(map[name] ?? 0) > 0
-  for (const [wanted, present, text] of CONFLICTS)
-    if (is(changes, wanted) && is(host, present)) return `Conflicting options: ${text} has already been set`
+  for (const [changed, existing, text] of CONFLICTS)
+    if (is(changes, changed) && is(host, existing)) return `Conflicting options: ${text} has already been set`
   const swap = Number(host.MemorySwap ?? 0)
   if (swap > 0 && Number(changes.Memory ?? 0) > swap && !is(changes, 'MemorySwap'))
     return 'Memory limit should be smaller than already set memoryswap limit, update the memoryswap at the same time'
@@ -91,7 +91,7 @@ const problemOf = (host: JsonMap, changes: JsonMap): string | null => {
   return null
 }
 
-const CONFLICTS: readonly (readonly [wanted: string, present: string, text: string])[] = [
+const CONFLICTS: readonly (readonly [changed: string, existing: string, text: string])[] = [
   ['NanoCpus', 'CpuPeriod', 'Nano CPUs cannot be updated as CPU Period'],
   ['NanoCpus', 'CpuQuota', 'Nano CPUs cannot be updated as CPU Quota'],
   ['CpuPeriod', 'NanoCpus', 'CPU Period cannot be updated as NanoCPUs'],

@@ -1,6 +1,6 @@
 /**
- * Where classic Swarm would run a container: by expressions among its variables and labels, and by the containers that it depends on. Build
- * arguments have the same expressions. Pure.
+ * Translates classic Swarm's scheduling expressions (in a container's environment variables and labels) and container
+ * dependencies into placement rules. Build arguments use the same expressions. Pure.
  */
 import {
   bareName,
@@ -12,21 +12,21 @@ import {
 } from '../../../../../scheduler/index.ts'
 import { Failure, invalid } from '../../../../diagnostics/errors.ts'
 
-/** As the body of `POST /containers/create` has them. */
+/** The relevant fields of `POST /containers/create`. */
 type PlacementRequest = {
-  /** `NAME=VALUE`. */
+  /** Entries of the form `NAME=VALUE`. */
   readonly env: readonly string[]
   readonly labels: Labels
   readonly volumesFrom?: readonly string[]
 }
 
 export type SwarmPlacement = {
-  /** Without the expressions. */
+  /** The environment variables, without the expressions. */
   readonly env: readonly string[]
-  /** With all expressions, as Swarm shows them. */
+  /** The labels, with all expressions added as Swarm shows them. */
   readonly labels: Labels
   readonly place: Pick<PlacePolicy, 'constraints' | 'podAffinity'>
-  /** Absent: nothing was asked. */
+  /** Absent if no reschedule policy was requested. */
   readonly unreachable?: UnreachablePolicy
 }
 
@@ -38,24 +38,24 @@ const LABELS = {
 } as const
 type Kind = keyof typeof LABELS
 
-/** Above the strategy, because Swarm gives up such a wish only when no node has it. */
+/** Outweighs the placement strategy, because Swarm drops a soft constraint only when no node satisfies it. */
 const SOFT_WEIGHT = 100
 
-/** `workloadName`: of a container that is named by its name or id. Throws E_INVALID with the words of Swarm. */
+/** `workloadName` resolves a container's name or ID to its workload. Throws E_INVALID with Swarm's wording. */
 export const placementOf = (
-  asked: PlacementRequest,
+  request: PlacementRequest,
   workloadName: (container: string) => string,
 ): SwarmPlacement => {
-  const { env, texts } = expressionsIn(asked)
+  const { env, texts } = splitExpressions(request)
   const written = Object.entries(texts).filter(([, list]) => list.length > 0)
   const podAffinity = [
     ...texts.affinity.flatMap(text => affinityOf(parseExpression(text), workloadName) ?? []),
-    ...dependenciesOf(asked).map(name => near([isWorkload(workloadName(name))])),
+    ...dependenciesOf(request).map(name => near([isWorkload(workloadName(name))])),
   ]
   return {
     env,
     labels: {
-      ...asked.labels,
+      ...request.labels,
       ...Object.fromEntries(written.map(([kind, list]) => [LABELS[kind as Kind], JSON.stringify(list)])),
     },
     place: {
@@ -69,8 +69,8 @@ export const placementOf = (
   }
 }
 
-/** Those of labels come first. */
-const expressionsIn = ({
+/** Separates the expressions from the environment variables. Expressions from labels come first. */
+const splitExpressions = ({
   env,
   labels,
 }: PlacementRequest): {
@@ -82,7 +82,7 @@ const expressionsIn = ({
     return Object.hasOwn(LABELS, kind) ? (kind as Kind) : undefined
   }
   const listOf = (kind: Kind): readonly string[] => [
-    ...textsIn(labels[LABELS[kind]]),
+    ...parseList(labels[LABELS[kind]]),
     ...env.filter(text => kindOf(text) === kind).map(text => text.slice(kind.length + 1)),
   ]
   return {
@@ -96,8 +96,8 @@ const expressionsIn = ({
   }
 }
 
-/** Swarm ignores a label that is no list. */
-const textsIn = (label = '[]'): readonly string[] => {
+/** Swarm ignores a label that is not a JSON array. */
+const parseList = (label = '[]'): readonly string[] => {
   try {
     const list: unknown = JSON.parse(label)
     return Array.isArray(list) ? list.filter(item => typeof item === 'string') : []
@@ -106,7 +106,7 @@ const textsIn = (label = '[]'): readonly string[] => {
   }
 }
 
-/** What engines tell of themselves, and the names of these attributes here. */
+/** Maps Swarm's built-in engine attributes to Tutti's node attributes. */
 const ATTRIBUTES: Readonly<Record<string, string>> = {
   storagedriver: 'node.storage',
   kernelversion: 'node.kernel',
@@ -128,7 +128,7 @@ const strengthOf = ({ isSoft }: Expression): Pick<Constraint, 'hard' | 'weight'>
 
 const conditionOf = (expression: Expression, attribute: string): Constraint => {
   const { isNegated } = expression
-  const match = matchOf(expression)
+  const match = parseMatch(expression)
   const strength = strengthOf(expression)
   return 'exact' in match
     ? { attribute, operator: isNegated ? '!=' : '==', values: [match.exact], ...strength }
@@ -141,7 +141,7 @@ const conditionOf = (expression: Expression, attribute: string): Constraint => {
       }
 }
 
-/** Names of nodes, whatever the key says. */
+/** A whitelist always lists node names, regardless of its key. */
 const whitelistOf = (expression: Expression): Constraint => ({
   attribute: 'node.name',
   operator: expression.isNegated ? 'notin' : 'in',
@@ -157,7 +157,7 @@ const near = (selector: readonly Constraint[]): PodAffinity => ({
   weight: 1,
 })
 
-/** In the namespace of the new container. */
+/** Selects a workload in the new container's namespace. */
 const isWorkload = (name: string): Constraint => ({
   attribute: 'pod.workload',
   operator: '==',
@@ -166,10 +166,13 @@ const isWorkload = (name: string): Constraint => ({
   weight: 1,
 })
 
-/** Null: there is no such container. Swarm gives up a wish to be near it, and every node is away from it. */
+/**
+ * Returns null for a soft or negated affinity to a container that does not exist: Swarm drops the soft affinity, and
+ * every node satisfies the anti-affinity.
+ */
 const affinityOf = (expression: Expression, workloadName: (name: string) => string): PodAffinity | null => {
   const { key, isNegated, isSoft } = expression
-  const match = matchOf(expression)
+  const match = parseMatch(expression)
   const nameOf = (container: string): string | null => {
     try {
       return workloadName(container)
@@ -185,11 +188,11 @@ const affinityOf = (expression: Expression, workloadName: (name: string) => stri
     key === 'container' && 'exact' in match
       ? isWorkload(neighbour)
       : { ...conditionOf({ ...expression, isNegated: false }, attribute), hard: true, weight: 1 }
-  const { atLeast: _, ...wish } = { ...near([selector]), ...strengthOf(expression) }
-  return isNegated ? { ...wish, atMost: 0 } : { ...wish, atLeast: 1 }
+  const { atLeast: _, ...rule } = { ...near([selector]), ...strengthOf(expression) }
+  return isNegated ? { ...rule, atMost: 0 } : { ...rule, atLeast: 1 }
 }
 
-/** Swarm runs a container beside those whose volumes it uses. */
+/** Swarm co-locates a container with the containers whose volumes it uses. */
 const dependenciesOf = ({ volumesFrom = [] }: PlacementRequest): readonly string[] => [
   ...new Set(volumesFrom.map(text => text.replace(/:.*$/s, '').replace(/^\//, ''))),
 ]
@@ -206,7 +209,7 @@ const rescheduleOf = (policies: readonly string[]): Pick<SwarmPlacement, 'unreac
 type Expression = {
   readonly key: string
   readonly isNegated: boolean
-  /** It gives way when no node satisfies everything. */
+  /** A soft expression is dropped when no node satisfies all expressions. */
   readonly isSoft: boolean
   readonly value: string
 }
@@ -215,7 +218,7 @@ const KEY = /^[a-z_][a-z0-9\-_.]+$/i
 const VALUE = /^[=!/]?~?[a-z0-9:\-_\s.*/()?+[\]\\^$|]+$/i
 
 const parseExpression = (text: string): Expression => {
-  // Swarm looks for the first operator in the whole text before it looks for the second.
+  // Swarm searches the whole string for `==` before it searches for `!=`.
   const operator = ['==', '!='].find(sign => text.includes(sign))
   if (operator === undefined) throw invalid('One of operator ==, != is expected')
   const at = text.indexOf(operator)
@@ -230,17 +233,17 @@ const parseExpression = (text: string): Expression => {
   }
 }
 
-/** `exact`: the value as it is. `pattern`: a regular expression. */
+/** A literal value, or a regular expression. */
 type Match = { readonly exact: string } | { readonly pattern: string }
 
-/** In a value that is no pattern, `.` stands for itself, though Swarm takes any character there. */
-const matchOf = ({ value }: Expression): Match => {
+/** In a value without pattern characters, `.` is literal, although Swarm matches any character there. */
+const parseMatch = ({ value }: Expression): Match => {
   const [, isCaseless, pattern] = /^\/(\(\?i\))?(.*)\/$/s.exec(value) ?? []
   if (pattern !== undefined) return { pattern: isCaseless ? caseless(pattern) : pattern }
   return /[*()?+[\]\\^$|]/.test(value) ? { pattern: `^${value.replaceAll('*', '.*')}$` } : { exact: value }
 }
 
-/** Patterns have no flags, so each letter becomes a class of both cases. */
+/** Makes a pattern case-insensitive. Tutti's patterns have no flags, so each letter becomes a class of both cases. */
 const caseless = (pattern: string): string => {
   let isInClass = false
   return pattern.replace(/\\.|[[\]]|[a-z]-[a-z]|[a-z]/gis, part => {

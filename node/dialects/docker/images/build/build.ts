@@ -1,4 +1,4 @@
-/** `docker build` on one node. Names in the Dockerfile mean the images of the whole cluster. */
+/** `docker build` on one node. Image names in the Dockerfile resolve to the images of the whole cluster. */
 
 import { platformOf } from '../../../../api/manifests/architectures.ts'
 import { engineNodes, localEngine, queryOf } from '../../../../api/operations/images/engines.ts'
@@ -35,20 +35,22 @@ import {
   tenantParameters,
 } from './tenant.ts'
 
-/** Networks of other containers and of the node itself. */
+/** Network modes that join the network of the host or of another container. */
 const OPEN_NETWORK = /^(host$|container:)/
 
 type Build = {
   readonly names: readonly string[]
-  /** The images that were built before from the same folder, for other platforms. */
+  /** Images that were built earlier from the same context, for other platforms. */
   readonly others: readonly string[]
   readonly values: Readonly<Record<string, string | null>>
   readonly network: DockerNetwork | null
-  /** Ends what the build holds: its session, its files and its slot. */
+  /** Releases the build's session, files and concurrency slot. */
   readonly held: DisposableStack
 }
 
-/** Tenants cannot list nodes, but must know the platforms to build for. */
+/**
+ * Lists the nodes that can build. Namespace-scoped callers cannot list nodes, but need to know the target platforms.
+ */
 export const listBuilders = (deps: DockerDeps, { caller: { namespace } }: ApiRequest): Reply =>
   json({
     prefix: namespace === null ? '' : namespacePrefixOf(namespace),
@@ -88,7 +90,7 @@ const buildHere: Act<[Build], Reply> = async (deps, request, build) => {
   if (namespace !== null) held.defer(takeBuildSlot(deps, namespace))
   const space = await watchSpace(deps, names)
   held.defer(space.stop)
-  const answer = await startBuild(deps, request, build)
+  const reply = await startBuild(deps, request, build)
   const review = async (line: BuildLine): Promise<Uint8Array | null> => {
     const trace = traceIn(line)
     if (namespace !== null && trace !== null) checkTenantTrace(trace)
@@ -98,23 +100,23 @@ const buildHere: Act<[Build], Reply> = async (deps, request, build) => {
   }
   const body = async function* (): AsyncGenerator<Uint8Array> {
     try {
-      yield* reviewLines(answer.body, review)
+      yield* reviewLines(reply.body, review)
     } finally {
       held.dispose()
     }
   }
   let built = ''
   return withFinish(
-    { ...answer, body: body() },
+    { ...reply, body: body() },
     ({ aux }) => {
       built = aux?.ID ?? built
     },
     async () => {
       if (built !== '') await recordImage(deps, request, 'create', { id: built })
-      const variants = await variantsOf(deps, request, [built, ...others])
+      const variants = await findVariants(deps, request, [built, ...others])
       for (const { name, id } of await giveNames(deps, request, names, variants))
         await recordImage(deps, request, 'tag', { name, id })
-      // The image is there, whether or not this succeeds. The next build tries again.
+      // The build has succeeded even if this cleanup fails. The next build retries it.
       await forgetEvicted(deps, request, names).catch(thrown =>
         deps.log.warn('names of evicted images not removed', { error: messageOf(thrown) }),
       )
@@ -140,19 +142,20 @@ const startBuild: Act<[Build], EngineResponse> = async (deps, request, build) =>
   if (session === null && namespace !== null)
     throw new Failure('E_FORBIDDEN', {
       message: `a token for one namespace may not build on node ${deps.node.name}`,
-      why: 'its engine has no BuildKit, which separates the builds of namespaces',
+      why: 'its engine has no BuildKit, which isolates the builds of namespaces',
       try: 'a node with Docker',
     })
-  // From an archive, BuildKit shows COPY the Dockerfile too. With containerd's image store, Docker 26 cannot read an archive at all.
+  // The node serves the files itself, because with an uploaded archive BuildKit also exposes the Dockerfile to COPY.
+  // With containerd's image store, Docker 26 cannot read an archive at all.
   if (session !== null && (namespace !== null || request.query.serve === '1')) {
     await serveFiles(deps, request, session, build)
     const served = { ...parameters, remote: ['client-session'], dockerfile: ['Dockerfile'] }
     return askEngine(engine, request, { path: `/build${queryOf(served)}` })
   }
-  let trouble: unknown = null
+  let baseError: unknown = null
   const body = withDockerfile(request.bytes(), dockerfileOf(request), text =>
-    bringBases(deps, request, imagesIn(text ?? '', values)).catch(thrown => {
-      trouble = thrown
+    ensureBases(deps, request, imagesIn(text ?? '', values)).catch(thrown => {
+      baseError = thrown
       throw thrown
     }),
   )
@@ -161,7 +164,7 @@ const startBuild: Act<[Build], EngineResponse> = async (deps, request, build) =>
     path: `/build${queryOf(parameters)}`,
     ...(remote === '' ? { body } : { hasBody: true }),
   }).catch(thrown => {
-    throw trouble ?? thrown
+    throw baseError ?? thrown
   })
 }
 
@@ -178,12 +181,16 @@ const serveFiles: Act<[BuildSession, Build], void> = async (deps, request, sessi
   held.defer(files.close)
   const dockerfile = files.dockerfile.toString()
   if (namespace !== null) checkTenantDockerfile(dockerfile, namespace, values)
-  await bringBases(deps, request, imagesIn(dockerfile, values))
+  await ensureBases(deps, request, imagesIn(dockerfile, values))
   session.serve(files)
 }
 
-/** By their processors, if there are several. */
-const variantsOf: Act<[readonly string[]], Pick<NamedImage, 'variants'>> = async (deps, request, images) => {
+/** Returns the image IDs by platform, for a multi-platform build. */
+const findVariants: Act<[readonly string[]], Pick<NamedImage, 'variants'>> = async (
+  deps,
+  request,
+  images,
+) => {
   if (images.length < 2) return {}
   const variants: Record<string, string> = {}
   for (const name of images) {
@@ -193,8 +200,8 @@ const variantsOf: Act<[readonly string[]], Pick<NamedImage, 'variants'>> = async
   return { variants }
 }
 
-/** The engine pulls what no node has. */
-const bringBases: Act<[readonly string[]], void> = async (deps, request, images) => {
+/** Copies the base images from other nodes. The engine pulls those that no node has. */
+const ensureBases: Act<[readonly string[]], void> = async (deps, request, images) => {
   for (const image of images)
     await bringHere(deps, request, image).catch(thrown => {
       if (!hasCode(thrown, 'E_NOT_FOUND', 'E_INVALID')) throw thrown

@@ -1,17 +1,17 @@
-/** Passes the files of a build on, and reads its Dockerfile on the way. */
+/** Streams a build context to the engine, and extracts the Dockerfile as it passes. */
 import { PassThrough } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { extract } from 'tar-stream'
 
-/** Engines take longer Dockerfiles, but they are rare. */
+/** Docker accepts larger Dockerfiles, but they are rare. */
 export const DOCKERFILE_BYTES_MAX = 1_000_000
 const GZIP = [0x1f, 0x8b] as const
 
 const pathOf = (name: string): string => name.replace(/^(\.?\/)+/, '')
 
 /**
- * `prepare` gets the Dockerfile, or null without one. The last bytes follow when it is done, and only then does an engine begin to build. What
- * it throws ends the context.
+ * Calls `prepare` with the Dockerfile, or with null if there is none. The last chunk is withheld until `prepare`
+ * resolves, so the engine cannot start building earlier. An error from `prepare` aborts the stream.
  */
 export async function* withDockerfile(
   context: AsyncIterable<Uint8Array>,
@@ -36,11 +36,11 @@ export async function* withDockerfile(
 const createReader = (dockerfile: string) => {
   let input: NodeJS.ReadWriteStream & { destroy(): void } = new PassThrough()
   let found: string | null = null
-  let isOver = false
+  let isDone = false
   let hasBegun = false
   const { promise: ended, resolve: end } = Promise.withResolvers<void>()
   const stop = (): void => {
-    isOver = true
+    isDone = true
     end()
   }
   const archive = extract()
@@ -50,19 +50,19 @@ const createReader = (dockerfile: string) => {
       stream.resume()
       return
     }
-    void textOf(stream).then(text => {
+    void readText(stream).then(text => {
       found = text
       next()
     }, stop)
   })
   archive.on('finish', stop)
-  // The engine judges the archive.
+  // Validating the archive is left to the engine.
   archive.on('error', stop)
 
   const begin = ([first, second]: Uint8Array): void => {
     hasBegun = true
-    const isPacked = first === GZIP[0] && second === GZIP[1]
-    if (isPacked) input = createGunzip()
+    const isGzip = first === GZIP[0] && second === GZIP[1]
+    if (isGzip) input = createGunzip()
     input.on('error', stop)
     input.pipe(archive)
   }
@@ -70,7 +70,7 @@ const createReader = (dockerfile: string) => {
   return {
     async write(bytes: Uint8Array): Promise<void> {
       if (!hasBegun) begin(bytes)
-      if (isOver || input.write(bytes)) return
+      if (isDone || input.write(bytes)) return
       await Promise.race([new Promise<void>(done => input.once('drain', done)), ended])
     },
     async end(): Promise<string | null> {
@@ -86,12 +86,12 @@ const createReader = (dockerfile: string) => {
   }
 }
 
-const textOf = async (stream: AsyncIterable<unknown>): Promise<string> => {
-  const pieces: Uint8Array[] = []
+const readText = async (stream: AsyncIterable<unknown>): Promise<string> => {
+  const chunks: Uint8Array[] = []
   let length = 0
-  for await (const piece of stream) {
-    length += (piece as Uint8Array).byteLength
-    if (length <= DOCKERFILE_BYTES_MAX) pieces.push(piece as Uint8Array)
+  for await (const chunk of stream) {
+    length += (chunk as Uint8Array).byteLength
+    if (length <= DOCKERFILE_BYTES_MAX) chunks.push(chunk as Uint8Array)
   }
-  return Buffer.concat(pieces).toString()
+  return Buffer.concat(chunks).toString()
 }

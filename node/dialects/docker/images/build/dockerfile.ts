@@ -1,34 +1,34 @@
-/** Parses a Dockerfile far enough to find and replace the images that it uses. The engine judges the rest. Pure. */
+/** Parses a Dockerfile just enough to find and replace its image references. The engine validates the rest. Pure. */
 
 type Arguments = Readonly<Record<string, string | null>>
 
 export type Instruction = {
-  /** In upper case: `FROM`. */
+  /** The uppercase keyword, such as `FROM`. */
   readonly keyword: string
-  /** With its continuation lines joined. */
+  /** The instruction with its continuation lines joined. */
   readonly text: string
   /** The words after the keyword, with their offsets in `text`. */
   readonly words: readonly Word[]
-  /** Line indexes, without the bodies of here-documents. */
+  /** The range of line indexes, excluding heredoc bodies. */
   readonly firstLine: number
   readonly lastLine: number
 }
 
 type Word = { readonly text: string; readonly at: number }
 
-/** A place that names an image or a stage. */
+/** A reference to an image or a build stage. */
 type Reference = {
   readonly instruction: Instruction
   readonly word: Word
-  /** After the expansion of arguments. */
+  /** The name after build arguments are expanded. */
   readonly name: string
   /** The index of the stage that the instruction belongs to. */
   readonly stage: number
-  /** The index of the stage that the name means. Null: it means an image. */
+  /** The index of the referenced stage. Null if the name refers to an image. */
   readonly target: number | null
 }
 
-/** A directive in the first lines may change the character that continues a line. */
+/** The `escape` parser directive, which changes the line continuation character. */
 const ESCAPE = /^#[ \t]*escape[ \t]*=[ \t]*([\\`])/im
 const WORD = /(?:"[^"]*"|'[^']*'|\S)+/g
 const HEREDOC = /^\d*<<-?(["']?)([\w.-]+)\1$/
@@ -64,12 +64,17 @@ export const parseInstructions = (dockerfile: string): readonly Instruction[] =>
   return instructions
 }
 
-/** Limits a word, and what its arguments insert. A longer one is no image name. Without a limit, each `ARG` could double the last. */
+/**
+ * Limits the length of a word and of its expansions. A longer word is not an image name. Without a limit, each `ARG`
+ * could double the previous one.
+ */
 const WORD_LENGTH_MAX = 1_024
-/** Each image is looked up on the other nodes. The engine pulls further ones itself. */
+/** Limits the lookups on other nodes, one per image. The engine pulls any further images itself. */
 const IMAGES_MAX = 100
 
-/** `$NAME`, `${NAME}`, `${NAME:-other}` and `${NAME:+other}`. Empty if the result is too long. */
+/**
+ * Expands `$NAME`, `${NAME}`, `${NAME:-other}` and `${NAME:+other}`. Returns an empty string if the result is too long.
+ */
 const expand = (word: string, values: ReadonlyMap<string, string>): string => {
   if (word.length > WORD_LENGTH_MAX) return ''
   let inserted = 0
@@ -96,7 +101,7 @@ const findSources = ({ keyword, words }: Instruction): readonly Word[] => {
   })
 }
 
-/** `given`: the client's arguments, which take precedence over the defaults of `ARG`. */
+/** `given` has the client's build arguments, which override the defaults of `ARG`. */
 const findReferences = (dockerfile: string, given: Arguments) => {
   const values = new Map<string, string>()
   const stages = new Map<string, number>()
@@ -135,7 +140,10 @@ const imagesAmong = (references: readonly Reference[]): readonly string[] =>
 export const imagesIn = (dockerfile: string, given: Arguments): readonly string[] =>
   imagesAmong(findReferences(dockerfile, given).references)
 
-/** The images that go into one stage, directly or through earlier stages. `target` null: the last stage. */
+/**
+ * Returns the images that a stage depends on, directly or through earlier stages. A null `target` selects the last
+ * stage.
+ */
 export const findImagesOfTarget = (
   dockerfile: string,
   given: Arguments,
@@ -148,7 +156,10 @@ export const findImagesOfTarget = (
   return imagesAmong(references.filter(({ stage }) => needed.has(stage)))
 }
 
-/** `replacements`: by the names that `imagesIn` returns. Line numbers stay, so that the engine's errors fit the user's file. */
+/**
+ * The keys of `replacements` are the names that `imagesIn` returns. Line numbers are preserved, so that the engine's
+ * errors match the user's file.
+ */
 export const replaceImages = (
   dockerfile: string,
   given: Arguments,

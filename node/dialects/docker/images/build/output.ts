@@ -1,4 +1,4 @@
-/** Passes the output of a build on line by line, so that no line reaches the client before the node has read it. */
+/** Forwards build output line by line, so that the node inspects each line before the client receives it. */
 import { Failure } from '../../../../diagnostics/errors.ts'
 import { errorLine } from '../json-stream.ts'
 
@@ -14,11 +14,14 @@ export type BuildLine = {
   readonly error?: string
 }
 
-/** BuildKit's progress in a line, as protobuf. */
+/** Returns the protobuf of BuildKit's progress message, or null if the line has none. */
 export const traceIn = ({ id, aux }: BuildLine): Buffer | null =>
   id === TRACE_ID && typeof aux === 'string' ? Buffer.from(aux, 'base64') : null
 
-/** `review` may return another line to send instead. A Failure that it throws cancels the build, and becomes the last line. */
+/**
+ * `review` may return a replacement line. If it throws a Failure, the build is cancelled and the error becomes the last
+ * line.
+ */
 export async function* reviewLines(
   body: AsyncIterable<Uint8Array>,
   review: (line: BuildLine) => Promise<Uint8Array | null>,
@@ -41,17 +44,18 @@ const parseLine = (bytes: Buffer): BuildLine => {
 }
 
 async function* splitLines(body: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
-  let open: Uint8Array[] = []
-  let openBytes = 0
-  for await (const piece of body) {
+  let partial: Uint8Array[] = []
+  let partialBytes = 0
+  for await (const chunk of body) {
     let start = 0
-    for (let end = piece.indexOf(NEWLINE); end >= 0; end = piece.indexOf(NEWLINE, start)) {
-      yield Buffer.concat([...open, piece.subarray(start, end + 1)])
-      ;[open, openBytes, start] = [[], 0, end + 1]
+    for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, start)) {
+      yield Buffer.concat([...partial, chunk.subarray(start, end + 1)])
+      ;[partial, partialBytes, start] = [[], 0, end + 1]
     }
-    open.push(piece.subarray(start))
-    openBytes += piece.length - start
-    if (openBytes > LINE_BYTES_MAX) throw new Failure('E_TOO_LARGE', 'a line of the build output is too long')
+    partial.push(chunk.subarray(start))
+    partialBytes += chunk.length - start
+    if (partialBytes > LINE_BYTES_MAX)
+      throw new Failure('E_TOO_LARGE', 'a line of the build output is too long')
   }
-  if (openBytes > 0) yield Buffer.concat(open)
+  if (partialBytes > 0) yield Buffer.concat(partial)
 }

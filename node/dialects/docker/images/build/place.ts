@@ -1,4 +1,7 @@
-/** Chooses the node that builds. As with the classic Swarm, build arguments such as `constraint:zone==a` say where. */
+/**
+ * Chooses the node and the network for a build. As in classic Swarm, build arguments such as `constraint:zone==a`
+ * constrain the node.
+ */
 import { bareName, compilePattern, type Node, type NodeId } from '../../../../../scheduler/index.ts'
 import { isMap } from '../../../../api/manifests/json.ts'
 import { engineNodes } from '../../../../api/operations/images/engines.ts'
@@ -12,14 +15,14 @@ import { anyEngineNode, askNode, thisNode } from '../engines.ts'
 import { chooseBySpace } from './space.ts'
 
 type BuildArguments = {
-  /** For the engine. */
+  /** The real build arguments, which are sent to the engine. */
   readonly values: Readonly<Record<string, string | null>>
-  /** `zone==a` */
+  /** Expressions such as `zone==a`. */
   readonly constraints: readonly string[]
 }
 
 const PREFIX = 'constraint:'
-/** Each is tested against every node. */
+/** Bounds the work, because each constraint is tested against every node. */
 const CONSTRAINTS_MAX = 10
 const CONSTRAINT = /^([\w.-]+)(==|!=)(~?)(.*)$/
 
@@ -29,14 +32,14 @@ export const argumentsIn = ({ query: { buildargs = '' } }: Pick<ApiRequest, 'que
   const isConstraint = ([name]: readonly [string, unknown]): boolean => name.startsWith(PREFIX)
   return {
     values: Object.fromEntries(all.filter(each => !isConstraint(each))),
-    // The client has split the argument at its first `=`.
+    // The client split the expression at its first `=`, so rejoin it.
     constraints: all
       .filter(isConstraint)
       .map(([name, value]) => `${name.slice(PREFIX.length)}${value === null ? '' : `=${value}`}`),
   }
 }
 
-/** `parameter`: its name, for the error. Throws E_INVALID. */
+/** `parameter` is the name to use in the error. Throws E_INVALID. */
 export const parseTextMap = (parameter: string, text: string): Readonly<Record<string, string | null>> => {
   if (text === '') return {}
   try {
@@ -45,7 +48,7 @@ export const parseTextMap = (parameter: string, text: string): Readonly<Record<s
     if (isMap(value) && Object.values(value).every(each => each === null || typeof each === 'string'))
       return value as Readonly<Record<string, string | null>>
   } catch {
-    // The error below says it.
+    // Falls through to the error below.
   }
   throw invalid(`${parameter} must be JSON such as {"VERSION":"1"}, got "${text.slice(0, 100)}"`)
 }
@@ -56,7 +59,7 @@ export const builderNode: Act<[BuildArguments], NodeId> = async (deps, request, 
   if (request.isForwarded) return anyNode
   if (constraints.length > CONSTRAINTS_MAX)
     throw invalid(`a build has at most ${CONSTRAINTS_MAX} constraints`)
-  const rules = constraints.map(ruleOf)
+  const rules = constraints.map(parseRule)
   const satisfying = (isAll: boolean): readonly Node[] =>
     engineNodes(deps).filter(node => rules.every(({ isSoft, holds }) => (isSoft && !isAll) || holds(node)))
   const preferred = satisfying(true)
@@ -69,46 +72,47 @@ export const builderNode: Act<[BuildArguments], NodeId> = async (deps, request, 
   })
 }
 
-const ruleOf = (text: string): { readonly isSoft: boolean; holds(node: Node): boolean } => {
+const parseRule = (text: string): { readonly isSoft: boolean; holds(node: Node): boolean } => {
   const [, key = '', operator = '', soft = '', pattern = ''] = CONSTRAINT.exec(text) ?? []
-  if (key === '') throw invalid(`"${text}" is no constraint: write constraint:KEY==VALUE or KEY!=VALUE`)
-  const isMatch = patternOf(pattern)
+  if (key === '') throw invalid(`"${text}" is not a constraint: write constraint:KEY==VALUE or KEY!=VALUE`)
+  const isMatch = parsePattern(pattern)
   const matches = ({ id, name, labels }: Node): boolean =>
     (key === 'node' ? [id, name] : [labels[key] ?? '']).some(isMatch)
   return { isSoft: soft === '~', holds: node => matches(node) === (operator === '==') }
 }
 
-/** `/a|b/` is a regular expression, and a `*` stands for any text. */
-const patternOf = (text: string): ((value: string) => boolean) => {
+/** Compiles a constraint's value: `/a|b/` is a regular expression, and otherwise `*` is a wildcard. */
+const parsePattern = (text: string): ((value: string) => boolean) => {
   const [, expression] = /^\/(.*)\/$/.exec(text) ?? []
   const escaped = text.split('*').map(part => part.replace(/[.+?^${}()|[\]\\]/g, '\\$&'))
   const pattern = compilePattern(expression ?? `^${escaped.join('.*')}$`)
   if (pattern.ok) return pattern.matches
-  throw invalid({ message: `"${text}" is no regular expression`, why: pattern.problem })
+  throw invalid({ message: `"${text}" is not a regular expression`, why: pattern.problem })
 }
 
 type Parameters = Readonly<Record<string, readonly string[]>>
 
-/** Words of the engine itself. */
-const isOfEngine = (mode: string): boolean =>
+/** Whether the network mode is built into the engine. */
+const isBuiltIn = (mode: string): boolean =>
   ['', 'default'].includes(mode) || mode.startsWith('container:') || isPredefined(mode)
 
-/** Null: the engine knows the network itself. Throws E_NOT_FOUND. */
+/** Returns the cluster network to build in, or null for a mode that is built into the engine. Throws E_NOT_FOUND. */
 export const buildNetwork = ({ gateway }: DockerDeps, request: ApiRequest): DockerNetwork | null => {
   const { networkmode = '' } = request.query
-  return isOfEngine(networkmode) ? null : findNetwork(gateway.state(), networkmode, request.caller)
+  return isBuiltIn(networkmode) ? null : findNetwork(gateway.state(), networkmode, request.caller)
 }
 
-/** For the engine of this node. */
+/** Returns the build parameters that give this node's engine access to the network. */
 export const networkParameters: Act<[DockerNetwork], Parameters> = async (deps, request, network) => {
   const own = await networkInEngine(deps, request, network)
   if (own !== null) return { networkmode: [own] }
-  // Pods with addresses are in no network of the engine. All reach them there.
+  // Pods with cluster addresses are in no engine network, but are reachable from the default one. Only their names must
+  // be added.
   const { extrahosts = [] } = request.parameters
   return { networkmode: ['default'], extrahosts: [...extrahosts, ...hostsIn(deps, network)] }
 }
 
-/** `db:10.80.1.2` */
+/** Returns `extrahosts` entries such as `db:10.80.1.2` for the network's containers. */
 const hostsIn = ({ gateway }: DockerDeps, network: DockerNetwork): readonly string[] => {
   const state = gateway.state()
   return connectedTo(state, network).flatMap(container => {
@@ -119,7 +123,10 @@ const hostsIn = ({ gateway }: DockerDeps, network: DockerNetwork): readonly stri
   })
 }
 
-/** The runtime makes networks for pods without an address, as long as a container is in them: `tutti-CLUSTER-NAME`. */
+/**
+ * Finds the engine network `tutti-CLUSTER-NAME`. The runtime creates it for pods without cluster addresses, and keeps
+ * it while it has containers.
+ */
 const networkInEngine: Act<[DockerNetwork], string | null> = async (deps, request, { name }) => {
   const label = [`tutti.cluster=${deps.gateway.state().cluster?.id ?? ''}`]
   const { document } = await askNode(deps, request, thisNode(deps), {

@@ -1,22 +1,24 @@
 /**
- * What Tutti adds to Docker's build API for its own command line. Types only. Parameters of `POST /build`:
- *
- *   serve=1        the node unpacks the archive, and serves its files to BuildKit
- *   omit=PATH      with `serve`: a file that COPY must not see
- *   variant=IMAGE  an image for another platform, which the names of this build mean too
+ * Tutti's extensions to Docker's build API, used by its own CLI. Types only. `POST /build` has three extra parameters.
+ * `serve=1`: the node unpacks the archive and serves its files to BuildKit.
+ * `omit=PATH`: with `serve`, hides a file from COPY.
+ * `variant=IMAGE`: an image for another platform, to which this build's tags also resolve.
  */
 
-/** The answer to `GET /build/nodes`. */
+/** The response to `GET /build/nodes`. */
 export type BuildersView = {
-  /** The names of the caller's images must begin with this text. Empty: any name will do. */
+  /** The required prefix of the caller's image names. Empty if any name is allowed. */
   readonly prefix: string
-  /** Living nodes with an engine. `platform` is such as `linux/amd64`, or null if the node has not reported it. */
+  /**
+   * The live nodes that have an engine. `platform` is a value such as `linux/amd64`, or null if the node has not
+   * reported it.
+   */
   readonly nodes: readonly { readonly name: string; readonly platform: string | null }[]
 }
 
-/** The field `fullDisk` of the line with the error, when a build has failed for lack of space. */
+/** The `fullDisk` field of the error line, when a build fails for lack of disk space. */
 export type FullDisk = {
   readonly node: string
-  /** The node has freed space since, so the same build may succeed there. */
+  /** Whether the node has since freed space, so that a retry there may succeed. */
   readonly hasEvicted: boolean
 }

@@ -1,4 +1,4 @@
-/** Keeps space free for a build: before it, while it runs, and after it has found the disk full. */
+/** Frees disk space for a build: before it starts, while it runs, and after it fails on a full disk. */
 import type { Node } from '../../../../../scheduler/index.ts'
 import { fetchImageDisk } from '../../../../api/operations/images/disks.ts'
 import { imagesIn } from '../../../../api/operations/images/engines.ts'
@@ -12,26 +12,34 @@ import { askAll } from '../engines.ts'
 import type { BuildLine } from './output.ts'
 import type { FullDisk } from './schema.ts'
 
-/** Each takes a round trip before the build starts. */
-const ASKED_MAX = 8
+/** Limits the nodes to query, because each query adds a round trip before the build starts. */
+const QUERIED_MAX = 8
 const WATCH_MS = 2_000
 const NO_SPACE =
   /no space left on device|ENOSPC|disk quota exceeded|not enough free space|enough free space in/i
-/** Twice the builds that the command line keeps, with a name for each of two platforms. */
+/**
+ * Stale names are cleaned up only above this count: twice the builds that the CLI retains, with a name for each of two
+ * platforms.
+ */
 const NAMES_MAX = 66
 
-/** For other nodes, which ask on behalf of any caller. */
+/**
+ * Reports the free disk space. A forwarded request needs no permission, because nodes send it on behalf of any caller.
+ */
 export const describeDisk: Act<[], Reply> = async ({ images }, { caller, isForwarded }) => {
   if (!isForwarded) checkCaller(caller, 'read the free space of a node', CLUSTER_VIEWER)
   return json((await images?.measureDisk?.()) ?? null)
 }
 
-/** The first of the nodes that has space, because it has the cache of the last build. Else the one with the most space. */
+/**
+ * Returns the first node with enough disk space, which likely has the last build's cache. Otherwise returns the node
+ * with the most space.
+ */
 export const chooseBySpace: Act<[readonly [Node, ...Node[]]], Node> = async (deps, request, nodes) => {
   const [first] = nodes
   if (nodes.length === 1) return first
   let best = { node: first, freeBytes: -1 }
-  for (const node of nodes.filter(({ diskProblem }) => diskProblem === undefined).slice(0, ASKED_MAX)) {
+  for (const node of nodes.filter(({ diskProblem }) => diskProblem === undefined).slice(0, QUERIED_MAX)) {
     if (node.id === deps.node.id) await deps.images?.makeRoom?.({ isFull: false })
     const disk = await fetchImageDisk(deps, request, node)
     if (disk === null || !disk.isLow) return node
@@ -41,14 +49,14 @@ export const chooseBySpace: Act<[readonly [Node, ...Node[]]], Node> = async (dep
 }
 
 export type SpaceWatch = {
-  /** To be called with each line. `trace`: BuildKit's part of it, with the output of the steps. */
+  /** Call this with each output line. `trace` is the line's BuildKit message, which has the output of the steps. */
   see(line: BuildLine, trace: Buffer | null): void
-  /** For a build that has failed. Null: not for lack of space. */
+  /** Call this after a failed build. Frees space if the disk was full, and returns null otherwise. */
   judgeFailure(): Promise<FullDisk | null>
   stop(): void
 }
 
-/** The last image of one of the `names` tells how large the next will be. */
+/** Monitors disk space during a build. The previous image with one of the `names` estimates the new image's size. */
 export const watchSpace = async (
   { images, gateway, clock, node }: DockerDeps,
   names: readonly string[],
@@ -58,10 +66,10 @@ export const watchSpace = async (
   await images?.makeRoom?.({ isFull: false, imageBytes })
   let hasEvicted = false
   let hasNoSpace = false
-  let isOver = false
+  let isStopped = false
   const check = async (): Promise<void> => {
     if (await images?.makeRoom?.({ isFull: false })) hasEvicted = true
-    if (!isOver) cancel = clock.after(WATCH_MS, () => void check())
+    if (!isStopped) cancel = clock.after(WATCH_MS, () => void check())
   }
   let cancel = clock.after(WATCH_MS, () => void check())
   return {
@@ -70,17 +78,20 @@ export const watchSpace = async (
     },
     async judgeFailure() {
       if (!hasNoSpace) return null
-      const hasMadeRoom = (await images?.makeRoom?.({ isFull: true, imageBytes })) ?? false
-      return { node: node.name, hasEvicted: hasEvicted || hasMadeRoom }
+      const hasFreed = (await images?.makeRoom?.({ isFull: true, imageBytes })) ?? false
+      return { node: node.name, hasEvicted: hasEvicted || hasFreed }
     },
     stop() {
-      isOver = true
+      isStopped = true
       cancel()
     },
   }
 }
 
-/** Nodes evict builds without a write to the log, so the names of those that no node has any more are removed here. */
+/**
+ * Removes the names of built images that no node has any more. Nodes evict images without writing to the Raft log, so
+ * the names remain.
+ */
 export const forgetEvicted: Act<[names: readonly string[]], void> = async (deps, request, names) => {
   const state = deps.gateway.state()
   const repositories = new Set(names.map(repositoryOf))
@@ -88,11 +99,11 @@ export const forgetEvicted: Act<[names: readonly string[]], void> = async (deps,
     ({ name, digest }) => digest === null && repositories.has(repositoryOf(name)),
   )
   if (known.length <= NAMES_MAX) return
-  const answers = await askAll(deps, request, { method: 'GET', path: '/images/json' })
-  const held = new Set(answers.flatMap(imagesIn).map(({ Id }) => Id))
-  const hasAnswered = (id: Node['id']): boolean =>
-    answers.some(({ node }) => node.id === id) || (state.nodes.get(id)?.state ?? 'left') === 'left'
-  const gone = known.filter(({ id, keepers }) => !held.has(id) && keepers.every(hasAnswered))
+  const replies = await askAll(deps, request, { method: 'GET', path: '/images/json' })
+  const held = new Set(replies.flatMap(imagesIn).map(({ Id }) => Id))
+  const hasReplied = (id: Node['id']): boolean =>
+    replies.some(({ node }) => node.id === id) || (state.nodes.get(id)?.state ?? 'left') === 'left'
+  const gone = known.filter(({ id, keepers }) => !held.has(id) && keepers.every(hasReplied))
   await deps.operations.images.forget.run(
     request,
     gone.map(({ name }) => name),

@@ -1,6 +1,6 @@
 /**
- * Unpacks the archive of a build into one unnamed file of the node. The node then serves the files to BuildKit itself, so it decides which
- * Dockerfile is built, and can leave files out of the context. No path of the archive ever reaches the file system.
+ * Unpacks a build context into a single unlinked temporary file. The node then serves the files to BuildKit itself, so
+ * it controls which Dockerfile is built and can omit files. No path from the archive ever reaches the file system.
  */
 import { randomUUID } from 'node:crypto'
 import { type FileHandle, open, statfs, unlink } from 'node:fs/promises'
@@ -18,7 +18,7 @@ export type Spool = BuildFiles & { close(): void }
 type SpoolOptions = {
   /** The node's data directory. */
   readonly directory: string
-  /** Its path in the archive. */
+  /** The Dockerfile's path in the archive. */
   readonly dockerfile: string
   /** Paths that `COPY` must not see. */
   readonly omitted: readonly string[]
@@ -26,13 +26,13 @@ type SpoolOptions = {
   readonly listBytesMax: number
 }
 
-/** About what a file takes in memory beside its path. */
+/** The approximate memory per file entry, excluding its path. */
 const ENTRY_BYTES = 200
-/** The log shares the disk, so a context leaves a tenth of it free, or this much of a large one. */
+/** The Raft log is on the same disk, so a context must leave 10 % of the disk free, up to this many bytes. */
 const RESERVE_BYTES_MAX = 1_000_000_000
 const RESERVE_SHARE = 0.1
 const DISK_CHECK_BYTES = 16_000_000
-/** Few writes for many small files. */
+/** Batches writes, because a context may have many small files. */
 const BATCH_BYTES = 1_000_000
 const GZIP_FIRST_BYTE = 0x1f
 
@@ -60,7 +60,7 @@ export const spoolContext = async (
   }
 }
 
-/** Appends to the file. `append` returns the offset of the bytes. */
+/** Returns a buffered writer that appends to the file. `length` is the offset of the next byte. */
 const createWriter = (handle: FileHandle, directory: string) => {
   let batch: Uint8Array[] = []
   let length = 0
@@ -119,16 +119,16 @@ const unpack = async (
     for await (const entry of reader) {
       const offset = writer.length()
       for await (const bytes of entry) await writer.append(bytes as Uint8Array)
-      const file = describe(entry.header, { offset, size: writer.length() - offset }, files)
+      const file = toBuildFile(entry.header, { offset, size: writer.length() - offset }, files)
       if (file === null) continue
-      // Archives need not list folders.
+      // An archive may omit the entries of parent directories.
       for (let up = posix.dirname(file.path); up !== '.' && !files.has(up); up = posix.dirname(up))
         add({ ...file, path: up, type: 'directory', mode: 0o755, size: 0, target: '' })
       add(file)
     }
   } catch (thrown) {
     if (thrown instanceof Failure) throw thrown
-    throw invalid({ message: 'the files of the build are no tar archive', why: messageOf(thrown) })
+    throw invalid({ message: 'the build context is not a tar archive', why: messageOf(thrown) })
   }
   await feeding
   await writer.flush()
@@ -136,19 +136,19 @@ const unpack = async (
 }
 
 const feed = async (archive: AsyncIterable<Uint8Array>, reader: NodeJS.WritableStream): Promise<void> => {
-  const pieces = archive[Symbol.asyncIterator]()
-  const first = await pieces.next()
+  const chunks = archive[Symbol.asyncIterator]()
+  const first = await chunks.next()
   const all = async function* (): AsyncGenerator<Uint8Array> {
     if (first.done) return
     yield first.value
-    yield* { [Symbol.asyncIterator]: () => pieces }
+    yield* { [Symbol.asyncIterator]: () => chunks }
   }
   const decoder = first.value?.[0] === GZIP_FIRST_BYTE ? createGunzip() : new PassThrough()
   await pipeline(Readable.from(all(), { objectMode: false }), decoder, reader)
 }
 
-/** Null: the root, devices and the like. */
-const describe = (
+/** Converts a tar header to a file entry. Returns null for the root, and for devices and other special files. */
+const toBuildFile = (
   { name, type, mode = 0o644, mtime, linkname }: Header,
   content: Pick<BuildFile, 'offset' | 'size'>,
   earlier: ReadonlyMap<string, BuildFile>,
@@ -164,14 +164,14 @@ const describe = (
   return { path, type, mode: mode & 0o7777, modifiedMs: mtime?.getTime() || 0, target, ...content }
 }
 
-/** As in Linux. */
+/** Linux's limit on following symbolic links. */
 const LINKS_MAX = 40
 
 const findDockerfile = (files: ReadonlyMap<string, BuildFile>, name: string): BuildFile => {
   let file = files.get(normalize(name))
   for (let links = 0; file?.type === 'symlink' && links < LINKS_MAX; links++)
     file = files.get(normalize(posix.resolve('/', posix.dirname(file.path), file.target)))
-  if (file?.type !== 'file') throw invalid(`the files of the build have no ${name}`)
+  if (file?.type !== 'file') throw invalid(`the build context has no ${name}`)
   if (file.size <= DOCKERFILE_BYTES_MAX) return file
   throw new Failure('E_TOO_LARGE', `a Dockerfile may have at most ${DOCKERFILE_BYTES_MAX} bytes`)
 }

@@ -1,6 +1,7 @@
 /**
- * Builds by tokens for one namespace. An engine has one table of names, one cache and the network of its node, so each of these is closed
- * or partitioned here. cli/docs/images.md lists the rules for users.
+ * Isolates the builds of tenants (namespace-scoped tokens). An engine has one set of image names, one build cache, and
+ * access to the node's network, so each of these is blocked or partitioned here. cli/docs/images.md lists the rules for
+ * users.
  */
 import { SHARE_KIND, type State, shareObjectOf } from '../../../../../scheduler/index.ts'
 import { checkOwnNames } from '../../../../api/operations/images/ownership.ts'
@@ -16,21 +17,23 @@ import { parseTextMap } from './place.ts'
 type Parameters = ApiRequest['parameters']
 type Arguments = Readonly<Record<string, string | null>>
 
-/** Bounds the memory for the list of a tenant's files: about 250,000 of them. */
+/** Bounds the memory for a tenant's file list, to about 250,000 files. */
 export const TENANT_LIST_BYTES_MAX = 64_000_000
-/** For each namespace on each node. */
+/** The limit of concurrent builds per namespace and node. */
 const BUILDS_MAX = 2
 
-/** All others are refused, such as `remote`, `outputs`, `cachefrom` and `cgroupparent`. */
+/**
+ * The allowed query parameters. All others are rejected, such as `remote`, `outputs`, `cachefrom` and `cgroupparent`.
+ */
 const ALLOWED: ReadonlySet<string> = new Set([
   ...['t', 'variant', 'serve', 'omit', 'version', 'dockerfile', 'buildargs', 'labels', 'target', 'platform'],
   ...['networkmode', 'extrahosts', 'shmsize', 'nocache', 'pull', 'q', 'rm', 'forcerm'],
 ])
 const NETWORKS: readonly string[] = ['', 'default', 'none']
-/** They choose the frontend and the cache mounts. */
+/** Build arguments that select the BuildKit frontend and the namespace of cache mounts. */
 const RESERVED_ARGUMENTS = ['BUILDKIT_SYNTAX', 'BUILDKIT_CACHE_MOUNT_NS']
 
-const refusal = (what: string, why: string, hint: string): Failure =>
+const forbidden = (what: string, why: string, hint: string): Failure =>
   new Failure('E_FORBIDDEN', { message: `a token for one namespace may not ${what}`, why, try: hint })
 
 /** Throws E_FORBIDDEN. */
@@ -42,13 +45,13 @@ export const checkTenantRequest = (
   checkOwnNames(caller, [...(parameters.t ?? []), ...(parameters.variant ?? [])])
   const { networkmode = '', version } = query
   if (!NETWORKS.includes(networkmode))
-    throw refusal(
+    throw forbidden(
       `build in the network "${networkmode}"`,
       'its builds have the default network, or none',
       'leave out `network` of the build',
     )
   if (version !== '2')
-    throw refusal(
+    throw forbidden(
       'use the classic builder',
       'only BuildKit separates namespaces',
       'tutti apply, or tutti run .',
@@ -57,9 +60,9 @@ export const checkTenantRequest = (
     Object.keys(parameters).find(name => !ALLOWED.has(name)) ??
     RESERVED_ARGUMENTS.find(name => Object.hasOwn(values, name))
   if (setting !== undefined)
-    throw refusal(`build with ${setting}`, 'it reaches beyond the namespace', 'leave it out')
+    throw forbidden(`build with ${setting}`, 'it reaches beyond the namespace', 'leave it out')
   if (hasComputeLimit(state, namespace))
-    throw refusal(
+    throw forbidden(
       `build in ${namespace}, which has a limit on CPU or memory`,
       'BuildKit cannot enforce the limit for the steps of a build',
       'build elsewhere, push the image to a registry, and name it as `image`',
@@ -73,7 +76,10 @@ const hasComputeLimit = (state: State, namespace: string): boolean => {
   )
 }
 
-/** What the engine gets. Each parameter has the value that was checked: an engine reads the first of several, and `query` has the last. */
+/**
+ * Returns the parameters for the engine. Repeated parameters are reduced to the validated value: the engine reads the
+ * first occurrence, but `query` has the last.
+ */
 export const tenantParameters = (
   { query, parameters }: ApiRequest,
   namespace: string,
@@ -86,8 +92,8 @@ export const tenantParameters = (
     buildargs: [JSON.stringify({ ...values, BUILDKIT_CACHE_MOUNT_NS: `tutti-${namespace}` })],
     // The label gives the image an ID that no image outside the namespace has.
     labels: [JSON.stringify({ ...parseTextMap('labels', query.labels ?? ''), 'build.namespace': namespace })],
-    // Host names are part of the cache key of each RUN step. Secrets, cache mounts and proxies are not, so without this name one namespace
-    // could read or poison the cached steps of another.
+    // Extra hosts are part of each RUN step's cache key, but secrets, cache mounts and proxies are not. Without this
+    // host, one namespace could read or poison another's cached steps.
     extrahosts: [...(parameters.extrahosts ?? []), `build-cache-${scope}.invalid:127.0.0.1`],
   }
 }
@@ -98,8 +104,8 @@ const OFFICIAL_FRONTEND =
   /^(docker\.io\/)?docker\/dockerfile(:(latest|labs|1(\.([2-9]|[1-9]\d)(\.\d+)?)?(-labs)?))?$/
 const REMOTE_SOURCE = /:\/\/|@[\w.-]{1,253}:|github\.com\//
 
-const downloadRefusal = (): Failure =>
-  refusal(
+const downloadError = (): Failure =>
+  forbidden(
     'ADD from a URL, or from a path with a variable',
     'the engine would download it in the network of the node',
     'COPY for files, and RUN with wget, curl or git for downloads',
@@ -109,13 +115,13 @@ const downloadRefusal = (): Failure =>
 export const checkTenantDockerfile = (dockerfile: string, namespace: string, values: Arguments): void => {
   const instructions = parseInstructions(dockerfile)
   const [first] = instructions
-  // BuildKit also takes the frontend from a `//` comment or from JSON.
+  // BuildKit also reads the frontend from a `//` comment or from JSON.
   if (first !== undefined && !['ARG', 'FROM'].includes(first.keyword))
-    throw refusal('use other frontends', 'the file does not begin with ARG or FROM', 'a plain Dockerfile')
+    throw forbidden('use other frontends', 'the file does not begin with ARG or FROM', 'a plain Dockerfile')
   for (const line of dockerfile.split('\n', first?.firstLine)) {
     const frontend = SYNTAX.exec(line)?.[1]?.trim()
     if (frontend !== undefined && !OFFICIAL_FRONTEND.test(frontend))
-      throw refusal(
+      throw forbidden(
         `build with the frontend ${frontend.slice(0, 100)}`,
         'it could mount the caches of other namespaces',
         '# syntax=docker/dockerfile:1',
@@ -127,11 +133,11 @@ export const checkTenantDockerfile = (dockerfile: string, namespace: string, val
     const operands = isTrigger ? rest : keyword === 'ADD' ? [head ?? '', ...rest] : []
     const paths = operands.filter(text => !text.startsWith('--'))
     const sources = paths.length > 1 ? paths.slice(0, -1) : paths
-    if (sources.some(text => text.includes('$') || REMOTE_SOURCE.test(text))) throw downloadRefusal()
+    if (sources.some(text => text.includes('$') || REMOTE_SOURCE.test(text))) throw downloadError()
   }
   const foreign = imagesIn(dockerfile, values).find(image => isOfOtherNamespace(image, namespace))
   if (foreign !== undefined)
-    throw refusal(
+    throw forbidden(
       `use ${foreign}`,
       'it belongs to another namespace',
       `an image below ${namespacePrefixOf(namespace)}`,
@@ -149,14 +155,14 @@ export const checkTenantTrace = (trace: Buffer): void => {
   for (const { field, value } of partsOf(trace)) {
     if (field !== 1 || typeof value === 'number') continue
     const step = bytesAt(partsOf(value), 3).toString()
-    if (DOWNLOAD_STEP.test(step) || (ADD_STEP.test(step) && REMOTE_SOURCE.test(step))) throw downloadRefusal()
+    if (DOWNLOAD_STEP.test(step) || (ADD_STEP.test(step) && REMOTE_SOURCE.test(step))) throw downloadError()
   }
 }
 
-/** Running builds by namespace, for each node of this process. */
+/** Counts the running builds by namespace, for each node in this process. */
 const running = new WeakMap<DockerDeps['node'], Map<string, number>>()
 
-/** Returns the function that releases the slot, to be called once. Throws E_BUSY. */
+/** Returns a function that releases the slot, which must be called exactly once. Throws E_BUSY. */
 export const takeBuildSlot = ({ node }: DockerDeps, namespace: string): (() => void) => {
   const counts = running.get(node) ?? new Map<string, number>()
   running.set(node, counts)

@@ -1,16 +1,19 @@
-/** The token that `docker swarm join-token` prints. Docker's clients read it again and again, and Tutti keeps no secrets of tokens. */
+/**
+ * The token that `docker swarm join-token` prints. It is cached in memory, because Docker clients read it repeatedly
+ * and the cluster does not store token secrets.
+ */
 import { type Call, transaction } from '../../../../api/operations/operation.ts'
 import type { CreatedToken } from '../../../../api/operations/tokens.ts'
 import type { DockerDeps } from '../../deps.ts'
 
 const TTL_MS = 24 * 3_600_000
-/** So that a client that gets the token has time to use it. */
+/** A token with less time left is replaced, so that a client has time to use it. */
 const TTL_LEFT_MS_MIN = TTL_MS / 2
 const NAME = 'docker-swarm'
 
 export type JoinTokens = {
   current(call: Call): Promise<string>
-  /** The former one admits no node any more. */
+  /** Revokes the previous tokens, so that no node can join with them. */
   rotate(call: Call): Promise<void>
 }
 

@@ -24,7 +24,7 @@ type NodeSpec = {
 export const nodeRoutes = (deps: DockerDeps): readonly Route[] => {
   const { nodes } = deps.operations
 
-  /** Each part only if it differs. */
+  /** Applies only the parts of the spec that changed. */
   const change = async (
     request: ApiRequest,
     node: Node,
@@ -47,10 +47,10 @@ export const nodeRoutes = (deps: DockerDeps): readonly Route[] => {
       const lock = versionOf(request, 'node')
       const input = viewInputOf(deps)
       const node = findNode(input.state, text)
-      const wanted = readSpec((await request.body()) as Json)
+      const spec = readSpec((await request.body()) as Json)
       if (node.modifiedIndex > lock) throw outOfSequence('the node')
-      if (wanted.role !== roleOf(input, node)) throw withoutRoles(node)
-      await transaction(deps, request, () => change(request, node, wanted))
+      if (spec.role !== roleOf(input, node)) throw roleError(node)
+      await transaction(deps, request, () => change(request, node, spec))
       return empty(200)
     }),
     route('DELETE', '/nodes/:name', nodes.remove.access, async (request, { name: text = '' }) => {
@@ -70,9 +70,9 @@ const readSpec = (document: Json): NodeSpec => {
   return { labels: fields.textMap('Labels'), role, availability: availability as Availability }
 }
 
-const withoutRoles = ({ name }: Node): Failure =>
+const roleError = ({ name }: Node): Failure =>
   conflict({
     message: `the role of ${name} cannot be set, and nothing has changed`,
-    why: 'all nodes of Tutti answer every command, and the cluster itself chooses those that vote',
+    why: 'every Tutti node serves all commands, and the cluster chooses its voters automatically',
     try: 'tutti voters COUNT, for more or fewer of them',
   })

@@ -1,4 +1,7 @@
-/** `docker swarm`: every node of Tutti is in a swarm from its start, so that scripts that begin with `docker swarm init` go on. */
+/**
+ * `docker swarm`. Every Tutti node is always in a swarm, and `init` succeeds as a no-op, so that scripts that begin
+ * with it continue.
+ */
 import { ENDED_KEPT_PER_SLOT } from '../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { checkFields, fieldTable } from '../../../../api/manifests/fields.ts'
@@ -60,11 +63,11 @@ export const swarmClusterRoutes = (deps: DockerDeps): readonly Route[] => {
       })
     }),
     route('POST', '/swarm/leave', access, () =>
-      // Scripts that clean up pass over the status of an engine without a swarm.
+      // Cleanup scripts ignore 503, which Docker returns when the engine is not in a swarm.
       dockerError(
         conflict({
           message: 'a node does not leave through this API',
-          why: 'its program would end, and with it this server',
+          why: 'the daemon would exit, and this server with it',
           try: 'on the node: tutti leave',
         }),
         503,
@@ -83,8 +86,8 @@ export const swarmClusterRoutes = (deps: DockerDeps): readonly Route[] => {
   ]
 }
 
-/** 90 days. docker-py always sends it. */
-const USUAL_EXPIRY_NS = 7_776_000_000_000_000
+/** Docker's default of 90 days, which docker-py always sends. */
+const DEFAULT_EXPIRY_NS = 7_776_000_000_000_000
 
 const NONE = { refused: 'leave it out, because Tutti has no such setting' } as const
 
@@ -101,7 +104,7 @@ const SWARM_FIELDS = fieldTable({
   'Raft.ElectionTick': NONE,
   'Raft.HeartbeatTick': NONE,
   'Dispatcher.HeartbeatPeriod': NONE,
-  'CAConfig.NodeCertExpiry': { ...NONE, unless: USUAL_EXPIRY_NS },
+  'CAConfig.NodeCertExpiry': { ...NONE, unless: DEFAULT_EXPIRY_NS },
   'CAConfig.ExternalCAs': NONE,
   'CAConfig.SigningCACert': NONE,
   'CAConfig.SigningCAKey': NONE,

@@ -6,7 +6,7 @@ import { presentNodes } from '../view-nodes.ts'
 
 const ID_DIGITS = 25
 
-/** Settings of a swarm. Those that Tutti has are fixed, and the others are left out. */
+/** The swarm's settings. Those that apply to Tutti are constant, and the others are omitted. */
 const SWARM_SPEC = {
   Name: 'default',
   Labels: {},
@@ -32,27 +32,31 @@ export const clusterInfoOf = ({ cluster }: State): JsonMap => {
   }
 }
 
-/** The part `Swarm` of `GET /info`. `isBound`: the caller sees one namespace only, and nothing about the nodes. */
-export const swarmInfoOf = ({ state, self, status }: ViewInput, isBound: boolean): object => {
+/**
+ * Builds the `Swarm` field of `GET /info`. `isScoped` is set for a namespace-scoped caller, who may not see the nodes.
+ */
+export const swarmInfoOf = ({ state, self, status }: ViewInput, isScoped: boolean): object => {
   const voters = status.voters.flatMap(id => state.nodes.get(id as NodeId) ?? [])
   const nodes = presentNodes(state)
-  const isInCharge = !isBound && status.hasQuorum
+  const showsCluster = !isScoped && status.hasQuorum
   return {
     NodeID: self.id,
     NodeAddr: state.nodes.get(self.id as NodeId)?.address ?? '',
     LocalNodeState: 'active',
     ControlAvailable: status.hasQuorum,
     Error: '',
-    RemoteManagers: isBound ? null : voters.map(({ id, peerAddress }) => ({ NodeID: id, Addr: peerAddress })),
-    Nodes: isBound ? 0 : nodes.length,
-    Managers: isBound ? 0 : voters.length,
-    ...(isInCharge ? { Cluster: clusterInfoOf(state) } : {}),
+    RemoteManagers: isScoped
+      ? null
+      : voters.map(({ id, peerAddress }) => ({ NodeID: id, Addr: peerAddress })),
+    Nodes: isScoped ? 0 : nodes.length,
+    Managers: isScoped ? 0 : voters.length,
+    ...(showsCluster ? { Cluster: clusterInfoOf(state) } : {}),
   }
 }
 
 /**
- * docker-compose 1 warns before each `up` that a swarm would run everything on one node, which is wrong here. It knows servers for which
- * that is wrong by the beginning of their version.
+ * docker-compose 1 warns before each `up` that it deploys to only one node of a swarm, which is untrue here. It skips
+ * the warning if the server's version starts with `ucp`.
  */
 export const versionFor = (version: string, userAgent = ''): string =>
   userAgent.startsWith('docker-compose/1.') ? `ucp/${version}` : version

@@ -1,4 +1,4 @@
-/** `docker secret` and `docker config`. What a service uses is in `services/references.ts`. */
+/** `docker secret` and `docker config`. `services/references.ts` resolves a service's references to them. */
 import { type ConfigKind, type ConfigRow, usersOfConfig } from '../../../../../scheduler/index.ts'
 import { parseBody } from '../../../../api/http/body.ts'
 import { CONTENT_KEY } from '../../../../api/manifests/docker-flags.ts'
@@ -16,7 +16,7 @@ import { hasLabels, isPrefix, requestFilter } from '../../filters.ts'
 import { outOfSequence, versionOf } from '../versions.ts'
 import { fileId, fileOf, findFile } from './view.ts'
 
-/** Docker's own limit, and what fits into an entry of the log. The number itself is too much. */
+/** Exclusive size limits: Docker's own for secrets, and what fits into a Raft log entry for configs. */
 const BYTES_MAX = { secret: 512_000, config: 780_000 } as const
 const NAME = /^[a-zA-Z0-9](?:[a-zA-Z0-9-_.]*[a-zA-Z0-9])?$/
 const NAME_LENGTH_MAX = 64
@@ -56,11 +56,9 @@ const routesFor = ({ gateway, operations }: DockerDeps, kind: ConfigKind): reado
       const lock = versionOf(request, kind)
       const { spec } = await find(request, text)
       const fields = new DocumentReader(await largeBody(request))
-      const onlyLabels = invalid(
-        'rpc error: code = InvalidArgument desc = only updates to Labels are allowed',
-      )
+      const onlyLabels = invalidArgument('only updates to Labels are allowed')
       if (fields.text('Name', '') !== spec.name) throw onlyLabels
-      const data = fields.has('Data') ? { [CONTENT_KEY]: bytesOf(fields) } : {}
+      const data = fields.has('Data') ? { [CONTENT_KEY]: decodeData(fields) } : {}
       const change = changeOf(spec.name, data, fields.textMap('Labels'))
       await files.put
         .run(request, { ...change, isNew: false, keepsData: true, lock })
@@ -94,9 +92,8 @@ const changeOf = (
   isImmutable: false,
 })
 
-const refuse = (message: string): never => {
-  throw invalid(`rpc error: code = InvalidArgument desc = ${message}`)
-}
+const invalidArgument = (message: string): Failure =>
+  invalid(`rpc error: code = InvalidArgument desc = ${message}`)
 
 const readFile = (document: Json, kind: ConfigKind): ConfigChange => {
   const fields = new DocumentReader(document)
@@ -108,29 +105,29 @@ const readFile = (document: Json, kind: ConfigKind): ConfigChange => {
       })
   const name = fields.text('Name', '')
   if (name.length > NAME_LENGTH_MAX || !NAME.test(name))
-    refuse(
+    throw invalidArgument(
       'invalid name, only 64 [a-zA-Z0-9-_.] characters allowed, and the start and end character must be [a-zA-Z0-9]',
     )
-  const bytes = bytesOf(fields)
+  const bytes = decodeData(fields)
   if (bytes.length === 0 || bytes.length >= BYTES_MAX[kind])
-    refuse(`${kind} data must be larger than 0 and less than ${BYTES_MAX[kind]} bytes`)
+    throw invalidArgument(`${kind} data must be larger than 0 and less than ${BYTES_MAX[kind]} bytes`)
   return changeOf(name, { [CONTENT_KEY]: bytes }, fields.textMap('Labels'))
 }
 
-const bytesOf = (fields: DocumentReader): Buffer => {
+const decodeData = (fields: DocumentReader): Buffer => {
   const text = fields.text('Data', '')
   if (BASE64.test(text)) return Buffer.from(text, 'base64')
   throw invalid('illegal base64 data: Data must be in base64, with its padding')
 }
 
 const inUse = (name: string, users: readonly string[], kind: ConfigKind): Failure =>
-  invalid(
-    `rpc error: code = InvalidArgument desc = ${kind} '${name}' is in use by the following service${users.length === 1 ? '' : 's'}: ${users.join(', ')}`,
+  invalidArgument(
+    `${kind} '${name}' is in use by the following service${users.length === 1 ? '' : 's'}: ${users.join(', ')}`,
   )
 
 const spell = respell(STORED_FILE)
 
-/** Of the largest config, with its labels. */
+/** Fits the largest config with its labels. */
 const BODY_BYTES_MAX = 2 * 1024 * 1024
 
 export const largeBody = async (request: Pick<ApiRequest, 'bytes'>): Promise<Json> => {

@@ -1,4 +1,4 @@
-/** Secrets and configs as Docker's clients see them: each is one file. Pure. */
+/** Secrets and configs as Docker clients see them: each is a single file. Pure. */
 import type { ConfigKind, ConfigRow, State } from '../../../../../scheduler/index.ts'
 import { CONTENT_KEY } from '../../../../api/manifests/docker-flags.ts'
 import { invalid, notFound } from '../../../../diagnostics/errors.ts'
@@ -9,7 +9,7 @@ const ID_DIGITS = 25
 export const fileId = (state: State, row: ConfigRow): string =>
   rowId(state.cluster?.id ?? '', row).slice(0, ID_DIGITS)
 
-/** Never with the value of a secret. */
+/** Never includes a secret's value. */
 export const fileOf = (state: State, row: ConfigRow): object => {
   const { spec, createdAtMs = 0, modifiedAtMs = createdAtMs, modifiedIndex } = row
   return {
@@ -25,23 +25,25 @@ export const fileOf = (state: State, row: ConfigRow): object => {
   }
 }
 
-/** In base64. One that was made elsewhere may have several files, of which Docker has no notion. */
+/**
+ * Returns the content in base64. A config from another API may have several files, which Docker cannot represent, so
+ * its content is empty.
+ */
 const contentOf = ({ spec: { data } }: ConfigRow): string => {
   const [only, ...others] = Object.values(data)
   return data[CONTENT_KEY] ?? (others.length === 0 ? only : undefined) ?? ''
 }
 
-/** `rows`: those that the caller may see. */
+/** Finds a secret or config by name or ID prefix. `rows` has those that the caller may see. */
 export const findFile = (
   state: State,
   rows: readonly ConfigRow[],
   text: string,
   kind: ConfigKind,
 ): ConfigRow => {
+  const named = rows.filter(({ spec }) => spec.name === text)
   const [found, ...others] =
-    rows.filter(({ spec }) => spec.name === text).length > 0
-      ? rows.filter(({ spec }) => spec.name === text)
-      : rows.filter(row => text !== '' && fileId(state, row).startsWith(text))
+    named.length > 0 ? named : rows.filter(row => text !== '' && fileId(state, row).startsWith(text))
   if (found === undefined) throw notFound(`${kind} ${text} not found`)
   if (others.length === 0) return found
   throw invalid(`${kind} ${text} is ambiguous (${others.length + 1} matches found)`)

@@ -1,4 +1,4 @@
-/** The program of a service: what runs, as whom, and with which rights. Pure. */
+/** Translates a swarm service's container: its command, user, privileges and resources. Pure. */
 import type {
   ContainerSpec,
   HealthCheck,
@@ -19,7 +19,7 @@ import { hasTemplate, NODE_ID, type Service, withPlaceholders, withVariables } f
 
 const PATH = 'TaskTemplate.ContainerSpec'
 
-/** `task`: the `TaskTemplate`. Ports come from another part of the document. */
+/** `task` is the `TaskTemplate`. Ports are read from `EndpointSpec` instead. */
 export const readContainer = (
   task: DocumentReader,
   service: Service,
@@ -33,18 +33,18 @@ export const readContainer = (
     Object.entries(env).map(([name, value]) => [name, withVariables(value, `${PATH}.Env`, service)]),
   )
   const needsNodeId = expands && Object.values(expanded).some(value => value.includes(`$(${NODE_ID})`))
-  const word = (text: string): string => (expands ? text.replace(/\$\(/g, '$$$$(') : text)
+  const convert = (text: string): string => (expands ? text.replace(/\$\(/g, '$$$$(') : text)
   return {
     name: known?.name ?? 'main',
     image: imageFrom(fields, known?.image ?? null),
-    command: fields.texts('Args').map(word),
+    command: fields.texts('Args').map(convert),
     env: expands ? expanded : env,
     ...readResources(task.map('Resources')),
     health: readCheck(fields),
     ...omitUnset({
       expandVariables: expands && (true as const),
       envFrom: needsNodeId && [{ name: NODE_ID, podInfo: 'node.id' }],
-      entrypoint: fields.texts('Command').map(word),
+      entrypoint: fields.texts('Command').map(convert),
       workingDir: fields.text('Dir', ''),
       user: fields.text('User', ''),
       stopSignal: fields
@@ -63,7 +63,10 @@ export const readContainer = (
   } as Omit<ContainerSpec, 'ports'>
 }
 
-/** Docker's client rewrites names, so `nginx` comes back as `nginx:latest`. That must not replace the pods. */
+/**
+ * Keeps the current image name if it is equivalent. The docker CLI rewrites `nginx` to `nginx:latest`, which must not
+ * replace the pods.
+ */
 const imageFrom = (fields: DocumentReader, known: string | null): string => {
   const image = fields.text('Image', '')
   return known !== null && isSameImage(known, image) ? known : image
@@ -93,18 +96,18 @@ const readSecurity = (fields: DocumentReader): Security => {
   }) as Security
 }
 
-/** Of a `TaskTemplate`, as far as a container decides it. */
+/** Returns the `TaskTemplate` fields that derive from the container. */
 export const writeContainer = (container: ContainerSpec): JsonMap => {
   const { image, env, command, entrypoint = [], expandVariables, health, mounts = [], security } = container
   const { workingDir, user, stopSignal, groups, tty, stdin, ulimits = {}, dockerOptions = {} } = container
-  const word = (text: string): string => (expandVariables ? withPlaceholders(text) : text)
+  const convert = (text: string): string => (expandVariables ? withPlaceholders(text) : text)
   const { LogDriver, Pids, MemorySwappiness, ...options } = writeOptions(dockerOptions)
   const ContainerSpec = omitEmpty({
-    // A command of the host has none.
+    // A host process has no image.
     Image: image,
-    Args: command.map(word),
-    Command: entrypoint.map(word),
-    Env: Object.entries(env).map(([name, value]) => `${name}=${word(value)}`),
+    Args: command.map(convert),
+    Command: entrypoint.map(convert),
+    Env: Object.entries(env).map(([name, value]) => `${name}=${convert(value)}`),
     Dir: workingDir,
     User: user,
     Groups: groups,
@@ -158,18 +161,18 @@ const writeSecurity = ({
   }
 }
 
-/** A failure restarts the container. Throws E_INVALID for a test without a command. */
+/** Reads a health check whose failure restarts the container. Throws E_INVALID for a test without a command. */
 const readCheck = (container: DocumentReader): HealthCheck | null => {
   const fields = container.map('Healthcheck')
   const test = fields.texts('Test')
-  const isRight = ['CMD', 'CMD-SHELL'].includes(test[0] ?? '') ? test.length > 1 : test[0] === 'NONE'
-  if (test.length === 0 || isRight) return readHealth(fields)
+  const isValid = ['CMD', 'CMD-SHELL'].includes(test[0] ?? '') ? test.length > 1 : test[0] === 'NONE'
+  if (test.length === 0 || isValid) return readHealth(fields)
   throw invalid(
     `TaskTemplate.ContainerSpec.Healthcheck.Test must be NONE, or CMD or CMD-SHELL and a command, got ${JSON.stringify(test)}`,
   )
 }
 
-/** Docker knows only commands. */
+/** Docker supports only command checks. */
 const writeCheck = (health: HealthCheck | null): JsonMap | null =>
   health?.type === 'exec' ? { Test: ['CMD', ...health.command], ...writeTimes(health) } : null
 
@@ -184,7 +187,7 @@ const readOptions = (task: DocumentReader): Options => {
   const pids = resources.map('Limits').number('Pids', 0)
   const score = container.number('OomScoreAdj', 0)
   return {
-    // In Tutti, a container has an init process unless the spec says otherwise, and in Docker it has none.
+    // Tutti runs an init process by default, and Docker does not.
     ...(container.flag('Init') ? {} : { Init: false }),
     ...(score === 0 ? {} : { OomScoreAdj: score }),
     ...(pids === 0 ? {} : { PidsLimit: pids }),
@@ -195,7 +198,7 @@ const readOptions = (task: DocumentReader): Options => {
   }
 }
 
-/** Fields of a `TaskTemplate` and of its parts, which have different names. */
+/** Maps the engine options to their swarm names. The caller distributes them over the parts of the `TaskTemplate`. */
 const writeOptions = (options: Options): JsonMap => {
   const { Init, OomScoreAdj, PidsLimit, MemorySwappiness, LogConfig } = options as Readonly<
     Record<string, Json | undefined>
@@ -219,13 +222,16 @@ const amountsOf = (fields: DocumentReader): Resources => ({
   memoryBytes: fields.number('MemoryBytes', 0),
 })
 
-/** In Docker, a task without a limit may use more than it reserves. In Tutti, what it reserves is its limit unless the spec has another. */
+/**
+ * In Docker, a task without a limit may exceed its reservation. In Tutti, the reservation is also the limit unless the
+ * spec sets another.
+ */
 const readResources = (fields: DocumentReader): Amounts => {
   const resources = amountsOf(fields.map('Reservations'))
-  const most = amountsOf(fields.map('Limits'))
+  const limit = amountsOf(fields.map('Limits'))
   const limits = {
-    ...(most.cpuMillis === resources.cpuMillis ? {} : { cpuMillis: most.cpuMillis }),
-    ...(most.memoryBytes === resources.memoryBytes ? {} : { memoryBytes: most.memoryBytes }),
+    ...(limit.cpuMillis === resources.cpuMillis ? {} : { cpuMillis: limit.cpuMillis }),
+    ...(limit.memoryBytes === resources.memoryBytes ? {} : { memoryBytes: limit.memoryBytes }),
   }
   return { resources, ...(Object.keys(limits).length > 0 ? { limits } : {}) }
 }
@@ -238,11 +244,14 @@ const writeResources = ({ resources, limits }: Amounts): JsonMap =>
 
 const NANOS_PER_MS = 1_000_000
 
-/** Docker has all times in nanoseconds. */
+/** Reads a duration, which Docker expresses in nanoseconds. */
 export const msOf = (fields: DocumentReader, name: string, absentMs: number): number =>
   Math.round(fields.number(name, absentMs * NANOS_PER_MS) / NANOS_PER_MS)
 export const nanosOf = (ms: number): number => ms * NANOS_PER_MS
 
-/** Docker's services have one container. The others of a pod, and those before it, are unknown to its clients. */
+/**
+ * Returns the pod's main container. A swarm service has one container, so clients do not see sidecars or init
+ * containers.
+ */
 export const mainOf = ({ containers }: Pick<PodTemplate, 'containers'>): ContainerSpec | undefined =>
   containers.find(({ role }) => role === undefined) ?? containers[0]

@@ -1,12 +1,12 @@
-/** What Docker's servers add to a `ServiceSpec` when they show it. Clients count on some of it. Pure. */
+/** The defaults that Docker adds to a `ServiceSpec` in responses. Clients depend on some of them. Pure. */
 import { isMap, type Json, type JsonMap } from '../../../../api/manifests/json.ts'
 
-/** The fields of `document` win, at every depth. */
-const below = (document: Json | undefined, defaults: JsonMap): JsonMap => {
+/** Deep-merges `defaults` into `document`. The document's fields take precedence. */
+const fillIn = (document: Json | undefined, defaults: JsonMap): JsonMap => {
   const own = isMap(document) ? document : {}
   const added = Object.entries(defaults).map(([name, value]) => [
     name,
-    isMap(value) && Object.keys(value).length > 0 ? below(own[name], value) : (own[name] ?? value),
+    isMap(value) && Object.keys(value).length > 0 ? fillIn(own[name], value) : (own[name] ?? value),
   ])
   return { ...own, ...Object.fromEntries(added) }
 }
@@ -31,7 +31,7 @@ export const UPDATE_DEFAULTS = {
   Order: 'stop-first',
 } as const
 
-/** With `?insertDefaults=true`, as `docker service inspect` asks. */
+/** Defaults that are added only with `?insertDefaults=true`, which `docker service inspect` sends. */
 const ON_REQUEST = {
   TaskTemplate: {
     ContainerSpec: { StopGracePeriod: 10_000_000_000 },
@@ -40,7 +40,7 @@ const ON_REQUEST = {
 } as const
 const OF_UPDATES = { UpdateConfig: UPDATE_DEFAULTS, RollbackConfig: UPDATE_DEFAULTS } as const
 
-/** Some clients send null for what their user has not set. Servers leave it out. */
+/** Some clients send null for unset fields, which Docker omits. */
 const withoutNulls = (value: Json): Json => {
   if (Array.isArray(value)) return value.map(withoutNulls)
   if (!isMap(value)) return value
@@ -52,10 +52,13 @@ const PORT = { Protocol: 'tcp', PublishMode: 'ingress' } as const
 
 const withPorts = (endpoint: Json | undefined): Json | undefined =>
   isMap(endpoint) && Array.isArray(endpoint.Ports)
-    ? { ...endpoint, Ports: endpoint.Ports.map((port: Json) => below(port, PORT)) }
+    ? { ...endpoint, Ports: endpoint.Ports.map((port: Json) => fillIn(port, PORT)) }
     : endpoint
 
-/** Clients written in Go read a missing number as 0, and send that back. */
+/**
+ * Fills in the defaults of list items and update configs. Go clients would read a missing number as 0 and send that
+ * back.
+ */
 const withNumbers = (document: JsonMap): JsonMap => {
   const { TaskTemplate, UpdateConfig, RollbackConfig, EndpointSpec } = document
   const { ContainerSpec } = TaskTemplate as JsonMap
@@ -63,7 +66,7 @@ const withNumbers = (document: JsonMap): JsonMap => {
   const lists = [
     ['Secrets', withFile],
     ['Configs', withFile],
-    ['Mounts', (mount: Json) => below(mount, { Type: 'bind' })],
+    ['Mounts', (mount: Json) => fillIn(mount, { Type: 'bind' })],
   ] as const
   const filled = lists.flatMap(([name, fill]) => {
     const items = container[name]
@@ -76,32 +79,32 @@ const withNumbers = (document: JsonMap): JsonMap => {
       ContainerSpec: { ...container, ...Object.fromEntries(filled) },
     },
     EndpointSpec: withPorts(EndpointSpec)!,
-    ...(isMap(UpdateConfig) ? { UpdateConfig: below(UpdateConfig, UPDATE_DEFAULTS) } : {}),
-    ...(isMap(RollbackConfig) ? { RollbackConfig: below(RollbackConfig, UPDATE_DEFAULTS) } : {}),
+    ...(isMap(UpdateConfig) ? { UpdateConfig: fillIn(UpdateConfig, UPDATE_DEFAULTS) } : {}),
+    ...(isMap(RollbackConfig) ? { RollbackConfig: fillIn(RollbackConfig, UPDATE_DEFAULTS) } : {}),
   }
 }
 
-/** One for Windows has none. */
+/** A Windows credential spec reference has no `File`. */
 const withFile = (reference: Json): Json =>
   isMap(reference) && isMap(reference.File)
-    ? { ...reference, File: below(reference.File, { UID: '0', GID: '0', Mode: 0o444 }) }
+    ? { ...reference, File: fillIn(reference.File, { UID: '0', GID: '0', Mode: 0o444 }) }
     : reference
 
-/** `isWhole`: with those of fields that the client has left out. */
+/** `isWhole` corresponds to `insertDefaults`: it also adds the restart, update and grace period defaults. */
 export const withDefaults = (document: Json, isWhole: boolean): JsonMap => {
-  const shown = withNumbers(below(withoutNulls(document), ALWAYS))
+  const shown = withNumbers(fillIn(withoutNulls(document), ALWAYS))
   const Mode = withMode(shown.Mode)
   if (!isWhole) return { ...shown, Mode }
-  // Jobs are never updated.
-  const whole = below(shown, 'ReplicatedJob' in Mode ? ON_REQUEST : { ...ON_REQUEST, ...OF_UPDATES })
+  // Jobs have no rolling updates.
+  const whole = fillIn(shown, 'ReplicatedJob' in Mode ? ON_REQUEST : { ...ON_REQUEST, ...OF_UPDATES })
   return { ...whole, Mode }
 }
 
-/** Clients fail without these numbers. */
+/** Adds the replica counts, without which clients fail. */
 const withMode = (mode: Json | undefined): JsonMap => {
   const given = isMap(mode) ? mode : {}
   if (isMap(given.Global)) return { Global: {} }
-  if (!isMap(given.ReplicatedJob)) return { Replicated: below(given.Replicated, { Replicas: 1 }) }
-  const job = below(given.ReplicatedJob, { MaxConcurrent: 1 })
-  return { ReplicatedJob: below(job, { TotalCompletions: job.MaxConcurrent ?? 1 }) }
+  if (!isMap(given.ReplicatedJob)) return { Replicated: fillIn(given.Replicated, { Replicas: 1 }) }
+  const job = fillIn(given.ReplicatedJob, { MaxConcurrent: 1 })
+  return { ReplicatedJob: fillIn(job, { TotalCompletions: job.MaxConcurrent ?? 1 }) }
 }

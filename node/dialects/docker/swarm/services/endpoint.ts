@@ -1,4 +1,7 @@
-/** Ports and networks of a service: an `ingress` port is open on every node, a `host` port on the nodes of its tasks. Pure. */
+/**
+ * Translates a service's ports and networks. An `ingress` port is published on every node, and a `host` port only on
+ * the nodes of its tasks. Pure.
+ */
 import {
   NAMELESS_NETWORK,
   type PodTemplate,
@@ -16,21 +19,25 @@ type Inner = { readonly target: number; readonly protocol: 'tcp' | 'udp' }
 
 export type Endpoint = { readonly ports: readonly Port[]; readonly service?: ServiceSpec }
 
-const innerOf = (fields: DocumentReader): Inner => {
+const readTarget = (fields: DocumentReader): Inner => {
   const protocol = fields.text('Protocol', '') || 'tcp'
   if (protocol === 'tcp' || protocol === 'udp') return { target: fields.number('TargetPort', 0), protocol }
-  throw invalid(`a port is for tcp or udp, got "${protocol}"`)
+  throw invalid(`a port's protocol must be tcp or udp, got "${protocol}"`)
 }
 
-const usualName = ({ target, protocol }: Inner): string => `port-${target}${protocol === 'udp' ? '-udp' : ''}`
-/** Of a port of the tasks that is published once more. */
-const furtherName = (inner: Inner, published: number): string => `${usualName(inner)}-${published}`
+const defaultName = ({ target, protocol }: Inner): string =>
+  `port-${target}${protocol === 'udp' ? '-udp' : ''}`
+/** The default name for a target port that is published more than once. */
+const extraName = (inner: Inner, published: number): string => `${defaultName(inner)}-${published}`
 
-/** Null: it has the name that a port gets without one. */
+/** Returns null if the name is a default name. */
 const nameToShow = (name: string, inner: Inner, published: number | null | undefined): string | null =>
-  name === usualName(inner) || (published && name === furtherName(inner, published)) ? null : name
+  name === defaultName(inner) || (published && name === extraName(inner, published)) ? null : name
 
-/** `80/tcp`, however the port is written. One that is published several times has several items, in their order. */
+/**
+ * Returns a port's merge key, such as `80/tcp`. A port that is published several times has several items with this key,
+ * matched in order.
+ */
 export const portItemKey = (item: Json): string => {
   const { TargetPort = 0, Protocol } = (item ?? {}) as JsonMap
   return `${String(TargetPort)}/${String(Protocol || 'tcp')}`
@@ -44,20 +51,20 @@ export const readEndpoint = (document: DocumentReader): Endpoint => {
   const ports = new Map<string, Port>()
   const served = new Map<string, ServicePort>()
   for (const port of fields.maps('Ports')) {
-    const inner = innerOf(port)
+    const inner = readTarget(port)
     const { target, protocol } = inner
     const published = port.number('PublishedPort', 0) || null
     const isOnEveryNode = (port.text('PublishMode', '') || 'ingress') === 'ingress'
-    const usual = usualName(inner)
-    const isFurther = isOnEveryNode && served.has(usual) && published !== null
-    const name = port.text('Name', '') || (isFurther ? furtherName(inner, published) : usual)
+    const base = defaultName(inner)
+    const isExtra = isOnEveryNode && served.has(base) && published !== null
+    const name = port.text('Name', '') || (isExtra ? extraName(inner, published) : base)
     const own = ports.get(name)
-    // Nodes without addresses for pods reach them by a port of their node.
+    // If pods have no cluster addresses, nodes reach them through a host port.
     const host = isOnEveryNode ? (own?.host ?? null) : published
-    if (!isFurther) ports.set(name, { name, container: target, host, protocol })
+    if (!isExtra) ports.set(name, { name, container: target, host, protocol })
     if (!isOnEveryNode) continue
-    // The ports of the service's own address differ, too.
-    const number = isFurther ? published : target
+    // The ports on the service's virtual IP must also be unique.
+    const number = isExtra ? published : target
     served.set(name, { name, port: number, targetPort: target, protocol, nodePort: published })
   }
   const service = {
@@ -102,24 +109,27 @@ export const writeEndpoint = ({ pod, service = {} }: WorkloadSpec): JsonMap => {
   })
 }
 
-/** Of the node, or nothing at all. */
+/** The special networks: the host's network, and no network. */
 const HOST = 'host'
 const NONE = 'none'
 
 export type Networks = Pick<WorkloadSpec, 'networks'> & Pick<PodTemplate, 'hostNamespaces'>
 
-/** By name: routes put it in the place of an id before. A change replaces no task. */
+/**
+ * Reads networks by name; the routes have already replaced IDs with names. Changing the networks does not replace
+ * tasks.
+ */
 export const readNetworks = (document: DocumentReader): Networks => {
   const task = document.map('TaskTemplate')
   const networks = (task.has('Networks') ? task : document)
     .maps('Networks')
     .map(network => ({ name: network.text('Target'), aliases: network.texts('Aliases') }))
-    // All pods are in it that are in no other.
+    // The default network is implicit for pods without another network.
     .filter(({ name }) => name !== NAMELESS_NETWORK)
   if (networks.length === 0) return {}
   const hasAny = (name: string): boolean => networks.some(network => network.name === name)
   if (networks.length > 1 && (hasAny(HOST) || hasAny(NONE)))
-    throw invalid(`a service in the network ${hasAny(HOST) ? HOST : NONE} is in no other`)
+    throw invalid(`a service in the network ${hasAny(HOST) ? HOST : NONE} cannot join another`)
   if (hasAny(HOST)) return { hostNamespaces: ['network'] }
   return { networks: hasAny(NONE) ? [] : networks }
 }

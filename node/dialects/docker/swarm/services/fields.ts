@@ -1,4 +1,7 @@
-/** What each field of a `ServiceSpec` does, as a table. */
+/**
+ * The field table of a `ServiceSpec`: each field maps to spec paths, or is only stored, causes a warning, or is
+ * rejected.
+ */
 import { fieldTable } from '../../../../api/manifests/fields.ts'
 import { UPDATE_DEFAULTS } from './defaults.ts'
 
@@ -21,14 +24,14 @@ export const SERVICE_FIELDS = fieldTable({
   'UpdateConfig.MaxFailureRatio': 'update.maxFailureRatio',
   'UpdateConfig.Order': 'update.order',
   RollbackConfig: {
-    warned: 'the way back follows UpdateConfig',
+    warned: 'rollbacks use UpdateConfig',
     unless: UPDATE_DEFAULTS,
   },
   Networks: 'networks',
   'EndpointSpec.Mode': 'service.address',
   'EndpointSpec.Ports': ['service.ports', 'pod.containers[].ports'],
   'TaskTemplate.PluginSpec': { refused: 'install plugins on the nodes' },
-  'TaskTemplate.NetworkAttachmentSpec': { refused: 'it is made by engines for their own use' },
+  'TaskTemplate.NetworkAttachmentSpec': { refused: 'it is for internal use by engines' },
   'TaskTemplate.Runtime': { refused: 'services run containers only', unless: 'container' },
   'TaskTemplate.ForceUpdate': 'pod.templateMark',
   'TaskTemplate.Networks': ['networks', 'pod.hostNamespaces'],
@@ -41,7 +44,7 @@ export const SERVICE_FIELDS = fieldTable({
   'TaskTemplate.Placement.Constraints': 'place.constraints',
   'TaskTemplate.Placement.Preferences': 'place.spread',
   'TaskTemplate.Placement.MaxReplicas': 'place.maxPerNode',
-  // Clients take them from the image's manifest. An engine refuses an image that is not for its machine.
+  // Clients copy the platforms from the image's manifest. The engine itself rejects an image for another platform.
   'TaskTemplate.Placement.Platforms': 'stored',
   'TaskTemplate.Resources.Limits.NanoCPUs': 'pod.containers[].limits.cpuMillis',
   'TaskTemplate.Resources.Limits.MemoryBytes': 'pod.containers[].limits.memoryBytes',
@@ -64,7 +67,7 @@ export const SERVICE_FIELDS = fieldTable({
   'TaskTemplate.ContainerSpec.Privileges.SELinuxContext': 'pod.containers[].security.profiles',
   'TaskTemplate.ContainerSpec.Privileges.Seccomp': 'pod.containers[].security.profiles',
   'TaskTemplate.ContainerSpec.Privileges.AppArmor': 'pod.containers[].security.profiles',
-  // Containers have it already.
+  // This is already the default for containers.
   'TaskTemplate.ContainerSpec.Privileges.NoNewPrivileges': 'stored',
   'TaskTemplate.ContainerSpec.Init': 'pod.containers[].dockerOptions',
   'TaskTemplate.ContainerSpec.OomScoreAdj': 'pod.containers[].dockerOptions',
@@ -84,10 +87,10 @@ export const SERVICE_FIELDS = fieldTable({
   },
   'TaskTemplate.ContainerSpec.Mounts[].VolumeOptions.NoCopy': 'stored',
   'TaskTemplate.ContainerSpec.Mounts[].VolumeOptions.Labels': {
-    warned: 'make the volume with docker volume create --label',
+    warned: 'create the volume with docker volume create --label',
   },
   'TaskTemplate.ContainerSpec.Mounts[].VolumeOptions.DriverConfig': {
-    warned: 'make the volume with docker volume create --driver',
+    warned: 'create the volume with docker volume create --driver',
     unless: { Name: 'local' },
   },
   'TaskTemplate.ContainerSpec.Mounts[].ClusterOptions': { refused: 'use a volume' },
@@ -110,7 +113,7 @@ export const SERVICE_FIELDS = fieldTable({
   'TaskTemplate.ContainerSpec.Configs[].ConfigID': 'output',
   'TaskTemplate.ContainerSpec.Configs[].Runtime': WINDOWS,
   'TaskTemplate.ContainerSpec.Isolation': { ...WINDOWS, unless: 'default' },
-  // The node adds it (registry-auth.ts).
+  // The node adds this field (see registry-auth.ts).
   'TaskTemplate.ContainerSpec.PullOptions.Secrets': 'pod.containers[].registryCredentials',
   'TaskTemplate.ContainerSpec.Sysctls': 'pod.sysctls',
   'TaskTemplate.ContainerSpec.CapabilityAdd': 'pod.containers[].security.capAdd',

@@ -1,4 +1,4 @@
-/** Which workloads are services, and which one a client means. Pure. */
+/** Lists and finds the workloads that appear as swarm services. Pure. */
 import type { State, Workload } from '../../../../../scheduler/index.ts'
 import { isOwn, ownName } from '../../../../api/requests/access.ts'
 import type { Caller } from '../../../../api/requests/request.ts'
@@ -7,11 +7,11 @@ import { isPlain } from '../../containers/plain.ts'
 import { isPrefix } from '../../filters.ts'
 import { serviceId } from '../view-services.ts'
 
-/** Those that the caller may see. A plain container is none. */
+/** Lists the services that the caller may see. Plain containers (those from `docker create`) are not services. */
 export const ownServices = ({ workloads }: State, caller: Caller): readonly Workload[] =>
   [...workloads.values()].filter(workload => isOwn(workload.spec.name, caller) && !isPlain(workload))
 
-/** By name, id or the start of an id. */
+/** Finds a service by name, ID or ID prefix. */
 export const findService = (state: State, text: string, caller: Caller): Workload => {
   const named = state.workloads.get(ownName(text, caller))
   const [found, ...others] =

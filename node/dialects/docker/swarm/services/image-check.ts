@@ -7,7 +7,10 @@ type SwarmCheck = { readonly Test?: readonly string[] | null } & {
   readonly [Name in 'Interval' | 'Timeout' | 'StartPeriod' | 'StartInterval' | 'Retries']?: number | null
 }
 
-/** Only the manifest tells `NONE` from a missing test. Null: the workload is no Swarm service, or has a `Test`. */
+/**
+ * Returns the timings that override the image's check, or null if the workload is not a swarm service or has its own
+ * `Test`. Reads the stored manifest, because the spec does not distinguish `NONE` from a missing test.
+ */
 export const readSwarmTimes = ({
   spec: { pod },
   manifests,

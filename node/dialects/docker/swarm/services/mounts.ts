@@ -1,4 +1,5 @@
-/** Volumes, directories, secrets and configs of a service as mounts. Pure. */
+/** Translates a service's volumes, bind mounts, tmpfs mounts, secrets and configs to mounts. Pure. */
+
 import type { Mount, MountSource } from '../../../../../scheduler/index.ts'
 import {
   CONTENT_KEY,
@@ -14,26 +15,22 @@ import { invalid } from '../../../../diagnostics/errors.ts'
 const SECRETS = '/run/secrets/'
 const FILE_MODE = 0o444
 const ROOT = '0:0'
-/** The volume of each slot: `data-{{.Task.Slot}}`. */
+/** Matches a per-slot volume name such as `data-{{.Task.Slot}}`. */
 const PER_SLOT = /^(.*?)[-_.]?\{\{\s*\.Task\.Slot\s*\}\}$/
 
-/** `current`: the names of its directories are kept. */
+/** An `emptyDir` that exists in `current` keeps its name. */
 export const readMounts = (container: DocumentReader, current: readonly Mount[]): readonly Mount[] => [
   ...container.maps('Mounts').map(fields => readMount(fields, current)),
   ...readFiles(container, 'Secret'),
   ...readFiles(container, 'Config'),
 ]
 
-const refuse = (message: string): never => {
-  throw invalid(message)
-}
-
 const readMount = (fields: DocumentReader, current: readonly Mount[]): Mount => {
   const path = fields.text('Target')
   const bind = fields.map('BindOptions')
   const type = fields.text('Type', 'bind')
   const propagation = parsePropagation(bind.text('Propagation', '') || 'rprivate')
-  if (!propagation.ok) return refuse(`the propagation of the mount ${path} ${propagation.message}`)
+  if (!propagation.ok) throw invalid(`the propagation of the mount ${path} ${propagation.message}`)
   const subPath = fields.map('VolumeOptions').text('Subpath', '')
   return {
     path,
@@ -55,7 +52,7 @@ const readSource = (
   const emptyDir = known !== undefined && 'emptyDir' in known ? known.emptyDir : emptyDirName(path)
   switch (type) {
     case 'volume': {
-      // As in Docker, each task has a new one.
+      // As in Docker, each task gets a new anonymous volume.
       if (source === '') return { emptyDir }
       const [, volume] = PER_SLOT.exec(source) ?? []
       return volume === undefined ? { volume: source } : { volume, perSlot: true }
@@ -72,13 +69,13 @@ const readSource = (
         ...readTmpfsOptions(fields.map('TmpfsOptions')),
       }
     default:
-      return refuse(`the mount ${path} has the type "${type}": a service may have volume, bind and tmpfs`)
+      throw invalid(`the mount ${path} has the type "${type}": a service may have volume, bind and tmpfs`)
   }
 }
 
 type Kind = 'Secret' | 'Config'
 
-/** Docker has a config that stands for no file, for Windows. */
+/** Skips references without a `File`, which Docker uses for Windows credential specs. */
 const readFiles = (container: DocumentReader, kind: Kind): readonly Mount[] =>
   container.maps(`${kind}s`).flatMap(reference => {
     const config = reference.text(`${kind}Name`)
@@ -98,7 +95,7 @@ const readFiles = (container: DocumentReader, kind: Kind): readonly Mount[] =>
 
 type Written = { readonly Mounts: Json; readonly Secrets: Json; readonly Configs: Json }
 
-/** Pod info has no word in Docker, and neither have configs with several files. */
+/** Omits pod info mounts and multi-file configs, which Docker cannot represent. */
 export const writeMounts = (mounts: readonly Mount[]): Written => {
   const files = mounts.filter(({ source, subPath }) => 'config' in source && subPath === CONTENT_KEY)
   const isSecret = ({ path }: Mount): boolean => path.startsWith(SECRETS)

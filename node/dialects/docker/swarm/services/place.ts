@@ -1,4 +1,4 @@
-/** On which nodes tasks run. Pure. */
+/** Translates a service's placement constraints and preferences. Pure. */
 import type { Constraint, PlacePolicy } from '../../../../../scheduler/index.ts'
 import { withUnameArch } from '../../../../api/manifests/architectures.ts'
 import type { DocumentReader } from '../../../../api/manifests/document-reader.ts'
@@ -13,13 +13,13 @@ const ATTRIBUTES: Readonly<Record<string, string>> = {
   'node.platform.os': 'node.os',
   'node.platform.arch': 'node.arch',
 }
-/** It says nothing about nodes of Tutti. */
+/** Constraint attributes that do not apply to Tutti's nodes, with the reason. */
 const WITHOUT_EFFECT: Readonly<Record<string, string>> = { 'node.role': 'all nodes of Tutti are equal' }
 
-/** The same constraint may be written with spaces. */
+/** Returns a constraint's merge key, which ignores whitespace. */
 export const constraintKey = (item: Json): string => String(item).replace(/\s+/g, '')
 
-const parsed = (
+const parseConstraint = (
   text: string,
 ): readonly [attribute: string, operator: Constraint['operator'], value: string] => {
   const [, attribute = '', operator, value = ''] = CONSTRAINT.exec(text.trim()) ?? []
@@ -31,7 +31,7 @@ const parsed = (
 }
 
 const readConstraint = (text: string): readonly Constraint[] => {
-  const [attribute, operator, value] = parsed(text)
+  const [attribute, operator, value] = parseConstraint(text)
   if (Object.hasOwn(WITHOUT_EFFECT, attribute)) return []
   const name = LABEL.exec(attribute)?.[1] ?? (Object.hasOwn(ATTRIBUTES, attribute) && ATTRIBUTES[attribute])
   if (name) return [withUnameArch({ attribute: name, operator, values: [value], hard: true, weight: 1 })]
@@ -41,10 +41,10 @@ const readConstraint = (text: string): readonly Constraint[] => {
   })
 }
 
-/** A sentence for each constraint that Tutti takes and does not need. */
+/** Returns a warning for each constraint that is accepted but ignored. */
 export const constraintWarnings = (texts: readonly string[]): readonly string[] =>
   texts.flatMap(text => {
-    const [attribute] = parsed(text)
+    const [attribute] = parseConstraint(text)
     const why = Object.hasOwn(WITHOUT_EFFECT, attribute) ? WITHOUT_EFFECT[attribute] : undefined
     return why === undefined ? [] : [`the constraint ${text} has no effect: ${why}`]
   })
@@ -66,7 +66,7 @@ export const readPlace = (task: DocumentReader): PlacePolicy => {
 
 const NAMES = new Map(Object.entries(ATTRIBUTES).map(([name, attribute]) => [attribute, name]))
 
-/** Docker knows neither soft constraints nor lists of values. */
+/** Omits soft constraints and value lists, which Docker cannot represent. */
 export const writePlace = ({ constraints, spread, maxPerNode }: PlacePolicy): JsonMap =>
   omitEmpty({
     Constraints: constraints

@@ -1,4 +1,4 @@
-/** When tasks start again, and how updates replace them. Pure. */
+/** Translates a service's restart and update policies. Pure. */
 import type { RestartPolicy, UpdatePolicy, WorkloadSpec } from '../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitDefault, omitEmpty } from '../../../../api/manifests/json.ts'
@@ -14,22 +14,22 @@ const CONDITIONS: Readonly<Record<string, RestartPolicy['policy']>> = {
   none: 'never',
 }
 
-/** A job ends with its success, so it has no `any`. */
-const usualPolicy = (kind: Kind): RestartPolicy['policy'] => (kind === 'batch' ? 'on-failure' : 'always')
+/** A job completes when it succeeds, so its default is not `any`. */
+const defaultPolicy = (kind: Kind): RestartPolicy['policy'] => (kind === 'batch' ? 'on-failure' : 'always')
 
-const oneOf = <Value>(known: Readonly<Record<string, Value>>, word: string, path: string): Value => {
-  const value = Object.hasOwn(known, word) ? known[word] : undefined
+const oneOf = <Value>(known: Readonly<Record<string, Value>>, key: string, path: string): Value => {
+  const value = Object.hasOwn(known, key) ? known[key] : undefined
   if (value !== undefined) return value
-  throw invalid(`${path} must be ${Object.keys(known).join(' or ')}, got "${word}"`)
+  throw invalid(`${path} must be ${Object.keys(known).join(' or ')}, got "${key}"`)
 }
 
-/** The delay stays the same, however often a task fails. */
+/** The restart delay is constant, without exponential backoff. */
 export const readRestart = (task: DocumentReader, kind: Kind): RestartPolicy => {
   const fields = task.map('RestartPolicy')
   const condition = fields.text('Condition', '')
   const policy =
     condition === ''
-      ? usualPolicy(kind)
+      ? defaultPolicy(kind)
       : oneOf(CONDITIONS, condition, 'TaskTemplate.RestartPolicy.Condition')
   const delayMs = msOf(fields, 'Delay', DELAY_MS)
   return {
@@ -41,10 +41,10 @@ export const readRestart = (task: DocumentReader, kind: Kind): RestartPolicy => 
 }
 
 export const writeRestart = ({ policy, backoffMs, attemptsMax }: RestartPolicy, kind: Kind): JsonMap => {
-  const condition = Object.keys(CONDITIONS).find(word => CONDITIONS[word] === policy)
-  const isUsual = policy === usualPolicy(kind) || (kind === 'batch' && policy === 'always')
+  const condition = Object.keys(CONDITIONS).find(key => CONDITIONS[key] === policy)
+  const isDefault = policy === defaultPolicy(kind) || (kind === 'batch' && policy === 'always')
   return omitEmpty({
-    Condition: isUsual ? null : condition,
+    Condition: isDefault ? null : condition,
     Delay: omitDefault(nanosOf(backoffMs), nanosOf(DELAY_MS)),
     MaxAttempts: attemptsMax || null,
   })
@@ -65,7 +65,7 @@ export const readUpdate = (service: DocumentReader): UpdatePolicy => {
     parallelism: parallelism || 1,
     order: oneOf(ORDERS, fields.text('Order', '') || 'stop-first', 'UpdateConfig.Order'),
     ...(minReadyMs === MONITOR_MS ? {} : { minReadyMs }),
-    // All at once.
+    // A parallelism of 0 updates all tasks at once.
     ...(parallelism === 0 ? { parallelismPercent: 100 } : {}),
     ...(delayMs === 0 ? {} : { delayMs }),
     ...(onFailure === 'rollback' ? {} : { onFailure }),
@@ -79,7 +79,7 @@ export const writeUpdate = (update: UpdatePolicy): JsonMap => {
   return omitEmpty({
     Parallelism: parallelismPercent === 100 ? 0 : omitDefault(parallelism, 1),
     Delay: omitDefault(nanosOf(delayMs), 0),
-    // Docker has no such action as an update that only waits.
+    // Docker has no `wait` action, so it appears as `pause`.
     FailureAction: omitDefault(onFailure === 'wait' ? 'pause' : onFailure, 'pause'),
     Monitor: omitDefault(nanosOf(minReadyMs), nanosOf(MONITOR_MS)),
     MaxFailureRatio: omitDefault(maxFailureRatio, 0),

@@ -1,4 +1,4 @@
-/** Networks, secrets and configs of a service: clients name them by ids, and specs by names. */
+/** Converts a service's references to networks, secrets and configs. Clients use IDs, and workload specs use names. */
 import {
   bareName,
   type ConfigKind,
@@ -15,17 +15,17 @@ import { hasCode, invalid } from '../../../../diagnostics/errors.ts'
 import { allNetworks, findNetwork } from '../../networks/networks.ts'
 import { fileId, findFile } from '../files/view.ts'
 
-/** What the caller may see. */
+/** The objects that the caller may see. */
 type Known = {
   readonly state: State
   readonly caller: Caller
   readonly secrets: readonly ConfigRow[]
   readonly configs: readonly ConfigRow[]
-  /** The service as clients read it, with names; null: a new one. */
+  /** The service's current document, with names. Null for a new service. */
   readonly before: Json | null
 }
 
-/** The map with one of its fields changed, if it has it. */
+/** Returns the map with `change` applied to one field, if that field exists. */
 const withField = (map: Json | undefined, name: string, change: (value: Json) => Json): Json | undefined => {
   const value = isMap(map) ? map[name] : undefined
   return isMap(map) && value != null ? { ...map, [name]: change(value) } : map
@@ -72,7 +72,10 @@ const namesIn = (document: Json | null): ReadonlySet<string> => {
   return names
 }
 
-/** The document with names. Throws for what does not exist, unless the service names it already: other APIs allow that. */
+/**
+ * Replaces IDs with names. Throws for an unknown object, unless the service already references it, which other APIs
+ * allow.
+ */
 export const withNames = (document: Json, { state, caller, secrets, configs, before }: Known): Json => {
   const known = namesIn(before)
   return withReferences(
@@ -91,11 +94,11 @@ export const withNames = (document: Json, { state, caller, secrets, configs, bef
       if (known.has(`${kind} ${item[name]}`)) return item
       const rows = kind === 'secret' ? secrets : configs
       const text = String(item[id] || item[name] || '')
-      const row = found(() => findFile(state, rows, text, kind), text, kind)
+      const row = resolveFile(() => findFile(state, rows, text, kind), text, kind)
       if (!Object.hasOwn(row.spec.data, CONTENT_KEY))
         throw invalid({
           message: `the ${kind} ${row.spec.name} has no value "${CONTENT_KEY}"`,
-          why: 'Docker knows those with one file only',
+          why: 'Docker supports only those with a single file',
           try: `tutti ${kind} set ${row.spec.name} --from-file FILE`,
         })
       return { ...item, [name]: bareName(row.spec.name) }
@@ -103,7 +106,7 @@ export const withNames = (document: Json, { state, caller, secrets, configs, bef
   )
 }
 
-const found = (find: () => ConfigRow, text: string, kind: ConfigKind): ConfigRow => {
+const resolveFile = (find: () => ConfigRow, text: string, kind: ConfigKind): ConfigRow => {
   try {
     return find()
   } catch (thrown) {
@@ -112,22 +115,22 @@ const found = (find: () => ConfigRow, text: string, kind: ConfigKind): ConfigRow
   }
 }
 
-/** The document with ids, as clients get it. What is gone keeps its name. */
+/** Replaces names with IDs, for a response. A reference to a removed object keeps its name. */
 export const withIds = (document: JsonMap, { name }: Pick<WorkloadSpec, 'name'>, state: State): JsonMap => {
-  const whole = (text: Json | undefined): string => inNamespace(namespaceOf(name), String(text))
+  const qualify = (text: Json | undefined): string => inNamespace(namespaceOf(name), String(text))
   return withReferences(
     document,
     item => {
       const networks = allNetworks(state, { namespace: null })
       const network =
-        networks.find(each => each.name === whole(item.Target)) ??
+        networks.find(each => each.name === qualify(item.Target)) ??
         networks.find(each => each.name === item.Target)
-      // Clients ask for networks of the swarm only. Of another one they show what they got.
+      // Clients resolve IDs only for swarm-scoped networks, and print any other target verbatim.
       return network?.scope === 'swarm' ? { ...item, Target: network.id } : item
     },
     (item, kind) => {
       const [id, field] = FILE_FIELDS[kind]
-      const row = state.objects.get(`config/${whole(item[field])}`)
+      const row = state.objects.get(`config/${qualify(item[field])}`)
       return row?.spec.type === 'config' ? { ...item, [id]: fileId(state, row as ConfigRow) } : item
     },
   ) as JsonMap

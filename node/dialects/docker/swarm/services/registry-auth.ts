@@ -1,10 +1,10 @@
 /**
- * `--with-registry-auth`: the credentials that a client sends serve all later pulls of the service. They become a secret, which the stored
- * document names in a field of its own. Clients never see that field.
+ * `--with-registry-auth`: the client's credentials are used for all later pulls of the service. They are stored as a
+ * secret, which a hidden field of the stored document references.
  */
 import type { Workload } from '../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
-import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
+import { type Json, type JsonMap, omitKeys } from '../../../../api/manifests/json.ts'
 import { transaction } from '../../../../api/operations/operation.ts'
 import type { Operations } from '../../../../api/operations/operations.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
@@ -13,14 +13,13 @@ import { registryOf } from '../../../../runtime/images/name.ts'
 import type { DockerDeps } from '../../deps.ts'
 import { mainOf } from './container.ts'
 
-/** In `TaskTemplate.ContainerSpec`, as swarms store credentials there, too. */
+/** The hidden field of `TaskTemplate.ContainerSpec`. Swarm stores credentials in the same field. */
 const FIELD = 'PullOptions'
 
-/** As a client gets the document. */
+/** Removes the hidden field, for a response. */
 export const withoutCredentials = (document: JsonMap): JsonMap => {
   const { ContainerSpec, ...task } = document.TaskTemplate as JsonMap
-  const { [FIELD]: _, ...container } = ContainerSpec as JsonMap
-  return { ...document, TaskTemplate: { ...task, ContainerSpec: container } }
+  return { ...document, TaskTemplate: { ...task, ContainerSpec: withoutField(ContainerSpec) } }
 }
 
 const withCredentials = (document: Json, names: readonly string[]): Json => {
@@ -31,24 +30,24 @@ const withCredentials = (document: Json, names: readonly string[]): Json => {
   return { ...service, TaskTemplate: { ...task, ContainerSpec: container } }
 }
 
-const withoutField = (container: Json | undefined): JsonMap => {
-  const { [FIELD]: _, ...fields } = (container ?? {}) as JsonMap
-  return fields
-}
+const withoutField = (container: Json | undefined): JsonMap => omitKeys((container ?? {}) as JsonMap, [FIELD])
 
-/** Stores what the request brings. Without credentials, those of `row` stay, or those of its version before if the request says so. */
+/**
+ * Stores the request's credentials and references them in the document. If there are none, keeps those of `row`, or
+ * those of its previous version with `registryAuthFrom=previous-spec`.
+ */
 export const keepCredentials = async (
   request: ApiRequest,
   document: Json,
   row: Workload | null,
   { configs }: Pick<Operations, 'configs'>,
 ): Promise<Json> => {
-  const given = credentialsOf(request)
+  const given = parseAuth(request)
   if (given === null) {
     const isPrevious = request.query.registryAuthFrom === 'previous-spec'
     const spec = isPrevious ? row?.versions?.at(-1)?.spec : row?.spec
-    const kept = spec === undefined ? [] : (mainOf(spec.pod)?.registryCredentials ?? [])
-    return withCredentials(document, kept)
+    const current = spec === undefined ? [] : (mainOf(spec.pod)?.registryCredentials ?? [])
+    return withCredentials(document, current)
   }
   const image = new DocumentReader(document).map('TaskTemplate').map('ContainerSpec').text('Image', '')
   const registry = registryOf(image)
@@ -72,16 +71,15 @@ export const keepCredentials = async (
   return withCredentials(document, [name])
 }
 
-/** The credentials of a request and the service that needs them change as one. */
+/** Runs `act` in a transaction if the request has credentials, so that the secret and the service change atomically. */
 export const withOwnCredentials = async <Result>(
   deps: Pick<DockerDeps, 'gateway'>,
   request: ApiRequest,
   act: () => Promise<Result>,
-): Promise<Result> =>
-  credentialsOf(request) === null ? act() : (await transaction(deps, request, act)).result
+): Promise<Result> => (parseAuth(request) === null ? act() : (await transaction(deps, request, act)).result)
 
-/** Null: there are none. Clients send an empty map for registries without a login. */
-const credentialsOf = ({ headers }: ApiRequest): JsonMap | null => {
+/** Returns null if the request has no credentials. Clients send an empty map for registries without a login. */
+const parseAuth = ({ headers }: ApiRequest): JsonMap | null => {
   const text = headers['x-registry-auth'] ?? ''
   if (text === '') return null
   let fields: DocumentReader

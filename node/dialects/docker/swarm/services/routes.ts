@@ -1,4 +1,4 @@
-/** Creating, changing and removing services. */
+/** The routes that create, update and remove swarm services. */
 import type { Workload } from '../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { isMap, type Json, type JsonMap } from '../../../../api/manifests/json.ts'
@@ -20,13 +20,13 @@ import { SERVICES } from './translation.ts'
 export const serviceRoutes = (deps: DockerDeps): readonly Route[] => {
   const { gateway, operations, randomId } = deps
   const { configs, workloads } = operations
-  /** `row`: the service as it is; null: a new one. */
-  const documentOf = async (request: ApiRequest, row: Workload | null): Promise<Json> => {
+  /** Builds the document to store from the request. `row` is the existing service, or null for a new one. */
+  const readDocument = async (request: ApiRequest, row: Workload | null): Promise<Json> => {
     const [secrets, own] = [
       await configs.secrets.list.run(request, undefined),
       await configs.configs.list.run(request, undefined),
     ]
-    // dockerode repeats the parameters of the address in the body.
+    // dockerode copies the query parameters into the body.
     const { version: _version, ...body } = serviceSpecOf(await request.body())
     const named = withNames(body, {
       state: gateway.state(),
@@ -40,9 +40,9 @@ export const serviceRoutes = (deps: DockerDeps): readonly Route[] => {
   return [
     route('POST', '/services/create', workloads.applyDocument.access, async request => {
       const { document, applied } = await withOwnCredentials(deps, request, async () => {
-        const asked = await documentOf(request, null)
-        const name = nameOf(asked) || randomName(gateway.state(), randomId)
-        const document = { ...(asked as JsonMap), Name: name }
+        const given = await readDocument(request, null)
+        const name = nameOf(given) || randomName(gateway.state(), randomId)
+        const document = { ...(given as JsonMap), Name: name }
         const input = { name, document, translation: SERVICES, lock: 0 }
         const applied = await workloads.applyDocument
           .run(request, input)
@@ -70,7 +70,7 @@ export const serviceRoutes = (deps: DockerDeps): readonly Route[] => {
           return json({ Warnings: null })
         }
         return withOwnCredentials(deps, request, async () => {
-          const document = await documentOf(request, row)
+          const document = await readDocument(request, row)
           if (nameOf(document) !== name)
             throw invalid({
               message: 'renaming services is not supported',

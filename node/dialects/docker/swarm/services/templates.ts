@@ -1,12 +1,12 @@
 /**
- * Placeholders such as `{{.Task.Slot}}`. Those that only a pod can fill in become the variables that all containers have. The name of the
- * service is known before. Pure.
+ * Translates Swarm's template placeholders, such as `{{.Task.Slot}}`. Task and node placeholders become references to
+ * the pod's built-in environment variables. Service placeholders are substituted immediately. Pure.
  */
 import { invalid } from '../../../../diagnostics/errors.ts'
 
-/** Without its end, it takes the rest of the text, so that no character is read twice. */
+/** An unterminated placeholder consumes the rest of the string, which keeps matching linear. */
 const PLACEHOLDER = /\{\{(.*?)(\}\}|$)/gs
-/** A service may repeat a label in thousands of placeholders. */
+/** Bounds the expansion, because a service may repeat a label in thousands of placeholders. */
 const LABEL_LENGTH_MAX = 1_024
 
 const fill = (text: string, valueFor: (expression: string) => string): string =>
@@ -14,7 +14,7 @@ const fill = (text: string, valueFor: (expression: string) => string): string =>
     end === '' || inner.trim().includes('\n') ? all : valueFor(inner.trim()),
   )
 
-/** Containers do not have it by themselves. */
+/** This variable is not built in, so it is added to containers that need it. */
 export const NODE_ID = 'TUTTI_NODE_ID'
 
 const VARIABLES: Readonly<Record<string, string>> = {
@@ -30,8 +30,8 @@ export type Service = { readonly name: string; readonly labels: Readonly<Record<
 
 export const hasTemplate = (text: string): boolean => text.includes('{{')
 
-/** Null: it is none of the service. */
-const ofService = (expression: string, { name, labels }: Service): string | null => {
+/** Evaluates a `.Service` expression. Returns null for any other expression. */
+const evalService = (expression: string, { name, labels }: Service): string | null => {
   if (expression === '.Service.Name') return name
   const label =
     /^\.Service\.Labels\.([\w-]+)$/.exec(expression)?.[1] ??
@@ -42,23 +42,23 @@ const ofService = (expression: string, { name, labels }: Service): string | null
   throw invalid(`{{${expression}}}: a label in a placeholder has at most ${LABEL_LENGTH_MAX} characters`)
 }
 
-const refuse = (path: string, expression: string, known: readonly string[]): never => {
+const reject = (path: string, expression: string, known: readonly string[]): never => {
   throw invalid({
     message: `${path}: {{${expression}}} is not supported`,
-    why: `there are ${[...known, '.Service.Name', '.Service.Labels.NAME'].join(', ')}`,
+    why: `the supported placeholders are ${[...known, '.Service.Name', '.Service.Labels.NAME'].join(', ')}`,
   })
 }
 
-/** For texts in which `$(NAME)` is replaced. What looks like that in the text itself stays as it is. */
+/** Converts placeholders to `$(NAME)` references, and escapes any literal `$(` in the string. */
 export const withVariables = (text: string, path: string, service: Service): string =>
   fill(text.replace(/\$\(/g, '$$$$('), expression => {
-    const known = ofService(expression, service)
+    const known = evalService(expression, service)
     if (known !== null) return known
     const variable = Object.hasOwn(VARIABLES, expression) ? VARIABLES[expression] : undefined
-    return variable === undefined ? refuse(path, expression, Object.keys(VARIABLES)) : `$(${variable})`
+    return variable === undefined ? reject(path, expression, Object.keys(VARIABLES)) : `$(${variable})`
   })
 
-/** The way back. */
+/** The inverse of `withVariables`. */
 export const withPlaceholders = (text: string): string =>
   text.replace(/\$\$\(|\$\((\w+)\)/g, (all, name: string | undefined) => {
     if (name === undefined) return '$('
@@ -66,7 +66,7 @@ export const withPlaceholders = (text: string): string =>
     return placeholder === undefined ? all : `{{${placeholder}}}`
   })
 
-/** Host names have placeholders of their own. */
+/** Hostnames use different variables. */
 const IN_HOSTNAMES: Readonly<Record<string, string>> = {
   '.Task.Slot': '$(SLOT)',
   '.Node.Hostname': '$(NODE)',
@@ -75,7 +75,7 @@ const IN_HOSTNAMES: Readonly<Record<string, string>> = {
 export const hostnameFrom = (text: string, path: string, service: Service): string =>
   fill(text, expression => {
     const own = Object.hasOwn(IN_HOSTNAMES, expression) ? IN_HOSTNAMES[expression] : undefined
-    return own ?? ofService(expression, service) ?? refuse(path, expression, Object.keys(IN_HOSTNAMES))
+    return own ?? evalService(expression, service) ?? reject(path, expression, Object.keys(IN_HOSTNAMES))
   })
 
 export const hostnameTo = (hostname: string): string =>

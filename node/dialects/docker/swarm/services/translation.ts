@@ -1,4 +1,4 @@
-/** Services of Docker's swarm mode: a `ServiceSpec`, and the workload that it asks for. */
+/** The two-way translation between a swarm `ServiceSpec` and a workload. */
 import type { PodTemplate, WorkloadSpec } from '../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { withApiSocket, withEngineSocket } from '../../../../api/manifests/engine-socket.ts'
@@ -96,7 +96,7 @@ const writeService = (spec: WorkloadSpec): Json => {
     RestartPolicy: writeRestart(restart, kind),
     Placement: writePlace(place),
     Networks: writeNetworks(spec),
-    // Another client's mark is no number.
+    // A `templateMark` that another API set may not be a number.
     ForceUpdate: Number.isSafeInteger(force) && force > 0 ? force : null,
   })
   return {
