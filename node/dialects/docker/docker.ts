@@ -12,16 +12,16 @@
  */
 import type { Dialect } from '../../api/dialect.ts'
 import type { Route, RouteTable } from '../../api/requests/route.ts'
-import { BODIES } from './bodies/names.ts'
-import { respell } from './bodies/spelling.ts'
 import { lifecycleRoutes } from './containers/lifecycle/routes.ts'
 import { containerRoutes, engineRoutes } from './containers/routes.ts'
-import type { DockerDeps } from './deps.ts'
-import { dockerError } from './errors.ts'
 import { eventRoutes } from './events/routes.ts'
 import { imageRoutes } from './images/routes.ts'
 import { networkRoutes } from './networks/routes.ts'
-import { OBJECT_ROUTES, systemRoutes } from './routes-system.ts'
+import { BODIES } from './protocol/body-fields.ts'
+import type { DockerDeps } from './protocol/deps.ts'
+import { dockerError } from './protocol/errors.ts'
+import { caseNormalizer } from './protocol/field-case.ts'
+import { checkVersion } from './protocol/versions.ts'
 import { archiveRoutes } from './sessions/routes-archive.ts'
 import { attachRoutes } from './sessions/routes-attach.ts'
 import { execRoutes } from './sessions/routes-exec.ts'
@@ -30,7 +30,7 @@ import { swarmClusterRoutes } from './swarm/cluster/swarm-routes.ts'
 import { fileRoutes } from './swarm/files/routes.ts'
 import { swarmRoutes } from './swarm/routes.ts'
 import { serviceRoutes } from './swarm/services/routes.ts'
-import { checkVersion } from './versions.ts'
+import { OBJECT_ROUTES, systemRoutes } from './system/routes.ts'
 import { volumeRoutes } from './volumes/routes.ts'
 
 /** Clients may prefix each path with their API version, as in `/v1.41/info`. */
@@ -76,7 +76,7 @@ export const dockerDialect = (deps: DockerDeps): Dialect => ({
 const withDocumentedNames = (route: Route): Route => {
   const names = route.method === 'POST' ? BODIES[route.path] : undefined
   if (names === undefined) return route
-  const spell = respell(names)
+  const spell = caseNormalizer(names)
   return {
     ...route,
     handler: (request, params) =>

@@ -7,11 +7,11 @@ import { type Json, type JsonMap, mapOf, omitUnset } from '../../../api/manifest
 import { engineNodes } from '../../../api/operations/images/engines.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
-import type { DockerDeps } from '../deps.ts'
-import { engineIdOrNull } from '../engine.ts'
-import { askNode } from '../images/engines.ts'
-import type { Container } from './containers.ts'
-import { hasPod } from './plain.ts'
+import { engineIdOrNull } from '../engine/proxy.ts'
+import { queryNode } from '../engine/query.ts'
+import type { Container } from '../model/containers.ts'
+import { hasPod } from '../model/plain.ts'
+import type { DockerDeps } from '../protocol/deps.ts'
 import type { ContainerSummary } from './view-list.ts'
 
 /** Limits how long an unresponsive node can delay the response. */
@@ -31,7 +31,7 @@ const tryGet = async (
   parameters: Readonly<Record<string, readonly string[]>>,
 ): Promise<Json | null> => {
   try {
-    const reply = await askNode(deps, withDeadline(request), node, { method: 'GET', path, parameters })
+    const reply = await queryNode(deps, withDeadline(request), node, { method: 'GET', path, parameters })
     return reply.status === 200 ? (reply.document as Json) : null
   } catch (thrown) {
     request.signal.throwIfAborted()

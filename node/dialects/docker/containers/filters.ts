@@ -5,13 +5,13 @@ import { compilePattern, type State } from '../../../../scheduler/index.ts'
 import { requireNode } from '../../../api/requests/names.ts'
 import type { Caller } from '../../../api/requests/request.ts'
 import { type Failure, invalid } from '../../../diagnostics/errors.ts'
-import { type FilterTable, hasLabels } from '../filters.ts'
+import type { Container } from '../model/containers.ts'
+import { findContainer } from '../model/find.ts'
+import { exitCodeOf, healthOf, isPlainContainer, stateOf } from '../model/state.ts'
 import { membershipsOf } from '../networks/endpoints.ts'
-import { keptName } from '../networks/names.ts'
+import { escapeName } from '../networks/names.ts'
 import { allNetworks, nameFor } from '../networks/networks.ts'
-import type { Container } from './containers.ts'
-import { findContainer } from './find.ts'
-import { exitCodeOf, healthOf, isPlainContainer, stateOf } from './state.ts'
+import { type FilterTable, hasLabels } from '../protocol/filters.ts'
 import { imageOf, labelsOf, portsOf } from './view-list.ts'
 import { mountPointsOf } from './view-mounts.ts'
 
@@ -79,7 +79,7 @@ export const CONTAINER_FILTERS: FilterTable<Container, Scope> = {
   network: (values, { state, caller }) => {
     const names = values.map(text => {
       const known = allNetworks(state, caller).find(({ id }) => text !== '' && id.startsWith(text))
-      return known?.name ?? nameFor(keptName(text), caller)
+      return known?.name ?? nameFor(escapeName(text), caller)
     })
     return container => names.some(name => membershipsOf(state, container).has(name))
   },

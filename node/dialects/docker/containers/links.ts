@@ -12,8 +12,8 @@ import {
 } from '../../../../scheduler/index.ts'
 import type { Caller } from '../../../api/requests/request.ts'
 import { conflict, type Failure, notFound } from '../../../diagnostics/errors.ts'
-import { findContainer } from './find.ts'
-import { isPlain } from './plain.ts'
+import { findContainer } from '../model/find.ts'
+import { isPlain } from '../model/plain.ts'
 
 type Link = { readonly alias: string; readonly workload: string }
 
@@ -27,7 +27,7 @@ export const linksOf = (workload: Pick<Workload, 'spec'>): readonly Link[] => {
 }
 
 /** Formats links as Docker does: `/db:/web/database`. */
-export const linkTexts = (workload: Pick<Workload, 'spec'>): readonly string[] =>
+export const formatLinks = (workload: Pick<Workload, 'spec'>): readonly string[] =>
   linksOf(workload).map(
     ({ alias, workload: target }) => `/${bareName(target)}:/${bareName(workload.spec.name)}/${alias}`,
   )
@@ -44,7 +44,7 @@ export const namesByLinks = ({
 }
 
 /** Returns the error for `docker rm --link`, which always fails. Throws if the parent container does not exist. */
-export const whyLinked = (state: State, text: string, caller: Caller): Failure => {
+export const unlinkError = (state: State, text: string, caller: Caller): Failure => {
   const [parent = '', alias] = text.replace(/^\//, '').split('/')
   const { pod } = findContainer(state, parent, caller)
   if (alias === undefined) return conflict('Conflict, cannot remove the default link name of the container')

@@ -9,20 +9,20 @@ import { type Route, route } from '../../../api/requests/route.ts'
 import { pause } from '../../../async/stream.ts'
 import { conflict } from '../../../diagnostics/errors.ts'
 import type { ProcessList } from '../../../runtime/session.ts'
-import type { Act, DockerDeps } from '../deps.ts'
-import { askEngine, engineIdOf, replyOf } from '../engine.ts'
-import { filterBy, filtersOf } from '../filters.ts'
+import { callEngine, engineIdOf, replyOf } from '../engine/proxy.ts'
+import { allContainers, type Container } from '../model/containers.ts'
+import { findContainer } from '../model/find.ts'
+import { hidesNamesWithSlash, withNameAlias } from '../model/name-alias.ts'
+import { isShownByDefault, stateOf } from '../model/state.ts'
 import { allNetworks } from '../networks/networks.ts'
-import { answerOn } from '../other-node.ts'
-import { boolOf, countOf } from '../parameters.ts'
-import { dialogueOf } from '../versions.ts'
-import { allContainers, type Container } from './containers.ts'
+import type { Act, DockerDeps } from '../protocol/deps.ts'
+import { filterBy, readFilters } from '../protocol/filters.ts'
+import { serveOn } from '../protocol/forward.ts'
+import { boolOf, countOf } from '../protocol/parameters.ts'
+import { clientApiOf } from '../protocol/versions.ts'
 import { withEngineFacts, withSizes } from './engine-facts.ts'
 import { CONTAINER_FILTERS } from './filters.ts'
-import { findContainer } from './find.ts'
 import { namesByLinks } from './links.ts'
-import { hidesNamesWithSlash, withNameAlias } from './name-alias.ts'
-import { isShownByDefault, stateOf } from './state.ts'
 import { inspectionOf } from './view-inspect.ts'
 import { type ContainerSummary, summaryOf } from './view-list.ts'
 import { createLogsReply } from './view-logs.ts'
@@ -44,7 +44,7 @@ export const containerRoutes = (deps: DockerDeps): readonly Route[] => {
     route('GET', '/containers/:name/json', viewer, async (request, { name = '' }) => {
       const state = gateway.state()
       const container = findContainer(state, name, request.caller)
-      const shown = inspectionOf(state, container, dialogueOf(request))
+      const shown = inspectionOf(state, container, clientApiOf(request))
       const hasSize = boolOf(request, 'size')
       return json(await withEngineFacts(deps, request, { container, shown, hasSize }))
     }),
@@ -72,14 +72,14 @@ const listContainers = (
   nowMs: number,
 ): readonly (readonly [Container, ContainerSummary])[] => {
   const { caller } = request
-  const filters = filtersOf(request, Object.keys(CONTAINER_FILTERS))
+  const filters = readFilters(request, Object.keys(CONTAINER_FILTERS))
   const countMax = countOf(request, 'limit') ?? 0
   const isAll = boolOf(request, 'all') || countMax > 0 || filters.has('status')
   const matches = filterBy(filters, CONTAINER_FILTERS, { state, caller })
   const shown = {
     nowMs,
     networks: allNetworks(state, caller),
-    dialogue: dialogueOf(request),
+    client: clientApiOf(request),
     linked: namesByLinks(state),
   }
   return allContainers(state)
@@ -102,9 +102,9 @@ export const engineRoutes = (deps: DockerDeps): readonly Route[] =>
     handler(request, { name = '' }) {
       const container = findContainer(deps.gateway.state(), name, request.caller)
       const id = engineIdOf(container)
-      return answerOn(deps, request, container.pod.node, async () => {
+      return serveOn(deps, request, container.pod.node, async () => {
         const engine = localEngine(deps, `docker ${what === 'export' ? 'export' : 'diff'}`)
-        return replyOf(await askEngine(engine, request, { path: `/containers/${id}/${what}` }))
+        return replyOf(await callEngine(engine, request, { path: `/containers/${id}/${what}` }))
       })
     },
   }))

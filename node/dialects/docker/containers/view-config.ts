@@ -3,7 +3,7 @@
  * order. Pure.
  */
 import { type Json, type JsonMap, listOf, mapOf, omitKeys } from '../../../api/manifests/json.ts'
-import type { Dialogue } from '../versions.ts'
+import type { ClientApi } from '../protocol/versions.ts'
 
 const SHM_BYTES = 64 * 2 ** 20
 
@@ -139,7 +139,7 @@ const withDefaults = (given: JsonMap, defaults: Readonly<Record<string, Json | u
 /** Fields for kernel memory limits, which current kernels no longer enforce. */
 const KERNEL_MEMORY = ['KernelMemory', 'KernelMemoryTCP']
 
-export const hostConfigOf = (document: JsonMap, { isBelow, keepsFieldsOf }: Dialogue): JsonMap => {
+export const hostConfigOf = (document: JsonMap, { isBelow, keepsFieldsOf }: ClientApi): JsonMap => {
   const given = mapOf(document.HostConfig)
   const [network] = Object.keys(mapOf(document.NetworkingConfig, 'EndpointsConfig'))
   const policy = mapOf(given.RestartPolicy)
@@ -173,7 +173,7 @@ export const hostConfigOf = (document: JsonMap, { isBelow, keepsFieldsOf }: Dial
   ])
 }
 
-export const configOf = (document: JsonMap, { keepsFieldsOf }: Dialogue): JsonMap => {
+export const configOf = (document: JsonMap, { keepsFieldsOf }: ClientApi): JsonMap => {
   const config = withDefaults(document, CONFIG)
   if (keepsFieldsOf('1.52')) return config
   return omitKeys(config, ['MacAddress', ...(config.OnBuild === null ? ['OnBuild'] : [])])

@@ -4,13 +4,8 @@
 import { isEnded, type State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { nameOfNode } from '../../../api/requests/names.ts'
-import { networkSettingsOf } from '../networks/endpoints.ts'
-import { settingsOf } from '../networks/settings.ts'
-import type { Dialogue } from '../versions.ts'
-import type { Container } from './containers.ts'
-import { documentOf } from './documents/translation.ts'
-import { linkTexts } from './links.ts'
-import { hasPod } from './plain.ts'
+import type { Container } from '../model/containers.ts'
+import { hasPod } from '../model/plain.ts'
 import {
   endedAtMsOf,
   exitCodeOf,
@@ -19,9 +14,14 @@ import {
   isPlainContainer,
   startedAtMsOf,
   stateOf,
-} from './state.ts'
+} from '../model/state.ts'
+import { networkSettingsOf } from '../networks/endpoints.ts'
+import { settingsOf } from '../networks/settings.ts'
+import type { ClientApi } from '../protocol/versions.ts'
+import { documentOf } from './documents/translation.ts'
+import { formatLinks } from './links.ts'
 import { configOf, hostConfigOf } from './view-config.ts'
-import { imageOf, labelsOf, portsOf, wordsOf } from './view-list.ts'
+import { argvOf, imageOf, labelsOf, portsOf } from './view-list.ts'
 import { mountPointsOf } from './view-mounts.ts'
 
 /** Go's zero time, which marks an event that has not happened. */
@@ -31,9 +31,9 @@ const SHORT_ID_LENGTH = 12
 const formatTime = (atMs: number | null): string => (atMs === null ? NEVER : new Date(atMs).toISOString())
 
 /** The fields are in Docker's order. */
-export const inspectionOf = (state: State, container: Container, dialogue: Dialogue): JsonMap => {
+export const inspectionOf = (state: State, container: Container, client: ClientApi): JsonMap => {
   const { id, name, pod } = container
-  const [Path = '', ...Args] = wordsOf(container)
+  const [Path = '', ...Args] = argvOf(container)
   const document = documentOf(state, container)
   return {
     Id: id,
@@ -54,7 +54,7 @@ export const inspectionOf = (state: State, container: Container, dialogue: Dialo
     ProcessLabel: '',
     AppArmorProfile: '',
     ExecIDs: null,
-    HostConfig: hostConfigOf(withLinks(state, container, document), dialogue),
+    HostConfig: hostConfigOf(withLinks(state, container, document), client),
     GraphDriver: { Data: null, Name: '' },
     Mounts: mountPointsOf(container),
     Config: configOf(
@@ -65,12 +65,12 @@ export const inspectionOf = (state: State, container: Container, dialogue: Dialo
         ExposedPorts: exposedPorts(container),
         Labels: labelsOf(state, container),
       },
-      dialogue,
+      client,
     ),
     NetworkSettings: {
       Ports: hasPod(container) && !isEnded(pod.state) ? openPorts(state, container) : {},
       ...networkSettingsOf(state, container, {
-        dialogue,
+        client,
         settings: settingsOf(state.workloads.get(pod.workload), document),
       }),
     },
@@ -80,7 +80,7 @@ export const inspectionOf = (state: State, container: Container, dialogue: Dialo
 
 const withLinks = (state: State, { pod }: Container, document: JsonMap): JsonMap => {
   const workload = state.workloads.get(pod.workload)
-  const texts = workload === undefined ? [] : linkTexts(workload)
+  const texts = workload === undefined ? [] : formatLinks(workload)
   const Links = texts.length === 0 ? null : texts
   return { ...document, HostConfig: { ...(document.HostConfig as JsonMap | undefined), Links } }
 }

@@ -1,12 +1,12 @@
 /** Containers as `docker ps` lists them. Pure. */
 import { listeningPortsOf, type Port, type State } from '../../../../scheduler/index.ts'
 import { nameOfNode } from '../../../api/requests/names.ts'
+import type { Container } from '../model/containers.ts'
+import { formatStatus, healthOf, isPlainContainer, isShownByDefault, stateOf } from '../model/state.ts'
 import { endpointsOf } from '../networks/endpoints.ts'
 import type { DockerNetwork } from '../networks/networks.ts'
-import type { Dialogue } from '../versions.ts'
-import type { Container } from './containers.ts'
+import type { ClientApi } from '../protocol/versions.ts'
 import { documentOf } from './documents/translation.ts'
-import { healthOf, isPlainContainer, isShownByDefault, stateOf, statusText } from './state.ts'
 import { mountPointsOf } from './view-mounts.ts'
 
 export type PortSummary = {
@@ -21,7 +21,7 @@ type ListContext = {
   readonly nowMs: number
   /** All networks, computed once per list. */
   readonly networks: readonly DockerNetwork[]
-  readonly dialogue: Dialogue
+  readonly client: ClientApi
   /** The link names of all containers, computed once per list (see links.ts). */
   readonly linked: ReadonlyMap<string, readonly string[]>
 }
@@ -29,11 +29,11 @@ type ListContext = {
 export const summaryOf = (
   state: State,
   container: Container,
-  { nowMs, networks, dialogue, linked }: ListContext,
+  { nowMs, networks, client, linked }: ListContext,
 ) => {
-  const Networks = endpointsOf(state, container, { networks, dialogue })
+  const Networks = endpointsOf(state, container, { networks, client })
   const [network = 'none'] = Object.keys(Networks)
-  const annotations = dialogue.isBelow('1.46') ? undefined : annotationsOf(state, container)
+  const annotations = client.isBelow('1.46') ? undefined : annotationsOf(state, container)
   return {
     Id: container.id,
     Names: [
@@ -47,12 +47,12 @@ export const summaryOf = (
     Ports: isShownByDefault(stateOf(container)) ? portsOf(state, container) : [],
     Labels: labelsOf(state, container),
     State: stateOf(container),
-    Status: statusText(container, nowMs),
+    Status: formatStatus(container, nowMs),
     HostConfig: {
       NetworkMode: network === 'bridge' ? 'default' : network,
       ...(annotations === undefined ? {} : { Annotations: annotations }),
     },
-    ...(dialogue.isBelow('1.52') ? {} : { Health: { Status: healthOf(container), FailingStreak: 0 } }),
+    ...(client.isBelow('1.52') ? {} : { Health: { Status: healthOf(container), FailingStreak: 0 } }),
     NetworkSettings: { Networks },
     Mounts: mountPointsOf(container),
   }
@@ -72,14 +72,14 @@ const annotationsOf = (state: State, container: Container): Readonly<Record<stri
 }
 
 /** Returns the executable and its arguments. */
-export const wordsOf = ({ spec }: Container): readonly string[] => [
+export const argvOf = ({ spec }: Container): readonly string[] => [
   ...(spec?.entrypoint ?? []),
   ...(spec?.command ?? []),
 ]
 
 /** Joins the command as Docker does, quoting arguments that contain spaces. */
 const commandText = (container: Container): string =>
-  wordsOf(container)
+  argvOf(container)
     .map((arg, at) => (at > 0 && arg.includes(' ') ? `'${arg}'` : arg))
     .join(' ')
 

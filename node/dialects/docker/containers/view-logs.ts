@@ -3,9 +3,9 @@ import type { LogsInput } from '../../../api/operations/logs.ts'
 import type { PodLogLine } from '../../../api/operations/pod-logs.ts'
 import type { Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import type { DockerDeps } from '../deps.ts'
-import { boolOf, countOf, instantOf } from '../parameters.ts'
-import { frameOf, streamTypeFor } from '../sessions/converse.ts'
+import type { DockerDeps } from '../protocol/deps.ts'
+import { frameOf, streamTypeFor } from '../protocol/hijack.ts'
+import { boolOf, countOf, instantOf } from '../protocol/parameters.ts'
 
 export type LogLine = Omit<PodLogLine, 'container'>
 

@@ -2,7 +2,7 @@
 import { type Mount, volumeNameOf } from '../../../../scheduler/index.ts'
 import { PROPAGATION_NAMES } from '../../../api/manifests/docker-flags.ts'
 import { withEngineSocket } from '../../../api/manifests/engine-socket.ts'
-import type { Container } from './containers.ts'
+import type { Container } from '../model/containers.ts'
 
 export const mountPointsOf = ({ spec, pod }: Container) =>
   withEngineSocket(spec?.mounts ?? []).map(mount => mountPointOf(mount, pod))

@@ -3,7 +3,7 @@
  * of two counters: the container's CPU time and the machine's total CPU time.
  */
 import type { ContainerUse } from '../../../peers/stats-message.ts'
-import type { Container } from './containers.ts'
+import type { Container } from '../model/containers.ts'
 
 const NS_PER_MS = 1_000_000
 const SECOND_MS = 1_000

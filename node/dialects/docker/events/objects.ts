@@ -12,10 +12,10 @@ import {
   type Workload,
 } from '../../../../scheduler/index.ts'
 import { rowId } from '../../../encoding/row-id.ts'
-import { type Container, containersOf } from '../containers/containers.ts'
+import { type Container, containersOf } from '../model/containers.ts'
 import { isConnected, membershipsOf } from '../networks/endpoints.ts'
-import { shownName } from '../networks/names.ts'
-import { allNetworks, madeNetwork } from '../networks/networks.ts'
+import { unescapeName } from '../networks/names.ts'
+import { allNetworks, storedNetwork } from '../networks/networks.ts'
 
 const ALL_NAMESPACES = { namespace: null }
 
@@ -33,8 +33,8 @@ export const objectEvents = (
       { Type: 'volume', Action, Actor: { ID: spec.name, Attributes: { driver: 'local' } }, scope: 'local' },
     ]
   if (spec.type !== 'stored' || spec.kind !== 'network') return []
-  const { id: ID, name, driver: type, scope } = madeNetwork(state, row)
-  return [{ Type: 'network', Action, Actor: { ID, Attributes: { name: shownName(name), type } }, scope }]
+  const { id: ID, name, driver: type, scope } = storedNetwork(state, row)
+  return [{ Type: 'network', Action, Actor: { ID, Attributes: { name: unescapeName(name), type } }, scope }]
 }
 
 type Use = 'begins' | 'ends'
@@ -58,7 +58,7 @@ const networkEvents = (
     .map(({ id: ID, name, driver: type, scope }) => ({
       Type: 'network',
       Action,
-      Actor: { ID, Attributes: { container, name: shownName(name), type } },
+      Actor: { ID, Attributes: { container, name: unescapeName(name), type } },
       scope,
     }))
 

@@ -7,10 +7,10 @@ import { isOwn } from '../../../api/requests/access.ts'
 import type { ApiRequest, Caller } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
-import type { DockerDeps } from '../deps.ts'
-import { hasLabels, requestFilter } from '../filters.ts'
-import { instantOf } from '../parameters.ts'
-import { dialogueOf } from '../versions.ts'
+import type { DockerDeps } from '../protocol/deps.ts'
+import { hasLabels, requestFilter } from '../protocol/filters.ts'
+import { instantOf } from '../protocol/parameters.ts'
+import { clientApiOf } from '../protocol/versions.ts'
 import { verbEvents } from './verbs.ts'
 import { type DockerEvent, eventAt, eventsOf, NANOS_PER_MS, type Removed } from './view-events.ts'
 
@@ -155,7 +155,7 @@ type EventForm = {
 }
 
 export const eventFormOf = (request: ApiRequest): EventForm => {
-  const { isBelow, keepsFieldsOf } = dialogueOf(request)
+  const { isBelow, keepsFieldsOf } = clientApiOf(request)
   const accepted = (request.headers.accept ?? '').split(',').map(each => each.replace(/;.*$/s, '').trim())
   const isOld = keepsFieldsOf('1.52')
   const contentType = OFFERED.find(type => accepted.includes(type)) ?? (isOld ? 'application/json' : LINES)

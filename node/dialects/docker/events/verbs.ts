@@ -3,7 +3,7 @@
  * trail, which all nodes have. Pure.
  */
 import type { EntryChanges, Note, State } from '../../../../scheduler/index.ts'
-import { type Container, containersOf } from '../containers/containers.ts'
+import { type Container, containersOf } from '../model/containers.ts'
 import type { UntimedEvent } from './objects.ts'
 import { attributesOf } from './view-events.ts'
 

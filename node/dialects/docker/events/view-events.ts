@@ -9,10 +9,10 @@ import {
   type State,
   type Workload,
 } from '../../../../scheduler/index.ts'
-import { type Container, containersOf } from '../containers/containers.ts'
-import { isPlain } from '../containers/plain.ts'
 import { imageOf, labelsOf } from '../containers/view-list.ts'
-import { serviceId } from '../swarm/view-services.ts'
+import { type Container, containersOf } from '../model/containers.ts'
+import { isPlain } from '../model/plain.ts'
+import { serviceId } from '../swarm/services/view-services.ts'
 import { membershipEvents, objectEvents, plainEvents, type UntimedEvent, useEvents } from './objects.ts'
 
 export type DockerEvent = UntimedEvent & {

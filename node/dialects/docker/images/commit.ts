@@ -7,12 +7,12 @@ import { checkCaller } from '../../../api/requests/access.ts'
 import { json } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Answer } from '../../../api/requests/route.ts'
-import { findContainer } from '../containers/find.ts'
-import type { DockerDeps } from '../deps.ts'
-import { engineIdOf, replyOf } from '../engine.ts'
-import { answerOn } from '../other-node.ts'
+import { engineIdOf, replyOf } from '../engine/proxy.ts'
+import { findContainer } from '../model/find.ts'
+import type { DockerDeps } from '../protocol/deps.ts'
+import { serveOn } from '../protocol/forward.ts'
 import { checkReference } from './find.ts'
-import { giveNames } from './finish.ts'
+import { saveNames } from './finish.ts'
 
 export const commitContainer = async (deps: DockerDeps, request: ApiRequest): Promise<Answer> => {
   const { container: text = '', repo = '', tag = '' } = request.query
@@ -23,7 +23,7 @@ export const commitContainer = async (deps: DockerDeps, request: ApiRequest): Pr
   }
   const container = findContainer(deps.gateway.state(), text, request.caller)
   const id = engineIdOf(container)
-  return answerOn(deps, request, container.pod.node, async () => {
+  return serveOn(deps, request, container.pod.node, async () => {
     const engine = localEngine(deps, 'docker commit')
     const { signal } = request
     const inspected = await engine.ask({ method: 'GET', path: `/containers/${id}/json`, signal })
@@ -36,7 +36,7 @@ export const commitContainer = async (deps: DockerDeps, request: ApiRequest): Pr
     const reply = await engine.ask({ method: 'POST', path, headers, body, signal })
     if (reply.status !== 201) return replyOf(reply)
     const created: unknown = JSON.parse(await readText(reply.body))
-    if (repo !== '') await giveNames(deps, request, [name])
+    if (repo !== '') await saveNames(deps, request, [name])
     return json(created, 201)
   })
 }

@@ -1,8 +1,8 @@
 /** The filters of `docker images` and `docker image prune`. */
 import { type ImageDocument, namesIn } from '../../../api/operations/images/documents.ts'
-import type { Act } from '../deps.ts'
-import { ageAndLabels, type Filters } from '../filters.ts'
-import { imageOf } from './find.ts'
+import type { Act } from '../protocol/deps.ts'
+import { ageAndLabels, type Filters } from '../protocol/filters.ts'
+import { getImage } from './find.ts'
 
 /**
  * Engines evaluate `reference`, which uses their pattern syntax. The other filters are evaluated here, because they
@@ -18,11 +18,11 @@ export const imageFilter: Act<[Filters], Matches> = async (deps, request, filter
   const matchesBase = ageAndLabels(filters, deps.clock.wallMs())
   const all: Matches[] = [image => matchesBase(image.Labels ?? {}, createdMsOf(image))]
   for (const name of filters.get('before') ?? []) {
-    const { image } = await imageOf(deps, request, name)
+    const { image } = await getImage(deps, request, name)
     all.push(other => createdMsOf(other) < createdMsOf(image))
   }
   for (const name of filters.get('since') ?? []) {
-    const { image } = await imageOf(deps, request, name)
+    const { image } = await getImage(deps, request, name)
     all.push(other => other.Id !== image.Id && createdMsOf(other) > createdMsOf(image))
   }
   return image => all.every(matches => matches(image))

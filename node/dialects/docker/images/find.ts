@@ -13,9 +13,9 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 import { Failure, invalid, notFound } from '../../../diagnostics/errors.ts'
 import { imageNamed, type NamedImage } from '../../../images/names.ts'
 import { copyNameOf, isOfOtherNamespace, tagOf } from '../../../runtime/images/name.ts'
-import type { DockerDeps } from '../deps.ts'
-import { askNode } from './engines.ts'
-import { giveNames } from './finish.ts'
+import { queryNode } from '../engine/query.ts'
+import type { DockerDeps } from '../protocol/deps.ts'
+import { saveNames } from './finish.ts'
 
 export type FoundImage = {
   /** A node that has the image. */
@@ -69,13 +69,13 @@ export const findImage = async (
   const others = isAnywhere ? nodes.filter(node => !isHere(node)) : []
   const here = nodes.find(isHere)
   const inspect = (reference: string, node: Node): Promise<NodeResponse> =>
-    askNode(deps, request, node, { method: 'GET', path: `/images/${reference}/json` })
+    queryNode(deps, request, node, { method: 'GET', path: `/images/${reference}/json` })
   const named = imageNamed(state, name)
   if (here !== undefined && named?.keepers[0] === here.id) {
     // The image was built on this node, and may have been rebuilt directly on the engine since.
     const found = foundIn(await inspect(name, here))
     if (found !== null && found.image.Id !== named.id) {
-      if (request.method !== 'GET') await giveNames(deps, request, [name])
+      if (request.method !== 'GET') await saveNames(deps, request, [name])
       return { ...found, pin: pinOf(state, name, found.image) }
     }
   }
@@ -117,7 +117,7 @@ const firstOf = async <Found>(queries: readonly Promise<Found | null>[]): Promis
 }
 
 /** Throws E_NOT_FOUND, upon which clients pull the image or try another object type. */
-export const imageOf = async (
+export const getImage = async (
   deps: DockerDeps,
   request: ApiRequest,
   name: string,

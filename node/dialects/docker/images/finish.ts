@@ -12,9 +12,9 @@ import { messageOf } from '../../../diagnostics/errors.ts'
 import { familiarName, type NamedImage } from '../../../images/names.ts'
 import type { EngineResponse } from '../../../runtime/engine-proxy.ts'
 import { digestFor } from '../../../runtime/images/name.ts'
-import type { Act, DockerDeps } from '../deps.ts'
-import { replyOf } from '../engine.ts'
-import { askNode, thisNode } from './engines.ts'
+import { replyOf } from '../engine/proxy.ts'
+import { queryNode, thisNode } from '../engine/query.ts'
+import type { Act, DockerDeps } from '../protocol/deps.ts'
 import { errorLine, type ProgressLine, seeLines } from './json-stream.ts'
 
 /**
@@ -51,7 +51,7 @@ type Origin = Pick<NamedImage, 'variants'> & { readonly isInRegistry?: boolean }
  * Registers the names cluster-wide: on all nodes, each name now resolves to the image that it has in this node's
  * engine.
  */
-export const giveNames: Act<[readonly string[], Origin?], readonly NamedImage[]> = async (
+export const saveNames: Act<[readonly string[], Origin?], readonly NamedImage[]> = async (
   deps,
   request,
   names,
@@ -61,7 +61,7 @@ export const giveNames: Act<[readonly string[], Origin?], readonly NamedImage[]>
   const self = thisNode(deps)
   const images: NamedImage[] = []
   for (const name of new Set(names.map(familiarName))) {
-    const { status, document } = await askNode(deps, request, self, {
+    const { status, document } = await queryNode(deps, request, self, {
       method: 'GET',
       path: `/images/${name}/json`,
     })

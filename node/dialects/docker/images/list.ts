@@ -2,18 +2,18 @@
 import type { ImageDocument } from '../../../api/operations/images/documents.ts'
 import { json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import { allContainers } from '../containers/containers.ts'
-import type { DockerDeps } from '../deps.ts'
-import { filtersOf, flagIn } from '../filters.ts'
-import { boolOf } from '../parameters.ts'
-import { dialogueOf } from '../versions.ts'
+import { clientFields } from '../engine/query.ts'
+import { allContainers } from '../model/containers.ts'
+import type { DockerDeps } from '../protocol/deps.ts'
+import { flagIn, readFilters } from '../protocol/filters.ts'
+import { boolOf } from '../protocol/parameters.ts'
+import { clientApiOf } from '../protocol/versions.ts'
 import { listedImage } from './by-version.ts'
-import { spokenBy } from './engines.ts'
 import { imageFilter, isDangling, LIST_FILTERS } from './filters.ts'
 import { containersWith } from './users.ts'
 
 export const listImages = async (deps: DockerDeps, request: ApiRequest): Promise<Reply> => {
-  const filters = filtersOf(request, LIST_FILTERS)
+  const filters = readFilters(request, LIST_FILTERS)
   const dangling = flagIn(filters, 'dangling')
   const matches = await imageFilter(deps, request, filters)
   const images = await allImages(deps, request, filters.get('reference'))
@@ -22,13 +22,13 @@ export const listImages = async (deps: DockerDeps, request: ApiRequest): Promise
     matches(image) &&
     (dangling === null || dangling === isDangling(image)) &&
     !(dangling === true && parents.has(image.Id))
-  const dialogue = dialogueOf(request)
+  const client = clientApiOf(request)
   const state = deps.gateway.state()
-  const containers = dialogue.isBelow('1.51') ? null : allContainers(state)
+  const containers = client.isBelow('1.51') ? null : allContainers(state)
   const countOf = (image: ImageDocument): number =>
     containers === null ? -1 : containersWith(state, image, containers).length
   return json(
-    images.filter(isListed).map(image => listedImage({ ...image, Containers: countOf(image) }, dialogue)),
+    images.filter(isListed).map(image => listedImage({ ...image, Containers: countOf(image) }, client)),
   )
 }
 
@@ -51,6 +51,6 @@ export const allImages = async (
   return deps.operations.images.list.run(request, {
     parameters,
     isOfThisNode: request.isForwarded,
-    ...spokenBy(request),
+    ...clientFields(request),
   })
 }

@@ -5,10 +5,10 @@ import { imagesIn, localEngine, queryOf } from '../../../api/operations/images/e
 import { json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { hasCode } from '../../../diagnostics/errors.ts'
-import type { DockerDeps } from '../deps.ts'
-import { askEngine, replyOf } from '../engine.ts'
-import { filtersOf, flagIn } from '../filters.ts'
-import { askAll } from './engines.ts'
+import { callEngine, replyOf } from '../engine/proxy.ts'
+import { queryAll } from '../engine/query.ts'
+import type { DockerDeps } from '../protocol/deps.ts'
+import { flagIn, readFilters } from '../protocol/filters.ts'
 import { imageFilter, PRUNE_FILTERS } from './filters.ts'
 import { type Removed, removeFrom } from './remove.ts'
 import { isNeeded } from './users.ts'
@@ -18,11 +18,11 @@ import { isNeeded } from './users.ts'
  * needs.
  */
 export const pruneImages = async (deps: DockerDeps, request: ApiRequest): Promise<Reply> => {
-  const filters = filtersOf(request, PRUNE_FILTERS)
+  const filters = readFilters(request, PRUNE_FILTERS)
   const isOnlyDangling = flagIn(filters, 'dangling') ?? true
   const matches = await imageFilter(deps, request, filters)
   const parameters = { all: ['1'], digests: ['1'] }
-  const replies = await askAll(deps, request, { method: 'GET', path: '/images/json', parameters })
+  const replies = await queryAll(deps, request, { method: 'GET', path: '/images/json', parameters })
   const { gateway, operations } = deps
   const state = gateway.state()
   const lists = replies.map(imagesIn)
@@ -69,9 +69,9 @@ export const pruneBuilds = async (deps: DockerDeps, request: ApiRequest): Promis
   const path = '/build/prune'
   if (request.isForwarded) {
     const whole = `${path}${queryOf(request.parameters)}`
-    return replyOf(await askEngine(localEngine(deps, 'docker builder prune'), request, { path: whole }))
+    return replyOf(await callEngine(localEngine(deps, 'docker builder prune'), request, { path: whole }))
   }
-  const replies = await askAll(deps, request, { method: 'POST', path, parameters: request.parameters })
+  const replies = await queryAll(deps, request, { method: 'POST', path, parameters: request.parameters })
   const results = replies.flatMap(({ status, document }) =>
     status === 200
       ? [document as { readonly CachesDeleted?: readonly string[] | null; readonly SpaceReclaimed?: number }]

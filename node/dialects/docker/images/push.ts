@@ -5,13 +5,13 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Answer } from '../../../api/requests/route.ts'
 import { familiarName } from '../../../images/names.ts'
 import { repositoryOf } from '../../../runtime/images/name.ts'
-import type { Act, DockerDeps } from '../deps.ts'
-import { askEngine } from '../engine.ts'
-import { answerOn } from '../other-node.ts'
-import { bringHere } from './bring.ts'
-import { anyEngineNode } from './engines.ts'
+import { callEngine } from '../engine/proxy.ts'
+import { anyEngineNode } from '../engine/query.ts'
+import type { Act, DockerDeps } from '../protocol/deps.ts'
+import { serveOn } from '../protocol/forward.ts'
+import { ensureImage } from './ensure-image.ts'
 import { checkReference, findImage } from './find.ts'
-import { giveNames, recordImage, withFinish } from './finish.ts'
+import { recordImage, saveNames, withFinish } from './finish.ts'
 import { errorLine, lineOf } from './json-stream.ts'
 import { allImages } from './list.ts'
 
@@ -30,17 +30,17 @@ export const pushImage = async (deps: DockerDeps, request: ApiRequest, name: str
   if (names.length === 0 || found === null) return missing(name)
   // Several images may be on different nodes, so they are first copied to one node.
   const node = request.isForwarded || names.length > 1 ? anyEngineNode(deps, 'docker push') : found.node.id
-  return answerOn(deps, request, node, async () => {
-    for (const each of names) await bringHere(deps, request, each)
+  return serveOn(deps, request, node, async () => {
+    for (const each of names) await ensureImage(deps, request, each)
     const path = `/images/${name}/push${queryOf(request.parameters)}`
-    const reply = await askEngine(localEngine(deps, 'docker push'), request, { path })
+    const reply = await callEngine(localEngine(deps, 'docker push'), request, { path })
     // After the push, the names are recorded as available in the registry.
     return withFinish(
       reply,
       () => undefined,
       async () => {
         for (const name of names) await recordImage(deps, request, 'push', { name: familiarName(name) })
-        await giveNames(deps, request, names, { isInRegistry: true })
+        await saveNames(deps, request, names, { isInRegistry: true })
       },
     )
   })

@@ -15,12 +15,12 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 import { conflict, Failure } from '../../../diagnostics/errors.ts'
 import { familiarName, namedImages } from '../../../images/names.ts'
 import { copyNameOf, isCopyName, isOfNamespace } from '../../../runtime/images/name.ts'
-import { isShownByDefault, stateOf } from '../containers/state.ts'
-import type { Act, DockerDeps } from '../deps.ts'
-import { askEngine, replyOf } from '../engine.ts'
-import { boolOf } from '../parameters.ts'
-import { askAll, askNode } from './engines.ts'
-import { checkReference, imageOf } from './find.ts'
+import { callEngine, replyOf } from '../engine/proxy.ts'
+import { queryAll, queryNode } from '../engine/query.ts'
+import { isShownByDefault, stateOf } from '../model/state.ts'
+import type { Act, DockerDeps } from '../protocol/deps.ts'
+import { boolOf } from '../protocol/parameters.ts'
+import { checkReference, getImage } from './find.ts'
 import { recordImage } from './finish.ts'
 import { containersWith, isNeeded } from './users.ts'
 
@@ -43,11 +43,11 @@ export const removeImage = async (deps: DockerDeps, request: ApiRequest, name: s
   // The forwarding node coordinates the removal, so this node removes the image only from its own engine.
   if (request.isForwarded) {
     const path = `/images/${name}${queryOf(request.parameters)}`
-    return replyOf(await askEngine(localEngine(deps, 'docker rmi'), request, { path }))
+    return replyOf(await callEngine(localEngine(deps, 'docker rmi'), request, { path }))
   }
-  const { image } = await imageOf(deps, request, name)
+  const { image } = await getImage(deps, request, name)
   const query = { method: 'GET', path: '/images/json', parameters: { all: ['1'], digests: ['1'] } }
-  const replies = await askAll(deps, request, query)
+  const replies = await queryAll(deps, request, query)
   const state = deps.gateway.state()
   const known = mergedImages(state, replies.map(imagesIn)).find(({ Id }) => Id === image.Id) ?? image
   const tags = namesIn(known)
@@ -136,7 +136,7 @@ export const removeFrom = async (
   const addOtherTag = async (node: Node, { Id }: ImageDocument, name: string): Promise<void> => {
     const [, repo = '', tag = ''] = /^(.*):(.*)$/.exec(namesIn(image).find(each => each !== name) ?? '') ?? []
     const parameters = { repo: [repo], tag: [tag] }
-    await askNode(deps, request, node, { method: 'POST', path: `/images/${Id}/tag`, parameters })
+    await queryNode(deps, request, node, { method: 'POST', path: `/images/${Id}/tag`, parameters })
   }
   const removeOn = async (reply: NodeResponse): Promise<readonly Removed[]> => {
     const held = imagesIn(reply).find(({ Id }) => Id === image.Id)
@@ -151,7 +151,7 @@ export const removeFrom = async (
     const removed: Removed[] = []
     for (const reference of references) {
       const query = { method: 'DELETE', path: `/images/${reference}`, parameters: { force, noprune } }
-      const result = await retryConflict(deps, request, () => askNode(deps, request, reply.node, query))
+      const result = await retryConflict(deps, request, () => queryNode(deps, request, reply.node, query))
       if (result.status === 200) removed.push(...(result.document as Removed[]))
       // Ignore 404: nodes may share an engine.
       else if (result.status !== 404)

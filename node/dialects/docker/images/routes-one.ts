@@ -13,16 +13,16 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Method, Route } from '../../../api/requests/route.ts'
 import { Failure, invalid, notFound } from '../../../diagnostics/errors.ts'
 import { familiarName } from '../../../images/names.ts'
-import type { Act, DockerDeps } from '../deps.ts'
-import { askEngine, replyOf } from '../engine.ts'
-import { answerOn } from '../other-node.ts'
-import { boolOf } from '../parameters.ts'
-import { type Dialogue, dialogueOf } from '../versions.ts'
-import { tagHere } from './bring.ts'
+import { callEngine, replyOf } from '../engine/proxy.ts'
+import { queryNode } from '../engine/query.ts'
+import type { Act, DockerDeps } from '../protocol/deps.ts'
+import { serveOn } from '../protocol/forward.ts'
+import { boolOf } from '../protocol/parameters.ts'
+import { type ClientApi, clientApiOf } from '../protocol/versions.ts'
 import { inspectedFor } from './by-version.ts'
-import { askNode } from './engines.ts'
-import { imageOf } from './find.ts'
-import { giveNames, recordImage } from './finish.ts'
+import { tagHere } from './ensure-image.ts'
+import { getImage } from './find.ts'
+import { recordImage, saveNames } from './finish.ts'
 import { pushImage } from './push.ts'
 import { removeImage } from './remove.ts'
 import { saveImages } from './save.ts'
@@ -30,21 +30,21 @@ import { saveImages } from './save.ts'
 type Verb = Act<[name: string]>
 
 const history: Verb = async (deps, request, name) => {
-  const { node, localId } = await imageOf(deps, request, name)
+  const { node, localId } = await getImage(deps, request, name)
   const path = `/images/${localId}/history${queryOf(request.parameters)}`
-  return answerOn(deps, request, node.id, async () =>
-    replyOf(await askEngine(localEngine(deps, 'docker history'), request, { path })),
+  return serveOn(deps, request, node.id, async () =>
+    replyOf(await callEngine(localEngine(deps, 'docker history'), request, { path })),
   )
 }
 
 const tag: Verb = async (deps, request, name) => {
   checkCaller(request.caller, 'name images', CLUSTER_OPERATOR)
-  const { node, image, localId } = await imageOf(deps, request, name)
-  return answerOn(deps, request, node.id, async () => {
+  const { node, image, localId } = await getImage(deps, request, name)
+  return serveOn(deps, request, node.id, async () => {
     const { repo = '', tag: text = '' } = request.query
     const given = text === '' ? repo : `${repo}:${text}`
     await tagHere(deps, request, localId, given)
-    await giveNames(deps, request, [given])
+    await saveNames(deps, request, [given])
     await recordImage(deps, request, 'tag', { name: familiarName(given), id: image.Id })
     return empty(201)
   })
@@ -53,16 +53,16 @@ const tag: Verb = async (deps, request, name) => {
 type Platform = { readonly os: string; readonly architecture: string; readonly variant?: string }
 
 const inspectImage = async (deps: DockerDeps, request: ApiRequest, name: string): Promise<Reply> => {
-  const dialogue = dialogueOf(request)
-  const details = parseDetails(request, dialogue)
-  const { node, image, localId } = await imageOf(deps, request, name).catch(thrown => {
+  const client = clientApiOf(request)
+  const details = parseDetails(request, client)
+  const { node, image, localId } = await getImage(deps, request, name).catch(thrown => {
     // Docker's message has the name twice.
     const isRefused = thrown instanceof Failure && ['E_NOT_FOUND', 'E_INVALID'].includes(thrown.code)
     throw isRefused ? new Failure(thrown.code, `no such image: ${name}: ${thrown.message}`) : thrown
   })
-  if (details === null) return json(inspectedFor(image, dialogue))
+  if (details === null) return json(inspectedFor(image, client))
   const { platform, parameters } = details
-  const reply = await askNode(deps, request, node, {
+  const reply = await queryNode(deps, request, node, {
     method: 'GET',
     path: `/images/${localId}/json`,
     parameters,
@@ -77,7 +77,7 @@ const inspectImage = async (deps: DockerDeps, request: ApiRequest, name: string)
     throw notFound(
       `image with reference ${name} was found but its platform (${own}) does not match the specified platform (${requested})`,
     )
-  return json(inspectedFor(inspectedImage(deps.gateway.state(), withClusterId(exact)), dialogue))
+  return json(inspectedFor(inspectedImage(deps.gateway.state(), withClusterId(exact)), client))
 }
 
 type Details = {
@@ -86,7 +86,7 @@ type Details = {
 }
 
 /** Parses `manifests` and `platform`. Returns null if neither is set. Throws E_INVALID with Docker's wording. */
-const parseDetails = (request: ApiRequest, { isBelow }: Dialogue): Details | null => {
+const parseDetails = (request: ApiRequest, { isBelow }: ClientApi): Details | null => {
   const hasManifests = !isBelow('1.48') && boolOf(request, 'manifests')
   const text = isBelow('1.49') ? '' : (request.query.platform ?? '')
   if (hasManifests && text !== '')

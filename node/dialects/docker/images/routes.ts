@@ -11,14 +11,14 @@ import type { Method, Route } from '../../../api/requests/route.ts'
 import { notFound } from '../../../diagnostics/errors.ts'
 import { familiarName, namedImages } from '../../../images/names.ts'
 import { isClusterName, repositoryOf } from '../../../runtime/images/name.ts'
-import type { DockerDeps } from '../deps.ts'
-import { askEngine, replyOf } from '../engine.ts'
-import { answerOn } from '../other-node.ts'
+import { callEngine, replyOf } from '../engine/proxy.ts'
+import { anyEngineNode, queryNode, thisNode } from '../engine/query.ts'
+import type { DockerDeps } from '../protocol/deps.ts'
+import { serveOn } from '../protocol/forward.ts'
 import { buildImage, listBuilders } from './build/build.ts'
 import { describeDisk } from './build/space.ts'
 import { commitContainer } from './commit.ts'
-import { anyEngineNode, askNode, thisNode } from './engines.ts'
-import { giveNames, recordImage, withFinish } from './finish.ts'
+import { recordImage, saveNames, withFinish } from './finish.ts'
 import { listImages } from './list.ts'
 import { pruneBuilds, pruneImages } from './prune.ts'
 import { oneImageRoutes } from './routes-one.ts'
@@ -28,10 +28,10 @@ const VERSION = /^\/v\d+\.\d+(?=\/)/
 
 /** Proxies a request that only queries a registry, so any engine can serve it. */
 const queryRegistry = (deps: DockerDeps, request: ApiRequest, what: string) =>
-  answerOn(deps, request, anyEngineNode(deps, what), async () => {
+  serveOn(deps, request, anyEngineNode(deps, what), async () => {
     const path = `${request.path.replace(VERSION, '')}${queryOf(request.parameters)}`
     const hasBody = request.method === 'POST'
-    return replyOf(await askEngine(localEngine(deps, what), request, { path, hasBody }))
+    return replyOf(await callEngine(localEngine(deps, what), request, { path, hasBody }))
   })
 
 export const imageRoutes = (deps: DockerDeps): readonly Route[] => {
@@ -74,9 +74,9 @@ const createImage = (deps: DockerDeps, request: ApiRequest): ReturnType<Route['h
     throw notFound(
       `${request.query.fromImage} is a name for images that are built in the cluster, and no registry has it`,
     )
-  return answerOn(deps, request, anyEngineNode(deps, what), async () => {
+  return serveOn(deps, request, anyEngineNode(deps, what), async () => {
     const path = `/images/create${queryOf(request.parameters)}`
-    const reply = await askEngine(localEngine(deps, what), request, { path, hasBody: isImport })
+    const reply = await callEngine(localEngine(deps, what), request, { path, hasBody: isImport })
     let imported = ''
     return withFinish(
       reply,
@@ -85,7 +85,7 @@ const createImage = (deps: DockerDeps, request: ApiRequest): ReturnType<Route['h
       },
       async () => {
         const names = await listNames(deps, request)
-        await giveNames(deps, request, names, { isInRegistry: !isImport })
+        await saveNames(deps, request, names, { isInRegistry: !isImport })
         if (isImport) return recordImage(deps, request, 'import', { id: imported })
         const { fromImage = '', tag = '' } = request.query
         const pulled = names.length > 0 ? names.map(familiarName) : [`${fromImage}${tag && `@${tag}`}`]
@@ -123,7 +123,7 @@ const listNames = async (deps: DockerDeps, request: ApiRequest): Promise<readonl
   if (/:[^:/]*$/.test(fromImage)) return [fromImage]
   const reference = [familiarName(fromImage).replace(/:[^:/]*$/, '')]
   const parameters = { filters: [JSON.stringify({ reference })] }
-  const { document } = await askNode(deps, request, thisNode(deps), {
+  const { document } = await queryNode(deps, request, thisNode(deps), {
     method: 'GET',
     path: '/images/json',
     parameters,

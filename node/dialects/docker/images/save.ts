@@ -5,13 +5,13 @@ import { CLUSTER_OPERATOR } from '../../../api/operations/operation.ts'
 import { checkCaller } from '../../../api/requests/access.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Answer } from '../../../api/requests/route.ts'
-import type { Act, DockerDeps } from '../deps.ts'
-import { askEngine, replyOf } from '../engine.ts'
-import { answerOn } from '../other-node.ts'
-import { bringHere } from './bring.ts'
-import { anyEngineNode } from './engines.ts'
-import { imageOf } from './find.ts'
-import { giveNames, recordImage, withFinish } from './finish.ts'
+import { callEngine, replyOf } from '../engine/proxy.ts'
+import { anyEngineNode } from '../engine/query.ts'
+import type { Act, DockerDeps } from '../protocol/deps.ts'
+import { serveOn } from '../protocol/forward.ts'
+import { ensureImage } from './ensure-image.ts'
+import { getImage } from './find.ts'
+import { recordImage, saveNames, withFinish } from './finish.ts'
 
 export const saveImages: Act<[names: readonly string[]]> = async (deps, request, names) => {
   // An image's files may contain secrets.
@@ -20,13 +20,13 @@ export const saveImages: Act<[names: readonly string[]]> = async (deps, request,
   // A single image is saved on a node that already has it.
   const node =
     others.length === 0 && !request.isForwarded
-      ? (await imageOf(deps, request, first)).node.id
+      ? (await getImage(deps, request, first)).node.id
       : anyEngineNode(deps, 'docker save')
-  return answerOn(deps, request, node, async () => {
+  return serveOn(deps, request, node, async () => {
     for (const name of names)
-      await recordImage(deps, request, 'save', { id: await bringHere(deps, request, name) })
+      await recordImage(deps, request, 'save', { id: await ensureImage(deps, request, name) })
     const path = `/images/get${queryOf({ names })}`
-    return replyOf(await askEngine(localEngine(deps, 'docker save'), request, { path }))
+    return replyOf(await callEngine(localEngine(deps, 'docker save'), request, { path }))
   })
 }
 
@@ -34,9 +34,9 @@ export const saveImages: Act<[names: readonly string[]]> = async (deps, request,
 const LOADED = /^Loaded image: (\S+)/
 
 export const loadImages = (deps: DockerDeps, request: ApiRequest): Promise<Answer> =>
-  answerOn(deps, request, anyEngineNode(deps, 'docker load'), async () => {
+  serveOn(deps, request, anyEngineNode(deps, 'docker load'), async () => {
     const path = `/images/load${queryOf(request.parameters)}`
-    const reply = await askEngine(localEngine(deps, 'docker load'), request, { path, hasBody: true })
+    const reply = await callEngine(localEngine(deps, 'docker load'), request, { path, hasBody: true })
     const names: string[] = []
     return withFinish(
       reply,
@@ -45,7 +45,7 @@ export const loadImages = (deps: DockerDeps, request: ApiRequest): Promise<Answe
         if (name !== undefined) names.push(name)
       },
       async () => {
-        for (const { id } of await giveNames(deps, request, names))
+        for (const { id } of await saveNames(deps, request, names))
           await recordImage(deps, request, 'load', { id })
       },
     )

@@ -2,7 +2,7 @@
 import type { ContainerSpec, State } from '../../../../scheduler/index.ts'
 import type { ImageDocument } from '../../../api/operations/images/documents.ts'
 import { familiarName, isBuilt, listImageUses } from '../../../images/names.ts'
-import { allContainers, type Container } from '../containers/containers.ts'
+import { allContainers, type Container } from '../model/containers.ts'
 
 const usesImage =
   ({ Id, RepoTags, RepoDigests }: ImageDocument) =>

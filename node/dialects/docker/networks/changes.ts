@@ -9,17 +9,17 @@ import { INTERNAL_MARK } from '../../../api/operations/networks/internal.ts'
 import { empty, json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { Failure, hasCode, invalid, notFound } from '../../../diagnostics/errors.ts'
-import { isPlain } from '../containers/plain.ts'
-import type { Act, DockerDeps } from '../deps.ts'
+import { isPlain } from '../model/plain.ts'
+import type { Act, DockerDeps } from '../protocol/deps.ts'
 import { pruneFilter } from './filters.ts'
-import { keptName, shownName } from './names.ts'
+import { escapeName, unescapeName } from './names.ts'
 import { allNetworks, type DockerNetwork, findNetwork, isPredefined, nameFor } from './networks.ts'
 import { connectedTo } from './view.ts'
 
 export const create = async ({ gateway, operations }: DockerDeps, request: ApiRequest): Promise<Reply> => {
   const body = ((await request.body()) ?? {}) as Json
   const { name: given, labels, document, warnings } = acceptNetwork(body)
-  const name = keptName(given)
+  const name = escapeName(given)
   const mark = new DocumentReader(document).flag('Internal') ? { [INTERNAL_MARK]: true } : {}
   const manifest = { dialect: 'docker', text: JSON.stringify({ ...mapOf(document), ...mark }) }
   const qualified = nameFor(name, request.caller)
@@ -65,7 +65,7 @@ export const prune: Act = async ({ gateway, operations, clock }, request) => {
       { caller, signal, requestId: `${requestId}.${removed.length}` },
       { name: network.name },
     )
-    removed.push(shownName(network.name))
+    removed.push(unescapeName(network.name))
   }
   return json({ NetworksDeleted: removed.length === 0 ? null : removed })
 }

@@ -10,10 +10,10 @@ import {
   podNetworks,
   type State,
 } from '../../../../scheduler/index.ts'
-import type { Container } from '../containers/containers.ts'
-import { hasPod } from '../containers/plain.ts'
-import type { Dialogue } from '../versions.ts'
-import { shownName } from './names.ts'
+import type { Container } from '../model/containers.ts'
+import { hasPod } from '../model/plain.ts'
+import type { ClientApi } from '../protocol/versions.ts'
+import { unescapeName } from './names.ts'
 import { allNetworks, type DockerNetwork, isPredefined } from './networks.ts'
 import type { EndpointSettings, SettingsByNetwork } from './settings.ts'
 
@@ -44,7 +44,7 @@ const qualifyName = (namespace: string, name: string): string =>
   isPredefined(name) ? name : inNamespace(namespace, name)
 
 type ViewOptions = {
-  readonly dialogue: Dialogue
+  readonly client: ClientApi
   /** All networks. Pass them to avoid recomputing them for each container of a list. */
   readonly networks?: readonly DockerNetwork[]
   readonly settings?: SettingsByNetwork
@@ -53,15 +53,15 @@ type ViewOptions = {
 export const endpointsOf = (
   state: State,
   container: Container,
-  { dialogue, networks = allNetworks(state, { namespace: null }), settings = {} }: ViewOptions,
+  { client, networks = allNetworks(state, { namespace: null }), settings = {} }: ViewOptions,
 ): Readonly<Record<string, ReturnType<typeof endpointIn>>> =>
   Object.fromEntries(
     [...membershipsOf(state, container)].map(([name, { name: ownName, aliases }]) => {
       const id = networks.find(network => network.name === name)?.id ?? ''
-      const given = settings[shownName(ownName)] ?? settings[shownName(name)] ?? settings[id]
+      const given = settings[unescapeName(ownName)] ?? settings[unescapeName(name)] ?? settings[id]
       return [
-        shownName(name),
-        endpointIn(state, container, { id, name, aliases, dialogue, ...(given && { given }) }),
+        unescapeName(name),
+        endpointIn(state, container, { id, name, aliases, client, ...(given && { given }) }),
       ]
     }),
   )
@@ -73,7 +73,7 @@ export const endpointsOf = (
 export const networkSettingsOf = (state: State, container: Container, options: ViewOptions): object => {
   const Networks = endpointsOf(state, container, options)
   const own = { SandboxID: '', SandboxKey: '' }
-  if (!options.dialogue.keepsFieldsOf('1.52')) return { ...own, Networks }
+  if (!options.client.keepsFieldsOf('1.52')) return { ...own, Networks }
   const [first] = Object.values(Networks)
   return {
     Bridge: '',
@@ -99,7 +99,7 @@ type Membership = {
   readonly id: string
   readonly name: string
   readonly aliases: readonly string[]
-  readonly dialogue: Dialogue
+  readonly client: ClientApi
   readonly given?: Partial<EndpointSettings>
 }
 
@@ -107,7 +107,7 @@ type Membership = {
 const endpointIn = (
   state: State,
   container: Container,
-  { id, name, aliases, dialogue: { isBelow, keepsFieldsOf }, given = {} }: Membership,
+  { id, name, aliases, client: { isBelow, keepsFieldsOf }, given = {} }: Membership,
 ) => {
   const { pod, revision } = container
   const isActive = isConnected(container)

@@ -2,19 +2,19 @@
 import type { State } from '../../../../scheduler/index.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
-import { allContainers } from '../containers/containers.ts'
+import { allContainers } from '../model/containers.ts'
 import {
   ageAndLabels,
   type FilterTable,
   filterBy,
-  filtersOf,
   flagIn,
   hasLabels,
   isPrefix,
+  readFilters,
   withAnyValue,
-} from '../filters.ts'
+} from '../protocol/filters.ts'
 import { isConnected, membershipsOf } from './endpoints.ts'
-import { shownName } from './names.ts'
+import { unescapeName } from './names.ts'
 import { type DockerNetwork, isPredefined } from './networks.ts'
 
 type Matches = (network: DockerNetwork) => boolean
@@ -38,7 +38,7 @@ const FILTERS: FilterTable<DockerNetwork, State> = {
     driver: ({ driver }, values) => values.includes(driver),
     id: ({ id }, values) => isPrefix(id, values),
     label: ({ labels }, values) => hasLabels(labels, values),
-    name: ({ name }, values) => values.some(text => shownName(name).includes(text)),
+    name: ({ name }, values) => values.some(text => unescapeName(name).includes(text)),
     scope: ({ scope }, values) => values.includes(scope),
   }),
   type: values => {
@@ -49,12 +49,12 @@ const FILTERS: FilterTable<DockerNetwork, State> = {
 }
 
 export const networkFilter = (request: Pick<ApiRequest, 'query'>, state: State): Matches =>
-  filterBy(filtersOf(request, Object.keys(FILTERS)), FILTERS, state)
+  filterBy(readFilters(request, Object.keys(FILTERS)), FILTERS, state)
 
 /** Selects the client-created networks that have no running container and match the age and label filters. */
 export const pruneFilter = (request: Pick<ApiRequest, 'query'>, state: State, nowMs: number): Matches => {
   const used = usedNetworks(state)
-  const matches = ageAndLabels(filtersOf(request, ['label', 'label!', 'until']), nowMs)
+  const matches = ageAndLabels(readFilters(request, ['label', 'label!', 'until']), nowMs)
   return ({ name, source, labels, createdAtMs }) =>
     source === 'made' && !used.has(name) && matches(labels, createdAtMs)
 }

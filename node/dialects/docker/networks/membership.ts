@@ -10,8 +10,8 @@ import {
   type Workload,
 } from '../../../../scheduler/index.ts'
 import { conflict, Failure, invalid } from '../../../diagnostics/errors.ts'
-import type { Container } from '../containers/containers.ts'
-import { isPlain } from '../containers/plain.ts'
+import type { Container } from '../model/containers.ts'
+import { isPlain } from '../model/plain.ts'
 import { isConnected, membershipsOf } from './endpoints.ts'
 import { type DockerNetwork, isPredefined } from './networks.ts'
 
@@ -30,7 +30,7 @@ export const checkAlone = (state: State, { pod, name }: Container): void => {
 }
 
 /** Returns the update that connects the container. Throws a Failure with Docker's wording. */
-export const joined = (
+export const planConnect = (
   state: State,
   container: Container,
   network: DockerNetwork,
@@ -61,7 +61,7 @@ const orDefault = (networks: readonly PodNetwork[], spec: Workload['spec']): rea
   (spec.networks ?? spec.pod.networks) === undefined ? [{ name: NAMELESS_NETWORK, aliases: [] }] : networks
 
 /** Returns the update that disconnects the container. Throws a Failure with Docker's wording. */
-export const left = (
+export const planDisconnect = (
   state: State,
   container: Container,
   { name }: DockerNetwork,

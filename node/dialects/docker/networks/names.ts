@@ -11,13 +11,13 @@ const escapeChar = (char: string): string =>
   [...Buffer.from(char)].map(byte => `@${byte.toString(16).padStart(2, '0')}`).join('')
 
 /** `text` may have a namespace prefix, which is not escaped. */
-export const keptName = (text: string): string => {
+export const escapeName = (text: string): string => {
   const at = text.indexOf('/') + 1
   const own = text.slice(at).replace(ESCAPED, escapeChar)
   return `${text.slice(0, at)}${/^[A-Za-z0-9]/.test(own) || own === '' ? '' : START}${own}`
 }
 
-export const shownName = (name: string): string =>
+export const unescapeName = (name: string): string =>
   name.includes('@')
     ? name
         .replace(START, '')

@@ -18,7 +18,7 @@ import { isOwn } from '../../../api/requests/access.ts'
 import type { Caller } from '../../../api/requests/request.ts'
 import { type Failure, invalid, notFound } from '../../../diagnostics/errors.ts'
 import { rowId } from '../../../encoding/row-id.ts'
-import { keptName } from './names.ts'
+import { escapeName } from './names.ts'
 
 /** The stored body of `POST /networks/create`. */
 type NetworkDocument = {
@@ -71,7 +71,7 @@ export const isPredefined = (name: string): boolean => PREDEFINED.some(([other])
 export const allNetworks = (state: State, caller: Pick<Caller, 'namespace'>): readonly DockerNetwork[] => {
   const created = NETWORK_KIND.list(state)
     .filter(({ spec }) => isOwn(spec.name, caller))
-    .map(row => madeNetwork(state, row))
+    .map(row => storedNetwork(state, row))
   const known = new Set(created.map(({ name }) => name))
   const all = [...predefined(state), ...created, ...namedNetworks(state, caller, known)]
   return all.sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -87,7 +87,7 @@ const predefined = ({ cluster }: State): readonly DockerNetwork[] =>
     source: 'predefined',
   }))
 
-export const madeNetwork = ({ cluster }: State, row: ClusterObject): DockerNetwork => {
+export const storedNetwork = ({ cluster }: State, row: ClusterObject): DockerNetwork => {
   const document = documentOf(row)
   return {
     ...kindOf(document, rowId(cluster?.id ?? '', row)),
@@ -143,7 +143,7 @@ const hashOf = (cluster: string, name: string): string =>
  */
 export const findNetwork = (state: State, text: string, caller: Pick<Caller, 'namespace'>): DockerNetwork => {
   const networks = allNetworks(state, caller)
-  const exact = networks.find(({ id, name }) => id === text || name === nameFor(keptName(text), caller))
+  const exact = networks.find(({ id, name }) => id === text || name === nameFor(escapeName(text), caller))
   if (exact !== undefined) return exact
   const [found, ...others] = text === '' ? [] : networks.filter(({ id }) => id.startsWith(text))
   if (found === undefined) throw unknownNetwork(text)

@@ -9,14 +9,14 @@ import { OPERATOR, VIEWER } from '../../../api/operations/operation.ts'
 import { empty, json } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
-import { findContainer } from '../containers/find.ts'
-import type { DockerDeps } from '../deps.ts'
-import { boolOf } from '../parameters.ts'
-import { dialogueOf } from '../versions.ts'
+import { findContainer } from '../model/find.ts'
+import type { DockerDeps } from '../protocol/deps.ts'
+import { boolOf } from '../protocol/parameters.ts'
+import { clientApiOf } from '../protocol/versions.ts'
 import { create, prune, remove } from './changes.ts'
 import { networkFilter } from './filters.ts'
-import { checkAlone, joined, left } from './membership.ts'
-import { shownName } from './names.ts'
+import { checkAlone, planConnect, planDisconnect } from './membership.ts'
+import { unescapeName } from './names.ts'
 import { allNetworks, findNetwork, unknownNetwork } from './networks.ts'
 import { connectedBy } from './settings.ts'
 import { inspectionOf, summaryOf } from './view.ts'
@@ -39,9 +39,9 @@ export const networkRoutes = (deps: DockerDeps): readonly Route[] => {
     route('GET', '/networks', VIEWER, request => {
       const state = gateway.state()
       const matches = networkFilter(request, state)
-      const dialogue = dialogueOf(request)
+      const client = clientApiOf(request)
       const shown = allNetworks(state, request.caller).filter(matches)
-      return json(shown.map(network => summaryOf(state, network, { self, dialogue })))
+      return json(shown.map(network => summaryOf(state, network, { self, client })))
     }),
     route('GET', '/networks/:name', VIEWER, (request, { name = '' }) => {
       const state = gateway.state()
@@ -53,7 +53,7 @@ export const networkRoutes = (deps: DockerDeps): readonly Route[] => {
       return json(
         inspectionOf(state, network, {
           self,
-          dialogue: dialogueOf(request),
+          client: clientApiOf(request),
           caller: request.caller,
           isVerbose: boolOf(request, 'verbose'),
         }),
@@ -65,8 +65,8 @@ export const networkRoutes = (deps: DockerDeps): readonly Route[] => {
     route('POST', '/networks/:name/connect', OPERATOR, async (request, { name = '' }) => {
       const { body, state, network, container } = await resolve(request, name)
       const endpoint = body.map('EndpointConfig')
-      const change = joined(state, container, network, endpoint.texts('Aliases'))
-      const manifestOf = connectedBy(endpoint, shownName(network.name))
+      const change = planConnect(state, container, network, endpoint.texts('Aliases'))
+      const manifestOf = connectedBy(endpoint, unescapeName(network.name))
       const { workload } = container.pod
       await operations.networks.join.run(request, {
         workload,
@@ -77,7 +77,7 @@ export const networkRoutes = (deps: DockerDeps): readonly Route[] => {
     }),
     route('POST', '/networks/:name/disconnect', OPERATOR, async (request, { name = '' }) => {
       const { state, network, container } = await resolve(request, name)
-      const change = left(state, container, network)
+      const change = planDisconnect(state, container, network)
       await operations.networks.join.run(request, { workload: container.pod.workload, change })
       return empty(200)
     }),

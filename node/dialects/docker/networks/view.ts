@@ -11,26 +11,26 @@ import {
 import { type JsonMap, omitEmpty } from '../../../api/manifests/json.ts'
 import { isOwn } from '../../../api/requests/access.ts'
 import type { Caller } from '../../../api/requests/request.ts'
-import { allContainers, type Container } from '../containers/containers.ts'
-import type { Dialogue } from '../versions.ts'
+import { allContainers, type Container } from '../model/containers.ts'
+import type { ClientApi } from '../protocol/versions.ts'
 import { endpointId, isConnected, membershipsOf, prefixLengthOf } from './endpoints.ts'
-import { shownName } from './names.ts'
+import { unescapeName } from './names.ts'
 import type { DockerNetwork } from './networks.ts'
 
-type ViewOptions = { readonly self: NodeId; readonly dialogue: Dialogue; readonly isVerbose?: boolean }
+type ViewOptions = { readonly self: NodeId; readonly client: ClientApi; readonly isVerbose?: boolean }
 
 /** Builds a list entry, which has no containers. The gateway is that of the node `self`. */
 export const summaryOf = (
   state: State,
   network: DockerNetwork,
-  { self, dialogue: { isBelow } }: ViewOptions,
+  { self, client: { isBelow } }: ViewOptions,
 ): object => {
   const { id, name, driver, scope, labels, createdAtMs, document } = network
   const { IPAM } = document
   const isGiven =
     (IPAM?.Config?.length ?? 0) > 0 || driver === 'host' || driver === 'null' || document.ConfigOnly
   return {
-    Name: shownName(name),
+    Name: unescapeName(name),
     Id: id,
     Created: new Date(createdAtMs).toISOString(),
     Scope: scope,
@@ -83,7 +83,7 @@ export const inspectionOf = (
       ]),
   ),
   ...(options.isVerbose && network.scope === 'swarm' ? { Services: tasksOf(state, network) } : {}),
-  ...(options.dialogue.isBelow('1.52') ? {} : { Status: { IPAM: { Subnets: countAddresses(state) } } }),
+  ...(options.client.isBelow('1.52') ? {} : { Status: { IPAM: { Subnets: countAddresses(state) } } }),
 })
 
 /** Counts the used and free addresses of the cluster's pod CIDR. */

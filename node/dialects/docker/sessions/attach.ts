@@ -6,14 +6,14 @@ import { openSessionFor } from '../../../api/operations/sessions.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { failureOf } from '../../../diagnostics/errors.ts'
 import type { Session } from '../../../runtime/session.ts'
-import type { Container } from '../containers/containers.ts'
-import { hasFailedToStart } from '../containers/state.ts'
 import { framedLines } from '../containers/view-logs.ts'
-import type { DockerDeps } from '../deps.ts'
-import { type Conversation, converse } from './converse.ts'
+import type { Container } from '../model/containers.ts'
+import { hasFailedToStart } from '../model/state.ts'
+import type { DockerDeps } from '../protocol/deps.ts'
+import { pipeSession, type StreamConfig } from '../protocol/hijack.ts'
 
 /** The streams and detach keys that the client requests. */
-export type AttachRequest = Pick<Conversation, 'stdin' | 'stdout' | 'stderr'> & {
+export type AttachRequest = Pick<StreamConfig, 'stdin' | 'stdout' | 'stderr'> & {
   readonly detachKeys: Uint8Array
 }
 
@@ -34,7 +34,7 @@ export const open = (
  * Decides what the end of the client's input does, as Docker does. With `StdinOnce` and no TTY, it closes the process's
  * stdin. With a TTY, or if stdin stays open, it detaches the client.
  */
-export const shapeOf = ({ spec }: Container, { detachKeys, ...streams }: AttachRequest): Conversation => {
+export const streamsOf = ({ spec }: Container, { detachKeys, ...streams }: AttachRequest): StreamConfig => {
   const tty = spec?.tty === true
   if (!streams.stdin || spec?.stdin === undefined) return { ...streams, tty, inputEnds: 'nothing' }
   if (tty) return { ...streams, tty, inputEnds: 'session', detachKeys }
@@ -80,7 +80,7 @@ export const attachToNext = async (
     if (!hasStarted && rejectedPod === pod.id) continue
     try {
       const session = await open(deps, request, next, true)
-      return void (await converse(session, connection, shapeOf(next, streams)))
+      return void (await pipeSession(session, connection, streamsOf(next, streams)))
     } catch (thrown) {
       if (hasStarted || failureOf(thrown).code !== 'E_CONFLICT') throw thrown
       rejectedPod = pod.id

@@ -9,8 +9,8 @@ import { openSessionFor, type SessionsDeps } from '../../../api/operations/sessi
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import type { Session, SessionRequest } from '../../../runtime/session.ts'
-import type { Container } from '../containers/containers.ts'
-import { type Conversation, converse, tellFailure } from './converse.ts'
+import type { Container } from '../model/containers.ts'
+import { pipeSession, type StreamConfig, writeFailure } from '../protocol/hijack.ts'
 
 /**
  * At this limit the oldest instances that are not running are evicted. Clients read the exit code right after the exit,
@@ -28,7 +28,7 @@ type Exec = {
   readonly workload: string
   readonly containerId: string
   readonly request: ExecRequest
-  readonly shape: Conversation
+  readonly streams: StreamConfig
 }
 
 /** The mutable state of an exec instance. */
@@ -44,10 +44,10 @@ export type ExecEntry = { readonly exec: Exec; readonly run: Run }
 
 type ExecTable = {
   /** Throws E_BUSY. */
-  create(container: Container, request: ExecRequest, shape: Conversation): Exec
+  create(container: Container, request: ExecRequest, streams: StreamConfig): Exec
   get(id: string): ExecEntry | null
   /** Returns the node that holds the exec instance, or null if the ID matches no node. */
-  keeperOf(id: string, state: State): Node | null
+  findOwner(id: string, state: State): Node | null
 }
 
 const hash = (text: string, digits: number): string =>
@@ -56,11 +56,11 @@ const hash = (text: string, digits: number): string =>
 export const createExecTable = (selfId: string, randomId: () => string): ExecTable => {
   const entries = new Map<string, ExecEntry>()
   return {
-    create({ id: containerId, pod }, request, shape) {
+    create({ id: containerId, pod }, request, streams) {
       if (entries.size >= EXECS_MAX && [...entries.values()].every(({ run }) => run.isRunning))
         throw tooMany()
       const id = `${pod.id}${hash(selfId, NODE_DIGITS)}${hash(randomId(), RANDOM_DIGITS)}`
-      const exec: Exec = { id, workload: pod.workload, containerId, request, shape }
+      const exec: Exec = { id, workload: pod.workload, containerId, request, streams }
       entries.set(id, { exec, run: { session: null, isRunning: false, exitCode: null, size: null } })
       for (const [oldest, { run }] of entries) {
         if (entries.size <= EXECS_MAX) break
@@ -69,7 +69,7 @@ export const createExecTable = (selfId: string, randomId: () => string): ExecTab
       return exec
     },
     get: id => entries.get(id) ?? null,
-    keeperOf(id, { nodes }) {
+    findOwner(id, { nodes }) {
       const digits = id.slice(-RANDOM_DIGITS - NODE_DIGITS, -RANDOM_DIGITS)
       return [...nodes.values()].find(node => hash(node.id, NODE_DIGITS) === digits) ?? null
     },
@@ -87,7 +87,7 @@ const tooMany = (): Failure =>
 const SERVER_FAILED_CODE = 125
 
 /** The client that is attached to the command. */
-type Listener = { readonly connection: Duplex; readonly shape: Conversation }
+type Listener = { readonly connection: Duplex; readonly streams: StreamConfig }
 
 /**
  * Runs until the command exits or the signal aborts. Never throws: errors go to the output stream, because the response
@@ -106,10 +106,10 @@ export const runExec = async (
     run.exitCode =
       listener === null
         ? await waitForExit(session)
-        : await converse(session, listener.connection, listener.shape)
+        : await pipeSession(session, listener.connection, listener.streams)
   } catch (thrown) {
     run.exitCode = SERVER_FAILED_CODE
-    if (listener !== null) tellFailure(listener.connection, listener.shape, thrown)
+    if (listener !== null) writeFailure(listener.connection, listener.streams, thrown)
   } finally {
     run.session = null
     run.isRunning = false

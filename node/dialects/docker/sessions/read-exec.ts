@@ -1,8 +1,8 @@
 /** Parses the bodies of `exec/create` and `exec/start`. Pure. */
 import { z } from 'zod'
 import { type Failure, invalid } from '../../../diagnostics/errors.ts'
-import type { Container } from '../containers/containers.ts'
-import type { Conversation } from './converse.ts'
+import type { Container } from '../model/containers.ts'
+import type { StreamConfig } from '../protocol/hijack.ts'
 import type { ExecRequest, Run } from './exec-table.ts'
 
 const flag = z.boolean().nullish()
@@ -25,7 +25,7 @@ const SIZE = z.tuple([z.number().int().min(0), z.number().int().min(0)]).nullish
 
 const START = z.object({ Detach: flag, Tty: flag, ConsoleSize: SIZE }).nullish()
 
-export type ReadExec = { readonly request: ExecRequest; readonly shape: Conversation }
+export type ReadExec = { readonly request: ExecRequest; readonly streams: StreamConfig }
 
 /** Throws E_INVALID. */
 export const readExec = (body: unknown, { pod, containerName }: Container): ReadExec => {
@@ -48,7 +48,7 @@ export const readExec = (body: unknown, { pod, containerName }: Container): Read
       ...(isNonEmpty(WorkingDir) ? { workingDir: WorkingDir } : {}),
       ...(Privileged === true ? { privileged: true } : {}),
     },
-    shape: {
+    streams: {
       tty: Tty === true,
       stdin: AttachStdin === true,
       stdout: AttachStdout === true,
@@ -59,7 +59,7 @@ export const readExec = (body: unknown, { pod, containerName }: Container): Read
 
 type ReadStart = {
   readonly isDetached: boolean
-  readonly shape: Conversation
+  readonly streams: StreamConfig
   readonly size: Run['size']
 }
 
@@ -67,7 +67,7 @@ type ReadStart = {
  * Parses the body of `exec/start`. `created` has the streams from `exec/create`. Only the start's `Tty` decides whether
  * the output is raw or multiplexed. In raw mode, Docker drops the stderr of a command that has no TTY.
  */
-export const readStart = (body: unknown, created: Conversation): ReadStart => {
+export const readStart = (body: unknown, created: StreamConfig): ReadStart => {
   const read = START.safeParse(body)
   if (!read.success) throw toFailure(read.error)
   const { Detach, Tty, ConsoleSize } = read.data ?? {}
@@ -75,7 +75,7 @@ export const readStart = (body: unknown, created: Conversation): ReadStart => {
   const [rows = 0, columns = 0] = ConsoleSize ?? []
   return {
     isDetached: Detach === true,
-    shape: { ...created, tty, stderr: created.stderr && !tty },
+    streams: { ...created, tty, stderr: created.stderr && !tty },
     size: tty && columns > 0 && rows > 0 ? { columns, rows } : null,
   }
 }

@@ -5,16 +5,16 @@ import { SESSION_ACCESS } from '../../../api/operations/sessions.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { conflict, invalid } from '../../../diagnostics/errors.ts'
-import type { Container } from '../containers/containers.ts'
-import { findContainer } from '../containers/find.ts'
 import { byEngine } from '../containers/lifecycle/engine-verb.ts'
-import { versionsOf } from '../containers/lifecycle/follow.ts'
-import { type ContainerState, exitCodeOf, stateOf } from '../containers/state.ts'
-import type { DockerDeps } from '../deps.ts'
-import { boolOf, countOf } from '../parameters.ts'
-import { speaksBelow } from '../versions.ts'
-import { type AttachRequest, attachToNext, open, sendEarlierOutput, shapeOf } from './attach.ts'
-import { converse, detachKeysOf, streamTypeFor, tellFailure } from './converse.ts'
+import { watchContainer } from '../containers/lifecycle/watch.ts'
+import type { Container } from '../model/containers.ts'
+import { findContainer } from '../model/find.ts'
+import { type ContainerState, exitCodeOf, stateOf } from '../model/state.ts'
+import type { DockerDeps } from '../protocol/deps.ts'
+import { parseDetachKeys, pipeSession, streamTypeFor, writeFailure } from '../protocol/hijack.ts'
+import { boolOf, countOf } from '../protocol/parameters.ts'
+import { isApiBelow } from '../protocol/versions.ts'
+import { type AttachRequest, attachToNext, open, sendEarlierOutput, streamsOf } from './attach.ts'
 
 /** The valid wait conditions. Before API 1.42, any other value means the default. */
 const CONDITIONS = ['', 'not-running', 'next-exit', 'removed']
@@ -30,12 +30,12 @@ export const attachRoutes = (deps: DockerDeps): readonly Route[] => {
   return [
     route('POST', '/containers/:name/wait', VIEWER, (request, { name = '' }) => {
       const { condition = '' } = request.query
-      if (!speaksBelow(request, '1.42') && !CONDITIONS.includes(condition))
+      if (!isApiBelow(request, '1.42') && !CONDITIONS.includes(condition))
         throw invalid(`invalid condition: "${condition}"`)
       return {
         status: 200,
         headers: { 'content-type': 'application/json' },
-        body: exitOf(deps, findContainer(gateway.state(), name, request.caller), request),
+        body: waitForExit(deps, findContainer(gateway.state(), name, request.caller), request),
       }
     }),
     route('POST', '/containers/:name/attach', SESSION_ACCESS.attach, async (request, { name = '' }) => {
@@ -44,12 +44,12 @@ export const attachRoutes = (deps: DockerDeps): readonly Route[] => {
       const state = stateOf(container)
       const error = ATTACH_ERRORS[state]
       if (error !== undefined) throw conflict(`container ${name} ${error}`)
-      const versions = versionsOf(gateway, container, { fromIndex: index + 1, signal: request.signal })
+      const versions = watchContainer(gateway, container, { fromIndex: index + 1, signal: request.signal })
       const streams: AttachRequest = {
         stdin: boolOf(request, 'stdin'),
         stdout: boolOf(request, 'stdout'),
         stderr: boolOf(request, 'stderr'),
-        detachKeys: detachKeysOf(request.query.detachKeys),
+        detachKeys: parseDetachKeys(request.query.detachKeys),
       }
       const [hasLogs, isFollowed] = [boolOf(request, 'logs'), boolOf(request, 'stream')]
       const session = isFollowed && state === 'running' ? await open(deps, request, container, hasLogs) : null
@@ -57,14 +57,14 @@ export const attachRoutes = (deps: DockerDeps): readonly Route[] => {
         status: 101,
         headers: { 'content-type': streamTypeFor(request, container.spec?.tty === true) },
         async connect(connection) {
-          const shape = shapeOf(container, streams)
+          const shape = streamsOf(container, streams)
           try {
-            if (session !== null) return void (await converse(session, connection, shape))
+            if (session !== null) return void (await pipeSession(session, connection, shape))
             if (hasLogs && state !== 'created')
               await sendEarlierOutput(deps, request, container, connection, streams)
             if (isFollowed) await attachToNext(deps, request, versions, connection, { ...streams, index })
           } catch (thrown) {
-            tellFailure(connection, shape, thrown)
+            writeFailure(connection, shape, thrown)
           }
         },
       }
@@ -82,13 +82,13 @@ export const attachRoutes = (deps: DockerDeps): readonly Route[] => {
  * Yields the exit code as one line of JSON. The response headers are sent first, because clients wait for them before
  * they start the container.
  */
-export const exitOf = (
+export const waitForExit = (
   { gateway }: Pick<DockerDeps, 'gateway'>,
   container: Container,
   { query, signal }: Pick<ApiRequest, 'query' | 'signal'>,
 ): AsyncGenerator<string> => {
   const fromIndex = gateway.state().index + 1
-  const versions = versionsOf(gateway, container, { fromIndex, signal })
+  const versions = watchContainer(gateway, container, { fromIndex, signal })
   return awaitExit(versions, container, { condition: query.condition, signal })
 }
 

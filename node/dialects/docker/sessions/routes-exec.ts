@@ -10,11 +10,11 @@ import { empty, json } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Answer, Handler, Method, Route } from '../../../api/requests/route.ts'
 import { conflict, notFound } from '../../../diagnostics/errors.ts'
-import { findContainer } from '../containers/find.ts'
-import { stateOf } from '../containers/state.ts'
-import type { DockerDeps } from '../deps.ts'
-import { countOf } from '../parameters.ts'
-import { streamTypeFor } from './converse.ts'
+import { findContainer } from '../model/find.ts'
+import { stateOf } from '../model/state.ts'
+import type { DockerDeps } from '../protocol/deps.ts'
+import { streamTypeFor } from '../protocol/hijack.ts'
+import { countOf } from '../protocol/parameters.ts'
 import { createExecTable, type ExecEntry, runExec } from './exec-table.ts'
 
 type ExecHandler = (entry: ExecEntry, request: ApiRequest) => Answer | Promise<Answer>
@@ -29,14 +29,14 @@ export const execRoutes = (deps: DockerDeps): readonly Route[] => {
     (request, { id = '' }) => {
       const entry = table.get(id)
       if (entry !== null && isOwn(entry.exec.workload, request.caller)) return here(entry, request)
-      const owner = table.keeperOf(id, gateway.state())
+      const owner = table.findOwner(id, gateway.state())
       if (owner === null || owner.id === node.id) throw notFound(`No such exec instance: ${id}`)
       return peers.forward(owner, forPeer(request))
     }
 
   const start: ExecHandler = async (entry, request) => {
     const { readStart } = await import('./read-exec.ts')
-    const { isDetached, shape, size } = readStart(await request.body(), entry.exec.shape)
+    const { isDetached, streams, size } = readStart(await request.body(), entry.exec.streams)
     const { exec, run } = entry
     if (run.isRunning || run.exitCode !== null) throw conflict(`exec command ${exec.id} has already run`)
     run.isRunning = true
@@ -48,8 +48,8 @@ export const execRoutes = (deps: DockerDeps): readonly Route[] => {
     }
     return {
       status: 101,
-      headers: { 'content-type': streamTypeFor(request, shape.tty) },
-      connect: connection => runExec(deps, entry, request, { connection, shape }),
+      headers: { 'content-type': streamTypeFor(request, streams.tty) },
+      connect: connection => runExec(deps, entry, request, { connection, streams }),
     }
   }
 
@@ -67,8 +67,8 @@ export const execRoutes = (deps: DockerDeps): readonly Route[] => {
       if (state !== 'running') throw conflict(`Container ${container.id} is not running`)
       // Loaded lazily: zod uses about 4 MB, and most nodes never need it.
       const { readExec } = await import('./read-exec.ts')
-      const { request: command, shape } = readExec(await request.body(), container)
-      return json({ Id: table.create(container, command, shape).id }, 201)
+      const { request: command, streams } = readExec(await request.body(), container)
+      return json({ Id: table.create(container, command, streams).id }, 201)
     }),
     route('POST', '/exec/:id/start', onOwner(start)),
     route(
@@ -90,7 +90,7 @@ export const execRoutes = (deps: DockerDeps): readonly Route[] => {
 }
 
 const viewOf = ({ exec, run }: ExecEntry): object => {
-  const { id, containerId, shape, request } = exec
+  const { id, containerId, streams, request } = exec
   const [entrypoint = '', ...args] = request.command
   return {
     ID: id,
@@ -98,15 +98,15 @@ const viewOf = ({ exec, run }: ExecEntry): object => {
     Running: run.isRunning,
     ExitCode: run.exitCode,
     ProcessConfig: {
-      tty: shape.tty,
+      tty: streams.tty,
       entrypoint,
       arguments: args,
       privileged: false,
       ...(request.user === undefined ? {} : { user: request.user }),
     },
-    OpenStdin: shape.stdin,
-    OpenStdout: shape.stdout,
-    OpenStderr: shape.stderr,
+    OpenStdin: streams.stdin,
+    OpenStdout: streams.stdout,
+    OpenStderr: streams.stderr,
     CanRemove: false,
     DetachKeys: '',
     Pid: 0,

@@ -17,13 +17,13 @@ import { json } from '../../../api/requests/reply.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { notFound } from '../../../diagnostics/errors.ts'
 import { createLogsReply, type LogLine } from '../containers/view-logs.ts'
-import type { DockerDeps } from '../deps.ts'
-import { hasLabels, isPrefix, requestFilter } from '../filters.ts'
-import { boolOf } from '../parameters.ts'
+import type { DockerDeps } from '../protocol/deps.ts'
+import { hasLabels, isPrefix, requestFilter } from '../protocol/filters.ts'
+import { boolOf } from '../protocol/parameters.ts'
+import { findNode, memberNodes, swarmNodeOf } from './cluster/view-nodes.ts'
 import { findService, ownServices } from './services/find.ts'
-import { findNode, presentNodes, swarmNodeOf } from './view-nodes.ts'
-import { modeNameOf, serviceId, serviceOf } from './view-services.ts'
-import { type Task, tasksOf } from './view-tasks.ts'
+import { modeNameOf, serviceId, serviceOf } from './services/view-services.ts'
+import { type Task, tasksOf } from './services/view-tasks.ts'
 
 export const swarmRoutes = (deps: DockerDeps): readonly Route[] => {
   const { gateway } = deps
@@ -40,7 +40,7 @@ export const swarmRoutes = (deps: DockerDeps): readonly Route[] => {
         membership: (_node, values) => values.includes('accepted'),
       })
       return json(
-        presentNodes(input.state)
+        memberNodes(input.state)
           .filter(matches)
           .map(node => swarmNodeOf(input, node)),
       )

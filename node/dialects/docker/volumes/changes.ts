@@ -8,9 +8,9 @@ import { ownName } from '../../../api/requests/access.ts'
 import { empty, json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { conflict, Failure, hasCode } from '../../../diagnostics/errors.ts'
-import type { Act, DockerDeps } from '../deps.ts'
-import { boolOf } from '../parameters.ts'
-import { speaksBelow } from '../versions.ts'
+import type { Act, DockerDeps } from '../protocol/deps.ts'
+import { boolOf } from '../protocol/parameters.ts'
+import { isApiBelow } from '../protocol/versions.ts'
 import { pruneFilter } from './filters.ts'
 import { allVolumes, findVolume, usersOfVolumes, viewOf, volumesOf, withoutNode } from './volumes.ts'
 
@@ -60,7 +60,7 @@ export const prune = async (deps: DockerDeps, request: ApiRequest): Promise<Repl
   const { gateway, operations } = deps
   const state = gateway.state()
   // Since API 1.42, named volumes are pruned only with the `all` filter.
-  const isAll = speaksBelow(request, '1.42')
+  const isAll = isApiBelow(request, '1.42')
   const matches = pruneFilter(request, state, isAll)
   const unused = allVolumes(state, request.caller)
     .filter(matches)
@@ -93,7 +93,7 @@ const removeAll = async (
 }
 
 /** `docker rm -v`: removes the anonymous volumes of a removed workload, unless other containers mount them. */
-export const removeUnnamedOf = async (
+export const removeAnonymous = async (
   deps: DockerDeps,
   request: Pick<ApiRequest, 'caller' | 'signal' | 'requestId'>,
   spec: WorkloadSpec,

@@ -6,11 +6,11 @@ import {
   ageAndLabels,
   type FilterTable,
   filterBy,
-  filtersOf,
   flagIn,
   hasLabels,
+  readFilters,
   withAnyValue,
-} from '../filters.ts'
+} from '../protocol/filters.ts'
 import { type DockerVolume, usersOfVolumes } from './volumes.ts'
 
 type Matches = (volume: DockerVolume) => boolean
@@ -34,12 +34,12 @@ const FILTERS: FilterTable<DockerVolume, State> = {
 }
 
 export const volumeFilter = (request: Pick<ApiRequest, 'query'>, state: State): Matches =>
-  filterBy(filtersOf(request, Object.keys(FILTERS)), FILTERS, state)
+  filterBy(readFilters(request, Object.keys(FILTERS)), FILTERS, state)
 
 /** Selects the anonymous volumes that no container mounts. `isAll` includes named volumes. */
 export const pruneFilter = (request: Pick<ApiRequest, 'query'>, state: State, isAll: boolean): Matches => {
   const users = usersOfVolumes(state)
-  const filters = filtersOf(request, ['label', 'label!', 'all'])
+  const filters = readFilters(request, ['label', 'label!', 'all'])
   const matches = ageAndLabels(filters, 0)
   const withNamed = isAll || flagIn(filters, 'all') === true
   return ({ name, labels, isMade, createdAtMs }) =>

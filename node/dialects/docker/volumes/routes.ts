@@ -3,7 +3,7 @@
 import { json } from '../../../api/requests/reply.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
-import type { DockerDeps } from '../deps.ts'
+import type { DockerDeps } from '../protocol/deps.ts'
 import { create, prune, remove } from './changes.ts'
 import { volumeFilter } from './filters.ts'
 import { allVolumes, findVolume, viewOf } from './volumes.ts'

@@ -13,7 +13,7 @@ import {
 import { isOwn } from '../../../api/requests/access.ts'
 import type { Caller } from '../../../api/requests/request.ts'
 import { notFound } from '../../../diagnostics/errors.ts'
-import { allContainers, type Container } from '../containers/containers.ts'
+import { allContainers, type Container } from '../model/containers.ts'
 
 export type DockerVolume = {
   /** The namespace-qualified name. */

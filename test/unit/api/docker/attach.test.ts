@@ -2,7 +2,7 @@
 import { connect } from 'node:net'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { detachKeysOf, untilDetached } from '../../../../node/dialects/docker/sessions/converse.ts'
+import { parseDetachKeys, untilDetached } from '../../../../node/dialects/docker/protocol/hijack.ts'
 import type { SessionRequest } from '../../../../node/runtime/session.ts'
 import { scriptedSession } from '../../../../node/runtime/sessions/scripted-session.ts'
 import type { ContainerSpec } from '../../../../scheduler/index.ts'
@@ -116,14 +116,14 @@ test('keys to detach are found across pieces of the input, and others pass', asy
     const input = (async function* () {
       for (const piece of pieces) yield Buffer.from(piece)
     })()
-    for await (const part of untilDetached(input, detachKeysOf())) parts.push(String(Buffer.from(part)))
+    for await (const part of untilDetached(input, parseDetachKeys())) parts.push(String(Buffer.from(part)))
     return parts.join('')
   }
   assert.is(await passed('a\x10', '\x11b'), 'a')
   assert.is(await passed('a\x10', 'b', '\x11'), 'a\x10b\x11')
-  assert.equal([...detachKeysOf('ctrl-@,ctrl-[,DEL,x')], [0, 0x1b, 0x7f, 0x78])
+  assert.equal([...parseDetachKeys('ctrl-@,ctrl-[,DEL,x')], [0, 0x1b, 0x7f, 0x78])
   for (const wrong of ['ctrl-', 'ctrl-A', 'ab', 'a,'])
-    assert.throws(() => detachKeysOf(wrong), 'Invalid detach keys', wrong)
+    assert.throws(() => parseDetachKeys(wrong), 'Invalid detach keys', wrong)
 })
 
 test.run()

@@ -3,8 +3,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
-import { findContainer } from '../../../../node/dialects/docker/containers/find.ts'
-import { firstNodeOf, volumeAt } from '../../../../node/dialects/docker/sessions/early-volumes.ts'
+import { findContainer } from '../../../../node/dialects/docker/model/find.ts'
+import { predictNode, volumeAt } from '../../../../node/dialects/docker/sessions/unstarted-volumes.ts'
 import type { NodeId } from '../../../../scheduler/index.ts'
 import { createIn } from './documents/create-in.ts'
 import { ANYBODY, DockerWorld } from './world.ts'
@@ -25,7 +25,7 @@ const created = (body: JsonMap = {}): DockerWorld =>
 const idOf = ({ state }: DockerWorld, name: string): NodeId =>
   [...state.nodes.values()].find(node => node.name === name)!.id
 
-const nodeFor = (world: DockerWorld): NodeId => firstNodeOf(world.state, 'db', world.nowMs)
+const nodeFor = (world: DockerWorld): NodeId => predictNode(world.state, 'db', world.nowMs)
 
 test('a path belongs to the volume that is mounted there, or above it', () => {
   const { state } = created()

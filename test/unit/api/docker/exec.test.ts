@@ -1,7 +1,7 @@
 /** Commands that clients run in containers: how they are read, kept and found again. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { findContainer } from '../../../../node/dialects/docker/containers/find.ts'
+import { findContainer } from '../../../../node/dialects/docker/model/find.ts'
 import { createExecTable } from '../../../../node/dialects/docker/sessions/exec-table.ts'
 import { readExec, readStart } from '../../../../node/dialects/docker/sessions/read-exec.ts'
 import { id } from '../../scheduler/fixtures.ts'
@@ -22,11 +22,11 @@ test('a command is read with its variables, user, folder and streams', () => {
     AttachStdout: true,
     ConsoleSize: null,
   }
-  const { request, shape } = readExec(body, web)
+  const { request, streams } = readExec(body, web)
   const place = { user: 'app', workingDir: '/srv' }
   const expected = { type: 'exec', pod: web.pod.id, container: 'main', command: ['env'], tty: true, ...place }
   assert.equal(request, { ...expected, env: { A: '1=2', B: '' } })
-  assert.equal(shape, { tty: true, stdin: false, stdout: true, stderr: false })
+  assert.equal(streams, { tty: true, stdin: false, stdout: true, stderr: false })
 })
 
 test('a body without a command or with a wrong type is refused', () => {
@@ -40,7 +40,7 @@ test('a body without a command or with a wrong type is refused', () => {
 
 test('the start of a command says whether its client gets frames, whatever it was created with', () => {
   const both = { stdin: false, stdout: true, stderr: true }
-  const shapeOf = (created: boolean, body: unknown) => readStart(body, { ...both, tty: created }).shape
+  const shapeOf = (created: boolean, body: unknown) => readStart(body, { ...both, tty: created }).streams
   for (const created of [true, false]) {
     assert.equal(shapeOf(created, { Detach: false, Tty: false }), { ...both, tty: false })
     assert.equal(shapeOf(created, {}), { ...both, tty: false })
@@ -72,21 +72,21 @@ test('a privileged command is asked for as such', () => {
 
 test('the id of a command names the node that keeps it, and begins with that of the pod', () => {
   const [ash, birch] = [createExecTable(id('ash'), randomId), createExecTable(id('birch'), randomId)]
-  const { request, shape } = readExec({ Cmd: ['ls'] }, web)
-  const exec = ash.create(web, request, shape)
+  const { request, streams } = readExec({ Cmd: ['ls'] }, web)
+  const exec = ash.create(web, request, streams)
   assert.match(exec.id, new RegExp(`^${web.pod.id}[0-9a-f]{44}$`))
   assert.is(ash.get(exec.id)?.exec, exec)
   assert.is(birch.get(exec.id), null)
-  assert.is(birch.keeperOf(exec.id, state)?.name, 'ash')
-  assert.is(birch.keeperOf('nosuch', state), null)
+  assert.is(birch.findOwner(exec.id, state)?.name, 'ash')
+  assert.is(birch.findOwner('nosuch', state), null)
 })
 
 test('the oldest commands are forgotten, but for those that run', () => {
   const table = createExecTable(id('ash'), randomId)
-  const { request, shape } = readExec({ Cmd: ['ls'] }, web)
-  const [first, second] = [table.create(web, request, shape), table.create(web, request, shape)]
+  const { request, streams } = readExec({ Cmd: ['ls'] }, web)
+  const [first, second] = [table.create(web, request, streams), table.create(web, request, streams)]
   table.get(first.id)!.run.isRunning = true
-  for (let count = 0; count < 1_000; count++) table.create(web, request, shape)
+  for (let count = 0; count < 1_000; count++) table.create(web, request, streams)
   assert.ok(table.get(first.id) !== null, 'it runs')
   assert.is(table.get(second.id), null)
 })

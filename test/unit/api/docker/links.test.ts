@@ -3,9 +3,9 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
 import type { Caller } from '../../../../node/api/requests/request.ts'
-import { findContainer } from '../../../../node/dialects/docker/containers/find.ts'
-import { namesByLinks, whyLinked } from '../../../../node/dialects/docker/containers/links.ts'
+import { namesByLinks, unlinkError } from '../../../../node/dialects/docker/containers/links.ts'
 import { inspectionOf } from '../../../../node/dialects/docker/containers/view-inspect.ts'
+import { findContainer } from '../../../../node/dialects/docker/model/find.ts'
 import { createIn } from './documents/create-in.ts'
 import { ANYBODY, DockerWorld, speaking } from './world.ts'
 
@@ -30,7 +30,7 @@ test('a container shows its links with the names of both sides, and the other on
 })
 
 test('docker rm --link names what it cannot remove', () => {
-  const codeOf = (text: string): string => whyLinked(state, text, ANYBODY as Caller).code
+  const codeOf = (text: string): string => unlinkError(state, text, ANYBODY as Caller).code
   assert.is(codeOf('/web/database'), 'E_CONFLICT')
   assert.is(codeOf('web'), 'E_CONFLICT')
   assert.is(codeOf('web/nosuch'), 'E_NOT_FOUND')

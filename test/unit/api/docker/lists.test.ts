@@ -1,13 +1,13 @@
 /** What `docker ps` shows of each container, and which ones its filters choose. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { containersOf } from '../../../../node/dialects/docker/containers/containers.ts'
 import { CONTAINER_FILTERS } from '../../../../node/dialects/docker/containers/filters.ts'
-import { findContainer } from '../../../../node/dialects/docker/containers/find.ts'
-import { durationText, statusText } from '../../../../node/dialects/docker/containers/state.ts'
 import { summaryOf } from '../../../../node/dialects/docker/containers/view-list.ts'
-import { filterBy, filtersOf } from '../../../../node/dialects/docker/filters.ts'
-import { instantOf } from '../../../../node/dialects/docker/parameters.ts'
+import { containersOf } from '../../../../node/dialects/docker/model/containers.ts'
+import { findContainer } from '../../../../node/dialects/docker/model/find.ts'
+import { formatDuration, formatStatus } from '../../../../node/dialects/docker/model/state.ts'
+import { filterBy, readFilters } from '../../../../node/dialects/docker/protocol/filters.ts'
+import { instantOf } from '../../../../node/dialects/docker/protocol/parameters.ts'
 import { container, spec } from '../../scheduler/fixtures.ts'
 import { ANYBODY, DockerWorld, speaking } from './world.ts'
 
@@ -44,7 +44,7 @@ const { state } = cluster
 
 /** The names of the containers that pass, as the client sends its filters. */
 const chosen = (filters: Readonly<Record<string, readonly string[]>>): string => {
-  const given = filtersOf({ query: { filters: JSON.stringify(filters) } }, Object.keys(CONTAINER_FILTERS))
+  const given = readFilters({ query: { filters: JSON.stringify(filters) } }, Object.keys(CONTAINER_FILTERS))
   const matches = filterBy(given, CONTAINER_FILTERS, { state, caller: ANYBODY })
   const all = [...state.pods.values()].flatMap(pod => containersOf(state, pod))
   return all
@@ -54,7 +54,7 @@ const chosen = (filters: Readonly<Record<string, readonly string[]>>): string =>
 }
 
 test('the status tells state, health, exit code and age in the words of Docker', () => {
-  const textOf = (name: string) => statusText(findContainer(state, name, ANYBODY), cluster.nowMs)
+  const textOf = (name: string) => formatStatus(findContainer(state, name, ANYBODY), cluster.nowMs)
   assert.is(textOf('web.1'), 'Up 2 minutes (healthy)')
   assert.is(textOf('web.2'), 'Up 2 minutes')
   assert.is(textOf('task'), 'Exited (3) About a minute ago')
@@ -75,7 +75,7 @@ test('durations have the words of Docker', () => {
     [90 * DAY, '3 months'],
     [800 * DAY, '2 years'],
   ])
-  for (const [ms, text] of texts) assert.is(durationText(ms), text)
+  for (const [ms, text] of texts) assert.is(formatDuration(ms), text)
 })
 
 test('a row has the image, the command, the published port and the labels', () => {
@@ -83,7 +83,7 @@ test('a row has the image, the command, the published port and the labels', () =
   const row = summaryOf(state, findContainer(state, 'web.1', ANYBODY), {
     nowMs: cluster.nowMs,
     networks: [],
-    dialogue: speaking('1.41'),
+    client: speaking('1.41'),
     linked: new Map(),
   })
   assert.equal([row.Image, row.Command, row.Names], ['nginx:1.27', 'nginx -g', ['/web.1']])
@@ -119,7 +119,7 @@ test('filters choose containers as Docker does', () => {
 })
 
 test('docker sends filters as an object, docker-compose as a list', () => {
-  const read = (filters: string) => filtersOf({ query: { filters } }, ['label'])
+  const read = (filters: string) => readFilters({ query: { filters } }, ['label'])
   const wanted = new Map([['label', ['a=b']]])
   assert.equal(read('{"label":{"a=b":true}}'), wanted)
   assert.equal(read('{"label":["a=b"]}'), wanted)
@@ -139,7 +139,7 @@ test('filters that cannot be understood are refused', () => {
   ]
   for (const [filters, message] of refusals)
     assert.throws(() => {
-      const given = filtersOf({ query: { filters } }, Object.keys(CONTAINER_FILTERS))
+      const given = readFilters({ query: { filters } }, Object.keys(CONTAINER_FILTERS))
       filterBy(given, CONTAINER_FILTERS, { state, caller: ANYBODY })
     }, message)
 })

@@ -1,9 +1,9 @@
 /** Addresses and published ports as Docker's clients see them. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { findContainer } from '../../../../node/dialects/docker/containers/find.ts'
 import { inspectionOf } from '../../../../node/dialects/docker/containers/view-inspect.ts'
-import { serviceOf } from '../../../../node/dialects/docker/swarm/view-services.ts'
+import { findContainer } from '../../../../node/dialects/docker/model/find.ts'
+import { serviceOf } from '../../../../node/dialects/docker/swarm/services/view-services.ts'
 import { NETWORK_DEFAULT } from '../../../../scheduler/index.ts'
 import { container } from '../../scheduler/fixtures.ts'
 import { ANYBODY, DockerWorld, speaking } from './world.ts'

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
-import { keptName, shownName } from '../../../../node/dialects/docker/networks/names.ts'
+import { escapeName, unescapeName } from '../../../../node/dialects/docker/networks/names.ts'
 import { closeAll } from '../../../harness/api/house.ts'
 import { create, type DockerHouse, dockerHouse } from './house.ts'
 
@@ -23,9 +23,9 @@ test('a network can have any name', async () => {
   for (const Name of ['my net', ' front', '_back', 'ü:1', 'a@b', 'a@20b', 'shop/my net']) {
     await post(one, '/networks/create', { Name })
     assert.is((await one.get(`/networks/${encodeURIComponent(Name)}`)).Name, Name)
-    assert.is(shownName(keptName(Name)), Name)
+    assert.is(unescapeName(escapeName(Name)), Name)
   }
-  assert.is(keptName('shop_a.b:c@d-e'), 'shop_a.b:c@d-e', 'names that the cluster takes stay as they are')
+  assert.is(escapeName('shop_a.b:c@d-e'), 'shop_a.b:c@d-e', 'names that the cluster takes stay as they are')
   const [found] = await one.get<readonly JsonMap[]>('/networks?filters={"name":["my%20"]}')
   assert.is(found?.Name, 'my net')
 })

@@ -1,17 +1,17 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { forPeer } from '../../../../node/api/operations/images/engines.ts'
-import { checkVersion, dialogueOf, speaksBelow } from '../../../../node/dialects/docker/versions.ts'
+import { checkVersion, clientApiOf, isApiBelow } from '../../../../node/dialects/docker/protocol/versions.ts'
 
 test('a path without a version means the newest one, and keeps the fields that others have lost', () => {
-  const { isBelow, keepsFieldsOf } = dialogueOf({ path: '/networks' })
+  const { isBelow, keepsFieldsOf } = clientApiOf({ path: '/networks' })
   assert.equal([isBelow('1.52'), keepsFieldsOf('1.52'), keepsFieldsOf('1.44')], [false, true, true])
   checkVersion({ path: '/networks' })
 })
 
 test('versions are compared by number, not as text', () => {
-  assert.ok(speaksBelow({ path: '/v1.27/networks' }, '1.28'), '1.27 is below 1.28')
-  assert.not(speaksBelow({ path: '/v1.28/networks' }, '1.28'))
+  assert.ok(isApiBelow({ path: '/v1.27/networks' }, '1.28'), '1.27 is below 1.28')
+  assert.not(isApiBelow({ path: '/v1.28/networks' }, '1.28'))
   assert.throws(() => checkVersion({ path: '/v1.9/networks' }), /client version 1\.9 is too old/)
 })
 
@@ -29,8 +29,8 @@ test('a request for another node has a path that older nodes take, and keeps its
   const sent = forPeer(request)
   assert.is(sent.path, '/v1.41/containers/web/json')
   const arrived = { ...sent, isForwarded: true }
-  assert.equal([speaksBelow(arrived, '1.50'), speaksBelow(arrived, '1.51')], [false, true])
-  assert.ok(speaksBelow({ ...sent, isForwarded: false }, '1.42'), 'a client cannot send that header')
+  assert.equal([isApiBelow(arrived, '1.50'), isApiBelow(arrived, '1.51')], [false, true])
+  assert.ok(isApiBelow({ ...sent, isForwarded: false }, '1.42'), 'a client cannot send that header')
   assert.is(forPeer({ ...request, path: '/v1.30/info' }).path, '/v1.30/info')
   assert.equal(forPeer(arrived), arrived, 'nothing is lost when it is sent on')
 })

@@ -2,8 +2,8 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createGateway } from '../../../../node/api/gateway/gateway.ts'
-import { findContainer } from '../../../../node/dialects/docker/containers/find.ts'
-import { exitOf } from '../../../../node/dialects/docker/sessions/routes-attach.ts'
+import { findContainer } from '../../../../node/dialects/docker/model/find.ts'
+import { waitForExit } from '../../../../node/dialects/docker/sessions/routes-attach.ts'
 import type { NodeId, Pod, PodState } from '../../../../scheduler/index.ts'
 import { AT_MS, apiWorld, spec } from '../../../harness/api/world.ts'
 import { fakeLog } from '../../../harness/fake-consensus.ts'
@@ -31,7 +31,7 @@ const start = (log = fakeLog()) => {
   const wait = (condition: string): AsyncGenerator<string> => {
     const container = findContainer(log.state, 'once', ANYBODY)
     const signal = AbortSignal.timeout(ANSWER_WITHIN_MS)
-    return exitOf({ gateway }, container, { query: { condition }, signal })
+    return waitForExit({ gateway }, container, { query: { condition }, signal })
   }
   const begin = (): Pod => {
     log.commit({ type: 'workload/Restart', name: 'once', atMs: AT_MS })

@@ -1,5 +1,5 @@
 /** A small cluster whose pods have ids as real ones do, and whose nodes report containers. */
-import { type Dialogue, dialogueOf } from '../../../../node/dialects/docker/versions.ts'
+import { type ClientApi, clientApiOf } from '../../../../node/dialects/docker/protocol/versions.ts'
 import { type ContainerStatus, type Plan, type Pod, type PodId, plan } from '../../../../scheduler/index.ts'
 import { World } from '../../scheduler/fixtures.ts'
 
@@ -7,7 +7,7 @@ import { World } from '../../scheduler/fixtures.ts'
 export const ANYBODY = { namespace: null }
 
 /** A client of this version. */
-export const speaking = (version: string): Dialogue => dialogueOf({ path: `/v${version}/info` })
+export const speaking = (version: string): ClientApi => clientApiOf({ path: `/v${version}/info` })
 
 export class DockerWorld extends World {
   #count = 0

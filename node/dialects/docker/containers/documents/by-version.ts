@@ -6,26 +6,26 @@
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
 import { invalid } from '../../../../diagnostics/errors.ts'
-import type { Dialogue } from '../../versions.ts'
+import type { ClientApi } from '../../protocol/versions.ts'
 
-export type BodyOfVersion = { readonly body: JsonMap; readonly warnings: readonly string[] }
+export type AdaptedBody = { readonly body: JsonMap; readonly warnings: readonly string[] }
 
 /** The only mount type that may have each options field. */
 const MOUNT_TYPES = { VolumeOptions: 'volume', BindOptions: 'bind', TmpfsOptions: 'tmpfs' } as const
 
 /** Throws E_INVALID with Docker's wording. */
-export const bodyOfVersion = (body: JsonMap, dialogue: Dialogue): BodyOfVersion => {
+export const adaptBody = (body: JsonMap, client: ClientApi): AdaptedBody => {
   const reader = new DocumentReader(body)
   const host = reader.map('HostConfig')
-  if (!dialogue.isBelow('1.42')) checkMounts(host.maps('Mounts'))
-  if (!dialogue.keepsFieldsOf('1.52') && reader.text('MacAddress', '') !== '')
+  if (!client.isBelow('1.42')) checkMounts(host.maps('Mounts'))
+  if (!client.keepsFieldsOf('1.52') && reader.text('MacAddress', '') !== '')
     throw invalid('container-wide MAC address no longer supported; use endpoint-specific MAC address instead')
   const bindings = host.map('PortBindings')
   const empty = bindings.names().filter(port => bindings.maps(port).length === 0)
   const HostConfig = Object.fromEntries(
     host
       .names()
-      .filter(name => !ignored(dialogue).includes(name))
+      .filter(name => !ignored(client).includes(name))
       .map(name => [
         name,
         name === 'PortBindings' ? withAnyPort(bindings, empty) : (host.value(name) ?? null),
@@ -34,8 +34,8 @@ export const bodyOfVersion = (body: JsonMap, dialogue: Dialogue): BodyOfVersion 
   return {
     body: reader.has('HostConfig') ? { ...body, HostConfig } : body,
     warnings: [
-      ...(dialogue.isBelow('1.48') ? [] : driverWarnings(host)),
-      ...(dialogue.isBelow('1.52') || empty.length === 0
+      ...(client.isBelow('1.48') ? [] : driverWarnings(host)),
+      ...(client.isBelow('1.52') || empty.length === 0
         ? []
         : [
             `Following container port(s) have an empty list of port-bindings: ${empty.join(', ')}. Such bindings will be discarded in a future version.`,
@@ -51,7 +51,7 @@ const checkMounts = (mounts: readonly DocumentReader[]): void => {
         throw invalid(`${options} must not be specified on mount type "${mount.text('Type', '')}"`)
 }
 
-const ignored = ({ isBelow, keepsFieldsOf }: Dialogue): readonly string[] => [
+const ignored = ({ isBelow, keepsFieldsOf }: ClientApi): readonly string[] => [
   ...(keepsFieldsOf('1.42') ? [] : ['KernelMemory']),
   ...(keepsFieldsOf('1.52') ? [] : ['KernelMemoryTCP']),
   ...(isBelow('1.43') ? ['Annotations'] : []),

@@ -15,15 +15,15 @@ import { isUnset, type Json, type JsonMap, listOf, mapOf } from '../../../../api
 import type { Translation } from '../../../../api/manifests/shared-workload.ts'
 import type { Caller } from '../../../../api/requests/request.ts'
 import { Failure, hasCode, invalid } from '../../../../diagnostics/errors.ts'
+import type { Container } from '../../model/containers.ts'
+import { findContainer } from '../../model/find.ts'
+import { hasPod } from '../../model/plain.ts'
 import { findNetwork } from '../../networks/networks.ts'
-import type { Container } from '../containers.ts'
-import { findContainer } from '../find.ts'
-import { placementOf } from '../placement/placement.ts'
-import { hasPod } from '../plain.ts'
-import { readContainer, withWordLists } from './read.ts'
-import { checkBody } from './refusals.ts'
-import { type Surroundings, unnamedVolumeOf } from './surroundings.ts'
+import { anonymousName, type CreateContext } from './context.ts'
+import { readSwarmRules } from './placement.ts'
+import { normalizeArgv, readContainer } from './read.ts'
 import { CONTAINERS } from './translation.ts'
+import { checkBody } from './validate.ts'
 
 export type ContainerToCreate = {
   readonly body: Json
@@ -41,7 +41,7 @@ export const containerToCreate = ({
   image,
   ...cluster
 }: ContainerToCreate): { readonly document: Json; readonly translation: Translation } => {
-  const given = withWordLists(body)
+  const given = normalizeArgv(body)
   const context = buildContext(cluster)
   const document = withImageConfig(withSwarmLabels(given as JsonMap, cluster), image)
   checkBody(new DocumentReader(document))
@@ -77,7 +77,7 @@ const withSwarmLabels = (body: JsonMap, { state, caller }: Cluster): JsonMap => 
       ? exists(() => findContainer(state, name, caller)) && isUp(name)
       : resolve(() => isUp(name))
   })
-  const { env, labels } = placementOf({ env: given, labels: reader.textMap('Labels') }, name => name)
+  const { env, labels } = readSwarmRules({ env: given, labels: reader.textMap('Labels') }, name => name)
   if (env.length === reader.texts('Env').length) return body
   return { ...body, Env: env, Labels: labels }
 }
@@ -92,8 +92,8 @@ const removedVariables = (body: Json, image: JsonMap): readonly string[] => {
 
 type Cluster = Omit<ContainerToCreate, 'body' | 'image'>
 
-const buildContext = ({ state, caller, seed }: Cluster): Surroundings => ({
-  unnamedVolume: path => unnamedVolumeOf(seed, path),
+const buildContext = ({ state, caller, seed }: Cluster): CreateContext => ({
+  unnamedVolume: path => anonymousName(seed, path),
   mountsOf: name => resolve(() => sharedMounts(findContainer(state, name, caller))),
   sharesDirectories: name =>
     resolve(() => {

@@ -11,12 +11,12 @@ import { type JsonMap, omitUnset } from '../../../../api/manifests/json.ts'
 import { readTmpfsOptions, tmpfsOptionsOf } from '../../../../api/manifests/tmpfs-options.ts'
 import { type Failure, invalid } from '../../../../diagnostics/errors.ts'
 import { checkPath, readBind, writeBind } from './bind.ts'
-import { isUnnamed, type Surroundings } from './surroundings.ts'
+import { type CreateContext, isAnonymous } from './context.ts'
 
 export const readMounts = (
   body: DocumentReader,
   host: DocumentReader,
-  context: Surroundings,
+  context: CreateContext,
 ): readonly Mount[] => {
   const anonymous = (path: string): MountSource => ({ volume: context.unnamedVolume(path) })
   const tmpfs = host.textMap('Tmpfs')
@@ -61,7 +61,7 @@ const dedupeByPath = (mounts: readonly Mount[]): readonly Mount[] =>
     .toSorted((a, b) => compareText(a.path, b.path))
 
 /** Reads `VolumesFrom` entries such as `db` or `db:ro`. */
-const readVolumesFrom = (host: DocumentReader, { mountsOf }: Surroundings): readonly Mount[] =>
+const readVolumesFrom = (host: DocumentReader, { mountsOf }: CreateContext): readonly Mount[] =>
   host.texts('VolumesFrom').flatMap(text => {
     const [name = '', mode = 'rw'] = text.split(':')
     if (name === '') throw invalid('volumes-from specification cannot be an empty string')
@@ -138,7 +138,7 @@ export const writeMounts = (
   for (const mount of withEngineSocket(mounts)) {
     const { path, source, subPath, readOnly } = mount
     const access = readOnly ? { ReadOnly: true } : {}
-    if (isUnnamed(mount) && !readOnly && subPath === undefined) volumes.push(path)
+    if (isAnonymous(mount) && !readOnly && subPath === undefined) volumes.push(path)
     else if ('volume' in source) {
       const VolumeOptions = { Subpath: subPath ?? '' }
       if (subPath === undefined) binds.push(writeBind(source.volume, mount))

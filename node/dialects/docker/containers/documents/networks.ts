@@ -3,8 +3,8 @@ import { type Dns, isHostAddress, type PodNetwork, type PodTemplate } from '../.
 import type { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitUnset } from '../../../../api/manifests/json.ts'
 import { invalid } from '../../../../diagnostics/errors.ts'
-import { shownName } from '../../networks/names.ts'
-import type { Surroundings } from './surroundings.ts'
+import { unescapeName } from '../../networks/names.ts'
+import type { CreateContext } from './context.ts'
 
 type Settings = Partial<PodTemplate>
 type Namespace = NonNullable<PodTemplate['hostNamespaces']>[number]
@@ -25,7 +25,7 @@ const DEFAULT_NAMES = ['', 'default', 'bridge']
 export const readNetworking = (
   body: DocumentReader,
   host: DocumentReader,
-  { networkName, workloadName }: Surroundings,
+  { networkName, workloadName }: CreateContext,
 ): Settings => {
   const shared = NAMESPACES.filter(([field]) => host.text(field, '') === HOST)
   const dns: Dns = omitUnset({
@@ -56,7 +56,7 @@ const linksOf = (body: DocumentReader, host: DocumentReader): readonly string[] 
 /** Parses a link such as `db`, `db:database` or `/db:/web/database`. */
 const parseLink = (
   text: string,
-  workloadName: Surroundings['workloadName'],
+  workloadName: CreateContext['workloadName'],
 ): readonly [alias: string, workload: string] => {
   const [name = '', alias = name] = text.split(':')
   return [alias.slice(alias.lastIndexOf('/') + 1), workloadName(name)]
@@ -74,7 +74,7 @@ const parseHost = (text: string): readonly [name: string, address: string] => {
 const readNetworks = (
   body: DocumentReader,
   mode: string,
-  networkName: Surroundings['networkName'],
+  networkName: CreateContext['networkName'],
 ): readonly PodNetwork[] | null => {
   if (mode === NONE || body.flag('NetworkDisabled')) return []
   if (mode === HOST) return null
@@ -101,7 +101,7 @@ export const writeNetworking = ({
   const isPlain = more === undefined && !first?.aliases.length
   return {
     host: omitUnset({
-      NetworkMode: networks?.length === 0 ? NONE : isPlain && first !== undefined && shownName(first.name),
+      NetworkMode: networks?.length === 0 ? NONE : isPlain && first !== undefined && unescapeName(first.name),
       ...Object.fromEntries(shared.map(([field]) => [field, HOST])),
       Dns: dns.servers,
       DnsSearch: dns.search,
@@ -112,7 +112,7 @@ export const writeNetworking = ({
     }) as JsonMap,
     endpoints: Object.fromEntries(
       (isPlain ? [] : (networks ?? [])).map(({ name, aliases }) => [
-        shownName(name),
+        unescapeName(name),
         omitUnset({ Aliases: aliases }),
       ]),
     ),

@@ -9,14 +9,14 @@ import { parseEnv } from '../../../../api/manifests/docker-flags.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitUnset } from '../../../../api/manifests/json.ts'
 import { invalid } from '../../../../diagnostics/errors.ts'
-import { placementOf, type SwarmPlacement } from '../placement/placement.ts'
+import { type CreateContext, contextFromSpec } from './context.ts'
 import { readReported } from './health.ts'
 import { readMounts } from './mounts.ts'
 import { readNetworking } from './networks.ts'
+import { readSwarmRules, type SwarmPlacement } from './placement.ts'
 import { readPorts } from './ports.ts'
-import { readAmounts, readOptions } from './resources.ts'
-import { readRights } from './rights.ts'
-import { type Surroundings, surroundingsIn } from './surroundings.ts'
+import { readOptions, readResources } from './resources.ts'
+import { readSecurity } from './security.ts'
 
 const MS_PER_SECOND = 1_000
 /** Docker's restart backoff. */
@@ -30,9 +30,9 @@ const ARGV_FIELDS = ['Cmd', 'Entrypoint', 'Shell']
 export const readContainer = (
   document: Json,
   current: WorkloadSpec | null,
-  context: Surroundings = surroundingsIn(current),
+  context: CreateContext = contextFromSpec(current),
 ): WorkloadSpec => {
-  const body = new DocumentReader(withWordLists(document))
+  const body = new DocumentReader(normalizeArgv(document))
   const host = body.map('HostConfig')
   const { place, ...swarm } = readPlacement(body, host, context)
   return {
@@ -61,20 +61,20 @@ export const readContainer = (
 const readPlacement = (
   body: DocumentReader,
   host: DocumentReader,
-  { workloadName, sharesDirectories }: Surroundings,
+  { workloadName, sharesDirectories }: CreateContext,
 ): Pick<SwarmPlacement, 'place' | 'unreachable'> => {
   const volumesFrom = host.texts('VolumesFrom').filter(text => {
     const name = text.replace(/:.*$/s, '')
     return name !== '' && sharesDirectories(name)
   })
-  const { place, unreachable } = placementOf(
+  const { place, unreachable } = readSwarmRules(
     { env: [], labels: body.textMap('Labels'), volumesFrom },
     workloadName,
   )
   return { place, ...(unreachable === undefined ? {} : { unreachable }) }
 }
 
-export const withWordLists = (document: Json): Json => {
+export const normalizeArgv = (document: Json): Json => {
   if (typeof document !== 'object' || document === null || Array.isArray(document)) return document
   const entries = Object.entries(document as JsonMap)
   return Object.fromEntries(
@@ -88,7 +88,7 @@ export const withWordLists = (document: Json): Json => {
 const readMain = (
   body: DocumentReader,
   host: DocumentReader,
-  context: Surroundings,
+  context: CreateContext,
   current: ContainerSpec | undefined,
 ): ContainerSpec => {
   const entrypoint = body.texts('Entrypoint')
@@ -99,7 +99,7 @@ const readMain = (
     env: parseEnv(body.texts('Env')),
     ports: readPorts(body, host, current?.ports ?? []),
     health: readReported(body.map('Healthcheck'), body.texts('Shell')),
-    ...readAmounts(host),
+    ...readResources(host),
     // `['']` clears the image's entrypoint.
     ...(body.has('Entrypoint') ? { entrypoint: entrypoint[0] === '' ? [] : entrypoint } : {}),
     ...omitUnset({
@@ -111,7 +111,7 @@ const readMain = (
       stdin: body.flag('OpenStdin') && (body.flag('StdinOnce') ? 'once' : 'open'),
       mounts: readMounts(body, host, context),
       ulimits: readUlimits(host),
-      security: readRights(host),
+      security: readSecurity(host),
       dockerOptions: readOptions(host),
     }),
   } as ContainerSpec

@@ -12,7 +12,7 @@ const CPU_PERIOD = 100_000
 
 type Amounts = Pick<ContainerSpec, 'resources' | 'limits'>
 
-export const readAmounts = (host: DocumentReader): Amounts => {
+export const readResources = (host: DocumentReader): Amounts => {
   const [memory = 0, reservation = 0] = ['Memory', 'MemoryReservation'].map(name => host.number(name, 0))
   const isReserved = !isNull(host, 'MemoryReservation')
   const resources = { cpuMillis: readCpu(host), memoryBytes: reservation || (isReserved ? memory : 0) }
@@ -34,7 +34,7 @@ const readCpu = (host: DocumentReader): number => {
     : 0
 }
 
-export const writeAmounts = ({ resources, limits }: Amounts): JsonMap => {
+export const writeResources = ({ resources, limits }: Amounts): JsonMap => {
   const isOwnLimit = limits?.memoryBytes !== undefined
   return {
     ...omitUnset({

@@ -6,7 +6,7 @@ import { type Json, type JsonMap, omitUnset } from '../../../../api/manifests/js
 import { byFields, byPrefix, byValue, mergeRules } from '../../../../api/manifests/merge.ts'
 import { renderDocument, type Translation } from '../../../../api/manifests/shared-workload.ts'
 import { isKnownTmpfsOption } from '../../../../api/manifests/tmpfs-options.ts'
-import type { Container } from '../containers.ts'
+import type { Container } from '../../model/containers.ts'
 import { pathOfBind } from './bind.ts'
 import { CONTAINER_FIELDS } from './fields.ts'
 import { writeHealth } from './health.ts'
@@ -14,8 +14,8 @@ import { writeMounts } from './mounts.ts'
 import { writeNetworking } from './networks.ts'
 import { writePorts } from './ports.ts'
 import { readContainer } from './read.ts'
-import { writeAmounts, writeOptions } from './resources.ts'
-import { writeRights } from './rights.ts'
+import { writeOptions, writeResources } from './resources.ts'
+import { writeSecurity } from './security.ts'
 
 type Warn = (body: DocumentReader, host: DocumentReader) => readonly string[]
 
@@ -101,8 +101,8 @@ const writeMain = ({ command, env, ports, mounts, ...main }: ContainerSpec) => (
 const writeHost = (main: ContainerSpec): JsonMap =>
   ({
     ...writeMounts(main.mounts).host,
-    ...writeAmounts(main),
-    ...writeRights(main.security),
+    ...writeResources(main),
+    ...writeSecurity(main.security),
     ...writeOptions(main),
     ...omitUnset({
       PortBindings: writePorts(main.ports).bindings,

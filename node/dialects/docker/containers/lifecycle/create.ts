@@ -4,12 +4,12 @@ import { isMap, type JsonMap } from '../../../../api/manifests/json.ts'
 import { json, type Reply } from '../../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { hasCode, invalid } from '../../../../diagnostics/errors.ts'
-import type { DockerDeps } from '../../deps.ts'
-import { imageOf } from '../../images/find.ts'
-import { dialogueOf } from '../../versions.ts'
-import { bodyOfVersion } from '../documents/by-version.ts'
+import { getImage } from '../../images/find.ts'
+import { findContainer } from '../../model/find.ts'
+import type { DockerDeps } from '../../protocol/deps.ts'
+import { clientApiOf } from '../../protocol/versions.ts'
+import { adaptBody } from '../documents/by-version.ts'
 import { containerToCreate } from '../documents/create.ts'
-import { findContainer } from '../find.ts'
 import { checkFreeName, randomName } from './names.ts'
 
 export const createContainer = async (deps: DockerDeps, request: ApiRequest): Promise<Reply> => {
@@ -20,8 +20,8 @@ export const createContainer = async (deps: DockerDeps, request: ApiRequest): Pr
     throw invalid('Config cannot be empty in order to create a container')
   const requested = (request.query.name ?? '').replace(/^\//, '') || randomName(gateway.state(), randomId)
   const name = checkFreeName(gateway.state(), requested, caller)
-  const { body, warnings: ofVersion } = bodyOfVersion(document as JsonMap, dialogueOf(request))
-  const { pin, image } = await imageOf(deps, request, document.Image)
+  const { body, warnings: ofVersion } = adaptBody(document as JsonMap, clientApiOf(request))
+  const { pin, image } = await getImage(deps, request, document.Image)
   const input = {
     name,
     ...containerToCreate({

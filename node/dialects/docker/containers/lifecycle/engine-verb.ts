@@ -11,14 +11,14 @@ import { empty } from '../../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import type { Answer } from '../../../../api/requests/route.ts'
 import { conflict } from '../../../../diagnostics/errors.ts'
-import type { DockerDeps } from '../../deps.ts'
-import { engineIdOf } from '../../engine.ts'
-import { dockerError } from '../../errors.ts'
-import { askNode, type EngineQuery, thisNode } from '../../images/engines.ts'
-import { answerOn } from '../../other-node.ts'
-import type { Container } from '../containers.ts'
-import { stateOf } from '../state.ts'
-import { versionsOf } from './follow.ts'
+import { engineIdOf } from '../../engine/proxy.ts'
+import { type EngineQuery, queryNode, thisNode } from '../../engine/query.ts'
+import type { Container } from '../../model/containers.ts'
+import { stateOf } from '../../model/state.ts'
+import type { DockerDeps } from '../../protocol/deps.ts'
+import { dockerError } from '../../protocol/errors.ts'
+import { serveOn } from '../../protocol/forward.ts'
+import { watchContainer } from './watch.ts'
 
 const ERROR_STATUS_MIN = 400
 
@@ -33,12 +33,12 @@ export const byEngine = (
   verb: string,
   parameters: EngineQuery['parameters'] = {},
 ): Promise<Answer> =>
-  answerOn(deps, request, container.pod.node, async () => {
+  serveOn(deps, request, container.pod.node, async () => {
     if (deps.engine === undefined)
       return bySession(deps, request, container, verb, parameters.signal?.[0] ?? '')
     const id = engineIdOf(container)
     const query = { method: 'POST', path: `/containers/${id}/${verb}`, parameters }
-    const reply = await askNode(deps, request, thisNode(deps), query)
+    const reply = await queryNode(deps, request, thisNode(deps), query)
     if (reply.status < ERROR_STATUS_MIN) {
       const { workload, slot } = container.pod
       const target = `pod/${slotKey(workload, slot)}`
@@ -61,13 +61,13 @@ export const bySession = async (
   const isPaused = stateOf(container) === 'paused'
   switch (verb) {
     case 'kill':
-      await steer(deps, request, container, { type: 'signal', signal })
+      await sendControl(deps, request, container, { type: 'signal', signal })
       return empty()
     case 'pause':
     case 'unpause':
       if (isPaused === (verb === 'pause'))
         throw conflict(`Container ${container.id} is ${isPaused ? 'already' : 'not'} paused`)
-      await steer(deps, request, container, { type: verb })
+      await sendControl(deps, request, container, { type: verb })
       return empty()
     default:
       throw conflict({
@@ -83,7 +83,7 @@ type Control = { readonly type: 'signal'; readonly signal: string } | { readonly
  * Signals, pauses or unpauses a container on any node, independently of other pending operations on it. Resolves once
  * the signal is sent or the action is done.
  */
-export const steer = async (
+export const sendControl = async (
   deps: SessionsDeps,
   request: ApiRequest,
   { pod, containerName }: Container,
@@ -109,7 +109,7 @@ export const pauseContainer = async (
   const reply = await byEngine(deps, request, container, verb)
   if ('connect' in reply || reply.status >= ERROR_STATUS_MIN) return reply
   const signal = AbortSignal.any([request.signal, AbortSignal.timeout(SEEN_MS_MAX)])
-  for await (const version of versionsOf(deps.gateway, container, { fromIndex, signal }))
+  for await (const version of watchContainer(deps.gateway, container, { fromIndex, signal }))
     if (version === null || (stateOf(version) === 'paused') === (verb === 'pause')) break
   return reply
 }

@@ -2,8 +2,8 @@
 import { constants } from 'node:os'
 import { empty } from '../../../../api/requests/reply.ts'
 import { conflict } from '../../../../diagnostics/errors.ts'
-import type { Act } from '../../deps.ts'
-import type { Container } from '../containers.ts'
+import type { Container } from '../../model/containers.ts'
+import type { Act } from '../../protocol/deps.ts'
 import { byEngine } from './engine-verb.ts'
 import { isAlone, isUp, restartsAfterEnd, stopContainer } from './stop.ts'
 

@@ -5,9 +5,9 @@ import { empty } from '../../../../api/requests/reply.ts'
 import type { Caller } from '../../../../api/requests/request.ts'
 import { conflict, invalid } from '../../../../diagnostics/errors.ts'
 import { rowId } from '../../../../encoding/row-id.ts'
-import type { Act } from '../../deps.ts'
-import { type Container, containersOf, unstartedOf } from '../containers.ts'
-import { isPlain } from '../plain.ts'
+import { type Container, containersOf, unstartedOf } from '../../model/containers.ts'
+import { isPlain } from '../../model/plain.ts'
+import type { Act } from '../../protocol/deps.ts'
 
 /** Docker's rule for names, with an optional namespace prefix. */
 const NAME = /^(?:[^/]+\/)?[a-zA-Z0-9][a-zA-Z0-9_.-]+$/

@@ -5,15 +5,15 @@ import { isOwn } from '../../../../api/requests/access.ts'
 import { empty, json, type Reply } from '../../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { conflict } from '../../../../diagnostics/errors.ts'
-import type { DockerDeps } from '../../deps.ts'
-import { ageAndLabels, filtersOf } from '../../filters.ts'
-import { removeUnnamedOf } from '../../volumes/changes.ts'
-import { allContainers, type Container } from '../containers.ts'
+import { allContainers, type Container } from '../../model/containers.ts'
+import { isPlain } from '../../model/plain.ts'
+import type { DockerDeps } from '../../protocol/deps.ts'
+import { ageAndLabels, readFilters } from '../../protocol/filters.ts'
+import { removeAnonymous } from '../../volumes/changes.ts'
 import { withSizes } from '../engine-facts.ts'
-import { isPlain } from '../plain.ts'
 import { labelsOf } from '../view-list.ts'
-import { untilEnded } from './follow.ts'
 import { isUp, stopContainer } from './stop.ts'
+import { untilEnded } from './watch.ts'
 
 export const removeContainer = async (
   deps: DockerDeps,
@@ -46,7 +46,7 @@ export const removeContainer = async (
   })
   await untilEnded(deps.gateway, container, { fromIndex: index, signal: request.signal })
   // The volumes are in use until the pod terminates. If this node crashes first, `docker volume prune` removes them.
-  if (withVolumes) await removeUnnamedOf(deps, request, workload.spec)
+  if (withVolumes) await removeAnonymous(deps, request, workload.spec)
   return empty()
 }
 
@@ -56,7 +56,7 @@ export const removeContainer = async (
  */
 export const pruneContainers = async (deps: DockerDeps, request: ApiRequest): Promise<Reply> => {
   const { gateway, operations, clock } = deps
-  const matches = ageAndLabels(filtersOf(request, ['label', 'label!', 'until']), clock.wallMs())
+  const matches = ageAndLabels(readFilters(request, ['label', 'label!', 'until']), clock.wallMs())
   const state = gateway.state()
   const removed = allContainers(state).filter(container => {
     const workload = state.workloads.get(container.pod.workload)

@@ -6,11 +6,11 @@
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import type { Answer, Handler, Method, Route } from '../../../../api/requests/route.ts'
 import { conflict } from '../../../../diagnostics/errors.ts'
-import type { Act, DockerDeps } from '../../deps.ts'
-import { boolOf, countOf } from '../../parameters.ts'
-import type { Container } from '../containers.ts'
-import { findContainer } from '../find.ts'
-import { whyLinked } from '../links.ts'
+import type { Container } from '../../model/containers.ts'
+import { findContainer } from '../../model/find.ts'
+import type { Act, DockerDeps } from '../../protocol/deps.ts'
+import { boolOf, countOf } from '../../protocol/parameters.ts'
+import { unlinkError } from '../links.ts'
 import { createContainer } from './create.ts'
 import { pauseContainer } from './engine-verb.ts'
 import { isStopSignal, killContainer } from './kill.ts'
@@ -33,7 +33,7 @@ export const lifecycleRoutes = (deps: DockerDeps): readonly Route[] => {
     )
   const remove: (request: ApiRequest, name: string) => Promise<Answer> = async (request, name) => {
     const state = deps.gateway.state()
-    if (boolOf(request, 'link')) throw whyLinked(state, name, request.caller)
+    if (boolOf(request, 'link')) throw unlinkError(state, name, request.caller)
     return removeContainer(deps, request, findContainer(state, name, request.caller), {
       isForced: boolOf(request, 'force'),
       withVolumes: boolOf(request, 'v'),

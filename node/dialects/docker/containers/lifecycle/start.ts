@@ -9,20 +9,20 @@ import {
 import { empty } from '../../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { conflict, Failure, failureOf, invalid, notFound } from '../../../../diagnostics/errors.ts'
-import type { Act, DockerDeps } from '../../deps.ts'
-import type { Container } from '../containers.ts'
-import { findContainer } from '../find.ts'
+import type { Container } from '../../model/containers.ts'
+import { findContainer } from '../../model/find.ts'
+import { isPlain, isSingle } from '../../model/plain.ts'
+import { stateOf } from '../../model/state.ts'
+import type { Act, DockerDeps } from '../../protocol/deps.ts'
 import { linksOf } from '../links.ts'
-import { isPlain, isSingle } from '../plain.ts'
-import { stateOf } from '../state.ts'
-import { untilEnded, versionsOf } from './follow.ts'
+import { untilEnded, watchContainer } from './watch.ts'
 
 export const startContainer: Act<[Container]> = async (deps, request, container) => {
   if (['running', 'restarting'].includes(stateOf(container))) return empty(304)
   checkStartable(deps, container)
   const name = container.pod.workload
   const index = await deps.operations.containers.start.run(request, { name })
-  const problem = await problemOfStart(deps, request, container, index)
+  const problem = await awaitStart(deps, request, container, index)
   if (problem === null) return empty()
   await stopFailed(deps, request, container).catch(thrown => {
     // With --rm, the failed container is already removed.
@@ -67,13 +67,13 @@ const stopFailed = async (deps: DockerDeps, request: ApiRequest, { id, pod }: Co
 }
 
 /** Waits for the start, and returns its failure or null on success. `index` is the log index of the start command. */
-export const problemOfStart = async (
+export const awaitStart = async (
   { gateway }: DockerDeps,
   { signal }: ApiRequest,
   container: Container,
   index: number,
 ): Promise<Failure | null> => {
-  for await (const version of versionsOf(gateway, container, { fromIndex: index, signal })) {
+  for await (const version of watchContainer(gateway, container, { fromIndex: index, signal })) {
     if (version === null) return notFound(`No such container: ${container.id}`)
     const { pod, status } = version
     if (pod.createdIndex <= index) {

@@ -4,14 +4,14 @@ import { empty } from '../../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import type { Answer } from '../../../../api/requests/route.ts'
 import { conflict, failureOf } from '../../../../diagnostics/errors.ts'
-import type { Act, DockerDeps } from '../../deps.ts'
-import type { Container } from '../containers.ts'
-import { findContainer } from '../find.ts'
-import { isSingle } from '../plain.ts'
-import { stateOf } from '../state.ts'
-import { steer } from './engine-verb.ts'
-import { untilEnded } from './follow.ts'
-import { problemOfStart, startContainer } from './start.ts'
+import type { Container } from '../../model/containers.ts'
+import { findContainer } from '../../model/find.ts'
+import { isSingle } from '../../model/plain.ts'
+import { stateOf } from '../../model/state.ts'
+import type { Act, DockerDeps } from '../../protocol/deps.ts'
+import { sendControl } from './engine-verb.ts'
+import { awaitStart, startContainer } from './start.ts'
+import { untilEnded } from './watch.ts'
 
 export const isUp = (container: Container): boolean =>
   ['running', 'restarting', 'paused'].includes(stateOf(container))
@@ -51,7 +51,7 @@ export const restartContainer: Act<[Container, number?]> = async (deps, request,
     await untilEnded(deps.gateway, container, { fromIndex: index, signal: request.signal })
     return empty()
   }
-  const problem = await problemOfStart(deps, request, container, index)
+  const problem = await awaitStart(deps, request, container, index)
   if (problem !== null) throw problem
   return empty()
 }
@@ -67,7 +67,7 @@ const expediteStop = async (
   graceMs = container.revision?.pod.stopGraceMs ?? GRACE_MS,
 ): Promise<void> => {
   if (await exitsWithin(deps, request, container, graceMs)) return
-  await steer(deps, request, container, { type: 'signal', signal: 'KILL' }).catch(thrown => {
+  await sendControl(deps, request, container, { type: 'signal', signal: 'KILL' }).catch(thrown => {
     // E_CONFLICT means that the container has just exited.
     if (failureOf(thrown).code !== 'E_CONFLICT') throw thrown
   })
@@ -107,7 +107,7 @@ export const stopBySignal = async (
       why: 'its restart policy would start it again',
       try: 'docker stop without --signal, or first docker update --restart no',
     })
-  await steer(deps, request, container, { type: 'signal', signal })
+  await sendControl(deps, request, container, { type: 'signal', signal })
   const ms = graceMs ?? container.revision?.pod.stopGraceMs ?? GRACE_MS
   return (await exitsWithin(deps, request, container, ms))
     ? empty()

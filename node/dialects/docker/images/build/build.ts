@@ -11,20 +11,20 @@ import { Failure, hasCode, messageOf } from '../../../../diagnostics/errors.ts'
 import type { NamedImage } from '../../../../images/names.ts'
 import type { BuildSession, EngineResponse } from '../../../../runtime/engine-proxy.ts'
 import { namespacePrefixOf } from '../../../../runtime/images/name.ts'
-import type { Act, DockerDeps } from '../../deps.ts'
-import { askEngine } from '../../engine.ts'
+import { callEngine } from '../../engine/proxy.ts'
 import type { DockerNetwork } from '../../networks/networks.ts'
-import { answerOn } from '../../other-node.ts'
-import { bringHere } from '../bring.ts'
-import { checkReference, imageOf } from '../find.ts'
-import { giveNames, recordImage, withFinish } from '../finish.ts'
+import type { Act, DockerDeps } from '../../protocol/deps.ts'
+import { serveOn } from '../../protocol/forward.ts'
+import { ensureImage } from '../ensure-image.ts'
+import { checkReference, getImage } from '../find.ts'
+import { recordImage, saveNames, withFinish } from '../finish.ts'
+import { buildSession } from './buildkit.ts'
 import { withDockerfile } from './context.ts'
 import { imagesIn } from './dockerfile.ts'
-import { buildSession } from './kit.ts'
 import { type BuildLine, reviewLines, traceIn } from './output.ts'
 import { argumentsIn, builderNode, buildNetwork, networkParameters } from './place.ts'
 import type { BuildersView } from './schema.ts'
-import { forgetEvicted, watchSpace } from './space.ts'
+import { pruneEvicted, watchSpace } from './space.ts'
 import { spoolContext } from './spool.ts'
 import {
   checkTenantDockerfile,
@@ -70,7 +70,7 @@ export const buildImage = async (deps: DockerDeps, request: ApiRequest): Promise
   const names = (parameters.t ?? []).filter(name => name !== '')
   const { variant: others = [] } = parameters
   for (const name of [...names, ...others]) checkReference(name)
-  return answerOn(deps, request, await builderNode(deps, request, given), async () => {
+  return serveOn(deps, request, await builderNode(deps, request, given), async () => {
     const held = new DisposableStack()
     try {
       const reply = await buildHere(deps, request, { names, others, values, network, held })
@@ -95,7 +95,7 @@ const buildHere: Act<[Build], Reply> = async (deps, request, build) => {
     const trace = traceIn(line)
     if (namespace !== null && trace !== null) checkTenantTrace(trace)
     space.see(line, trace)
-    const fullDisk = line.error === undefined ? null : await space.judgeFailure()
+    const fullDisk = line.error === undefined ? null : await space.checkFailure()
     return fullDisk && Buffer.from(`${JSON.stringify({ ...line, fullDisk })}\r\n`)
   }
   const body = async function* (): AsyncGenerator<Uint8Array> {
@@ -114,10 +114,10 @@ const buildHere: Act<[Build], Reply> = async (deps, request, build) => {
     async () => {
       if (built !== '') await recordImage(deps, request, 'create', { id: built })
       const variants = await findVariants(deps, request, [built, ...others])
-      for (const { name, id } of await giveNames(deps, request, names, variants))
+      for (const { name, id } of await saveNames(deps, request, names, variants))
         await recordImage(deps, request, 'tag', { name, id })
       // The build has succeeded even if this cleanup fails. The next build retries it.
-      await forgetEvicted(deps, request, names).catch(thrown =>
+      await pruneEvicted(deps, request, names).catch(thrown =>
         deps.log.warn('names of evicted images not removed', { error: messageOf(thrown) }),
       )
     },
@@ -150,7 +150,7 @@ const startBuild: Act<[Build], EngineResponse> = async (deps, request, build) =>
   if (session !== null && (namespace !== null || request.query.serve === '1')) {
     await serveFiles(deps, request, session, build)
     const served = { ...parameters, remote: ['client-session'], dockerfile: ['Dockerfile'] }
-    return askEngine(engine, request, { path: `/build${queryOf(served)}` })
+    return callEngine(engine, request, { path: `/build${queryOf(served)}` })
   }
   let baseError: unknown = null
   const body = withDockerfile(request.bytes(), dockerfileOf(request), text =>
@@ -160,7 +160,7 @@ const startBuild: Act<[Build], EngineResponse> = async (deps, request, build) =>
     }),
   )
   const { remote = '' } = request.query
-  return askEngine(engine, request, {
+  return callEngine(engine, request, {
     path: `/build${queryOf(parameters)}`,
     ...(remote === '' ? { body } : { hasBody: true }),
   }).catch(thrown => {
@@ -194,7 +194,7 @@ const findVariants: Act<[readonly string[]], Pick<NamedImage, 'variants'>> = asy
   if (images.length < 2) return {}
   const variants: Record<string, string> = {}
   for (const name of images) {
-    const { Os, Architecture, Id } = (await imageOf(deps, request, name, { isAnywhere: true })).image
+    const { Os, Architecture, Id } = (await getImage(deps, request, name, { isAnywhere: true })).image
     variants[`${Os}/${Architecture}`] = Id
   }
   return { variants }
@@ -203,7 +203,7 @@ const findVariants: Act<[readonly string[]], Pick<NamedImage, 'variants'>> = asy
 /** Copies the base images from other nodes. The engine pulls those that no node has. */
 const ensureBases: Act<[readonly string[]], void> = async (deps, request, images) => {
   for (const image of images)
-    await bringHere(deps, request, image).catch(thrown => {
+    await ensureImage(deps, request, image).catch(thrown => {
       if (!hasCode(thrown, 'E_NOT_FOUND', 'E_INVALID')) throw thrown
     })
 }

@@ -7,11 +7,11 @@ import { isMap } from '../../../../api/manifests/json.ts'
 import { engineNodes } from '../../../../api/operations/images/engines.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { Failure, invalid } from '../../../../diagnostics/errors.ts'
-import type { Act, DockerDeps } from '../../deps.ts'
+import { anyEngineNode, queryNode, thisNode } from '../../engine/query.ts'
 import { membershipsOf } from '../../networks/endpoints.ts'
 import { type DockerNetwork, findNetwork, isPredefined } from '../../networks/networks.ts'
 import { connectedTo } from '../../networks/view.ts'
-import { anyEngineNode, askNode, thisNode } from '../engines.ts'
+import type { Act, DockerDeps } from '../../protocol/deps.ts'
 import { chooseBySpace } from './space.ts'
 
 type BuildArguments = {
@@ -129,7 +129,7 @@ const hostsIn = ({ gateway }: DockerDeps, network: DockerNetwork): readonly stri
  */
 const networkInEngine: Act<[DockerNetwork], string | null> = async (deps, request, { name }) => {
   const label = [`tutti.cluster=${deps.gateway.state().cluster?.id ?? ''}`]
-  const { document } = await askNode(deps, request, thisNode(deps), {
+  const { document } = await queryNode(deps, request, thisNode(deps), {
     method: 'GET',
     path: '/networks',
     parameters: { filters: [JSON.stringify({ label })] },

@@ -7,8 +7,8 @@ import { checkCaller } from '../../../../api/requests/access.ts'
 import { json, type Reply } from '../../../../api/requests/reply.ts'
 import { imageNamed, namedImages } from '../../../../images/names.ts'
 import { repositoryOf } from '../../../../runtime/images/name.ts'
-import type { Act, DockerDeps } from '../../deps.ts'
-import { askAll } from '../engines.ts'
+import { queryAll } from '../../engine/query.ts'
+import type { Act, DockerDeps } from '../../protocol/deps.ts'
 import type { BuildLine } from './output.ts'
 import type { FullDisk } from './schema.ts'
 
@@ -52,7 +52,7 @@ export type SpaceWatch = {
   /** Call this with each output line. `trace` is the line's BuildKit message, which has the output of the steps. */
   see(line: BuildLine, trace: Buffer | null): void
   /** Call this after a failed build. Frees space if the disk was full, and returns null otherwise. */
-  judgeFailure(): Promise<FullDisk | null>
+  checkFailure(): Promise<FullDisk | null>
   stop(): void
 }
 
@@ -76,7 +76,7 @@ export const watchSpace = async (
     see({ error = '', stream = '' }, trace) {
       hasNoSpace ||= NO_SPACE.test(`${error}${stream}${trace?.toString('latin1') ?? ''}`)
     },
-    async judgeFailure() {
+    async checkFailure() {
       if (!hasNoSpace) return null
       const hasFreed = (await images?.makeRoom?.({ isFull: true, imageBytes })) ?? false
       return { node: node.name, hasEvicted: hasEvicted || hasFreed }
@@ -92,14 +92,14 @@ export const watchSpace = async (
  * Removes the names of built images that no node has any more. Nodes evict images without writing to the Raft log, so
  * the names remain.
  */
-export const forgetEvicted: Act<[names: readonly string[]], void> = async (deps, request, names) => {
+export const pruneEvicted: Act<[names: readonly string[]], void> = async (deps, request, names) => {
   const state = deps.gateway.state()
   const repositories = new Set(names.map(repositoryOf))
   const known = namedImages(state).filter(
     ({ name, digest }) => digest === null && repositories.has(repositoryOf(name)),
   )
   if (known.length <= NAMES_MAX) return
-  const replies = await askAll(deps, request, { method: 'GET', path: '/images/json' })
+  const replies = await queryAll(deps, request, { method: 'GET', path: '/images/json' })
   const held = new Set(replies.flatMap(imagesIn).map(({ Id }) => Id))
   const hasReplied = (id: Node['id']): boolean =>
     replies.some(({ node }) => node.id === id) || (state.nodes.get(id)?.state ?? 'left') === 'left'

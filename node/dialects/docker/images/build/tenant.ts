@@ -10,7 +10,7 @@ import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { Failure } from '../../../../diagnostics/errors.ts'
 import { bytesAt, partsOf } from '../../../../encoding/protobuf.ts'
 import { isOfOtherNamespace, namespacePrefixOf } from '../../../../runtime/images/name.ts'
-import type { DockerDeps } from '../../deps.ts'
+import type { DockerDeps } from '../../protocol/deps.ts'
 import { imagesIn, parseInstructions } from './dockerfile.ts'
 import { parseTextMap } from './place.ts'
 

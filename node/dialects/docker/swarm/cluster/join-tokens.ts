@@ -4,7 +4,7 @@
  */
 import { type Call, transaction } from '../../../../api/operations/operation.ts'
 import type { CreatedToken } from '../../../../api/operations/tokens.ts'
-import type { DockerDeps } from '../../deps.ts'
+import type { DockerDeps } from '../../protocol/deps.ts'
 
 const TTL_MS = 24 * 3_600_000
 /** A token with less time left is replaced, so that a client has time to use it. */

@@ -8,10 +8,10 @@ import { empty } from '../../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { type Route, route } from '../../../../api/requests/route.ts'
 import { conflict, type Failure, invalid } from '../../../../diagnostics/errors.ts'
-import type { DockerDeps } from '../../deps.ts'
-import { boolOf } from '../../parameters.ts'
-import { outOfSequence, versionOf } from '../versions.ts'
-import { type Availability, findNode, roleOf } from '../view-nodes.ts'
+import type { DockerDeps } from '../../protocol/deps.ts'
+import { outOfSequence, readVersion } from '../../protocol/object-version.ts'
+import { boolOf } from '../../protocol/parameters.ts'
+import { type Availability, findNode, roleOf } from './view-nodes.ts'
 
 const AVAILABILITIES: ReadonlySet<string> = new Set(['active', 'pause', 'drain'])
 
@@ -44,7 +44,7 @@ export const nodeRoutes = (deps: DockerDeps): readonly Route[] => {
 
   return [
     route('POST', '/nodes/:name/update', nodes.set.access, async (request, { name: text = '' }) => {
-      const lock = versionOf(request, 'node')
+      const lock = readVersion(request, 'node')
       const input = viewInputOf(deps)
       const node = findNode(input.state, text)
       const spec = readSpec((await request.body()) as Json)

@@ -2,7 +2,7 @@
 import { ENDED_KEPT_PER_SLOT, type NodeId, type State } from '../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
 import type { ViewInput } from '../../../../api/operations/view-input.ts'
-import { presentNodes } from '../view-nodes.ts'
+import { memberNodes } from './view-nodes.ts'
 
 const ID_DIGITS = 25
 
@@ -37,7 +37,7 @@ export const clusterInfoOf = ({ cluster }: State): JsonMap => {
  */
 export const swarmInfoOf = ({ state, self, status }: ViewInput, isScoped: boolean): object => {
   const voters = status.voters.flatMap(id => state.nodes.get(id as NodeId) ?? [])
-  const nodes = presentNodes(state)
+  const nodes = memberNodes(state)
   const showsCluster = !isScoped && status.hasQuorum
   return {
     NodeID: self.id,

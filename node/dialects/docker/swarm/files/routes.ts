@@ -9,11 +9,11 @@ import { empty, json } from '../../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { type Route, route } from '../../../../api/requests/route.ts'
 import { conflict, Failure, hasCode, insteadOf, invalid } from '../../../../diagnostics/errors.ts'
-import { STORED_FILE } from '../../bodies/names.ts'
-import { respell } from '../../bodies/spelling.ts'
-import type { DockerDeps } from '../../deps.ts'
-import { hasLabels, isPrefix, requestFilter } from '../../filters.ts'
-import { outOfSequence, versionOf } from '../versions.ts'
+import { STORED_FILE } from '../../protocol/body-fields.ts'
+import type { DockerDeps } from '../../protocol/deps.ts'
+import { caseNormalizer } from '../../protocol/field-case.ts'
+import { hasLabels, isPrefix, requestFilter } from '../../protocol/filters.ts'
+import { outOfSequence, readVersion } from '../../protocol/object-version.ts'
 import { fileId, fileOf, findFile } from './view.ts'
 
 /** Exclusive size limits: Docker's own for secrets, and what fits into a Raft log entry for configs. */
@@ -53,7 +53,7 @@ const routesFor = ({ gateway, operations }: DockerDeps, kind: ConfigKind): reado
       return json({ ID: fileId(gateway.state(), await files.get.run(request, { name })) }, 201)
     }),
     route('POST', `/${kind}s/:name/update`, files.put.access, async (request, { name: text = '' }) => {
-      const lock = versionOf(request, kind)
+      const lock = readVersion(request, kind)
       const { spec } = await find(request, text)
       const fields = new DocumentReader(await largeBody(request))
       const onlyLabels = invalidArgument('only updates to Labels are allowed')
@@ -125,7 +125,7 @@ const inUse = (name: string, users: readonly string[], kind: ConfigKind): Failur
     `${kind} '${name}' is in use by the following service${users.length === 1 ? '' : 's'}: ${users.join(', ')}`,
   )
 
-const spell = respell(STORED_FILE)
+const spell = caseNormalizer(STORED_FILE)
 
 /** Fits the largest config with its labels. */
 const BODY_BYTES_MAX = 2 * 1024 * 1024

@@ -3,9 +3,9 @@ import type { State, Workload } from '../../../../../scheduler/index.ts'
 import { isOwn, ownName } from '../../../../api/requests/access.ts'
 import type { Caller } from '../../../../api/requests/request.ts'
 import { invalid, notFound } from '../../../../diagnostics/errors.ts'
-import { isPlain } from '../../containers/plain.ts'
-import { isPrefix } from '../../filters.ts'
-import { serviceId } from '../view-services.ts'
+import { isPlain } from '../../model/plain.ts'
+import { isPrefix } from '../../protocol/filters.ts'
+import { serviceId } from './view-services.ts'
 
 /** Lists the services that the caller may see. Plain containers (those from `docker create`) are not services. */
 export const ownServices = ({ workloads }: State, caller: Caller): readonly Workload[] =>

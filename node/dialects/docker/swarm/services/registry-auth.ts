@@ -10,7 +10,7 @@ import type { Operations } from '../../../../api/operations/operations.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { invalid } from '../../../../diagnostics/errors.ts'
 import { registryOf } from '../../../../runtime/images/name.ts'
-import type { DockerDeps } from '../../deps.ts'
+import type { DockerDeps } from '../../protocol/deps.ts'
 import { mainOf } from './container.ts'
 
 /** The hidden field of `TaskTemplate.ContainerSpec`. Swarm stores credentials in the same field. */

@@ -8,14 +8,14 @@ import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { type Route, route } from '../../../../api/requests/route.ts'
 import { conflict, type Failure, insteadOf, invalid } from '../../../../diagnostics/errors.ts'
 import { randomName } from '../../containers/lifecycle/names.ts'
-import type { DockerDeps } from '../../deps.ts'
-import { outOfSequence, versionOf } from '../versions.ts'
-import { serviceId } from '../view-services.ts'
+import type { DockerDeps } from '../../protocol/deps.ts'
+import { outOfSequence, readVersion } from '../../protocol/object-version.ts'
 import { findService } from './find.ts'
 import { constraintWarnings } from './place.ts'
 import { withNames } from './references.ts'
 import { keepCredentials, withOwnCredentials } from './registry-auth.ts'
 import { SERVICES } from './translation.ts'
+import { serviceId } from './view-services.ts'
 
 export const serviceRoutes = (deps: DockerDeps): readonly Route[] => {
   const { gateway, operations, randomId } = deps
@@ -59,7 +59,7 @@ export const serviceRoutes = (deps: DockerDeps): readonly Route[] => {
       '/services/:name/update',
       workloads.applyDocument.access,
       async (request, { name: text = '' }) => {
-        const lock = versionOf(request, 'service')
+        const lock = readVersion(request, 'service')
         const row = findService(gateway.state(), text, request.caller)
         const { name } = row.spec
         if (request.query.rollback === 'previous') {

@@ -1,12 +1,12 @@
 /** Names of fields in any case, as Docker's servers take them. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { BODIES } from '../../../../../node/dialects/docker/bodies/names.ts'
-import { respell } from '../../../../../node/dialects/docker/bodies/spelling.ts'
+import { BODIES } from '../../../../../node/dialects/docker/protocol/body-fields.ts'
+import { caseNormalizer } from '../../../../../node/dialects/docker/protocol/field-case.ts'
 import { closeAll } from '../../../../harness/api/house.ts'
 import { create, dockerHouse } from '../house.ts'
 
-const spell = (path: string, body: unknown): unknown => respell(BODIES[path]!)(body)
+const spell = (path: string, body: unknown): unknown => caseNormalizer(BODIES[path]!)(body)
 
 test.after.each(closeAll)
 

@@ -3,12 +3,12 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
 import { CONTAINER_FILTERS } from '../../../../../node/dialects/docker/containers/filters.ts'
-import { findContainer } from '../../../../../node/dialects/docker/containers/find.ts'
-import { stateOf, statusText } from '../../../../../node/dialects/docker/containers/state.ts'
 import { inspectionOf } from '../../../../../node/dialects/docker/containers/view-inspect.ts'
 import { summaryOf } from '../../../../../node/dialects/docker/containers/view-list.ts'
-import { filterBy } from '../../../../../node/dialects/docker/filters.ts'
+import { findContainer } from '../../../../../node/dialects/docker/model/find.ts'
+import { formatStatus, stateOf } from '../../../../../node/dialects/docker/model/state.ts'
 import { allNetworks } from '../../../../../node/dialects/docker/networks/networks.ts'
+import { filterBy } from '../../../../../node/dialects/docker/protocol/filters.ts'
 import type { ContainerStatus } from '../../../../../scheduler/index.ts'
 import { container } from '../../../scheduler/fixtures.ts'
 import { ANYBODY, DockerWorld, speaking } from '../world.ts'
@@ -87,7 +87,7 @@ test('a container is created, running, paused and exited as an engine has it', (
   const read = (world: DockerWorld) => {
     const shown = findContainer(world.state, 'db', ANYBODY)
     const { Running, Paused, ExitCode, Error: error } = inspected(world).State
-    return [stateOf(shown), statusText(shown, world.nowMs), Running, Paused, ExitCode, error]
+    return [stateOf(shown), formatStatus(shown, world.nowMs), Running, Paused, ExitCode, error]
   }
   assert.equal(read(created()), ['created', 'Created', false, false, 0, ''])
   assert.equal(read(started()), ['running', 'Up Less than a second', true, false, 0, ''])
@@ -110,7 +110,7 @@ test('a row of docker ps has the quoted command, the mounts and the networks', (
   const row = summaryOf(state, findContainer(state, 'db', ANYBODY), {
     nowMs,
     networks: allNetworks(state, ANYBODY),
-    dialogue: NEWEST,
+    client: NEWEST,
     linked: new Map(),
   })
   assert.equal([row.Command, row.State, row.Labels], ["sh -c 'sleep 9'", 'running', { app: 'shop' }])

@@ -1,8 +1,8 @@
 /** Bodies of `POST /containers/create`, under the rules that hold for the documents of every API. */
 import { test } from 'uvu'
 import type { Translation } from '../../../../../node/api/manifests/shared-workload.ts'
+import { contextFromSpec } from '../../../../../node/dialects/docker/containers/documents/context.ts'
 import { readContainer } from '../../../../../node/dialects/docker/containers/documents/read.ts'
-import { surroundingsIn } from '../../../../../node/dialects/docker/containers/documents/surroundings.ts'
 import { CONTAINERS } from '../../../../../node/dialects/docker/containers/documents/translation.ts'
 import { deployments } from '../../../../contract/dialects/deployments.ts'
 import { PROPERTIES } from '../../../../contract/dialects/suite.ts'
@@ -14,7 +14,7 @@ const translation: Translation = {
   ...CONTAINERS,
   read: (document, current) =>
     readContainer(document, current, {
-      ...surroundingsIn(current),
+      ...contextFromSpec(current),
       mountsOf: () => [{ path: '/var/lib/db', source: { volume: 'db' } }],
     }),
 }

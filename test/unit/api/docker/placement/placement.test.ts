@@ -1,12 +1,12 @@
 /** The expressions of classic Swarm in `docker create` and `docker build`. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { placementOf } from '../../../../../node/dialects/docker/containers/placement/placement.ts'
+import { readSwarmRules } from '../../../../../node/dialects/docker/containers/documents/placement.ts'
 import { compilePattern } from '../../../../../scheduler/index.ts'
 
 const workloadName = (container: string): string => (container === '4f2a' ? 'db' : container)
-const read = (env: readonly string[], facts: Partial<Parameters<typeof placementOf>[0]> = {}) =>
-  placementOf({ env, labels: {}, ...facts }, workloadName)
+const read = (env: readonly string[], facts: Partial<Parameters<typeof readSwarmRules>[0]> = {}) =>
+  readSwarmRules({ env, labels: {}, ...facts }, workloadName)
 const constraints = (...texts: readonly string[]) =>
   read(texts.map(text => `constraint:${text}`)).place.constraints.map(
     ({ attribute, operator, values, hard, negated }) =>

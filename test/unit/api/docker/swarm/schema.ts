@@ -1,6 +1,6 @@
 /** Every field of a `ServiceSpec`, by the definitions of Docker's API. */
-import { SERVICE } from '../../../../../node/dialects/docker/bodies/names.ts'
-import type { Names } from '../../../../../node/dialects/docker/bodies/spelling.ts'
+import { SERVICE } from '../../../../../node/dialects/docker/protocol/body-fields.ts'
+import type { Names } from '../../../../../node/dialects/docker/protocol/field-case.ts'
 
 const pathsOf = (names: Names, above = ''): readonly string[] => {
   if (typeof names === 'string')

@@ -1,0 +1,68 @@
+/**
+ * A temporary engine container that gives access to the files of a container that no node has yet. It uses the same
+ * image and is never started.
+ */
+
+import { readText } from '../../../api/operations/images/engines.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
+import type { EngineProxy } from '../../../runtime/engine-proxy.ts'
+
+export type TempContainer = { readonly id: string; remove(): Promise<void> }
+
+type Options = {
+  /** The image's ID. */
+  readonly image: string
+  readonly config?: { readonly [name: string]: unknown } | null | undefined
+  /** Mounts in the format of Docker's `HostConfig.Mounts`. */
+  readonly mounts?: readonly object[]
+}
+
+export const createTemporary = async (
+  engine: EngineProxy,
+  { image, config, mounts = [] }: Options,
+  signal: AbortSignal,
+): Promise<TempContainer> => {
+  const { Cmd, Entrypoint } = (config ?? {}) as Readonly<Record<string, readonly string[] | null>>
+  const hasCommand = (Cmd ?? []).length + (Entrypoint ?? []).length > 0
+  const body = {
+    Image: image,
+    NetworkDisabled: true,
+    ...(hasCommand ? {} : { Cmd: ['true'] }),
+    HostConfig: { Mounts: mounts },
+  }
+  const reply = await engine.ask({
+    method: 'POST',
+    path: '/containers/create',
+    headers: { 'content-type': 'application/json' },
+    body: Buffer.from(JSON.stringify(body)),
+    signal,
+  })
+  const text = await readText(reply.body)
+  if (reply.status !== 201) throw engineFailure(text)
+  const { Id: id } = JSON.parse(text) as { readonly Id: string }
+  return {
+    id,
+    async remove() {
+      // Uses its own abort signal, so that the cleanup also runs after the client disconnects.
+      const path = `/containers/${id}?force=1&v=1`
+      const { body: rest } = await engine.ask({
+        method: 'DELETE',
+        path,
+        signal: new AbortController().signal,
+      })
+      await readText(rest)
+    },
+  }
+}
+
+/** Converts an engine's error response to a Failure. `text` is the body, which is empty for a HEAD request. */
+export const engineFailure = (text: string, { id = '', name = '' } = {}): Failure => {
+  const { message } = (text === '' ? { message: 'Could not find the file' } : JSON.parse(text)) as {
+    readonly message: string
+  }
+  const isMissing = message.startsWith('Could not find')
+  return new Failure(
+    isMissing ? 'E_NOT_FOUND' : 'E_INVALID',
+    id === '' ? message : message.replaceAll(id, name),
+  )
+}
