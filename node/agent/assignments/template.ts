@@ -1,6 +1,6 @@
 /**
  * Computes a pod's effective template: its revision, with the workload's current networks, and with the hostname and
- * network alias that Docker gives a container. Pure.
+ * network alias that Docker Engine gives a container. Pure.
  */
 import {
   type ContainerSpec,
