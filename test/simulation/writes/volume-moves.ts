@@ -18,8 +18,8 @@ export const drawMove = (dice: Prng, state: State, atMs: number): Command | null
   const { spec, modifiedIndex } = dice.pick(volumes)
   if (spec.type !== 'volume') return null
   try {
-    const { wanted } = planMove(state, spec, { to: dice.pick(nodes), isForced: false })
-    return wanted === null ? null : { type: 'object/Put', atMs, spec: wanted, checkIndex: modifiedIndex }
+    const { desired } = planMove(state, spec, { to: dice.pick(nodes), isForced: false })
+    return desired === null ? null : { type: 'object/Put', atMs, spec: desired, checkIndex: modifiedIndex }
   } catch (thrown) {
     if (thrown instanceof Failure) return null
     throw thrown

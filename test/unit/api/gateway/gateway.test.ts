@@ -104,7 +104,7 @@ test('a bounded read asks the leader only when the last answer is too old', asyn
   const failure = await failureOf(gateway.read(bounded, 10))
   assert.is(failure.code, 'E_NO_QUORUM')
   assert.match(failure.message, 'no bounded:500ms read is possible now: no quorum')
-  assert.match(failure.why ?? '', 'asked it 501 ms ago')
+  assert.match(failure.why ?? '', 'confirmation from it: 501 ms ago')
   assert.match(failure.hint ?? '', 'local')
   consensus.fail(null)
   await gateway.read(bounded, 10)
