@@ -91,8 +91,8 @@ export const parseMemory = (value: unknown): Parsed<number> => {
 }
 
 /**
- * Parses `500ms`, `5s`, `1.5m`, `1m30s`, `1d` or a bare number of seconds into milliseconds. Null if the string is none
- * of these.
+ * Parses `500ms`, `5s`, `1.5m`, `1m30s`, `1d` or a bare number of seconds into milliseconds. Null for any
+ * other string.
  */
 export const toMillis = (text: string): number | null => {
   const match = DURATION.exec(/^[\d.]+$/.test(text) ? `${text}s` : text)

@@ -1,6 +1,6 @@
 /**
  * Units that an earlier version stored. Today's rules translate the same lines into another spec, and the difference would be shown as a change
- * by another client (manifests/rule.ts). So such a document counts as asking for what it has, until a client starts or changes the unit. Pure.
+ * by another client (manifests/shared-workload.ts). So such a document counts as asking for what it has, until a client starts or changes the unit. Pure.
  */
 import type { PlacePolicy, WorkloadSpec } from '../../../../scheduler/index.ts'
 import { type Json, type JsonMap, mapOf, omitUndefined } from '../../../api/manifests/json.ts'
