@@ -51,7 +51,7 @@ test('signals and pauses go to the runtime of the node, and need no permission f
   assert.equal([await act('kill', 'HUP'), await act('pause')], [204, 204])
   assert.equal(asked(), [{ type: 'signal', signal: 'HUP' }, { type: 'pause' }])
   assert.is(await act('unpause'), 'Container ID is not paused')
-  assert.match(String(await act('resize')), 'resize takes a container engine')
+  assert.match(String(await act('resize')), 'resize requires a container engine')
   assert.is(asked().length, 2, 'what is refused never reaches the container')
 })
 
