@@ -147,9 +147,8 @@ const readTmpfsMode = (tmpfs: TreeReader): readonly string[] => {
 /** Parses an item of `tmpfs`, such as `/run` or `/tmp:size=64m,mode=1777`. */
 const parseTmpfs = (text: string): Mount => {
   const [path = '', options = ''] = text.split(':')
-  const size = /(?:^|,)size=(\w+)/.exec(options)?.[1]
-  const { restrictions, access } = parseTmpfsOptions(options)
-  return { path, emptyDir: emptyDirName(path), memory: size ?? 0, ...restrictions, ...access }
+  const { size = 0, restrictions, access } = parseTmpfsOptions(options)
+  return { path, emptyDir: emptyDirName(path), memory: size, ...restrictions, ...access }
 }
 
 const readFileMounts = (

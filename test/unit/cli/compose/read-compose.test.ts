@@ -103,6 +103,11 @@ test('short and long forms mean the same', ({ directory }) => {
       'tmpfs: "/run:size=64m"',
       'volumes: [{ type: tmpfs, target: /run, tmpfs: { size: 67108864 } }]',
     ],
+    [
+      'mounts',
+      'tmpfs: "/run:size=1.5g"',
+      'volumes: [{ type: tmpfs, target: /run, tmpfs: { size: 1610612736 } }]',
+    ],
     ['env', 'environment: [A=1, "B=a=b"]', 'environment: { A: 1, B: a=b }'],
     ['command', 'command: echo "a b"', 'command: [echo, a b]'],
     ['health', 'healthcheck: { test: x y }', 'healthcheck: { test: [CMD-SHELL, x y] }'],
