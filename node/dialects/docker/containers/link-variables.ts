@@ -54,8 +54,8 @@ export const variablesOfLink = ({ by, alias, address, ports, env }: Linked): Var
   const urlOf = ({ container, protocol }: Exposed): string => `${protocol}://${address}:${container}`
   const nameOf = ({ container, protocol }: Exposed): string =>
     `${prefix}_PORT_${container}_${protocol.toUpperCase()}`
-  const [first, ...more] = sortPorts(ports)
-  const all = first === undefined ? [] : [first, ...more]
+  const all = sortPorts(ports)
+  const [first] = all
   return [
     ...(first === undefined ? [] : [[`${prefix}_PORT`, urlOf(first)] as const]),
     ...all.flatMap((port): Variables => {

@@ -1,5 +1,5 @@
 /** Containers as `docker ps` lists them. Pure. */
-import { listeningPortsOf, type Port, type State } from '../../../../scheduler/index.ts'
+import { listeningPortsOf, type State } from '../../../../scheduler/index.ts'
 import { nameOfNode } from '../../../api/requests/names.ts'
 import type { Container } from '../model/containers.ts'
 import { formatStatus, healthOf, isPlainContainer, isShownByDefault, stateOf } from '../model/state.ts'
@@ -98,14 +98,9 @@ export const portsOf = (state: State, { pod, containerName, spec }: Container): 
       PublicPort: host,
       Type: protocol,
     }))
-  return [...open, ...[...declared.values()].filter(isInternal).map(innerPortOf)]
+  const exposed = [...declared.values()].filter(({ internal }) => internal)
+  return [...open, ...exposed.map(({ container, protocol }) => ({ PrivatePort: container, Type: protocol }))]
 }
-
-const isInternal = ({ internal }: Port): boolean => internal === true
-const innerPortOf = ({ container, protocol }: Port): PortSummary => ({
-  PrivatePort: container,
-  Type: protocol,
-})
 
 /**
  * A plain container (one from `docker create`) has only its client's labels. Other containers also get Swarm's node and

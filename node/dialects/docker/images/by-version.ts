@@ -33,10 +33,8 @@ const CONTAINER_ONLY =
   )
 const OMITTED_IF_EMPTY = ['Parent', 'Comment', 'DockerVersion', 'Author']
 
-const emptyIn = (document: object, names: readonly string[] = Object.keys(document)): readonly string[] => {
-  const fields = document as JsonMap
-  return names.filter(name => isUnset(fields[name]))
-}
+const emptyIn = (document: object, names: readonly string[] = Object.keys(document)): readonly string[] =>
+  names.filter(name => isUnset((document as JsonMap)[name]))
 
 /** Adapts the response to `GET /images/NAME/json`. */
 export const inspectedFor = (image: ImageDocument, client: ClientApi): ImageDocument => {

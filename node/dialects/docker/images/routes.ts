@@ -102,16 +102,9 @@ const createImage = (deps: DockerDeps, request: ApiRequest): ReturnType<Route['h
 const checkKeepsBuilt = ({ gateway }: DockerDeps, { caller, query }: ApiRequest): void => {
   if (caller.namespace === null) return
   const repository = repositoryOf(query.fromImage ?? '')
-  if (
-    namedImages(gateway.state()).some(
-      ({ name, digest }) => digest === null && repositoryOf(name) === repository,
-    )
-  )
-    checkCaller(
-      caller,
-      `pull ${repository}, which has images that were built in the cluster`,
-      CLUSTER_OPERATOR,
-    )
+  const built = namedImages(gateway.state()).filter(({ digest }) => digest === null)
+  if (!built.some(({ name }) => repositoryOf(name) === repository)) return
+  checkCaller(caller, `pull ${repository}, which has images that were built in the cluster`, CLUSTER_OPERATOR)
 }
 
 /** Returns the requested image names. Without a tag or digest, these are all tags of the repository. */

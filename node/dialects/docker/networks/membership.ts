@@ -15,6 +15,8 @@ import { isPlain } from '../model/plain.ts'
 import { isConnected, membershipsOf } from './endpoints.ts'
 import { type DockerNetwork, isPredefined } from './networks.ts'
 
+type NetworksUpdate = (current: readonly PodNetwork[], workload: Workload) => readonly PodNetwork[]
+
 /** Throws E_CONFLICT if the workload has other pods, because networks are set per workload. */
 export const checkAlone = (state: State, { pod, name }: Container): void => {
   const workload = state.workloads.get(pod.workload)
@@ -35,7 +37,7 @@ export const planConnect = (
   container: Container,
   network: DockerNetwork,
   aliases: readonly string[],
-): ((current: readonly PodNetwork[], workload: Workload) => readonly PodNetwork[]) => {
+): NetworksUpdate => {
   const { name } = network
   const current = membershipsOf(state, container)
   if (name === 'host' || current.has('host'))
@@ -65,7 +67,7 @@ export const planDisconnect = (
   state: State,
   container: Container,
   { name }: DockerNetwork,
-): ((current: readonly PodNetwork[], workload: Workload) => readonly PodNetwork[]) => {
+): NetworksUpdate => {
   if (name === 'host' || membershipsOf(state, container).has('host'))
     throw invalid('container cannot be disconnected from host network or connected to host network')
   if (!membershipsOf(state, container).has(name))

@@ -30,29 +30,31 @@ export const createTemporary = async (
     ...(hasCommand ? {} : { Cmd: ['true'] }),
     HostConfig: { Mounts: mounts },
   }
-  const reply = await engine.ask({
-    method: 'POST',
-    path: '/containers/create',
-    headers: { 'content-type': 'application/json' },
-    body: Buffer.from(JSON.stringify(body)),
-    signal,
-  })
-  const text = await readText(reply.body)
-  if (reply.status !== 201) throw engineFailure(text)
-  const { Id: id } = JSON.parse(text) as { readonly Id: string }
+  const { Id: id } = await createInEngine<{ readonly Id: string }>(engine, '/containers/create', body, signal)
   return {
     id,
     async remove() {
       // Uses its own abort signal, so that the cleanup also runs after the client disconnects.
       const path = `/containers/${id}?force=1&v=1`
-      const { body: rest } = await engine.ask({
-        method: 'DELETE',
-        path,
-        signal: new AbortController().signal,
-      })
-      await readText(rest)
+      const reply = await engine.ask({ method: 'DELETE', path, signal: new AbortController().signal })
+      await readText(reply.body)
     },
   }
+}
+
+/** Posts `document` as JSON, and returns the parsed response. Throws unless the engine responds with 201. */
+export const createInEngine = async <Created>(
+  engine: EngineProxy,
+  path: string,
+  document: object,
+  signal: AbortSignal,
+): Promise<Created> => {
+  const headers = { 'content-type': 'application/json' }
+  const body = Buffer.from(JSON.stringify(document))
+  const reply = await engine.ask({ method: 'POST', path, headers, body, signal })
+  const text = await readText(reply.body)
+  if (reply.status !== 201) throw engineFailure(text)
+  return JSON.parse(text) as Created
 }
 
 /** Converts an engine's error response to a Failure. `text` is the body, which is empty for a HEAD request. */

@@ -24,20 +24,13 @@ export const archiveOfUnstarted: Act<[Container]> = async (deps, request, contai
   const { spec, name } = container
   if (spec === null || spec.image === null)
     throw conflict(`Container ${name} has no image, and no files before its first start`)
-  const volume = volumeAt(
-    deps.gateway.state(),
-    container,
-    (request.query.path ?? '').replace(/(?<!\/)\/+$/, ''),
-  )
+  const path = (request.query.path ?? '').replace(/(?<!\/)\/+$/, '')
+  const volume = volumeAt(deps.gateway.state(), container, path)
   const from = exactName(spec.image, spec.imageDigest)
   const chosen = volume === null ? null : chooseNode(deps, request, container, volume)
   // The node that has the volume may lack the image.
-  const { node, image, localId } = await getImage(
-    deps,
-    request,
-    from,
-    chosen === null ? {} : { isAnywhere: true },
-  )
+  const options = chosen === null ? {} : { isAnywhere: true }
+  const { node, image, localId } = await getImage(deps, request, from, options)
   const home: NodeId = chosen ?? node.id
   return serveOn(deps, request, home, async () => {
     const id = home === node.id ? localId : await ensureImage(deps, request, from)

@@ -11,7 +11,7 @@ import { conflict, Failure } from '../../../diagnostics/errors.ts'
 import type { EngineProxy } from '../../../runtime/engine-proxy.ts'
 import type { Container } from '../model/containers.ts'
 import type { DockerDeps } from '../protocol/deps.ts'
-import { engineFailure } from './temp-container.ts'
+import { createInEngine } from './temp-container.ts'
 
 export type EarlyVolume = {
   /** The namespace-qualified name. */
@@ -103,14 +103,6 @@ export const ensureVolume = async (
   }
   const [existing] = Volumes ?? []
   if (existing !== undefined) return existing.Name
-  const created = await engine.ask({
-    method: 'POST',
-    path: '/volumes/create',
-    headers: { 'content-type': 'application/json' },
-    body: Buffer.from(JSON.stringify({ Labels: { ...labels, ...FIRST_VERSION } })),
-    signal,
-  })
-  const text = await readText(created.body)
-  if (created.status !== 201) throw engineFailure(text)
-  return (JSON.parse(text) as { readonly Name: string }).Name
+  const body = { Labels: { ...labels, ...FIRST_VERSION } }
+  return (await createInEngine<{ readonly Name: string }>(engine, '/volumes/create', body, signal)).Name
 }

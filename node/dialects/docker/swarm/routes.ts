@@ -39,11 +39,8 @@ export const swarmRoutes = (deps: DockerDeps): readonly Route[] => {
         role: (node, values) => values.includes(swarmNodeOf(input, node).Spec.Role),
         membership: (_node, values) => values.includes('accepted'),
       })
-      return json(
-        memberNodes(input.state)
-          .filter(matches)
-          .map(node => swarmNodeOf(input, node)),
-      )
+      const nodes = memberNodes(input.state).filter(matches)
+      return json(nodes.map(node => swarmNodeOf(input, node)))
     }),
     route('GET', '/nodes/:name', CLUSTER_VIEWER, (_request, { name = '' }) => {
       const input = viewInputOf(deps)
@@ -58,11 +55,8 @@ export const swarmRoutes = (deps: DockerDeps): readonly Route[] => {
         mode: ({ spec }, values) => values.includes(modeNameOf(spec)),
       })
       const hasStatus = boolOf(request, 'status')
-      return json(
-        ownServices(state, request.caller)
-          .filter(matches)
-          .map(workload => serviceOf(state, workload, { hasStatus })),
-      )
+      const services = ownServices(state, request.caller).filter(matches)
+      return json(services.map(workload => serviceOf(state, workload, { hasStatus })))
     }),
     route('GET', '/services/:name', VIEWER, (request, { name = '' }) => {
       const state = gateway.state()

@@ -161,10 +161,8 @@ export const diskUse = async (deps: DockerDeps, request: ApiRequest): Promise<Re
   const users = usersOfVolumes(state)
   const sum = (sizeOf: (use: DiskUse) => number | undefined): number =>
     uses.reduce((total, use) => total + (sizeOf(use) ?? 0), 0)
-  const images = mergedImages(
-    state,
-    uses.map(({ Images }) => Images ?? []),
-  )
+  const lists = uses.map(({ Images }) => Images ?? [])
+  const images = mergedImages(state, lists)
   const containers = allContainers(state)
   const found: DiskItems = {
     layersBytes: sum(({ LayersSize }) => LayersSize),

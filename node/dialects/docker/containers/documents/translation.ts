@@ -144,10 +144,6 @@ export const documentOf = (state: State, { pod, revision, spec }: Container): Js
   if (workload === undefined || revision === null || spec === null) return {}
   const isCurrent = revision.generation === workload.generation && revision.pod.containers[0] === spec
   if (isCurrent) return renderDocument(CONTAINERS, workload) as JsonMap
-  const { restart } = revision
-  return CONTAINERS.write({
-    ...workload.spec,
-    restart,
-    pod: { ...revision.pod, containers: [spec] },
-  }) as JsonMap
+  const template = { ...revision.pod, containers: [spec] }
+  return CONTAINERS.write({ ...workload.spec, restart: revision.restart, pod: template }) as JsonMap
 }

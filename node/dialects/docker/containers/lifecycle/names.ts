@@ -55,10 +55,8 @@ const HEX_DIGITS = 8
 export const randomName = (state: State, randomId: () => string): string => {
   for (let attempt = 1; ; attempt++) {
     const number = Number.parseInt(randomId().slice(0, HEX_DIGITS), 16)
-    const [adjective, instrument] = [
-      ADJECTIVES[number % ADJECTIVES.length],
-      INSTRUMENTS[Math.floor(number / ADJECTIVES.length) % INSTRUMENTS.length],
-    ]
+    const adjective = ADJECTIVES[number % ADJECTIVES.length]
+    const instrument = INSTRUMENTS[Math.floor(number / ADJECTIVES.length) % INSTRUMENTS.length]
     // Most names are free. After a collision, a numeric suffix guarantees that the loop ends.
     const name = `${adjective}_${instrument}${attempt === 1 ? '' : attempt}`
     if (findHolder(state, name) === null) return name

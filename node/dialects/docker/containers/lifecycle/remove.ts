@@ -70,11 +70,8 @@ export const pruneContainers = async (deps: DockerDeps, request: ApiRequest): Pr
     )
   })
   // Measure before removing: the engines free the space asynchronously.
-  const sizes = await withSizes(
-    deps,
-    request,
-    removed.map(container => [container, { Id: container.id }]),
-  )
+  const rows = removed.map(container => [container, { Id: container.id }] as const)
+  const sizes = await withSizes(deps, request, rows)
   // As in Docker, each container is removed separately, not in one transaction.
   for (const [position, { pod }] of removed.entries()) {
     const each = { ...request, requestId: `${request.requestId}.${position}` }

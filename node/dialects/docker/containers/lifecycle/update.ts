@@ -69,10 +69,8 @@ const limitWarnings = ({ name, pod }: Container, changes: JsonMap): readonly str
 }
 
 /** Clients send zero values for the fields that the user did not set. */
-const isSet = (value: unknown): boolean => {
-  if (typeof value !== 'object' || value === null) return Boolean(value)
-  return Object.values(value).some(isSet)
-}
+const isSet = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null ? Object.values(value).some(isSet) : Boolean(value)
 
 /** Returns the first error, in Docker's wording where Docker has one, or null if the update is valid. */
 const validateUpdate = (host: JsonMap, changes: JsonMap): string | null => {

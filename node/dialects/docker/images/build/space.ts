@@ -104,8 +104,6 @@ export const pruneEvicted: Act<[names: readonly string[]], void> = async (deps, 
   const hasReplied = (id: Node['id']): boolean =>
     replies.some(({ node }) => node.id === id) || (state.nodes.get(id)?.state ?? 'left') === 'left'
   const gone = known.filter(({ id, keepers }) => !held.has(id) && keepers.every(hasReplied))
-  await deps.operations.images.forget.run(
-    request,
-    gone.map(({ name }) => name),
-  )
+  const goneNames = gone.map(({ name }) => name)
+  await deps.operations.images.forget.run(request, goneNames)
 }

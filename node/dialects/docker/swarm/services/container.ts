@@ -179,11 +179,9 @@ const writeCheck = (health: HealthCheck | null): JsonMap | null =>
 type Options = Readonly<Record<string, unknown>>
 
 const readOptions = (task: DocumentReader): Options => {
-  const [container, resources, log] = [
-    task.map('ContainerSpec'),
-    task.map('Resources'),
-    task.map('LogDriver'),
-  ]
+  const container = task.map('ContainerSpec')
+  const resources = task.map('Resources')
+  const log = task.map('LogDriver')
   const pids = resources.map('Limits').number('Pids', 0)
   const score = container.number('OomScoreAdj', 0)
   return {

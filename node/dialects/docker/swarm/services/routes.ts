@@ -22,10 +22,8 @@ export const serviceRoutes = (deps: DockerDeps): readonly Route[] => {
   const { configs, workloads } = operations
   /** Builds the document to store from the request. `row` is the existing service, or null for a new one. */
   const readDocument = async (request: ApiRequest, row: Workload | null): Promise<Json> => {
-    const [secrets, own] = [
-      await configs.secrets.list.run(request, undefined),
-      await configs.configs.list.run(request, undefined),
-    ]
+    const secrets = await configs.secrets.list.run(request, undefined)
+    const own = await configs.configs.list.run(request, undefined)
     // dockerode copies the query parameters into the body.
     const { version: _version, ...body } = serviceSpecOf(await request.body())
     const named = withNames(body, {
