@@ -1,4 +1,7 @@
-/** How many objects of each kind a quota allows. Pods, cpu and memory are checked for every client (operations/limits/). */
+/**
+ * ResourceQuota admission for object counts and storage requests. Quotas on pods, CPU and memory apply to every API,
+ * and are enforced in operations/limits/.
+ */
 import type { Quota, State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { quotasOf } from '../../../api/operations/limits/documents.ts'
@@ -13,34 +16,34 @@ const SERVICE_TYPES: Readonly<Record<string, readonly string[]>> = {
   LoadBalancer: ['services.nodeports', 'services.loadbalancers'],
 }
 
-/** What one object takes of a quota. */
+/** The quota usage of one object, by quota resource name. */
 const usageOf = (kind: KindNames, { spec }: KubernetesObject): Usage => {
   const { type, resources } = (spec ?? {}) as JsonMap
-  const own: Record<string, number> = { [`count/${resourceName(kind)}`]: 1 }
-  if (kind.group !== '') return own
-  own[kind.plural] = 1
-  if (kind.plural === 'services') for (const name of SERVICE_TYPES[String(type)] ?? []) own[name] = 1
+  const usage: Record<string, number> = { [`count/${resourceName(kind)}`]: 1 }
+  if (kind.group !== '') return usage
+  usage[kind.plural] = 1
+  if (kind.plural === 'services') for (const name of SERVICE_TYPES[String(type)] ?? []) usage[name] = 1
   if (kind.plural === 'persistentvolumeclaims') {
     const { storage = '0' } = ((resources as JsonMap | undefined)?.requests ?? {}) as { storage?: string }
-    own['requests.storage'] = parseAmount('requests.storage', storage)
+    usage['requests.storage'] = parseAmount('requests.storage', storage)
   }
-  return own
+  return usage
 }
 
-/** The plural of the kind that a resource of a quota counts. */
+/** Maps a quota resource name, such as `services.nodeports`, to the plural of the kind that it counts. */
 const countedBy = (name: string): string => {
   if (name === 'requests.storage') return 'persistentvolumeclaims'
   return name.startsWith('count/') ? name.slice('count/'.length) : name.split('.')[0]!
 }
 
-/** What the objects of a namespace take, of the kinds that the quota names. */
+/** Sums the quota usage of a namespace's objects. Scans only the kinds that the quota limits. */
 export const countsOf = (state: State, kinds: readonly Kind[], namespace: string, { hard }: Quota): Usage => {
   const counted = new Set(Object.keys(hard).map(countedBy))
   const total: Record<string, number> = {}
   const seen = new Set<string>()
   for (const kind of kinds) {
     const resource = resourceName(kind)
-    // Pods are counted with their workloads. Some kinds have several versions.
+    // Pods are counted through their workloads. A kind that is served in several API versions is counted once.
     if (!kind.isNamespaced || !counted.has(resource) || resource === 'pods' || seen.has(resource)) continue
     seen.add(resource)
     for (const object of kind.list(state, namespace))
@@ -50,7 +53,7 @@ export const countsOf = (state: State, kinds: readonly Kind[], namespace: string
   return total
 }
 
-/** `before`: null for a new object. Throws 403. */
+/** Throws 403 if the write would exceed a quota. `before` is null for a new object. */
 export const checkCounts = (
   state: State,
   kinds: readonly Kind[],

@@ -1,4 +1,4 @@
-/** What Kubernetes calls the labels that it gives every node, and the effects of taints. */
+/** Maps Kubernetes' well-known node labels to Tutti's node attributes, and translates taint effects. */
 import type { Taint } from '../../../../scheduler/index.ts'
 import { goArchOf } from '../../../api/manifests/architectures.ts'
 
@@ -9,12 +9,12 @@ const KNOWN: Readonly<Record<string, string>> = {
   'topology.kubernetes.io/zone': 'zone',
   'topology.kubernetes.io/region': 'region',
 }
-/** Nodes have them too, beside those that took their place. */
-const FORMER: Readonly<Record<string, string>> = {
+/** Deprecated labels that nodes still carry beside their replacements. */
+const DEPRECATED: Readonly<Record<string, string>> = {
   'beta.kubernetes.io/os': 'node.os',
   'beta.kubernetes.io/arch': 'node.arch',
 }
-const ATTRIBUTES = { ...KNOWN, ...FORMER }
+const ATTRIBUTES = { ...KNOWN, ...DEPRECATED }
 const LABELS = new Map(Object.entries(KNOWN).map(([label, attribute]) => [attribute, label]))
 
 export const EFFECTS = {
@@ -31,11 +31,11 @@ export const attributeOf = (label: string): string =>
 
 export const labelOf = (attribute: string): string => LABELS.get(attribute) ?? attribute
 
-/** As clients see the value of an attribute. */
+/** Converts an attribute value to its label value. Kubernetes uses Go's architecture names, such as `amd64`. */
 export const shownValue = (attribute: string, value: string): string =>
   attribute === 'node.arch' ? goArchOf(value) : value
 
-/** Those that a node has by its attributes, which may be missing. */
+/** The well-known labels of a node. Omits labels whose attribute is missing. */
 export const usualLabels = (attributes: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(ATTRIBUTES).flatMap(([label, attribute]) =>

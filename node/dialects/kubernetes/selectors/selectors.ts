@@ -1,4 +1,7 @@
-/** Conditions on labels: `matchLabels`, `matchExpressions`, and terms of node affinity. Pure. */
+/**
+ * Translates between label selectors (`matchLabels`, `matchExpressions`, node selector terms) and Tutti constraints.
+ * Pure.
+ */
 import type { Constraint } from '../../../../scheduler/index.ts'
 import { withUnameArch } from '../../../api/manifests/architectures.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
@@ -7,7 +10,7 @@ import { Failure } from '../../../diagnostics/errors.ts'
 import { shownValue } from './node-labels.ts'
 
 type Condition = Omit<Constraint, 'hard' | 'weight'>
-/** How much it counts: `hard: true`, or a weight. */
+/** Whether a constraint is required (`hard`), or preferred with a weight. */
 export type Strength = Pick<Constraint, 'hard' | 'weight'>
 export const HARD: Strength = { hard: true, weight: 1 }
 
@@ -34,7 +37,7 @@ const readExpression = (fields: DocumentReader, attributeOf: (key: string) => st
     default:
       throw new Failure('E_INVALID', {
         message: `the operator ${operator} of ${attribute} is not supported`,
-        why: 'there are In, NotIn, Exists, DoesNotExist, Gt and Lt',
+        why: 'the supported operators are In, NotIn, Exists, DoesNotExist, Gt and Lt',
       })
   }
 }
@@ -55,7 +58,7 @@ export const readExpressions = (
   })),
 ]
 
-/** Null: Kubernetes has no such operator. */
+/** Null if Kubernetes has no equivalent operator. */
 export const writeExpression = (
   { attribute, operator, values, negated }: Condition,
   labelOf: (attribute: string) => string = attribute => attribute,
@@ -64,9 +67,9 @@ export const writeExpression = (
   if (operator === '>' || operator === '<')
     return negated ? null : { key: labelOf(attribute), operator: operator === '>' ? 'Gt' : 'Lt', values }
   const isNegative = (operator === '!=' || operator === 'notin') !== (negated === true)
-  const shown = [...new Set(values.map(value => shownValue(attribute, value)))]
-  const word = operator === 'exists' ? (negated ? 'DoesNotExist' : 'Exists') : isNegative ? 'NotIn' : 'In'
-  return omitEmpty({ key: labelOf(attribute), operator: word, values: shown })
+  const rendered = [...new Set(values.map(value => shownValue(attribute, value)))]
+  const name = operator === 'exists' ? (negated ? 'DoesNotExist' : 'Exists') : isNegative ? 'NotIn' : 'In'
+  return omitEmpty({ key: labelOf(attribute), operator: name, values: rendered })
 }
 
 export const writeSelector = (constraints: readonly Constraint[]): JsonMap => {

@@ -1,4 +1,4 @@
-/** What a HorizontalPodAutoscaler asks of a workload, and back. Pure. */
+/** Translates between a HorizontalPodAutoscaler (HPA) spec and a workload's `autoscale` setting. Pure. */
 import { type Autoscale, cpuOf, isSame, memoryOf, type PodTemplate } from '../../../../../scheduler/index.ts'
 import { type Json, omitUndefined } from '../../../../api/manifests/json.ts'
 import { readQuantity } from '../../../../api/manifests/kubernetes-quantity.ts'
@@ -6,9 +6,9 @@ import { merge, mergeRules } from '../../../../api/manifests/merge.ts'
 import { type AutoscalerSpec, type Metric, type Rules, resourceMetric } from './document.ts'
 
 export type DesiredScaling = {
-  /** Null: nothing is left that the cluster could go by. */
+  /** Null if the HPA has no metric that Tutti supports. */
   readonly autoscale: Autoscale | null
-  /** What has no effect: a sentence without a full stop each. */
+  /** One warning, without a final period, for each setting that has no effect. */
   readonly problems: readonly string[]
 }
 
@@ -16,8 +16,8 @@ type Read = { readonly percent: number } | { readonly problem: string }
 
 const PERCENT_MAX = 1_000
 
-/** What the original server does without rules. */
-const USUAL_POLICIES: Readonly<Record<keyof NonNullable<AutoscalerSpec['behavior']>, Json>> = {
+/** Kubernetes' default scaling policies. */
+const DEFAULT_POLICIES: Readonly<Record<keyof NonNullable<AutoscalerSpec['behavior']>, Json>> = {
   scaleUp: [
     { type: 'Pods', value: 4, periodSeconds: 15 },
     { type: 'Percent', value: 100, periodSeconds: 15 },
@@ -25,45 +25,49 @@ const USUAL_POLICIES: Readonly<Record<keyof NonNullable<AutoscalerSpec['behavior
   scaleDown: [{ type: 'Percent', value: 100, periodSeconds: 15 }],
 }
 
-/** `pod`: null while there is no workload. */
-const percentOf = ({ type, resource }: Metric, pod: PodTemplate | null): Read => {
+/**
+ * Converts a metric's target to a percentage of the pod's request. `pod` is null if the scale target does not exist.
+ */
+const targetPercent = ({ type, resource }: Metric, pod: PodTemplate | null): Read => {
   if (type !== 'Resource' || resource === undefined)
-    return { problem: `metrics of the type ${type} are not known; tutti autoscale takes Prometheus queries` }
+    return {
+      problem: `metrics of the type ${type} are not supported; tutti autoscale accepts Prometheus queries`,
+    }
   const { name, target } = resource
   if (name !== 'cpu' && name !== 'memory') return { problem: `the resource ${name} is not measured` }
   const { averageUtilization, averageValue } = target
   if (averageUtilization === undefined && averageValue === undefined)
-    return { problem: `the target of ${name} is no average` }
-  // There is nothing to compare with yet.
+    return { problem: `the target of ${name} must be averageUtilization or averageValue` }
+  // Without a pod template there is no request to compare the target with.
   if (pod === null) return { percent: averageUtilization ?? 100 }
-  const whole = name === 'cpu' ? cpuOf(pod) / 1_000 : memoryOf(pod)
-  if (whole === null)
-    return { problem: 'memory needs containers with a request or limit to compare its use with' }
-  const percent = averageUtilization ?? Math.round((readQuantity(averageValue, name) / whole) * 100)
+  const requested = name === 'cpu' ? cpuOf(pod) / 1_000 : memoryOf(pod)
+  if (requested === null)
+    return { problem: 'a memory target requires containers with a memory request or limit' }
+  const percent = averageUtilization ?? Math.round((readQuantity(averageValue, name) / requested) * 100)
   if (percent >= 1 && percent <= PERCENT_MAX) return { percent }
   const share = `${percent} % of what a pod requests`
   return { problem: `the target of ${name} is ${share}, and must be 1 to ${PERCENT_MAX} %` }
 }
 
-const rulesProblem = (name: 'scaleUp' | 'scaleDown', rules: Rules | undefined): readonly string[] => {
+const ruleWarnings = (name: 'scaleUp' | 'scaleDown', rules: Rules | undefined): readonly string[] => {
   const {
-    policies = USUAL_POLICIES[name],
+    policies = DEFAULT_POLICIES[name],
     selectPolicy = 'Max',
     stabilizationWindowSeconds = 0,
   } = rules ?? {}
-  const isUsual = isSame(policies, USUAL_POLICIES[name]) && selectPolicy === 'Max'
-  const ofPolicies = `the policies of ${name} are not known: as many pods start or stop at once as are needed`
-  const ofWindow = 'stabilizationWindowSeconds of scaleUp is not known: more pods start at once'
+  const isDefault = isSame(policies, DEFAULT_POLICIES[name]) && selectPolicy === 'Max'
+  const policyWarning = `the policies of ${name} are not supported: the replica count changes in one step`
+  const windowWarning = 'stabilizationWindowSeconds of scaleUp is not supported: scale-up is immediate'
   const isLate = name === 'scaleUp' && stabilizationWindowSeconds > 0
-  return [...(isUsual ? [] : [ofPolicies]), ...(isLate ? [ofWindow] : [])]
+  return [...(isDefault ? [] : [policyWarning]), ...(isLate ? [windowWarning] : [])]
 }
 
 export const desiredScalingOf = (
   { minReplicas = 1, maxReplicas, metrics = [], behavior = {} }: AutoscalerSpec,
   pod: PodTemplate | null,
 ): DesiredScaling => {
-  const reads = metrics.map(metric => ({ name: metric.resource?.name, read: percentOf(metric, pod) }))
-  /** The lowest target asks for most pods. */
+  const reads = metrics.map(metric => ({ name: metric.resource?.name, read: targetPercent(metric, pod) }))
+  /** Of several targets for one resource, the lowest wins, because it requires the most replicas. */
   const lowest = (name: string): number | undefined => {
     const known = reads.flatMap(({ name: own, read }) =>
       own === name && 'percent' in read ? read.percent : [],
@@ -74,8 +78,8 @@ export const desiredScalingOf = (
   const { stabilizationWindowSeconds: seconds } = behavior.scaleDown ?? {}
   const problems = [
     ...reads.flatMap(({ read }) => ('problem' in read ? read.problem : [])),
-    ...rulesProblem('scaleUp', behavior.scaleUp),
-    ...rulesProblem('scaleDown', behavior.scaleDown),
+    ...ruleWarnings('scaleUp', behavior.scaleUp),
+    ...ruleWarnings('scaleDown', behavior.scaleDown),
   ]
   if (cpuPercent === undefined && memoryPercent === undefined) return { autoscale: null, problems }
   const downAfterMs = seconds === undefined ? undefined : seconds * 1_000
@@ -83,8 +87,8 @@ export const desiredScalingOf = (
   return { autoscale: { min: minReplicas, max: maxReplicas, ...targets }, problems }
 }
 
-/** The part of a spec that says what a workload does. */
-const written = ({ min, max, cpuPercent, memoryPercent, downAfterMs }: Autoscale): Json =>
+/** Renders an `autoscale` setting as the equivalent fields of an HPA spec. */
+const toHpaSpec = ({ min, max, cpuPercent, memoryPercent, downAfterMs }: Autoscale): Json =>
   ({
     minReplicas: min,
     maxReplicas: max,
@@ -99,6 +103,6 @@ const written = ({ min, max, cpuPercent, memoryPercent, downAfterMs }: Autoscale
 
 const RULES = mergeRules({ metrics: 'atomic' })
 
-/** With what other clients have changed since. */
-export const withChanges = (spec: AutoscalerSpec, wished: Autoscale, present: Autoscale): AutoscalerSpec =>
-  merge(written(wished), spec as unknown as Json, written(present), RULES) as unknown as AutoscalerSpec
+/** Three-way merge: updates the HPA spec with the changes that other APIs made to the workload's `autoscale`. */
+export const withChanges = (spec: AutoscalerSpec, desired: Autoscale, current: Autoscale): AutoscalerSpec =>
+  merge(toHpaSpec(desired), spec as unknown as Json, toHpaSpec(current), RULES) as unknown as AutoscalerSpec

@@ -1,4 +1,4 @@
-/** What HorizontalPodAutoscalers say, in both versions that clients send. They are kept as v2. */
+/** HorizontalPodAutoscaler types, defaults, and conversion between autoscaling/v1 and v2. Objects are stored as v2. */
 import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 
@@ -40,16 +40,19 @@ export const resourceMetric = (name: 'cpu' | 'memory', percent: number): Metric 
   resource: { name, target: { type: 'Utilization', averageUtilization: percent } as object },
 })
 
-const isCpuShare = ({ resource }: Metric): boolean =>
+const isCpuUtilization = ({ resource }: Metric): boolean =>
   resource?.name === 'cpu' && resource.target.averageUtilization !== undefined
 
-/** v1 knows one measure: the use of processors. `before`: as v2, for what v1 cannot say. */
+/**
+ * Converts v1 to v2. v1 can express only CPU utilization, so other metrics and `behavior` are carried over from
+ * `before`, the stored v2 object.
+ */
 export const toNew = (object: KubernetesObject, before: KubernetesObject | null = null): KubernetesObject => {
   const { targetCPUUtilizationPercentage: percent, ...spec } = (object.spec ?? {}) as JsonMap
-  const { metrics: former = [], behavior } = before === null ? { behavior: undefined } : specOf(before)
+  const { metrics: previous = [], behavior } = before === null ? { behavior: undefined } : specOf(before)
   const metrics = [
     ...(typeof percent === 'number' ? [resourceMetric('cpu', percent)] : []),
-    ...former.filter(metric => !isCpuShare(metric)),
+    ...previous.filter(metric => !isCpuUtilization(metric)),
   ]
   return {
     ...object,
@@ -64,7 +67,7 @@ export const toNew = (object: KubernetesObject, before: KubernetesObject | null 
 
 export const toOld = (object: KubernetesObject): KubernetesObject => {
   const { metrics = [], behavior: _, ...spec } = specOf(object)
-  const percent = metrics.find(isCpuShare)?.resource?.target.averageUtilization
+  const percent = metrics.find(isCpuUtilization)?.resource?.target.averageUtilization
   const target = percent === undefined ? {} : { targetCPUUtilizationPercentage: percent }
   const { conditions, currentMetrics = [], ...status } = (object.status ?? {}) as JsonMap
   const current = (currentMetrics as readonly MetricStatus[]).find(({ resource }) => resource?.name === 'cpu')
@@ -78,10 +81,10 @@ export const toOld = (object: KubernetesObject): KubernetesObject => {
   }
 }
 
-const USUAL_PERCENT = 80
+const DEFAULT_PERCENT = 80
 
 export const withDefaults = (object: KubernetesObject): KubernetesObject => {
   const { metrics = [], ...spec } = (object.spec ?? {}) as JsonMap & { readonly metrics?: readonly Json[] }
-  const wanted = metrics.length > 0 ? metrics : [resourceMetric('cpu', USUAL_PERCENT) as unknown as Json]
-  return { ...object, spec: { minReplicas: 1, ...spec, metrics: wanted } }
+  const effective = metrics.length > 0 ? metrics : [resourceMetric('cpu', DEFAULT_PERCENT) as unknown as Json]
+  return { ...object, spec: { minReplicas: 1, ...spec, metrics: effective } }
 }

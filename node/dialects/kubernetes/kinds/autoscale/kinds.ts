@@ -1,4 +1,8 @@
-/** HorizontalPodAutoscalers, in both versions that clients send. Each sets `autoscale` of the workload that it means. */
+/**
+ * The HorizontalPodAutoscaler (HPA) kind, in autoscaling/v1 and v2. There is no HPA controller: writing an HPA sets
+ * `autoscale` on its scale target, and Tutti's own autoscaler does the scaling. Reads derive the status from the target
+ * workload, and merge in the changes that other APIs made to its `autoscale`.
+ */
 
 import { namespaceOf, type State, type Workload } from '../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
@@ -23,14 +27,14 @@ import { endScaling, scaleBy } from './scale.ts'
 import { autoscalerStatus, withCurrent } from './status.ts'
 import { AUTOSCALERS, othersOf, targetOf } from './targets.ts'
 
-const SHOWN_MAX = 2
+const TARGETS_MAX = 2
 
 type Current = NonNullable<MetricStatus['resource']>['current']
 type Status = { readonly currentReplicas?: number; readonly currentMetrics?: readonly MetricStatus[] }
 
 const statusOf = ({ status }: KubernetesObject): Status => (status ?? {}) as unknown as Status
 
-const metricText = ({ resource }: Metric, current: Current): string => {
+const formatMetric = ({ resource }: Metric, current: Current): string => {
   if (resource === undefined) return '<unknown>'
   const { averageUtilization, averageValue } = resource.target
   const of = (value: string | undefined, target: string): string =>
@@ -43,8 +47,8 @@ const metricText = ({ resource }: Metric, current: Current): string => {
 const targets = (object: KubernetesObject): string => {
   const { metrics = [] } = specOf(object)
   const { currentMetrics = [] } = statusOf(object)
-  const texts = metrics.map((metric, at) => metricText(metric, currentMetrics[at]?.resource?.current ?? {}))
-  return shortList(texts, SHOWN_MAX, ', ') || '<none>'
+  const texts = metrics.map((metric, at) => formatMetric(metric, currentMetrics[at]?.resource?.current ?? {}))
+  return shortList(texts, TARGETS_MAX, ', ') || '<none>'
 }
 
 const COLUMNS: readonly Column[] = [
@@ -61,15 +65,13 @@ const COLUMNS: readonly Column[] = [
   { name: 'Replicas', cell: object => String(statusOf(object).currentReplicas ?? 0) },
 ]
 
-type OldSpec = { readonly targetCPUUtilizationPercentage?: number } & JsonMap
-
-/** The same of v1, which has one target. */
-const OLD_COLUMNS: readonly Column[] = COLUMNS.map(column => {
+/** The columns for autoscaling/v1, which has only a CPU target. */
+const V1_COLUMNS: readonly Column[] = COLUMNS.map(column => {
   if (column.name !== 'Targets') return column
   return {
     ...column,
     cell({ spec, status }) {
-      const { targetCPUUtilizationPercentage: target } = spec as OldSpec
+      const { targetCPUUtilizationPercentage: target } = spec as JsonMap
       const { currentCPUUtilizationPercentage: current } = (status ?? {}) as JsonMap
       if (target === undefined) return '<none>'
       return `cpu: ${current === undefined ? '<unknown>' : `${current}%`}/${target}%`
@@ -83,23 +85,23 @@ const NAMES = kindNames('autoscaling/v2', 'HorizontalPodAutoscaler', {
   categories: ['all'],
 })
 
-/** As it is now: other clients change the same workload. */
-const shown = (state: State, object: KubernetesObject): KubernetesObject => {
+/** Renders a stored HPA with the current state of its target, which other APIs can also change. */
+const render = (state: State, object: KubernetesObject): KubernetesObject => {
   const workload = targetOf(state, object)
   const spec = specOf(object)
-  const wish = desiredScalingOf(spec, workload?.spec.pod ?? null)
-  const present = workload?.spec.autoscale
+  const desired = desiredScalingOf(spec, workload?.spec.pod ?? null)
+  const current = workload?.spec.autoscale
   const version = Math.max(indexOfVersion(object.metadata.resourceVersion!), workload?.modifiedIndex ?? 0)
   return {
     ...object,
     metadata: { ...object.metadata, resourceVersion: String(version) },
-    spec: (present && wish.autoscale ? withChanges(spec, wish.autoscale, present) : spec) as never,
-    status: autoscalerStatus(object, workload, wish),
+    spec: (current && desired.autoscale ? withChanges(spec, desired.autoscale, current) : spec) as never,
+    status: autoscalerStatus(object, workload, desired),
   }
 }
 
-/** What of a workload its autoscaler shows. */
-const isOther = (before: Workload | null, after: Workload | null): boolean =>
+/** Whether a workload changed in a field that its HPA displays. */
+const affectsHpa = (before: Workload | null, after: Workload | null): boolean =>
   before?.spec.count !== after?.spec.count ||
   before?.spec.autoscale !== after?.spec.autoscale ||
   before?.stopped !== after?.stopped
@@ -111,22 +113,22 @@ const autoscalerKind = (deps: KubernetesDeps): Kind => {
   const put = async (input: WriteInput): Promise<readonly string[]> => {
     const { request, document, before, isDryRun } = input
     const target = () => targetOf(gateway.state(), document)
-    const [present, former] = [target(), before && targetOf(gateway.state(), before)]
-    const { problems } = desiredScalingOf(specOf(document), present?.spec.pod ?? null)
-    const [other] = present === null ? [] : othersOf(gateway.state(), present, document)
+    const [current, previous] = [target(), before && targetOf(gateway.state(), before)]
+    const { problems } = desiredScalingOf(specOf(document), current?.spec.pod ?? null)
+    const [other] = current === null ? [] : othersOf(gateway.state(), current, document)
     const shared =
-      other && `${other.object.metadata.name} scales the same pods, and the last one written holds`
+      other && `${other.object.metadata.name} scales the same pods, and the last one written takes precedence`
     const warnings = [...problems, ...(shared === undefined ? [] : [shared])].map(
       problem => `${NAMES.kind} ${document.metadata.name}: ${problem}`,
     )
     if (isDryRun) return warnings
-    // First, because what a workload refuses must not be kept.
-    if (present !== null) await scaleBy(deps, request, present, document)
+    // Update the workload first, so that an HPA whose settings the workload rejects is not stored.
+    if (current !== null) await scaleBy(deps, request, current, document)
     await stored.put!(input)
-    const arrived = present === null ? target() : null
+    const arrived = current === null ? target() : null
     if (arrived !== null) await scaleBy(deps, request, arrived, document)
-    if (former !== null && former.spec.name !== (present ?? arrived)?.spec.name) {
-      await endScaling(deps, request, former, document)
+    if (previous !== null && previous.spec.name !== (current ?? arrived)?.spec.name) {
+      await endScaling(deps, request, previous, document)
     }
     return warnings
   }
@@ -137,19 +139,19 @@ const autoscalerKind = (deps: KubernetesDeps): Kind => {
     withDefaults,
     problemsOf: autoscalerProblems,
     *list(state, namespace) {
-      for (const object of stored.list(state, namespace)) yield shown(state, object)
+      for (const object of stored.list(state, namespace)) yield render(state, object)
     },
     get(state, namespace, name) {
       const object = stored.get(state, namespace, name)
-      return object && shown(state, object)
+      return object && render(state, object)
     },
     *changes(state, entry) {
-      const told = new Set<string>()
+      const emitted = new Set<string>()
       for (const { before, after } of stored.changes(state, entry)) {
-        told.add(pathOf((after ?? before)?.metadata ?? {}))
-        yield { before: before && shown(state, before), after: after && shown(state, after) }
+        emitted.add(pathOf((after ?? before)?.metadata ?? {}))
+        yield { before: before && render(state, before), after: after && render(state, after) }
       }
-      yield* followed(state, entry, told)
+      yield* targetChanges(state, entry, emitted)
     },
     reveal: (request, object) => withCurrent(deps, request, object),
     revealsCells: true,
@@ -162,47 +164,47 @@ const autoscalerKind = (deps: KubernetesDeps): Kind => {
     },
   })
 
-  /** Those whose workload has changed. */
-  function* followed(
+  /** Yields a watch event for each HPA in a namespace where a workload changed, except for those in `emitted`. */
+  function* targetChanges(
     state: State,
     { changes }: Parameters<Kind['changes']>[1],
-    told: ReadonlySet<string>,
+    emitted: ReadonlySet<string>,
   ): Generator<ObjectChange> {
     const namespaces = new Set<string>()
     for (const change of changes)
-      if (change.table === 'workload' && isOther(change.before, change.after))
+      if (change.table === 'workload' && affectsHpa(change.before, change.after))
         namespaces.add(namespaceOf((change.after ?? change.before)!.spec.name))
     for (const namespace of namespaces)
       for (const stale of stored.list(state, namespace)) {
-        const object = shown(state, stale)
-        if (!told.has(pathOf(object.metadata))) yield { before: object, after: object }
+        const object = render(state, stale)
+        if (!emitted.has(pathOf(object.metadata))) yield { before: object, after: object }
       }
   }
 }
 
 export const autoscalerKinds: KindFactory = deps => {
   const kind = autoscalerKind(deps)
-  const old = (object: KubernetesObject | null): KubernetesObject | null => object && toOld(object)
-  /** The present object with what v1 cannot say. `before`: as v1. */
-  const whole = (before: KubernetesObject | null): KubernetesObject | null =>
+  const asV1 = (object: KubernetesObject | null): KubernetesObject | null => object && toOld(object)
+  /** Returns the stored v2 form of the v1 object `before`, including the fields that v1 cannot express. */
+  const storedV2 = (before: KubernetesObject | null): KubernetesObject | null =>
     before && kind.get(deps.gateway.state(), before.metadata.namespace ?? '', before.metadata.name)
   return [
     kind,
     {
       ...kind,
       version: 'v1',
-      columns: OLD_COLUMNS,
-      withDefaults: (object, before = null) => toOld(withDefaults(toNew(object, whole(before)))),
+      columns: V1_COLUMNS,
+      withDefaults: (object, before = null) => toOld(withDefaults(toNew(object, storedV2(before)))),
       problemsOf: (document, before) => kind.problemsOf!(toNew(document), before && toNew(before)),
       list: (state, namespace) => [...kind.list(state, namespace)].map(toOld),
-      get: (state, namespace, name) => old(kind.get(state, namespace, name)),
+      get: (state, namespace, name) => asV1(kind.get(state, namespace, name)),
       *changes(state, entry) {
         for (const { before, after } of kind.changes(state, entry))
-          yield { before: old(before), after: old(after) }
+          yield { before: asV1(before), after: asV1(after) }
       },
       reveal: async (request, object) => toOld(await kind.reveal!(request, toNew(object))),
       put(input) {
-        const before = whole(input.before)
+        const before = storedV2(input.before)
         return kind.put!({ ...input, before, document: toNew(input.document, before) })
       },
       remove: input => kind.remove!({ ...input, object: toNew(input.object) }),

@@ -1,11 +1,11 @@
-/** What the original server refuses in a HorizontalPodAutoscaler, in its words. */
+/** Validates a HorizontalPodAutoscaler, with kube-apiserver's rules and messages. */
 import { mapOf } from '../../../../api/manifests/json.ts'
 import type { FieldProblem } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import { forbiddenField, invalidValue, problemsIn, required } from '../../validation/problems.ts'
 import { type Metric, specOf } from './document.ts'
 
-/** `path`: of the metric. */
+/** `path` is the field path of the metric. */
 const metricProblems = ({ type, resource }: Metric, path: string): readonly FieldProblem[] => {
   const at = `${path}.resource`
   if (type !== 'Resource')
@@ -26,11 +26,11 @@ const metricProblems = ({ type, resource }: Metric, path: string): readonly Fiel
 
 export const autoscalerProblems = (object: KubernetesObject): readonly FieldProblem[] => {
   const { minReplicas = 1, maxReplicas = 0, scaleTargetRef, metrics = [] } = specOf(object)
-  const most = (why: string): FieldProblem => invalidValue('spec.maxReplicas', maxReplicas, why)
+  const invalidMax = (why: string): FieldProblem => invalidValue('spec.maxReplicas', maxReplicas, why)
   return problemsIn(
     minReplicas < 1 && invalidValue('spec.minReplicas', minReplicas, 'must be greater than or equal to 1'),
-    maxReplicas < 1 && most('must be greater than 0'),
-    maxReplicas < minReplicas && most('must be greater than or equal to `minReplicas`'),
+    maxReplicas < 1 && invalidMax('must be greater than 0'),
+    maxReplicas < minReplicas && invalidMax('must be greater than or equal to `minReplicas`'),
     !scaleTargetRef?.kind && required('spec.scaleTargetRef.kind'),
     !scaleTargetRef?.name && required('spec.scaleTargetRef.name'),
     metrics.flatMap((metric, at) => metricProblems(metric, `spec.metrics[${at}]`)),

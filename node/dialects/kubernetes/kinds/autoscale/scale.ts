@@ -1,4 +1,4 @@
-/** Gives workloads the limits and targets of HorizontalPodAutoscalers, and takes them away. */
+/** Sets and clears a workload's `autoscale` setting from its HorizontalPodAutoscaler (HPA). */
 import { type Autoscale, isSame, type Workload } from '../../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
@@ -11,13 +11,13 @@ import { autoscalersOf, othersOf } from './targets.ts'
 
 type Deps = Pick<KubernetesDeps, 'gateway' | 'operations'>
 
-/** As in Kubernetes, a workload without pods stays so until a client scales it. */
+/** As in Kubernetes, autoscaling is disabled for a workload with zero replicas until a client scales it up. */
 export const isAtZero = ({ spec, stopped }: Workload): boolean => spec.count === 0 || stopped
 
-/** What only other clients can say stays. */
-const complete = (wished: Autoscale | null, { spec }: Workload): Autoscale | null => {
+/** Preserves the `connections` and `query` targets, which an HPA cannot express and only other APIs set. */
+const withNative = (desired: Autoscale | null, { spec }: Workload): Autoscale | null => {
   const { connections, query } = spec.autoscale ?? {}
-  return wished && { ...wished, ...omitUndefined({ connections, query }) }
+  return desired && { ...desired, ...omitUndefined({ connections, query }) }
 }
 
 const write = async (
@@ -31,7 +31,7 @@ const write = async (
   try {
     await operations.workloads.autoscale.run(call, { name: spec.name, autoscale })
   } catch (thrown) {
-    // It was removed meanwhile.
+    // Ignore a workload that was deleted concurrently.
     if (!(thrown instanceof Failure && thrown.code === 'E_NOT_FOUND')) throw thrown
   }
 }
@@ -43,10 +43,12 @@ export const scaleBy = async (
   object: KubernetesObject,
 ): Promise<void> => {
   const { autoscale } = desiredScalingOf(specOf(object), workload.spec.pod)
-  if (!isAtZero(workload)) await write(deps, request, workload, complete(autoscale, workload))
+  if (!isAtZero(workload)) await write(deps, request, workload, withNative(autoscale, workload))
 }
 
-/** The object goes, or means another workload from now on. */
+/**
+ * Called when the HPA is deleted or retargeted. Applies another HPA of the same workload, or else disables autoscaling.
+ */
 export const endScaling = async (
   deps: Deps,
   request: ApiRequest,
@@ -59,8 +61,9 @@ export const endScaling = async (
 }
 
 /**
- * After a client of Kubernetes has written a workload: an object that was there first takes effect, and one whose targets depend on what pods
- * request is read again. `before` null: the workload is new. Returns warnings.
+ * Reapplies a workload's HPA after a Kubernetes client wrote the workload. An HPA that was created before its target
+ * then takes effect, and targets that depend on resource requests are recomputed. `before` is null for a new workload.
+ * Returns warnings.
  */
 export const scaleWritten = async (
   deps: Deps,
@@ -73,11 +76,11 @@ export const scaleWritten = async (
   const [autoscaler] = workload === undefined ? [] : autoscalersOf(state, workload)
   if (workload === undefined || autoscaler === undefined) return []
   const { object } = autoscaler
-  const asked = before && desiredScalingOf(specOf(object), before.spec.pod).autoscale
-  const isHeld =
-    before === null || isAtZero(before) || isSame(before.spec.autoscale ?? null, complete(asked, before))
-  // Another client has decided otherwise since.
-  if (!isHeld) return []
+  const desired = before && desiredScalingOf(specOf(object), before.spec.pod).autoscale
+  const followsHpa =
+    before === null || isAtZero(before) || isSame(before.spec.autoscale ?? null, withNative(desired, before))
+  // Another API changed `autoscale` after the HPA was applied. Do not overwrite that change.
+  if (!followsHpa) return []
   try {
     await scaleBy(deps, request, workload, object)
     return []

@@ -1,4 +1,4 @@
-/** How a HorizontalPodAutoscaler does, in the words of the original server where it has some. Pure. */
+/** Builds the status of a HorizontalPodAutoscaler, with Kubernetes' reasons and messages where they exist. */
 import { cpuOf, isReady, memoryOf, type Workload } from '../../../../../scheduler/index.ts'
 import { type Json, type JsonMap, omitEmpty } from '../../../../api/manifests/json.ts'
 import { formatBytes, formatCpu } from '../../../../api/manifests/kubernetes-quantity.ts'
@@ -11,15 +11,16 @@ import { specOf } from './document.ts'
 import { isAtZero } from './scale.ts'
 import { SCALED, targetOf } from './targets.ts'
 
-/** Null: of no pod is it known. */
+/** The rounded mean of the non-null values. Null if there are none. */
 const averageOf = (values: readonly (number | null)[]): number | null => {
   const known = values.filter(value => value !== null)
   return known.length === 0 ? null : Math.round(known.reduce((sum, value) => sum + value, 0) / known.length)
 }
 
-/** By resource. */
+/** Current usage by resource name. */
 type Use = Readonly<Record<string, JsonMap | null>>
 
+/** Adds `status.currentMetrics`, from the usage that nodes report for the target's ready pods. */
 export const withCurrent = async (
   { gateway, operations }: KubernetesDeps,
   request: ApiRequest,
@@ -29,7 +30,7 @@ export const withCurrent = async (
   if (workload === null) return object
   const { name, pod: template } = workload.spec
   const pods = await operations.stats.pods.run(request, pod => pod.workload === name && isReady(pod))
-  const use = (field: 'cpuMillis' | 'memoryBytes', whole: number | null, text: (value: number) => string) => {
+  const use = (field: 'cpuMillis' | 'memoryBytes', total: number | null, text: (value: number) => string) => {
     const average = averageOf(
       pods.map(({ containers }) => {
         const known = containers.flatMap(container => container.use?.[field] ?? [])
@@ -37,14 +38,14 @@ export const withCurrent = async (
       }),
     )
     if (average === null) return null
-    const share = whole === null ? {} : { averageUtilization: Math.round((average / whole) * 100) }
+    const share = total === null ? {} : { averageUtilization: Math.round((average / total) * 100) }
     return { ...share, averageValue: text(average) }
   }
   const uses: Use = {
     cpu: use('cpuMillis', cpuOf(template), formatCpu),
     memory: use('memoryBytes', memoryOf(template), bytes => formatBytes(Math.ceil(bytes / 1_024) * 1_024)),
   }
-  // Clients match them with the metrics of the spec by their order.
+  // Clients match `currentMetrics` to `spec.metrics` by position.
   const currentMetrics = (specOf(object).metrics ?? []).map(({ type, resource }): Json => {
     const current = resource && uses[resource.name]
     return current ? { type, resource: { name: resource.name, current } } : { type }
@@ -53,14 +54,14 @@ export const withCurrent = async (
   const isKnown =
     (connections ?? query) !== undefined || currentMetrics.some(metric => 'resource' in (metric as JsonMap))
   const { conditions, ...status } = object.status as Status
-  const told = isKnown ? conditions : conditions?.map(withoutFigures)
-  return { ...object, status: { ...status, ...(told && { conditions: told }), currentMetrics } }
+  const effective = isKnown ? conditions : conditions?.map(withoutMetrics)
+  return { ...object, status: { ...status, ...(effective && { conditions: effective }), currentMetrics } }
 }
 
 type Status = JsonMap & { readonly conditions?: readonly JsonMap[] }
 
-/** The number of pods stays as it is meanwhile. */
-const withoutFigures = (condition: JsonMap): JsonMap =>
+/** Sets ScalingActive to False: the replica count does not change while no metrics are available. */
+const withoutMetrics = (condition: JsonMap): JsonMap =>
   condition.type === 'ScalingActive' && condition.status === 'True'
     ? {
         ...condition,
@@ -93,23 +94,24 @@ const scalingActive = (workload: Workload, { autoscale, problems }: DesiredScali
   if (spec.autoscale !== undefined) {
     const last =
       autoscaled && `last changed from ${autoscaled.from} to ${autoscaled.to}: ${autoscaled.reason}`
-    return [true, 'ValidMetricFound', last ?? 'the number of pods has been right so far']
+    return [true, 'ValidMetricFound', last ?? 'the replica count has not needed to change']
   }
   if (autoscale === null) return [false, 'InvalidMetricSourceType', problems.join('; ')]
   const message =
-    'another client has ended the scaling of the target; delete this object and create it again to go on'
+    'another client disabled autoscaling of the target; delete and recreate this object to resume'
   return [false, 'ScalingDisabled', message]
 }
 
 export const autoscalerStatus = (
   object: KubernetesObject,
   workload: Workload | null,
-  wish: DesiredScaling,
+  desired: DesiredScaling,
 ): JsonMap => {
   const conditions: Readonly<Record<string, Condition | null>> = {
     AbleToScale: ableToScale(object, workload),
-    ScalingActive: workload && scalingActive(workload, wish),
-    FullyEffective: wish.problems.length === 0 ? null : [false, 'NotSupported', wish.problems.join('; ')],
+    ScalingActive: workload && scalingActive(workload, desired),
+    FullyEffective:
+      desired.problems.length === 0 ? null : [false, 'NotSupported', desired.problems.join('; ')],
   }
   const count = workload === null || workload.stopped ? 0 : workload.spec.count
   const since =

@@ -1,4 +1,4 @@
-/** Which workload a HorizontalPodAutoscaler scales. Pure. */
+/** Finds the scale target of a HorizontalPodAutoscaler (HPA), and the HPAs of a workload. Pure. */
 import { type ClusterObject, namespaceOf, type State, type Workload } from '../../../../../scheduler/index.ts'
 import { defineRows, type KubernetesObject } from '../../core/object.ts'
 import { findWorkload, kindOfWorkload, objectNameOf } from '../workloads/workloads.ts'
@@ -6,7 +6,7 @@ import { specOf } from './document.ts'
 
 export const AUTOSCALERS = 'horizontalpodautoscalers'
 
-/** By kind, with the name that errors have. */
+/** Maps each scalable kind to its resource name in error messages. */
 export const SCALED: ReadonlyMap<string, string> = new Map([
   ['Deployment', 'deployments.apps'],
   ['StatefulSet', 'statefulsets.apps'],
@@ -14,7 +14,7 @@ export const SCALED: ReadonlyMap<string, string> = new Map([
   ['ReplicationController', 'replicationcontrollers'],
 ])
 
-/** Null: there is none, or not yet. */
+/** The workload that `scaleTargetRef` names. Null if it does not exist. */
 export const targetOf = (state: State, object: KubernetesObject): Workload | null => {
   const { kind, name } = specOf(object).scaleTargetRef
   return SCALED.has(kind) ? findWorkload(state, kind, object.metadata.namespace ?? '', name) : null
@@ -27,7 +27,7 @@ export const hasAutoscalers = (state: State, namespace: string): boolean =>
 
 type Autoscaler = { readonly row: ClusterObject; readonly object: KubernetesObject }
 
-/** Those that mean the workload, as v2. */
+/** The HPAs that target the workload, as autoscaling/v2 objects. */
 export const autoscalersOf = (state: State, workload: Workload): readonly Autoscaler[] => {
   const [kind, name] = [kindOfWorkload(workload), objectNameOf(workload)]
   const namespace = namespaceOf(workload.spec.name)

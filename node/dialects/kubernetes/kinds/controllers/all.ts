@@ -1,4 +1,4 @@
-/** All kinds whose objects are workloads. A new one is a line here. */
+/** The list of controller kinds, whose objects are stored as Tutti workloads. Register a new controller kind here. */
 import type { Controller } from './controller.ts'
 import { CRON_JOB } from './cronjobs/kind.ts'
 import { DAEMON_SET } from './daemonsets/kind.ts'
@@ -19,5 +19,5 @@ export const CONTROLLERS: readonly Controller[] = [
 
 const byKind = new Map(CONTROLLERS.map(controller => [controller.kind, controller]))
 
-/** Null: it is no controller, such as a pod of its own. */
+/** Null if the kind is not a controller, such as Pod. */
 export const controllerOfKind = (kind: string): Controller | null => byKind.get(kind) ?? null

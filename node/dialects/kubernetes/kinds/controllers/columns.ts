@@ -1,4 +1,4 @@
-/** Columns of `kubectl get` that several controllers have. */
+/** `kubectl get` columns that several controller kinds share. */
 import { type Json, type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
 import type { Column } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
@@ -25,18 +25,18 @@ const containersOf = (object: KubernetesObject): Containers => {
   return (mapOf({ template: template ?? {} }, 'template', 'spec').containers ?? []) as Json as Containers
 }
 
-const ofContainers = (name: string, textOf: (container: Containers[number]) => string): Column => ({
+const containerColumn = (name: string, format: (container: Containers[number]) => string): Column => ({
   name,
   isWide: true,
-  cell: object => containersOf(object).map(textOf).join(','),
+  cell: object => containersOf(object).map(format).join(','),
 })
 
 export const containerColumns: readonly Column[] = [
-  ofContainers('Containers', ({ name }) => name),
-  ofContainers('Images', ({ image = '' }) => image),
+  containerColumn('Containers', ({ name }) => name),
+  containerColumn('Images', ({ image = '' }) => image),
 ]
 
-/** `app=web,tier in (a,b)`. */
+/** Formats a label selector, such as `app=web,tier in (a,b)`. */
 export const selectorText = (selector: JsonMap): string => {
   const { matchLabels = {}, matchExpressions = [] } = selector
   const labels = Object.entries(matchLabels as JsonMap).map(([key, value]) => `${key}=${value}`)

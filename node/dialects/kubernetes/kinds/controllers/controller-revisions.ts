@@ -1,4 +1,7 @@
-/** ControllerRevisions: the templates that a StatefulSet or a DaemonSet has had, for `kubectl rollout history` and `undo`. */
+/**
+ * The read-only ControllerRevision kind: the pod template history of StatefulSets and DaemonSets, which
+ * `kubectl rollout history` and `undo` read.
+ */
 import { namespaceOf, type State, type Workload } from '../../../../../scheduler/index.ts'
 import { type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
 import { VIEWER } from '../../../../api/operations/operation.ts'
@@ -39,22 +42,22 @@ const revisionObject = (
     apiVersion: 'apps/v1',
     kind: 'ControllerRevision',
     metadata,
-    // A client applies it as a patch to go back.
+    // `kubectl rollout undo` applies `data` as a patch to roll back.
     data: { spec: { template: { ...template, $patch: 'replace' } } },
     revision: revision.number,
   }
 }
 
-const ofWorkload = (state: State, workload: Workload | null): readonly KubernetesObject[] => {
+const listForWorkload = (state: State, workload: Workload | null): readonly KubernetesObject[] => {
   const controller = workload && OWNERS.find(({ kind }) => kind === kindOfWorkload(workload))
   return controller
     ? revisionsOf(workload).map(revision => revisionObject(state, workload, controller, revision))
     : []
 }
 
-const listOf = (state: State, namespace: string | null): readonly KubernetesObject[] =>
+const listRevisions = (state: State, namespace: string | null): readonly KubernetesObject[] =>
   OWNERS.flatMap(({ kind }) => [...workloadsOfKind(state, kind, namespace)]).flatMap(workload =>
-    ofWorkload(state, workload),
+    listForWorkload(state, workload),
   )
 
 const CONTROLLER_REVISION: Kind = {
@@ -68,20 +71,16 @@ const CONTROLLER_REVISION: Kind = {
     },
     { name: 'Revision', cell: object => String(object.revision) },
   ],
-  list: listOf,
+  list: listRevisions,
   get: (state, namespace, name) =>
-    listOf(state, namespace).find(({ metadata }) => metadata.name === name) ?? null,
+    listRevisions(state, namespace).find(({ metadata }) => metadata.name === name) ?? null,
   *changes(state, { changes }) {
     for (const { before, after } of changedWorkloads(changes)) {
       const names = (row: Workload | null): string =>
-        row === null
-          ? ''
-          : revisionsOf(row)
-              .map(({ name, number }) => `${name} ${number}`)
-              .join()
-      // Most changes of a workload are news of its pods.
+        (row === null ? [] : revisionsOf(row)).map(({ name, number }) => `${name} ${number}`).join()
+      // Most workload changes only reflect pod status and leave the revisions unchanged.
       if (names(before) === names(after)) continue
-      yield* changesBetween(ofWorkload(state, before), ofWorkload(state, after))
+      yield* changesBetween(listForWorkload(state, before), listForWorkload(state, after))
     }
   },
 }

@@ -1,4 +1,4 @@
-/** What a kind is whose objects are workloads. */
+/** The interface of a controller kind (Deployment, Job, …), whose objects are stored as Tutti workloads. */
 import type { State, Workload } from '../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
 import type { Translation } from '../../../../api/manifests/shared-workload.ts'
@@ -9,32 +9,32 @@ import type { ShownSelector } from '../workloads/selector.ts'
 export type Controller = KindNames &
   Pick<Kind, 'columns' | 'withDefaults' | 'problemsOf'> & {
     readonly translation: Translation
-    /** For workloads without one. Null: the kind always has one. */
+    /** Generates a selector for a workload whose manifest has none. Null if the kind needs no generated selector. */
     readonly selectorOf: ((workload: Workload, uid: string) => ShownSelector) | null
-    /** `present`: null for a new workload. Absent: the document says it all, and the workload runs. */
-    desiredStateOf?(document: KubernetesObject, present: Workload | null): DesiredState
-    /** Shows what the row says beside its spec, such as a pause. Absent: nothing. */
+    /** `current` is null for a new workload. Defaults to the unchanged document, neither paused nor stopped. */
+    desiredStateOf?(document: KubernetesObject, current: Workload | null): DesiredState
+    /** Adds workload state that is outside the workload's spec, such as a pause, to the rendered object. */
     withRow?(object: KubernetesObject, workload: Workload): KubernetesObject
     statusOf(view: ControllerView): JsonMap
-    /** Its objects have `replicas`, which clients also change alone. */
+    /** Whether the kind has `spec.replicas` and a `scale` subresource. */
     readonly hasScale: boolean
   }
 
-/** What a document asks of the workload beside its spec. */
+/** The workload state that a document requests, including the flags that are not part of a workload's spec. */
 export type DesiredState = {
-  /** What is translated and kept. */
+  /** The document to translate and store. */
   readonly document: KubernetesObject
-  /** No update replaces pods. */
+  /** Whether rollouts are paused, so that a template change replaces no pod. */
   readonly isPaused: boolean
-  /** No pod runs. */
+  /** Whether the workload is stopped and runs no pods. */
   readonly isStopped: boolean
 }
 
-/** What the status of an object is made of. */
+/** The inputs from which an object's status is computed. */
 export type ControllerView = {
   readonly state: State
   readonly workload: Workload
-  /** The object, without its status. */
+  /** The rendered object, without its status. */
   readonly object: KubernetesObject
   readonly nowMs: number
 }

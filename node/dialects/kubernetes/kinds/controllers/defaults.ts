@@ -1,4 +1,4 @@
-/** What the original server fills in, for the pods of a controller too. */
+/** Applies Kubernetes' defaults to controller objects and their pod templates. */
 import { type Json, type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import { eachContainer, templateWithDefaults } from '../pod-spec/defaults.ts'
@@ -6,7 +6,7 @@ import type { Controller } from './controller.ts'
 
 type Change = (template: JsonMap) => JsonMap
 
-/** Wherever the kind has it. */
+/** Transforms the pod template, which is at `spec.template` or, in a CronJob, below `spec.jobTemplate`. */
 const withTemplate = (document: KubernetesObject, change: Change): KubernetesObject => {
   const within = (spec: JsonMap): JsonMap =>
     spec.template === undefined ? spec : { ...spec, template: change(mapOf(spec, 'template')) }
@@ -25,7 +25,7 @@ const jobIn = (document: KubernetesObject): JsonMap | null => {
   return jobTemplate === undefined ? null : mapOf(jobTemplate as JsonMap, 'spec')
 }
 
-/** Of its pods. */
+/** The `spec` of the controller's pod template. */
 export const podSpecOf = (document: KubernetesObject): JsonMap =>
   mapOf(jobIn(document) ?? mapOf(document, 'spec'), 'template', 'spec')
 
@@ -43,14 +43,14 @@ export const completeDocument = (
   return withDefaults?.(complete) ?? complete
 }
 
-/** How updates replace pods: a few at a time, unless the document says otherwise. `usual`: how many. */
-export const rollingByDefault = (strategy: Json | undefined, usual: JsonMap): JsonMap => {
+/** Defaults the strategy type to RollingUpdate, and fills its `rollingUpdate` fields from `defaults`. */
+export const rollingByDefault = (strategy: Json | undefined, defaults: JsonMap): JsonMap => {
   const { type, ...others } = mapOf(strategy)
   if (type && type !== 'RollingUpdate') return { ...others, type }
   return {
     ...others,
     type: 'RollingUpdate',
-    rollingUpdate: { ...usual, ...mapOf(others, 'rollingUpdate') },
+    rollingUpdate: { ...defaults, ...mapOf(others, 'rollingUpdate') },
   }
 }
 
@@ -60,8 +60,9 @@ const withPullPolicy: Change = template => ({
 })
 
 /**
- * Where another client has written a container, its image is fetched when it is missing. The default of Kubernetes would be another one for
- * the newest image, and replace the pods when a client sends back what it has read.
+ * Renders `imagePullPolicy: IfNotPresent` for containers that another API created, because that is Tutti's default.
+ * Kubernetes defaults to Always for the tag `latest`, so a client that wrote the object back would otherwise trigger a
+ * rollout.
  */
 export const withPullPolicies = (document: KubernetesObject): KubernetesObject =>
   withTemplate(document, withPullPolicy)

@@ -1,4 +1,4 @@
-/** The object that a workload is. Pure. */
+/** Renders a Tutti workload as a Kubernetes controller object. Pure. */
 import { namespaceOf, type State, type Workload } from '../../../../../scheduler/index.ts'
 import { isAsWritten, renderDocument, type Translation } from '../../../../api/manifests/shared-workload.ts'
 import { apiVersionOf } from '../../core/kind.ts'
@@ -18,17 +18,20 @@ export const objectOf = (
   nowMs: number,
 ): KubernetesObject => {
   const { translation, selectorOf, withRow, statusOf, kind } = controller
-  const shown = withPullPolicies(renderDocument(translation, workload) as KubernetesObject)
-  const own = { ...shown.metadata, generation: generationOf(workload, shown.metadata, translation) }
+  const rendered = withPullPolicies(renderDocument(translation, workload) as KubernetesObject)
+  const own = { ...rendered.metadata, generation: generationOf(workload, rendered.metadata, translation) }
   const metadata = metadataOf(state, workload, own as Metadata, controller)
-  const named = { ...shown, apiVersion: apiVersionOf(controller), kind, metadata }
+  const named = { ...rendered, apiVersion: apiVersionOf(controller), kind, metadata }
   const selecting =
     selectorOf === null ? named : withSelector(named, selectorOf(workload, metadata.uid ?? ''))
   const object = completeDocument(controller, withRow?.(selecting, workload) ?? selecting)
   return { ...object, status: statusOf({ state, workload, object, nowMs }) }
 }
 
-/** Counts the changes of the spec by clients of Kubernetes. All that others have changed since the last one are one more. */
+/**
+ * Computes `metadata.generation`: the number of spec changes by Kubernetes clients, plus one if other APIs have changed
+ * the workload since the last of them.
+ */
 const generationOf = (
   workload: Workload,
   { generation }: Partial<Metadata> = {},
@@ -36,11 +39,11 @@ const generationOf = (
 ): number =>
   generation === undefined ? workload.generation : generation + (isAsWritten(translation, workload) ? 0 : 1)
 
-const metadataOf = (state: State, workload: Workload, shown: Metadata, { plural }: Controller): Metadata => {
-  const row = shown.ownerReferences === undefined ? ownerRowOf(state, workload) : undefined
+const metadataOf = (state: State, workload: Workload, base: Metadata, { plural }: Controller): Metadata => {
+  const row = base.ownerReferences === undefined ? ownerRowOf(state, workload) : undefined
   const owner = row === undefined || isOrphaning(state, row) ? null : referenceTo(state, row)
   const metadata = {
-    ...shown,
+    ...base,
     name: objectNameOf(workload),
     namespace: namespaceOf(workload.spec.name),
     ...(owner && { ownerReferences: [owner] }),
@@ -48,7 +51,7 @@ const metadataOf = (state: State, workload: Workload, shown: Metadata, { plural 
   return withOutput(state, metadata, workload, plural)
 }
 
-/** Null: the workload is no controller. */
+/** Builds an owner reference to the workload's object. Null for a bare pod, which is not a controller. */
 export const referenceTo = (state: State, workload: Workload): OwnerReference | null => {
   const controller = controllerOfKind(kindOfWorkload(workload))
   if (controller === null) return null

@@ -1,4 +1,7 @@
-/** `updateStrategy` of the type `OnDelete`: a pod gets the new template when a client removes it. So updates are paused. */
+/**
+ * The `OnDelete` update strategy: a pod gets the new template only after a client deletes the pod. Tutti implements it
+ * as a paused rollout.
+ */
 import type { Workload } from '../../../../../scheduler/index.ts'
 import { mapOf } from '../../../../api/manifests/json.ts'
 import { type KubernetesObject, withSpec } from '../../core/object.ts'
@@ -8,11 +11,8 @@ const ON_DELETE = 'OnDelete'
 export const isOnDelete = (document: KubernetesObject): boolean =>
   mapOf(document, 'spec', 'updateStrategy').type === ON_DELETE
 
-/** Other clients pause updates and let them go on. */
-export const withPauseShown = (
-  object: KubernetesObject,
-  { isPaused }: Pick<Workload, 'isPaused'>,
-): KubernetesObject => {
+/** Makes the strategy type match the workload's pause flag, because other APIs can pause and resume rollouts. */
+export const withPauseShown = (object: KubernetesObject, { isPaused }: Workload): KubernetesObject => {
   if ((isPaused === true) === isOnDelete(object)) return object
   return withSpec(object, spec => ({
     ...spec,

@@ -1,4 +1,4 @@
-/** How many pods a workload has, as the status of its object tells. */
+/** Counts a workload's pods for the status of its controller object. */
 import {
   isEnded,
   isOutdated,
@@ -10,19 +10,19 @@ import {
 } from '../../../../../scheduler/index.ts'
 
 export type PodCounts = {
-  /** That have not ended, without those that are on their way out. */
+  /** Pods that are neither terminated nor terminating. */
   readonly all: number
-  /** With the present template. */
+  /** Pods with the current template. */
   readonly updated: number
   readonly ready: number
-  /** Ready for `minReadyMs`. */
+  /** Pods that have been ready for `minReadyMs`. */
   readonly available: number
   readonly updatedAvailable: number
 }
 
 /**
- * Pods of an earlier workload with this name may still be stopping. A pod that is being rebalanced and its successor are one replica:
- * clients would take a surplus for a rollout.
+ * The pods that count as replicas. Excludes pods of a deleted workload with the same name, which may still be stopping.
+ * A pod that is being rebalanced and its replacement count once, because clients would mistake a surplus for a rollout.
  */
 export const livePodsOf = (state: State, workload: Workload): readonly Pod[] => {
   const live = podsOfWorkload(state, workload.spec.name).filter(
@@ -34,13 +34,16 @@ export const livePodsOf = (state: State, workload: Workload): readonly Pod[] => 
   return live.filter(pod => pod.movesTo !== undefined || !movingSlots.has(pod.slot))
 }
 
-/** The node's clock said when the pod became ready. It may be ahead, and that must not delay anything. */
+/**
+ * `readyAtMs` comes from the clock of the pod's node. A time in the future counts as available, so that clock skew
+ * causes no delay.
+ */
 export const isAvailable = (pod: Pod, minReadyMs: number, nowMs: number): boolean => {
   const waitedMs = nowMs - (pod.readyAtMs ?? pod.stateChangedAtMs)
   return isReady(pod) && (waitedMs < 0 || waitedMs >= minReadyMs)
 }
 
-/** `pods`: of the workload, that have not ended. */
+/** `pods` must be live pods of the workload (see `livePodsOf`). */
 export const countPods = (pods: readonly Pod[], workload: Workload, nowMs: number): PodCounts => {
   const { minReadyMs = 0 } = workload.spec.update
   const updated = pods.filter(pod => !isOutdated(pod, workload))

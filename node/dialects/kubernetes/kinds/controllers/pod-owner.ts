@@ -1,4 +1,4 @@
-/** The object that a pod belongs to, and the labels by which clients find its pods. Pure. */
+/** Derives a pod's owner reference, and the labels that its controller would add in Kubernetes. Pure. */
 import type { Labels, Pod, State, Workload } from '../../../../../scheduler/index.ts'
 import { type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
 import { renderDocument } from '../../../../api/manifests/shared-workload.ts'
@@ -13,13 +13,13 @@ import { jobLabels } from './jobs/labels.ts'
 import { referenceTo } from './object-of.ts'
 
 export type PodOwner = {
-  /** Null: it was removed without its pods. */
+  /** Null if the pod is an orphan: its owner was deleted with `--cascade=orphan`. */
   readonly reference: OwnerReference | null
-  /** Beside those of its template. */
+  /** Labels in addition to those of the pod template. */
   readonly labels: Labels
 }
 
-/** Null: the workload is no controller, but a pod of its own. */
+/** Null for a bare pod, which has no controller. */
 export const ownerOfPod = (state: State, workload: Workload, pod: Pod): PodOwner | null => {
   const owner = controllerOfPod(state, workload, pod)
   return owner && hasLonePods(state, workload) ? { ...owner, reference: null } : owner
@@ -31,9 +31,9 @@ const controllerOfPod = (state: State, workload: Workload, pod: Pod): PodOwner |
   if (controller === null || reference === null) return null
   const labels = selectedLabels(workload, controller, reference.uid)
   const hash = hashOfPod(workload, pod) ?? 'unknown'
-  const isOfSet = controller.kind === 'Deployment'
+  const isDeployment = controller.kind === 'Deployment'
   return {
-    reference: isOfSet ? { ...reference, ...replicaSetNames(state, workload, hash) } : reference,
+    reference: isDeployment ? { ...reference, ...replicaSetNames(state, workload, hash) } : reference,
     labels: {
       ...labels,
       ...labelsByKind(controller.kind, { name: objectNameOf(workload), uid: reference.uid, hash, pod }),
@@ -43,7 +43,7 @@ const controllerOfPod = (state: State, workload: Workload, pod: Pod): PodOwner |
 
 type PodNames = { readonly name: string; readonly uid: string; readonly hash: string; readonly pod: Pod }
 
-/** `name`: of the workload. `hash`: of its template. */
+/** `name` and `uid` are those of the controller, and `hash` is the pod template hash. */
 const labelsByKind = (kind: string, { name, uid, hash, pod }: PodNames): Labels => {
   switch (kind) {
     case 'Deployment':
@@ -63,7 +63,7 @@ const labelsByKind = (kind: string, { name, uid, hash, pod }: PodNames): Labels 
   }
 }
 
-/** Pods show the labels that the selector of their workload requires, whoever has written the workload. */
+/** The labels that the controller's selector requires. Pods show them even if another API created the workload. */
 const selectedLabels = (workload: Workload, { translation, selectorOf }: Controller, uid: string): Labels => {
   const selector = mapOf(renderDocument(translation, workload) as JsonMap, 'spec').selector as
     | JsonMap
@@ -73,7 +73,7 @@ const selectedLabels = (workload: Workload, { translation, selectorOf }: Control
   return labels as Labels
 }
 
-/** Each template of a Deployment has a ReplicaSet. */
+/** Identifies the ReplicaSet that represents one pod template of a Deployment. */
 export const replicaSetNames = (
   state: State,
   workload: Workload,

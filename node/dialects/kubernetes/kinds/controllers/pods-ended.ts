@@ -1,27 +1,27 @@
-/** Waits for the end of pods, as a client asks with `--cascade=foreground`. */
+/** Waits until pods have terminated, for foreground deletion (`--cascade=foreground`). */
 import { isEnded, podsOfWorkload } from '../../../../../scheduler/index.ts'
 import type { Gateway } from '../../../../api/gateway/gateway.ts'
 
-/** The pods of a lost node may never tell their end. */
+/** Limits the wait, because the pods of a lost node may never report their termination. */
 const WAIT_MS_MAX = 300_000
 
 type Entries = Pick<Gateway, 'state' | 'entries' | 'commit'>
 
-/** Ends early when the client goes away. */
+/** Rechecks `isDone` after each log entry. Returns early if the client disconnects. */
 export const untilEnded = async (
   gateway: Entries,
   signal: AbortSignal,
-  isOver: () => boolean,
+  isDone: () => boolean,
 ): Promise<void> => {
-  // Pods only end once they are told to.
+  // Commit the pending deletion first, or the pods would never be stopped.
   await gateway.commit()
-  if (isOver()) return
-  const ending = AbortSignal.any([signal, AbortSignal.timeout(WAIT_MS_MAX)])
+  if (isDone()) return
+  const abort = AbortSignal.any([signal, AbortSignal.timeout(WAIT_MS_MAX)])
   const fromIndex = gateway.state().index + 1
-  for await (const _ of gateway.entries({ fromIndex, follow: true, signal: ending })) if (isOver()) return
+  for await (const _ of gateway.entries({ fromIndex, follow: true, signal: abort })) if (isDone()) return
 }
 
-/** Those that the workload has now. */
+/** Waits for the pods that the workload has at the time of the call. */
 export const untilPodsEnded = (gateway: Entries, workload: string, signal: AbortSignal): Promise<void> => {
   const ids = podsOfWorkload(gateway.state(), workload).map(pod => pod.id)
   return untilEnded(gateway, signal, () => {

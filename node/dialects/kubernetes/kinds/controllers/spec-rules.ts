@@ -1,4 +1,4 @@
-/** Rules for what several controllers have in their `spec`. */
+/** Validation rules for `spec` fields that several controller kinds share. */
 import { isSame } from '../../../../../scheduler/index.ts'
 import { type Json, type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
 import type { FieldProblem, Kind } from '../../core/kind.ts'
@@ -42,22 +42,22 @@ const selects = (selector: JsonMap, labels: JsonMap): boolean =>
     return (value !== undefined && values.includes(String(value))) === (operator === 'In')
   })
 
-/** The original server prints values as its language does. */
-const labelsText = (labels: Json | undefined): string => {
+/** Formats labels in Go syntax, as kube-apiserver's error messages do. */
+const formatGoLabels = (labels: Json | undefined): string => {
   if (labels === undefined) return 'map[string]string(nil)'
   const entries = Object.entries(mapOf(labels)).toSorted(([a], [b]) => (a < b ? -1 : 1))
   return `map[string]string{${entries.map(entry => entry.map(text => JSON.stringify(text)).join(':')).join(', ')}}`
 }
 
-const requirementText = ({ key, operator, values }: Requirement): string => {
+const formatGoRequirement = ({ key, operator, values }: Requirement): string => {
   const list = values === undefined ? '(nil)' : `{${values.map(value => JSON.stringify(value)).join(', ')}}`
   return `v1.LabelSelectorRequirement{Key:${JSON.stringify(key)}, Operator:${JSON.stringify(operator)}, Values:[]string${list}}`
 }
 
-const selectorText = (selector: JsonMap): string => {
+const formatGoSelector = (selector: JsonMap): string => {
   const { matchLabels, matchExpressions } = selector
-  const list = matchExpressions && `{${requirementsOf(selector).map(requirementText).join(', ')}}`
-  return `v1.LabelSelector{MatchLabels:${labelsText(matchLabels)}, MatchExpressions:[]v1.LabelSelectorRequirement${list ?? '(nil)'}}`
+  const list = matchExpressions && `{${requirementsOf(selector).map(formatGoRequirement).join(', ')}}`
+  return `v1.LabelSelector{MatchLabels:${formatGoLabels(matchLabels)}, MatchExpressions:[]v1.LabelSelectorRequirement${list ?? '(nil)'}}`
 }
 
 const invalidText = (field: string, text: string, why: string): FieldProblem => ({
@@ -69,7 +69,7 @@ const invalidText = (field: string, text: string, why: string): FieldProblem => 
 export const misfitLabels = (spec: JsonMap): FieldProblem =>
   invalidText(
     'spec.template.metadata.labels',
-    labelsText(mapOf(spec, 'template', 'metadata').labels),
+    formatGoLabels(mapOf(spec, 'template', 'metadata').labels),
     '`selector` does not match template `labels`',
   )
 
@@ -86,7 +86,7 @@ const selector: Rule = (value, path, spec) => {
 
 export const template: Rule = (value, path) => templateProblems(mapOf(value), path)
 
-/** Pods of a service run for good. */
+/** Rules for the template of long-running pods, which always restart. */
 export const endless = fields({
   spec: fields({
     restartPolicy: oneOf('Always'),
@@ -94,7 +94,7 @@ export const endless = fields({
   }),
 })
 
-/** Of all controllers whose pods run for good. */
+/** Rules for all controllers of long-running pods. */
 export const SERVICE_RULES: Rules = {
   replicas: atLeast(0),
   selector,
@@ -104,15 +104,15 @@ export const SERVICE_RULES: Rules = {
 
 export const isZero = (amount: Json | undefined): boolean => Number.parseInt(String(amount), 10) === 0
 
-/** A number of pods, or a share of them. */
+/** An integer or a percentage (IntOrString). */
 export const amount = all(
   must(
     value => typeof value === 'number' || /^\d+%$/.test(String(value)),
-    'must be a number or a share such as 25%',
+    'must be an integer or a percentage such as 25%',
   ),
   must(value => typeof value !== 'number' || value >= 0, 'must be greater than or equal to 0'),
 )
-/** Of the present pods, so there are no more than 100%. */
+/** Like `amount`, but a percentage may not exceed 100%. */
 export const amountOfPresent = all(
   amount,
   must(
@@ -121,13 +121,13 @@ export const amountOfPresent = all(
   ),
 )
 
-/** `problemsOf` of a kind whose selector never changes. */
+/** Builds the validator of a kind whose selector is immutable. */
 export const checkedBy =
   (rules: Rules): NonNullable<Kind['problemsOf']> =>
   (document, before) => {
     const [after, old] = [mapOf(document, 'spec'), mapOf(before ?? document, 'spec').selector]
     const isChanged = old !== undefined && !isSame(after.selector, old)
-    const text = selectorText(mapOf(after, 'selector'))
+    const text = formatGoSelector(mapOf(after, 'selector'))
     return problemsIn(
       check(after, rules, 'spec'),
       isChanged && invalidText('spec.selector', text, 'field is immutable'),

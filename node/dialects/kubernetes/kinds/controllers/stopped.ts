@@ -1,4 +1,7 @@
-/** A workload that another client has stopped keeps its count. Kubernetes has no stop, so it shows no replicas. */
+/**
+ * A workload that another API stopped keeps its count. Kubernetes has no stopped state, so the object shows
+ * `replicas: 0`.
+ */
 import type { Workload } from '../../../../../scheduler/index.ts'
 import { mapOf } from '../../../../api/manifests/json.ts'
 import { type KubernetesObject, withSpec } from '../../core/object.ts'
@@ -7,12 +10,12 @@ import type { DesiredState } from './controller.ts'
 export const withStopShown = (object: KubernetesObject, { stopped }: Workload): KubernetesObject =>
   stopped ? withSpec(object, spec => ({ ...spec, replicas: 0 })) : object
 
-/** It stays stopped, with its count, until a client wants replicas. */
+/** Writing `replicas: 0` to a stopped workload leaves it stopped and preserves its count. Any other value starts it. */
 export const stoppedAtZero = (
   document: KubernetesObject,
-  present: Workload | null,
+  current: Workload | null,
 ): Pick<DesiredState, 'document' | 'isStopped'> => {
-  if (!present?.stopped || mapOf(document, 'spec').replicas !== 0) return { document, isStopped: false }
-  const { count } = present.spec
+  if (!current?.stopped || mapOf(document, 'spec').replicas !== 0) return { document, isStopped: false }
+  const { count } = current.spec
   return { document: withSpec(document, spec => ({ ...spec, replicas: count })), isStopped: true }
 }

@@ -1,4 +1,4 @@
-/** `scale` and `status` of workloads: small objects with the verbs of all others. */
+/** The `scale` and `status` subresources of workloads. Each is modeled as a Kind, to reuse the generic handlers. */
 
 import { DEFAULT_NAMESPACE } from '../../../../../scheduler/index.ts'
 import { type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
@@ -38,8 +38,11 @@ const scaleOf = ({ metadata, ...object }: KubernetesObject): KubernetesObject =>
   }
 }
 
-/** The count belongs to whoever scales, where the object says which field is whose. */
-const withScaler = async (
+/**
+ * Returns the scaled object with the requester as the field manager of `spec.replicas`. Null if the object has no
+ * `managedFields` or no schema.
+ */
+const trackScale = async (
   request: ApiRequest,
   kind: Kind,
   before: KubernetesObject,
@@ -53,7 +56,7 @@ const withScaler = async (
   return withServerFields(tracked, before, factsOf(kind).hasGeneration)
 }
 
-/** The number of pods, which autoscalers and `kubectl scale` change alone. */
+/** The `scale` subresource, through which autoscalers and `kubectl scale` change only the replica count. */
 const scaleKind = ({ operations, gateway, clock }: KubernetesDeps, kind: Kind): Kind => ({
   ...SCALE,
   plural: kind.plural,
@@ -79,30 +82,28 @@ const scaleKind = ({ operations, gateway, clock }: KubernetesDeps, kind: Kind): 
     if (isDryRun) return []
     const before = kind.get(gateway.state(), namespace, name)!
     const time = timeOf(clock.wallMs())
-    const tracked = await withScaler(request, kind, before, { count, time })
+    const tracked = await trackScale(request, kind, before, { count, time })
     const row = { name: workload.spec.name }
-    const inWords = asStatus(kind, name)
+    const toStatus = asStatus(kind, name)
     if (tracked !== null) {
       const lock = indexOfVersion(before.metadata.resourceVersion!)
       const write = { request, document: tracked, before, lock, isDryRun }
-      const warnings = await kind.put!(write).catch(inWords)
-      // A workload that scales itself keeps its count when a document is applied.
-      if (workload.spec.autoscale === undefined) return warnings
-      await operations.workloads.scale.run(request, { ...row, count }).catch(inWords)
+      const warnings = await kind.put!(write).catch(toStatus)
+      // Applying a document does not change the count of an autoscaled workload, so scale it explicitly.
+      if (workload.spec.autoscale !== undefined)
+        await operations.workloads.scale.run(request, { ...row, count }).catch(toStatus)
       return warnings
     }
-    await operations.workloads.scale.run(request, { ...row, count }).catch(inWords)
-    // A stopped workload shows no replicas. Who wants some wants it to run.
-    if (workload.stopped && count > 0) {
-      await operations.workloads.restart.run(request, row).catch(inWords)
-    }
+    await operations.workloads.scale.run(request, { ...row, count }).catch(toStatus)
+    // A stopped workload shows zero replicas, so scaling it up must also start it.
+    if (workload.stopped && count > 0) await operations.workloads.restart.run(request, row).catch(toStatus)
     return []
   },
 })
 
 const statusKind = (kind: Kind): Kind => ({
   ...kind,
-  put: async () => ['Tutti finds out the status itself, and has ignored this one'],
+  put: async () => ['the status update was ignored: Tutti computes the status itself'],
 })
 
 const verbsOf = (

@@ -1,6 +1,8 @@
-/** What the translations of all controllers have in common. Pure. */
+/**
+ * Builds a controller kind's `Translation`, the two-way mapping between its manifest and a Tutti workload spec. Pure.
+ */
 
-import type { UpdatePolicy, WorkloadSpec } from '../../../../../scheduler/index.ts'
+import { memoized, type UpdatePolicy, type WorkloadSpec } from '../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { type Field, fieldTable } from '../../../../api/manifests/fields.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty, omitUnset } from '../../../../api/manifests/json.ts'
@@ -11,18 +13,18 @@ import { below, METADATA_FIELDS, readMetadata, writeMetadata } from '../pod-spec
 import { readTemplate, TEMPLATE_RULES, writeTemplate } from '../pod-spec/template.ts'
 import { TEMPLATE_FIELDS } from '../pod-spec/template-fields.ts'
 
-/** The part of a workload's spec that `spec` of a document decides. */
+/** The fields of a workload spec that come from the manifest's `spec`. */
 export type ControllerSpec = Omit<WorkloadSpec, 'name' | 'labels'>
 
 type Parts = {
-  /** Below `spec`. */
+  /** How each field is handled, by path relative to `spec`. */
   readonly fields: Readonly<Record<string, Field>>
   readonly rules?: Readonly<Record<string, MergeRule>>
-  /** Where the template of its pods is in `spec`. Absent: `template`. */
+  /** The path of the pod template relative to `spec`. Defaults to `template`. */
   readonly templatePath?: string
-  /** `name`: of the object. */
+  /** `name` is the object's `metadata.name`. */
   read(spec: DocumentReader, current: WorkloadSpec | null, name: string): ControllerSpec
-  /** Null and empty values are left out. */
+  /** Null and empty values in the result are omitted from the manifest. */
   write(workload: WorkloadSpec): Readonly<Record<string, Json | undefined>>
 }
 
@@ -32,7 +34,7 @@ type ServiceParts = Omit<Parts, 'read' | 'write'> & {
   writeUpdate(update: UpdatePolicy): Readonly<Record<string, Json | undefined>>
 }
 
-/** Of a controller whose pods run for good, and are replaced by updates. */
+/** Builds the translation of a controller whose pods are long-running and replaced by rollouts. */
 export const serviceTranslation = ({ fields, kind, readUpdate, writeUpdate }: ServiceParts): Translation =>
   controllerTranslation({
     fields: { selector: 'stored', minReadySeconds: 'update.minReadyMs', ...fields },
@@ -52,7 +54,10 @@ export const serviceTranslation = ({ fields, kind, readUpdate, writeUpdate }: Se
 
 type MinReady = Pick<UpdatePolicy, 'minReadyMs'>
 
-/** Without a wish, Tutti's own trial keeps a program that ends at once from replacing all others. */
+/**
+ * Leaves `minReadyMs` unset for 0, so that Tutti's default applies. That default stops a rollout of pods that crash
+ * right after they start.
+ */
 export const readMinReady = (spec: DocumentReader): MinReady =>
   omitUnset({ minReadyMs: spec.number('minReadySeconds', 0) * 1_000 })
 
@@ -61,36 +66,33 @@ export const writeMinReady = ({ minReadyMs = 0 }: MinReady): JsonMap =>
 
 type Tables = Required<Pick<Translation, 'fields' | 'rules'>>
 
-const tablesOf = ({ fields, rules = {}, templatePath = 'template' }: Parts): Tables => ({
-  fields: fieldTable({
-    ...METADATA_FIELDS,
-    ...below(`spec.${templatePath}.`, TEMPLATE_FIELDS),
-    ...below('spec.', fields),
+/** Built lazily, because building the tables of all kinds at once would block the event loop. */
+const tablesOf = memoized(
+  ({ fields, rules = {}, templatePath = 'template' }: Parts): Tables => ({
+    fields: fieldTable({
+      ...METADATA_FIELDS,
+      ...below(`spec.${templatePath}.`, TEMPLATE_FIELDS),
+      ...below('spec.', fields),
+    }),
+    rules: mergeRules({ ...below('spec.', rules), ...below(`spec.${templatePath}.`, TEMPLATE_RULES) }),
   }),
-  rules: mergeRules({ ...below('spec.', rules), ...below(`spec.${templatePath}.`, TEMPLATE_RULES) }),
-})
+)
 
 export const controllerTranslation = (parts: Parts): Translation => {
   const { read, write } = parts
-  let made: Tables | null = null
-  /** At the first use, because together they would hold up the node. */
-  const tables = (): Tables => {
-    made ??= tablesOf(parts)
-    return made
-  }
   return {
     name: DIALECT,
     get fields() {
-      return tables().fields
+      return tablesOf(parts).fields
     },
     get rules() {
-      return tables().rules
+      return tablesOf(parts).rules
     },
     read(document: Json, current: WorkloadSpec | null): WorkloadSpec {
-      const whole = new DocumentReader(document)
-      const name = whole.map('metadata').text('name')
-      const { pod, ...spec } = read(whole.map('spec'), current, name)
-      return { ...readMetadata(whole), ...spec, pod: { name: `${name}-$(SLOT)-$(ID)`, ...pod } }
+      const root = new DocumentReader(document)
+      const name = root.map('metadata').text('name')
+      const { pod, ...spec } = read(root.map('spec'), current, name)
+      return { ...readMetadata(root), ...spec, pod: { name: `${name}-$(SLOT)-$(ID)`, ...pod } }
     },
     write: workload => omitEmpty({ metadata: writeMetadata(workload), spec: omitEmpty(write(workload)) }),
   }

@@ -1,4 +1,4 @@
-/** Reading, writing and removing objects that are workloads. */
+/** Implements list, get, watch, write and delete for a controller kind, on top of Tutti workloads. */
 import { DEFAULT_NAMESPACE, isTemplate, type State, type Workload } from '../../../../../scheduler/index.ts'
 import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
 import { acceptDocument } from '../../../../api/manifests/shared-workload.ts'
@@ -26,10 +26,10 @@ export const workloadKind = (deps: KubernetesDeps, controller: Controller): Kind
   const { operations, gateway, clock } = deps
   const { translation, selectorOf, desiredStateOf = asWritten, hasScale, ...named } = controller
   const { withRow, statusOf, ...kind } = named
-  const show = (state: State, workload: Workload): KubernetesObject =>
+  const render = (state: State, workload: Workload): KubernetesObject =>
     objectOf(state, workload, controller, clock.wallMs())
 
-  /** Pauses or resumes updates. */
+  /** Pauses or resumes rollouts. */
   const steer = (request: WriteInput['request'], name: string, action: 'pause' | 'resume') =>
     operations.workloads.steer.run(request, { name, action })
 
@@ -43,17 +43,17 @@ export const workloadKind = (deps: KubernetesDeps, controller: Controller): Kind
     access: { read: VIEWER, write: OPERATOR },
     *list(state, namespace) {
       const rows = [...workloadsOfKind(state, kind.kind, namespace)].filter(row => !isOrphaning(state, row))
-      for (const workload of rows) yield show(state, workload)
+      for (const workload of rows) yield render(state, workload)
     },
     get(state, namespace, name) {
       const workload = findWorkload(state, kind.kind, namespace, name)
-      return workload === null || isOrphaning(state, workload) ? null : show(state, workload)
+      return workload === null || isOrphaning(state, workload) ? null : render(state, workload)
     },
     *changes(state, { changes }) {
       for (const { before, after } of changedWorkloads(changes)) {
         const own = (row: Workload | null): KubernetesObject | null =>
           row !== null && kindOfWorkload(row) === kind.kind && !isOrphaning(state, row)
-            ? show(state, row)
+            ? render(state, row)
             : null
         yield { before: own(before), after: own(after) }
       }
@@ -61,7 +61,7 @@ export const workloadKind = (deps: KubernetesDeps, controller: Controller): Kind
         const change = removalChangeOf(state, each)
         if (change === null || change.before.object === change.after.object) continue
         if (kindOfWorkload(change.workload) !== kind.kind) continue
-        const object = show(state, change.workload)
+        const object = render(state, change.workload)
         yield change.after.object ? { before: object, after: null } : { before: null, after: object }
       }
     },
@@ -70,23 +70,23 @@ export const workloadKind = (deps: KubernetesDeps, controller: Controller): Kind
       const state = gateway.state()
       const found = findWorkload(state, kind.kind, namespace, name)
       const isAdopted = found !== null && isOrphaning(state, found)
-      // A new Job runs again, so it gets pods of its own.
-      const present = isAdopted && found.spec.kind === 'batch' && !isTemplate(found.spec) ? null : found
-      const lock = isAdopted && present !== null ? present.modifiedIndex : asOf
-      const asked =
-        present === null || selectorOf === null
+      // A recreated Job must run again, so it does not adopt the orphaned pods of its predecessor.
+      const current = isAdopted && found.spec.kind === 'batch' && !isTemplate(found.spec) ? null : found
+      const lock = isAdopted && current !== null ? current.modifiedIndex : asOf
+      const requested =
+        current === null || selectorOf === null
           ? received
-          : withoutSelector(received, selectorOf(present, uidOf(state, present, kind.plural)))
-      const { document, isPaused, ...desired } = desiredStateOf(asked, present)
-      // Finalizers keep the object, and not its pods.
+          : withoutSelector(received, selectorOf(current, uidOf(state, current, kind.plural)))
+      const { document, isPaused, ...desired } = desiredStateOf(requested, current)
+      // Finalizers delay the deletion of the object, but its pods stop immediately.
       const isStopped = desired.isStopped || received.metadata.deletionTimestamp !== undefined
-      const ofPods = podWarnings(state, podSpecOf(document), podSpecPathOf(document))
-      if (isDryRun) return [...acceptDocument(translation, present, document as Json).warnings, ...ofPods]
-      const row = present?.spec.name ?? freeWorkloadName(state, kind.kind, namespace, name)
-      const wasPaused = present?.isPaused ?? false
-      // The pause comes first, so that this change replaces no pod.
-      const paused = present !== null && isPaused && !wasPaused
-      if (paused) checkLock(present, lock)
+      const podIssues = podWarnings(state, podSpecOf(document), podSpecPathOf(document))
+      if (isDryRun) return [...acceptDocument(translation, current, document as Json).warnings, ...podIssues]
+      const row = current?.spec.name ?? freeWorkloadName(state, kind.kind, namespace, name)
+      const wasPaused = current?.isPaused ?? false
+      // Pause before applying the document, so that this change replaces no pod.
+      const paused = current !== null && isPaused && !wasPaused
+      if (paused) checkLock(current, lock)
       const input = {
         name: row,
         translation,
@@ -95,11 +95,11 @@ export const workloadKind = (deps: KubernetesDeps, controller: Controller): Kind
         ...(isStopped ? { stopped: true as const } : {}),
       }
       const { warnings } = await operations.workloads.applyDocument.run(request, input)
-      if (present === null && isPaused) await steer(request, row, 'pause')
+      if (current === null && isPaused) await steer(request, row, 'pause')
       if (!isPaused && wasPaused) await steer(request, row, 'resume')
-      if (isAdopted && present !== null) await noteRemoval(deps, request, row, () => ({}))
-      const ofScaling = hasScale ? await scaleWritten(deps, request, present, row) : []
-      return [...warnings, ...ofPods, ...ofScaling]
+      if (isAdopted && current !== null) await noteRemoval(deps, request, row, () => ({}))
+      const hpaIssues = hasScale ? await scaleWritten(deps, request, current, row) : []
+      return [...warnings, ...podIssues, ...hpaIssues]
     },
     async remove({ request, object: { metadata }, propagation, isDryRun }) {
       const { name, namespace = DEFAULT_NAMESPACE } = metadata
@@ -107,8 +107,8 @@ export const workloadKind = (deps: KubernetesDeps, controller: Controller): Kind
       if (workload === null || isDryRun) return
       const row = workload.spec.name
       if (propagation === 'Orphan') {
-        await noteRemoval(deps, request, row, present => ({ ...present, object: true }))
-        // Its runs go on, and no other one begins.
+        await noteRemoval(deps, request, row, current => ({ ...current, object: true }))
+        // Stop a CronJob: its active Jobs continue, and no new Job starts.
         if (isTemplate(workload.spec)) await operations.workloads.stop.run(request, { name: row })
         return
       }
@@ -117,20 +117,20 @@ export const workloadKind = (deps: KubernetesDeps, controller: Controller): Kind
       if (propagation === 'Foreground') await untilPodsEnded(gateway, row, request.signal)
     },
   }
-  /** Most writes are a single command. */
-  const isOneRow = ({ document }: WriteInput): boolean => {
+  /** Whether the write is a single log command, as most are, and so needs no transaction. */
+  const isSingleCommand = ({ document }: WriteInput): boolean => {
     const { name, namespace = DEFAULT_NAMESPACE } = document.metadata
     const state = gateway.state()
-    const present = findWorkload(state, kind.kind, namespace, name)
+    const current = findWorkload(state, kind.kind, namespace, name)
     return (
-      !desiredStateOf(document, present).isPaused &&
-      !present?.isPaused &&
-      !(present && isOrphaning(state, present)) &&
+      !desiredStateOf(document, current).isPaused &&
+      !current?.isPaused &&
+      !(current && isOrphaning(state, current)) &&
       !(hasScale && hasAutoscalers(state, namespace))
     )
   }
-  const whole = transactional(deps, own, isOneRow)
-  return { ...whole, subresources: subresourcesOf(deps, whole, hasScale) }
+  const atomic = transactional(deps, own, isSingleCommand)
+  return { ...atomic, subresources: subresourcesOf(deps, atomic, hasScale) }
 }
 
 const asWritten = (document: KubernetesObject): DesiredState => ({
@@ -141,13 +141,13 @@ const asWritten = (document: KubernetesObject): DesiredState => ({
 
 const checkLock = ({ spec, modifiedIndex }: Workload, lock: number | null): void => {
   if (lock !== null && modifiedIndex > lock)
-    throw new Failure('E_CONFLICT', `workload ${spec.name} was changed by somebody else meanwhile`)
+    throw new Failure('E_CONFLICT', `workload ${spec.name} was modified concurrently`)
 }
 
 type WorkloadChange = { readonly before: Workload | null; readonly after: Workload | null }
 type RowChanges = Parameters<Kind['changes']>[1]['changes']
 
-/** One change for each workload: an entry may write a row several times. */
+/** Coalesces the changes of one log entry to one change per workload. An entry may write a workload several times. */
 export const changedWorkloads = (changes: RowChanges): Iterable<WorkloadChange> => {
   const rows = new Map<string, WorkloadChange>()
   for (const { table, before, after } of changes) {

@@ -1,4 +1,4 @@
-/** The kind ResourceQuota: what the pods and objects of a namespace may take together. */
+/** The ResourceQuota kind: limits on the total resources and object counts of a namespace. */
 import { isSame, type Quota, type State, type Stored } from '../../../../../scheduler/index.ts'
 import { type Json, type JsonMap, omitEmpty } from '../../../../api/manifests/json.ts'
 import { parseQuantity } from '../../../../api/manifests/kubernetes-quantity.ts'
@@ -31,7 +31,7 @@ const quotaOf = ({ spec }: Partial<KubernetesObject>): Quota => quotaIn((spec ??
 
 type Status = { readonly hard?: Amounts; readonly used?: Amounts }
 
-const shownAmounts = ({ status }: KubernetesObject, isLimit: boolean): string => {
+const formatUsage = ({ status }: KubernetesObject, isLimit: boolean): string => {
   const { hard = {}, used = {} } = (status ?? {}) as Status
   return Object.keys(hard)
     .filter(name => name.startsWith('limits.') === isLimit)
@@ -66,7 +66,7 @@ export const quotaKind = (deps: KubernetesDeps, all: () => readonly Kind[]): Kin
     statusOf,
     write: (request, row, document) =>
       deps.operations.quotas.put.run(request, { ...row, quota: quotaOf(document) }),
-    // Another API may have changed the quota since.
+    // Overrides the stored spec if another API has changed the quota since the manifest was written.
     fieldsOf(row) {
       const { quota } = row.spec as Stored
       if (quota === undefined || isSame(quota, quotaOf(writtenIn(row)))) return {}
@@ -75,19 +75,19 @@ export const quotaKind = (deps: KubernetesDeps, all: () => readonly Kind[]): Kin
     columns: [
       NAME,
       AGE,
-      { name: 'Request', cell: object => shownAmounts(object, false) },
-      { name: 'Limit', cell: object => shownAmounts(object, true) },
+      { name: 'Request', cell: object => formatUsage(object, false) },
+      { name: 'Limit', cell: object => formatUsage(object, true) },
     ],
   })
   return {
     ...stored,
-    // A tenant cannot lift its own limits.
+    // Writes require a cluster-wide role, so that a tenant cannot raise its own quota.
     access: { read: VIEWER, write: CLUSTER_OPERATOR },
     problemsOf,
     async put(input) {
       const unknown = quotaOf(input.document).scopes.filter(scope => !isKnownScope(scope))
       const warnings = unknown.map(
-        scope => `spec.scopes: Tutti does not know ${scope}, so this quota counts no pods`,
+        scope => `spec.scopes: Tutti does not support ${scope}, so this quota counts no pods`,
       )
       return [...(await stored.put!(input)), ...warnings]
     },

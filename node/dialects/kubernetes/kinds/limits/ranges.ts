@@ -1,4 +1,4 @@
-/** The kind LimitRange: defaults and bounds for single containers, pods and claims. */
+/** The LimitRange kind: default, minimum and maximum resources for each container, pod and PersistentVolumeClaim. */
 import { type Json, omitEmpty } from '../../../../api/manifests/json.ts'
 import type { Amounts, LimitItem } from '../../../../api/operations/limits/documents.ts'
 import { parseAmount } from '../../../../api/operations/limits/usage.ts'
@@ -13,7 +13,7 @@ import { forbiddenField, invalidValue, problemsIn, required } from '../../valida
 const itemsOf = ({ spec }: KubernetesObject): readonly LimitItem[] =>
   (spec as { readonly limits?: readonly LimitItem[] } | undefined)?.limits ?? []
 
-/** As the original server: a limit is the maximum unless there is a default, and a request is the limit, else the minimum. */
+/** As in Kubernetes, `default` defaults to `max`, and `defaultRequest` defaults to `default`, or else to `min`. */
 const withItemDefaults = (item: LimitItem): LimitItem => {
   if (item.type !== 'Container') return item
   const limits = { ...item.max, ...item.default }
@@ -26,16 +26,16 @@ const withDefaults = (document: KubernetesObject): KubernetesObject =>
 
 const TYPES = ['Container', 'Pod', CLAIM]
 
-/** Otherwise it would have no effect. */
+/** Rejects an item that would have no effect, given its `type`. */
 const typeProblems = (item: LimitItem, path: string): readonly FieldProblem[] => {
   const { type = '', min, max } = item
-  const isBare = type === CLAIM && (min?.storage ?? max?.storage) === undefined
+  const lacksStorage = type === CLAIM && (min?.storage ?? max?.storage) === undefined
   const bounds = type === 'Pod' ? (['default', 'defaultRequest'] as const) : []
   return problemsIn(
     !type.includes('/') &&
       !TYPES.includes(type) &&
       invalidValue(`${path}.type`, type, 'must be a standard limit type or fully qualified'),
-    isBare &&
+    lacksStorage &&
       required(
         `${path}.limits`,
         'either minimum or maximum storage value is required, but neither was provided',
@@ -47,13 +47,13 @@ const typeProblems = (item: LimitItem, path: string): readonly FieldProblem[] =>
 }
 
 type Bound = 'min' | 'defaultRequest' | 'default' | 'max'
-const WORDS: Readonly<Record<Bound, string>> = {
+const BOUND_NAMES: Readonly<Record<Bound, string>> = {
   min: 'min',
   defaultRequest: 'default request',
   default: 'default',
   max: 'max',
 }
-/** Each pair is in order, and a problem is told at `at`. */
+/** For each pair, `low` must not exceed `high`. A violation is reported on the field `at`. */
 const PAIRS: readonly (readonly [low: Bound, high: Bound, at: Bound])[] = [
   ['min', 'max', 'min'],
   ['min', 'defaultRequest', 'defaultRequest'],
@@ -71,8 +71,8 @@ const itemProblems = (item: LimitItem, path: string): readonly FieldProblem[] =>
       const [less, more] = [amounts(low)[name], amounts(high)[name]]
       if (less === undefined || more === undefined || parseAmount(name, less) <= parseAmount(name, more))
         return []
-      const limit = low === 'defaultRequest' && high === 'default' ? 'default limit' : WORDS[high]
-      const why = `${WORDS[low]} value ${less} is greater than ${limit} value ${more}`
+      const limit = low === 'defaultRequest' && high === 'default' ? 'default limit' : BOUND_NAMES[high]
+      const why = `${BOUND_NAMES[low]} value ${less} is greater than ${limit} value ${more}`
       return [invalidValue(`${path}.${at}[${name}]`, amounts(at)[name], why)]
     }),
   )
@@ -83,7 +83,7 @@ export const rangeKind = (deps: KubernetesDeps): Kind => ({
     ...kindNames('v1', 'LimitRange', { shortNames: ['limits'] }),
     columns: [NAME, { name: 'Created At', cell: ({ metadata }) => metadata.creationTimestamp ?? '' }],
   }),
-  // A tenant cannot lift its own limits.
+  // Writes require a cluster-wide role, so that a tenant cannot raise its own limits.
   access: { read: VIEWER, write: CLUSTER_OPERATOR },
   withDefaults,
   problemsOf: document =>

@@ -1,33 +1,34 @@
-/** What the original server adds to each pod when it is created. Pods show it, and no document keeps it. Pure. */
+/**
+ * Emulates the admission plugins that add default tolerations and the service account token volume to each pod. These
+ * fields are added when a pod is rendered, and are never stored. Pure.
+ */
 import { isSame } from '../../../../../scheduler/index.ts'
 import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
 import { eachContainer } from './defaults.ts'
 
-const WAIT_SECONDS = 300
+const TOLERATION_SECONDS = 300
 
 const TOLERATIONS: readonly JsonMap[] = ['not-ready', 'unreachable'].map(taint => ({
   key: `node.kubernetes.io/${taint}`,
   operator: 'Exists',
   effect: 'NoExecute',
-  tolerationSeconds: WAIT_SECONDS,
+  tolerationSeconds: TOLERATION_SECONDS,
 }))
 
-const tolerationsOf = (spec: JsonMap): readonly JsonMap[] => (spec.tolerations ?? []) as readonly JsonMap[]
-
-/** Whether a pod says itself how long it stays on a node with this taint. */
+/** Whether a pod's own toleration already covers the taint of a default toleration. */
 const covers =
   ({ key: taint }: JsonMap) =>
   ({ key = '', effect = '' }: JsonMap): boolean =>
     (key === taint || key === '') && (effect === 'NoExecute' || effect === '')
 
 const TOKEN_PATH = '/var/run/secrets/kubernetes.io/serviceaccount'
-/** The original server makes other letters for each pod. */
+/** Kubernetes generates a random suffix for each pod. Tutti uses a fixed one. */
 const TOKEN_VOLUME = 'kube-api-access-t7t2k'
-const FROM_OTHER_SERVER = /^kube-api-access-[a-z0-9]{5}$/
+const TOKEN_VOLUME_NAME = /^kube-api-access-[a-z0-9]{5}$/
 
 const TOKEN_MOUNT: JsonMap = { name: TOKEN_VOLUME, mountPath: TOKEN_PATH, readOnly: true }
 
-/** The files that `node/dialects/kubernetes/kinds/pod-spec/service-account.ts` makes. */
+/** Describes the files that service-account.ts mounts. */
 const TOKEN_FILES: JsonMap = {
   name: TOKEN_VOLUME,
   projected: {
@@ -44,9 +45,7 @@ const TOKEN_FILES: JsonMap = {
   },
 }
 
-type Named = readonly JsonMap[]
-
-const mapsIn = (map: JsonMap, name: string): Named => (map[name] ?? []) as Named
+const mapsIn = (map: JsonMap, name: string): readonly JsonMap[] => (map[name] ?? []) as JsonMap[]
 
 const withToken = (spec: JsonMap): JsonMap => {
   const hasOwn = (container: JsonMap): boolean =>
@@ -63,7 +62,7 @@ const withToken = (spec: JsonMap): JsonMap => {
 const withoutToken = (spec: JsonMap): JsonMap => {
   const without = (map: JsonMap, list: string): JsonMap => {
     const { [list]: _, ...others } = map
-    const own = mapsIn(map, list).filter(({ name }) => !FROM_OTHER_SERVER.test(String(name)))
+    const own = mapsIn(map, list).filter(({ name }) => !TOKEN_VOLUME_NAME.test(String(name)))
     return own.length === 0 ? others : { ...others, [list]: own }
   }
   return without(
@@ -72,17 +71,18 @@ const withoutToken = (spec: JsonMap): JsonMap => {
   )
 }
 
-/** `spec`: of a pod. */
+/** Adds the default tolerations and the token volume to a pod spec. */
 export const withAdmitted = (spec: JsonMap): JsonMap => {
-  const own = tolerationsOf(spec)
+  const own = mapsIn(spec, 'tolerations')
   const added = TOLERATIONS.filter(toleration => !own.some(covers(toleration)))
-  const tolerant = added.length === 0 ? spec : { ...spec, tolerations: [...own, ...added] }
-  return withToken(tolerant)
+  return withToken(added.length === 0 ? spec : { ...spec, tolerations: [...own, ...added] })
 }
 
-/** The opposite: for a client that sends back what it has read. */
+/** The inverse of `withAdmitted`, for a client that writes back a pod that it read. */
 export const withoutAdmitted = (spec: JsonMap): JsonMap => {
   const { tolerations: _, ...others } = withoutToken(spec)
-  const own = tolerationsOf(spec).filter(one => !TOLERATIONS.some(added => isSame(one as Json, added)))
+  const own = mapsIn(spec, 'tolerations').filter(
+    one => !TOLERATIONS.some(added => isSame(one as Json, added)),
+  )
   return own.length === 0 ? others : { ...others, tolerations: own }
 }

@@ -1,4 +1,4 @@
-/** What the original server fills in where a pod template says nothing. Pure. */
+/** Applies Kubernetes' defaults to pods and pod templates. Pure. */
 import { isMap, type Json, type JsonMap, omitEmpty } from '../../../../api/manifests/json.ts'
 
 const FILE_MODE = 0o644
@@ -9,7 +9,7 @@ export const HANDLERS = ['exec', 'httpGet', 'tcpSocket', 'grpc']
 
 type Change = (value: JsonMap) => JsonMap
 
-/** The map in a field, if there is one, or each map of a list there. */
+/** Applies `change` to the field `name` if it is an object, or to each object in it if it is an array. */
 export const within =
   (name: string, change: Change): Change =>
   value => {
@@ -20,7 +20,7 @@ export const within =
     return { ...value, [name]: items.map(item => (isMap(item) ? change(item) : item)) }
   }
 
-/** The spec of a pod with each container changed. */
+/** Applies `change` to each container and init container of a pod spec. */
 export const eachContainer = (spec: JsonMap, change: Change): JsonMap =>
   all(within('initContainers', change), within('containers', change))(spec)
 
@@ -29,18 +29,18 @@ const all =
   value =>
     changes.reduce((before, change) => change(before), value)
 
-/** Fills in the fields that say nothing. */
+/** Builds a function that applies defaults to the fields for which `isUnset` is true. */
 const defaultsWhere =
-  (isUnsaid: (value: Json | undefined) => boolean) =>
+  (isUnset: (value: Json | undefined) => boolean) =>
   (defaults: JsonMap): Change =>
   value => ({
     ...value,
-    ...Object.fromEntries(Object.entries(defaults).filter(([name]) => isUnsaid(value[name]))),
+    ...Object.fromEntries(Object.entries(defaults).filter(([name]) => isUnset(value[name]))),
   })
 
-/** Only for fields that are absent, null, empty or 0. */
+/** Defaults the fields that are absent, null, empty or 0. */
 const or = defaultsWhere(value => !value)
-/** Only for fields that are absent or null. */
+/** Defaults the fields that are absent or null. */
 const unlessSet = defaultsWhere(value => value == null)
 
 const fieldRef = within('fieldRef', or({ apiVersion: 'v1' }))
@@ -55,8 +55,7 @@ const probe = all(
 
 const isLatest = (image: string): boolean => {
   if (image.includes('@')) return false
-  const tag = /:([^/:]+)$/.exec(image)?.[1] ?? 'latest'
-  return tag === 'latest'
+  return (/:([^/:]+)$/.exec(image)?.[1] ?? 'latest') === 'latest'
 }
 
 const container: Change = all(
@@ -97,7 +96,7 @@ const volume: Change = all(
   within('ephemeral', within('volumeClaimTemplate', within('spec', or({ volumeMode: 'Filesystem' })))),
 )
 
-/** Both names of one field. */
+/** Keeps `serviceAccountName` and its deprecated alias `serviceAccount` equal. */
 const serviceAccount: Change = value => {
   const name = value.serviceAccountName || value.serviceAccount
   return name ? { ...value, serviceAccountName: name, serviceAccount: name } : value
@@ -113,7 +112,7 @@ const podSpec: Change = all(
   within('volumes', volume),
 )
 
-/** `template`: `metadata` and `spec`. */
+/** Defaults a pod template, an object with `metadata` and `spec`. */
 export const templateWithDefaults: Change = all(
   template => ({
     ...template,
@@ -128,10 +127,10 @@ const requestsOfLimits: Change = within('resources', resources =>
     : resources,
 )
 
-/** With host networking, a port of the pod is one of the node. */
+/** With host networking, `hostPort` defaults to `containerPort`. */
 const hostPorts: Change = within('ports', port => or(omitEmpty({ hostPort: port.containerPort }))(port))
 
-/** A pod has more of them than a template. */
+/** Defaults a pod, which has more defaults than a template. */
 export const podWithDefaults: Change = all(
   templateWithDefaults,
   within(

@@ -1,4 +1,7 @@
-/** What `metadata` of a workload's document does. */
+/**
+ * Translates a workload manifest's `metadata`. The table maps each field to the workload field that it sets, or marks
+ * it as only stored in the manifest (`stored`) or as set by the server (`output`).
+ */
 import {
   bareName,
   DEFAULT_NAMESPACE,
@@ -26,7 +29,7 @@ export const METADATA_FIELDS: Readonly<Record<string, Field>> = {
   'metadata.resourceVersion': 'output',
   'metadata.generation': 'stored',
   'metadata.creationTimestamp': 'output',
-  // Of an object that waits for its finalizers.
+  // Set while a deleted object waits for its finalizers.
   'metadata.deletionTimestamp': 'stored',
   'metadata.deletionGracePeriodSeconds': 'stored',
   'metadata.selfLink': 'output',
@@ -51,7 +54,7 @@ export const writeMetadata = ({ name, labels = {} }: Named): JsonMap => {
   }
 }
 
-/** `prefix`: where the fields are in the document, such as `spec.template.`. */
+/** Prepends `prefix`, such as `spec.template.`, to each field path of a table. */
 export const below = <Value>(
   prefix: string,
   fields: Readonly<Record<string, Value>>,

@@ -1,4 +1,6 @@
-/** What containers may learn about their pod, in Kubernetes' words and in Tutti's. Pure. */
+/**
+ * The downward API: translates `fieldRef` and `resourceFieldRef` to Tutti's `PodInfo` keys or to literal values. Pure.
+ */
 import { ADDRESS_VARIABLE, type ContainerSpec, type PodInfo } from '../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
@@ -11,7 +13,7 @@ const FIELDS: Readonly<Record<string, PodInfo>> = {
   'metadata.uid': 'pod.id',
   'metadata.labels': 'pod.labels',
   'spec.nodeName': 'node.name',
-  // The former name, which the original server still takes.
+  // A deprecated alias that kube-apiserver still accepts.
   'spec.host': 'node.name',
   'status.hostIP': 'node.address',
   'status.hostIPs': 'node.address',
@@ -26,23 +28,26 @@ const OWN_ADDRESS = `$(${ADDRESS_VARIABLE})`
 
 export type Amounts = Pick<ContainerSpec, 'resources' | 'limits'>
 
-/** What only the document says of a pod. */
+/** Facts about a pod that are available only from its manifest, at translation time. */
 export type PodFacts = {
   readonly annotations: Readonly<Record<string, string>>
   readonly serviceAccount: string
-  /** By the name of the container. */
+  /** Requests and limits by container name. */
   readonly amounts: ReadonlyMap<string, Amounts>
-  /** It is a pod itself, which keeps what it has learnt at its start. */
+  /** True for a bare pod, which keeps the downward API values that it started with. */
   readonly isPod: boolean
 }
 
-/** `text`: known before the start, with references as a variable has them. `isFixed`: it stays when the document changes. */
+/**
+ * A resolved downward API reference: a `podInfo` key that the node resolves, or a `text` that is known at translation
+ * time and may contain `$(NAME)` references. With `isFixed`, the value survives changes to the manifest.
+ */
 export type Told = { readonly podInfo: PodInfo } | { readonly text: string; readonly isFixed?: boolean }
 
-/** In the place of a variable or file, it is no reference. */
+/** Escapes `$`, so that a literal value is not expanded as a variable reference. */
 const escaped = (text: string): string => text.replaceAll('$', '$$$$')
 
-const linesOf = (texts: Readonly<Record<string, string>>): string =>
+const formatLines = (texts: Readonly<Record<string, string>>): string =>
   Object.entries(texts)
     .map(([key, text]) => `${key}=${JSON.stringify(text)}`)
     .sort()
@@ -53,13 +58,15 @@ export const toldByField = (fieldPath: string, { annotations, serviceAccount, is
   if (list === 'labels') return { podInfo: `pod.labels.${key}` }
   if (list === 'annotations') return { text: escaped(annotations[key] ?? ''), isFixed: isPod }
   if (Object.hasOwn(FIELDS, fieldPath)) return { podInfo: FIELDS[fieldPath]! }
-  if (fieldPath === 'metadata.annotations') return { text: escaped(linesOf(annotations)), isFixed: isPod }
+  if (fieldPath === 'metadata.annotations') return { text: escaped(formatLines(annotations)), isFixed: isPod }
   if (fieldPath === 'spec.serviceAccountName') return { text: escaped(serviceAccount) }
   if (fieldPath === 'status.podIP' || fieldPath === 'status.podIPs') return { text: OWN_ADDRESS }
   throw new Failure('E_INVALID', `fieldRef.fieldPath "${fieldPath}" is not supported`)
 }
 
-/** Without a limit, a container may use what its node has. `own`: the name of the container that asks. */
+/**
+ * Resolves a `resourceFieldRef`. A missing limit resolves to the node's capacity. `own` is the default container name.
+ */
 export const toldByResource = (fields: DocumentReader, own: string, { amounts }: PodFacts): Told => {
   const [kind = '', name = ''] = fields.text('resource').split('.')
   const divisorText = String(fields.value('divisor') ?? '1')
@@ -74,13 +81,13 @@ export const toldByResource = (fields: DocumentReader, own: string, { amounts }:
   return { text: String(Math.ceil(amount / divisor - 1e-9)) }
 }
 
-/** Null: Kubernetes has no word for it. */
+/** Renders a `PodInfo` key as a `fieldRef`. Null if Kubernetes has no equivalent. */
 export const fieldOfPodInfo = (info: PodInfo): JsonMap | null => {
   const label = /^pod\.labels\.(.+)$/s.exec(info)?.[1]
   const fieldPath = label === undefined ? FIELD_OF.get(info) : `metadata.labels['${label}']`
   return fieldPath === undefined ? null : { fieldRef: { fieldPath } }
 }
 
-/** Of a variable. Null: it is plain text. */
+/** Renders a variable's value as a `fieldRef` if it refers to the pod IP. Null for any other value. */
 export const fieldOfText = (text: string): JsonMap | null =>
   text === OWN_ADDRESS ? { fieldRef: { fieldPath: 'status.podIP' } } : null

@@ -1,6 +1,6 @@
 /**
- * What may not stand in a pod or a template of pods. The common check of specs (`validateSpec`) finds the rest: names and ports that are taken,
- * paths, and amounts. Pure.
+ * Validates pods, pod templates and pod updates. Tutti's generic `validateSpec` checks the rest: duplicate names and
+ * ports, paths, and quantities. Pure.
  */
 import { isSame } from '../../../../../scheduler/index.ts'
 import { type Json, type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
@@ -28,8 +28,8 @@ import {
 import { eachContainer, HANDLERS, PROBES } from './defaults.ts'
 
 const COMMON = ['metadata.name', 'metadata.namespace', 'metadata.uid']
-/** What the pod tells its containers of itself. `spec.host` is a former name. */
-const TOLD = {
+/** The downward API field paths allowed in environment variables and in volumes. `spec.host` is a deprecated alias. */
+const FIELD_PATHS = {
   variable: [
     ...COMMON,
     ...['spec.nodeName', 'spec.host', 'spec.serviceAccountName'],
@@ -37,7 +37,7 @@ const TOLD = {
   ],
   file: [...COMMON, 'metadata.annotations', 'metadata.labels'],
 }
-const ONE_TEXT = /^metadata\.(annotations|labels)\['.*'\]$/s
+const SUBSCRIPT = /^metadata\.(annotations|labels)\['.*'\]$/s
 const RESOURCES = ['limits', 'requests'].flatMap(kind =>
   ['cpu', 'ephemeral-storage', 'memory'].map(name => `${kind}.${name}`),
 )
@@ -45,17 +45,17 @@ const isDivisor = (value: Json, { resource }: JsonMap): boolean =>
   parseQuantity(value) === 0 ||
   (String(resource).endsWith('.cpu') ? /^1m?$/ : /^1(k|Ki|[MGTPE]i?)?$/).test(String(value))
 
-const references = (place: keyof typeof TOLD): Rules => ({
+const references = (usage: keyof typeof FIELD_PATHS): Rules => ({
   fieldRef: fields({
     fieldPath: needed(
       must(
-        path => TOLD[place].includes(String(path)) || ONE_TEXT.test(String(path)),
-        `must be one of ${TOLD[place].join(', ')}`,
+        path => FIELD_PATHS[usage].includes(String(path)) || SUBSCRIPT.test(String(path)),
+        `must be one of ${FIELD_PATHS[usage].join(', ')}`,
       ),
     ),
   }),
   resourceFieldRef: fields({
-    ...(place === 'file' ? { containerName: needed() } : {}),
+    ...(usage === 'file' ? { containerName: needed() } : {}),
     resource: needed(oneOf(...RESOURCES)),
     divisor: must(isDivisor, 'must be 1 or a unit of the resource, such as 1m or 1Mi'),
   }),
@@ -81,7 +81,7 @@ const probe: Rule = (value, path) => {
   ]
 }
 
-/** `volumes`: names of those that the pod declares. */
+/** `volumes` are the names of the pod's volumes. */
 const containerRules = (volumes: readonly Json[]): Rules => ({
   name: label,
   image: needed(),
@@ -106,7 +106,7 @@ const containerRules = (volumes: readonly Json[]): Rules => ({
 
 const probes = (rule: Rule): Rules => Object.fromEntries(PROBES.map(name => [name, rule]))
 
-const ofInit = ({ restartPolicy }: JsonMap): Rules => {
+const initRules = ({ restartPolicy }: JsonMap): Rules => {
   const notAllowed = absent('may not be set for init containers without restartPolicy=Always')
   return {
     restartPolicy: unlessEmpty(oneOf('Always')),
@@ -130,7 +130,7 @@ const volumeRules = ({ name, ...sources }: JsonMap): Rules => {
   }
 }
 
-/** `path`: where the template is, as `spec.template`; empty for a pod. */
+/** `path` is the field path of the template, such as `spec.template`, or empty for a pod. */
 export const templateProblems = ({ spec = {} }: JsonMap, path = ''): Problems => {
   const common = containerRules(mapsOf(spec, 'volumes').map(({ name = '' }) => name))
   const restartPolicy = absent('may not be set for non-init containers')
@@ -139,7 +139,7 @@ export const templateProblems = ({ spec = {} }: JsonMap, path = ''): Problems =>
     {
       volumes: all(distinct('name'), each(volumeRules)),
       containers: needed(all(each({ ...common, ...probes(probe), restartPolicy }), distinct('name'))),
-      initContainers: each(container => ({ ...common, ...ofInit(container) })),
+      initContainers: each(container => ({ ...common, ...initRules(container) })),
       restartPolicy: oneOf('Always', 'OnFailure', 'Never'),
       dnsPolicy: oneOf('ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None'),
       activeDeadlineSeconds: atLeast(1),
@@ -150,35 +150,36 @@ export const templateProblems = ({ spec = {} }: JsonMap, path = ''): Problems =>
 }
 
 const LISTS = ['containers', 'initContainers']
-const KEPT = 'existing toleration can not be modified except its tolerationSeconds'
-const FIXED =
+const TOLERATION_ERROR = 'existing toleration can not be modified except its tolerationSeconds'
+const UPDATE_ERROR =
   'pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)'
 
-const fixedPartOf = ({ activeDeadlineSeconds, tolerations, ...spec }: JsonMap): JsonMap =>
+const immutablePart = ({ activeDeadlineSeconds, tolerations, ...spec }: JsonMap): JsonMap =>
   eachContainer(spec, ({ image, ...fixed }) => fixed)
 
-const nameOf = (field: string): string => field.charAt(0).toUpperCase() + field.slice(1)
+const capitalize = (field: string): string => field.charAt(0).toUpperCase() + field.slice(1)
 
-/** As the original server prints what differs. */
-const differenceText = (before: JsonMap, after: JsonMap): string => {
+/** Formats a diff of two pod specs as kube-apiserver does. */
+const formatDiff = (before: JsonMap, after: JsonMap): string => {
   const line = (sign: string, field: string, value: Json | undefined): string =>
-    value === undefined ? '' : `${sign} \t${nameOf(field)}: ${JSON.stringify(value)},\n`
+    value === undefined ? '' : `${sign} \t${capitalize(field)}: ${JSON.stringify(value)},\n`
   const changed = [...new Set([...Object.keys(before), ...Object.keys(after)])]
     .filter(field => !isSame(before[field], after[field]))
     .map(field => line('-', field, before[field]) + line('+', field, after[field]))
   return `  core.PodSpec{\n${changed.join('')}  }\n`
 }
 
-/** `before` and `after`: the `spec` of the pod, with all defaults. */
+/** Validates a pod update. `before` and `after` are pod specs with all defaults applied. */
 export const updateProblems = (before: JsonMap, after: JsonMap): Problems => {
   const resized = LISTS.filter(list => mapsOf(before, list).length !== mapsOf(after, list).length)
   if (resized.length > 0)
     return resized.map(list => forbiddenField(`spec.${list}`, 'pod updates may not add or remove containers'))
-  const isKept = (toleration: JsonMap): boolean =>
+  const isRetained = (toleration: JsonMap): boolean =>
     mapsOf(after, 'tolerations').some(other =>
       isSame({ ...toleration, tolerationSeconds: 0 }, { ...other, tolerationSeconds: 0 }),
     )
-  if (!mapsOf(before, 'tolerations').every(isKept)) return [forbiddenField('spec.tolerations', KEPT)]
-  const [old, changed] = [fixedPartOf(before), fixedPartOf(after)]
-  return isSame(old, changed) ? [] : [forbiddenField('spec', `${FIXED}\n${differenceText(old, changed)}`)]
+  if (!mapsOf(before, 'tolerations').every(isRetained))
+    return [forbiddenField('spec.tolerations', TOLERATION_ERROR)]
+  const [old, changed] = [immutablePart(before), immutablePart(after)]
+  return isSame(old, changed) ? [] : [forbiddenField('spec', `${UPDATE_ERROR}\n${formatDiff(old, changed)}`)]
 }

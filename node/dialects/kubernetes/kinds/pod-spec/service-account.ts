@@ -14,13 +14,13 @@ import { ownNameOf, type RunSource } from '../../../../agent/assignments/assignm
 import type { PodHooks } from '../../../../agent/assignments/pod-hooks.ts'
 
 const DIRECTORY = '/var/run/secrets/kubernetes.io/serviceaccount'
-/** Programs may run as any user. The files are in memory, and only in the containers of this pod. */
+/** World-readable, because containers may run as any user. The files are in memory, and mounted only in this pod. */
 const MODE = 0o444
 const PORT = '443'
-/** Each namespace has it. */
+/** The service account that exists implicitly in every namespace. */
 const DEFAULT_ACCOUNT = 'default'
 
-/** `authority`: the certificate, as PEM. */
+/** Issues a pod's token. `authority` is the CA certificate in PEM format. */
 export type IssueCredentials = (claims: {
   readonly namespace: string
   readonly account: string
@@ -61,8 +61,8 @@ export const serviceAccountHooks = (
     const account = findAccess(source, state)?.account
     if (account === undefined) return []
     const { automountServiceAccountToken } = ACCOUNT_KIND.read(state, accountName(source, account)) ?? {}
-    const isWanted = source.template.serviceAccountToken || automountServiceAccountToken !== false
-    if (!isWanted || mounts.some(({ path }) => path.replace(/\/$/, '') === DIRECTORY)) return []
+    const isMounted = source.template.serviceAccountToken || automountServiceAccountToken !== false
+    if (!isMounted || mounts.some(({ path }) => path.replace(/\/$/, '') === DIRECTORY)) return []
     const namespace = namespaceOf(source.pod.workload)
     const pod = { name: ownNameOf(source), uid: source.pod.id }
     const { token, authority } = issueCredentials({ namespace, account, pod })

@@ -1,4 +1,7 @@
-/** Variables that name the services of a pod's namespace, as Kubernetes and the links of Docker have them. Pure. */
+/**
+ * Service links: the environment variables, in the format of Kubernetes and Docker links, that describe the Services in
+ * a pod's namespace. Pure.
+ */
 import {
   apiAddressOf,
   bareName,
@@ -15,7 +18,7 @@ const API = { name: 'kubernetes', ports: [{ name: 'https', port: 443, protocol: 
 
 const variableOf = (name: string): string => name.toUpperCase().replaceAll(/[^A-Z0-9_]/g, '_')
 
-/** `ports`: the first one is what most programs mean. */
+/** The first of `ports` is the default port, used for `NAME_SERVICE_PORT` and `NAME_PORT`. */
 export const variablesOfService = (
   name: string,
   address: string,
@@ -24,14 +27,14 @@ export const variablesOfService = (
   const prefix = variableOf(name)
   const variables: Record<string, string> = { [`${prefix}_SERVICE_HOST`]: address }
   for (const [at, { name: ownName, port, protocol }] of ports.entries()) {
-    const place = `${protocol}://${address}:${port}`
+    const url = `${protocol}://${address}:${port}`
     if (at === 0) {
       variables[`${prefix}_SERVICE_PORT`] = String(port)
-      variables[`${prefix}_PORT`] = place
+      variables[`${prefix}_PORT`] = url
     }
     variables[`${prefix}_SERVICE_PORT_${variableOf(ownName)}`] = String(port)
     const own = `${prefix}_PORT_${port}_${protocol.toUpperCase()}`
-    variables[own] = place
+    variables[own] = url
     variables[`${own}_PROTO`] = protocol
     variables[`${own}_PORT`] = String(port)
     variables[`${own}_ADDR`] = address
@@ -39,7 +42,10 @@ export const variablesOfService = (
   return variables
 }
 
-/** Of services that exist when the container starts. Where pods have no addresses of their own, they don't reach those of services. */
+/**
+ * Returns the variables for the Services that exist when the container starts. Empty on a node that gives pods no IP
+ * addresses, because such pods cannot reach cluster IPs.
+ */
 export const serviceVariables = (
   { pod, node, template }: Pick<RunSource, 'pod' | 'node' | 'template'>,
   _spec: unknown,
@@ -53,9 +59,5 @@ export const serviceVariables = (
     .map(({ name, address, ports }) =>
       address === null ? {} : variablesOfService(bareName(name), address, ports),
     )
-  return Object.assign(
-    {},
-    ...all,
-    variablesOfService(API.name, apiAddressOf(network), API.ports),
-  ) as Variables
+  return Object.assign({}, ...all, variablesOfService(API.name, apiAddressOf(network), API.ports))
 }

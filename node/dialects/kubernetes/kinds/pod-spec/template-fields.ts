@@ -1,4 +1,8 @@
-/** What each field of a pod template does, as a table. Paths are below the template. */
+/**
+ * The field table of a pod template, by path relative to the template. Each field maps to the workload fields that it
+ * sets, or is only stored in the manifest (`stored`), set by the server (`output`), ignored with a warning (`warned`)
+ * or rejected (`refused`). `unless` names a value that is accepted silently.
+ */
 import type { Field } from '../../../../api/manifests/fields.ts'
 import { below } from './metadata-fields.ts'
 
@@ -37,11 +41,11 @@ const CONTAINER: Rows = {
   'env[].valueFrom.fileKeyRef': { refused: 'use a ConfigMap' },
   envFrom: 'pod.containers[].envFrom',
   'resources.requests': 'pod.containers[].resources',
-  'resources.requests.ephemeral-storage': { warned: 'pods reserve no space on disks' },
+  'resources.requests.ephemeral-storage': { warned: 'disk space is not reserved for pods' },
   'resources.limits': 'pod.containers[].limits',
-  'resources.limits.ephemeral-storage': { warned: 'the space of pods on disks has no limit' },
-  'resources.claims': { refused: 'choose nodes by a label, and mount their devices with a hostPath' },
-  // Nodes change the limits of a container without a restart where they can.
+  'resources.limits.ephemeral-storage': { warned: 'the disk usage of pods is not limited' },
+  'resources.claims': { refused: 'select nodes by label, and mount their devices with a hostPath' },
+  // Nodes resize a container in place whenever they can, regardless of this policy.
   resizePolicy: 'stored',
   volumeMounts: 'pod.containers[].mounts',
   'volumeMounts[].subPathExpr': { refused: 'use subPath' },
@@ -73,18 +77,18 @@ const CONTAINER: Rows = {
   'securityContext.seLinuxOptions': 'pod.containers[].security.profiles',
   'securityContext.seccompProfile': 'pod.containers[].security.profiles',
   'securityContext.appArmorProfile': 'pod.containers[].security.profiles',
-  'securityContext.procMount': { refused: 'containers have the usual /proc', unless: 'Default' },
+  'securityContext.procMount': { refused: 'containers always get the default /proc', unless: 'Default' },
   'securityContext.windowsOptions': 'stored',
   stdin: 'pod.containers[].stdin',
   stdinOnce: 'pod.containers[].stdin',
   tty: 'pod.containers[].tty',
-  restartPolicyRules: { warned: 'the policy of the pod decides' },
+  restartPolicyRules: { warned: 'the restartPolicy of the pod applies' },
 }
 
-const ELSEWHERE = {
+const NO_DRIVER = {
   refused: 'use a PersistentVolumeClaim, or a hostPath where nodes have it mounted',
 } as const
-/** Storage that Tutti has no driver for. */
+/** Volume types for which Tutti has no driver. */
 const OTHER_VOLUMES =
   'csi iscsi fc rbd cephfs glusterfs gitRepo flexVolume awsElasticBlockStore azureDisk azureFile gcePersistentDisk cinder vsphereVolume flocker quobyte photonPersistentDisk portworxVolume scaleIO storageos nfs'.split(
     ' ',
@@ -101,7 +105,7 @@ const VOLUME: Rows = {
   persistentVolumeClaim: 'pod.containers[].mounts',
   ephemeral: 'pod.containers[].mounts',
   image: { refused: 'copy the files in an init container' },
-  ...Object.fromEntries(OTHER_VOLUMES.map(name => [name, ELSEWHERE])),
+  ...Object.fromEntries(OTHER_VOLUMES.map(name => [name, NO_DRIVER])),
 }
 
 const POD_SECURITY: Rows = {
@@ -127,10 +131,10 @@ export const TEMPLATE_FIELDS: Rows = {
   'metadata.labels': 'pod.labels',
   'metadata.annotations': 'pod.templateMark',
   'metadata.creationTimestamp': 'output',
-  // The name of a template and the like say nothing.
+  // Other template metadata, such as `name`, has no effect.
   'metadata.*': 'stored',
   ...below('spec.containers[].', CONTAINER),
-  'spec.containers[].restartPolicy': { warned: 'the policy of the pod decides' },
+  'spec.containers[].restartPolicy': { warned: 'the restartPolicy of the pod applies' },
   ...below('spec.initContainers[].', CONTAINER),
   'spec.initContainers[].restartPolicy': 'pod.containers[].role',
   'spec.ephemeralContainers': { refused: 'kubectl debug adds them to a running pod' },
@@ -141,7 +145,7 @@ export const TEMPLATE_FIELDS: Rows = {
   'spec.activeDeadlineSeconds': 'pod.activeDeadlineMs',
   'spec.nodeSelector': 'place.constraints',
   'spec.nodeName': 'place.constraints',
-  // An image runs on nodes of its own platform.
+  // The image's platform already determines which nodes can run it.
   'spec.os': 'stored',
   'spec.affinity.nodeAffinity': ['place.constraints', 'place.anyOf'],
   'spec.affinity.podAffinity': 'place.podAffinity',
@@ -149,9 +153,12 @@ export const TEMPLATE_FIELDS: Rows = {
   'spec.topologySpreadConstraints': 'place.podAffinity',
   'spec.tolerations': ['place.tolerations', 'unreachable.replaceAfterMs'],
   'spec.priority': 'priority',
-  // `priority` has its number.
+  // The class is resolved to `priority` before translation.
   'spec.priorityClassName': 'stored',
-  'spec.preemptionPolicy': { warned: 'a higher priority goes first', unless: 'PreemptLowerPriority' },
+  'spec.preemptionPolicy': {
+    warned: 'pods can always preempt pods of lower priority',
+    unless: 'PreemptLowerPriority',
+  },
   'spec.hostNetwork': 'pod.hostNamespaces',
   'spec.hostPID': 'pod.hostNamespaces',
   'spec.hostIPC': 'pod.hostNamespaces',
@@ -172,13 +179,13 @@ export const TEMPLATE_FIELDS: Rows = {
   'spec.runtimeClassName': { refused: 'a node has one runtime for images' },
   'spec.schedulingGates': { refused: 'scale the workload when its pods may start' },
   'spec.serviceAccountName': 'pod.serviceAccount',
-  // The former name of the same field.
+  // A deprecated alias of `serviceAccountName`.
   'spec.serviceAccount': 'stored',
   'spec.automountServiceAccountToken': ['pod.serviceAccount', 'pod.serviceAccountToken'],
   'spec.enableServiceLinks': 'pod.serviceVariables',
   'spec.overhead': 'stored',
   'spec.readinessGates': { warned: 'probes decide whether a pod is ready' },
-  'spec.resources': { warned: 'each container has its own' },
+  'spec.resources': { warned: 'set resources on each container' },
   'spec.schedulerName': { refused: 'Tutti has one scheduler', unless: 'default-scheduler' },
-  'spec.resourceClaims': { refused: 'choose nodes by a label, and mount their devices with a hostPath' },
+  'spec.resourceClaims': { refused: 'select nodes by label, and mount their devices with a hostPath' },
 }

@@ -1,6 +1,9 @@
 /**
- * The template of pods in a controller, and a pod itself: its metadata and `spec`, and the parts of a workload's spec that they decide. Pure.
- * Field paths are below the template; a controller puts its own path before them.
+ * Entry point of pod translation: converts between a Kubernetes pod template (or a bare pod) and the corresponding
+ * fields of a Tutti workload spec. Throughout this folder, `read…` functions convert from Kubernetes to Tutti, and
+ * `write…` functions render the inverse, omitting defaults. When a client reads an object, the rendered fields are
+ * merged with its stored manifest, so that changes made through other APIs are visible. Field paths are relative to the
+ * template, and each controller adds its own prefix. Pure.
  */
 import { createHash } from 'node:crypto'
 import {
@@ -32,15 +35,15 @@ import { WrittenVolumes } from './volumes/write.ts'
 
 type AccountFields = Pick<PodTemplate, 'serviceAccount' | 'serviceAccountToken'>
 
-const USUAL = 'default'
+const DEFAULT_ACCOUNT = 'default'
 
-const accountOf = (spec: DocumentReader): string => spec.text('serviceAccountName', '') || USUAL
+const accountOf = (spec: DocumentReader): string => spec.text('serviceAccountName', '') || DEFAULT_ACCOUNT
 
-/** `spec`: of a pod. */
+/** `spec` is the pod spec. */
 const readServiceAccount = (spec: DocumentReader): AccountFields => {
-  const isAsked = spec.has('automountServiceAccountToken')
-  if (isAsked && !spec.flag('automountServiceAccountToken')) return {}
-  return { serviceAccount: accountOf(spec), ...(isAsked ? { serviceAccountToken: true } : {}) }
+  const isExplicit = spec.has('automountServiceAccountToken')
+  if (isExplicit && !spec.flag('automountServiceAccountToken')) return {}
+  return { serviceAccount: accountOf(spec), ...(isExplicit ? { serviceAccountToken: true } : {}) }
 }
 
 const writeServiceAccount = ({
@@ -50,11 +53,11 @@ const writeServiceAccount = ({
   serviceAccount === undefined
     ? { automountServiceAccountToken: false }
     : {
-        serviceAccountName: serviceAccount === USUAL ? undefined : serviceAccount,
+        serviceAccountName: serviceAccount === DEFAULT_ACCOUNT ? undefined : serviceAccount,
         automountServiceAccountToken: serviceAccountToken,
       }
 
-/** The rest of the spec is a controller's. */
+/** The workload fields that a pod template determines. The controller supplies the others. */
 export type TemplateSpec = Pick<WorkloadSpec, 'pod' | 'place' | 'restart' | 'priority' | 'unreachable'>
 
 const GRACE_SECONDS = 30
@@ -65,7 +68,7 @@ const POLICIES: Readonly<Record<string, RestartPolicy['policy']>> = {
   Never: 'never',
 }
 
-/** `isPod`: it is a pod of its own. */
+/** `isPod` is true for a bare pod, and false for a controller's template. */
 export const readTemplate = (
   template: DocumentReader,
   current: WorkloadSpec | null,
@@ -103,7 +106,7 @@ const readContainers = (
   facts: PodFacts,
   current: WorkloadSpec | null,
 ): readonly ContainerSpec[] => {
-  const surroundings = {
+  const context = {
     facts,
     pod: spec,
     volumes: new Map(spec.maps('volumes').map(volume => [volume.text('name'), volume])),
@@ -111,7 +114,7 @@ const readContainers = (
   }
   const read = (fields: DocumentReader): ContainerSpec => {
     const known = current?.pod.containers.find(({ name }) => name === fields.text('name'))
-    return readContainer(fields, surroundings, known)
+    return readContainer(fields, context, known)
   }
   return [
     ...spec.maps('containers').map(read),
@@ -122,10 +125,13 @@ const readContainers = (
   ]
 }
 
-/** Shows the mark of a client that has no annotations. */
+/** The annotation that exposes a `templateMark` that was set through an API without annotations. */
 const MARK = 'tutti/template-mark'
 
-/** A changed annotation replaces the pods, as `kubectl rollout restart` and checksums of charts require. */
+/**
+ * Hashes the template's annotations into `templateMark`, so that changing one triggers a rollout.
+ * `kubectl rollout restart` and the checksum annotations of Helm charts rely on this.
+ */
 const markOf = (annotations: Readonly<Record<string, string>>): Pick<PodTemplate, 'templateMark'> => {
   const texts = Object.entries(annotations).map(entry => JSON.stringify(entry))
   if (texts.length === 0) return {}
@@ -172,15 +178,15 @@ const readPod = (spec: DocumentReader): Partial<PodTemplate> => {
   }
 }
 
-/** `metadata` and `spec`, as short as possible. */
+/** Renders the template's `metadata` and `spec`, omitting defaults. */
 export const writeTemplate = (workload: WorkloadSpec): JsonMap => {
   const { pod, restart, priority } = workload
   const volumes = new WrittenVolumes(pod)
   const isOnHost = pod.hostNamespaces?.includes('network') === true
   const write = (container: ContainerSpec): JsonMap => writeContainer(container, volumes, isOnHost)
-  const before = pod.containers.filter(({ role }) => role !== undefined)
+  const inits = pod.containers.filter(({ role }) => role !== undefined)
   const credentials = new Set(pod.containers.flatMap(({ registryCredentials = [] }) => registryCredentials))
-  const policy = Object.keys(POLICIES).find(word => POLICIES[word] === restart.policy) ?? 'Always'
+  const policy = Object.keys(POLICIES).find(name => POLICIES[name] === restart.policy) ?? 'Always'
   return {
     metadata: omitEmpty({
       labels: pod.labels,
@@ -188,7 +194,7 @@ export const writeTemplate = (workload: WorkloadSpec): JsonMap => {
     }),
     spec: omitEmpty({
       volumes: volumes.all,
-      initContainers: before.map(container => ({
+      initContainers: inits.map(container => ({
         ...write(container),
         ...(container.role === 'sidecar' ? { restartPolicy: 'Always' } : {}),
       })),
@@ -205,7 +211,7 @@ export const writeTemplate = (workload: WorkloadSpec): JsonMap => {
 const writePod = (pod: PodTemplate): Readonly<Record<string, Json | undefined>> => {
   const { dns = {}, hostNamespaces = [], stopGraceMs = STOP_GRACE_MS, activeDeadlineMs } = pod
   const hostsByAddress = new Map<string, string[]>()
-  // The others are names of workloads, which services have in Kubernetes.
+  // Skip aliases that point to a workload instead of an IP address. Kubernetes uses Services for those.
   for (const [host, address] of Object.entries(pod.hostAliases ?? {}))
     if (isHostAddress(address)) hostsByAddress.set(address, [...(hostsByAddress.get(address) ?? []), host])
   return {
@@ -216,7 +222,7 @@ const writePod = (pod: PodTemplate): Readonly<Record<string, Json | undefined>> 
     ),
     shareProcessNamespace: pod.sharedPidNamespace,
     ...writeServiceAccount(pod),
-    // Others have placeholders, which only Tutti fills in.
+    // Omit a hostname with placeholders, which only Tutti expands.
     hostname: pod.hostname?.includes('$(') ? null : pod.hostname,
     subdomain: pod.subdomain,
     setHostnameAsFQDN: pod.fullHostname,
@@ -238,8 +244,8 @@ const writePod = (pod: PodTemplate): Readonly<Record<string, Json | undefined>> 
 }
 
 /**
- * Kubernetes names volumes, and Tutti does not. So a merged template may name one as `written` does, where the client's document has another
- * name for it.
+ * Repairs volume references after a merge. Tutti does not store volume names, so `written`, the rendered template, has
+ * generated ones. A mount with a generated name is pointed to the client's equal volume, or else its volume is added.
  */
 export const withVolumeNames = (template: JsonMap, written: JsonMap): JsonMap => {
   const spec = (template.spec ?? {}) as JsonMap

@@ -1,19 +1,22 @@
-/** What a pod asks for and does not get, where it depends on several fields. The table of fields has the others. */
+/**
+ * Warnings about a pod spec that depend on several fields or on cluster state. Single-field warnings are in
+ * template-fields.ts.
+ */
 import type { State } from '../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
 import { mapsOf } from '../../validation/rules.ts'
 import { priorityOfClass } from './priority-class.ts'
 
-const nameWarnings = ({ dnsPolicy, dnsConfig }: JsonMap, path: string): readonly string[] => {
+const dnsWarnings = ({ dnsPolicy, dnsConfig }: JsonMap, path: string): readonly string[] => {
   const hasServers = mapsOf((dnsConfig ?? {}) as JsonMap, 'nameservers').length > 0
   if (dnsPolicy === 'Default')
-    return [`${path}.dnsPolicy has no effect: pods find the names of the cluster, and through it all others`]
+    return [`${path}.dnsPolicy has no effect: pods use cluster DNS, which also resolves external names`]
   return dnsPolicy !== 'None' && hasServers
-    ? [`${path}.dnsConfig.nameservers take the place of the cluster's, whose names the pods do not find`]
+    ? [`${path}.dnsConfig.nameservers replace cluster DNS, so pods cannot resolve cluster names`]
     : []
 }
 
-/** `spec`: of the pod. `path`: where it is in the document. */
+/** `spec` is the pod spec, and `path` is its field path in the manifest. */
 export const podWarnings = (
   state: Pick<State, 'objects'>,
   spec: JsonMap,
@@ -22,7 +25,7 @@ export const podWarnings = (
   const name = String(spec.priorityClassName ?? '')
   const isMissing = name !== '' && priorityOfClass(state, name) === null
   return [
-    ...nameWarnings(spec, path),
+    ...dnsWarnings(spec, path),
     ...(isMissing ? [`${path}.priorityClassName has no effect: there is no PriorityClass "${name}"`] : []),
   ]
 }

@@ -1,4 +1,4 @@
-/** What an entry of the log has done to the pods that clients see. */
+/** Derives pod watch events from the state changes of one log entry. */
 import {
   bareName,
   type ClusterObject,
@@ -20,88 +20,89 @@ import { podObject } from './view/object.ts'
 import { findSeenPod, isBare, seenBeforeRemoval, seenPodOf, waitingPodsOf } from './view/seen-pods.ts'
 
 export function* podChanges(state: State, { changes }: EntryChanges): Generator<ObjectChange> {
-  const former = new Map<string, Workload | null>()
+  const previous = new Map<string, Workload | null>()
   const written = new Set<PodId>()
   for (const change of changes) {
     if (change.table === 'pod') written.add((change.after ?? change.before)!.id)
     if (change.table !== 'workload') continue
     const { name } = (change.after ?? change.before)!.spec
-    if (!former.has(name)) former.set(name, change.before)
+    if (!previous.has(name)) previous.set(name, change.before)
   }
   for (const change of changes)
-    if (change.table === 'workload') yield* ofWorkload(state, change.before, change.after, written)
-    else if (change.table === 'pod') yield* ofPod(state, change.before, change.after, former)
+    if (change.table === 'workload') yield* workloadEvents(state, change.before, change.after, written)
+    else if (change.table === 'pod') yield* podEvents(state, change.before, change.after, previous)
     else if (change.table === 'object') {
-      yield* ofDebuggers(state, (change.after ?? change.before)!)
-      yield* ofRemovals(state, removalChangeOf(state, change))
+      yield* debuggerEvents(state, (change.after ?? change.before)!)
+      yield* removalEvents(state, removalChangeOf(state, change))
     }
 }
 
-/** Ended pods are gone, and others have lost or found their controller. */
-function* ofRemovals(state: State, change: RemovalChange | null): Generator<ObjectChange> {
+/**
+ * Events for a change to a workload's deletion record: terminated pods were deleted, or pods were orphaned or adopted.
+ */
+function* removalEvents(state: State, change: RemovalChange | null): Generator<ObjectChange> {
   if (change === null) return
   const { workload, before, after } = change
   const hasOtherOwner = before.object !== after.object || before.sets !== after.sets
   for (const pod of podsOfWorkload(state, workload.spec.name)) {
     const isGone = after.pods?.includes(pod.id) === true
     if (isGone ? before.pods?.includes(pod.id) : !hasOtherOwner) continue
-    const seen = seenBeforeRemoval(state, workload, pod)
-    const object = seen && podObject(state, seen)
+    const view = seenBeforeRemoval(state, workload, pod)
+    const object = view && podObject(state, view)
     if (object !== null) yield { before: object, after: isGone ? null : object }
   }
 }
 
-function* ofDebuggers(state: State, { spec }: ClusterObject): Generator<ObjectChange> {
+function* debuggerEvents(state: State, { spec }: ClusterObject): Generator<ObjectChange> {
   if (spec.type !== 'stored' || spec.kind !== DEBUGGERS) return
   const namespace = namespaceOf(spec.name)
-  const seen = findSeenPod(state, namespace, bareName(spec.name))
-  const pod = seen && podObject(state, seen)
+  const view = findSeenPod(state, namespace, bareName(spec.name))
+  const pod = view && podObject(state, view)
   if (pod !== null) yield { before: pod, after: pod }
 }
 
-const objectOf = (
-  state: State,
-  pod: Pod | null,
-  row: Workload | null | undefined,
-): KubernetesObject | null => {
-  const seen = pod && seenPodOf(state, row, pod)
-  return seen && podObject(state, seen)
+const render = (state: State, pod: Pod | null, row: Workload | null | undefined): KubernetesObject | null => {
+  const view = pod && seenPodOf(state, row, pod)
+  return view && podObject(state, view)
 }
 
-/** Slots wait for a node, or do so no longer, and pods that have ended go with their workload. */
-function* ofWorkload(
+/**
+ * Events for a workload change: unscheduled pods appear or disappear, a bare pod changes with its workload, and
+ * terminated pods are deleted with theirs.
+ */
+function* workloadEvents(
   state: State,
   before: Workload | null,
   after: Workload | null,
   written: ReadonlySet<PodId>,
 ): Generator<ObjectChange> {
-  const waiting = (row: Workload | null): readonly KubernetesObject[] =>
-    row === null ? [] : waitingPodsOf(row).map(seen => podObject(state, seen))
-  yield* changesBetween(waiting(before), waiting(after))
+  const pending = (row: Workload | null): readonly KubernetesObject[] =>
+    row === null ? [] : waitingPodsOf(row).map(view => podObject(state, view))
+  yield* changesBetween(pending(before), pending(after))
   const row = (after ?? before)!
   for (const pod of podsOfWorkload(state, row.spec.name)) {
     if (written.has(pod.id) || (after !== null && !isBare(row))) continue
-    yield { before: objectOf(state, pod, before), after: objectOf(state, pod, after) }
+    yield { before: render(state, pod, before), after: render(state, pod, after) }
   }
 }
 
-function* ofPod(
+function* podEvents(
   state: State,
   before: Pod | null,
   after: Pod | null,
-  former: ReadonlyMap<string, Workload | null>,
+  previous: ReadonlyMap<string, Workload | null>,
 ): Generator<ObjectChange> {
   const { workload, slot } = (after ?? before)!
   const now = state.workloads.get(workload)
   yield {
-    before: objectOf(state, before, former.has(workload) ? former.get(workload) : now),
-    after: objectOf(state, after, now),
+    before: render(state, before, previous.has(workload) ? previous.get(workload) : now),
+    after: render(state, after, now),
   }
   if (before !== null || after === null) return
-  // The pod before it in the slot is shown no longer if it has ended.
+  // A new pod hides its terminated predecessor in the same replica slot, so emit a deletion for the predecessor.
   const ids = [...(state.podsBySlot.get(slotKey(workload, slot)) ?? [])]
   const last = state.pods.get(ids[ids.indexOf(after.id) - 1]!)
   if (last === undefined || !isEnded(last.state) || last.state === 'lost') return
-  if (objectOf(state, last, now) === null)
-    yield { before: objectOf(state, { ...last, state: 'stopping' }, now), after: null }
+  if (render(state, last, now) === null)
+    yield { before: render(state, { ...last, state: 'stopping' }, now), after: null }
 }

@@ -1,4 +1,7 @@
-/** Evictions, as `kubectl drain` asks for them: a pod is deleted if its disruption budget allows it. */
+/**
+ * The pod subresources `eviction` and `binding`. An eviction (`kubectl drain`) deletes a pod if its PodDisruptionBudget
+ * allows.
+ */
 
 import type { JsonMap } from '../../../../api/manifests/json.ts'
 import { OPERATOR, WRITE_TIMEOUT_MS } from '../../../../api/operations/operation.ts'
@@ -24,7 +27,7 @@ export const evictionOf = ({ gateway }: KubernetesDeps, pods: Kind): Subresource
     const namespace = namespaceOfRequest(request, pods, params)
     const { object: eviction } = await readDocument(request, EVICTION, 'Warn')
     const { gracePeriodSeconds, dryRun = [] } = (eviction.deleteOptions ?? {}) as JsonMap as Options
-    // Evictions that came before must count.
+    // A linearizable read, so that the budget accounts for all earlier evictions.
     const state = await gateway.read('linear', WRITE_TIMEOUT_MS)
     const object = existing(state, pods, namespace, params.name!)
     const pod = findSeenPod(state, namespace ?? '', params.name!)?.pod ?? null
@@ -47,7 +50,7 @@ export const evictionOf = ({ gateway }: KubernetesDeps, pods: Kind): Subresource
   },
 })
 
-/** Other schedulers bind pods to nodes. */
+/** Custom schedulers use `binding` to assign pods to nodes. Tutti always rejects it. */
 export const bindingOf = (pods: Kind): Subresource => ({
   name: 'binding',
   method: 'POST',

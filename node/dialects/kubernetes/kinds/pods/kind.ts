@@ -1,4 +1,8 @@
-/** Pods: those of every workload, whichever client made it, and those that clients create without a controller. */
+/**
+ * The Pod kind. Reads render the pods of all workloads, whichever API created them, from the replicated state (view/).
+ * A pod that a client creates directly is a bare pod, stored as a workload with one replica (bare/). The subresources
+ * are in streams/ (logs, exec, attach, port-forward), debug/ and eviction.ts.
+ */
 
 import {
   DEFAULT_NAMESPACE,
@@ -52,7 +56,7 @@ export const podKinds: KindFactory = deps => {
   return [{ ...own, subresources }]
 }
 
-/** Pods of controllers wait for it instead. */
+/** Throws 403 if a bare pod's service account does not exist. A controller's pods wait for the account instead. */
 const assertAccount = (state: State, namespace: string, { metadata, spec }: KubernetesObject): void => {
   const { serviceAccountName: account } = spec as { readonly serviceAccountName?: string }
   if (!account || account === 'default') return
@@ -68,8 +72,8 @@ const podKind = (deps: KubernetesDeps): Kind => ({
   access: { read: VIEWER, write: OPERATOR },
   columns: POD_COLUMNS,
   withDefaults(document, before) {
-    const [wanted, old] = [document.spec ?? {}, before?.spec ?? {}] as readonly JsonMap[]
-    const spec = withClassPriority(deps.gateway.state(), wanted!, old!)
+    const [desired, old] = [document.spec ?? {}, before?.spec ?? {}] as readonly JsonMap[]
+    const spec = withClassPriority(deps.gateway.state(), desired!, old!)
     return podWithDefaults({ ...document, spec } as Json as never) as Json as KubernetesObject
   },
   problemsOf(document, before) {
@@ -80,12 +84,12 @@ const podKind = (deps: KubernetesDeps): Kind => ({
   },
   list(state, namespace) {
     noteFormerWorkloads(deps, state)
-    return [...allSeenPods(state, namespace)].values().map(seen => podObject(state, seen))
+    return [...allSeenPods(state, namespace)].values().map(view => podObject(state, view))
   },
   get(state, namespace, name) {
     noteFormerWorkloads(deps, state)
-    const seen = findSeenPod(state, namespace, name)
-    return seen && podObject(state, seen)
+    const view = findSeenPod(state, namespace, name)
+    return view && podObject(state, view)
   },
   changes(state, entry) {
     noteFormerWorkloads(deps, state)
@@ -93,18 +97,18 @@ const podKind = (deps: KubernetesDeps): Kind => ({
   },
   async put({ request, document: received, before, lock, isDryRun }) {
     const { ephemeralContainers, ...own } = withoutAdmitted(received.spec as JsonMap)
-    // An update cannot change them.
+    // A pod update cannot change ephemeral containers. On creation, keep the field so that translation rejects it.
     const spec = before === null && ephemeralContainers !== undefined ? { ...own, ephemeralContainers } : own
     const document = { ...received, spec }
     const { gateway, operations } = deps
     const { name, namespace = DEFAULT_NAMESPACE, deletionTimestamp } = document.metadata
     const state = gateway.state()
-    const present = findWorkload(state, KIND, namespace, name)
-    if (present === null) assertAccount(state, namespace, document)
+    const current = findWorkload(state, KIND, namespace, name)
+    if (current === null) assertAccount(state, namespace, document)
     const warnings = podWarnings(state, document.spec, 'spec')
-    if (isDryRun) return [...acceptDocument(PODS, present, document as Json).warnings, ...warnings]
+    if (isDryRun) return [...acceptDocument(PODS, current, document as Json).warnings, ...warnings]
     const input = {
-      name: present?.spec.name ?? freeWorkloadName(state, KIND, namespace, name),
+      name: current?.spec.name ?? freeWorkloadName(state, KIND, namespace, name),
       translation: PODS,
       document: document as Json,
       lock,
@@ -116,18 +120,18 @@ const podKind = (deps: KubernetesDeps): Kind => ({
     const { gateway, operations } = deps
     const { name, namespace = DEFAULT_NAMESPACE } = metadata
     const state = gateway.state()
-    const seen = findSeenPod(state, namespace, name)
-    if (seen === null || isDryRun) return
+    const view = findSeenPod(state, namespace, name)
+    if (view === null || isDryRun) return
     const graceMs = graceSeconds === null ? undefined : graceSeconds * 1_000
     const bare = findWorkload(state, KIND, namespace, name)
     if (bare === null) {
-      if (seen.pod !== null) await removePod(deps, request, { pod: seen.pod, graceMs })
+      if (view.pod !== null) await removePod(deps, request, { pod: view.pod, graceMs })
       return
     }
     const input = { name: bare.spec.name }
     const isStopped = podsOfWorkload(state, bare.spec.name).every(pod => isEnded(pod.state))
     if (!isStopped) await operations.containers.retire.run(request, { ...input, graceMs })
-    // With `--force`, the name is free at once.
+    // Deleting the workload frees the pod's name. `--force` does so without waiting for the pod to stop.
     if (isStopped || graceMs === 0) await operations.workloads.remove.run(request, input)
   },
 })

@@ -1,4 +1,7 @@
-/** The volumes that a workload makes for each slot are claims by its templates, until a client writes them. */
+/**
+ * Renders a workload's per-replica volumes as PersistentVolumeClaims from its claim templates, until a client writes
+ * the claim itself.
+ */
 import {
   inNamespace,
   memoized,
@@ -17,7 +20,7 @@ import { claimNameOf, isVolume, type VolumeRow } from './rows.ts'
 
 type ClaimTemplate = { readonly metadata?: Partial<Metadata>; readonly spec?: JsonMap }
 
-/** By the name of the volume in its pods. */
+/** The workload's claim templates, by volume name in the pod spec. */
 const templatesOf = memoized((workload: Workload): ReadonlyMap<string, ClaimTemplate> => {
   const spec = mapOf(writtenIn(workload), 'spec')
   const { matchLabels = {} } = mapOf(spec, 'selector') as { readonly matchLabels?: Metadata['labels'] }
@@ -26,7 +29,7 @@ const templatesOf = memoized((workload: Workload): ReadonlyMap<string, ClaimTemp
   const templates = new Map<string, ClaimTemplate>()
   for (const { name, ephemeral } of (pod.volumes ?? []) as readonly JsonMap[])
     if (ephemeral) templates.set(String(name), mapOf(ephemeral as JsonMap, 'volumeClaimTemplate'))
-  // As in Kubernetes, clients find them by the selector of their StatefulSet.
+  // As in Kubernetes, a StatefulSet's claims get the labels of its selector.
   for (const { metadata = {}, ...rest } of claims)
     templates.set(metadata.name ?? '', {
       ...rest,
@@ -35,7 +38,10 @@ const templatesOf = memoized((workload: Workload): ReadonlyMap<string, ClaimTemp
   return templates
 })
 
-/** What the workload behind a volume `data-db.1` asks of it. Null: there is none, or no client of Kubernetes has written it. */
+/**
+ * Finds the claim template of a per-replica volume such as `data-db.1` (volume `data`, workload `db`, replica 1). Null
+ * if there is no such workload, or it has no Kubernetes manifest.
+ */
 export const claimTemplateOf = (
   { workloads }: Pick<State, 'workloads'>,
   { spec: { name } }: VolumeRow,
@@ -51,7 +57,7 @@ export const claimTemplateOf = (
   return null
 }
 
-/** Before a workload goes: its claims stay, with what its templates say of them. */
+/** Call before deleting a workload. Copies its claim templates into the claims, which outlive the workload. */
 export const keepClaims = async (
   { gateway, operations }: Pick<KubernetesDeps, 'gateway' | 'operations'>,
   request: ApiRequest,

@@ -1,4 +1,4 @@
-/** PersistentVolumeClaims: the volumes of the cluster. The first pod of one decides which node has its files. */
+/** The PersistentVolumeClaim kind, backed by Tutti volumes. A claim binds to the node of the first pod that uses it. */
 import {
   DEFAULT_NAMESPACE,
   inNamespace,
@@ -55,18 +55,21 @@ const isUsed = ({ pods }: State, { spec }: VolumeRow): boolean =>
 export const claims = (deps: KubernetesDeps): Kind => {
   const { operations, gateway, consensus, clock, log } = deps
 
-  /** As in Kubernetes: first its pods go. If this node stops before that, the claim waits for the next `kubectl delete`. */
+  /**
+   * PVC protection, as in Kubernetes: deletes the claim once no pod uses it. The wait is in memory, so if this node
+   * stops first, the claim remains until the next `kubectl delete`.
+   */
   const removeOnceUnused = (request: ApiRequest, row: VolumeRow): void => {
     const unsubscribe = consensus.subscribe(() => {
       const state = gateway.state()
-      const isThere = state.objects.get(volumeKey(row.spec.name))?.createdIndex === row.createdIndex
-      if (isThere && isUsed(state, row)) return
+      const exists = state.objects.get(volumeKey(row.spec.name))?.createdIndex === row.createdIndex
+      if (exists && isUsed(state, row)) return
       unsubscribe()
-      if (!isThere) return
+      if (!exists) return
       const again = { ...request, requestId: `${request.requestId}.unused` }
       operations.volumes.remove
         .run(again, { name: row.spec.name, isForced: false })
-        .catch((thrown: unknown) => log.warn('claim not removed', { error: messageOf(thrown) }))
+        .catch((thrown: unknown) => log.warn('failed to delete a claim', { error: messageOf(thrown) }))
     })
   }
 
@@ -144,12 +147,12 @@ function problemsOf(document: KubernetesObject, before: KubernetesObject | null)
     accessModes.length === 0 && required('spec.accessModes', 'at least 1 access mode is required'),
     resources?.requests?.storage === undefined && required('spec.resources[storage]'),
     volumeMode !== 'Filesystem' &&
-      forbiddenField('spec.volumeMode', 'the volumes of Tutti are directories: leave it out'),
+      forbiddenField('spec.volumeMode', 'Tutti supports only the mode Filesystem'),
     isChanged && forbiddenField('spec', why),
   )
 }
 
-/** Without a limit, a volume has what its disk has. */
+/** The capacity shown for a volume without a size limit, which can fill its disk. */
 const UNLIMITED = '0'
 
 export const claimObject = (state: State, row: VolumeRow): KubernetesObject => {
@@ -157,14 +160,14 @@ export const claimObject = (state: State, row: VolumeRow): KubernetesObject => {
   const template = row.manifests?.[DIALECT] === undefined ? claimTemplateOf(state, row) : null
   const written = (template ?? writtenIn(row)) as Partial<KubernetesObject>
   const labels = row.spec.labels ?? template?.metadata?.labels
-  const asked: Spec = {
+  const requested: Spec = {
     accessModes: row.spec.shared ? ['ReadWriteMany'] : ['ReadWriteOnce'],
     resources: { requests: { storage: bytes === undefined ? UNLIMITED : formatBytes(bytes) } },
     ...(written.spec as JsonMap | undefined),
   }
-  const storage = asked.resources?.requests?.storage ?? UNLIMITED
+  const storage = requested.resources?.requests?.storage ?? UNLIMITED
   const volumeName = volumeNameOf(state, row)
-  const spec = { ...asked, ...(volumeName === null ? {} : { volumeName }) }
+  const spec = { ...requested, ...(volumeName === null ? {} : { volumeName }) }
   const status: JsonMap =
     volumeName === null
       ? { phase: 'Pending' }

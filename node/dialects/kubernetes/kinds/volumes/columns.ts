@@ -1,4 +1,4 @@
-/** Columns of volumes and claims in `kubectl get`. */
+/** `kubectl get` column helpers for PersistentVolumes and PersistentVolumeClaims. */
 import type { Json } from '../../../../api/manifests/json.ts'
 import type { Column } from '../../core/kind.ts'
 
@@ -11,6 +11,6 @@ const SHORT: Readonly<Record<string, string>> = {
   ReadWriteOncePod: 'RWOP',
 }
 
-/** The ways to mount it. */
+/** Abbreviates access modes, such as `RWO,ROX`. */
 export const modesText = (modes: Json | undefined): string =>
   ((modes ?? []) as readonly string[]).map(mode => SHORT[mode] ?? mode).join(',')

@@ -1,4 +1,8 @@
-/** Storage that outlives the pods which use it. */
+/**
+ * Entry point of the storage kinds. Each Tutti volume is served as a PersistentVolumeClaim. Once the volume is bound to
+ * a node or is shared, a read-only PersistentVolume is derived from it. There are no provisioners: StorageClasses are
+ * stored, but all volumes are directories on the nodes.
+ */
 import type { KindFactory } from '../../core/kind.ts'
 import { claims } from './claims.ts'
 import { storageClasses } from './storage-classes.ts'

@@ -1,4 +1,4 @@
-/** The volumes of the state that clients see as claims. */
+/** Maps the volumes in the replicated state to PersistentVolumeClaim names and back. */
 import {
   bareName,
   type ClusterObject,
@@ -15,11 +15,13 @@ import { uidOf } from '../../core/row-metadata.ts'
 
 export type VolumeRow = ObjectRow<Volume>
 
-/** The directories of containers that have no name for them are nobody's claim. */
+/** Excludes the anonymous volumes of containers, which are not served as claims. */
 export const isVolume = (row: ClusterObject): row is VolumeRow =>
   row.spec.type === 'volume' && !isUnnamedVolume(row.spec.name)
 
-/** `data-db-0`: slots of a StatefulSet count from 0. In the state it is `data-db.1`. */
+/**
+ * StatefulSet ordinals start at 0 and Tutti's replica slots at 1, so the volume `data-db.1` is the claim `data-db-0`.
+ */
 export const claimNameOf = ({ spec, manifests }: VolumeRow): string => {
   const text = manifests?.[DIALECT]
   if (text !== undefined) return (JSON.parse(text) as KubernetesObject).metadata.name
@@ -41,11 +43,14 @@ export const findClaim = ({ objects }: State, namespace: string, name: string): 
 export const allClaims = (state: State, namespace: string | null): readonly VolumeRow[] =>
   VOLUME_KIND.list(state, namespace).filter(isVolume)
 
-/** For its uid. One entry of the log may make the volumes of several slots, and then only their names tell them apart. */
+/**
+ * The discriminator for the object's UID. One log entry may create the volumes of several replicas, which then differ
+ * only by name.
+ */
 export const partOf = (plural: string, { spec: { name } }: VolumeRow): string =>
   /\.[1-9]\d*$/.test(name) ? `${plural} ${name}` : plural
 
-/** Of the PersistentVolume behind it. Null: no node has the files yet. */
+/** The name of the claim's PersistentVolume. Null while the claim is unbound. */
 export const volumeNameOf = (state: State, row: VolumeRow): string | null =>
   row.spec.node === null && !row.spec.shared
     ? null

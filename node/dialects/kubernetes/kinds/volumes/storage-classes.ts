@@ -1,4 +1,6 @@
-/** StorageClasses: one of the cluster itself, and those that clients bring along. All mean the disks of the nodes. */
+/**
+ * The StorageClass kind: one built-in class, plus those that clients create. Every class uses the nodes' local disks.
+ */
 import type { State } from '../../../../../scheduler/index.ts'
 import { AGE, NAME } from '../../core/columns.ts'
 import { forbidden } from '../../core/errors.ts'
@@ -41,18 +43,17 @@ export const storageClasses = (deps: KubernetesDeps): Kind => {
     get: (state, namespace, name) =>
       name === BUILT_IN_CLASS ? builtIn(state) : stored.get(state, namespace, name),
     put: async input => {
-      if (input.document.metadata.name === BUILT_IN_CLASS) throw ofCluster()
+      if (input.document.metadata.name === BUILT_IN_CLASS) throw readOnlyError()
       return stored.put!(input)
     },
     remove: async input => {
-      if (input.object.metadata.name === BUILT_IN_CLASS) throw ofCluster()
+      if (input.object.metadata.name === BUILT_IN_CLASS) throw readOnlyError()
       await stored.remove!(input)
     },
   }
 }
 
-const ofCluster = () =>
-  forbidden(NAMES, BUILT_IN_CLASS, 'it belongs to the cluster, and nobody can change it')
+const readOnlyError = () => forbidden(NAMES, BUILT_IN_CLASS, 'the built-in StorageClass is read-only')
 
 const builtIn = (state: State): KubernetesObject => {
   const metadata = { name: BUILT_IN_CLASS, annotations: { [DEFAULT_MARK]: 'true' } }

@@ -1,4 +1,4 @@
-/** PersistentVolumes: where the files of each claim are. */
+/** The read-only PersistentVolume kind. Each bound claim has one, whose node affinity shows where the data is. */
 import { namespaceOf, type State } from '../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
 import { CLUSTER_OPERATOR, CLUSTER_VIEWER } from '../../../../api/operations/operation.ts'
@@ -41,14 +41,14 @@ export const persistentVolumes = (): Kind => ({
     changesOfRows(entry, 'object', row => (isVolume(row) ? volumeObject(state, row) : null)),
 })
 
-/** Null: no node has the files yet. */
+/** Null while the claim is unbound. */
 const volumeObject = (state: State, row: VolumeRow): KubernetesObject | null => {
   const name = volumeNameOf(state, row)
   if (name === null) return null
   const claim = claimObject(state, row)
   const { accessModes, storageClassName, volumeMode } = specOf(claim)
   const node = row.spec.node === null ? undefined : state.nodes.get(row.spec.node)
-  const ofNode = { key: 'kubernetes.io/hostname', operator: 'In', values: [node?.name ?? ''] }
+  const onNode = { key: 'kubernetes.io/hostname', operator: 'In', values: [node?.name ?? ''] }
   const { uid, resourceVersion } = claim.metadata
   return {
     apiVersion: 'v1',
@@ -68,7 +68,7 @@ const volumeObject = (state: State, row: VolumeRow): KubernetesObject | null => 
       persistentVolumeReclaimPolicy: 'Delete',
       storageClassName: storageClassName!,
       volumeMode: volumeMode!,
-      ...(node && { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [ofNode] }] } } }),
+      ...(node && { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [onNode] }] } } }),
     },
     status: { phase: 'Bound' },
   }

@@ -1,25 +1,25 @@
 /**
- * Workloads that were removed a while ago. Their last pods, and the events about them, keep their names, labels and owners by them. Each node
- * reads them from the changes that it keeps in memory.
+ * A cache of recently deleted workloads. Their remaining pods, and the events about those pods, take their names,
+ * labels and owners from it. Each node fills its cache from its in-memory change log.
  */
 import type { Pod, State, Workload } from '../../../../../scheduler/index.ts'
 import type { KubernetesDeps } from '../../core/kind.ts'
 
 const NAMES_MAX = 1_000
-/** Of one name. */
+/** The number of deleted workloads retained per name. */
 const ROWS_MAX = 10
 const ENTRIES_READ_MAX = 10_000
 
-type Former = {
+type Cache = {
   nextIndex: number
-  /** By name, the newest last. */
+  /** Deleted workloads by name, newest last. */
   readonly rows: Map<string, readonly Workload[]>
 }
 
-/** By the table of the present ones, which a replica has for as long as its state. */
-const known = new WeakMap<State['workloads'], Former>()
+/** Keyed by the state's workload table, so that a cache lives as long as its replica's state. */
+const caches = new WeakMap<State['workloads'], Cache>()
 
-const keep = ({ rows }: Former, row: Workload): void => {
+const remember = ({ rows }: Cache, row: Workload): void => {
   const { name } = row.spec
   const others = rows.get(name) ?? []
   rows.delete(name)
@@ -27,26 +27,26 @@ const keep = ({ rows }: Former, row: Workload): void => {
   if (rows.size > NAMES_MAX) rows.delete(rows.keys().next().value!)
 }
 
-/** Reads what has happened since the last call. */
+/** Adds the workloads that were deleted since the last call. */
 export const noteFormerWorkloads = (
   { consensus }: Pick<KubernetesDeps, 'consensus'>,
   { workloads }: Pick<State, 'workloads'>,
 ): void => {
-  const former = known.get(workloads) ?? { nextIndex: 0, rows: new Map() }
-  known.set(workloads, former)
+  const cache = caches.get(workloads) ?? { nextIndex: 0, rows: new Map() }
+  caches.set(workloads, cache)
   const changes = consensus.changes()
-  const fromIndex = Math.max(former.nextIndex, changes.firstIndex)
+  const fromIndex = Math.max(cache.nextIndex, changes.firstIndex)
   for (const entry of changes.from(fromIndex, ENTRIES_READ_MAX)) {
-    former.nextIndex = entry.index + 1
+    cache.nextIndex = entry.index + 1
     for (const change of entry.changes)
       if (change.table === 'workload' && change.after === null && change.before !== null)
-        keep(former, change.before)
+        remember(cache, change.before)
   }
 }
 
-/** The one that the pod belonged to. Null: it is still there, or not known any more. */
+/** The deleted workload that owned the pod. Null if the workload still exists or is no longer cached. */
 export const formerWorkloadOf = ({ workloads }: Pick<State, 'workloads'>, pod: Pod): Workload | null =>
-  known
+  caches
     .get(workloads)
     ?.rows.get(pod.workload)
     ?.findLast(({ createdIndex }) => createdIndex < pod.createdIndex) ?? null

@@ -1,6 +1,7 @@
 /**
- * What clients have removed although the cluster keeps it: the object of a workload whose pods stay (`--cascade=orphan`), earlier revisions of a
- * Deployment, and pods of a batch that have ended. A row of the state says so. No client sees it, and it goes with the workload.
+ * Tombstones for objects that a Kubernetes client deleted but whose data Tutti still needs: a controller whose pods
+ * keep running (`--cascade=orphan`), old revisions of a Deployment, and terminated pods of a Job. Each workload has at
+ * most one such record, which clients cannot see and which is deleted with the workload.
  */
 import type { ClusterObject, Pod, RowChange, State, Workload } from '../../../../../scheduler/index.ts'
 import { WRITE_TIMEOUT_MS } from '../../../../api/operations/operation.ts'
@@ -11,17 +12,17 @@ import { defineRows } from '../../core/object.ts'
 import { kindOfWorkload } from './workloads.ts'
 
 const REMOVALS_KIND = defineRows<Removals>('removals')
-/** Other clients may remove something of the same workload meanwhile. */
+/** Limits retries after conflicts with other clients that update the same record. */
 const ATTEMPTS_MAX = 8
 
 export type Removals = {
-  /** The object that the workload is. */
+  /** The controller object was deleted. */
   readonly object?: true
-  /** Of a Deployment: its ReplicaSets, too. */
+  /** The Deployment's ReplicaSets were deleted too. */
   readonly sets?: true
-  /** Of a Deployment: the numbers of revisions whose ReplicaSet is gone. */
+  /** The numbers of the Deployment's revisions whose ReplicaSet was deleted. */
   readonly revisions?: readonly number[]
-  /** Ids of pods. */
+  /** The IDs of deleted pods. */
   readonly pods?: readonly string[]
 }
 
@@ -32,11 +33,11 @@ type Objects = Pick<State, 'objects'>
 export const removalsOf = (state: Objects, workload: string): Removals =>
   recorded(REMOVALS_KIND.get(state, workload))
 
-/** Its object was removed, and its pods stay. */
+/** Whether the controller object was deleted with `--cascade=orphan`, so that only its pods remain. */
 export const isOrphaning = (state: Objects, { spec }: Pick<Workload, 'spec'>): boolean =>
   removalsOf(state, spec.name).object === true
 
-/** Its pods belong to nothing that a client sees. */
+/** Whether the workload's pods have no visible owner. */
 export const hasLonePods = (state: Objects, workload: Workload): boolean => {
   const { object, sets } = removalsOf(state, workload.spec.name)
   return (kindOfWorkload(workload) === 'Deployment' ? sets : object) === true
@@ -51,7 +52,7 @@ export type RemovalChange = {
   readonly after: Removals
 }
 
-/** Null: the change is about something else, or went with the workload. */
+/** Null if the change is not to a tombstone record, or if the record was deleted with its workload. */
 export const removalChangeOf = (state: State, change: RowChange): RemovalChange | null => {
   if (change.table !== 'object') return null
   const { before, after } = change
@@ -62,12 +63,12 @@ export const removalChangeOf = (state: State, change: RowChange): RemovalChange 
 
 const isConflict = (thrown: unknown): boolean => thrown instanceof Failure && thrown.code === 'E_CONFLICT'
 
-/** `change`: from what is removed to what is removed then. Called again when another client was faster. */
+/** Updates a workload's tombstones with optimistic locking. `change` is called again after a conflict. */
 export const noteRemoval = async (
   { gateway, operations }: Pick<KubernetesDeps, 'gateway' | 'operations'>,
   request: ApiRequest,
   name: string,
-  change: (present: Removals) => Removals,
+  change: (current: Removals) => Removals,
 ): Promise<void> => {
   for (let count = 1; ; count++) {
     const row = REMOVALS_KIND.get(gateway.state(), name)

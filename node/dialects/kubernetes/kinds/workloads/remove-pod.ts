@@ -1,4 +1,4 @@
-/** Removing a pod that belongs to a workload. */
+/** Deletes a pod that belongs to a controller's workload. */
 import { isEnded, type Pod, podsOfWorkload, type Workload } from '../../../../../scheduler/index.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import type { KubernetesDeps } from '../../core/kind.ts'
@@ -7,8 +7,10 @@ import { hasLonePods, isRemovedPod, noteRemoval } from './removals.ts'
 
 type Grace = { readonly graceMs: number | undefined }
 
-/** No other pod takes the place of one whose controller was removed without it. */
-const removeLone = async (
+/**
+ * Deletes an orphaned pod without replacing it: scales the workload down or, for a DaemonSet, excludes the pod's node.
+ */
+const removeOrphan = async (
   { operations, gateway }: KubernetesDeps,
   request: ApiRequest,
   { pod, workload, graceMs }: Grace & { readonly pod: Pod; readonly workload: Workload },
@@ -19,7 +21,8 @@ const removeLone = async (
     return
   }
   const node = gateway.state().nodes.get(pod.node)?.name ?? pod.node
-  // As a node affinity of a client is read, so that the next one can take it back.
+  // Use the form that a node affinity translates to, so that a DaemonSet that adopts the workload removes the
+  // constraint.
   const elsewhere = { attribute: 'node.name', operator: '!=', values: [node], ...HARD } as const
   const place = { ...spec.place, constraints: [...spec.place.constraints, elsewhere] }
   const input = { spec: { ...spec, place }, keepsCount: false, checkIndex: modifiedIndex }
@@ -39,21 +42,21 @@ export const removePod = async (
   const workload = row !== undefined && row.createdIndex < pod.createdIndex ? row : null
   if (workload === null) return void (await remove())
   const { name, kind } = workload.spec
-  const isAlone = hasLonePods(state, workload)
+  const isOrphan = hasLonePods(state, workload)
   const others = podsOfWorkload(state, name).filter(other =>
     isEnded(other.state) ? kind === 'batch' && !isRemovedPod(state, other) : other.desired === 'running',
   )
-  if (isAlone && others.every(({ id }) => id === pod.id)) {
+  if (isOrphan && others.every(({ id }) => id === pod.id)) {
     if (!isEnded(pod.state)) await remove()
     await operations.workloads.remove.run(request, { name })
     return
   }
-  // The batch counts it, and would run again what it has done.
+  // Only hide a terminated Job pod. The batch counts it, and would repeat its work if it were really deleted.
   if (kind === 'batch' && isEnded(pod.state))
     await noteRemoval(deps, request, name, ({ pods = [], ...rest }) => ({
       ...rest,
       pods: [...pods.filter(id => gateway.state().pods.has(id as Pod['id'])), pod.id],
     }))
-  else if (isAlone) await removeLone(deps, request, { pod, workload, graceMs })
+  else if (isOrphan) await removeOrphan(deps, request, { pod, workload, graceMs })
   else await remove()
 }

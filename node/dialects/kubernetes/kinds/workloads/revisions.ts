@@ -1,4 +1,4 @@
-/** The pod templates that a workload has had. Kubernetes keeps each as an object: a ReplicaSet or a ControllerRevision. Pure. */
+/** A workload's pod template history, which Kubernetes exposes as ReplicaSets or ControllerRevisions. Pure. */
 import {
   canonicalText,
   hashText,
@@ -15,9 +15,9 @@ import { renderDocument, type Translation } from '../../../../api/manifests/shar
 import { objectNameOf } from './workloads.ts'
 
 export type Revision = {
-  /** It grows with each change. People name revisions by it. */
+  /** The revision number that users see. It increases with each change. */
   readonly number: number
-  /** `web-6c8f5b7d9` */
+  /** The workload's name and the template hash, such as `web-6c8f5b7d9`. */
   readonly name: string
   readonly hash: string
   readonly isPresent: boolean
@@ -25,10 +25,10 @@ export type Revision = {
   readonly row: { readonly spec: WorkloadSpec; readonly manifests?: Manifests }
 }
 
-/** No vowels, and no digits that look like them, so that no hash is a word. */
+/** Has no vowels or vowel-like digits, so that a hash cannot spell a word. */
 const LETTERS = 'bcdfghjklmnpqrstvwxz2456789'
 
-/** The same on every node, and for equal templates. */
+/** Deterministic: equal templates have the same hash on every node. */
 const templateHashOf = memoized((pod: PodTemplate): string => {
   const digits = String(hashText(canonicalText(pod), 0))
   return [...digits].map(digit => LETTERS[digit.charCodeAt(0) % LETTERS.length]).join('')
@@ -37,7 +37,7 @@ const templateHashOf = memoized((pod: PodTemplate): string => {
 export const revisionNameOf = (workload: Workload, pod: PodTemplate = workload.spec.pod): string =>
   `${objectNameOf(workload)}-${templateHashOf(pod)}`
 
-/** Oldest first. The last one is the present one. */
+/** Returns the revisions oldest first. The last one is the current revision. */
 export const revisionsOf = (workload: Workload): readonly Revision[] => {
   const { versions = [], createdAtMs = 0 } = workload
   return [...versions, workload].map(version => {
@@ -53,11 +53,11 @@ export const revisionsOf = (workload: Workload): readonly Revision[] => {
   })
 }
 
-/** Its document of that time. */
+/** Renders the workload's manifest as of this revision. */
 export const documentOf = (translation: Translation, { row }: Revision): JsonMap =>
   renderDocument(translation, row) as JsonMap
 
-/** Null: its template is no longer known. */
+/** The hash of the pod's template. Null if the template is no longer in the history. */
 export const hashOfPod = (workload: Workload, { generation }: Pick<Pod, 'generation'>): string | null => {
   const template =
     revisionOf(workload, generation)?.pod ??

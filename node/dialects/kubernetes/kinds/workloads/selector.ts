@@ -1,6 +1,6 @@
 /**
- * The selector of a workload that no client has given one: clients find its pods by it. It is shown, and never kept, because such a
- * workload needs none.
+ * Generated selectors for workloads whose manifest has none. Tutti needs no selector, but clients use one to find a
+ * controller's pods. It is added on read and never stored.
  */
 import {
   bareName,
@@ -14,11 +14,11 @@ import type { KubernetesObject } from '../../core/object.ts'
 
 export type ShownSelector = {
   readonly matchLabels: Labels
-  /** What the template of the pods shows, so that it fits. */
+  /** Labels to add to the pod template, so that the selector matches it. */
   readonly templateLabels: Labels
 }
 
-/** Services select pods by it, too. */
+/** Services also select pods by this label. */
 const WORKLOAD_LABEL = 'pod.workload'
 
 export const usualSelector = ({ name }: Pick<WorkloadSpec, 'name'>): Labels => ({
@@ -34,11 +34,11 @@ const withTemplateLabels = (spec: JsonMap, change: (labels: JsonMap) => JsonMap)
   const template = mapOf(spec, 'template')
   const { labels: before = {}, ...metadata } = mapOf(template, 'metadata')
   const labels = change(before as JsonMap)
-  const kept = Object.keys(labels).length > 0 ? { ...metadata, labels } : metadata
-  return { ...spec, template: { ...template, metadata: kept } }
+  const updated = Object.keys(labels).length > 0 ? { ...metadata, labels } : metadata
+  return { ...spec, template: { ...template, metadata: updated } }
 }
 
-/** An object with a selector of its own stays as it is. */
+/** Adds the generated selector, unless the object has its own. */
 export const withSelector = (
   object: KubernetesObject,
   { matchLabels, templateLabels }: ShownSelector,
@@ -49,7 +49,7 @@ export const withSelector = (
   return { ...object, spec: { ...labelled, selector: { matchLabels } } }
 }
 
-/** The opposite: for a client that sends back what it has read. */
+/** The inverse of `withSelector`, for a client that writes back an object that it read. */
 export const withoutSelector = (
   document: KubernetesObject,
   { matchLabels, templateLabels }: ShownSelector,

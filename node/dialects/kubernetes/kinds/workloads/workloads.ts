@@ -1,6 +1,7 @@
 /**
- * Which workload is behind an object, and which object a workload is. A workload without a document of Kubernetes shows as the kind that
- * fits it. Where a name is taken by another kind, the workload of the later object has its kind as a suffix: `web.statefulset`.
+ * Maps Kubernetes objects to Tutti workloads and back. A workload without a Kubernetes manifest is served as the
+ * closest kind. Objects of different kinds may share a name, but workloads may not, so the later object's workload gets
+ * its kind as a suffix: `web.statefulset`.
  */
 import {
   bareName,
@@ -16,21 +17,21 @@ import { writtenIn } from '../../core/object.ts'
 
 type Named = { readonly kind: string; readonly name: string }
 
-/** A change of pods keeps the manifests of a row, so few texts are read again. */
+/** Memoized by `manifests`, whose identity survives pod status changes, so a manifest is rarely parsed twice. */
 const namedIn = memoized((manifests: Manifests): Named | null => {
   const { kind, metadata } = writtenIn({ manifests })
   return metadata === undefined ? null : { kind: kind!, name: metadata.name }
 })
 
-/** The kind and the name in its last document; null: no client of Kubernetes has written it. */
+/** The kind and name in the workload's stored manifest. Null if no Kubernetes client has written the workload. */
 const writtenAs = ({ manifests }: Pick<Workload, 'manifests'>): Named | null =>
   manifests === undefined ? null : namedIn(manifests)
 
-/** `Deployment`, `Job`, `Pod`. */
+/** The Kubernetes kind under which the workload is served, such as `Deployment`, `Job` or `Pod`. */
 export const kindOfWorkload = (workload: Pick<Workload, 'spec' | 'manifests'>): string =>
-  writtenAs(workload)?.kind ?? usualKind(workload)
+  writtenAs(workload)?.kind ?? defaultKind(workload)
 
-const usualKind = ({ spec }: Pick<Workload, 'spec'>): string => {
+const defaultKind = ({ spec }: Pick<Workload, 'spec'>): string => {
   if (spec.kind === 'service') return 'Deployment'
   if (spec.kind === 'global') return 'DaemonSet'
   return isTemplate(spec) ? 'CronJob' : 'Job'
@@ -38,14 +39,14 @@ const usualKind = ({ spec }: Pick<Workload, 'spec'>): string => {
 
 const suffixOf = (kind: string): string => `.${kind.toLowerCase()}`
 
-/** What clients of Kubernetes call it, without its namespace. */
+/** The `metadata.name` of the workload's object. */
 export const objectNameOf = (workload: Pick<Workload, 'spec' | 'manifests'>): string => {
   const name = bareName(workload.spec.name)
   const own = writtenAs(workload)
   return own !== null && name === own.name + suffixOf(own.kind) ? own.name : name
 }
 
-/** The workload that this one is removed with, such as the CronJob of a run. */
+/** The workload that owns this workload, such as the CronJob of a Job. */
 export const ownerRowOf = (
   { workloads }: Pick<State, 'workloads'>,
   { owner = '' }: Workload,
@@ -66,7 +67,7 @@ export const findWorkload = (
   return null
 }
 
-/** The name of the workload for a new object. */
+/** Chooses an unused workload name for a new object. */
 export const freeWorkloadName = (
   { workloads }: Pick<State, 'workloads'>,
   kind: string,
@@ -77,7 +78,7 @@ export const freeWorkloadName = (
   return workloads.has(plain) ? plain + suffixOf(kind) : plain
 }
 
-/** All of a kind, in the order of their names. `namespace` null: of all namespaces. */
+/** Yields the workloads that are served as `kind`. A null `namespace` means all namespaces. */
 export function* workloadsOfKind(
   { workloads }: Pick<State, 'workloads'>,
   kind: string,

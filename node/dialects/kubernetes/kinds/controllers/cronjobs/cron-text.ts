@@ -1,6 +1,6 @@
 /**
- * Reads the text of a schedule as the original server does (robfig/cron v3, the standard parser). What comes out means the same to the
- * calendar of the cluster, which reads some forms differently or not at all. Pure.
+ * Parses a CronJob schedule as Kubernetes does (the standard parser of robfig/cron v3), and normalizes it for Tutti's
+ * cron parser, which rejects some forms and interprets others differently. Pure.
  */
 import { splitCron } from '../../../../../schedules/expressions.ts'
 
@@ -17,8 +17,8 @@ const UNITS: Readonly<Record<string, number>> = {
 
 const PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/g
 
-/** As Go reads it, in milliseconds: `1h30m`, `1.5h`. Null: it is no duration. */
-const durationOf = (text: string): number | null => {
+/** Parses a Go duration, such as `1h30m` or `1.5h`, into milliseconds. Null if invalid. */
+const parseDuration = (text: string): number | null => {
   if (/^[+-]?0$/.test(text)) return 0
   if (text.replace(PART, '').replace(/^[+-]/, '') !== '' || !/\d/.test(text)) return null
   const sum = [...text.matchAll(PART)].reduce((ms, [, count, unit]) => ms + Number(count) * UNITS[unit!]!, 0)
@@ -27,8 +27,8 @@ const durationOf = (text: string): number | null => {
 
 type Time = { readonly cron: string } | { readonly interval: string }
 
-type Bounds = { readonly least: number; readonly most: number; readonly names: readonly string[] }
-const bounds = (least: number, most: number, names = ''): Bounds => ({ least, most, names: names.split(' ') })
+type Bounds = { readonly min: number; readonly max: number; readonly names: readonly string[] }
+const bounds = (min: number, max: number, names = ''): Bounds => ({ min, max, names: names.split(' ') })
 
 const FIELDS = [
   bounds(0, 59),
@@ -38,7 +38,7 @@ const FIELDS = [
   bounds(0, 6, 'sun mon tue wed thu fri sat'),
 ] as const
 
-const SHORT: Readonly<Record<string, string>> = {
+const MACROS: Readonly<Record<string, string>> = {
   '@yearly': '0 0 1 1 *',
   '@annually': '0 0 1 1 *',
   '@monthly': '0 0 1 * *',
@@ -49,49 +49,55 @@ const SHORT: Readonly<Record<string, string>> = {
 }
 const EVERY = '@every '
 
-/** Of jobs that only clients begin, such as `59 23 31 2 *`: an interval that has ended. */
+/**
+ * An expired interval. Replaces a schedule that never fires, such as `59 23 31 2 *`, which CronJobs use when they are
+ * only triggered manually.
+ */
 export const NEVER = 'R1/2001-01-01T00:00:00Z/P1D'
 
 const DAYS_OF_MONTH = [31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31] as const
 
-/** Its numbers, and a text that the calendar takes. */
+/** One comma-separated element of a cron field. `isAny` is true for `*` or `?` with a step of 1. */
 type Range = { readonly first: number; readonly last: number; readonly step: number; readonly isAny: boolean }
 
-const numberOf = (text: string): number => (/^[+-]?\d{1,18}$/.test(text) ? Number(text) : Number.NaN)
+const parseInteger = (text: string): number => (/^[+-]?\d{1,18}$/.test(text) ? Number(text) : Number.NaN)
 
-/** Null: it is no range. */
-const rangeOf = (part: string, { least, most, names }: Bounds): Range | null => {
+/** Null if the range is malformed or out of bounds. */
+const parseRange = (part: string, { min, max, names }: Bounds): Range | null => {
   const [range = '', stepText, ...more] = part.split('/')
   const [start = '', end, ...others] = range.split('-')
   const numberNamed = (text: string): number => {
     const at = text === '' ? -1 : names.indexOf(text.toLowerCase())
-    return at < 0 ? numberOf(text) : at + least
+    return at < 0 ? parseInteger(text) : at + min
   }
   const isAny = start === '*' || start === '?'
-  const first = isAny ? least : numberNamed(start)
-  const given = isAny ? most : end === undefined ? first : numberNamed(end)
-  const step = stepText === undefined ? 1 : numberOf(stepText)
+  const first = isAny ? min : numberNamed(start)
+  const given = isAny ? max : end === undefined ? first : numberNamed(end)
+  const step = stepText === undefined ? 1 : parseInteger(stepText)
   // `5/15` means `5-59/15`.
-  const last = stepText !== undefined && end === undefined ? most : given
-  const isWhole = more.length === 0 && (isAny || others.length === 0)
-  const isRight = isWhole && first >= least && first <= last && last <= most && step > 0
-  return isRight && !Number.isNaN(given) ? { first, last, step, isAny: isAny && step === 1 } : null
+  const last = stepText !== undefined && end === undefined ? max : given
+  const isWellFormed = more.length === 0 && (isAny || others.length === 0)
+  const isValid = isWellFormed && first >= min && first <= last && last <= max && step > 0
+  return isValid && !Number.isNaN(given) ? { first, last, step, isAny: isAny && step === 1 } : null
 }
 
-const textOf = ({ first, last, step }: Range, { least, most }: Bounds): string => {
+const formatRange = ({ first, last, step }: Range, { min, max }: Bounds): string => {
   if (first === last || step > last - first) return String(first)
-  const range = first === least && last === most && step > 1 ? '*' : `${first}-${last}`
+  const range = first === min && last === max && step > 1 ? '*' : `${first}-${last}`
   return step === 1 ? range : `${range}/${step}`
 }
 
-const hasDay = (ranges: readonly Range[], isFitting: (day: number) => boolean): boolean =>
+const hasDay = (ranges: readonly Range[], matches: (day: number) => boolean): boolean =>
   ranges.some(({ first, last, step }) => {
-    for (let day = first; day <= last; day += step) if (isFitting(day)) return true
+    for (let day = first; day <= last; day += step) if (matches(day)) return true
     return false
   })
 
-/** A day of the month and one of the week must both fit if one of them is `*`. Otherwise one is enough. */
-const comes = (fields: readonly (readonly Range[])[]): boolean => {
+/**
+ * Whether the schedule ever fires. Day of month and day of week must both match if either is `*`. Otherwise one match
+ * is enough.
+ */
+const everFires = (fields: readonly (readonly Range[])[]): boolean => {
   const [minutes, hours, days, months, weekdays] = fields as [Range[], Range[], Range[], Range[], Range[]]
   const isDate = hasDay(months, month => hasDay(days, day => day <= DAYS_OF_MONTH[month - 1]!))
   const isBoth = [...days, ...weekdays].some(({ isAny }) => isAny)
@@ -99,8 +105,8 @@ const comes = (fields: readonly (readonly Range[])[]): boolean => {
   return minutes.length > 0 && hours.length > 0 && isDay
 }
 
-const everyOf = (text: string): Time | null => {
-  const duration = durationOf(text)
+const parseEvery = (text: string): Time | null => {
+  const duration = parseDuration(text)
   if (duration === null) return null
   const seconds = Math.max(1, Math.floor(duration / 1_000))
   const parts = [
@@ -112,35 +118,36 @@ const everyOf = (text: string): Time | null => {
 }
 
 /**
- * Signs of expressions that workload files have beyond the original server: the last day of a month, the last Monday, both days with a
- * plus, seconds, years, and several expressions. Clients get them to read, and hand them in again.
+ * Detects Tutti's cron extensions, which Kubernetes lacks: `L` (last day), `#` (nth weekday), `+` (both day fields must
+ * match), seconds, years, and several expressions. They are accepted because a client may read such a schedule and
+ * write it back.
  */
-const OWN_SIGNS = /L|#|\+[A-Z]|;|(?:[^\s;]+\s+){5}[^\s;]/
-const OWN_SHAPE = /^(?:[\w*,/#+?-]+\s+){4,6}[\w*,/#+?-]+$/
+const EXTENSIONS = /L|#|\+[A-Z]|;|(?:[^\s;]+\s+){5}[^\s;]/
+const CRON_SHAPE = /^(?:[\w*,/#+?-]+\s+){4,6}[\w*,/#+?-]+$/
 
-const readOwn = (text: string): Time | null =>
-  OWN_SIGNS.test(text) && splitCron(text).every(cron => OWN_SHAPE.test(cron)) ? { cron: text } : null
+const parseExtended = (text: string): Time | null =>
+  EXTENSIONS.test(text) && splitCron(text).every(cron => CRON_SHAPE.test(cron)) ? { cron: text } : null
 
-/** The patterns above take super-linear time. */
+/** Limits the input because the regular expressions above take super-linear time. */
 const TEXT_LENGTH_MAX = 512
 
-/** Null: it is no schedule. */
+/** Returns the schedule as a cron expression or an ISO 8601 interval. Null if invalid. */
 export const readTime = (text: string): Time | null => {
   if (text.length > TEXT_LENGTH_MAX) return null
-  if (text.startsWith(EVERY)) return everyOf(text.slice(EVERY.length))
-  if (text.startsWith('@')) return Object.hasOwn(SHORT, text) ? { cron: SHORT[text]! } : null
+  if (text.startsWith(EVERY)) return parseEvery(text.slice(EVERY.length))
+  if (text.startsWith('@')) return Object.hasOwn(MACROS, text) ? { cron: MACROS[text]! } : null
   const fields = text.split(/\s+/).filter(field => field !== '')
-  if (fields.length !== FIELDS.length) return readOwn(text)
+  if (fields.length !== FIELDS.length) return parseExtended(text)
   const read = fields.map((field, at) =>
     field
       .split(',')
       .filter(part => part !== '')
-      .map(part => rangeOf(part, FIELDS[at]!)),
+      .map(part => parseRange(part, FIELDS[at]!)),
   )
-  if (!read.every((ranges): ranges is Range[] => !ranges.includes(null))) return readOwn(text)
-  if (!comes(read)) return { interval: NEVER }
+  if (!read.every((ranges): ranges is Range[] => !ranges.includes(null))) return parseExtended(text)
+  if (!everFires(read)) return { interval: NEVER }
   const texts = read.map((ranges, at) =>
-    ranges.some(({ isAny }) => isAny) ? '*' : ranges.map(range => textOf(range, FIELDS[at]!)).join(','),
+    ranges.some(({ isAny }) => isAny) ? '*' : ranges.map(range => formatRange(range, FIELDS[at]!)).join(','),
   )
   return { cron: texts.join(' ') }
 }

@@ -1,4 +1,7 @@
-/** An ISO 8601 interval, as Chronos jobs and workload files have one, as the closest schedule that a CronJob can have. Pure. */
+/**
+ * Formats an ISO 8601 repeating interval, as used by Chronos jobs and workload files, as the closest CronJob schedule.
+ * Pure.
+ */
 
 const SHAPE =
   /^(?:R(\d*)\/)?(?:([^/]+)\/)?P(?:(\d+)Y)?(?:(\d+)M)?(?:(\d+)W)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:([\d.]+)S)?)?$/i
@@ -6,17 +9,17 @@ const HAS_OFFSET = /(?:Z|:\d\d(?:\.\d+)?[+-]\d\d:?\d\d)$/i
 const DAY_SECONDS = 86_400
 /** A twelfth of 365.25 days. */
 const MONTH_SECONDS = 2_629_800
-/** Where an interval without a start counts from: a Monday, the first of its month and year. */
+/** The default start of an interval: a Monday that is also the first day of its month and year. */
 const START = '2001-01-01T00:00'
 
-/** A date whose UTC fields are the local time in the zone. Null: the start cannot be read. */
+/** Returns a date whose UTC fields hold the local time in `timeZone`. Null if `start` or the zone is invalid. */
 const parseLocalStart = (start: string, timeZone: string | undefined): Date | null => {
   const hasOffset = HAS_OFFSET.test(start)
   const date = new Date(hasOffset || !/T/i.test(start) ? start : `${start}Z`)
   if (Number.isNaN(date.getTime())) return null
   if (!hasOffset || timeZone === undefined) return date
   try {
-    // Swedish dates have the order of ISO 8601.
+    // The Swedish locale formats dates in ISO 8601 order.
     return parseLocalStart(date.toLocaleString('sv-SE', { timeZone }).replace(' ', 'T'), undefined)
   } catch {
     return null
@@ -32,7 +35,7 @@ const formatEvery = (seconds: number): string => {
   return `@every ${parts.map(([count, unit]) => (count === 0 ? '' : count + unit)).join('')}`
 }
 
-/** The start day and the number of runs are lost, and so is the phase of `@every`. Null: the text is no interval. */
+/** Lossy: drops the start date, the repeat count and the phase of `@every`. Null if `interval` is invalid. */
 export const formatInterval = (interval: string, timeZone: string | undefined): string | null => {
   const [isInterval, count, start = START, ...amounts] = SHAPE.exec(interval) ?? []
   if (isInterval === undefined) return null
@@ -42,7 +45,7 @@ export const formatInterval = (interval: string, timeZone: string | undefined): 
   const months = years * 12 + ownMonths
   const seconds = (weeks * 7 + days) * DAY_SECONDS + (hours * 60 + minutes) * 60 + rest
   const every = formatEvery(months * MONTH_SECONDS + seconds)
-  // `PT24H` is what `@every 24h` is stored as.
+  // `@every 24h` is stored as `PT24H`, and must be rendered as `@every` again.
   const first = interval.startsWith('PT') ? null : parseLocalStart(start, timeZone)
   if (first === null) return every
   const time = `${first.getUTCMinutes()} ${first.getUTCHours()}`

@@ -1,4 +1,4 @@
-/** CronJobs. Each run is a Job that it owns. */
+/** The CronJob kind. Each run is a Job that the CronJob owns. */
 
 import { namespaceOf, type Run, type State } from '../../../../../../scheduler/index.ts'
 import { type JsonMap, mapOf, omitEmpty } from '../../../../../api/manifests/json.ts'
@@ -17,27 +17,33 @@ import { JOB_RULES } from '../jobs/problems.ts'
 import { readTime } from './cron-text.ts'
 import { CRON_JOBS } from './translation.ts'
 
-/** Its Jobs have a number after the name. */
+/** Leaves space for the numeric suffix in the names of its Jobs. */
 const NAME_LENGTH_MAX = 52
 
 const RULES: Rules = {
   schedule: needed(
     must(
       text => readTime(String(text)) !== null,
-      'must have five fields, as 30 3 * * *, or be a word such as @daily or @every 1h30m',
+      'must have five fields, as 30 3 * * *, or be a macro such as @daily or @every 1h30m',
     ),
   ),
   startingDeadlineSeconds: atLeast(0),
-  timeZone: must(value => isTimeZone(String(value)), 'is no time zone'),
+  timeZone: must(value => isTimeZone(String(value)), 'unknown time zone'),
   concurrencyPolicy: oneOf('Allow', 'Forbid', 'Replace'),
   jobTemplate: fields({
-    spec: all(fields(JOB_RULES), fields({ manualSelector: must(value => !value, 'is not for CronJobs') })),
+    spec: all(
+      fields(JOB_RULES),
+      fields({ manualSelector: must(value => !value, 'is not supported in CronJobs') }),
+    ),
   }),
   successfulJobsHistoryLimit: atLeast(0),
   failedJobsHistoryLimit: atLeast(0),
 }
 
-/** Another API may have set a time that this one would refuse. Clients can write other fields all the same. */
+/**
+ * The rules for an update that leaves the schedule unchanged. Another API may have set a schedule that is invalid here,
+ * which must not block updates to other fields.
+ */
 const { schedule: _, ...OTHER_RULES } = RULES
 
 const problemsOf: NonNullable<Kind['problemsOf']> = ({ metadata: { name }, spec }, before) => [
@@ -69,11 +75,11 @@ const activeJob = (state: State, { workload }: Run): readonly JsonMap[] => {
 const statusOf = ({ state, workload: { runs } }: ControllerView): JsonMap => {
   const recent = runs?.recent ?? []
   const due = recent.findLast(({ workload, dueAtMs }) => workload !== undefined && dueAtMs !== undefined)
-  const good = recent.findLast(run => run.state === 'succeeded')
+  const succeeded = recent.findLast(run => run.state === 'succeeded')
   return omitEmpty({
     active: recent.filter(run => run.state === 'running').flatMap(run => activeJob(state, run)),
     lastScheduleTime: due?.dueAtMs === undefined ? null : timeOf(due.dueAtMs),
-    lastSuccessfulTime: good?.endedAtMs === undefined ? null : timeOf(good.endedAtMs),
+    lastSuccessfulTime: succeeded?.endedAtMs === undefined ? null : timeOf(succeeded.endedAtMs),
   })
 }
 
@@ -109,7 +115,7 @@ export const CRON_JOB: Controller = {
     },
   ],
   problemsOf,
-  // The defaults of a Job come when it runs.
+  // Job defaults are not applied to `jobTemplate`. Each Job gets them when it is created.
   withDefaults: document =>
     withSpec(document, spec => ({
       concurrencyPolicy: 'Allow',

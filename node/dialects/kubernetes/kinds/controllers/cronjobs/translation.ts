@@ -1,4 +1,4 @@
-/** CronJobs: templates of batches that run again and again. Pure. */
+/** Translates between a CronJob and a Tutti batch workload with a schedule. Pure. */
 
 import type { Schedule, WorkloadSpec } from '../../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
@@ -15,59 +15,61 @@ import { controllerTranslation } from '../translation.ts'
 import { NEVER, readTime } from './cron-text.ts'
 import { formatInterval } from './interval-text.ts'
 
-const KEPT = { successfulJobsHistoryLimit: 3, failedJobsHistoryLimit: 1 } as const
+const HISTORY = { successfulJobsHistoryLimit: 3, failedJobsHistoryLimit: 1 } as const
 const OVERLAPS = { Allow: 'allow', Forbid: 'skip', Replace: 'replace' } as const
-/** It names no time, so a workload that runs after others, or only when a client asks, has it here. */
+/**
+ * A schedule that never fires (February 31). Shown for a workload that runs only after other workloads or on demand.
+ */
 const NO_TIME = '0 0 31 2 *'
 
-const textOf = (schedule: Schedule | undefined): string => {
+const formatSchedule = (schedule: Schedule | undefined): string => {
   if (schedule === undefined) return NO_TIME
   if ('cron' in schedule) return schedule.cron
   if (!('interval' in schedule) || schedule.interval === NEVER) return NO_TIME
   return formatInterval(schedule.interval, schedule.timeZone) ?? NO_TIME
 }
 
-/** `current`: what Kubernetes has no word for stays, while the text is the same. */
+/** While the `schedule` string is unchanged, preserves a schedule of `current` that a CronJob cannot express. */
 const readSchedule = (spec: DocumentReader, current: WorkloadSpec | null): Pick<WorkloadSpec, 'schedule'> => {
   const text = spec.text('schedule')
-  const present = current?.schedule
-  const isKept =
-    textOf(present) === NO_TIME && !(present && 'interval' in present && present.interval === NEVER)
-  if (text === NO_TIME && current !== null && isKept)
-    return present === undefined ? {} : { schedule: present }
-  const isSameInterval = present !== undefined && 'interval' in present && text === textOf(present)
+  const existing = current?.schedule
+  const isNative =
+    formatSchedule(existing) === NO_TIME &&
+    !(existing && 'interval' in existing && existing.interval === NEVER)
+  if (text === NO_TIME && current !== null && isNative)
+    return existing === undefined ? {} : { schedule: existing }
+  const isSameInterval = existing !== undefined && 'interval' in existing && text === formatSchedule(existing)
   const overlap = OVERLAPS[spec.text('concurrencyPolicy', 'Allow') as keyof typeof OVERLAPS] ?? 'allow'
-  const succeeded = spec.number('successfulJobsHistoryLimit', KEPT.successfulJobsHistoryLimit)
-  const failed = spec.number('failedJobsHistoryLimit', KEPT.failedJobsHistoryLimit)
-  const isUsual = succeeded === KEPT.successfulJobsHistoryLimit && failed === KEPT.failedJobsHistoryLimit
+  const succeeded = spec.number('successfulJobsHistoryLimit', HISTORY.successfulJobsHistoryLimit)
+  const failed = spec.number('failedJobsHistoryLimit', HISTORY.failedJobsHistoryLimit)
+  const isDefault =
+    succeeded === HISTORY.successfulJobsHistoryLimit && failed === HISTORY.failedJobsHistoryLimit
   return {
     schedule: {
-      // The rules of the kind refuse a text that is no schedule.
-      ...(isSameInterval ? { interval: present.interval } : (readTime(text) ?? { cron: text })),
+      // Validation (kind.ts) rejects a schedule that does not parse.
+      ...(isSameInterval ? { interval: existing.interval } : (readTime(text) ?? { cron: text })),
       ...omitUndefined({ startWithinMs: spec.ms('startingDeadlineSeconds') }),
       ...omitUnset({
         timeZone: spec.text('timeZone', ''),
         overlap: overlap !== 'skip' && overlap,
         suspended: spec.flag('suspend'),
-        keep: isUsual ? null : { succeeded, failed },
+        keep: isDefault ? null : { succeeded, failed },
       }),
     },
   }
 }
 
-const writeSchedule = ({
-  schedule,
-}: Pick<WorkloadSpec, 'schedule'>): Readonly<Record<string, Json | undefined>> => {
+const writeSchedule = ({ schedule }: WorkloadSpec): Readonly<Record<string, Json | undefined>> => {
   const { timeZone, startWithinMs, overlap = 'skip', suspended, keep } = schedule ?? {}
   const policy = Object.entries(OVERLAPS).find(([, own]) => own === overlap)?.[0]
   return {
-    schedule: textOf(schedule),
+    schedule: formatSchedule(schedule),
     timeZone,
     startingDeadlineSeconds: startWithinMs === undefined ? null : Math.ceil(startWithinMs / 1_000),
     concurrencyPolicy: omitDefault(policy ?? 'Allow', 'Allow'),
     suspend: suspended,
-    successfulJobsHistoryLimit: keep && omitDefault(keep.succeeded, KEPT.successfulJobsHistoryLimit),
-    failedJobsHistoryLimit: keep && omitDefault(keep.failed, KEPT.failedJobsHistoryLimit),
+    successfulJobsHistoryLimit: keep && omitDefault(keep.succeeded, HISTORY.successfulJobsHistoryLimit),
+    failedJobsHistoryLimit: keep && omitDefault(keep.failed, HISTORY.failedJobsHistoryLimit),
   }
 }
 
@@ -86,7 +88,7 @@ export const CRON_JOBS = controllerTranslation({
   templatePath: 'jobTemplate.spec.template',
   read(spec, current, name) {
     const { pod, ...job } = readJob(spec.map('jobTemplate').map('spec'), current, name)
-    // Each run has a name of its own.
+    // `$(WORKLOAD)` expands to the name of the run, which differs for each Job.
     return { ...job, pod: { name: '$(WORKLOAD)-$(SLOT)-$(ID)', ...pod }, ...readSchedule(spec, current) }
   },
   write: workload => ({

@@ -1,4 +1,4 @@
-/** DaemonSets. */
+/** The DaemonSet kind, stored as a Tutti workload of kind `global` (one pod per node). */
 
 import { countWanted, type UpdatePolicy, type WorkloadSpec } from '../../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
@@ -34,8 +34,8 @@ const readUpdate = (spec: DocumentReader, current: WorkloadSpec | null): UpdateP
 
 const writeUpdate = (update: UpdatePolicy): JsonMap => {
   const all = amountAtOnce(update)
-  const isBeside = update.order === 'start-first'
-  const rollingUpdate = omitEmpty(isBeside ? { maxSurge: all } : { maxUnavailable: omitDefault(all, 1) })
+  const hasSurge = update.order === 'start-first'
+  const rollingUpdate = omitEmpty(hasSurge ? { maxSurge: all } : { maxUnavailable: omitDefault(all, 1) })
   return { updateStrategy: omitEmpty({ rollingUpdate }) }
 }
 
@@ -57,7 +57,7 @@ const rollingUpdate = fields({
   maxUnavailable: amountOfPresent,
   maxSurge: all(amountOfPresent, (value, path, { maxUnavailable }) => {
     if (isZero(value) !== isZero(maxUnavailable)) return []
-    return [invalidValue(path, value, 'either this or maxUnavailable is 0, and not both')]
+    return [invalidValue(path, value, 'exactly one of maxSurge and maxUnavailable must be 0')]
   }),
 })
 
@@ -73,17 +73,17 @@ const RULES: Rules = {
 
 const statusOf = ({ state, workload, object, nowMs }: ControllerView): JsonMap => {
   const counts = countPods(livePodsOf(state, workload), workload, nowMs)
-  const wanted = countWanted(state, workload)
+  const desired = countWanted(state, workload)
   return {
-    currentNumberScheduled: Math.min(counts.all, wanted),
+    currentNumberScheduled: Math.min(counts.all, desired),
     numberMisscheduled: 0,
-    desiredNumberScheduled: wanted,
+    desiredNumberScheduled: desired,
     numberReady: counts.ready,
     observedGeneration: object.metadata.generation!,
     ...omitUnset({
       updatedNumberScheduled: counts.updated,
       numberAvailable: counts.available,
-      numberUnavailable: Math.max(0, wanted - counts.available),
+      numberUnavailable: Math.max(0, desired - counts.available),
     }),
   }
 }
@@ -115,11 +115,11 @@ export const DAEMON_SET: Controller = {
       updateStrategy: rollingByDefault(spec.updateStrategy, { maxSurge: 0, maxUnavailable: 1 }),
     })),
   problemsOf: checkedBy(RULES),
-  // Kubernetes has no word for a stop, so a change leaves it as it is.
-  desiredStateOf: (document, present) => ({
+  // A DaemonSet cannot express that a workload is stopped, so an update preserves that state.
+  desiredStateOf: (document, current) => ({
     document: withoutAnnotation(document, GENERATION),
     isPaused: isOnDelete(document),
-    isStopped: present?.stopped ?? false,
+    isStopped: current?.stopped ?? false,
   }),
   withRow: (object, workload) =>
     withAnnotation(withPauseShown(object, workload), GENERATION, String(workload.generation)),

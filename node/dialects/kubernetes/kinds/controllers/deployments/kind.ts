@@ -1,4 +1,4 @@
-/** Deployments: services whose pods an update replaces a few at a time. */
+/** The Deployment kind, stored as a Tutti workload of kind `service`. */
 
 import type { Workload } from '../../../../../../scheduler/index.ts'
 import { type JsonMap, mapOf } from '../../../../../api/manifests/json.ts'
@@ -21,7 +21,9 @@ const RULES: Rules = {
     type: oneOf('Recreate', 'RollingUpdate'),
     rollingUpdate: all(
       (value, path, { type }) =>
-        value && type === 'Recreate' ? [forbiddenField(path, 'is not for the type Recreate')] : [],
+        value && type === 'Recreate'
+          ? [forbiddenField(path, 'may not be specified when type is Recreate')]
+          : [],
       fields({
         maxSurge: amount,
         maxUnavailable: all(
@@ -44,32 +46,32 @@ const RULES: Rules = {
   ),
 }
 
-const USUAL_SHARE = '25%'
+const DEFAULT_PERCENT = '25%'
 
-/** The original server's controller writes it. */
+/** The annotation that Kubernetes' Deployment controller sets to the current revision number. */
 export const REVISION = 'deployment.kubernetes.io/revision'
 
-/** Another client has changed the type. */
+/** Drops `rollingUpdate` from a Recreate strategy. It is left over when another API changes the strategy type. */
 const withoutRolling = (spec: JsonMap): JsonMap => {
   const { rollingUpdate: _, ...strategy } = mapOf(spec, 'strategy')
   return strategy.type === 'Recreate' ? { ...spec, strategy } : spec
 }
 
 const withRow = (object: KubernetesObject, workload: Workload): KubernetesObject => {
-  const shown = isWaiting(workload) ? object : withStopShown(object, workload)
-  const numbered = withAnnotation(shown, REVISION, String(workload.generation))
+  const rendered = isWaiting(workload) ? object : withStopShown(object, workload)
+  const numbered = withAnnotation(rendered, REVISION, String(workload.generation))
   return withSpec(numbered, ({ paused: _, ...spec }) => ({
     ...withoutRolling(spec),
     ...(workload.isPaused ? { paused: true } : {}),
   }))
 }
 
-/** A new one that is paused gets no pods yet. */
-const desiredStateOf = (received: KubernetesObject, present: Workload | null): DesiredState => {
+/** A Deployment that is created paused gets no pods until it is resumed. */
+const desiredStateOf = (received: KubernetesObject, current: Workload | null): DesiredState => {
   const document = withoutAnnotation(received, REVISION)
   const isPaused = mapOf(document, 'spec').paused === true
-  if (isPaused && (present === null || isWaiting(present))) return { document, isPaused, isStopped: true }
-  return { ...stoppedAtZero(document, present), isPaused }
+  if (isPaused && (current === null || isWaiting(current))) return { document, isPaused, isStopped: true }
+  return { ...stoppedAtZero(document, current), isPaused }
 }
 
 const isWaiting = ({ stopped, isPaused }: Workload): boolean => stopped && isPaused === true
@@ -91,7 +93,10 @@ export const DEPLOYMENT: Controller = {
       revisionHistoryLimit: 10,
       progressDeadlineSeconds: 600,
       ...spec,
-      strategy: rollingByDefault(spec.strategy, { maxUnavailable: USUAL_SHARE, maxSurge: USUAL_SHARE }),
+      strategy: rollingByDefault(spec.strategy, {
+        maxUnavailable: DEFAULT_PERCENT,
+        maxSurge: DEFAULT_PERCENT,
+      }),
     })),
   problemsOf: checkedBy(RULES),
   desiredStateOf,

@@ -1,4 +1,4 @@
-/** How a Deployment does, as `kubectl rollout status` and `kubectl wait` read it. Pure. */
+/** Builds a Deployment's status, which `kubectl rollout status` and `kubectl wait` read. Pure. */
 import { isOverdue } from '../../../../../../scheduler/index.ts'
 import { type Json, type JsonMap, omitUnset } from '../../../../../api/manifests/json.ts'
 import { timeOf } from '../../../core/row-metadata.ts'
@@ -8,40 +8,43 @@ import { countPods, livePodsOf, type PodCounts } from '../pod-counts.ts'
 
 export const deploymentStatus = (view: ControllerView): JsonMap => {
   const counts = countPods(livePodsOf(view.state, view.workload), view.workload, view.nowMs)
-  const wanted = wantedOf(view)
+  const desired = replicasOf(view)
   return {
     observedGeneration: view.object.metadata.generation!,
-    // Clients written in Go leave out what is zero, and expect the same.
+    // Kubernetes omits zero counts (Go's `omitempty`), and clients expect that.
     ...omitUnset({
       replicas: counts.all,
       updatedReplicas: counts.updated,
       readyReplicas: counts.ready,
       availableReplicas: counts.available,
-      unavailableReplicas: Math.max(0, Math.max(wanted, counts.all) - counts.available),
+      unavailableReplicas: Math.max(0, Math.max(desired, counts.all) - counts.available),
     }),
-    conditions: [availableCondition(view, counts, wanted), progressCondition(view, counts, wanted)],
+    conditions: [availableCondition(view, counts, desired), progressCondition(view, counts, desired)],
   }
 }
 
 const specOf = ({ object }: ControllerView): JsonMap => object.spec as JsonMap
 
-const wantedOf = (view: ControllerView): number => (specOf(view).replicas as number | undefined) ?? 1
+const replicasOf = (view: ControllerView): number => (specOf(view).replicas as number | undefined) ?? 1
 
-/** Shares are rounded down. Pods may only be missing if no successor can stand beside them. */
-const missingMax = (view: ControllerView, wanted: number): number => {
+/**
+ * Resolves `maxUnavailable` to a pod count, rounding a percentage down. As in Kubernetes, the result is 1 if both
+ * `maxUnavailable` and `maxSurge` resolve to 0.
+ */
+const unavailableMax = (view: ControllerView, desired: number): number => {
   const { type, rollingUpdate = {} } = (specOf(view).strategy ?? {}) as JsonMap
   if (type === 'Recreate') return 0
   const { maxUnavailable = 0, maxSurge = 0 } = rollingUpdate as JsonMap
-  const missing = resolved(maxUnavailable, wanted, Math.floor)
-  const least = missing === 0 && resolved(maxSurge, wanted, Math.ceil) === 0 ? 1 : missing
-  return Math.min(least, wanted)
+  const missing = resolve(maxUnavailable, desired, Math.floor)
+  const least = missing === 0 && resolve(maxSurge, desired, Math.ceil) === 0 ? 1 : missing
+  return Math.min(least, desired)
 }
 
-const resolved = (amount: Json, wanted: number, round: (value: number) => number): number =>
-  typeof amount === 'string' ? round((Number.parseInt(amount, 10) * wanted) / 100) : Number(amount)
+const resolve = (amount: Json, desired: number, round: (value: number) => number): number =>
+  typeof amount === 'string' ? round((Number.parseInt(amount, 10) * desired) / 100) : Number(amount)
 
-const availableCondition = (view: ControllerView, { available }: PodCounts, wanted: number): JsonMap => {
-  const isAvailable = available >= wanted - missingMax(view, wanted)
+const availableCondition = (view: ControllerView, { available }: PodCounts, desired: number): JsonMap => {
+  const isAvailable = available >= desired - unavailableMax(view, desired)
   return {
     type: 'Available',
     status: isAvailable ? 'True' : 'False',
@@ -51,7 +54,7 @@ const availableCondition = (view: ControllerView, { available }: PodCounts, want
   }
 }
 
-const progressCondition = (view: ControllerView, counts: PodCounts, wanted: number): JsonMap => {
+const progressCondition = (view: ControllerView, counts: PodCounts, desired: number): JsonMap => {
   const { workload, nowMs } = view
   const { rollout, isPaused, spec, origin, createdAtMs = 0 } = workload
   const set = `ReplicaSet "${revisionNameOf(workload)}"`
@@ -63,7 +66,8 @@ const progressCondition = (view: ControllerView, counts: PodCounts, wanted: numb
     ...timesOf(view),
   })
   if (isPaused) return condition('Unknown', 'DeploymentPaused', 'Deployment is paused')
-  const isComplete = counts.updated === wanted && counts.all === wanted && counts.updatedAvailable === wanted
+  const isComplete =
+    counts.updated === desired && counts.all === desired && counts.updatedAvailable === desired
   if (isComplete) return condition('True', 'NewReplicaSetAvailable', `${set} has successfully progressed.`)
   if (rollout?.state === 'failed')
     return condition(
@@ -71,9 +75,9 @@ const progressCondition = (view: ControllerView, counts: PodCounts, wanted: numb
       'ProgressDeadlineExceeded',
       `${set} has timed out progressing: ${rollout.reason ?? 'its update has failed'}`,
     )
-  // It goes on, so each good pod gives it another deadline.
+  // The rollout continues after a missed deadline, and each pod that becomes available restarts the deadline.
   const { progressDeadlineMs = PROGRESS_DEADLINE_MS } = spec.update
-  const isLate = rollout === undefined ? counts.available < wanted : isOverdue(workload)
+  const isLate = rollout === undefined ? counts.available < desired : isOverdue(workload)
   const sinceMs = nowMs - (rollout?.progressedAtMs ?? origin?.atMs ?? createdAtMs)
   if (isLate && progressDeadlineMs !== null && sinceMs >= progressDeadlineMs)
     return condition('False', 'ProgressDeadlineExceeded', `${set} has timed out progressing.`)
@@ -82,7 +86,7 @@ const progressCondition = (view: ControllerView, counts: PodCounts, wanted: numb
 
 const PROGRESS_DEADLINE_MS = 600_000
 
-/** The last change of the workload or of one of its pods. */
+/** A condition's timestamps: the time of the last change to the workload or to one of its pods. */
 const timesOf = ({ state, workload }: ControllerView): JsonMap => {
   const { modifiedAtMs = 0, createdAtMs = 0 } = workload
   const changes = livePodsOf(state, workload).map(({ stateChangedAtMs }) => stateChangedAtMs)

@@ -1,4 +1,4 @@
-/** Deployments, and the services that they ask for. Pure. */
+/** Translates between a Deployment and a Tutti workload of kind `service`. Pure. */
 
 import type { UpdatePolicy, WorkloadSpec } from '../../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
@@ -6,16 +6,16 @@ import { type Json, type JsonMap, omitDefault, omitEmpty } from '../../../../../
 import { type Amount, amountAtOnce, amountOf, parallelismOf, textOfAmount } from '../amounts.ts'
 import { serviceTranslation } from '../translation.ts'
 
-const USUAL: Amount = { percent: 25 }
+const DEFAULT: Amount = { percent: 25 }
 const PROGRESS_SECONDS = 600
-/** The original server takes it for no deadline. */
+/** Kubernetes treats the largest int32 as "no deadline". */
 const NO_DEADLINE_SECONDS = 2_147_483_647
 
-/** Kubernetes neither goes back nor stops by itself. Its deadline only changes what clients are told. */
+/** Kubernetes never rolls back or aborts a rollout automatically. Its progress deadline only affects the status. */
 const readUpdate = (spec: DocumentReader, current: WorkloadSpec | null): UpdatePolicy => {
   const seconds = spec.number('progressDeadlineSeconds', PROGRESS_SECONDS)
   return {
-    ...readReplacement(spec.map('strategy'), current),
+    ...readStrategy(spec.map('strategy'), current),
     onFailure: 'wait',
     ...(seconds === PROGRESS_SECONDS
       ? {}
@@ -23,16 +23,16 @@ const readUpdate = (spec: DocumentReader, current: WorkloadSpec | null): UpdateP
   }
 }
 
-const readReplacement = (strategy: DocumentReader, current: WorkloadSpec | null): UpdatePolicy => {
+const readStrategy = (strategy: DocumentReader, current: WorkloadSpec | null): UpdatePolicy => {
   if (strategy.text('type', '') === 'Recreate')
     return { ...parallelismOf({ percent: 100 }, current), order: 'stop-first' }
   const rolling = strategy.map('rollingUpdate')
-  const surge = amountOf(rolling, 'maxSurge', USUAL)
-  const missing = amountOf(rolling, 'maxUnavailable', USUAL)
-  if (isNone(surge)) return { ...parallelismOf(missing, current), order: 'stop-first' }
-  if ('count' in surge && 'count' in missing)
-    return { parallelism: surge.count + missing.count, order: 'start-first', surge: surge.count }
-  // A successor beside each pod also keeps within a share that may be missing.
+  const surge = amountOf(rolling, 'maxSurge', DEFAULT)
+  const unavailable = amountOf(rolling, 'maxUnavailable', DEFAULT)
+  if (isNone(surge)) return { ...parallelismOf(unavailable, current), order: 'stop-first' }
+  if ('count' in surge && 'count' in unavailable)
+    return { parallelism: surge.count + unavailable.count, order: 'start-first', surge: surge.count }
+  // Starting each replacement before its old pod stops satisfies any `maxUnavailable`.
   return { ...parallelismOf(surge, current), order: 'start-first' }
 }
 
@@ -42,21 +42,21 @@ const writeUpdate = (update: UpdatePolicy): Readonly<Record<string, Json | undef
   const { progressDeadlineMs = PROGRESS_SECONDS * 1_000 } = update
   const seconds = progressDeadlineMs === null ? NO_DEADLINE_SECONDS : Math.ceil(progressDeadlineMs / 1_000)
   return {
-    strategy: writeReplacement(update),
+    strategy: writeStrategy(update),
     progressDeadlineSeconds: omitDefault(seconds, PROGRESS_SECONDS),
   }
 }
 
-const writeReplacement = (update: UpdatePolicy): JsonMap => {
+const writeStrategy = (update: UpdatePolicy): JsonMap => {
   const { parallelism, parallelismPercent, order, surge } = update
-  const [all, usual] = [amountAtOnce(update), textOfAmount(USUAL)]
+  const [all, fallback] = [amountAtOnce(update), textOfAmount(DEFAULT)]
   if (order === 'stop-first') {
     if (parallelismPercent === 100) return { type: 'Recreate' }
-    return { rollingUpdate: omitEmpty({ maxSurge: 0, maxUnavailable: omitDefault(all, usual) }) }
+    return { rollingUpdate: omitEmpty({ maxSurge: 0, maxUnavailable: omitDefault(all, fallback) }) }
   }
   if (surge !== undefined && surge > 0 && surge <= parallelism && parallelismPercent === undefined)
     return { rollingUpdate: { maxSurge: surge, maxUnavailable: parallelism - surge } }
-  return omitEmpty({ rollingUpdate: omitEmpty({ maxSurge: omitDefault(all, usual) }) })
+  return omitEmpty({ rollingUpdate: omitEmpty({ maxSurge: omitDefault(all, fallback) }) })
 }
 
 export const DEPLOYMENTS = serviceTranslation({

@@ -1,4 +1,4 @@
-/** Jobs: those of clients, and the runs of CronJobs. */
+/** The Job kind: Jobs that clients create, and the runs of CronJobs. */
 
 import { isReady, podsOfWorkload, progressOfBatch, type Workload } from '../../../../../../scheduler/index.ts'
 import { type JsonMap, mapOf, omitEmpty } from '../../../../../api/manifests/json.ts'
@@ -39,10 +39,7 @@ const jobStatus = ({ state, workload }: ControllerView): JsonMap => {
   })
 }
 
-const conditionsOf = (
-  { batch, stopped }: ControllerView['workload'],
-  changedAt: string,
-): readonly JsonMap[] => {
+const conditionsOf = ({ batch, stopped }: Workload, changedAt: string): readonly JsonMap[] => {
   const end = batch?.end
   const condition = (type: string, time: string, reason: string, message: string): JsonMap => ({
     type,
@@ -64,7 +61,7 @@ const conditionsOf = (
   return ['FailureTarget', 'Failed'].map(type => condition(type, time, reason, why))
 }
 
-/** The original server gives each Job a selector of its own. */
+/** As in Kubernetes, each Job gets a generated selector on its UID. */
 const selectorOf = (workload: Workload, uid: string): ShownSelector => ({
   matchLabels: { [CONTROLLER_UID]: uid },
   templateLabels: jobLabels(objectNameOf(workload), uid),
@@ -81,7 +78,7 @@ const withJobDefaults = (spec: JsonMap): JsonMap => ({
   ...spec,
 })
 
-/** Where another client has written the workload, its pods have no restart policy of their own. */
+/** Defaults `restartPolicy` to OnFailure. The pod template of a batch that another API created has no policy. */
 export const withPolicy = (spec: JsonMap): JsonMap => {
   const template = mapOf(spec, 'template')
   return {
@@ -90,7 +87,7 @@ export const withPolicy = (spec: JsonMap): JsonMap => {
   }
 }
 
-const statusText = (object: KubernetesObject): string => {
+const formatStatus = (object: KubernetesObject): string => {
   const conditions = (mapOf(object, 'status').conditions ?? []) as readonly { readonly type: string }[]
   const has = (type: string): boolean => conditions.some(one => one.type === type)
   if (has('Complete')) return 'Complete'
@@ -99,14 +96,14 @@ const statusText = (object: KubernetesObject): string => {
   return has('Suspended') ? 'Suspended' : 'Running'
 }
 
-const completionsText = (object: KubernetesObject): string => {
+const formatCompletions = (object: KubernetesObject): string => {
   const { completions, parallelism = 1 } = mapOf(object, 'spec')
   const succeeded = numberOf(object, 'status', 'succeeded')
   if (completions !== undefined) return `${succeeded}/${completions}`
   return Number(parallelism) > 1 ? `${succeeded}/1 of ${parallelism}` : `${succeeded}/1`
 }
 
-const durationText = (object: KubernetesObject, nowMs: number): string => {
+const formatRunTime = (object: KubernetesObject, nowMs: number): string => {
   const { startTime, completionTime } = mapOf(object, 'status')
   if (startTime === undefined) return ''
   const endMs = completionTime === undefined ? nowMs : Date.parse(String(completionTime))
@@ -118,9 +115,9 @@ export const JOB: Controller = {
   translation: JOBS,
   selectorOf,
   columns: [
-    { name: 'Status', cell: statusText },
-    { name: 'Completions', cell: completionsText },
-    { name: 'Duration', cell: durationText },
+    { name: 'Status', cell: formatStatus },
+    { name: 'Completions', cell: formatCompletions },
+    { name: 'Duration', cell: formatRunTime },
     ...containerColumns,
     selectorColumn,
   ],

@@ -1,4 +1,4 @@
-/** Labels that lead from a Job to its pods. */
+/** The generated labels that link a Job to its pods. */
 import { isSame, type Labels } from '../../../../../../scheduler/index.ts'
 import { mapOf } from '../../../../../api/manifests/json.ts'
 import type { KubernetesObject } from '../../../core/object.ts'
@@ -15,7 +15,7 @@ export const jobLabels = (name: string, uid: string): Labels => ({
 const podLabelsOf = (object: KubernetesObject): Labels =>
   (mapOf(object, 'spec', 'template', 'metadata').labels ?? {}) as Labels
 
-/** A Job without labels shows those of its pods. */
+/** As in Kubernetes, a Job without labels inherits the labels of its pod template. */
 export const withPodLabels = (object: KubernetesObject): KubernetesObject => {
   const { metadata } = object
   const labels = podLabelsOf(object)
@@ -23,11 +23,14 @@ export const withPodLabels = (object: KubernetesObject): KubernetesObject => {
   return isLabelled ? object : { ...object, metadata: { ...metadata, labels } }
 }
 
-/** The opposite: for a client that sends back what it has read. The labels that each Job has by itself are out of the template already. */
+/**
+ * The inverse of `withPodLabels`, for a client that writes back an object that it read. The caller has already removed
+ * the generated labels from the template.
+ */
 export const withoutPodLabels = (document: KubernetesObject): KubernetesObject => {
   const { labels = {}, ...metadata } = document.metadata
   const uid = labels[CONTROLLER_UID]
   if (uid === undefined) return document
-  const shown = { ...podLabelsOf(document), ...jobLabels(metadata.name, uid) }
-  return isSame(labels, shown) ? { ...document, metadata } : document
+  const inherited = { ...podLabelsOf(document), ...jobLabels(metadata.name, uid) }
+  return isSame(labels, inherited) ? { ...document, metadata } : document
 }

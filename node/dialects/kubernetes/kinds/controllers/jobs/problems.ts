@@ -1,4 +1,4 @@
-/** What may not stand in a Job. */
+/** Validates a Job. */
 import { isSame } from '../../../../../../scheduler/index.ts'
 import { type JsonMap, mapOf } from '../../../../../api/manifests/json.ts'
 import type { Kind } from '../../../core/kind.ts'
@@ -6,15 +6,15 @@ import { immutable, invalidValue, required } from '../../../validation/problems.
 import { all, atLeast, check, must, oneOf, type Problems, type Rules } from '../../../validation/rules.ts'
 import { misfitLabels, template } from '../spec-rules.ts'
 
-/** They never change, because pods have begun with them. */
-const FIXED = ['completions', 'selector', 'completionMode', 'podFailurePolicy', 'backoffLimitPerIndex']
+/** The `spec` fields that cannot be updated, because pods were already started with them. */
+const IMMUTABLE = ['completions', 'selector', 'completionMode', 'podFailurePolicy', 'backoffLimitPerIndex']
 
-const ofIndex = all(
+const indexedOnly = all(
   atLeast(0),
   must((_, { completionMode }) => completionMode === 'Indexed', 'requires indexed completion mode'),
 )
 
-/** Also of the Jobs that a CronJob makes. */
+/** These rules also apply to a CronJob's `jobTemplate`. */
 export const JOB_RULES: Rules = {
   parallelism: atLeast(0),
   completions: (value, path, { completionMode }) =>
@@ -24,8 +24,8 @@ export const JOB_RULES: Rules = {
   activeDeadlineSeconds: atLeast(0),
   backoffLimit: atLeast(0),
   ttlSecondsAfterFinished: atLeast(0),
-  backoffLimitPerIndex: ofIndex,
-  maxFailedIndexes: ofIndex,
+  backoffLimitPerIndex: indexedOnly,
+  maxFailedIndexes: indexedOnly,
   completionMode: oneOf('NonIndexed', 'Indexed'),
   podReplacementPolicy: oneOf('Failed', 'TerminatingOrFailed'),
   template: all(template, (value, path) => {
@@ -37,20 +37,23 @@ export const JOB_RULES: Rules = {
   }),
 }
 
-/** The server gives a new Job its selector, unless the client says that it brings one. */
+/** The server generates a new Job's selector, unless `manualSelector` is true. */
 const newSelectorProblems = (spec: JsonMap): Problems => {
   const { selector, manualSelector } = spec
-  const isUnwanted = selector !== undefined && manualSelector !== true
-  if (isUnwanted) return [invalidValue('spec.selector', selector, 'must be left out without manualSelector')]
+  const isForbidden = selector !== undefined && manualSelector !== true
+  if (isForbidden)
+    return [invalidValue('spec.selector', selector, 'may not be specified without manualSelector')]
   if (manualSelector !== true) return []
   if (selector === undefined) return [required('spec.selector')]
   const labels = mapOf(spec, 'template', 'metadata', 'labels')
-  const isFit = Object.entries(mapOf(selector, 'matchLabels')).every(([key, value]) => labels[key] === value)
-  return isFit ? [] : [misfitLabels(spec)]
+  const isMatch = Object.entries(mapOf(selector, 'matchLabels')).every(
+    ([key, value]) => labels[key] === value,
+  )
+  return isMatch ? [] : [misfitLabels(spec)]
 }
 
 const changeProblems = (after: JsonMap, before: JsonMap): Problems =>
-  [...FIXED, 'template']
+  [...IMMUTABLE, 'template']
     .filter(name => !isSame(after[name], before[name]))
     .map(name => immutable(`spec.${name}`, after[name]))
 

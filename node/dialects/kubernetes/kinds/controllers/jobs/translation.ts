@@ -1,4 +1,4 @@
-/** Jobs: batches that end when enough of their pods have succeeded. Pure. */
+/** Translates between a Job and a Tutti workload of kind `batch`, which completes when enough pods succeed. Pure. */
 import type { PodTemplate, RestartPolicy, WorkloadSpec } from '../../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
 import type { Field } from '../../../../../api/manifests/fields.ts'
@@ -13,10 +13,10 @@ import {
 import { readTemplate, writeTemplate } from '../../pod-spec/template.ts'
 import { type ControllerSpec, controllerTranslation } from '../translation.ts'
 
-/** As the original server waits between two pods. */
+/** The backoff of Kubernetes' Job controller between retries. */
 const BACKOFF = { backoffMs: 10_000, backoffMsMax: 360_000 } as const
 const RETRIES = 6
-const FOR_GOOD = 2_147_483_647
+const UNLIMITED = 2_147_483_647
 const INDEX = 'JOB_COMPLETION_INDEX'
 
 export const JOB_FIELDS: Readonly<Record<string, Field>> = {
@@ -25,22 +25,22 @@ export const JOB_FIELDS: Readonly<Record<string, Field>> = {
   activeDeadlineSeconds: 'activeDeadlineMs',
   ttlSecondsAfterFinished: 'ttlAfterEndMs',
   backoffLimit: 'restart.attemptsMax',
-  // The workload is stopped.
+  // Applied by stopping the workload (kind.ts).
   suspend: 'stored',
   completionMode: ['pod.containers[].envFrom', 'pod.hostname'],
-  // Retries decide.
+  // `backoffLimit` alone determines whether a failed pod is retried.
   'template.spec.restartPolicy': 'stored',
   selector: 'stored',
   manualSelector: 'stored',
   podReplacementPolicy: 'stored',
-  backoffLimitPerIndex: { warned: 'backoffLimit counts for each index' },
-  maxFailedIndexes: { warned: 'the other indexes go on when one has failed' },
+  backoffLimitPerIndex: { warned: 'backoffLimit applies to each index' },
+  maxFailedIndexes: { warned: 'the other indexes continue when one has failed' },
   podFailurePolicy: { warned: 'each failure counts' },
-  successPolicy: { warned: 'the Job ends when all its pods have succeeded' },
+  successPolicy: { warned: 'the Job completes when all its pods have succeeded' },
   managedBy: { refused: 'Tutti runs all Jobs itself', unless: 'kubernetes.io/job-controller' },
 }
 
-/** `name`: of the Job. A pod is told its index. */
+/** Indexed completion mode: exposes the pod's index in its hostname and environment. `name` is the Job's name. */
 const withIndex = (pod: PodTemplate, name: string): PodTemplate => ({
   ...pod,
   hostname: `${name}-$(INDEX)`,
@@ -63,7 +63,7 @@ export const readJob = (spec: DocumentReader, current: WorkloadSpec | null, name
     pod: spec.text('completionMode', '') === 'Indexed' ? withIndex(pod, name) : pod,
     restart: readRetries(spec.number('backoffLimit', RETRIES), current),
     update: { parallelism: 1, order: 'stop-first' },
-    // Without a number of completions, all of its pods run at once.
+    // Without `completions`, all pods of the Job run at once.
     ...(spec.has('completions') ? { parallelism: Math.max(1, parallelism) } : {}),
     ...omitUndefined({
       activeDeadlineMs: spec.ms('activeDeadlineSeconds'),
@@ -72,15 +72,15 @@ export const readJob = (spec: DocumentReader, current: WorkloadSpec | null, name
   }
 }
 
-/** A failed pod is tried again whatever its own restart policy, as long as the Job has retries. */
+/** A failed pod is retried up to `backoffLimit` times, regardless of its `restartPolicy`. */
 const readRetries = (limit: number, current: WorkloadSpec | null): RestartPolicy => ({
   policy: limit === 0 ? 'never' : 'on-failure',
   ...BACKOFF,
-  attemptsMax: limit === 0 ? (current?.restart.attemptsMax ?? RETRIES) : limit === FOR_GOOD ? null : limit,
+  attemptsMax: limit === 0 ? (current?.restart.attemptsMax ?? RETRIES) : limit === UNLIMITED ? null : limit,
 })
 
 const writeRetries = ({ policy, attemptsMax }: RestartPolicy): number =>
-  policy === 'never' ? 0 : (attemptsMax ?? FOR_GOOD)
+  policy === 'never' ? 0 : (attemptsMax ?? UNLIMITED)
 
 const isIndexed = ({ pod }: WorkloadSpec): boolean =>
   pod.containers.some(({ envFrom = [] }) => envFrom.some(({ name }) => name === INDEX))

@@ -1,4 +1,6 @@
-/** The kind ReplicaSet: those of clients, and those that a Deployment has for its templates. */
+/**
+ * The ReplicaSet kind. Combines standalone ReplicaSets with those that are derived from the revisions of Deployments.
+ */
 
 import { isEnded, podsOfWorkload, type State, type Workload } from '../../../../../../scheduler/index.ts'
 import { forbidden } from '../../../core/errors.ts'
@@ -26,8 +28,9 @@ import { REPLICA_SET } from './kind.ts'
 import { podsOfRevision, replicaSetsOf } from './revision-sets.ts'
 
 /**
- * The Deployment makes the set of its present template again at once, with new pods. That of an earlier template is gone, and nobody can go back
- * to it. A Deployment that was removed without its sets makes nothing again.
+ * Deletes a ReplicaSet of a Deployment. The ReplicaSet of the current revision is recreated immediately, with new pods,
+ * unless the Deployment was deleted with `--cascade=orphan`. An older revision disappears, and is no longer available
+ * for rollback.
  */
 const removeSet = async (
   deps: KubernetesDeps,
@@ -49,8 +52,8 @@ const removeSet = async (
       revisions: [...revisions, revision.number],
     }))
   else if (!isOwned && isOrphan)
-    await noteRemoval(deps, request, name, present => ({ ...present, sets: true }))
-  // A Deployment takes pods without a set back.
+    await noteRemoval(deps, request, name, current => ({ ...current, sets: true }))
+  // The Deployment adopts the orphaned pods again, so they keep running.
   if (isOrphan) return
   const pods = podsOfRevision(state, deployment, revision.hash)
   if (revision.isPresent && !isOwned) await operations.workloads.remove.run(request, { name })
@@ -73,10 +76,10 @@ export const replicaSetKind = (deps: KubernetesDeps): Kind => {
   const own = workloadKind(deps, REPLICA_SET)
   const nowMs = (): number => deps.clock.wallMs()
 
-  const ofDeployments = (state: State, namespace: string | null): readonly KubernetesObject[] =>
+  const listDerived = (state: State, namespace: string | null): readonly KubernetesObject[] =>
     [...workloadsOfKind(state, OWNER, namespace)].flatMap(workload => replicaSetsOf(state, workload, nowMs()))
 
-  /** With its Deployment. Null: a client has made the set itself. */
+  /** Finds a derived ReplicaSet and its Deployment. Null if no Deployment has a ReplicaSet of this name. */
   const find = (state: State, { namespace = '', name }: Pick<Metadata, 'namespace' | 'name'>) => {
     for (const owner of workloadsOfKind(state, OWNER, namespace)) {
       const set = replicaSetsOf(state, owner, nowMs()).find(({ metadata }) => metadata.name === name)
@@ -85,17 +88,17 @@ export const replicaSetKind = (deps: KubernetesDeps): Kind => {
     return null
   }
 
-  /** They follow their Deployment, and nothing else changes them. */
-  const checkOwn = ({ metadata }: KubernetesObject): void => {
+  /** Throws 403 for a derived ReplicaSet, which changes only through its Deployment. */
+  const checkStandalone = ({ metadata }: KubernetesObject): void => {
     const found = find(deps.gateway.state(), metadata)
     if (found === null) return
-    const why = `it is a revision of deployments.apps "${objectNameOf(found.owner)}", and changes only with that`
+    const why = `it is a revision of deployments.apps "${objectNameOf(found.owner)}"; update the Deployment instead`
     throw forbidden(REPLICA_SET, metadata.name, why)
   }
 
   const kind: Kind = {
     ...own,
-    list: (state, namespace) => [...own.list(state, namespace), ...ofDeployments(state, namespace)],
+    list: (state, namespace) => [...own.list(state, namespace), ...listDerived(state, namespace)],
     get: (state, namespace, name) =>
       own.get(state, namespace, name) ?? find(state, { namespace, name })?.set ?? null,
     *changes(state, entry) {
@@ -105,10 +108,11 @@ export const replicaSetKind = (deps: KubernetesDeps): Kind => {
           row !== null && kindOfWorkload(row) === OWNER ? replicaSetsOf(state, row, nowMs()) : []
         yield* changesBetween(sets(before), sets(after))
       }
-      for (const change of entry.changes) yield* ofRemovals(state, removalChangeOf(state, change), nowMs())
+      for (const change of entry.changes)
+        yield* removalChanges(state, removalChangeOf(state, change), nowMs())
     },
     async put(input) {
-      if (input.before !== null) checkOwn(input.before)
+      if (input.before !== null) checkStandalone(input.before)
       return own.put!(input)
     },
     async remove(input) {
@@ -119,7 +123,7 @@ export const replicaSetKind = (deps: KubernetesDeps): Kind => {
   return transactional(deps, kind, () => true)
 }
 
-function* ofRemovals(state: State, change: RemovalChange | null, nowMs: number): Generator<ObjectChange> {
+function* removalChanges(state: State, change: RemovalChange | null, nowMs: number): Generator<ObjectChange> {
   if (change === null || kindOfWorkload(change.workload) !== OWNER) return
   const sets = (removals: Removals) => replicaSetsOf(state, change.workload, nowMs, removals)
   yield* changesBetween(sets(change.before), sets(change.after))

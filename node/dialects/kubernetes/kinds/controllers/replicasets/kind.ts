@@ -1,4 +1,4 @@
-/** ReplicaSets and ReplicationControllers that clients create themselves. */
+/** Standalone ReplicaSets and ReplicationControllers, which clients create directly. */
 
 import { type JsonMap, mapOf, omitUnset } from '../../../../../api/manifests/json.ts'
 import { kindNames } from '../../../core/kind.ts'
@@ -19,14 +19,14 @@ const REPLICAS = serviceTranslation({
   writeUpdate: () => ({}),
 })
 
-/** Its selector is a map of labels, and may change. */
-const OLD_RULES: Rules = {
+/** Rules for a ReplicationController, whose selector is a plain label map and is mutable. */
+const RC_RULES: Rules = {
   ...SERVICE_RULES,
   selector(value, path, spec) {
     const labels = mapOf(spec, 'template', 'metadata', 'labels')
-    const isFit = Object.entries(mapOf(value)).every(([key, text]) => labels[key] === text)
+    const isMatch = Object.entries(mapOf(value)).every(([key, text]) => labels[key] === text)
     if (Object.keys(mapOf(value)).length === 0) return [required(path)]
-    return isFit || spec.template === undefined ? [] : [misfitLabels(spec)]
+    return isMatch || spec.template === undefined ? [] : [misfitLabels(spec)]
   },
   template: (value, path, spec) =>
     value === undefined ? [required(path)] : SERVICE_RULES.template!(value, path, spec),
@@ -35,8 +35,8 @@ const OLD_RULES: Rules = {
 const withDefaults = (document: KubernetesObject): KubernetesObject =>
   withSpec(document, spec => ({ replicas: 1, ...spec }))
 
-/** Without a selector it has that of its pods, and without labels those, too. */
-const withOwnSelector = (document: KubernetesObject): KubernetesObject => {
+/** Defaults a ReplicationController's selector and labels to the labels of its pod template. */
+const withTemplateLabels = (document: KubernetesObject): KubernetesObject => {
   const spec = mapOf(document, 'spec')
   const labels = mapOf(spec, 'template', 'metadata').labels as Readonly<Record<string, string>> | undefined
   if (labels === undefined) return document
@@ -74,8 +74,8 @@ const common = {
   translation: REPLICAS,
   selectorOf: null,
   withDefaults,
-  // A change of the template only reaches new pods.
-  desiredStateOf: (document, present) => ({ ...stoppedAtZero(document, present), isPaused: true }),
+  // Always paused, because a template change must affect only new pods.
+  desiredStateOf: (document, current) => ({ ...stoppedAtZero(document, current), isPaused: true }),
   withRow: withStopShown,
   statusOf: ({ state, workload, object, nowMs }: ControllerView) =>
     setStatus(object.metadata.generation!, countPods(livePodsOf(state, workload), workload, nowMs)),
@@ -92,8 +92,8 @@ export const REPLICA_SET: Controller = {
 export const REPLICATION_CONTROLLER: Controller = {
   ...common,
   ...kindNames('v1', 'ReplicationController', { shortNames: ['rc'], categories: ['all'] }),
-  withDefaults: document => withDefaults(withOwnSelector(document)),
-  problemsOf: document => check(document.spec, OLD_RULES, 'spec'),
+  withDefaults: document => withDefaults(withTemplateLabels(document)),
+  problemsOf: document => check(document.spec, RC_RULES, 'spec'),
   columns: [
     ...columns,
     {

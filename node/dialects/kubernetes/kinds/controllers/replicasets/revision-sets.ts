@@ -1,4 +1,4 @@
-/** Each pod template that a Deployment has had is a ReplicaSet, as `kubectl rollout history` and `undo` read them. */
+/** Renders each revision of a Deployment as a ReplicaSet, which `kubectl rollout history` and `undo` read. */
 import { namespaceOf, type Pod, type State, type Workload } from '../../../../../../scheduler/index.ts'
 import { type JsonMap, mapOf } from '../../../../../api/manifests/json.ts'
 import { apiVersionOf } from '../../../core/kind.ts'
@@ -13,14 +13,17 @@ import { replicaSetNames } from '../pod-owner.ts'
 import { REPLICA_SET, setStatus } from './kind.ts'
 
 const HASH = 'pod-template-hash'
-/** Of the Deployment alone. */
+/** Deployment annotations that are not copied to its ReplicaSets. */
 const OWN_ANNOTATIONS = new Set([REVISION, 'kubectl.kubernetes.io/last-applied-configuration'])
 const HISTORY_MAX = 10
 
 export const podsOfRevision = (state: State, deployment: Workload, hash: string): readonly Pod[] =>
   livePodsOf(state, deployment).filter(pod => hashOfPod(deployment, pod) === hash)
 
-/** Newest last. `removals`: what clients have removed of them; absent: by the state. */
+/**
+ * Returns the ReplicaSets, newest last. `removals` records which of them clients deleted, and defaults to the record in
+ * `state`.
+ */
 export const replicaSetsOf = (
   state: State,
   deployment: Workload,
@@ -29,8 +32,8 @@ export const replicaSetsOf = (
 ): readonly KubernetesObject[] => {
   if (removals.sets) return []
   const revisions = revisionsOf(deployment)
-  const present = documentOf(DEPLOYMENT.translation, revisions.at(-1)!)
-  const { revisionHistoryLimit = HISTORY_MAX } = mapOf(present, 'spec')
+  const current = documentOf(DEPLOYMENT.translation, revisions.at(-1)!)
+  const { revisionHistoryLimit = HISTORY_MAX } = mapOf(current, 'spec')
   const byHash = Map.groupBy(livePodsOf(state, deployment), pod => hashOfPod(deployment, pod))
   const first = revisions.length - 1 - Number(revisionHistoryLimit)
   return revisions
@@ -45,7 +48,7 @@ const withoutOwner = ({ metadata, ...set }: KubernetesObject): KubernetesObject 
   return { ...set, metadata: own } as KubernetesObject
 }
 
-/** Pods beyond the wanted ones while they are replaced: a number, or a share, rounded up. */
+/** Resolves `maxSurge` to a pod count, rounding a percentage up. */
 const surgeOf = (spec: JsonMap, count: number): number => {
   const { type, rollingUpdate } = mapOf(spec, 'strategy')
   if (type === 'Recreate' || count === 0) return 0
@@ -71,10 +74,10 @@ const replicaSetOf = (
   const { name, uid } = replicaSetNames(state, deployment, revision.hash)
   const { count } = deployment.spec
   const others = livePodsOf(state, deployment).length - pods.length
-  const isWanted = revision.isPresent && !deployment.stopped
-  // Without an update, a further pod is one that moves or is about to stop.
-  const wanted = others === 0 ? count : Math.max(pods.length, count - others)
-  const replicas = isWanted ? wanted : pods.length
+  const isActive = revision.isPresent && !deployment.stopped
+  // Outside a rollout, a surplus pod is being rebalanced or is about to stop, and does not count.
+  const desired = others === 0 ? count : Math.max(pods.length, count - others)
+  const replicas = isActive ? desired : pods.length
   const annotations = {
     ...Object.fromEntries(
       Object.entries(mapOf(document, 'metadata', 'annotations')).filter(([key]) => !OWN_ANNOTATIONS.has(key)),

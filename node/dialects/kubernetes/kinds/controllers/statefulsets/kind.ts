@@ -1,9 +1,9 @@
-/** StatefulSets. */
+/** The StatefulSet kind. */
 
-import { isSame, type Workload } from '../../../../../../scheduler/index.ts'
+import { isSame } from '../../../../../../scheduler/index.ts'
 import { type JsonMap, mapOf, omitUnset } from '../../../../../api/manifests/json.ts'
 import { type Kind, kindNames } from '../../../core/kind.ts'
-import { type KubernetesObject, withSpec } from '../../../core/object.ts'
+import { withSpec } from '../../../core/object.ts'
 import { forbiddenField, problemsIn } from '../../../validation/problems.ts'
 import { all, atLeast, check, fields, label, must, oneOf, type Rules } from '../../../validation/rules.ts'
 import { hashOfPod, revisionsOf } from '../../workloads/revisions.ts'
@@ -17,8 +17,8 @@ import { amountOfPresent, endless, isZero, SERVICE_RULES } from '../spec-rules.t
 import { stoppedAtZero, withStopShown } from '../stopped.ts'
 import { STATEFUL_SETS } from './translation.ts'
 
-/** All else of `spec` stays as it was. */
-const CHANGEABLE = [
+/** All other `spec` fields are immutable. */
+const MUTABLE = [
   'replicas',
   'ordinals',
   'template',
@@ -28,7 +28,7 @@ const CHANGEABLE = [
   'revisionHistoryLimit',
 ]
 
-const kept = oneOf('Retain', 'Delete')
+const retention = oneOf('Retain', 'Delete')
 
 const RULES: Rules = {
   podManagementPolicy: oneOf('OrderedReady', 'Parallel'),
@@ -36,7 +36,9 @@ const RULES: Rules = {
     type: oneOf('RollingUpdate', 'OnDelete'),
     rollingUpdate: all(
       (value, path, { type }) =>
-        value && type === 'OnDelete' ? [forbiddenField(path, 'is not for the type OnDelete')] : [],
+        value && type === 'OnDelete'
+          ? [forbiddenField(path, 'may not be specified when type is OnDelete')]
+          : [],
       fields({
         partition: atLeast(0),
         maxUnavailable: all(
@@ -46,24 +48,24 @@ const RULES: Rules = {
       }),
     ),
   }),
-  persistentVolumeClaimRetentionPolicy: fields({ whenDeleted: kept, whenScaled: kept }),
+  persistentVolumeClaimRetentionPolicy: fields({ whenDeleted: retention, whenScaled: retention }),
   ...SERVICE_RULES,
-  // Its containers mount what volumeClaimTemplates declare.
+  // Skips general template validation, which would reject mounts of volumes from `volumeClaimTemplates`.
   template: endless,
 }
 
-const fixedPart = (spec: JsonMap): JsonMap =>
-  Object.fromEntries(Object.entries(spec).filter(([name]) => !CHANGEABLE.includes(name)))
+const immutablePart = (spec: JsonMap): JsonMap =>
+  Object.fromEntries(Object.entries(spec).filter(([name]) => !MUTABLE.includes(name)))
 
 const problemsOf: NonNullable<Kind['problemsOf']> = (document, before) => {
   const spec = mapOf(document, 'spec')
-  const isFixed = before === null || isSame(fixedPart(spec), fixedPart(mapOf(before, 'spec')))
+  const isAllowed = before === null || isSame(immutablePart(spec), immutablePart(mapOf(before, 'spec')))
   const why =
     "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden"
   return problemsIn(
     before === null && label(document.metadata.name, 'metadata.name', {}),
     check(spec, RULES, 'spec'),
-    !isFixed && forbiddenField('spec', why),
+    !isAllowed && forbiddenField('spec', why),
   )
 }
 
@@ -84,12 +86,15 @@ const withDefaults = (spec: JsonMap): JsonMap => {
   }
 }
 
-/** The revision that most pods have while an update runs, and the one that it leads to. */
+/**
+ * During a rollout, `currentRevision` is the newest old revision that still has pods, and `updateRevision` is the
+ * target.
+ */
 const statusOf = ({ state, workload, object, nowMs }: ControllerView): JsonMap => {
   const pods = livePodsOf(state, workload)
   const counts = countPods(pods, workload, nowMs)
   const revisions = revisionsOf(workload)
-  const present = revisions.at(-1)!
+  const current = revisions.at(-1)!
   const old = revisions.findLast(
     ({ hash, isPresent }) => !isPresent && pods.some(pod => hashOfPod(workload, pod) === hash),
   )
@@ -102,8 +107,8 @@ const statusOf = ({ state, workload, object, nowMs }: ControllerView): JsonMap =
       currentReplicas: old === undefined ? counts.all : counts.all - counts.updated,
       updatedReplicas: counts.updated,
     }),
-    currentRevision: (old ?? present).name,
-    updateRevision: present.name,
+    currentRevision: (old ?? current).name,
+    updateRevision: current.name,
     collisionCount: 0,
   }
 }
@@ -115,8 +120,8 @@ export const STATEFUL_SET: Controller = {
   columns: [readyColumn, ...containerColumns],
   withDefaults: document => withSpec(document, withDefaults),
   problemsOf,
-  desiredStateOf: (document: KubernetesObject, present: Workload | null) => ({
-    ...stoppedAtZero(document, present),
+  desiredStateOf: (document, current) => ({
+    ...stoppedAtZero(document, current),
     isPaused: isOnDelete(document),
   }),
   withRow: (object, workload) => withPauseShown(withStopShown(object, workload), workload),

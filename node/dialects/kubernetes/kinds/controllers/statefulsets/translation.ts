@@ -1,8 +1,11 @@
-/** StatefulSets: services whose pods have fixed names, an order and volumes of their own. Pure. */
+/**
+ * Translates between a StatefulSet and a Tutti service whose pods have stable names, an order and their own volumes.
+ * Pure.
+ */
 import type { UpdatePolicy, WorkloadSpec } from '../../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
 import { type JsonMap, mapOf, omitDefault, omitEmpty } from '../../../../../api/manifests/json.ts'
-import { readTemplate, writeTemplate } from '../../pod-spec/template.ts'
+import { readTemplate, type TemplateSpec, writeTemplate } from '../../pod-spec/template.ts'
 import { amountAtOnce, amountOf, parallelismOf } from '../amounts.ts'
 import { controllerTranslation, readMinReady, writeMinReady } from '../translation.ts'
 
@@ -30,7 +33,10 @@ const writeUpdate = ({ partition = 0, ...update }: UpdatePolicy): JsonMap =>
     }),
   })
 
-/** The claims of a StatefulSet are volumes of each slot, as the ephemeral ones of a template are. */
+/**
+ * Rewrites `volumeClaimTemplates` as generic ephemeral volumes of the pod template. Both translate to one volume per
+ * replica.
+ */
 const withClaims = (spec: DocumentReader): DocumentReader => {
   const template = (spec.value('template') ?? {}) as JsonMap
   const names = spec.maps('volumeClaimTemplates').map(claim => claim.map('metadata').text('name'))
@@ -42,7 +48,7 @@ const withClaims = (spec: DocumentReader): DocumentReader => {
   return new DocumentReader({ ...template, spec: { ...pod, volumes } }, 'spec.template')
 }
 
-/** The template without the volumes of the slots, and those as claims. */
+/** The inverse of `withClaims`: moves the per-replica volumes from the template to `volumeClaimTemplates`. */
 const writeClaims = (template: JsonMap): JsonMap => {
   const { volumes = [], subdomain: _, ...pod } = mapOf(template, 'spec')
   const all = volumes as readonly JsonMap[]
@@ -54,18 +60,17 @@ const writeClaims = (template: JsonMap): JsonMap => {
   }
 }
 
-/** It never changes. A StatefulSet of an earlier version, which has no variables of services either, goes on without a domain. */
+/**
+ * The pods' subdomain, from the immutable `serviceName`. A StatefulSet that an older Tutti version created,
+ * recognizable by its lack of service variables, keeps running without a subdomain.
+ */
 const serviceOf = (spec: DocumentReader, current: WorkloadSpec | null): string => {
   const { subdomain, serviceVariables } = current?.pod ?? { serviceVariables: true }
   return subdomain === undefined && !serviceVariables ? '' : spec.text('serviceName', '')
 }
 
-/** `web-0`: others find a pod by it, whatever node it runs on. */
-const withHostNames = (
-  template: ReturnType<typeof readTemplate>,
-  name: string,
-  service: string,
-): ReturnType<typeof readTemplate> => {
+/** Gives each pod a stable name and hostname, such as `web-0`, on whichever node it runs. */
+const withHostNames = (template: TemplateSpec, name: string, service: string): TemplateSpec => {
   const { subdomain: _, ...pod } = template.pod
   const hostname = `${name}-$(INDEX)`
   return {
@@ -78,8 +83,8 @@ export const STATEFUL_SETS = controllerTranslation({
   fields: {
     replicas: 'count',
     selector: 'stored',
-    'template.spec.hostname': { warned: 'pods have the name of the StatefulSet and their number' },
-    'template.spec.subdomain': { warned: 'pods have that of serviceName' },
+    'template.spec.hostname': { warned: 'the hostname is the name of the StatefulSet and the ordinal' },
+    'template.spec.subdomain': { warned: 'the subdomain is serviceName' },
     serviceName: 'pod.subdomain',
     podManagementPolicy: 'ordered',
     'updateStrategy.type': 'stored',
@@ -91,10 +96,10 @@ export const STATEFUL_SETS = controllerTranslation({
     volumeClaimTemplates: 'pod.containers[].mounts',
     'volumeClaimTemplates[].spec': 'stored',
     persistentVolumeClaimRetentionPolicy: {
-      warned: 'volumes stay until a client removes them',
+      warned: 'volumes are retained until a client deletes them',
       unless: { whenDeleted: 'Retain', whenScaled: 'Retain' },
     },
-    ordinals: { refused: 'the numbers of its pods begin with 0', unless: { start: 0 } },
+    ordinals: { refused: 'ordinals always start at 0', unless: { start: 0 } },
   },
   read(spec, current, name) {
     const template = withHostNames(readTemplate(withClaims(spec), current), name, serviceOf(spec, current))

@@ -1,4 +1,4 @@
-/** A container of a pod, with what it runs. Pure. */
+/** Translates between a Kubernetes container and Tutti's `ContainerSpec`. Pure. */
 import type { ContainerSpec, EnvSource } from '../../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitDefault, omitEmpty, omitUnset } from '../../../../../api/manifests/json.ts'
@@ -19,7 +19,10 @@ import { readSecurity, writeSecurity } from './security.ts'
 
 type Variables = { readonly env: Readonly<Record<string, string>>; readonly envFrom: readonly EnvSource[] }
 
-/** Of two variables with one name, the later one counts. `current`: the container as it is now. */
+/**
+ * Reads `env` and `envFrom`. If two variables have the same name, the last one wins. `current` is the container before
+ * this update.
+ */
 const readEnv = (
   container: DocumentReader,
   facts: PodFacts,
@@ -33,24 +36,25 @@ const readEnv = (
     env.delete(name)
     named.delete(name)
     const source = fields.map('valueFrom')
-    const told = toldOf(source, container.text('name'), facts)
-    if (told !== null && 'podInfo' in told) named.set(name, { name, podInfo: told.podInfo })
-    else if (told !== null) env.set(name, (told.isFixed && writtenValue(current, name)) || told.text)
+    const resolved = readDownward(source, container.text('name'), facts)
+    if (resolved !== null && 'podInfo' in resolved) named.set(name, { name, podInfo: resolved.podInfo })
+    else if (resolved !== null)
+      env.set(name, (resolved.isFixed && writtenValue(current, name)) || resolved.text)
     else if (fields.has('valueFrom')) named.set(name, readSource(name, source))
     else env.set(name, fields.text('value', ''))
   }
   return { env: Object.fromEntries(env), envFrom: [...all, ...named.values()] }
 }
 
-/** Null: the source is a config. */
-const toldOf = (source: DocumentReader, container: string, facts: PodFacts): Told | null =>
+/** Resolves a downward API source. Null if the source is a ConfigMap or Secret. */
+const readDownward = (source: DocumentReader, container: string, facts: PodFacts): Told | null =>
   source.has('resourceFieldRef')
     ? toldByResource(source.map('resourceFieldRef'), container, facts)
     : source.has('fieldRef')
       ? toldByField(source.map('fieldRef').text('fieldPath'), facts)
       : null
 
-/** As a document would have it. */
+/** The current value of a variable, with `$` escaped as in a manifest. */
 const writtenValue = (current: ContainerSpec | undefined, name: string): string | undefined => {
   const value = current?.env[name]
   return current?.expandVariables ? value : value?.replaceAll('$', '$$$$')
@@ -61,10 +65,10 @@ const readWholeConfig = (fields: DocumentReader): EnvSource => {
   return { ...(prefix === '' ? {} : { prefix }), ...readReference(fields, 'Ref') }
 }
 
-/** A ConfigMap and a Secret may have the same name. */
-const readReference = (fields: DocumentReader, ending: 'Ref' | 'KeyRef') => {
-  const kind = fields.has(`secret${ending}`) ? ('secret' as const) : ('config' as const)
-  const reference = fields.map(`${kind === 'secret' ? 'secret' : 'configMap'}${ending}`)
+/** Records the kind with the name, because a ConfigMap and a Secret may have the same name. */
+const readReference = (fields: DocumentReader, suffix: 'Ref' | 'KeyRef') => {
+  const kind = fields.has(`secret${suffix}`) ? ('secret' as const) : ('config' as const)
+  const reference = fields.map(`${kind === 'secret' ? 'secret' : 'configMap'}${suffix}`)
   return {
     config: reference.text('name', ''),
     kind,
@@ -79,7 +83,7 @@ const readSource = (name: string, fields: DocumentReader): EnvSource => {
 
 const writeEnv = (
   { env, envFrom = [] }: Pick<ContainerSpec, 'env' | 'envFrom'>,
-  word: (text: string) => string,
+  convert: (text: string) => string,
 ): JsonMap => {
   const named = envFrom.flatMap(source => {
     if (source.name === undefined) return []
@@ -88,35 +92,37 @@ const writeEnv = (
   })
   const plain = Object.entries(env).map(([name, value]) => {
     const valueFrom = fieldOfText(value)
-    return valueFrom === null ? omitEmpty({ name, value: omitDefault(word(value), '') }) : { name, valueFrom }
+    return valueFrom === null
+      ? omitEmpty({ name, value: omitDefault(convert(value), '') })
+      : { name, valueFrom }
   })
   return {
     env: [...named, ...plain],
     envFrom: envFrom.flatMap(source =>
       'podInfo' in source || source.name !== undefined
         ? []
-        : [omitEmpty({ prefix: source.prefix, [`${wordFor(source)}Ref`]: referenceTo(source) })],
+        : [omitEmpty({ prefix: source.prefix, [`${fieldPrefix(source)}Ref`]: referenceTo(source) })],
     ),
   }
 }
 
 type ConfigSource = Exclude<EnvSource, { readonly podInfo: string }>
 
-const wordFor = ({ kind }: ConfigSource): string => (kind === 'secret' ? 'secret' : 'configMap')
+const fieldPrefix = ({ kind }: ConfigSource): string => (kind === 'secret' ? 'secret' : 'configMap')
 
 const referenceTo = ({ config, optional }: ConfigSource): JsonMap => omitEmpty({ name: config, optional })
 
 const writeSource = (source: EnvSource): JsonMap | null =>
   'podInfo' in source
     ? fieldOfPodInfo(source.podInfo)
-    : { [`${wordFor(source)}KeyRef`]: { ...referenceTo(source), key: source.key ?? source.name ?? '' } }
+    : { [`${fieldPrefix(source)}KeyRef`]: { ...referenceTo(source), key: source.key ?? source.name ?? '' } }
 
 const PULL_POLICIES: Readonly<Record<string, ContainerSpec['pullPolicy']>> = {
   Always: 'always',
   Never: 'never',
 }
 
-/** What its containers have in common. */
+/** The pod-level inputs for translating each container. */
 export type PodSurroundings = {
   /** The `spec` of the pod. */
   readonly pod: DocumentReader
@@ -132,11 +138,11 @@ export const readContainer = (
 ): ContainerSpec => {
   const amounts = readResources(fields.map('resources'), 'resources')
   const { envFrom, ...variables } = readEnv(fields, facts, current)
-  const words = [...fields.texts('command'), ...fields.texts('args'), ...Object.values(variables.env)]
-  const expands = words.some(hasReference) || current?.expandVariables === true
-  const word = (text: string): string => (expands ? text : text.replaceAll('$$', '$'))
-  const [entrypoint, command] = [fields.texts('command').map(word), fields.texts('args').map(word)]
-  const env = Object.fromEntries(Object.entries(variables.env).map(([name, value]) => [name, word(value)]))
+  const strings = [...fields.texts('command'), ...fields.texts('args'), ...Object.values(variables.env)]
+  const expands = strings.some(hasReference) || current?.expandVariables === true
+  const convert = (text: string): string => (expands ? text : text.replaceAll('$$', '$'))
+  const [entrypoint, command] = [fields.texts('command').map(convert), fields.texts('args').map(convert)]
+  const env = Object.fromEntries(Object.entries(variables.env).map(([name, value]) => [name, convert(value)]))
   const ports = new ProbedPorts(
     fields.text('name'),
     readPorts(fields, current?.ports ?? [], pod.flag('hostNetwork')),
@@ -171,7 +177,7 @@ export const readContainer = (
   }
 }
 
-/** `$(NAME)`. Two signs stand for one. */
+/** Whether the string has a `$(NAME)` variable reference. `$$` is an escaped `$`. */
 const hasReference = (text: string): boolean => text.replaceAll('$$', '').includes('$(')
 
 export const writeContainer = (
@@ -180,15 +186,15 @@ export const writeContainer = (
   isOnHost: boolean,
 ): JsonMap => {
   const { entrypoint = [], command, expandVariables, mounts = [], pullPolicy } = container
-  const word = (text: string): string => (expandVariables ? text : text.replace(/\$(?=[$(])/g, '$$$$'))
+  const convert = (text: string): string => (expandVariables ? text : text.replace(/\$(?=[$(])/g, '$$$$'))
   return omitEmpty({
     name: container.name,
     image: container.image,
-    command: entrypoint.map(word),
-    args: command.map(word),
+    command: entrypoint.map(convert),
+    args: command.map(convert),
     workingDir: container.workingDir,
     ports: writePorts(container.ports, isOnHost),
-    ...writeEnv(container, word),
+    ...writeEnv(container, convert),
     resources: writeResources(container),
     volumeMounts: mounts.map(mount => volumes.mount(mount)),
     livenessProbe: writeProbe(container.health, container),

@@ -1,4 +1,4 @@
-/** Ports of containers. Those that only a probe or a hook names are declared for it. Pure. */
+/** Translates container ports. A port number that only a probe or hook uses gets a synthetic port declaration. Pure. */
 import type { ContainerSpec, Port } from '../../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitDefault, omitEmpty } from '../../../../../api/manifests/json.ts'
@@ -8,33 +8,34 @@ const PROBED = 'probed-'
 const NAME_LENGTH_MAX = 63
 const ANY_ADDRESS = ['', '0.0.0.0', '::']
 
-const usualName = ({ container, protocol }: Pick<Port, 'container' | 'protocol'>): string =>
+const defaultName = ({ container, protocol }: Pick<Port, 'container' | 'protocol'>): string =>
   `port-${container}${protocol === 'udp' ? '-udp' : ''}`
 
-const protocolOf = (fields: DocumentReader): Port['protocol'] => {
+const readProtocol = (fields: DocumentReader): Port['protocol'] => {
   const protocol = fields.text('protocol', '') || 'TCP'
   if (protocol === 'TCP' || protocol === 'UDP') return protocol === 'TCP' ? 'tcp' : 'udp'
-  throw new Failure(
-    'E_INVALID',
-    `the port ${fields.number('containerPort', 0)} must be for TCP or UDP, got ${protocol}`,
-  )
+  const port = fields.number('containerPort', 0)
+  throw new Failure('E_INVALID', `the port ${port} must be for TCP or UDP, got ${protocol}`)
 }
 
-/** `current`: their names are kept. The other containers have their own ports: names are unique within the pod. */
+/**
+ * An unnamed port keeps its name from `current`, the container's ports before this update. Names must be unique within
+ * the pod.
+ */
 export const readPorts = (
   container: DocumentReader,
   current: readonly Port[],
   isOnHost: boolean,
 ): readonly Port[] =>
   container.maps('ports').map(fields => {
-    const inner = { container: fields.number('containerPort'), protocol: protocolOf(fields) }
+    const inner = { container: fields.number('containerPort'), protocol: readProtocol(fields) }
     const host = fields.number('hostPort', 0) || (isOnHost ? inner.container : null)
     const address = fields.text('hostIP', '')
     const known = current.find(
       port => port.container === inner.container && port.protocol === inner.protocol && !isProbed(port),
     )
     return {
-      name: fields.text('name', '') || known?.name || usualName(inner),
+      name: fields.text('name', '') || known?.name || defaultName(inner),
       ...inner,
       host,
       ...(host === null ? { internal: true } : {}),
@@ -44,13 +45,16 @@ export const readPorts = (
 
 const isProbed = ({ name }: Port): boolean => name.startsWith(PROBED)
 
-/** Without a host port, a port is open on the pod's own address, and on those nodes that give pods none it has one of the node. */
+/**
+ * Omits synthetic ports. A port without `hostPort` is open on the pod IP, or on an allocated host port if the node
+ * gives pods no IP addresses.
+ */
 export const writePorts = (ports: readonly Port[], isOnHost: boolean): readonly JsonMap[] =>
   ports
     .filter(port => !isProbed(port) && port.container > 0)
     .map(port =>
       omitEmpty({
-        name: omitDefault(port.name, usualName(port)),
+        name: omitDefault(port.name, defaultName(port)),
         hostPort: isOnHost ? omitDefault(port.host, port.container) : port.host,
         containerPort: port.container,
         protocol: omitDefault(port.protocol === 'udp' ? 'UDP' : 'TCP', 'TCP'),
@@ -58,7 +62,7 @@ export const writePorts = (ports: readonly Port[], isOnHost: boolean): readonly 
       }),
     )
 
-/** Collects what probes and hooks of one container ask for. */
+/** Collects the synthetic ports that one container's probes and hooks need. */
 export class ProbedPorts {
   readonly #container: string
   readonly #declared: readonly Port[]
@@ -73,7 +77,7 @@ export class ProbedPorts {
     return [...this.#declared, ...this.#added.values()]
   }
 
-  /** The name of the port that a handler names by its number or name. */
+  /** Returns the name of the port that a handler refers to. Declares a synthetic port for an undeclared number. */
   nameOf(handler: DocumentReader): string {
     const value = handler.value('port')
     if (typeof value === 'string' && !/^\d+$/.test(value)) return value
@@ -86,6 +90,6 @@ export class ProbedPorts {
   }
 }
 
-/** A number stays right when the port gets another name. */
+/** Prefers the port number to the name, because the number stays valid when the port is renamed. */
 export const portNumberOf = ({ ports }: Pick<ContainerSpec, 'ports'>, name: string): number | string =>
   ports.find(port => port.name === name)?.container || name

@@ -1,4 +1,4 @@
-/** Probes and hooks of a container. Pure. */
+/** Translates a container's probes and lifecycle hooks. Pure. */
 import type { ContainerSpec, HealthCheck, Hook } from '../../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitDefault, omitEmpty, omitUnset } from '../../../../../api/manifests/json.ts'
@@ -34,7 +34,7 @@ const readRequest = (fields: DocumentReader, ports: ProbedPorts): ProbeRequest |
   }
 }
 
-/** Null: there is none. */
+/** Null if the container has no such probe. */
 export const readProbe = (
   container: DocumentReader,
   name: string,
@@ -89,7 +89,7 @@ export const writeProbe = (
   check: HealthCheck | null | undefined,
   container: ContainerSpec,
 ): JsonMap | null =>
-  // A check that only reports restarts nothing, so it is no liveness probe.
+  // A report-only health check never restarts the container, so it is not rendered as a liveness probe.
   check == null || check.onFailure === 'report'
     ? null
     : omitEmpty({

@@ -1,4 +1,4 @@
-/** What a container reserves, and what it may use at most. Pure. */
+/** Translates a container's resource requests and limits. Pure. */
 import type { ContainerSpec, Resources } from '../../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitEmpty } from '../../../../../api/manifests/json.ts'
@@ -7,15 +7,15 @@ import { Failure } from '../../../../../diagnostics/errors.ts'
 
 type Amounts = Pick<ContainerSpec, 'resources' | 'limits'>
 
-/** Those that have no effect are in the table of fields. */
+/** The accepted resource names. `ephemeral-storage` has no effect, and template-fields.ts warns about it. */
 const KNOWN = new Set(['cpu', 'memory', 'ephemeral-storage'])
 
-const amountsOf = (fields: DocumentReader, path: string): Partial<Resources> => {
+const readAmounts = (fields: DocumentReader, path: string): Partial<Resources> => {
   for (const name of fields.names())
     if (!KNOWN.has(name) && readQuantity(fields.value(name), `${path}.${name}`) > 0)
       throw new Failure('E_INVALID', {
         message: `${path}.${name}: nodes of Tutti only have cpu and memory`,
-        try: 'choose nodes by a label, and mount their devices with a hostPath',
+        try: 'select nodes by label, and mount their devices with a hostPath',
       })
   const [cpu, memory] = [fields.value('cpu'), fields.value('memory')]
   return {
@@ -25,14 +25,14 @@ const amountsOf = (fields: DocumentReader, path: string): Partial<Resources> => 
 }
 
 /**
- * In Kubernetes, a container without a limit may use more than it requests, and requests its limit if it says nothing else. In Tutti, what it
- * reserves is its limit unless the spec has another.
+ * In Kubernetes, a missing limit means unlimited, and a missing request defaults to the limit. In Tutti, the limit
+ * defaults to the request (`resources`), so `limits` holds only the values that differ, with 0 for unlimited.
  */
 export const readResources = (fields: DocumentReader, path: string): Amounts => {
-  const most = amountsOf(fields.map('limits'), `${path}.limits`)
-  const least = { ...most, ...amountsOf(fields.map('requests'), `${path}.requests`) }
-  const resources = { cpuMillis: least.cpuMillis ?? 0, memoryBytes: least.memoryBytes ?? 0 }
-  const { cpuMillis = 0, memoryBytes = 0 } = most
+  const max = readAmounts(fields.map('limits'), `${path}.limits`)
+  const min = { ...max, ...readAmounts(fields.map('requests'), `${path}.requests`) }
+  const resources = { cpuMillis: min.cpuMillis ?? 0, memoryBytes: min.memoryBytes ?? 0 }
+  const { cpuMillis = 0, memoryBytes = 0 } = max
   const limits = {
     ...(cpuMillis === resources.cpuMillis ? {} : { cpuMillis }),
     ...(memoryBytes === resources.memoryBytes ? {} : { memoryBytes }),
@@ -40,19 +40,19 @@ export const readResources = (fields: DocumentReader, path: string): Amounts => 
   return { resources, ...(Object.keys(limits).length > 0 ? { limits } : {}) }
 }
 
-/** Without a request, a container requests its limit. */
+/** Omits a request that equals its limit, because that is Kubernetes' default. */
 export const writeResources = ({ resources, limits }: Amounts): JsonMap => {
-  const most = { ...resources, ...limits }
-  const request = (least: number, limit: number, text: (amount: number) => string): string | null =>
-    least === limit ? null : text(least)
+  const max = { ...resources, ...limits }
+  const request = (min: number, limit: number, text: (amount: number) => string): string | null =>
+    min === limit ? null : text(min)
   return omitEmpty({
     limits: omitEmpty({
-      cpu: most.cpuMillis === 0 ? null : formatCpu(most.cpuMillis),
-      memory: most.memoryBytes === 0 ? null : formatBytes(most.memoryBytes),
+      cpu: max.cpuMillis === 0 ? null : formatCpu(max.cpuMillis),
+      memory: max.memoryBytes === 0 ? null : formatBytes(max.memoryBytes),
     }),
     requests: omitEmpty({
-      cpu: request(resources.cpuMillis, most.cpuMillis, formatCpu),
-      memory: request(resources.memoryBytes, most.memoryBytes, formatBytes),
+      cpu: request(resources.cpuMillis, max.cpuMillis, formatCpu),
+      memory: request(resources.memoryBytes, max.memoryBytes, formatBytes),
     }),
   })
 }

@@ -1,16 +1,19 @@
-/** As whom a container runs, and with which rights. What a pod says holds for its containers unless they say something else. Pure. */
+/**
+ * Translates `securityContext`: a container's user, groups and privileges. Container settings override pod settings.
+ * Pure.
+ */
 import type { ContainerSpec } from '../../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitEmpty, omitUnset } from '../../../../../api/manifests/json.ts'
 import { Failure } from '../../../../../diagnostics/errors.ts'
 
-type Rights = Pick<ContainerSpec, 'user' | 'groups' | 'security'>
+type Security = Pick<ContainerSpec, 'user' | 'groups' | 'security'>
 
 const UNCONFINED = { type: 'Unconfined' }
 const SELINUX = ['user', 'role', 'type', 'level'] as const
 
-/** `pod`: the pod's `securityContext`; `own`: that of the container. */
-export const readSecurity = (pod: DocumentReader, own: DocumentReader): Rights => {
+/** `pod` is the pod's `securityContext`, and `own` is the container's. */
+export const readSecurity = (pod: DocumentReader, own: DocumentReader): Security => {
   const from = (name: string): DocumentReader => (own.has(name) ? own : pod)
   const [uid, gid] = ['runAsUser', 'runAsGroup'].map(name => from(name).value(name))
   const groups = [
@@ -28,7 +31,7 @@ export const readSecurity = (pod: DocumentReader, own: DocumentReader): Rights =
     groups: [...new Set(groups)].map(String),
     security: omitUnset({
       privileged: own.flag('privileged'),
-      allowPrivilegeEscalation: mayGainRights(own),
+      allowPrivilegeEscalation: allowsEscalation(own),
       readOnlyRootFilesystem: own.flag('readOnlyRootFilesystem'),
       // An explicit user other than root needs no check on the node.
       runAsNonRoot: from('runAsNonRoot').flag('runAsNonRoot') && !(Number(uid) > 0),
@@ -39,10 +42,13 @@ export const readSecurity = (pod: DocumentReader, own: DocumentReader): Rights =
   })
 }
 
-/** Allowed unless the container says no. A privileged one has all rights already. */
-const mayGainRights = (own: DocumentReader): boolean => {
-  const asked = own.value('allowPrivilegeEscalation')
-  return own.flag('privileged') ? asked === true : asked !== false
+/**
+ * Defaults to true. For a privileged container, which already has all privileges, it is recorded only if explicitly
+ * true.
+ */
+const allowsEscalation = (own: DocumentReader): boolean => {
+  const requested = own.value('allowPrivilegeEscalation')
+  return own.flag('privileged') ? requested === true : requested !== false
 }
 
 const userOf = (uid: unknown, gid: unknown): string => (gid === undefined ? String(uid) : `${uid}:${gid}`)
@@ -58,7 +64,7 @@ const labelsOf = (options: DocumentReader): readonly string[] =>
     return value === '' ? [] : [`label=${name}:${value}`]
   })
 
-/** The profile of the engine is what a container gets by itself. */
+/** `RuntimeDefault` needs no option, because the container engine applies its default profile automatically. */
 const profileOf = (kind: 'seccomp' | 'apparmor', profile: DocumentReader): readonly string[] => {
   const type = profile.text('type', 'RuntimeDefault')
   if (type === 'RuntimeDefault') return []
@@ -66,15 +72,15 @@ const profileOf = (kind: 'seccomp' | 'apparmor', profile: DocumentReader): reado
   if (kind === 'apparmor') return [`apparmor=${profile.text('localhostProfile', '')}`]
   throw new Failure('E_INVALID', {
     message: 'seccompProfile.type "Localhost" is not supported',
-    why: 'nodes of Tutti keep no profiles',
+    why: 'Tutti nodes store no seccomp profiles',
     try: 'RuntimeDefault, or tutti apply with the profile in security.profiles',
   })
 }
 
-const numberOf = (text: string | undefined): number | null =>
+const parseId = (text: string | undefined): number | null =>
   text && /^\d+$/.test(text) ? Number(text) : null
 
-/** Of a container. Users with a name, as `app`, are unknown to Kubernetes. */
+/** Renders a container's `securityContext`. Omits a non-numeric user such as `app`, which Kubernetes cannot express. */
 export const writeSecurity = ({ user = '', security = {} }: ContainerSpec): JsonMap => {
   const { capAdd = [], capDrop = [], profiles = [] } = security
   const [uid, gid] = user.split(':')
@@ -86,8 +92,8 @@ export const writeSecurity = ({ user = '', security = {} }: ContainerSpec): Json
     capabilities: omitEmpty({ add: capAdd, drop: capDrop }),
     privileged: security.privileged,
     seLinuxOptions: omitEmpty(Object.fromEntries(SELINUX.map(name => [name, valueAfter(`label=${name}:`)]))),
-    runAsUser: numberOf(uid),
-    runAsGroup: numberOf(gid),
+    runAsUser: parseId(uid),
+    runAsGroup: parseId(gid),
     readOnlyRootFilesystem: security.readOnlyRootFilesystem,
     runAsNonRoot: security.runAsNonRoot,
     allowPrivilegeEscalation: security.privileged
@@ -100,10 +106,10 @@ export const writeSecurity = ({ user = '', security = {} }: ContainerSpec): Json
   })
 }
 
-/** Of the pod: the further groups, which all of its containers have. */
+/** Renders the pod's `securityContext`: the numeric supplemental groups of all its containers. */
 export const writePodSecurity = (containers: readonly ContainerSpec[]): JsonMap =>
   omitEmpty({
     supplementalGroups: [...new Set(containers.flatMap(({ groups = [] }) => groups))].flatMap(
-      group => numberOf(group) ?? [],
+      group => parseId(group) ?? [],
     ),
   })

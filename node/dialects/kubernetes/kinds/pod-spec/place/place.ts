@@ -1,4 +1,4 @@
-/** On which nodes pods run. Pure. */
+/** Translates scheduling constraints: `nodeName`, `nodeSelector`, affinity and tolerations. Pure. */
 import {
   type Constraint,
   isSame,
@@ -28,12 +28,12 @@ const readTolerations = (pod: DocumentReader): Tolerated => {
       },
     }
   })
-  const isWait = ({ taint }: (typeof all)[number]): boolean =>
+  const isUnreachable = ({ taint }: (typeof all)[number]): boolean =>
     taint.key === UNREACHABLE && taint.value === undefined && taint.effect === 'no-execute'
-  const wait = all.find(isWait)
-  const tolerations = all.filter(each => !isWait(each)).map(({ taint }) => taint)
-  const replaceAfterMs = wait?.seconds === undefined ? null : Number(wait.seconds) * 1_000
-  return omitUnset({ tolerations, unreachable: wait && { replaceAfterMs } })
+  const grace = all.find(isUnreachable)
+  const tolerations = all.filter(each => !isUnreachable(each)).map(({ taint }) => taint)
+  const replaceAfterMs = grace?.seconds === undefined ? null : Number(grace.seconds) * 1_000
+  return omitUnset({ tolerations, unreachable: grace && { replaceAfterMs } })
 }
 
 const writeTolerations = (
@@ -61,22 +61,22 @@ const writeTolerations = (
   ]
 }
 
-/** The only field of a node in `matchFields`. */
+/** `metadata.name` is the only node field that `matchFields` supports. */
 const nodeAttributeOf = (key: string): string => (key === 'metadata.name' ? 'node.name' : attributeOf(key))
 
 const isEqual = ({ operator, hard, negated }: Constraint): boolean => operator === '==' && hard && !negated
 
-/** It names the node, whichever field says so. */
+/** Whether the constraint pins the pod to one node by name, through `nodeName`, `nodeSelector` or affinity. */
 const isBinding = (constraint: Constraint): boolean =>
   isEqual(constraint) && constraint.attribute === 'node.name'
 
-/** One term is a list of constraints like any other. Of several, one must hold. */
+/** Reads the required `nodeSelectorTerms`. Each term is a list of constraints, and the terms are ORed. */
 const readTerms = (fields: DocumentReader): readonly (readonly Constraint[])[] =>
   fields
     .map(REQUIRED)
     .maps('nodeSelectorTerms')
     .map(term => readExpressions(term, HARD, nodeAttributeOf))
-    // The original server lets them match no node.
+    // In Kubernetes, an empty term matches no node.
     .filter(term => term.length > 0)
 
 const readNodeAffinity = (fields: DocumentReader): readonly Constraint[] => {
@@ -90,7 +90,7 @@ const readNodeAffinity = (fields: DocumentReader): readonly Constraint[] => {
   ]
 }
 
-/** `pod`: its `spec`. */
+/** `pod` is the pod spec. */
 export const readPlace = (pod: DocumentReader): Pick<WorkloadSpec, 'place' | 'unreachable'> => {
   const node = pod.text('nodeName', '')
   const { tolerations, unreachable } = readTolerations(pod)

@@ -1,4 +1,4 @@
-/** Where pods go by the pods that run there: affinity, anti-affinity and even spreading. Pure. */
+/** Translates pod affinity, pod anti-affinity and topology spread constraints. Pure. */
 import type { PodAffinity } from '../../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitEmpty } from '../../../../../api/manifests/json.ts'
@@ -8,7 +8,7 @@ import { HARD, readExpressions, type Strength, writeSelector } from '../../../se
 
 export const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution'
 export const PREFERRED = 'preferredDuringSchedulingIgnoredDuringExecution'
-/** Of a wish that has no weight in Kubernetes. */
+/** The weight of a `ScheduleAnyway` spread constraint, which has no weight in Kubernetes. */
 const SPREAD_WEIGHT = 50
 
 type Count = Pick<PodAffinity, 'atLeast' | 'atMost'>
@@ -19,7 +19,7 @@ const readTerm = (fields: DocumentReader, count: Count, strength: Strength): Pod
   if (fields.has('namespaceSelector') && fields.map('namespaceSelector').names().length > 0)
     throw new Failure('E_INVALID', {
       message: 'namespaceSelector is not supported in the affinity of pods',
-      try: 'namespaces, with their names',
+      try: 'list the namespaces by name in namespaces',
     })
   const isLimited = namespaces.length > 0
   const operator = isLimited ? 'in' : 'exists'
@@ -52,7 +52,7 @@ const readSpread = (fields: DocumentReader): PodAffinity => {
   }
 }
 
-/** `pod`: its `spec`. */
+/** `pod` is the pod spec. */
 export const readPodAffinity = (pod: DocumentReader): readonly PodAffinity[] => {
   const affinity = pod.map('affinity')
   return [
@@ -74,6 +74,9 @@ const writeTerm = ({ selector, topologyKey }: PodAffinity, labels: JsonMap): Jso
   }
 }
 
+const isAffinity = ({ atLeast }: Count): boolean => atLeast !== undefined
+const isAntiAffinity = ({ atMost }: Count): boolean => atMost === 0
+
 const writeTerms = (all: readonly PodAffinity[], labels: JsonMap): JsonMap =>
   omitEmpty({
     [REQUIRED]: all.filter(({ hard }) => hard).map(each => writeTerm(each, labels)),
@@ -82,20 +85,14 @@ const writeTerms = (all: readonly PodAffinity[], labels: JsonMap): JsonMap =>
       .map(each => ({ weight: each.weight, podAffinityTerm: writeTerm(each, labels) })),
   })
 
-/** `labels`: of the pods themselves. Limits such as two pods a zone have no word in Kubernetes. */
+/** `labels` are the pod's own labels. Omits limits that Kubernetes cannot express, such as two pods per zone. */
 export const writePodAffinity = (
   all: readonly PodAffinity[],
   labels: JsonMap,
 ): { readonly affinity: JsonMap; readonly topologySpreadConstraints: readonly JsonMap[] } => ({
   affinity: omitEmpty({
-    podAffinity: writeTerms(
-      all.filter(({ atLeast }) => atLeast !== undefined),
-      labels,
-    ),
-    podAntiAffinity: writeTerms(
-      all.filter(({ atMost }) => atMost === 0),
-      labels,
-    ),
+    podAffinity: writeTerms(all.filter(isAffinity), labels),
+    podAntiAffinity: writeTerms(all.filter(isAntiAffinity), labels),
   }),
   topologySpreadConstraints: all
     .filter(({ maxSkew }) => maxSkew !== undefined)

@@ -1,4 +1,4 @@
-/** Files of a container from outside its image, by the volumes that its pod declares. Pure. */
+/** Translates a container's `volumeMounts` and the pod's `volumes` to Tutti mounts. Pure. */
 import type { FileSource, Mount, MountSource } from '../../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
 import { omitUnset } from '../../../../../api/manifests/json.ts'
@@ -6,11 +6,11 @@ import { readQuantity } from '../../../../../api/manifests/kubernetes-quantity.t
 import { Failure } from '../../../../../diagnostics/errors.ts'
 import { type PodFacts, toldByField, toldByResource } from '../pod-info.ts'
 
-/** Of files from configs, secrets and the pod itself. */
-const FILE_MODE = 0o644
+/** Kubernetes' default file mode in ConfigMap, Secret and downward API volumes. */
+export const FILE_MODE = 0o644
 
 const CREATED: Readonly<Record<string, 'directory' | 'file'>> = {
-  // An engine makes a missing directory.
+  // With no hostPath type, the container engine creates a missing directory.
   '': 'directory',
   DirectoryOrCreate: 'directory',
   FileOrCreate: 'file',
@@ -22,11 +22,11 @@ export const PROPAGATIONS: Readonly<Record<string, Mount['propagation']>> = {
 
 type Pod = {
   readonly facts: PodFacts
-  /** The mounts of the container as they are now. */
+  /** The container's mounts before this update. */
   readonly current: readonly Mount[]
 }
 
-/** `volumes`: of the pod, by name. */
+/** `volumes` are the pod's volumes by name. */
 export const readMounts = (
   container: DocumentReader,
   volumes: ReadonlyMap<string, DocumentReader>,
@@ -36,18 +36,22 @@ export const readMounts = (
     const name = fields.text('name')
     const volume = volumes.get(name)
     if (volume === undefined) throw new Failure('E_INVALID', `volumeMounts: there is no volume "${name}"`)
-    const former = facts.isPod ? current.find(({ path }) => path === fields.text('mountPath')) : undefined
+    const previous = facts.isPod ? current.find(({ path }) => path === fields.text('mountPath')) : undefined
     const source =
-      former !== undefined && hasTexts(former.source) ? former.source : readSource(volume, name, facts)
+      previous !== undefined && hasLiterals(previous.source)
+        ? previous.source
+        : readSource(volume, name, facts)
     const propagation = 'hostPath' in source ? PROPAGATIONS[fields.text('mountPropagation', '')] : undefined
     const isReadOnly = fields.flag('readOnly') || volume.map('persistentVolumeClaim').flag('readOnly')
-    const how = omitUnset({ subPath: fields.text('subPath', ''), readOnly: isReadOnly, propagation })
-    return { path: fields.text('mountPath'), source, ...how }
+    const options = omitUnset({ subPath: fields.text('subPath', ''), readOnly: isReadOnly, propagation })
+    return { path: fields.text('mountPath'), source, ...options }
   })
 
-/** A pod keeps what it has learnt at its start. */
-const hasTexts = (source: MountSource): boolean =>
-  'projected' in source ? source.projected.some(hasTexts) : 'podInfo' in source && source.texts !== undefined
+/** Whether the source has literal downward API values. A bare pod keeps those that it started with. */
+const hasLiterals = (source: MountSource): boolean =>
+  'projected' in source
+    ? source.projected.some(hasLiterals)
+    : 'podInfo' in source && source.texts !== undefined
 
 const readSource = (volume: DocumentReader, name: string, facts: PodFacts): MountSource => {
   if (volume.has('hostPath')) {
@@ -75,7 +79,7 @@ const readSource = (volume: DocumentReader, name: string, facts: PodFacts): Moun
 
 type ConfigFiles = Extract<FileSource, { readonly config: string }>
 
-/** The files of a config have one mode. Where the items' modes differ, a file gets only the permissions that all items grant. */
+/** Tutti has one file mode per mounted config. If the items' modes differ, uses their intersection. */
 const sharedMode = (fields: DocumentReader, defaultMode: number): number => {
   const modes = fields.maps('items').map(item => item.number('mode', defaultMode))
   return modes.length === 0 ? defaultMode : modes.reduce((shared, mode) => shared & mode)
@@ -111,7 +115,7 @@ const readFiles = (
   if (!['configMap', 'secret', 'downwardAPI'].some(kind => source.has(kind)))
     throw new Failure(
       'E_INVALID',
-      `the volume ${name} takes a configMap, a secret or the downwardAPI in projected.sources, got ${source.names().join() || 'nothing'}`,
+      `the volume ${name} requires configMap, secret or downwardAPI in projected.sources, got ${source.names().join() || 'nothing'}`,
     )
   if (source.has('downwardAPI')) return readPodFiles(source.map('downwardAPI'), facts)
   const kind = source.has('secret') ? 'secret' : 'config'
@@ -122,11 +126,11 @@ const readFiles = (
 const readPodFiles = (fields: DocumentReader, facts: PodFacts): FileSource => {
   const [podInfo, texts]: Record<string, string>[] = [{}, {}]
   for (const item of fields.maps('items')) {
-    const told = item.has('resourceFieldRef')
+    const resolved = item.has('resourceFieldRef')
       ? toldByResource(item.map('resourceFieldRef'), '', facts)
       : toldByField(item.map('fieldRef').text('fieldPath'), facts)
-    if ('podInfo' in told) podInfo![item.text('path')] = told.podInfo
-    else texts![item.text('path')] = told.text
+    if ('podInfo' in resolved) podInfo![item.text('path')] = resolved.podInfo
+    else texts![item.text('path')] = resolved.text
   }
   return { podInfo: podInfo!, ...(Object.keys(texts!).length > 0 ? { texts: texts! } : {}) }
 }

@@ -1,16 +1,15 @@
-/** Mounts as Kubernetes has them: a pod declares volumes, and its containers name them. Pure. */
+/** Renders Tutti mounts as a pod's `volumes` and its containers' `volumeMounts`. Pure. */
 import type { FileSource, Mount, MountSource, PodTemplate } from '../../../../../../scheduler/index.ts'
 import { type JsonMap, omitDefault, omitEmpty } from '../../../../../api/manifests/json.ts'
 import { formatBytes } from '../../../../../api/manifests/kubernetes-quantity.ts'
 import { fieldOfPodInfo } from '../pod-info.ts'
-import { PROPAGATIONS } from './read.ts'
+import { FILE_MODE, PROPAGATIONS } from './read.ts'
 
-const FILE_MODE = 0o644
-/** What the files of a config and of a secret have without a mode (`Mount`). */
-const USUAL_MODES = { config: 0o444, secret: 0o400 } as const
+/** Tutti's default file modes for configs and secrets (see `Mount`). */
+const DEFAULT_MODES = { config: 0o444, secret: 0o400 } as const
 const NAME_LENGTH_MAX = 63
 
-/** Names the volumes of a pod: equal sources are one volume. */
+/** Generates a pod's volumes and their names. Mounts with equal sources share one volume. */
 export class WrittenVolumes {
   readonly #names = new Map<string, string>()
   readonly #volumes = new Map<string, JsonMap>()
@@ -32,36 +31,36 @@ export class WrittenVolumes {
       readOnly,
       mountPath: path,
       subPath,
-      mountPropagation: Object.keys(PROPAGATIONS).find(word => PROPAGATIONS[word] === propagation),
+      mountPropagation: Object.keys(PROPAGATIONS).find(mode => PROPAGATIONS[mode] === propagation),
     })
   }
 
-  #add(source: MountSource, wanted: string): void {
+  #add(source: MountSource, base: string): void {
     const key = JSON.stringify(source)
     if (this.#names.has(key)) return
-    let name = wanted
-    for (let number = 2; this.#volumes.has(name); number++) name = `${wanted}-${number}`
+    let name = base
+    for (let number = 2; this.#volumes.has(name); number++) name = `${base}-${number}`
     this.#names.set(key, name)
     this.#volumes.set(name, { name, ...writeSource(source) })
   }
 }
 
-/** With the kind before it, so that it differs from the names that clients choose. */
+/** Generates a volume name. A prefix for the source type avoids collisions with names that clients choose. */
 const nameFor = (source: MountSource): string => {
-  if ('volume' in source) return source.perSlot ? source.volume : labelOf('volume', source.volume)
-  if ('hostPath' in source) return labelOf('host', source.hostPath)
-  if ('config' in source) return labelOf(source.kind ?? 'config', source.config)
+  if ('volume' in source) return source.perSlot ? source.volume : toDnsLabel('volume', source.volume)
+  if ('hostPath' in source) return toDnsLabel('host', source.hostPath)
+  if ('config' in source) return toDnsLabel(source.kind ?? 'config', source.config)
   if ('projected' in source) return 'projected'
   return 'podInfo' in source ? 'pod-info' : source.emptyDir
 }
 
-const labelOf = (kind: string, text: string): string =>
+const toDnsLabel = (kind: string, text: string): string =>
   `${kind}-${text.toLowerCase().replace(/[^a-z0-9]+/g, '-')}`
     .replace(/-+/g, '-')
     .slice(0, NAME_LENGTH_MAX)
     .replace(/-$/, '')
 
-/** The mode belongs to the volume, and a secret has another field for its name. */
+/** Renders one source of a projected volume, which has no `defaultMode` and uses `name` instead of `secretName`. */
 const writeProjected = (source: FileSource): JsonMap => {
   const [[kind, files] = ['', {}]] = Object.entries(writeSource(source))
   const { defaultMode, secretName, ...others } = files as JsonMap
@@ -92,20 +91,20 @@ const writeSource = (source: MountSource): JsonMap => {
       },
     }
   if ('config' in source) {
-    // Other clients need not say which of both they mean.
-    const { kind = source.mode === USUAL_MODES.secret ? 'secret' : 'config' } = source
+    // Other APIs may omit the kind, so infer it from the file mode.
+    const { kind = source.mode === DEFAULT_MODES.secret ? 'secret' : 'config' } = source
     const isSecret = kind === 'secret'
     return {
       [isSecret ? 'secret' : 'configMap']: omitEmpty({
         [isSecret ? 'secretName' : 'name']: source.config,
         items: Object.entries(source.keys ?? {}).map(([key, path]) => ({ key, path })),
-        defaultMode: omitDefault(source.mode ?? USUAL_MODES[kind], FILE_MODE),
+        defaultMode: omitDefault(source.mode ?? DEFAULT_MODES[kind], FILE_MODE),
         optional: source.optional,
       }),
     }
   }
   const { memoryBytes } = source
-  // A volume without a source is an empty directory.
+  // A volume without a source defaults to `emptyDir`.
   if (memoryBytes === undefined) return {}
   const sizeLimit = memoryBytes === 0 ? null : formatBytes(memoryBytes)
   return { emptyDir: omitEmpty({ medium: 'Memory', sizeLimit }) }

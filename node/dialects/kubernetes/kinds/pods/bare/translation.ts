@@ -1,4 +1,4 @@
-/** A pod without a controller, and the service with one pod that it asks for. Pure. */
+/** Translates between a bare pod (one without a controller) and a Tutti service with one replica. Pure. */
 
 import type { WorkloadSpec } from '../../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
@@ -14,7 +14,7 @@ import { TEMPLATE_FIELDS } from '../../pod-spec/template-fields.ts'
 const readPod = (document: Json, current: WorkloadSpec | null): WorkloadSpec => {
   const fields = new DocumentReader(document)
   const { pod, place, ...template } = readTemplate(fields, current, true)
-  // Its annotations may change while it runs.
+  // Drop the hash of the annotations, so that changing an annotation does not replace the pod.
   const { templateMark: _, ...lasting } = pod
   const name = fields.map('metadata').text('name')
   return {
@@ -22,7 +22,7 @@ const readPod = (document: Json, current: WorkloadSpec | null): WorkloadSpec => 
     kind: 'service',
     count: 1,
     ...template,
-    // It stays where it is, as its clients expect.
+    // Kubernetes clients expect a pod to stay on its node.
     place: { ...place, rebalance: false },
     pod: { ...lasting, name },
     update: { parallelism: 1, order: 'stop-first', keepsRelabelled: true },

@@ -1,4 +1,4 @@
-/** `ephemeralcontainers` of a pod, by which `kubectl debug` adds a container with tools to one that runs. */
+/** The pod subresource `ephemeralcontainers`, through which `kubectl debug` adds a debug container to a running pod. */
 import { inNamespace, isSame } from '../../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../../api/manifests/json.ts'
 import { VIEWER } from '../../../../../api/operations/operation.ts'
@@ -27,61 +27,61 @@ import { DEBUGGERS, DEBUGGERS_KIND, type Debugger, debuggersOf, rowOfPod } from 
 
 const FIELD = 'ephemeralContainers'
 
-/** `before` and `after`: the `spec` of the pod. */
+/** Validates an update of the ephemeral containers. `before` and `after` are pod specs. */
 const debuggerProblems = (before: JsonMap, after: JsonMap): readonly FieldProblem[] => {
-  const [old, wanted] = [mapsOf(before, FIELD), mapsOf(after, FIELD)]
+  const [old, desired] = [mapsOf(before, FIELD), mapsOf(after, FIELD)]
   const others = new Set(
     ['containers', 'initContainers'].flatMap(list => mapsOf(before, list).map(({ name }) => name)),
   )
   const changed = old.flatMap(one => {
-    const present = wanted.find(({ name }) => name === one.name)
-    if (present !== undefined && isSame(one, present)) return []
+    const current = desired.find(({ name }) => name === one.name)
+    if (current !== undefined && isSame(one, current)) return []
     const why = `existing ephemeral containers ${JSON.stringify(one.name)} may not be`
-    return [forbiddenField(`spec.${FIELD}`, `${why} ${present === undefined ? 'removed' : 'changed'}`)]
+    return [forbiddenField(`spec.${FIELD}`, `${why} ${current === undefined ? 'removed' : 'changed'}`)]
   })
   if (changed.length > 0) return changed
   const names = new Set(others)
-  return wanted.flatMap((container, at) => {
+  return desired.flatMap((container, at) => {
     const path = `spec.${FIELD}[${at}]`
     const { name = '', targetContainerName: target, command, stdin } = container
     const isTaken = names.has(name)
     names.add(name)
     const isNew = !old.some(one => one.name === name)
-    const notAlone = absent('Tutti takes them only with a command; use kubectl debug -- COMMAND')
-    const notAttached = 'Tutti runs it only while a client is attached; use kubectl debug -i'
+    const needsCommand = absent('Tutti accepts args only with a command; use kubectl debug -- COMMAND')
+    const needsStdin = 'Tutti runs it only while a client is attached; use kubectl debug -i'
     return problemsIn(
       isTaken && duplicate(`${path}.name`, name),
       check(container, { name: label, image: needed() }, path),
-      isNew && !command && check(container, { args: notAlone }, path),
+      isNew && !command && check(container, { args: needsCommand }, path),
       target !== undefined && !others.has(target) && fieldNotFound(`${path}.targetContainerName`, target),
-      isNew && stdin !== true && required(`${path}.stdin`, notAttached),
+      isNew && stdin !== true && required(`${path}.stdin`, needsStdin),
     )
   })
 }
 
-const WITH_EFFECT = new Set([
+const SUPPORTED = new Set([
   ...['name', 'image', 'command', 'args', 'env', 'stdin', 'stdinOnce', 'tty', 'targetContainerName'],
-  // They have their defaults, or say what holds anyway.
+  // These fields are ignored without a warning, because clients or defaulting fill them in.
   ...['resources', 'imagePullPolicy', 'terminationMessagePath', 'terminationMessagePolicy'],
 ])
-/** All debuggers may trace processes. */
+/** Every debug container gets SYS_PTRACE, so this security context needs no warning. */
 const TRACING: JsonMap = { capabilities: { add: ['SYS_PTRACE'] } }
 
 const debuggerWarnings = (container: JsonMap, path: string): readonly string[] =>
   Object.keys(container)
     .filter(
-      field => !WITH_EFFECT.has(field) && !(field === 'securityContext' && isSame(container[field], TRACING)),
+      field => !SUPPORTED.has(field) && !(field === 'securityContext' && isSame(container[field], TRACING)),
     )
     .map(field => `${path}.${field} has no effect`)
 
 export type PodMetadata = KubernetesObject['metadata']
 
-/** Throws E_CONFLICT when another write came first. */
+/** Updates a pod's debug containers with optimistic locking. Throws E_CONFLICT after a concurrent write. */
 export const writeDebuggers = async (
   { gateway, operations }: Pick<KubernetesDeps, 'gateway' | 'operations'>,
   request: ApiRequest,
   { name, namespace = '', uid = '' }: PodMetadata,
-  change: (present: readonly Debugger[]) => readonly Debugger[],
+  change: (current: readonly Debugger[]) => readonly Debugger[],
 ): Promise<void> => {
   const state = gateway.state()
   const debuggers = change(debuggersOf(state, { name, namespace, uid }))
@@ -94,21 +94,21 @@ export const writeDebuggers = async (
   })
 }
 
-/** A pod of which a client can only change these containers. All other changes are ignored, as by the original server. */
+/** A variant of the Pod kind that updates only `ephemeralContainers`. As in Kubernetes, other changes are ignored. */
 const debugKind = (deps: KubernetesDeps, pods: Kind): Kind => ({
   ...pods,
   problemsOf: (document, before) =>
     debuggerProblems((before?.spec ?? {}) as JsonMap, (document.spec ?? {}) as JsonMap),
   async put({ request, document, before, isDryRun }) {
     const old = mapsOf(before!.spec as JsonMap, 'ephemeralContainers').map(({ name }) => name)
-    // A patch may put new ones before the others.
+    // Compare by name, because a patch may insert new containers before existing ones.
     const added = mapsOf(document.spec as JsonMap, 'ephemeralContainers').filter(
       ({ name }) => !old.includes(name),
     )
     const createdAt = timeOf(deps.clock.wallMs())
     if (!isDryRun && added.length > 0)
-      await writeDebuggers(deps, request, before!.metadata, present => [
-        ...present,
+      await writeDebuggers(deps, request, before!.metadata, current => [
+        ...current,
         ...added.map(spec => ({ spec, createdAt })),
       ])
     return added.flatMap((spec, at) => debuggerWarnings(spec, `spec.ephemeralContainers[${old.length + at}]`))

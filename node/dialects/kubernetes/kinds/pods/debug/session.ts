@@ -1,4 +1,4 @@
-/** Attaching to a container of `kubectl debug` runs it, on whichever node its pod is. */
+/** Runs an ephemeral container of `kubectl debug` on the pod's node when a client attaches to it. */
 import { namespaceOf, type Pod } from '../../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../../../api/requests/request.ts'
@@ -13,31 +13,35 @@ import { podObject } from '../view/object.ts'
 import { findSeenPod } from '../view/seen-pods.ts'
 import { type PodMetadata, writeDebuggers } from './kind.ts'
 
-/** Of a container whose client has gone. */
+/** The exit code recorded when the client disconnects. */
 const KILLED_CODE = 137
-/** Of one that could not start. */
+/** The exit code recorded when the container fails to start. */
 const FAILED_CODE = 128
 const WRITES_MAX = 5
 
 export type DebugSession = {
-  readonly asked: SessionRequest
-  /** Opens it. When it ends, clients read from the pod how. */
-  tellingEnd(open: () => Promise<Session>): Promise<Session>
+  readonly input: SessionRequest
+  /** Opens the session, and records its exit code in the pod's status when it ends. */
+  recordExit(open: () => Promise<Session>): Promise<Session>
 }
 
-const textsIn = (spec: JsonMap, field: string): readonly string[] => (spec[field] ?? []) as readonly string[]
+const stringsIn = (spec: JsonMap, field: string): readonly string[] =>
+  (spec[field] ?? []) as readonly string[]
 
 const requestOf = (pod: Pod, spec: JsonMap): SessionRequest => ({
   type: 'debug',
   pod: pod.id,
   container: spec.targetContainerName ? String(spec.targetContainerName) : null,
   image: String(spec.image),
-  command: [...textsIn(spec, 'command'), ...textsIn(spec, 'args')],
+  command: [...stringsIn(spec, 'command'), ...stringsIn(spec, 'args')],
   env: Object.fromEntries(mapsOf(spec, 'env').map(({ name, value }) => [String(name), String(value ?? '')])),
   tty: spec.tty === true,
 })
 
-/** `name`: of the pod. Null: `kubectl debug` has made no such container. Throws 400 when it has ended. */
+/**
+ * `name` is the pod's name. Null if the pod has no such ephemeral container. Throws 400 if the container has
+ * terminated.
+ */
 export const debugSessionOf = (
   deps: KubernetesDeps,
   request: ApiRequest,
@@ -45,45 +49,45 @@ export const debugSessionOf = (
   { name, container }: { readonly name: string; readonly container: string },
 ): DebugSession | null => {
   const state = deps.gateway.state()
-  const seen = findSeenPod(state, namespaceOf(pod.workload), name)
-  if (seen === null) return null
-  const { metadata } = podObject(state, seen)
+  const view = findSeenPod(state, namespaceOf(pod.workload), name)
+  if (view === null) return null
+  const { metadata } = podObject(state, view)
   const found = debuggersOf(state, metadata).find(({ spec }) => spec.name === container)
   if (found === undefined) return null
-  if (found.end !== undefined) throw badRequest(`container ${container} of pod ${name} has ended`)
-  const tell = (end: End): Promise<void> =>
+  if (found.end !== undefined) throw badRequest(`container ${container} of pod ${name} has terminated`)
+  const record = (end: End): Promise<void> =>
     writeEnd(deps, request, { metadata, container }, end).catch(error =>
-      deps.log.warn('a pod still shows a debug container that has ended', { pod: name, container, error }),
+      deps.log.warn('failed to record the exit of a debug container', { pod: name, container, error }),
     )
   return {
-    asked: requestOf(pod, found.spec),
-    async tellingEnd(open) {
+    input: requestOf(pod, found.spec),
+    async recordExit(open) {
       const session = await open().catch(async thrown => {
-        await tell({ exitCode: FAILED_CODE, message: failureOf(thrown).message })
+        await record({ exitCode: FAILED_CODE, message: failureOf(thrown).message })
         throw thrown
       })
-      return { ...session, frames: tellingEnd(session.frames, tell) }
+      return { ...session, frames: recordExit(session.frames, record) }
     },
   }
 }
 
 type End = Pick<NonNullable<Debugger['end']>, 'exitCode' | 'message'>
 
-async function* tellingEnd(
+async function* recordExit(
   frames: AsyncIterable<Frame>,
-  tell: (end: End) => Promise<void>,
+  record: (end: End) => Promise<void>,
 ): AsyncGenerator<Frame> {
-  let isTold = false
+  let isRecorded = false
   try {
     for await (const frame of frames) {
       if (frame.type === 'exit') {
-        isTold = true
-        await tell({ exitCode: frame.code ?? KILLED_CODE })
+        isRecorded = true
+        await record({ exitCode: frame.code ?? KILLED_CODE })
       }
       yield frame
     }
   } finally {
-    if (!isTold) await tell({ exitCode: KILLED_CODE })
+    if (!isRecorded) await record({ exitCode: KILLED_CODE })
   }
 }
 
@@ -95,16 +99,16 @@ const writeEnd = async (
 ): Promise<void> => {
   const end = { ...how, finishedAt: timeOf(deps.clock.wallMs()) }
   for (let count = 1; ; count++) {
-    // Each attempt is another write, also when the client has gone.
+    // Each attempt needs its own request ID, and a new signal so that it runs even after the client disconnected.
     const { signal } = new AbortController()
     const own = { ...request, requestId: `${request.requestId}.${count}`, signal }
     try {
-      return await writeDebuggers(deps, own, metadata, present =>
-        present.map(one => (one.spec.name === container ? { ...one, end } : one)),
+      return await writeDebuggers(deps, own, metadata, current =>
+        current.map(one => (one.spec.name === container ? { ...one, end } : one)),
       )
     } catch (thrown) {
-      const isEarly = thrown instanceof Failure && thrown.code === 'E_CONFLICT' && count < WRITES_MAX
-      if (!isEarly) throw thrown
+      const mayRetry = thrown instanceof Failure && thrown.code === 'E_CONFLICT' && count < WRITES_MAX
+      if (!mayRetry) throw thrown
     }
   }
 }

@@ -1,22 +1,22 @@
-/** The client's end of `kubectl exec` and `attach`. WebSockets and SPDY carry the same streams in different frames. */
+/** The client connection of `kubectl exec` and `attach`, independent of its transport (WebSocket or SPDY). */
 
 import type { Json } from '../../../../../api/manifests/json.ts'
 import type { Frame } from '../../../../../runtime/session.ts'
 
 export type StreamClient = {
-  /** Data and the end of `stdin`, and sizes of the terminal. Ends with the connection. */
+  /** Stdin data, stdin EOF and terminal resizes. Ends when the connection closes. */
   readonly input: AsyncIterable<Frame>
-  /** Resolves when the client can take more, or is gone. */
+  /** Backpressure: resolves when the client can accept more data, or has disconnected. */
   send(stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void>
-  /** How the command has ended. Nothing follows. */
+  /** Sends the command's outcome and closes the connection. */
   finish(outcome: Outcome): Promise<void>
 }
 
-/** Which streams a client has asked for. */
+/** The streams that the client requested. */
 export type Wanted = {
   readonly stdin: boolean
   readonly stdout: boolean
-  /** Never with a terminal. */
+  /** Always false with a TTY. */
   readonly stderr: boolean
   readonly tty: boolean
 }
@@ -25,7 +25,7 @@ export type Outcome =
   | { readonly type: 'exit'; readonly code: number }
   | { readonly type: 'failure'; readonly message: string }
 
-/** `status`: since version 4 of the protocol. Older clients read a text, which is empty after success. */
+/** Protocol v4 and later use a JSON Status. Older versions use a plain message, which is empty on success. */
 export const outcomeText = (outcome: Outcome, form: 'status' | 'text'): string => {
   const status = statusOf(outcome)
   return form === 'status' ? JSON.stringify(status) : (status.message ?? '')
@@ -56,7 +56,7 @@ const statusOf = (outcome: Outcome): Status => {
 
 const SIZE_MAX = 65_535
 
-/** `{"Width":80,"Height":24}`. Null: it is no size. */
+/** Parses a resize message, such as `{"Width":80,"Height":24}`. Null if invalid. */
 export const resizeOf = (text: string): Frame | null => {
   let size: Readonly<Record<string, unknown>> | null
   try {

@@ -1,4 +1,7 @@
-/** `kubectl exec` and `kubectl attach`: conversations with a command in a container. */
+/**
+ * The pod subresources `exec` and `attach`. Upgrades the request to WebSocket or SPDY, opens a session on the pod's
+ * node, and relays the streams between the two.
+ */
 
 import { isEnded, type Pod } from '../../../../../../scheduler/index.ts'
 import { handshake, wantsWebSocket } from '../../../../../api/http/websocket/handshake.ts'
@@ -18,70 +21,71 @@ import { wireOf } from './spdy/wire.ts'
 import { containerOfRequest, podOfRequest } from './target.ts'
 import { CHANNEL_PROTOCOLS, channelClient } from './websocket/client.ts'
 
-type Conversation = Wanted & {
-  /** The end of this client's input is not that of the command. */
+type RelayOptions = Wanted & {
+  /** If true, the client's stdin EOF is not forwarded, and the process's stdin stays open. */
   readonly keepsInput: boolean
-  /** Completes "error …", which the client sees when the session breaks. */
+  /** Completes the message "error …" that the client sees when the session fails. */
   readonly action: string
-  /** Attaching tells only that the command has ended: clients read the exit code from the pod. */
+  /** False for attach, which reports only that the process exited. Clients read the exit code from the pod's status. */
   readonly hasExitCode: boolean
 }
 
-/** Until the session ends. Never throws: what goes wrong is told to the client, for the head of the reply has left. */
-const converse = async (
+/**
+ * Relays streams until the session ends. Never throws: the HTTP response has been sent, so errors go to the client's
+ * error stream.
+ */
+const relay = async (
   client: StreamClient,
   open: () => Promise<Session>,
-  conversation: Conversation,
+  options: RelayOptions,
 ): Promise<void> => {
   const failed = (thrown: unknown): Outcome => {
     const { message, why } = failureOf(thrown)
-    return {
-      type: 'failure',
-      message: `error ${conversation.action}: ${message}${why === undefined ? '' : `: ${why}`}`,
-    }
+    const cause = why === undefined ? '' : `: ${why}`
+    return { type: 'failure', message: `error ${options.action}: ${message}${cause}` }
   }
-  await client.finish(await passFrames(client, open, conversation).catch(failed))
+  await client.finish(await passFrames(client, open, options).catch(failed))
 }
 
 const passFrames = async (
   client: StreamClient,
   open: () => Promise<Session>,
-  conversation: Conversation,
+  options: RelayOptions,
 ): Promise<Outcome> => {
   const session = await open()
-  void passInput(client, session, conversation).catch(() => session.close())
+  void passInput(client, session, options).catch(() => session.close())
   for await (const frame of session.frames) {
-    if (frame.type === 'exit') return outcomeOf(frame.code, conversation)
-    if (frame.type === 'data' && frame.stream !== 'stdin' && conversation[frame.stream])
+    if (frame.type === 'exit') return outcomeOf(frame.code, options)
+    if (frame.type === 'data' && frame.stream !== 'stdin' && options[frame.stream])
       await client.send(frame.stream, frame.bytes)
   }
-  throw new Failure('E_UNREACHABLE', 'the session has ended before the command')
+  throw new Failure('E_UNREACHABLE', 'the session closed before the command exited')
 }
 
-const outcomeOf = (code: number | null, { hasExitCode }: Conversation): Outcome => {
+const outcomeOf = (code: number | null, { hasExitCode }: RelayOptions): Outcome => {
   if (!hasExitCode) return { type: 'exit', code: 0 }
-  if (code === null) throw new Failure('E_CONFLICT', 'it has ended, and its exit code is not known')
+  if (code === null) throw new Failure('E_CONFLICT', 'the command exited with an unknown exit code')
   return { type: 'exit', code }
 }
 
 const passInput = async (
   { input }: StreamClient,
   session: Session,
-  { stdin, keepsInput }: Conversation,
+  { stdin, keepsInput }: RelayOptions,
 ): Promise<void> => {
   if (!stdin && !keepsInput) await session.write({ type: 'end', stream: 'stdin' })
   for await (const frame of input) if (frame.type !== 'end' || !keepsInput) await session.write(frame)
-  // The client has closed the connection, or is gone.
+  // The client closed or lost the connection.
   session.close()
 }
 
-/** Clients ask for a WebSocket by GET, and for SPDY by POST. */
+/** Clients upgrade to WebSocket with GET, and to SPDY with POST. */
 const METHODS: readonly (readonly [Method, Subresource['verb']])[] = [
   ['GET', 'get'],
   ['POST', 'create'],
 ]
 
-const both = (name: 'exec' | 'attach', handler: Handler): readonly Subresource[] =>
+const forBothMethods = (name: 'exec' | 'attach', handler: Handler): readonly Subresource[] =>
   METHODS.map(([method, verb]) => ({
     name,
     method,
@@ -92,47 +96,48 @@ const both = (name: 'exec' | 'attach', handler: Handler): readonly Subresource[]
   }))
 
 export const execStreams = (deps: KubernetesDeps): readonly Subresource[] =>
-  both('exec', (request, params) => {
+  forBothMethods('exec', (request, params) => {
     const pod = podOfRequest(deps, request, params)
     const container = containerOfRequest(deps.gateway.state(), request, params, pod)
     const command = request.parameters.command ?? []
     if (command.length === 0) throw badRequest('you must specify at least one command for the container')
-    const wanted = wantedOf(request)
-    const asked = { type: 'exec', pod: pod.id, container, command, env: {}, tty: wanted.tty } as const
+    const streams = parseStreams(request)
+    const input = { type: 'exec', pod: pod.id, container, command, env: {}, tty: streams.tty } as const
     const executing = { keepsInput: false, action: 'executing command in container', hasExitCode: true }
-    return answer(deps, request, asked, { ...wanted, ...executing })
+    return upgrade(deps, request, input, { ...streams, ...executing })
   })
 
 export const attachStreams = (deps: KubernetesDeps): readonly Subresource[] =>
-  both('attach', (request, params) => {
+  forBothMethods('attach', (request, params) => {
     const pod = podOfRequest(deps, request, params)
     const { container: named = '' } = request.query
     const debug = debugSessionOf(deps, request, pod, { name: params.name!, container: named })
     const attaching = { keepsInput: false, action: 'attaching to container', hasExitCode: false }
     if (debug !== null)
-      return answer(deps, request, debug.asked, { ...wantedOf(request), ...attaching }, debug.tellingEnd)
+      return upgrade(deps, request, debug.input, { ...parseStreams(request), ...attaching }, debug.recordExit)
     const container = containerOfRequest(deps.gateway.state(), request, params, pod)
-    const wanted = wantedOf(request)
+    const streams = parseStreams(request)
     const status = pod.containers.find(({ name }) => name === container)
     if (isEnded(pod.state) || (status !== undefined && status.state !== 'running'))
       throw notAttachable(container, params)
     const ageMs = deps.clock.wallMs() - (status?.startedAtMs ?? 0)
-    const asked = { type: 'attach', pod: pod.id, container, fromStart: ageMs < FRESH_MS } as const
-    const keepsInput = !endsWithClient(deps, pod, container, wanted)
-    return answer(deps, request, asked, { ...wanted, ...attaching, keepsInput })
+    const input = { type: 'attach', pod: pod.id, container, fromStart: ageMs < FRESH_MS } as const
+    const keepsInput = !endsWithClient(deps, pod, container, streams)
+    return upgrade(deps, request, input, { ...streams, ...attaching, keepsInput })
   })
 
 /**
- * `kubectl run` attaches once it has seen the container run. What a short command has printed by then is part of what its user waits for. In
- * Kubernetes that is in the logs, because the command has ended before anybody hears of its start.
+ * Attaching to a container younger than this replays its output from the start. `kubectl run` attaches only after it
+ * sees the container running, and would miss the output of a short command. On Kubernetes such a command has exited
+ * before its start is reported, so kubectl reads the logs instead.
  */
 const FRESH_MS = 5_000
 
-/** In the words of a kubelet. `kubectl run` reads the logs then. */
+/** The kubelet's error message, on which `kubectl run` falls back to reading the logs. */
 const notAttachable = (container: string, { name = '', namespace = '' }: Params): StatusFailure =>
   new StatusFailure(404, `container ${container} not found in pod ${name}_${namespace}`)
 
-/** `stdinOnce`: the first client that has given input ends it, too. */
+/** With `stdinOnce`, the first attached client's EOF closes the container's stdin. */
 const endsWithClient = (
   { gateway }: KubernetesDeps,
   { workload }: Pod,
@@ -143,7 +148,7 @@ const endsWithClient = (
   return stdin && !tty && specs.find(({ name }) => name === container)?.stdin === 'once'
 }
 
-const wantedOf = (request: ApiRequest): Wanted => {
+const parseStreams = (request: ApiRequest): Wanted => {
   const tty = boolOf(request, 'tty')
   const [stdin, stdout] = [boolOf(request, 'stdin'), boolOf(request, 'stdout')]
   const stderr = boolOf(request, 'stderr') && !tty
@@ -151,31 +156,29 @@ const wantedOf = (request: ApiRequest): Wanted => {
   return { stdin, stdout, stderr, tty }
 }
 
-/** The session opens when the client is there to hear how it goes. */
-const answer = async (
+/** Upgrades the connection. Opens the session only afterwards, so that the client receives any error. */
+const upgrade = async (
   deps: KubernetesDeps,
   request: ApiRequest,
-  asked: SessionRequest,
-  conversation: Conversation,
+  input: SessionRequest,
+  options: RelayOptions,
   opened: (open: () => Promise<Session>) => Promise<Session> = open => open(),
 ): Promise<Answer> => {
-  const talk = (client: StreamClient): Promise<void> =>
-    converse(client, () => opened(() => openSessionFor(deps, request, asked)), conversation)
+  const serve = (client: StreamClient): Promise<void> =>
+    relay(client, () => opened(() => openSessionFor(deps, request, input)), options)
   if (wantsWebSocket(request)) {
     const { protocol, accept } = await handshake(request, CHANNEL_PROTOCOLS)
-    return accept(socket =>
-      talk(channelClient(socket, protocol, conversation, request.headers['user-agent'])),
-    )
+    return accept(socket => serve(channelClient(socket, protocol, options, request.headers['user-agent'])))
   }
   if (!wantsSpdy(request)) throw badRequest('Upgrade request required')
   const protocol = spdyProtocol(request, SPDY_PROTOCOLS)
-  const options = { protocol, wanted: conversation, clock: deps.clock, signal: request.signal }
+  const spdyOptions = { protocol, requested: options, clock: deps.clock, signal: request.signal }
   return {
     status: 101,
     headers: spdyHeaders(protocol),
     async connect(connection) {
-      const client = await spdyClient(wireOf(connection), options)
-      if (client !== null) await talk(client)
+      const client = await spdyClient(wireOf(connection), spdyOptions)
+      if (client !== null) await serve(client)
     },
   }
 }

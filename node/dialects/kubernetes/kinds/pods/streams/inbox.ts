@@ -1,42 +1,45 @@
-/** Input of one stream among several on a connection, which waits for its reader. */
+/** A bounded buffer for the incoming data of one stream on a multiplexed connection. */
 import { createNotifier } from '../../../../../async/stream.ts'
 
-/** Kubernetes' protocols have no flow control for single streams: from here on, a late reader holds up the whole connection. */
-const WAITING_BYTES_MAX = 256 * 1024
+/**
+ * Kubernetes' streaming protocols have no per-stream flow control. Above this size, a slow reader blocks the whole
+ * connection.
+ */
+const BUFFER_BYTES_MAX = 256 * 1024
 
 export type Inbox = {
-  /** Resolves when there is space, or nobody reads any more. */
+  /** Backpressure: resolves when the buffer is within its limit, or has been dropped. */
   push(bytes: Uint8Array): Promise<void>
-  /** What waits is still read. */
+  /** Signals EOF. Buffered data can still be read. */
   end(): void
-  /** Drops what waits, and all that comes. */
+  /** Discards all buffered and future data. */
   drop(): void
   readonly bytes: AsyncIterable<Uint8Array>
 }
 
 export const createInbox = (): Inbox => {
   const notifier = createNotifier()
-  const waiting: Uint8Array[] = []
-  let waitingBytes = 0
+  const chunks: Uint8Array[] = []
+  let bufferedBytes = 0
   let hasEnded = false
   let isDropped = false
 
   const drop = (): void => {
     isDropped = true
-    waiting.length = 0
+    chunks.length = 0
     notifier.notify()
   }
   async function* read(): AsyncGenerator<Uint8Array> {
     try {
       for (;;) {
-        const news = notifier.next()
-        const bytes = waiting.shift()
+        const changed = notifier.next()
+        const bytes = chunks.shift()
         if (bytes !== undefined) {
-          waitingBytes -= bytes.byteLength
+          bufferedBytes -= bytes.byteLength
           notifier.notify()
           yield bytes
         } else if (hasEnded || isDropped) return
-        else await news
+        else await changed
       }
     } finally {
       drop()
@@ -45,13 +48,13 @@ export const createInbox = (): Inbox => {
   return {
     async push(bytes) {
       if (isDropped || hasEnded) return
-      waiting.push(bytes)
-      waitingBytes += bytes.byteLength
+      chunks.push(bytes)
+      bufferedBytes += bytes.byteLength
       notifier.notify()
       for (;;) {
-        const news = notifier.next()
-        if (waitingBytes <= WAITING_BYTES_MAX || isDropped) return
-        await news
+        const changed = notifier.next()
+        if (bufferedBytes <= BUFFER_BYTES_MAX || isDropped) return
+        await changed
       }
     },
     end() {

@@ -1,16 +1,15 @@
-/** Parameters of a request's query, as Kubernetes reads them. */
+/** Parses query parameters as kube-apiserver does. */
 import type { ApiRequest } from '../../../../../api/requests/request.ts'
 import { badRequest } from '../../../core/errors.ts'
 
-/** Absent, `0` and `false` are false. */
+/** False if the parameter is absent, `0` or `false`. Any other value is true. */
 export const boolOf = ({ query }: Pick<ApiRequest, 'query'>, name: string): boolean =>
   !['0', 'false', undefined].includes(query[name])
 
-/** Null: absent. Throws 400. */
+/** Null if the parameter is absent. Throws 400 if it is not an integer. */
 export const integerOf = ({ query }: Pick<ApiRequest, 'query'>, name: string): number | null => {
   const text = query[name]
   if (text === undefined) return null
-  const value = /^-?\d{1,15}$/.test(text) ? Number(text) : Number.NaN
-  if (Number.isNaN(value)) throw badRequest(`parsing ${JSON.stringify(text)} of ${name}: invalid syntax`)
-  return value
+  if (/^-?\d{1,15}$/.test(text)) return Number(text)
+  throw badRequest(`parsing ${JSON.stringify(text)} of ${name}: invalid syntax`)
 }

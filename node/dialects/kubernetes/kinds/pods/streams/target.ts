@@ -1,4 +1,4 @@
-/** The pod and the container that a request is about. */
+/** Resolves the pod and container that a log, exec, attach or port-forward request targets. */
 import { namespaceOf, type Pod, type State } from '../../../../../../scheduler/index.ts'
 import type { ApiRequest } from '../../../../../api/requests/request.ts'
 import type { Params } from '../../../../../api/requests/route.ts'
@@ -10,7 +10,7 @@ import { findSeenPod } from '../view/seen-pods.ts'
 
 const PODS = kindNames('v1', 'Pod')
 
-/** Throws 403, 404, and 400 while it waits for a node. */
+/** Throws 403 for a forbidden namespace, 404 for an unknown pod, and 400 for a pod that is not scheduled yet. */
 export const podOfRequest = (
   { gateway }: Pick<KubernetesDeps, 'gateway'>,
   request: ApiRequest,
@@ -18,13 +18,13 @@ export const podOfRequest = (
 ): Pod => {
   const namespace = namespaceOfRequest(request, PODS, params) ?? ''
   const { name = '' } = params
-  const seen = findSeenPod(gateway.state(), namespace, name)
-  if (seen === null) throw notFound(PODS, name)
-  if (seen.pod === null) throw badRequest(`pod ${name} does not have a host assigned`)
-  return seen.pod
+  const view = findSeenPod(gateway.state(), namespace, name)
+  if (view === null) throw notFound(PODS, name)
+  if (view.pod === null) throw badRequest(`pod ${name} does not have a host assigned`)
+  return view.pod
 }
 
-/** The one that `?container=` names, or the only one. Throws 400. */
+/** Returns the container that `?container=` names, or else the pod's only regular container. Throws 400 otherwise. */
 export const containerOfRequest = (
   state: State,
   { query }: Pick<ApiRequest, 'query'>,

@@ -1,4 +1,4 @@
-/** The columns of `kubectl get pods`. They are made from the object alone, by the rules of the original server. */
+/** The columns of `kubectl get pods`, computed from the Pod object alone by the rules of Kubernetes' table printer. */
 import { type Json, type JsonMap, mapOf } from '../../../../../api/manifests/json.ts'
 import { ageOf } from '../../../core/columns.ts'
 import type { Column } from '../../../core/kind.ts'
@@ -32,7 +32,7 @@ type Summary = {
 const listOf = <Item>(map: JsonMap, field: string): readonly Item[] =>
   (map[field] ?? []) as Json as readonly Item[]
 
-const endText = ({ reason, signal, exitCode }: Terminated): string =>
+const exitReason = ({ reason, signal, exitCode }: Terminated): string =>
   reason || (signal ? `Signal:${signal}` : `ExitCode:${exitCode}`)
 
 const isTrue = (status: JsonMap, type: string): boolean =>
@@ -49,21 +49,24 @@ const restartsOf = (statuses: readonly Status[]): Pick<Summary, 'restarts' | 'la
       .at(-1) ?? '',
 })
 
-/** Of the first init container that has not done its part. Null: all have. */
-const initReason = (before: readonly Status[], isSidecar: (status: Status) => boolean): string | null => {
-  for (const [at, status] of before.entries()) {
+/**
+ * The `Init:…` status of the first init container that has not completed (or started, for a sidecar). Null if there is
+ * none.
+ */
+const initReason = (inits: readonly Status[], isSidecar: (status: Status) => boolean): string | null => {
+  for (const [at, status] of inits.entries()) {
     const { terminated, waiting } = status.state ?? {}
     if (terminated?.exitCode === 0 || (isSidecar(status) && status.started)) continue
-    if (terminated) return `Init:${endText(terminated)}`
+    if (terminated) return `Init:${exitReason(terminated)}`
     const isWaiting = waiting?.reason && waiting.reason !== 'PodInitializing'
-    return isWaiting ? `Init:${waiting.reason}` : `Init:${at}/${before.length}`
+    return isWaiting ? `Init:${waiting.reason}` : `Init:${at}/${inits.length}`
   }
   return null
 }
 
-const summaryOf = (object: KubernetesObject): Summary => {
+const summarize = (object: KubernetesObject): Summary => {
   const [spec, status] = [mapOf(object, 'spec'), mapOf(object, 'status')]
-  const [statuses, before] = [
+  const [statuses, inits] = [
     listOf<Status>(status, 'containerStatuses'),
     listOf<Status>(status, 'initContainerStatuses'),
   ]
@@ -74,14 +77,14 @@ const summaryOf = (object: KubernetesObject): Summary => {
   )
   const isSidecar = ({ name }: Status): boolean => sidecars.has(name)
   const phase = String(status.phase ?? 'Unknown')
-  const initializing = initReason(before, isSidecar)
+  const initializing = initReason(inits, isSidecar)
   let reason = initializing ?? String(status.reason ?? phase)
   const isPastInit = initializing === null || isTrue(status, 'Initialized')
-  const readySidecars = before.filter(each => isSidecar(each) && each.started && each.ready).length
+  const readySidecars = inits.filter(each => isSidecar(each) && each.started && each.ready).length
   const running = statuses.filter(({ ready, state }) => ready && state?.running)
   if (isPastInit) {
-    const told = statuses.find(({ state }) => state?.waiting?.reason || state?.terminated)?.state
-    if (told) reason = told.waiting?.reason ?? endText(told.terminated!)
+    const blocked = statuses.find(({ state }) => state?.waiting?.reason || state?.terminated)?.state
+    if (blocked) reason = blocked.waiting?.reason ?? exitReason(blocked.terminated!)
     if (reason === 'Completed' && running.length > 0)
       reason = isTrue(status, 'Ready') ? 'Running' : 'NotReady'
   }
@@ -90,26 +93,26 @@ const summaryOf = (object: KubernetesObject): Summary => {
   return {
     ready: `${readySidecars + (isPastInit ? running.length : 0)}/${listOf(spec, 'containers').length + sidecars.size}`,
     status: reason,
-    ...restartsOf(isPastInit ? [...before.filter(isSidecar), ...statuses] : before),
+    ...restartsOf(isPastInit ? [...inits.filter(isSidecar), ...statuses] : inits),
   }
 }
 
-const textOf = (value: Json | undefined): string => (value ? String(value) : '<none>')
+const orNone = (value: Json | undefined): string => (value ? String(value) : '<none>')
 
 export const POD_COLUMNS: readonly Column[] = [
-  { name: 'Ready', cell: object => summaryOf(object).ready },
-  { name: 'Status', cell: object => summaryOf(object).status },
+  { name: 'Ready', cell: object => summarize(object).ready },
+  { name: 'Status', cell: object => summarize(object).status },
   {
     name: 'Restarts',
     cell(object, nowMs) {
-      const { restarts, lastRestart } = summaryOf(object)
+      const { restarts, lastRestart } = summarize(object)
       return restarts === 0 || lastRestart === ''
         ? String(restarts)
         : `${restarts} (${ageOf(lastRestart, nowMs)} ago)`
     },
   },
-  { name: 'IP', isWide: true, cell: object => textOf(mapOf(object, 'status').podIP) },
-  { name: 'Node', isWide: true, cell: object => textOf(mapOf(object, 'spec').nodeName) },
-  { name: 'Nominated Node', isWide: true, cell: object => textOf(mapOf(object, 'status').nominatedNodeName) },
+  { name: 'IP', isWide: true, cell: object => orNone(mapOf(object, 'status').podIP) },
+  { name: 'Node', isWide: true, cell: object => orNone(mapOf(object, 'spec').nodeName) },
+  { name: 'Nominated Node', isWide: true, cell: object => orNone(mapOf(object, 'status').nominatedNodeName) },
   { name: 'Readiness Gates', isWide: true, cell: () => '<none>' },
 ]

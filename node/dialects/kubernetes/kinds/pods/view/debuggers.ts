@@ -1,23 +1,24 @@
 /**
- * Containers that `kubectl debug` has added to a pod. Each runs while its client is attached (session.ts). A row of the state has what all
- * nodes tell of them, and goes with the pod.
+ * Stores and renders the ephemeral containers that `kubectl debug` adds to a pod. Each runs only while its client is
+ * attached (../debug/session.ts). Their specs and exit codes are in one replicated record per pod, so that every node
+ * reports the same status.
  */
 import { type ClusterObject, inNamespace, type State } from '../../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../../api/manifests/json.ts'
 import { defineRows, type KubernetesObject } from '../../../core/object.ts'
 
-/** Of the rows: no client sees them as objects. */
+/** The kind of the stored records, and the name of the subresource. The records are not served as API objects. */
 export const DEBUGGERS = 'ephemeralcontainers'
 
 export type Debugger = {
-  /** As clients write and read it. */
+  /** The EphemeralContainer as clients write and read it. */
   readonly spec: JsonMap
   readonly createdAt: string
-  /** Absent: its client may attach. */
+  /** Absent until the container terminates. A client can attach only until then. */
   readonly end?: { readonly exitCode: number; readonly finishedAt: string; readonly message?: string }
 }
 
-/** The document of a row. It names the pod as the owner, so that the row goes with it. */
+/** The stored record. Its owner reference names the pod, so the record is garbage-collected with the pod. */
 type DebuggersDocument = Pick<KubernetesObject, 'metadata'> & { readonly debuggers: readonly Debugger[] }
 
 export const DEBUGGERS_KIND = defineRows<DebuggersDocument>(DEBUGGERS)
@@ -29,7 +30,7 @@ export const rowOfPod = (
   { namespace = '', name }: PodName,
 ): ClusterObject | undefined => DEBUGGERS_KIND.get(state, inNamespace(namespace, name))
 
-/** `metadata`: of the pod. A former pod may have had its name. */
+/** `metadata` is the pod's. Compares UIDs, because the record may belong to an earlier pod with the same name. */
 export const debuggersOf = (
   state: Pick<State, 'objects'>,
   metadata: KubernetesObject['metadata'],
@@ -40,7 +41,7 @@ export const debuggersOf = (
     : []
 }
 
-/** Whether a pod of this name has, or had, such a container. */
+/** Whether a current or earlier pod of this name has such an ephemeral container. */
 export const isDebugger = (state: Pick<State, 'objects'>, pod: PodName, container: string): boolean => {
   const row = rowOfPod(state, pod)
   return (
@@ -58,7 +59,7 @@ const stateOf = ({ createdAt, end }: Debugger, phase: string): JsonMap => {
     : { waiting: { reason: 'PodInitializing' } }
 }
 
-/** The pod with its debuggers. */
+/** Adds the ephemeral containers and their statuses to a Pod object. */
 export const withDebuggers = (state: Pick<State, 'objects'>, pod: KubernetesObject): KubernetesObject => {
   const debuggers = debuggersOf(state, pod.metadata)
   if (debuggers.length === 0) return pod

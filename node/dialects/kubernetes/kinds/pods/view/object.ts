@@ -1,4 +1,4 @@
-/** A pod as clients read it. */
+/** Renders a Tutti pod as a Kubernetes Pod object. */
 import {
   isEnded,
   memoized,
@@ -30,24 +30,27 @@ import { podStatus } from './status.ts'
 
 type Template = { readonly metadata: JsonMap; readonly spec: JsonMap }
 
-const NOTHING: Omit<WorkloadSpec, 'pod' | 'place' | 'restart'> = {
+const BASE_SPEC: Omit<WorkloadSpec, 'pod' | 'place' | 'restart'> = {
   name: '',
   kind: 'service',
   count: 1,
   update: { parallelism: 1, order: 'stop-first' },
 }
 
-/** As if the template was all that the client wrote. */
+/** A translation for a pod template alone, without its controller's fields. */
 const TEMPLATES: Translation = {
   name: DIALECT,
   fields: fieldTable(TEMPLATE_FIELDS),
   rules: mergeRules(TEMPLATE_RULES),
-  read: (document, current) => ({ ...NOTHING, ...readTemplate(new DocumentReader(document), current) }),
+  read: (document, current) => ({ ...BASE_SPEC, ...readTemplate(new DocumentReader(document), current) }),
   write: spec => writeTemplate(spec),
   repair: (merged, written) => withVolumeNames(merged as JsonMap, written as JsonMap),
 }
 
-/** Of a CronJob it is deeper. A pod without a controller is its own template. */
+/**
+ * Extracts the pod template from a stored manifest. A CronJob nests it in `jobTemplate`, and a bare pod is its own
+ * template.
+ */
 const templateIn = (text: string): JsonMap => {
   const document = JSON.parse(text) as JsonMap
   const spec = (document.spec ?? {}) as JsonMap
@@ -57,7 +60,7 @@ const templateIn = (text: string): JsonMap => {
   return { metadata: { labels, annotations }, spec: pod }
 }
 
-/** Many pods have the same. */
+/** Caches rendered templates, which many pods share. */
 const templatesOf = memoized((_: Workload) => new WeakMap<PodTemplate, Template>())
 
 const templateOf = (workload: Workload, generation: number): Template => {
@@ -66,13 +69,13 @@ const templateOf = (workload: Workload, generation: number): Template => {
     pod: workload.spec.pod,
     restart: workload.spec.restart,
   }
-  const ofWorkload = templatesOf(workload)
-  const template = ofWorkload.get(revision.pod) ?? makeTemplate(workload, revision)
-  ofWorkload.set(revision.pod, template)
+  const cache = templatesOf(workload)
+  const template = cache.get(revision.pod) ?? renderTemplate(workload, revision)
+  cache.set(revision.pod, template)
   return template
 }
 
-const makeTemplate = ({ spec, manifests }: Workload, { pod, restart }: Revision): Template => {
+const renderTemplate = ({ spec, manifests }: Workload, { pod, restart }: Revision): Template => {
   const text = manifests?.[DIALECT]
   const row = {
     spec: { ...spec, pod, restart },
@@ -81,6 +84,7 @@ const makeTemplate = ({ spec, manifests }: Workload, { pod, restart }: Revision)
   return templateWithDefaults(renderDocument(TEMPLATES, row) as JsonMap) as Template
 }
 
+type Identity = { readonly row: Workload | Pod; readonly part: string }
 type Document = { readonly metadata: Partial<Metadata>; readonly spec: JsonMap }
 
 const documentOf = ({ workload, pod }: SeenPod): Document => {
@@ -88,37 +92,39 @@ const documentOf = ({ workload, pod }: SeenPod): Document => {
     const containers = pod!.containers.map(({ name, image }) => ({ name, image: image ?? '' }))
     return { metadata: {}, spec: { containers } }
   }
-  // It has no template: the whole document is the client's.
+  // A bare pod has no template, so render its whole manifest.
   if (isBare(workload)) return renderDocument(PODS, workload) as Document
   return templateOf(workload, pod?.generation ?? workload.generation)
 }
 
-const completed = (document: Document): Document => {
+const withDefaults = (document: Document): Document => {
   const { spec, ...others } = podWithDefaults(document as JsonMap) as Document
   return { ...others, spec: withAdmitted(spec) }
 }
 
-/** By generation, because its pods share it. */
+/** Caches the defaulted pod document by workload generation. All pods of a generation share it. */
 const documentsOf = memoized((_: Workload) => new Map<number, Document>())
 
-const completeDocumentOf = (seen: SeenPod): Document => {
-  const { workload, pod } = seen
-  if (workload === null) return completed(documentOf(seen))
+const completeDocumentOf = (view: SeenPod): Document => {
+  const { workload, pod } = view
+  if (workload === null) return withDefaults(documentOf(view))
   const generation = pod?.generation ?? workload.generation
   const documents = documentsOf(workload)
-  const document = documents.get(generation) ?? completed(documentOf(seen))
+  const document = documents.get(generation) ?? withDefaults(documentOf(view))
   documents.set(generation, document)
   return document
 }
 
-/** Of a pod that is on its way out. One without a controller is gone when its workload is. */
+/**
+ * The deletion fields of a terminating pod. A bare pod counts as terminating only when its workload is being deleted.
+ */
 const deletionOf = (
   { pod, workload, isLeaving }: SeenPod,
   { finalizers = [] }: Partial<Metadata>,
 ): Partial<Metadata> => {
   const isRetired = workload?.stopped === true && (workload.spec.ttlAfterEndMs === 0 || finalizers.length > 0)
   const isStopping = pod !== null && pod.desired === 'stopped' && !isEnded(pod.state)
-  // One that only starts anew, after a change or elsewhere, is still wanted.
+  // A bare pod that is only being replaced, after an update or on another node, is not terminating.
   if (!(workload !== null && isBare(workload) && !isLeaving ? isRetired : isStopping)) return {}
   const template = pod && revisionOf(workload ?? undefined, pod.generation)?.pod
   const graceMs = pod?.stopGraceMs ?? template?.stopGraceMs ?? STOP_GRACE_MS
@@ -129,22 +135,18 @@ const deletionOf = (
   }
 }
 
-/** What its `uid` is made of. A pod without a controller stays the same when another node runs it. */
-export const identityOf = ({
-  workload,
-  pod,
-  slot,
-}: SeenPod): { readonly row: Workload | Pod; readonly part: string } => {
-  const isWhole = workload !== null && isBare(workload)
+/** The inputs from which the pod's UID is derived. A bare pod keeps its UID when it is rescheduled to another node. */
+export const identityOf = ({ workload, pod, slot }: SeenPod): Identity => {
+  const isBarePod = workload !== null && isBare(workload)
   return {
-    row: isWhole || pod === null ? workload! : pod,
-    part: isWhole ? 'pods' : `pods/${pod?.id ?? slot}`,
+    row: isBarePod || pod === null ? workload! : pod,
+    part: isBarePod ? 'pods' : `pods/${pod?.id ?? slot}`,
   }
 }
 
-export const podObject = (state: State, seen: SeenPod): KubernetesObject => {
-  const { namespace, name, workload, pod } = seen
-  const document = completeDocumentOf(seen)
+export const podObject = (state: State, view: SeenPod): KubernetesObject => {
+  const { namespace, name, workload, pod } = view
+  const document = completeDocumentOf(view)
   const node = pod === null ? undefined : state.nodes.get(pod.node)
   const owner = workload && pod && ownerOfPod(state, workload, pod)
   const metadata = {
@@ -153,15 +155,15 @@ export const podObject = (state: State, seen: SeenPod): KubernetesObject => {
     ...(owner?.reference && { ownerReferences: [owner.reference] }),
     name,
     namespace,
-    ...deletionOf(seen, document.metadata),
+    ...deletionOf(view, document.metadata),
   }
-  const { row, part } = identityOf(seen)
+  const { row, part } = identityOf(view)
   const revision = pod === null ? null : revisionOf(workload ?? undefined, pod.generation)
   return withDebuggers(state, {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: withOutput(state, metadata, row, part),
     spec: { ...document.spec, ...omitEmpty({ nodeName: node?.name }) },
-    status: podStatus(seen, revision, node),
+    status: podStatus(view, revision, node),
   })
 }

@@ -1,4 +1,4 @@
-/** The status of a pod, as `kubectl get`, `wait` and `describe` read it. Pure. */
+/** Builds a pod's status, which `kubectl get`, `wait` and `describe` read. Pure. */
 import {
   type ContainerSpec,
   type ContainerStatus,
@@ -17,10 +17,10 @@ import { textOf, troubleOf, waitingReasonOf } from './trouble.ts'
 
 const OUT_OF_MEMORY_CODE = 137
 
-type Known = {
+type PodContext = {
   readonly pod: Pod
   readonly restart: RestartPolicy['policy']
-  /** An init container has not ended yet. */
+  /** True until all init containers have completed. */
   readonly isInitializing: boolean
 }
 
@@ -39,7 +39,11 @@ const terminated = (pod: Pod, status: ContainerStatus): JsonMap => {
 const idOf = (runtimeId: string | null): string | null =>
   runtimeId === null ? null : `docker://${runtimeId}`
 
-const willRestart = (policy: Known['restart'], { role }: ContainerSpec, code: number | null): boolean => {
+const willRestart = (
+  policy: PodContext['restart'],
+  { role }: ContainerSpec,
+  code: number | null,
+): boolean => {
   if (role === 'sidecar') return true
   if (role === 'init') return code !== 0 && policy !== 'never'
   return policy === 'always' || (policy === 'on-failure' && code !== 0)
@@ -48,7 +52,7 @@ const willRestart = (policy: Known['restart'], { role }: ContainerSpec, code: nu
 type State = { readonly state: JsonMap; readonly lastState?: JsonMap }
 
 const stateOf = (
-  { pod, restart, isInitializing }: Known,
+  { pod, restart, isInitializing }: PodContext,
   spec: ContainerSpec,
   status: ContainerStatus | undefined,
 ): State => {
@@ -65,17 +69,17 @@ const stateOf = (
       state: { waiting: { reason: 'CrashLoopBackOff', ...message } },
       lastState: { terminated: terminated(pod, status) },
     }
-  const trouble = status && troubleOf(status, pod)
-  const why = trouble && waitingReasonOf(trouble, pod)
-  if (trouble && why)
-    return { state: { waiting: { reason: why, message: textOf(trouble, namespaceOf(pod.workload)) } } }
+  const problem = status && troubleOf(status, pod)
+  const why = problem && waitingReasonOf(problem, pod)
+  if (problem && why)
+    return { state: { waiting: { reason: why, message: textOf(problem, namespaceOf(pod.workload)) } } }
   const isBehind = isInitializing || spec.role !== undefined
   const waiting = isBehind ? { reason: 'PodInitializing' } : { reason: 'ContainerCreating', ...message }
   return { state: { waiting } }
 }
 
-const containerStatus = (known: Known, spec: ContainerSpec): JsonMap => {
-  const { pod } = known
+const containerStatus = (context: PodContext, spec: ContainerSpec): JsonMap => {
+  const { pod } = context
   const status = pod.containers.find(({ name }) => name === spec.name)
   const isRunning = status?.state === 'running'
   const hasCompleted = spec.role === 'init' && status?.state === 'exited' && status.exitCode === 0
@@ -83,7 +87,7 @@ const containerStatus = (known: Known, spec: ContainerSpec): JsonMap => {
   return {
     name: spec.name,
     lastState: {},
-    ...stateOf(known, spec, status),
+    ...stateOf(context, spec, status),
     ready: hasCompleted || (isRunning && (status.ready ?? (spec.role !== undefined || isReady(pod)))),
     restartCount: status?.restarts ?? 0,
     image,
@@ -98,7 +102,7 @@ const containerStatus = (known: Known, spec: ContainerSpec): JsonMap => {
 
 type Template = { readonly pod: PodTemplate; readonly restart: RestartPolicy }
 
-/** Also when a client has stopped it, and it took that well. */
+/** Also true for a pod that was stopped, if all its containers exited with code 0. */
 const hasSucceeded = ({ state, containers }: Pod): boolean =>
   state === 'succeeded' || (state === 'stopped' && containers.every(({ exitCode }) => exitCode === 0))
 
@@ -110,17 +114,17 @@ const phaseOf = (pod: Pod): string => {
     : 'Pending'
 }
 
-/** `Guaranteed` if each container reserves all that it may use. */
+/** The QoS class. A pod is `Guaranteed` if every container's requests equal its limits. */
 const qosClassOf = (containers: readonly ContainerSpec[]): string => {
   const amounts = containers.flatMap(({ resources, limits }) => {
-    const most = { ...resources, ...limits }
+    const max = { ...resources, ...limits }
     return [
-      [resources.cpuMillis, most.cpuMillis],
-      [resources.memoryBytes, most.memoryBytes],
+      [resources.cpuMillis, max.cpuMillis],
+      [resources.memoryBytes, max.memoryBytes],
     ] as const
   })
-  if (amounts.every(([least, most]) => least === 0 && most === 0)) return 'BestEffort'
-  return amounts.every(([least, most]) => least > 0 && least === most) ? 'Guaranteed' : 'Burstable'
+  if (amounts.every(([min, max]) => min === 0 && max === 0)) return 'BestEffort'
+  return amounts.every(([min, max]) => min > 0 && min === max) ? 'Guaranteed' : 'Burstable'
 }
 
 type Condition = { readonly type: string; readonly isTrue: boolean; readonly sinceMs: number } & {
@@ -136,7 +140,7 @@ const conditionOf = ({ type, isTrue, sinceMs, reason, message }: Condition): Jso
   ...omitEmpty({ reason, message }),
 })
 
-/** Of a pod that waits for a node. */
+/** The status of an unscheduled pod. */
 const waitingStatus = ({ workload, pending }: SeenPod): JsonMap => {
   const { createdAtMs = 0, spec } = workload!
   const condition = {
@@ -183,8 +187,8 @@ const conditionsOf = (pod: Pod, isInitialized: boolean): readonly JsonMap[] => {
 const unreadyOf = ({ containers }: Pod): readonly string[] =>
   containers.filter(({ state, ready }) => state !== 'running' || ready === false).map(({ name }) => name)
 
-/** All that is known of a pod whose workload was removed. */
-const bareSpecs = ({ containers }: Pod): readonly ContainerSpec[] =>
+/** Reconstructs minimal container specs from the pod's status, for a pod whose template is no longer known. */
+const fallbackSpecs = ({ containers }: Pod): readonly ContainerSpec[] =>
   containers.map(({ name, image }) => ({
     name,
     image,
@@ -195,21 +199,21 @@ const bareSpecs = ({ containers }: Pod): readonly ContainerSpec[] =>
     health: null,
   }))
 
-export const podStatus = (seen: SeenPod, template: Template | null, node: Node | undefined): JsonMap => {
-  const { pod } = seen
-  if (pod === null) return waitingStatus(seen)
-  const specs = template?.pod.containers ?? bareSpecs(pod)
+export const podStatus = (view: SeenPod, template: Template | null, node: Node | undefined): JsonMap => {
+  const { pod } = view
+  if (pod === null) return waitingStatus(view)
+  const specs = template?.pod.containers ?? fallbackSpecs(pod)
   const isDone = ({ name, role }: ContainerSpec): boolean => {
     const status = pod.containers.find(each => each.name === name)
     return role === 'sidecar'
       ? status?.state === 'running'
       : status?.state === 'exited' && status.exitCode === 0
   }
-  const before = specs.filter(({ role }) => role !== undefined)
-  const isInitialized = before.every(isDone) || hasSucceeded(pod)
-  const known = { pod, restart: template?.restart.policy ?? 'never', isInitializing: !isInitialized }
+  const inits = specs.filter(({ role }) => role !== undefined)
+  const isInitialized = inits.every(isDone) || hasSucceeded(pod)
+  const context = { pod, restart: template?.restart.policy ?? 'never', isInitializing: !isInitialized }
   const statuses = (list: readonly ContainerSpec[]): readonly JsonMap[] =>
-    list.map(spec => containerStatus(known, spec))
+    list.map(spec => containerStatus(context, spec))
   const isOnHost = template?.pod.hostNamespaces?.includes('network') === true
   const address = isOnHost ? node?.address : pod.address
   return {
@@ -219,7 +223,7 @@ export const podStatus = (seen: SeenPod, template: Template | null, node: Node |
     ...(node === undefined ? {} : { hostIP: node.address, hostIPs: [{ ip: node.address }] }),
     ...(address === undefined ? {} : { podIP: address, podIPs: [{ ip: address }] }),
     startTime: timeOf(pod.createdAtMs),
-    ...omitEmpty({ initContainerStatuses: statuses(before) }),
+    ...omitEmpty({ initContainerStatuses: statuses(inits) }),
     containerStatuses: statuses(specs.filter(({ role }) => role === undefined)),
     qosClass: qosClassOf(specs),
   }

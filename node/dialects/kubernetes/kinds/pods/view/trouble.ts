@@ -1,21 +1,23 @@
-/** Why a container does not run or is not well, with the reasons and in the words of Kubernetes. Pure. */
+/**
+ * Maps the cause that a node reports for a waiting or unhealthy container to Kubernetes' reasons and messages. Pure.
+ */
 import type { ContainerStatus, Pod, Trouble } from '../../../../../../scheduler/index.ts'
 
 type Missing = Extract<Trouble, { readonly type: 'config' }>
 
-const missingText = ({ config, kind, key }: Missing, namespace: string): string => {
+const formatMissing = ({ config, kind, key }: Missing, namespace: string): string => {
   if (key === undefined) return `${kind === 'secret' ? 'secret' : 'configmap'} "${config}" not found`
   return `couldn't find key ${key} in ${kind === 'secret' ? 'Secret' : 'ConfigMap'} ${namespace}/${config}`
 }
 
 export const textOf = (trouble: Trouble, namespace: string): string =>
-  trouble.type === 'config' ? missingText(trouble, namespace) : trouble.text
+  trouble.type === 'config' ? formatMissing(trouble, namespace) : trouble.text
 
-/** A status from a node of an earlier version only says what was refused. */
+/** Falls back to `refusedFor`, the only cause that nodes of older versions report. */
 export const troubleOf = ({ trouble, refusedFor }: ContainerStatus, { reason }: Pod): Trouble | undefined =>
   trouble ?? (refusedFor === undefined ? undefined : { type: refusedFor, text: reason ?? '' })
 
-/** Of a container that waits. Null: it is only on its way. */
+/** The `state.waiting.reason` of a container. Null if Kubernetes would show an ordinary start. */
 export const waitingReasonOf = (trouble: Trouble, { failures = 0 }: Pick<Pod, 'failures'>): string | null => {
   switch (trouble.type) {
     case 'image-name':

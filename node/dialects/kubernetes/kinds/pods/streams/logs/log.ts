@@ -1,4 +1,4 @@
-/** `kubectl logs`: the output of one container as text. */
+/** The pod subresource `log` (`kubectl logs`): streams one container's output as plain text. */
 import type { Pod } from '../../../../../../../scheduler/index.ts'
 import type { LogsInput } from '../../../../../../api/operations/logs.ts'
 import type { PodLogLine } from '../../../../../../api/operations/pod-logs.ts'
@@ -13,16 +13,16 @@ type LogOptions = {
   readonly follow: boolean
   readonly isPrevious: boolean
   readonly timestamps: boolean
-  /** Null: all. */
+  /** The number of trailing lines, or null for all lines. */
   readonly tail: number | null
   readonly sinceMs: number
-  /** The output is cut there. */
+  /** The output is truncated after this many bytes. */
   readonly bytesMax: number
 }
 
 const NAMES = kindNames('v1', 'PodLogOptions', { plural: 'pods' })
 
-/** Throws 400 and 422. */
+/** Parses the query parameters. Throws 400 or 422 if they are invalid. */
 export const logOptionsOf = (request: ApiRequest, podName: string, nowMs: number): LogOptions => {
   const { sinceTime } = request.query
   const [tail, bytesMax, sinceSeconds] = [
@@ -68,24 +68,24 @@ export const logStream = (deps: KubernetesDeps): Subresource => {
       const { follow, tail, isPrevious } = options
       const sinceMs = Math.max(options.sinceMs, isPrevious ? 0 : startOfOutput(pod, container))
       const target: LogsInput['target'] = { pods: () => [pod], isOnePod: true }
-      // A run that has ended gets no more lines.
+      // A previous run gets no new lines, so there is nothing to follow.
       const input = { target, container, tail, sinceMs, isPrevious, follow: follow && !isPrevious }
       const lines = await operations.logs.read.run(request, input)
-      return { status: 200, headers: { 'content-type': 'text/plain' }, body: textOf(lines, options) }
+      return { status: 200, headers: { 'content-type': 'text/plain' }, body: encodeLines(lines, options) }
     },
   }
 }
 
-/** Output may be older than the time at which the runtime notes the start. Restarts are further apart. */
+/** Output can predate the start time that the runtime records by this much. Restarts are further apart. */
 const EARLY_MS_MAX = 500
 
-/** Kubernetes shows only the present run of a container, or the last one. */
+/** The time at which the container's latest run began. Kubernetes shows only the logs of one run. */
 export const startOfOutput = ({ containers }: Pick<Pod, 'containers'>, container: string): number => {
   const { restarts = 0, startedAtMs = 0 } = containers.find(({ name }) => name === container) ?? {}
   return restarts === 0 ? 0 : Math.max(0, startedAtMs - EARLY_MS_MAX)
 }
 
-/** Throws 400 while there can be no output. */
+/** Throws 400 if the requested run has not started or does not exist. */
 const checkOutput = (pod: Pod, container: string, podName: string, { isPrevious }: LogOptions): void => {
   const status = pod.containers.find(({ name }) => name === container)
   const hasRestarted = (status?.restarts ?? pod.restarts) > 0
@@ -95,7 +95,7 @@ const checkOutput = (pod: Pod, container: string, podName: string, { isPrevious 
     throw badRequest(`container "${container}" in pod "${podName}" is waiting to start: ContainerCreating`)
 }
 
-async function* textOf(
+async function* encodeLines(
   lines: AsyncIterable<PodLogLine>,
   { timestamps, bytesMax }: Pick<LogOptions, 'timestamps' | 'bytesMax'>,
 ): AsyncGenerator<Uint8Array> {

@@ -1,4 +1,6 @@
-/** `kubectl port-forward`: connections to the ports of a pod. */
+/**
+ * The pod subresource `portforward` (`kubectl port-forward`), over SPDY, WebSocket channels, or SPDY in a WebSocket.
+ */
 
 import { handshake, wantsWebSocket } from '../../../../../../api/http/websocket/handshake.ts'
 import { createForwardAudit } from '../../../../../../api/operations/port-forward-audit.ts'
@@ -17,10 +19,10 @@ import { type Channels, channelsOn } from '../websocket/channels.ts'
 import { type ConnectPort, connectPort } from './connect.ts'
 
 const PORT_MAX = 65_535
-/** A byte counts the streams, and each port has two. */
+/** A channel number is one byte, and each port uses two channels. */
 const PORTS_MAX = 127
 
-/** Throws 400. */
+/** Parses the query parameter `ports`. Throws 400 if it is missing or invalid. */
 export const portsOf = ({ parameters }: Pick<ApiRequest, 'parameters'>): readonly number[] => {
   const named = parameters.ports ?? []
   if (named.length === 0) throw badRequest('query parameter "ports" is required')
@@ -34,7 +36,10 @@ export const portsOf = ({ parameters }: Pick<ApiRequest, 'parameters'>): readonl
   })
 }
 
-/** Until all connections have ended, or the client closes the socket. Each port has a stream for data, and one for errors. */
+/**
+ * Forwards over WebSocket channels until all connections or the socket close. Each port has a data channel and an error
+ * channel.
+ */
 export const forwardChannels = async (
   { parts, write, close }: Channels,
   ports: readonly number[],
@@ -47,7 +52,7 @@ export const forwardChannels = async (
   }
   const forward = async (port: number, index: number): Promise<void> => {
     const [data, error] = [2 * index, 2 * index + 1]
-    // Each stream begins with its port.
+    // Each channel starts with its port number, as a little-endian uint16.
     const head = Uint8Array.of(port & 0xff, port >> 8)
     await write(data, head)
     await write(error, head)
@@ -56,7 +61,7 @@ export const forwardChannels = async (
     inboxes[index]!.drop()
     if (failure !== null) await write(error, Buffer.from(failure))
   }
-  // A connection that breaks ends the input, too.
+  // A broken connection also ends the input of every port.
   void read()
     .catch(() => undefined)
     .finally(() => {
@@ -68,12 +73,14 @@ export const forwardChannels = async (
 
 type Pair = { readonly data?: SpdyStream; readonly error?: SpdyStream }
 
-/** Pairs whose second stream has not come yet. */
-const HALVES_MAX = 100
+/** Limits the data/error stream pairs that are still waiting for their second stream. */
+const INCOMPLETE_MAX = 100
 
-/** Until the client closes the connection. */
+/**
+ * Forwards over SPDY until the client disconnects. Each forwarded connection is a pair of a data and an error stream.
+ */
 const forwardPairs = (wire: Wire, connect: ConnectPort): Promise<void> => {
-  const halves = new Map<string, Pair>()
+  const incomplete = new Map<string, Pair>()
 
   const forward = async ({ data, error }: Required<Pair>): Promise<void> => {
     const failure = await connect(Number(data.headers.port), data)
@@ -90,23 +97,26 @@ const forwardPairs = (wire: Wire, connect: ConnectPort): Promise<void> => {
     if ((type !== 'data' && type !== 'error') || !(Number(port) >= 1 && Number(port) <= PORT_MAX))
       return false
     const key = keyOf(stream)
-    const pair: Pair = { ...halves.get(key), [type]: stream }
-    halves.delete(key)
-    if (isWhole(pair)) void forward(pair)
-    else if (halves.size >= HALVES_MAX) return false
-    else halves.set(key, pair)
+    const pair: Pair = { ...incomplete.get(key), [type]: stream }
+    incomplete.delete(key)
+    if (isComplete(pair)) void forward(pair)
+    else if (incomplete.size >= INCOMPLETE_MAX) return false
+    else incomplete.set(key, pair)
     return true
   })
   return closed
 }
 
-const isWhole = (pair: Pair): pair is Required<Pair> => pair.data !== undefined && pair.error !== undefined
+const isComplete = (pair: Pair): pair is Required<Pair> => pair.data !== undefined && pair.error !== undefined
 
-/** Old clients number no requests, and open the stream for data right after the one for errors. */
+/**
+ * The key that pairs two streams. Old clients send no request ID, and open the data stream right after the error
+ * stream.
+ */
 const keyOf = ({ id, headers: { requestid, streamtype } }: SpdyStream): string =>
   requestid ?? `by stream ${streamtype === 'data' ? id - 2 : id}`
 
-/** SPDY inside a WebSocket: for proxies that pass only the latter. */
+/** SPDY tunneled through a WebSocket, for proxies that support only WebSocket upgrades. */
 const TUNNEL = 'SPDY/3.1+portforward.k8s.io'
 const BASE64 = 'v4.base64.channel.k8s.io'
 const PROTOCOLS = [TUNNEL, 'v4.channel.k8s.io', BASE64, ''] as const
@@ -119,7 +129,7 @@ export const forwardStreams = (deps: KubernetesDeps): readonly Subresource[] => 
     access: SESSION_ACCESS['port-forward'],
     handler: (request, params) => {
       const pod = podOfRequest(deps, request, params)
-      return answer(request, connectPort({ ...deps, note }, request, pod, params.name ?? ''))
+      return upgrade(request, connectPort({ ...deps, note }, request, pod, params.name ?? ''))
     },
   } satisfies Partial<Subresource>
   return [
@@ -128,7 +138,7 @@ export const forwardStreams = (deps: KubernetesDeps): readonly Subresource[] => 
   ]
 }
 
-const answer = async (request: ApiRequest, connect: ConnectPort): Promise<Answer> => {
+const upgrade = async (request: ApiRequest, connect: ConnectPort): Promise<Answer> => {
   if (wantsWebSocket(request)) {
     const { protocol, accept } = await handshake(request, PROTOCOLS)
     if (protocol === TUNNEL) return accept(socket => forwardPairs(tunnelOf(socket), connect))

@@ -1,4 +1,6 @@
-/** `kubectl exec` and `attach` over SPDY: a stream of its own for each direction, for the outcome and for the terminal's size. */
+/**
+ * `kubectl exec` and `attach` over SPDY, with one stream each for stdin, stdout, stderr, errors and terminal resizes.
+ */
 import type { Clock } from '../../../../../../async/clock.ts'
 import { createFanIn } from '../../../../../../async/stream.ts'
 import type { Frame } from '../../../../../../runtime/session.ts'
@@ -18,24 +20,26 @@ export type SpdyProtocol = (typeof SPDY_PROTOCOLS)[number]
 
 type StreamType = 'error' | 'stdin' | 'stdout' | 'stderr' | 'resize'
 
-/** As long as the original server waits. */
+/** The kubelet's stream creation timeout. */
 const STREAMS_WITHIN_MS = 30_000
 
 export type SpdyClientOptions = {
   readonly protocol: SpdyProtocol
-  readonly wanted: Wanted
+  readonly requested: Wanted
   readonly clock: Clock
-  /** Aborts when the client has gone. */
+  /** Aborts when the client disconnects. */
   readonly signal: AbortSignal
 }
 
-/** Resolves when the client has opened all streams that it has asked for. Null: it has not, and the connection is closed. */
+/**
+ * Resolves when the client has opened all streams that it requested. Null if the connection closes or times out first.
+ */
 export const spdyClient = async (
   wire: Wire,
-  { protocol, wanted, clock, signal }: SpdyClientOptions,
+  { protocol, requested, clock, signal }: SpdyClientOptions,
 ): Promise<StreamClient | null> => {
-  const hasResize = wanted.tty && (protocol.startsWith('v4') || protocol.startsWith('v3'))
-  const expected = (['stdin', 'stdout', 'stderr'] as const).filter(type => wanted[type])
+  const hasResize = requested.tty && (protocol.startsWith('v4') || protocol.startsWith('v3'))
+  const expected = (['stdin', 'stdout', 'stderr'] as const).filter(type => requested[type])
   const missing = new Set<string>(['error', ...expected, ...(hasResize ? ['resize'] : [])])
   const streams = new Map<string, SpdyStream>()
   const complete = Promise.withResolvers<void>()
@@ -54,8 +58,8 @@ export const spdyClient = async (
   const own = (type: StreamType): SpdyStream | undefined => streams.get(type)
   const input = createFanIn<Frame>(signal)
   const [stdin, resize] = [own('stdin'), own('resize')]
-  if (stdin !== undefined) input.add(stdinOf(stdin))
-  if (resize !== undefined) input.add(sizesOf(resize))
+  if (stdin !== undefined) input.add(readStdin(stdin))
+  if (resize !== undefined) input.add(readResizes(resize))
   input.add(nothingUntil(connection.closed))
   input.seal()
   return {
@@ -70,13 +74,13 @@ export const spdyClient = async (
   }
 }
 
-async function* stdinOf({ bytes }: SpdyStream): AsyncGenerator<Frame> {
+async function* readStdin({ bytes }: SpdyStream): AsyncGenerator<Frame> {
   for await (const part of bytes) yield { type: 'data', stream: 'stdin', bytes: part }
   yield { type: 'end', stream: 'stdin' }
 }
 
-/** Each size is a line, or a piece of data of its own. */
-async function* sizesOf({ bytes }: SpdyStream): AsyncGenerator<Frame> {
+/** Parses resize messages, which are separated by newlines or arrive in separate chunks. */
+async function* readResizes({ bytes }: SpdyStream): AsyncGenerator<Frame> {
   for await (const part of bytes)
     for (const line of Buffer.from(part).toString().split('\n')) {
       const size = resizeOf(line)

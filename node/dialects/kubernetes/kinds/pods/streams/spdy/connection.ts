@@ -1,6 +1,6 @@
 /**
- * The server's side of SPDY/3.1, as far as Kubernetes' clients use it: streams that the client opens, with headers and data in both
- * directions. They neither obey nor send updates of windows, so the connection itself is the only flow control.
+ * A SPDY/3.1 server, limited to what Kubernetes clients use: client-initiated streams with headers and bidirectional
+ * data. Those clients neither send nor obey WINDOW_UPDATE, so TCP provides the only flow control.
  */
 import { type ByteReader, createByteReader } from '../../../../../../api/http/byte-reader.ts'
 import { createInbox, type Inbox } from '../inbox.ts'
@@ -9,9 +9,9 @@ import type { SpdyStream } from './stream.ts'
 import type { Wire } from './wire.ts'
 
 export type SpdyConnection = {
-  /** Resolves when the client has gone or breaks the protocol, or after `close`. Then all streams have ended. */
+  /** Resolves after a disconnect, a protocol error or `close`. All streams have ended by then. */
   readonly closed: Promise<void>
-  /** Resets all streams that are open, and tells the client that no more are taken. */
+  /** Resets all open streams and sends GOAWAY. */
   close(): void
 }
 
@@ -32,12 +32,14 @@ const CANCEL = 5
 const HEAD_BYTES = 8
 const CONTROL_BYTES_MAX = 64 * 1024
 const DATA_BYTES_MAX = 64 * 1024
-/** Open at once. A forwarded connection has two. */
+/** The limit on concurrent streams. Each forwarded connection uses two. */
 const STREAMS_MAX = 1_000
 
-type Open = { readonly stream: SpdyStream; readonly inbox: Inbox; hasEnded: boolean; isSilent: boolean }
+type Open = { readonly stream: SpdyStream; readonly inbox: Inbox; gotFin: boolean; sentFin: boolean }
 
-/** `accept`: whether the server takes the stream. Called before the client's next frame is read. */
+/**
+ * Serves SPDY on `wire`. `accept` decides whether to accept a new stream, and is called before the next frame is read.
+ */
 export const spdyOn = (wire: Wire, accept: (stream: SpdyStream) => boolean): SpdyConnection => {
   const open = new Map<number, Open>()
   const headers = createHeaderReader()
@@ -52,8 +54,8 @@ export const spdyOn = (wire: Wire, accept: (stream: SpdyStream) => boolean): Spd
     open.delete(id)
     void write(control(RST_STREAM, numbers(id, status)))
   }
-  const forgetIfDone = (id: number, { hasEnded, isSilent }: Open): void => {
-    if (hasEnded && isSilent) open.delete(id)
+  const forgetIfDone = (id: number, { gotFin, sentFin }: Open): void => {
+    if (gotFin && sentFin) open.delete(id)
   }
 
   const streamOf = (id: number, fields: SpdyStream['headers'], inbox: Inbox): SpdyStream => ({
@@ -61,12 +63,12 @@ export const spdyOn = (wire: Wire, accept: (stream: SpdyStream) => boolean): Spd
     headers: fields,
     bytes: inbox.bytes,
     async write(bytes) {
-      if (open.get(id)?.isSilent === false) await write(data(id, bytes, 0))
+      if (open.get(id)?.sentFin === false) await write(data(id, bytes, 0))
     },
     end() {
       const entry = open.get(id)
-      if (entry === undefined || entry.isSilent) return
-      entry.isSilent = true
+      if (entry === undefined || entry.sentFin) return
+      entry.sentFin = true
       void write(data(id, new Uint8Array(), FIN))
       forgetIfDone(id, entry)
     },
@@ -77,19 +79,19 @@ export const spdyOn = (wire: Wire, accept: (stream: SpdyStream) => boolean): Spd
     const entry = open.get(id)
     if (entry === undefined) return
     entry.inbox.end()
-    entry.hasEnded = true
+    entry.gotFin = true
     forgetIfDone(id, entry)
   }
 
   const openStream = async (content: Buffer, flags: number): Promise<void> => {
     const id = content.readUInt32BE() & 0x7fffffff
     const fields = await headers.read(content.subarray(10))
-    if (id <= lastId || id % 2 === 0) throw new Error('the client reuses the number of a stream')
+    if (id <= lastId || id % 2 === 0) throw new Error('the client reused a stream ID')
     lastId = id
     const inbox = createInbox()
     const stream = streamOf(id, fields, inbox)
     if (open.size >= STREAMS_MAX) return reset(id, REFUSED_STREAM)
-    open.set(id, { stream, inbox, hasEnded: false, isSilent: false })
+    open.set(id, { stream, inbox, gotFin: false, sentFin: false })
     const reply = Buffer.concat([numbers(id), emptyBlock(!hasReplied)])
     if (!accept(stream)) return reset(id, PROTOCOL_ERROR)
     hasReplied = true
@@ -97,7 +99,7 @@ export const spdyOn = (wire: Wire, accept: (stream: SpdyStream) => boolean): Spd
     if ((flags & FIN) !== 0) ended(id)
   }
 
-  const takeControl = async (type: number, flags: number, content: Buffer): Promise<void> => {
+  const handleControl = async (type: number, flags: number, content: Buffer): Promise<void> => {
     if (type === SYN_STREAM) await openStream(content, flags)
     else if (type === PING) await write(control(PING, content))
     else if (type === RST_STREAM) {
@@ -105,13 +107,13 @@ export const spdyOn = (wire: Wire, accept: (stream: SpdyStream) => boolean): Spd
       open.get(id)?.inbox.end()
       open.delete(id)
     } else if (type === HEADERS) {
-      // Nothing needs them, but the next block refers to this one.
+      // The headers are unused, but must be inflated because all header blocks share one zlib stream.
       await headers.read(content.subarray(4))
       if ((flags & FIN) !== 0) ended(content.readUInt32BE())
     }
   }
 
-  const takeData = async (id: number, length: number, reader: ByteReader): Promise<boolean> => {
+  const handleData = async (id: number, length: number, reader: ByteReader): Promise<boolean> => {
     for (let left = length; left > 0; ) {
       const bytes = await reader.some(Math.min(left, DATA_BYTES_MAX))
       if (bytes === null) return false
@@ -129,7 +131,7 @@ export const spdyOn = (wire: Wire, accept: (stream: SpdyStream) => boolean): Spd
       const [flags, length] = [head[4]!, head.readUIntBE(5, 3)]
       if ((head[0]! & CONTROL) === 0) {
         const id = head.readUInt32BE()
-        if (!(await takeData(id, length, reader))) return
+        if (!(await handleData(id, length, reader))) return
         if ((flags & FIN) !== 0) ended(id)
         continue
       }
@@ -137,7 +139,7 @@ export const spdyOn = (wire: Wire, accept: (stream: SpdyStream) => boolean): Spd
       const content = await reader.exactly(length)
       const type = head.readUInt16BE(2)
       if (content === null || type === GOAWAY) return
-      await takeControl(type, flags, content)
+      await handleControl(type, flags, content)
     }
   }
 
@@ -148,7 +150,7 @@ export const spdyOn = (wire: Wire, accept: (stream: SpdyStream) => boolean): Spd
     headers.close()
   }
 
-  // What throws is a frame that is none: nothing after it could be understood.
+  // `serve` throws on a malformed frame. Nothing after it can be parsed, so close the connection.
   return {
     closed: serve()
       .catch(() => undefined)

@@ -1,4 +1,4 @@
-/** Agrees on a protocol with a client that asks for SPDY. */
+/** Negotiates the stream protocol of a SPDY upgrade request. */
 import type { ApiRequest } from '../../../../../../api/requests/request.ts'
 import { badRequest } from '../../../../core/errors.ts'
 
@@ -7,7 +7,7 @@ const HEADER = 'x-stream-protocol-version'
 export const wantsSpdy = ({ headers }: Pick<ApiRequest, 'headers'>): boolean =>
   headers.upgrade?.toLowerCase() === 'spdy/3.1'
 
-/** The client's first protocol that is known. Throws 400. */
+/** Returns the first protocol that the client offers and the server supports. Throws 400 if there is none. */
 export const spdyProtocol = <Protocol extends string>(
   { headers }: Pick<ApiRequest, 'headers'>,
   known: readonly Protocol[],
@@ -21,5 +21,5 @@ export const spdyProtocol = <Protocol extends string>(
   )
 }
 
-/** For the reply with the status 101. */
+/** The headers of the 101 Switching Protocols response. */
 export const spdyHeaders = (protocol: string): Readonly<Record<string, string>> => ({ [HEADER]: protocol })

@@ -1,4 +1,4 @@
-/** Header blocks of SPDY/3.1 (section 2.6.10): pairs of names and values, compressed as one stream for the whole connection. */
+/** SPDY/3.1 header blocks (section 2.6.10): name/value pairs, compressed in one zlib stream per connection. */
 import { constants, createInflate } from 'node:zlib'
 
 const WORDS =
@@ -14,7 +14,7 @@ const withLength = (text: string): Buffer => {
   return bytes
 }
 
-/** What both sides have in their window from the start. The compression names it by its checksum, so it must be exact. */
+/** SPDY's preset zlib dictionary. zlib identifies it by checksum, so it must match byte for byte. */
 const DICTIONARY = Buffer.concat([
   ...[...WORDS.split(' '), ...PAIRS].map(withLength),
   Buffer.from(TEXT, 'latin1'),
@@ -22,11 +22,11 @@ const DICTIONARY = Buffer.concat([
 
 const BLOCK_BYTES_MAX = 64 * 1024
 
-/** Lower-case names. */
+/** Header values by lower-case name. */
 export type Headers = Readonly<Record<string, string>>
 
 export type HeaderReader = {
-  /** Every block of the connection must be read, in order. Throws for what is no block. */
+  /** Must be called for every block of the connection, in order. Rejects if the block is malformed. */
   read(block: Uint8Array): Promise<Headers>
   close(): void
 }
@@ -43,23 +43,22 @@ export const createHeaderReader = (): HeaderReader => {
   return {
     read: compressed =>
       new Promise((resolve, reject) => {
-        const fail = (error: Error): void => reject(error)
-        inflate.once('error', fail)
+        inflate.once('error', reject)
         inflate.write(compressed, () => {
-          inflate.off('error', fail)
-          // The rest of the output may still wait to be passed on.
+          inflate.off('error', reject)
+          // Drain any output that is still buffered.
           while (inflate.read() !== null);
           const bytes = Buffer.concat(block)
           block = []
           byteCount = 0
-          resolve(headersOf(bytes))
+          resolve(parseHeaders(bytes))
         })
       }),
     close: () => void inflate.destroy(),
   }
 }
 
-const headersOf = (block: Buffer): Headers => {
+const parseHeaders = (block: Buffer): Headers => {
   let at = 0
   const number = (): number => {
     at += 4
@@ -78,11 +77,11 @@ const headersOf = (block: Buffer): Headers => {
   return headers
 }
 
-/** The beginning of a zlib stream without a dictionary. */
+/** The header of a zlib stream without a preset dictionary. */
 const STREAM_HEAD = [0x78, 0x01]
-/** The number 0 as it is, and an empty part that ends the block. */
+/** A stored deflate block with a header count of 0, followed by an empty block (sync flush). */
 const NO_HEADERS = [0x00, 0x04, 0x00, 0xfb, 0xff, 0, 0, 0, 0, 0x00, 0x00, 0x00, 0xff, 0xff]
 
-/** A block without headers. Replies never have any, so this side needs no compression. */
+/** Builds an empty header block. Replies never have headers, so the server needs no compressor. */
 export const emptyBlock = (isFirst: boolean): Uint8Array =>
   Uint8Array.from(isFirst ? [...STREAM_HEAD, ...NO_HEADERS] : NO_HEADERS)

@@ -4,12 +4,12 @@ import type { Headers } from './headers.ts'
 export type SpdyStream = {
   readonly id: number
   readonly headers: Headers
-  /** What the client sends. Ends when the client ends or resets the stream. */
+  /** Data from the client. Ends when the client half-closes or resets the stream. */
   readonly bytes: AsyncIterable<Uint8Array>
-  /** Resolves when the client can take more, or is gone. */
+  /** Backpressure: resolves when the client can accept more data, or has disconnected. */
   write(bytes: Uint8Array): Promise<void>
-  /** This side sends nothing more. Idempotent. */
+  /** Half-closes the server's side (FIN). Idempotent. */
   end(): void
-  /** Both sides are done with it. */
+  /** Aborts both directions (RST_STREAM). */
   reset(): void
 }

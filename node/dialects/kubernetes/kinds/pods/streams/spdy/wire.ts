@@ -1,11 +1,11 @@
-/** What carries SPDY's frames: a connection, or a WebSocket. */
+/** The byte transport below SPDY: an upgraded connection or a WebSocket tunnel. */
 import type { Duplex } from 'node:stream'
 import { send } from '../../../../../../api/http/send.ts'
 import type { WebSocket } from '../../../../../../api/http/websocket/socket.ts'
 
 export type Wire = {
   readonly bytes: AsyncIterable<Uint8Array>
-  /** Resolves when the client can take more, or is gone. */
+  /** Backpressure: resolves when the client can accept more data, or has disconnected. */
   send(bytes: Uint8Array): Promise<void>
 }
 
@@ -14,7 +14,7 @@ export const wireOf = (connection: Duplex): Wire => ({
   send: bytes => send(connection, bytes),
 })
 
-/** Where a message begins has no meaning. */
+/** Treats a WebSocket as a byte stream, ignoring message boundaries. */
 export const tunnelOf = (socket: WebSocket): Wire => ({
   bytes: bytesOf(socket),
   send: bytes => socket.send(bytes, 'binary'),

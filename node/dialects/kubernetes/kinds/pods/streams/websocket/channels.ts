@@ -1,16 +1,18 @@
-/** Several streams over one WebSocket: the first byte of a message names its stream. */
+/**
+ * Kubernetes' channel protocol: multiplexes streams over one WebSocket. A message's first byte is its channel number.
+ */
 import { splitPayload, type WebSocket } from '../../../../../../api/http/websocket/socket.ts'
 
 export type Channels = {
   readonly parts: AsyncIterable<ChannelPart>
-  /** Resolves when the client can take more, or is gone. */
+  /** Backpressure: resolves when the client can accept more data, or has disconnected. */
   write(channel: number, bytes: Uint8Array): Promise<void>
   close(): void
 }
 
 export type ChannelPart = { readonly channel: number; readonly bytes: Buffer }
 
-/** In the forms with base64, the first byte is a letter: `0` names stream 0. */
+/** The base64 protocols encode the channel number as an ASCII digit. */
 const ZERO = '0'.charCodeAt(0)
 
 export const channelsOn = (socket: WebSocket, form: 'binary' | 'base64'): Channels => {
@@ -26,7 +28,7 @@ export const channelsOn = (socket: WebSocket, form: 'binary' | 'base64'): Channe
   }
 }
 
-/** A large message yields several parts. */
+/** Splits a large message into several parts. */
 async function* channelParts({ messages }: WebSocket, isBase64: boolean): AsyncGenerator<ChannelPart> {
   for await (const { bytes: message } of messages) {
     const channel = isBase64 ? message[0]! - ZERO : message[0]!

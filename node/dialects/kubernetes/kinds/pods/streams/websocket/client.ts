@@ -21,7 +21,7 @@ const STDOUT = 1
 const STDERR = 2
 const OUTCOME = 3
 const RESIZE = 4
-/** The next byte names the stream that ends. Only in version 5. */
+/** The half-close signal of protocol v5. The next byte is the channel to close. */
 const CLOSE = 255
 const RESIZE_BYTES_MAX = 1_024
 
@@ -40,7 +40,7 @@ export const channelClient = (
   if (!userAgent.includes(CLIENT_GO))
     void write(stdout ? STDOUT : stderr ? STDERR : OUTCOME, new Uint8Array())
   return {
-    input: framesOf(parts, { takesInput: stdin, hasClose: protocol === 'v5.channel.k8s.io' }),
+    input: readFrames(parts, { hasStdin: stdin, hasClose: protocol === 'v5.channel.k8s.io' }),
     send: (stream, bytes) => write(stream === 'stdout' ? STDOUT : STDERR, bytes),
     async finish(outcome) {
       const text = outcomeText(outcome, protocol.startsWith('v') ? 'status' : 'text')
@@ -50,13 +50,13 @@ export const channelClient = (
   }
 }
 
-async function* framesOf(
+async function* readFrames(
   parts: AsyncIterable<ChannelPart>,
-  { takesInput, hasClose }: { readonly takesInput: boolean; readonly hasClose: boolean },
+  { hasStdin: hasStdin, hasClose }: { readonly hasStdin: boolean; readonly hasClose: boolean },
 ): AsyncGenerator<Frame> {
   for await (const { channel, bytes } of parts) {
-    if (channel === STDIN && takesInput) yield { type: 'data', stream: 'stdin', bytes }
-    if (channel === CLOSE && hasClose && takesInput && bytes[0] === STDIN)
+    if (channel === STDIN && hasStdin) yield { type: 'data', stream: 'stdin', bytes }
+    if (channel === CLOSE && hasClose && hasStdin && bytes[0] === STDIN)
       yield { type: 'end', stream: 'stdin' }
     const resize = channel === RESIZE ? resizeOf(bytes.toString('utf8', 0, RESIZE_BYTES_MAX)) : null
     if (resize !== null) yield resize
