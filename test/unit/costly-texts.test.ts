@@ -9,7 +9,7 @@ import { Failure, hasCode } from '../../node/diagnostics/errors.ts'
 import { imagesIn } from '../../node/dialects/docker/images/build/dockerfile.ts'
 import { constraintWarnings } from '../../node/dialects/docker/swarm/services/place.ts'
 import { withVariables } from '../../node/dialects/docker/swarm/services/templates.ts'
-import { readTime } from '../../node/dialects/kubernetes/kinds/controllers/cronjobs/cron-text.ts'
+import { parseSchedule } from '../../node/dialects/kubernetes/kinds/controllers/cronjobs/parse-schedule.ts'
 import { canonicalQuantity } from '../../node/dialects/kubernetes/validation/decode.ts'
 import { matchesGlob } from '../../node/runtime/images/glob.ts'
 import { credentialsFor } from '../../node/runtime/images/keyring.ts'
@@ -36,7 +36,7 @@ const CASES: Readonly<Record<string, () => unknown>> = {
   'the path of a site': () => sitePath(`${many('/')}a`, false),
   'a Swarm constraint': () => constraintWarnings([`a==${many(' ', 2_000)}b${many(' ')}\nc`]),
   'unclosed Swarm placeholders': () => withVariables(many('{{ '), 'Env', SERVICE),
-  'the schedule of a CronJob': () => [readTime(`@every ${many('1', 3_000)}`), readTime(many('1'))],
+  'the schedule of a CronJob': () => [parseSchedule(`@every ${many('1', 3_000)}`), parseSchedule(many('1'))],
   'a Kubernetes quantity': () => canonicalQuantity(`0.${many('1', 3_000_000)}`),
   'unclosed arguments in a Dockerfile': () => imagesIn(`FROM ${many('${a:-', 50_000)}`, {}),
   'stars in the key of a pull secret': () =>

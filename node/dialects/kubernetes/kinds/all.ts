@@ -22,7 +22,7 @@ const FACTORIES: readonly (() => Promise<KindFactory>)[] = [
 /** The pod modules, which most kinds import, are the largest part. So they are loaded first, in steps of their own. */
 const SHARED: readonly (() => Promise<unknown>)[] = [
   () => import('./pod-spec/template.ts'),
-  () => import('./pods/view/seen-pods.ts'),
+  () => import('./pods/view/pod-views.ts'),
 ]
 
 export const allKinds = async (deps: KubernetesDeps, pace: Yielder): Promise<readonly Kind[]> => {

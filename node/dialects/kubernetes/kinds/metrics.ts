@@ -18,7 +18,7 @@ import type { KubernetesObject, Metadata } from '../core/object.ts'
 import { timeOf } from '../core/row-metadata.ts'
 import { labelsOfNode } from './cluster/nodes/view.ts'
 import { podObject } from './pods/view/object.ts'
-import { seenPodOf } from './pods/view/seen-pods.ts'
+import { podViewOf } from './pods/view/pod-views.ts'
 
 const API = 'metrics.k8s.io/v1beta1'
 const PODS = kindNames(API, 'PodMetrics', { plural: 'pods' })
@@ -93,7 +93,7 @@ export const metricsKinds: KindFactory = ({ gateway, operations, clock }) => {
           const known = containers.flatMap(({ name, use }) =>
             use === null ? [] : { name, usage: usageOf(use) },
           )
-          const seen = known.length === 0 ? null : seenPodOf(state, state.workloads.get(pod.workload), pod)
+          const seen = known.length === 0 ? null : podViewOf(state, state.workloads.get(pod.workload), pod)
           if (seen === null) return []
           const { labels = {}, creationTimestamp } = podObject(state, seen).metadata
           const { name, namespace: own } = seen

@@ -47,7 +47,7 @@ const isCpuUtilization = ({ resource }: Metric): boolean =>
  * Converts v1 to v2. v1 can express only CPU utilization, so other metrics and `behavior` are carried over from
  * `before`, the stored v2 object.
  */
-export const toNew = (object: KubernetesObject, before: KubernetesObject | null = null): KubernetesObject => {
+export const toV2 = (object: KubernetesObject, before: KubernetesObject | null = null): KubernetesObject => {
   const { targetCPUUtilizationPercentage: percent, ...spec } = (object.spec ?? {}) as JsonMap
   const { metrics: previous = [], behavior } = before === null ? { behavior: undefined } : specOf(before)
   const metrics = [
@@ -65,7 +65,7 @@ export const toNew = (object: KubernetesObject, before: KubernetesObject | null 
   }
 }
 
-export const toOld = (object: KubernetesObject): KubernetesObject => {
+export const toV1 = (object: KubernetesObject): KubernetesObject => {
   const { metrics = [], behavior: _, ...spec } = specOf(object)
   const percent = metrics.find(isCpuUtilization)?.resource?.target.averageUtilization
   const target = percent === undefined ? {} : { targetCPUUtilizationPercentage: percent }

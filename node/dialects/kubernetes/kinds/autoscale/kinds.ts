@@ -21,11 +21,11 @@ import { indexOfVersion } from '../../core/row-metadata.ts'
 import { transactional } from '../../requests/transaction.ts'
 import { storedKind } from '../../stored/stored-kind.ts'
 import { desiredScalingOf, withChanges } from './desired-scaling.ts'
-import { type Metric, type MetricStatus, specOf, toNew, toOld, withDefaults } from './document.ts'
+import { type Metric, type MetricStatus, specOf, toV1, toV2, withDefaults } from './document.ts'
 import { autoscalerProblems } from './problems.ts'
-import { endScaling, scaleBy } from './scale.ts'
-import { autoscalerStatus, withCurrent } from './status.ts'
-import { AUTOSCALERS, othersOf, targetOf } from './targets.ts'
+import { applyHpa, detachHpa } from './scale.ts'
+import { autoscalerStatus, withMetrics } from './status.ts'
+import { AUTOSCALERS, otherHpas, targetOf } from './targets.ts'
 
 const TARGETS_MAX = 2
 
@@ -115,7 +115,7 @@ const autoscalerKind = (deps: KubernetesDeps): Kind => {
     const target = () => targetOf(gateway.state(), document)
     const [current, previous] = [target(), before && targetOf(gateway.state(), before)]
     const { problems } = desiredScalingOf(specOf(document), current?.spec.pod ?? null)
-    const [other] = current === null ? [] : othersOf(gateway.state(), current, document)
+    const [other] = current === null ? [] : otherHpas(gateway.state(), current, document)
     const shared =
       other && `${other.object.metadata.name} scales the same pods, and the last one written takes precedence`
     const warnings = [...problems, ...(shared === undefined ? [] : [shared])].map(
@@ -123,12 +123,12 @@ const autoscalerKind = (deps: KubernetesDeps): Kind => {
     )
     if (isDryRun) return warnings
     // Update the workload first, so that an HPA whose settings the workload rejects is not stored.
-    if (current !== null) await scaleBy(deps, request, current, document)
+    if (current !== null) await applyHpa(deps, request, current, document)
     await stored.put!(input)
     const arrived = current === null ? target() : null
-    if (arrived !== null) await scaleBy(deps, request, arrived, document)
+    if (arrived !== null) await applyHpa(deps, request, arrived, document)
     if (previous !== null && previous.spec.name !== (current ?? arrived)?.spec.name) {
-      await endScaling(deps, request, previous, document)
+      await detachHpa(deps, request, previous, document)
     }
     return warnings
   }
@@ -153,13 +153,13 @@ const autoscalerKind = (deps: KubernetesDeps): Kind => {
       }
       yield* targetChanges(state, entry, emitted)
     },
-    reveal: (request, object) => withCurrent(deps, request, object),
+    reveal: (request, object) => withMetrics(deps, request, object),
     revealsCells: true,
     put,
     async remove(input) {
       const { request, object, isDryRun } = input
       const workload = targetOf(gateway.state(), object)
-      if (workload !== null && !isDryRun) await endScaling(deps, request, workload, object)
+      if (workload !== null && !isDryRun) await detachHpa(deps, request, workload, object)
       await stored.remove!(input)
     },
   })
@@ -184,7 +184,7 @@ const autoscalerKind = (deps: KubernetesDeps): Kind => {
 
 export const autoscalerKinds: KindFactory = deps => {
   const kind = autoscalerKind(deps)
-  const asV1 = (object: KubernetesObject | null): KubernetesObject | null => object && toOld(object)
+  const asV1 = (object: KubernetesObject | null): KubernetesObject | null => object && toV1(object)
   /** Returns the stored v2 form of the v1 object `before`, including the fields that v1 cannot express. */
   const storedV2 = (before: KubernetesObject | null): KubernetesObject | null =>
     before && kind.get(deps.gateway.state(), before.metadata.namespace ?? '', before.metadata.name)
@@ -194,20 +194,20 @@ export const autoscalerKinds: KindFactory = deps => {
       ...kind,
       version: 'v1',
       columns: V1_COLUMNS,
-      withDefaults: (object, before = null) => toOld(withDefaults(toNew(object, storedV2(before)))),
-      problemsOf: (document, before) => kind.problemsOf!(toNew(document), before && toNew(before)),
-      list: (state, namespace) => [...kind.list(state, namespace)].map(toOld),
+      withDefaults: (object, before = null) => toV1(withDefaults(toV2(object, storedV2(before)))),
+      problemsOf: (document, before) => kind.problemsOf!(toV2(document), before && toV2(before)),
+      list: (state, namespace) => [...kind.list(state, namespace)].map(toV1),
       get: (state, namespace, name) => asV1(kind.get(state, namespace, name)),
       *changes(state, entry) {
         for (const { before, after } of kind.changes(state, entry))
           yield { before: asV1(before), after: asV1(after) }
       },
-      reveal: async (request, object) => toOld(await kind.reveal!(request, toNew(object))),
+      reveal: async (request, object) => toV1(await kind.reveal!(request, toV2(object))),
       put(input) {
         const before = storedV2(input.before)
-        return kind.put!({ ...input, before, document: toNew(input.document, before) })
+        return kind.put!({ ...input, before, document: toV2(input.document, before) })
       },
-      remove: input => kind.remove!({ ...input, object: toNew(input.object) }),
+      remove: input => kind.remove!({ ...input, object: toV2(input.object) }),
     },
   ]
 }

@@ -7,7 +7,7 @@ import type { KubernetesDeps } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import { desiredScalingOf } from './desired-scaling.ts'
 import { specOf } from './document.ts'
-import { autoscalersOf, othersOf } from './targets.ts'
+import { autoscalersOf, otherHpas } from './targets.ts'
 
 type Deps = Pick<KubernetesDeps, 'gateway' | 'operations'>
 
@@ -36,7 +36,7 @@ const write = async (
   }
 }
 
-export const scaleBy = async (
+export const applyHpa = async (
   deps: Deps,
   request: ApiRequest,
   workload: Workload,
@@ -49,15 +49,15 @@ export const scaleBy = async (
 /**
  * Called when the HPA is deleted or retargeted. Applies another HPA of the same workload, or else disables autoscaling.
  */
-export const endScaling = async (
+export const detachHpa = async (
   deps: Deps,
   request: ApiRequest,
   workload: Workload,
   object: KubernetesObject,
 ): Promise<void> => {
-  const [other] = othersOf(deps.gateway.state(), workload, object)
+  const [other] = otherHpas(deps.gateway.state(), workload, object)
   if (other === undefined) await write(deps, request, workload, null)
-  else await scaleBy(deps, request, workload, other.object)
+  else await applyHpa(deps, request, workload, other.object)
 }
 
 /**
@@ -65,7 +65,7 @@ export const endScaling = async (
  * then takes effect, and targets that depend on resource requests are recomputed. `before` is null for a new workload.
  * Returns warnings.
  */
-export const scaleWritten = async (
+export const reapplyHpa = async (
   deps: Deps,
   request: ApiRequest,
   before: Workload | null,
@@ -82,7 +82,7 @@ export const scaleWritten = async (
   // Another API changed `autoscale` after the HPA was applied. Do not overwrite that change.
   if (!followsHpa) return []
   try {
-    await scaleBy(deps, request, workload, object)
+    await applyHpa(deps, request, workload, object)
     return []
   } catch (thrown) {
     if (!(thrown instanceof Failure)) throw thrown

@@ -21,7 +21,7 @@ const averageOf = (values: readonly (number | null)[]): number | null => {
 type Use = Readonly<Record<string, JsonMap | null>>
 
 /** Adds `status.currentMetrics`, from the usage that nodes report for the target's ready pods. */
-export const withCurrent = async (
+export const withMetrics = async (
   { gateway, operations }: KubernetesDeps,
   request: ApiRequest,
   object: KubernetesObject,

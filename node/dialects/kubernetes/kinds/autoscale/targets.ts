@@ -40,7 +40,7 @@ export const autoscalersOf = (state: State, workload: Workload): readonly Autosc
     })
 }
 
-export const othersOf = (
+export const otherHpas = (
   state: State,
   workload: Workload,
   { metadata }: KubernetesObject,

@@ -6,7 +6,7 @@ import { Failure } from '../../../../diagnostics/errors.ts'
 export type Amount = { readonly count: number } | { readonly percent: number }
 
 /** Reads an integer or percentage field. A percentage may exceed 100%. */
-export const amountOf = (fields: DocumentReader, name: string, fallback: Amount): Amount => {
+export const readAmount = (fields: DocumentReader, name: string, fallback: Amount): Amount => {
   const value = fields.value(name)
   if (value === undefined) return fallback
   if (typeof value === 'number') return { count: value }
@@ -32,7 +32,7 @@ export const parallelismOf = (amount: Amount, current: WorkloadSpec | null): Par
 
 /** The inverse of `parallelismOf`. */
 export const amountAtOnce = ({ parallelism, parallelismPercent }: Parallelism): number | string =>
-  textOfAmount(parallelismPercent === undefined ? { count: parallelism } : { percent: parallelismPercent })
+  formatAmount(parallelismPercent === undefined ? { count: parallelism } : { percent: parallelismPercent })
 
-export const textOfAmount = (amount: Amount): number | string =>
+export const formatAmount = (amount: Amount): number | string =>
   'count' in amount ? amount.count : `${amount.percent}%`

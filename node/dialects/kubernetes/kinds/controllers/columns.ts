@@ -37,7 +37,7 @@ export const containerColumns: readonly Column[] = [
 ]
 
 /** Formats a label selector, such as `app=web,tier in (a,b)`. */
-export const selectorText = (selector: JsonMap): string => {
+export const formatSelector = (selector: JsonMap): string => {
   const { matchLabels = {}, matchExpressions = [] } = selector
   const labels = Object.entries(matchLabels as JsonMap).map(([key, value]) => `${key}=${value}`)
   type Expression = { readonly key: string; readonly operator: string; readonly values?: readonly string[] }
@@ -54,5 +54,5 @@ export const selectorText = (selector: JsonMap): string => {
 export const selectorColumn: Column = {
   name: 'Selector',
   isWide: true,
-  cell: object => selectorText(mapOf(object, 'spec', 'selector')),
+  cell: object => formatSelector(mapOf(object, 'spec', 'selector')),
 }

@@ -12,7 +12,7 @@ import { documentOf, type Revision, revisionsOf } from '../workloads/revisions.t
 import { kindOfWorkload, workloadsOfKind } from '../workloads/workloads.ts'
 import type { Controller } from './controller.ts'
 import { DAEMON_SET } from './daemonsets/kind.ts'
-import { referenceTo } from './object-of.ts'
+import { referenceTo } from './render.ts'
 import { STATEFUL_SET } from './statefulsets/kind.ts'
 import { changedWorkloads } from './workload-kind.ts'
 

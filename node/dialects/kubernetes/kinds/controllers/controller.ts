@@ -4,13 +4,13 @@ import type { JsonMap } from '../../../../api/manifests/json.ts'
 import type { Translation } from '../../../../api/manifests/shared-workload.ts'
 import type { Kind, KindNames } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
-import type { ShownSelector } from '../workloads/selector.ts'
+import type { AutoSelector } from '../workloads/selector.ts'
 
 export type Controller = KindNames &
   Pick<Kind, 'columns' | 'withDefaults' | 'problemsOf'> & {
     readonly translation: Translation
     /** Generates a selector for a workload whose manifest has none. Null if the kind needs no generated selector. */
-    readonly selectorOf: ((workload: Workload, uid: string) => ShownSelector) | null
+    readonly selectorOf: ((workload: Workload, uid: string) => AutoSelector) | null
     /** `current` is null for a new workload. Defaults to the unchanged document, neither paused nor stopped. */
     desiredStateOf?(document: KubernetesObject, current: Workload | null): DesiredState
     /** Adds workload state that is outside the workload's spec, such as a pause, to the rendered object. */

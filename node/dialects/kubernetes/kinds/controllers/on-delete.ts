@@ -12,7 +12,7 @@ export const isOnDelete = (document: KubernetesObject): boolean =>
   mapOf(document, 'spec', 'updateStrategy').type === ON_DELETE
 
 /** Makes the strategy type match the workload's pause flag, because other APIs can pause and resume rollouts. */
-export const withPauseShown = (object: KubernetesObject, { isPaused }: Workload): KubernetesObject => {
+export const withPause = (object: KubernetesObject, { isPaused }: Workload): KubernetesObject => {
   if ((isPaused === true) === isOnDelete(object)) return object
   return withSpec(object, spec => ({
     ...spec,

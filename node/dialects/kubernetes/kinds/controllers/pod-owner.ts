@@ -4,13 +4,13 @@ import { type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
 import { renderDocument } from '../../../../api/manifests/shared-workload.ts'
 import type { OwnerReference } from '../../core/object.ts'
 import { uidOf } from '../../core/row-metadata.ts'
-import { hasLonePods } from '../workloads/removals.ts'
+import { hasOrphanPods } from '../workloads/removals.ts'
 import { hashOfPod } from '../workloads/revisions.ts'
 import { kindOfWorkload, objectNameOf } from '../workloads/workloads.ts'
 import { controllerOfKind } from './all.ts'
 import type { Controller } from './controller.ts'
 import { jobLabels } from './jobs/labels.ts'
-import { referenceTo } from './object-of.ts'
+import { referenceTo } from './render.ts'
 
 export type PodOwner = {
   /** Null if the pod is an orphan: its owner was deleted with `--cascade=orphan`. */
@@ -22,7 +22,7 @@ export type PodOwner = {
 /** Null for a bare pod, which has no controller. */
 export const ownerOfPod = (state: State, workload: Workload, pod: Pod): PodOwner | null => {
   const owner = controllerOfPod(state, workload, pod)
-  return owner && hasLonePods(state, workload) ? { ...owner, reference: null } : owner
+  return owner && hasOrphanPods(state, workload) ? { ...owner, reference: null } : owner
 }
 
 const controllerOfPod = (state: State, workload: Workload, pod: Pod): PodOwner | null => {

@@ -66,7 +66,7 @@ const invalidText = (field: string, text: string, why: string): FieldProblem => 
   message: `Invalid value: ${text}: ${why}`,
 })
 
-export const misfitLabels = (spec: JsonMap): FieldProblem =>
+export const labelMismatch = (spec: JsonMap): FieldProblem =>
   invalidText(
     'spec.template.metadata.labels',
     formatGoLabels(mapOf(spec, 'template', 'metadata').labels),
@@ -74,20 +74,20 @@ export const misfitLabels = (spec: JsonMap): FieldProblem =>
   )
 
 const selector: Rule = (value, path, spec) => {
-  if (value == null) return [required(path), misfitLabels(spec)]
+  if (value == null) return [required(path), labelMismatch(spec)]
   const own = mapOf(value)
   const requirements = requirementsOf(own)
   if (Object.keys(mapOf(own, 'matchLabels')).length + requirements.length === 0)
     return [invalidValue(path, value, 'must select pods by a label')]
   const wrong = requirements.flatMap((one, at) => requirementProblems(one, `${path}.matchExpressions[${at}]`))
   if (wrong.length > 0) return wrong
-  return selects(own, mapOf(spec, 'template', 'metadata', 'labels')) ? [] : [misfitLabels(spec)]
+  return selects(own, mapOf(spec, 'template', 'metadata', 'labels')) ? [] : [labelMismatch(spec)]
 }
 
 export const template: Rule = (value, path) => templateProblems(mapOf(value), path)
 
 /** Rules for the template of long-running pods, which always restart. */
-export const endless = fields({
+export const longRunning = fields({
   spec: fields({
     restartPolicy: oneOf('Always'),
     activeDeadlineSeconds: absent('only the pods of Jobs have a deadline'),
@@ -98,7 +98,7 @@ export const endless = fields({
 export const SERVICE_RULES: Rules = {
   replicas: atLeast(0),
   selector,
-  template: all(template, endless),
+  template: all(template, longRunning),
   minReadySeconds: atLeast(0),
 }
 
@@ -113,7 +113,7 @@ export const amount = all(
   must(value => typeof value !== 'number' || value >= 0, 'must be greater than or equal to 0'),
 )
 /** Like `amount`, but a percentage may not exceed 100%. */
-export const amountOfPresent = all(
+export const cappedAmount = all(
   amount,
   must(
     value => typeof value === 'number' || !(Number.parseInt(String(value), 10) > 100),

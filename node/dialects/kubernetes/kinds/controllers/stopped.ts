@@ -7,7 +7,7 @@ import { mapOf } from '../../../../api/manifests/json.ts'
 import { type KubernetesObject, withSpec } from '../../core/object.ts'
 import type { DesiredState } from './controller.ts'
 
-export const withStopShown = (object: KubernetesObject, { stopped }: Workload): KubernetesObject =>
+export const withStopped = (object: KubernetesObject, { stopped }: Workload): KubernetesObject =>
   stopped ? withSpec(object, spec => ({ ...spec, replicas: 0 })) : object
 
 /** Writing `replicas: 0` to a stopped workload leaves it stopped and preserves its count. Any other value starts it. */

@@ -18,7 +18,7 @@ import { writeHandlers } from '../../requests/write.ts'
 import { schemaOf } from '../../schema/schema.ts'
 import { invalidValue } from '../../validation/problems.ts'
 import { findWorkload } from '../workloads/workloads.ts'
-import { numberOf, selectorText } from './columns.ts'
+import { formatSelector, numberOf } from './columns.ts'
 
 const SCALE = { group: 'autoscaling', version: 'v1', kind: 'Scale' } as const
 
@@ -33,7 +33,7 @@ const scaleOf = ({ metadata, ...object }: KubernetesObject): KubernetesObject =>
     spec: { replicas: numberOf(object as KubernetesObject, 'spec', 'replicas') },
     status: {
       replicas: numberOf(object as KubernetesObject, 'status', 'replicas'),
-      selector: selectorText(isPlain ? { matchLabels: selector } : (selector ?? {})),
+      selector: formatSelector(isPlain ? { matchLabels: selector } : (selector ?? {})),
     },
   }
 }

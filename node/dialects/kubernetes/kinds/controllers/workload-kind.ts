@@ -8,18 +8,18 @@ import type { Kind, KubernetesDeps, WriteInput } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import { uidOf } from '../../core/row-metadata.ts'
 import { transactional } from '../../requests/transaction.ts'
-import { scaleWritten } from '../autoscale/scale.ts'
+import { reapplyHpa } from '../autoscale/scale.ts'
 import { hasAutoscalers } from '../autoscale/targets.ts'
 import { withClassPriority } from '../pod-spec/priority-class.ts'
 import { podWarnings } from '../pod-spec/warnings.ts'
-import { keepClaims } from '../volumes/claim-templates.ts'
+import { retainClaims } from '../volumes/claim-templates.ts'
 import { isOrphaning, noteRemoval, removalChangeOf } from '../workloads/removals.ts'
 import { withoutSelector } from '../workloads/selector.ts'
 import { findWorkload, freeWorkloadName, kindOfWorkload, workloadsOfKind } from '../workloads/workloads.ts'
 import type { Controller, DesiredState } from './controller.ts'
 import { completeDocument, podSpecOf, podSpecPathOf, withPodSpec } from './defaults.ts'
-import { objectOf } from './object-of.ts'
 import { untilPodsEnded } from './pods-ended.ts'
+import { renderObject } from './render.ts'
 import { subresourcesOf } from './subresources.ts'
 
 export const workloadKind = (deps: KubernetesDeps, controller: Controller): Kind => {
@@ -27,7 +27,7 @@ export const workloadKind = (deps: KubernetesDeps, controller: Controller): Kind
   const { translation, selectorOf, desiredStateOf = asWritten, hasScale, ...named } = controller
   const { withRow, statusOf, ...kind } = named
   const render = (state: State, workload: Workload): KubernetesObject =>
-    objectOf(state, workload, controller, clock.wallMs())
+    renderObject(state, workload, controller, clock.wallMs())
 
   /** Pauses or resumes rollouts. */
   const steer = (request: WriteInput['request'], name: string, action: 'pause' | 'resume') =>
@@ -98,7 +98,7 @@ export const workloadKind = (deps: KubernetesDeps, controller: Controller): Kind
       if (current === null && isPaused) await steer(request, row, 'pause')
       if (!isPaused && wasPaused) await steer(request, row, 'resume')
       if (isAdopted && current !== null) await noteRemoval(deps, request, row, () => ({}))
-      const hpaIssues = hasScale ? await scaleWritten(deps, request, current, row) : []
+      const hpaIssues = hasScale ? await reapplyHpa(deps, request, current, row) : []
       return [...warnings, ...podIssues, ...hpaIssues]
     },
     async remove({ request, object: { metadata }, propagation, isDryRun }) {
@@ -112,7 +112,7 @@ export const workloadKind = (deps: KubernetesDeps, controller: Controller): Kind
         if (isTemplate(workload.spec)) await operations.workloads.stop.run(request, { name: row })
         return
       }
-      await keepClaims(deps, request, workload)
+      await retainClaims(deps, request, workload)
       await operations.workloads.remove.run(request, { name: row })
       if (propagation === 'Foreground') await untilPodsEnded(gateway, row, request.signal)
     },

@@ -1,9 +1,9 @@
 /** The content of an event before it becomes an Event object, and references to the objects that events are about. */
 import { namespaceOf, type Pod, type State, type Workload } from '../../../../../scheduler/index.ts'
 import { uidOf } from '../../core/row-metadata.ts'
-import { referenceTo } from '../controllers/object-of.ts'
+import { referenceTo } from '../controllers/render.ts'
 import { identityOf } from '../pods/view/object.ts'
-import type { SeenPod } from '../pods/view/seen-pods.ts'
+import type { PodView } from '../pods/view/pod-views.ts'
 
 export type Reference = {
   readonly apiVersion: string
@@ -43,7 +43,7 @@ export type PodStep = { readonly before: Pod; readonly after: Pod; readonly curr
 export const backOff = ({ name, namespace, uid }: Reference, container: string): EventText =>
   warning('BackOff', `Back-off restarting failed container ${container} in pod ${name}_${namespace}(${uid})`)
 
-export const podReference = (state: State, seen: SeenPod): Reference => {
+export const podReference = (state: State, seen: PodView): Reference => {
   const { row, part } = identityOf(seen)
   return {
     apiVersion: 'v1',

@@ -4,7 +4,7 @@
  */
 import type { ContainerStatus, Pod, Trouble } from '../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
-import { textOf, troubleOf } from '../pods/view/trouble.ts'
+import { causeOf, formatCause } from '../pods/view/waiting-reason.ts'
 import { backOff, type EventText, type PodStep, type Reference, warning } from './event.ts'
 
 const PROBES = { startup: 'Startup', health: 'Liveness', readiness: 'Readiness' } as const
@@ -35,7 +35,7 @@ const failureEvents = (
   { image }: ContainerStatus,
   namespace: string,
 ): readonly EventText[] => {
-  const text = textOf(trouble, namespace)
+  const text = formatCause(trouble, namespace)
   switch (trouble.type) {
     case 'startup':
     case 'health':
@@ -85,7 +85,7 @@ export const troubleEvents = (
   container: ContainerStatus,
 ): readonly EventText[] => {
   const old = before.containers.find(({ name }) => name === container.name)
-  const [previous, trouble] = [old && troubleOf(old, before), troubleOf(container, after)]
+  const [previous, trouble] = [old && causeOf(old, before), causeOf(container, after)]
   const hasFailedCheck = previous?.type === 'health' || previous?.type === 'startup'
   const hasEnded = old?.state === 'running' && container.state !== 'running'
   if (hasFailedCheck && hasEnded && after.desired === 'running') {
@@ -127,7 +127,9 @@ export const mountEvents = (
   const filesOf = ({ containers }: Pod): ReadonlyMap<string, string> =>
     new Map(
       containers.flatMap(({ trouble }) =>
-        trouble?.type === 'config' && trouble.isFile ? [[textOf(trouble, namespace), trouble.config]] : [],
+        trouble?.type === 'config' && trouble.isFile
+          ? [[formatCause(trouble, namespace), trouble.config]]
+          : [],
       ),
     )
   const known = filesOf(before)

@@ -8,7 +8,7 @@ import { ageOf, NAME } from '../../core/columns.ts'
 import { type Column, type Kind, type KubernetesDeps, kindNames } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import { storedKind } from '../../stored/stored-kind.ts'
-import { noteFormerWorkloads } from '../workloads/former-workloads.ts'
+import { cacheDeletedWorkloads } from '../workloads/deleted-workloads.ts'
 import { logEventsOf } from './log-events.ts'
 
 /** The time to live of an event, as in kube-apiserver. */
@@ -27,7 +27,7 @@ export const eventKind = (deps: KubernetesDeps): Kind => {
     Date.parse(metadata.creationTimestamp ?? '') < clock.wallMs() - TTL_MS
 
   function* list(state: State, namespace: string | null): Generator<KubernetesObject> {
-    noteFormerWorkloads(deps, state)
+    cacheDeletedWorkloads(deps, state)
     const changes = consensus.changes()
     const entries = changes.from(changes.firstIndex, ENTRIES_READ_MAX)
     const written = [...stored.list(state, null)]
@@ -47,7 +47,7 @@ export const eventKind = (deps: KubernetesDeps): Kind => {
       [...list(state, namespace)].find(({ metadata }) => metadata.name === name) ??
       null,
     *changes(state, entry) {
-      noteFormerWorkloads(deps, state)
+      cacheDeletedWorkloads(deps, state)
       for (const after of logEventsOf(state, entry)) yield { before: null, after }
       yield* stored.changes(state, entry)
     },

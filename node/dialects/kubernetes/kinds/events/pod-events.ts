@@ -3,7 +3,7 @@ import type { ContainerStatus, Pod, RowChange, State, Workload } from '../../../
 import type { JsonMap } from '../../../../api/manifests/json.ts'
 import { replicaSetNames } from '../controllers/pod-owner.ts'
 import { podObject } from '../pods/view/object.ts'
-import { seenPodOf } from '../pods/view/seen-pods.ts'
+import { podViewOf } from '../pods/view/pod-views.ts'
 import { hashOfPod } from '../workloads/revisions.ts'
 import {
   backOff,
@@ -100,7 +100,7 @@ const lifecycleEvents = (before: Pod, after: Pod): readonly EventText[] => {
 export const podEvents = (state: State, { before, after }: PodChange): readonly EventRecord[] => {
   const pod = after ?? before!
   // A lost pod is no longer listed, but its events are, so name it by its previous state.
-  const seen = seenPodOf(state, state.workloads.get(pod.workload), after?.state === 'lost' ? before! : pod)
+  const seen = podViewOf(state, state.workloads.get(pod.workload), after?.state === 'lost' ? before! : pod)
   if (seen === null || after === null) return []
   const about = podReference(state, seen)
   const owner = seen.workload && ownerOf(state, seen.workload, pod)

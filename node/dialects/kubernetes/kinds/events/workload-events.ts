@@ -1,6 +1,6 @@
 /** Events about Deployments, Jobs and other controllers, and about unschedulable pods. Pure. */
 import type { RowChange, State, Workload } from '../../../../../scheduler/index.ts'
-import { waitingPodsOf } from '../pods/view/seen-pods.ts'
+import { pendingPodsOf } from '../pods/view/pod-views.ts'
 import { revisionNameOf } from '../workloads/revisions.ts'
 import { kindOfWorkload, objectNameOf, ownerRowOf } from '../workloads/workloads.ts'
 import {
@@ -76,7 +76,7 @@ const startedJob = (state: State, after: Workload): readonly EventRecord[] => {
 
 const waitingPods = (state: State, before: Workload | null, after: Workload): readonly EventRecord[] => {
   const known = new Set(before?.pending.map(({ slot }) => slot))
-  return waitingPodsOf(after)
+  return pendingPodsOf(after)
     .filter(({ slot }) => !known.has(slot))
     .map(seen => ({
       ...warning('FailedScheduling', seen.pending!.reason),

@@ -42,7 +42,7 @@ export type PodFacts = {
  * A resolved downward API reference: a `podInfo` key that the node resolves, or a `text` that is known at translation
  * time and may contain `$(NAME)` references. With `isFixed`, the value survives changes to the manifest.
  */
-export type Told = { readonly podInfo: PodInfo } | { readonly text: string; readonly isFixed?: boolean }
+export type Resolved = { readonly podInfo: PodInfo } | { readonly text: string; readonly isFixed?: boolean }
 
 /** Escapes `$`, so that a literal value is not expanded as a variable reference. */
 const escaped = (text: string): string => text.replaceAll('$', '$$$$')
@@ -53,7 +53,10 @@ const formatLines = (texts: Readonly<Record<string, string>>): string =>
     .sort()
     .join('\n')
 
-export const toldByField = (fieldPath: string, { annotations, serviceAccount, isPod }: PodFacts): Told => {
+export const resolveField = (
+  fieldPath: string,
+  { annotations, serviceAccount, isPod }: PodFacts,
+): Resolved => {
   const [, list, key = ''] = /^metadata\.(labels|annotations)\['(.*)'\]$/s.exec(fieldPath) ?? []
   if (list === 'labels') return { podInfo: `pod.labels.${key}` }
   if (list === 'annotations') return { text: escaped(annotations[key] ?? ''), isFixed: isPod }
@@ -67,7 +70,7 @@ export const toldByField = (fieldPath: string, { annotations, serviceAccount, is
 /**
  * Resolves a `resourceFieldRef`. A missing limit resolves to the node's capacity. `own` is the default container name.
  */
-export const toldByResource = (fields: DocumentReader, own: string, { amounts }: PodFacts): Told => {
+export const resolveResource = (fields: DocumentReader, own: string, { amounts }: PodFacts): Resolved => {
   const [kind = '', name = ''] = fields.text('resource').split('.')
   const divisorText = String(fields.value('divisor') ?? '1')
   const divisor = readQuantity(divisorText, 'resourceFieldRef.divisor') || 1
@@ -89,5 +92,5 @@ export const fieldOfPodInfo = (info: PodInfo): JsonMap | null => {
 }
 
 /** Renders a variable's value as a `fieldRef` if it refers to the pod IP. Null for any other value. */
-export const fieldOfText = (text: string): JsonMap | null =>
+export const fieldOfValue = (text: string): JsonMap | null =>
   text === OWN_ADDRESS ? { fieldRef: { fieldPath: 'status.podIP' } } : null

@@ -17,7 +17,7 @@ import type { KubernetesObject } from '../../core/object.ts'
 import { type RemovalChange, removalChangeOf } from '../workloads/removals.ts'
 import { DEBUGGERS } from './view/debuggers.ts'
 import { podObject } from './view/object.ts'
-import { findSeenPod, isBare, seenBeforeRemoval, seenPodOf, waitingPodsOf } from './view/seen-pods.ts'
+import { findPodView, isBare, pendingPodsOf, podViewOf, viewBeforeRemoval } from './view/pod-views.ts'
 
 export function* podChanges(state: State, { changes }: EntryChanges): Generator<ObjectChange> {
   const previous = new Map<string, Workload | null>()
@@ -47,7 +47,7 @@ function* removalEvents(state: State, change: RemovalChange | null): Generator<O
   for (const pod of podsOfWorkload(state, workload.spec.name)) {
     const isGone = after.pods?.includes(pod.id) === true
     if (isGone ? before.pods?.includes(pod.id) : !hasOtherOwner) continue
-    const view = seenBeforeRemoval(state, workload, pod)
+    const view = viewBeforeRemoval(state, workload, pod)
     const object = view && podObject(state, view)
     if (object !== null) yield { before: object, after: isGone ? null : object }
   }
@@ -56,13 +56,13 @@ function* removalEvents(state: State, change: RemovalChange | null): Generator<O
 function* debuggerEvents(state: State, { spec }: ClusterObject): Generator<ObjectChange> {
   if (spec.type !== 'stored' || spec.kind !== DEBUGGERS) return
   const namespace = namespaceOf(spec.name)
-  const view = findSeenPod(state, namespace, bareName(spec.name))
+  const view = findPodView(state, namespace, bareName(spec.name))
   const pod = view && podObject(state, view)
   if (pod !== null) yield { before: pod, after: pod }
 }
 
 const render = (state: State, pod: Pod | null, row: Workload | null | undefined): KubernetesObject | null => {
-  const view = pod && seenPodOf(state, row, pod)
+  const view = pod && podViewOf(state, row, pod)
   return view && podObject(state, view)
 }
 
@@ -77,7 +77,7 @@ function* workloadEvents(
   written: ReadonlySet<PodId>,
 ): Generator<ObjectChange> {
   const pending = (row: Workload | null): readonly KubernetesObject[] =>
-    row === null ? [] : waitingPodsOf(row).map(view => podObject(state, view))
+    row === null ? [] : pendingPodsOf(row).map(view => podObject(state, view))
   yield* changesBetween(pending(before), pending(after))
   const row = (after ?? before)!
   for (const pod of podsOfWorkload(state, row.spec.name)) {

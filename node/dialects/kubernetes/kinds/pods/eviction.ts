@@ -11,7 +11,7 @@ import { type Kind, type KubernetesDeps, kindNames, type Subresource } from '../
 import { readDocument } from '../../requests/document.ts'
 import { existing, namespaceOfRequest } from '../../requests/namespace.ts'
 import { budgetAgainst } from '../cluster/budgets.ts'
-import { findSeenPod } from './view/seen-pods.ts'
+import { findPodView } from './view/pod-views.ts'
 
 const EVICTION = kindNames('policy/v1', 'Eviction')
 
@@ -30,7 +30,7 @@ export const evictionOf = ({ gateway }: KubernetesDeps, pods: Kind): Subresource
     // A linearizable read, so that the budget accounts for all earlier evictions.
     const state = await gateway.read('linear', WRITE_TIMEOUT_MS)
     const object = existing(state, pods, namespace, params.name!)
-    const pod = findSeenPod(state, namespace ?? '', params.name!)?.pod ?? null
+    const pod = findPodView(state, namespace ?? '', params.name!)?.pod ?? null
     const budget = pod && budgetAgainst(state, pod)
     if (budget !== null) {
       const { name, desiredHealthy, currentHealthy } = budget

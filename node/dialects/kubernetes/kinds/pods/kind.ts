@@ -24,7 +24,7 @@ import { podWithDefaults } from '../pod-spec/defaults.ts'
 import { withClassPriority } from '../pod-spec/priority-class.ts'
 import { templateProblems, updateProblems } from '../pod-spec/problems.ts'
 import { podWarnings } from '../pod-spec/warnings.ts'
-import { noteFormerWorkloads } from '../workloads/former-workloads.ts'
+import { cacheDeletedWorkloads } from '../workloads/deleted-workloads.ts'
 import { removePod } from '../workloads/remove-pod.ts'
 import { findWorkload, freeWorkloadName } from '../workloads/workloads.ts'
 import { PODS } from './bare/translation.ts'
@@ -36,7 +36,7 @@ import { logStream } from './streams/logs/log.ts'
 import { forwardStreams } from './streams/ports/forward.ts'
 import { POD_COLUMNS } from './view/columns.ts'
 import { podObject } from './view/object.ts'
-import { allSeenPods, findSeenPod } from './view/seen-pods.ts'
+import { allPodViews, findPodView } from './view/pod-views.ts'
 
 const KIND = 'Pod'
 const NAMES = kindNames('v1', KIND)
@@ -83,16 +83,16 @@ const podKind = (deps: KubernetesDeps): Kind => ({
       : updateProblems(before.spec as JsonMap, document.spec as JsonMap)
   },
   list(state, namespace) {
-    noteFormerWorkloads(deps, state)
-    return [...allSeenPods(state, namespace)].values().map(view => podObject(state, view))
+    cacheDeletedWorkloads(deps, state)
+    return [...allPodViews(state, namespace)].values().map(view => podObject(state, view))
   },
   get(state, namespace, name) {
-    noteFormerWorkloads(deps, state)
-    const view = findSeenPod(state, namespace, name)
+    cacheDeletedWorkloads(deps, state)
+    const view = findPodView(state, namespace, name)
     return view && podObject(state, view)
   },
   changes(state, entry) {
-    noteFormerWorkloads(deps, state)
+    cacheDeletedWorkloads(deps, state)
     return podChanges(state, entry)
   },
   async put({ request, document: received, before, lock, isDryRun }) {
@@ -120,7 +120,7 @@ const podKind = (deps: KubernetesDeps): Kind => ({
     const { gateway, operations } = deps
     const { name, namespace = DEFAULT_NAMESPACE } = metadata
     const state = gateway.state()
-    const view = findSeenPod(state, namespace, name)
+    const view = findPodView(state, namespace, name)
     if (view === null || isDryRun) return
     const graceMs = graceSeconds === null ? undefined : graceSeconds * 1_000
     const bare = findWorkload(state, KIND, namespace, name)

@@ -20,7 +20,7 @@ import { storedKind } from '../../stored/stored-kind.ts'
 import { invalidValue } from '../../validation/problems.ts'
 import { isTerminating, namespaceNames } from '../cluster/namespaces.ts'
 import { podObject } from '../pods/view/object.ts'
-import { findSeenPod } from '../pods/view/seen-pods.ts'
+import { findPodView } from '../pods/view/pod-views.ts'
 
 const PODS = kindNames('v1', 'Pod')
 
@@ -42,7 +42,7 @@ const findBoundPod = (
     throw badRequest(
       `cannot bind token to object of type ${apiVersion}, Kind=${kind}: Tutti supports only pods`,
     )
-  const seen = findSeenPod(state, namespace, name)
+  const seen = findPodView(state, namespace, name)
   if (seen === null) throw notFound(PODS, name)
   if (seen.pod === null) throw badRequest(`pod ${name} does not have a host assigned`)
   const { metadata, spec } = podObject(state, seen)

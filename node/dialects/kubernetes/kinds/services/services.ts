@@ -20,7 +20,7 @@ import { withOutput } from '../../core/row-metadata.ts'
 import { transactional } from '../../requests/transaction.ts'
 import { invalidValue } from '../../validation/problems.ts'
 import { addressesOfNodes } from '../networking/ingress.ts'
-import { usualSelector } from '../workloads/selector.ts'
+import { defaultSelector } from '../workloads/selector.ts'
 import type { PortDocument, ServiceDocument } from './document.ts'
 import { writtenEndpoints } from './manual-endpoints.ts'
 import { serviceProblems } from './problems.ts'
@@ -58,7 +58,7 @@ export const services = (deps: KubernetesDeps): Kind => {
   const putIntoWorkload = async ({ request, document, lock }: WriteInput, row: ServiceRow): Promise<void> => {
     const { spec } = row.workload!
     const { selector = {} } = specOf(document)
-    const defaults = usualSelector(spec)
+    const defaults = defaultSelector(spec)
     if (Object.entries(defaults).some(([key, value]) => selector[key] !== value))
       throw forbidden(
         NAMES,
@@ -181,7 +181,7 @@ const objectOf = (state: State, row: ServiceRow): KubernetesObject => {
   const { name, labels, meta, workload } = row
   const written = workload === null ? writtenIn(meta) : {}
   const own = { name: bareName(name), namespace: namespaceOf(name), labels }
-  const selector = workload === null ? {} : { selector: usualSelector(workload.spec) }
+  const selector = workload === null ? {} : { selector: defaultSelector(workload.spec) }
   const spec = written.spec ?? { ...writeService(row.spec), ...selector }
   const complete = serviceWithDefaults({
     apiVersion: 'v1',

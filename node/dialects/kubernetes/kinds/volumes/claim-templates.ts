@@ -58,7 +58,7 @@ export const claimTemplateOf = (
 }
 
 /** Call before deleting a workload. Copies its claim templates into the claims, which outlive the workload. */
-export const keepClaims = async (
+export const retainClaims = async (
   { gateway, operations }: Pick<KubernetesDeps, 'gateway' | 'operations'>,
   request: ApiRequest,
   workload: Workload,

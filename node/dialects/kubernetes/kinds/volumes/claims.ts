@@ -24,7 +24,7 @@ import { DIALECT, type KubernetesObject, manifestOf, namedMetadata, writtenIn } 
 import { timeOf, withOutput } from '../../core/row-metadata.ts'
 import { forbiddenField, problemsIn, required } from '../../validation/problems.ts'
 import { claimTemplateOf } from './claim-templates.ts'
-import { column, modesText } from './columns.ts'
+import { column, formatModes } from './columns.ts'
 import { allClaims, claimNameOf, findClaim, isVolume, partOf, type VolumeRow, volumeNameOf } from './rows.ts'
 import { BUILT_IN_CLASS } from './storage-classes.ts'
 
@@ -43,7 +43,7 @@ const COLUMNS: readonly Column[] = [
   ),
   column('Volume', object => String(specOf(object).volumeName ?? '')),
   column('Capacity', object => String((statusOf(object).capacity as JsonMap | undefined)?.storage ?? '')),
-  column('Access Modes', object => modesText(statusOf(object).accessModes)),
+  column('Access Modes', object => formatModes(statusOf(object).accessModes)),
   column('StorageClass', object => String(specOf(object).storageClassName ?? '')),
   column('VolumeAttributesClass', () => '<unset>'),
   { ...column('VolumeMode', object => String(specOf(object).volumeMode ?? '<unset>')), isWide: true },

@@ -12,5 +12,5 @@ const SHORT: Readonly<Record<string, string>> = {
 }
 
 /** Abbreviates access modes, such as `RWO,ROX`. */
-export const modesText = (modes: Json | undefined): string =>
+export const formatModes = (modes: Json | undefined): string =>
   ((modes ?? []) as readonly string[]).map(mode => SHORT[mode] ?? mode).join(',')

@@ -6,7 +6,7 @@ import { type Column, changesOfRows, type Kind, kindNames } from '../../core/kin
 import type { KubernetesObject } from '../../core/object.ts'
 import { withOutput } from '../../core/row-metadata.ts'
 import { claimObject } from './claims.ts'
-import { column, modesText } from './columns.ts'
+import { column, formatModes } from './columns.ts'
 import { allClaims, isVolume, partOf, type VolumeRow, volumeNameOf } from './rows.ts'
 
 const NAMES = kindNames('v1', 'PersistentVolume', { shortNames: ['pv'], isNamespaced: false })
@@ -15,7 +15,7 @@ const specOf = (object: KubernetesObject): JsonMap => object.spec as JsonMap
 
 const COLUMNS: readonly Column[] = [
   column('Capacity', object => String((specOf(object).capacity as JsonMap).storage)),
-  column('Access Modes', object => modesText(specOf(object).accessModes)),
+  column('Access Modes', object => formatModes(specOf(object).accessModes)),
   column('Reclaim Policy', object => String(specOf(object).persistentVolumeReclaimPolicy)),
   column('Status', object => String((object.status as JsonMap).phase)),
   column('Claim', object => {

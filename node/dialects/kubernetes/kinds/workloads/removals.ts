@@ -38,7 +38,7 @@ export const isOrphaning = (state: Objects, { spec }: Pick<Workload, 'spec'>): b
   removalsOf(state, spec.name).object === true
 
 /** Whether the workload's pods have no visible owner. */
-export const hasLonePods = (state: Objects, workload: Workload): boolean => {
+export const hasOrphanPods = (state: Objects, workload: Workload): boolean => {
   const { object, sets } = removalsOf(state, workload.spec.name)
   return (kindOfWorkload(workload) === 'Deployment' ? sets : object) === true
 }

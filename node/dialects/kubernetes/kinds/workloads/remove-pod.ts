@@ -3,7 +3,7 @@ import { isEnded, type Pod, podsOfWorkload, type Workload } from '../../../../..
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import type { KubernetesDeps } from '../../core/kind.ts'
 import { HARD } from '../../selectors/selectors.ts'
-import { hasLonePods, isRemovedPod, noteRemoval } from './removals.ts'
+import { hasOrphanPods, isRemovedPod, noteRemoval } from './removals.ts'
 
 type Grace = { readonly graceMs: number | undefined }
 
@@ -42,7 +42,7 @@ export const removePod = async (
   const workload = row !== undefined && row.createdIndex < pod.createdIndex ? row : null
   if (workload === null) return void (await remove())
   const { name, kind } = workload.spec
-  const isOrphan = hasLonePods(state, workload)
+  const isOrphan = hasOrphanPods(state, workload)
   const others = podsOfWorkload(state, name).filter(other =>
     isEnded(other.state) ? kind === 'batch' && !isRemovedPod(state, other) : other.desired === 'running',
   )

@@ -12,7 +12,7 @@ import {
 import { type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 
-export type ShownSelector = {
+export type AutoSelector = {
   readonly matchLabels: Labels
   /** Labels to add to the pod template, so that the selector matches it. */
   readonly templateLabels: Labels
@@ -21,12 +21,12 @@ export type ShownSelector = {
 /** Services also select pods by this label. */
 const WORKLOAD_LABEL = 'pod.workload'
 
-export const usualSelector = ({ name }: Pick<WorkloadSpec, 'name'>): Labels => ({
+export const defaultSelector = ({ name }: Pick<WorkloadSpec, 'name'>): Labels => ({
   [WORKLOAD_LABEL]: bareName(name),
 })
 
-export const byWorkload = ({ spec }: Pick<Workload, 'spec'>): ShownSelector => {
-  const matchLabels = usualSelector(spec)
+export const byWorkload = ({ spec }: Pick<Workload, 'spec'>): AutoSelector => {
+  const matchLabels = defaultSelector(spec)
   return { matchLabels, templateLabels: matchLabels }
 }
 
@@ -41,7 +41,7 @@ const withTemplateLabels = (spec: JsonMap, change: (labels: JsonMap) => JsonMap)
 /** Adds the generated selector, unless the object has its own. */
 export const withSelector = (
   object: KubernetesObject,
-  { matchLabels, templateLabels }: ShownSelector,
+  { matchLabels, templateLabels }: AutoSelector,
 ): KubernetesObject => {
   const spec = mapOf(object, 'spec')
   if (spec.selector !== undefined) return object
@@ -52,7 +52,7 @@ export const withSelector = (
 /** The inverse of `withSelector`, for a client that writes back an object that it read. */
 export const withoutSelector = (
   document: KubernetesObject,
-  { matchLabels, templateLabels }: ShownSelector,
+  { matchLabels, templateLabels }: AutoSelector,
 ): KubernetesObject => {
   const { selector, ...spec } = mapOf(document, 'spec')
   if (!isSame(selector, { matchLabels })) return document

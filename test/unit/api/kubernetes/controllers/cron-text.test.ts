@@ -1,7 +1,7 @@
 /** Schedules of CronJobs mean what robfig/cron v3 makes of them. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { readTime } from '../../../../../node/dialects/kubernetes/kinds/controllers/cronjobs/cron-text.ts'
+import { parseSchedule } from '../../../../../node/dialects/kubernetes/kinds/controllers/cronjobs/parse-schedule.ts'
 import { loadCalendar, nextTime, validateTime } from '../../../../../node/schedules/calendar.ts'
 
 /** A Monday. */
@@ -9,7 +9,7 @@ const START_MS = Date.UTC(2026, 5, 1)
 await loadCalendar([{ cron: '' }, { interval: '' }])
 
 const timesOf = (text: string, count = 3): readonly string[] => {
-  const read = readTime(text)
+  const read = parseSchedule(text)
   if (read === null) throw new Error(`${text} is no schedule`)
   const times: string[] = []
   for (let atMs: number | null = START_MS; times.length < count; ) {
@@ -56,7 +56,7 @@ const TIMES: readonly (readonly [text: string, ...times: readonly string[]])[] =
 for (const [text, ...times] of TIMES)
   test(`${text}: ${times.join(', ') || 'never'}`, async () => {
     assert.equal(timesOf(text), times)
-    const read = readTime(text)
+    const read = parseSchedule(text)
     assert.is(read && (await validateTime(read)), null, 'the cluster takes it')
   })
 
@@ -73,6 +73,6 @@ for (const text of [
   ],
   ...['TZ=UTC 0 0 * * *', '@reboot', '@every 5', '@every 5x', '@every soon', '@every '],
 ])
-  test(`${text} is refused, as by the original server`, () => assert.is(readTime(text), null))
+  test(`${text} is refused, as by the original server`, () => assert.is(parseSchedule(text), null))
 
 test.run()

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { podChanges } from '../../../../../node/dialects/kubernetes/kinds/pods/changes.ts'
 import { POD_COLUMNS } from '../../../../../node/dialects/kubernetes/kinds/pods/view/columns.ts'
 import { podObject } from '../../../../../node/dialects/kubernetes/kinds/pods/view/object.ts'
-import { allSeenPods } from '../../../../../node/dialects/kubernetes/kinds/pods/view/seen-pods.ts'
+import { allPodViews } from '../../../../../node/dialects/kubernetes/kinds/pods/view/pod-views.ts'
 import type { ContainerStatus, Pod, Trouble, WorkloadSpec } from '../../../../../scheduler/index.ts'
 import { container, spec, World } from '../../../scheduler/fixtures.ts'
 
@@ -29,7 +29,7 @@ const start = (facts: Partial<WorkloadSpec> = {}): World =>
 
 /** `NAME READY STATUS RESTARTS` of each pod. */
 const rowsOf = ({ state }: World): readonly string[] =>
-  [...allSeenPods(state, null)].map(seen => {
+  [...allPodViews(state, null)].map(seen => {
     const object = podObject(state, seen)
     const cells = POD_COLUMNS.filter(({ isWide }) => !isWide).map(column => column.cell(object, NOW_MS))
     return [object.metadata.name.replace(/(-\d+)-\w+$/, '$1-ID'), ...cells].join(' ')
@@ -82,7 +82,7 @@ test('a container that waits for its restart is in a back-off', () => {
 test('a slot without a node is a pending pod with the reason of the scheduler', () => {
   const big = container({ resources: { cpuMillis: 0, memoryBytes: 2 ** 50 } })
   const { state } = start({ pod: { labels: {}, containers: [big] } })
-  const [seen] = [...allSeenPods(state, null)]
+  const [seen] = [...allPodViews(state, null)]
   const { conditions } = podObject(state, seen!).status as {
     conditions: { reason: string; message: string }[]
   }

@@ -2,14 +2,14 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
-  logOptionsOf,
+  parseLogOptions,
   startOfOutput,
 } from '../../../../../node/dialects/kubernetes/kinds/pods/streams/logs/log.ts'
 
 const NOW_MS = Date.parse('2026-01-31T12:00:00Z')
 
 const read = (query: Readonly<Record<string, string>>) =>
-  logOptionsOf({ query } as Parameters<typeof logOptionsOf>[0], 'web', NOW_MS)
+  parseLogOptions({ query } as Parameters<typeof parseLogOptions>[0], 'web', NOW_MS)
 
 test('without parameters all output is shown that there is', () => {
   assert.equal(read({}), {

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import type { ConnectPort } from '../../../../../node/dialects/kubernetes/kinds/pods/streams/ports/connect.ts'
 import {
   forwardChannels,
-  portsOf,
+  parsePorts,
 } from '../../../../../node/dialects/kubernetes/kinds/pods/streams/ports/forward.ts'
 import type { ChannelPart } from '../../../../../node/dialects/kubernetes/kinds/pods/streams/websocket/channels.ts'
 
@@ -58,9 +58,9 @@ test('a client whose connection breaks ends all connections', async () => {
 })
 
 test('ports are named once or several times, and what is none is refused', () => {
-  assert.equal(portsOf({ parameters: { ports: ['80,81', '8080'] } }), [80, 81, 8080])
+  assert.equal(parsePorts({ parameters: { ports: ['80,81', '8080'] } }), [80, 81, 8080])
   for (const ports of [undefined, [''], ['0'], ['65536'], ['http'], [Array(128).fill('80').join()]])
-    assert.throws(() => portsOf({ parameters: ports === undefined ? {} : { ports } }), /port/)
+    assert.throws(() => parsePorts({ parameters: ports === undefined ? {} : { ports } }), /port/)
 })
 
 test.run()

@@ -4,7 +4,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../../node/async/clock.ts'
 import { spdyClient } from '../../../../../node/dialects/kubernetes/kinds/pods/streams/spdy/client.ts'
-import { spdyOn } from '../../../../../node/dialects/kubernetes/kinds/pods/streams/spdy/connection.ts'
+import { serveSpdy } from '../../../../../node/dialects/kubernetes/kinds/pods/streams/spdy/connection.ts'
 import type { SpdyStream } from '../../../../../node/dialects/kubernetes/kinds/pods/streams/spdy/stream.ts'
 import type { Frame } from '../../../../../node/runtime/session.ts'
 import { until } from '../../../../harness/run-command.ts'
@@ -76,7 +76,7 @@ test('streams open with their headers, however the bytes arrive', async () => {
   for (const isSplit of [false, true]) {
     const peer = new Peer()
     const streams: SpdyStream[] = []
-    const connection = spdyOn(peer.wire, stream => streams.push(stream) > 0)
+    const connection = serveSpdy(peer.wire, stream => streams.push(stream) > 0)
     const bytes = Buffer.from(OPENING.join(''), 'hex')
     peer.send(...(isSplit ? [...bytes].map(byte => Uint8Array.of(byte)) : [bytes]))
     await peer.hear(REPLY_TO_LAST)
@@ -90,7 +90,7 @@ test('streams open with their headers, however the bytes arrive', async () => {
 test('data reaches its stream until the client ends it, and pings are answered', async () => {
   const peer = new Peer()
   const streams: SpdyStream[] = []
-  spdyOn(peer.wire, stream => streams.push(stream) > 0)
+  serveSpdy(peer.wire, stream => streams.push(stream) > 0)
   peer.send(...OPENING, data(STDIN, Buffer.from('some ')), PING, data(STDIN, Buffer.from('input'), 1))
   await peer.hear(PING)
   assert.is(await textOf(streams[1]!.bytes), 'some input')
@@ -100,7 +100,7 @@ test('data reaches its stream until the client ends it, and pings are answered',
 test('a client that hangs up ends all streams', async () => {
   const peer = new Peer()
   const streams: SpdyStream[] = []
-  const connection = spdyOn(peer.wire, stream => streams.push(stream) > 0)
+  const connection = serveSpdy(peer.wire, stream => streams.push(stream) > 0)
   peer.send(...OPENING, data(STDIN, Buffer.from('half')))
   await peer.hear(REPLY_TO_LAST)
   const reading = textOf(streams[1]!.bytes)
@@ -111,7 +111,7 @@ test('a client that hangs up ends all streams', async () => {
 
 test('what is no frame ends the connection, and a refused stream only itself', async () => {
   const peer = new Peer()
-  const connection = spdyOn(peer.wire, ({ headers }) => headers.streamtype !== 'stdin')
+  const connection = serveSpdy(peer.wire, ({ headers }) => headers.streamtype !== 'stdin')
   peer.send(...OPENING)
   await peer.hear('80030003000000080000000300000001')
   await peer.hear(REPLY_TO_LAST)
@@ -123,7 +123,7 @@ test('what is no frame ends the connection, and a refused stream only itself', a
 test('input that nobody reads makes the client wait', async () => {
   const peer = new Peer()
   const streams: SpdyStream[] = []
-  spdyOn(peer.wire, stream => streams.push(stream) > 0)
+  serveSpdy(peer.wire, stream => streams.push(stream) > 0)
   peer.send(...OPENING)
   for (let count = 0; count < 40; count++) peer.send(data(STDIN, Buffer.alloc(32 * 1024)))
   peer.send(PING)

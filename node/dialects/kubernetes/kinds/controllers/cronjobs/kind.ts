@@ -10,11 +10,11 @@ import { timeOf, uidOf } from '../../../core/row-metadata.ts'
 import { invalidValue } from '../../../validation/problems.ts'
 import { all, atLeast, check, fields, must, needed, oneOf, type Rules } from '../../../validation/rules.ts'
 import { objectNameOf } from '../../workloads/workloads.ts'
-import { containerColumns, selectorText } from '../columns.ts'
+import { containerColumns, formatSelector } from '../columns.ts'
 import type { Controller, ControllerView } from '../controller.ts'
 import { withPolicy } from '../jobs/kind.ts'
 import { JOB_RULES } from '../jobs/problems.ts'
-import { readTime } from './cron-text.ts'
+import { parseSchedule } from './parse-schedule.ts'
 import { CRON_JOBS } from './translation.ts'
 
 /** Leaves space for the numeric suffix in the names of its Jobs. */
@@ -23,7 +23,7 @@ const NAME_LENGTH_MAX = 52
 const RULES: Rules = {
   schedule: needed(
     must(
-      text => readTime(String(text)) !== null,
+      text => parseSchedule(String(text)) !== null,
       'must have five fields, as 30 3 * * *, or be a macro such as @daily or @every 1h30m',
     ),
   ),
@@ -111,7 +111,7 @@ export const CRON_JOB: Controller = {
     {
       name: 'Selector',
       isWide: true,
-      cell: object => selectorText(mapOf(object, 'spec', 'jobTemplate', 'selector')),
+      cell: object => formatSelector(mapOf(object, 'spec', 'jobTemplate', 'selector')),
     },
   ],
   problemsOf,

@@ -12,8 +12,8 @@ import {
 import { below } from '../../pod-spec/metadata-fields.ts'
 import { JOB_FIELDS, readJob, writeJob } from '../jobs/translation.ts'
 import { controllerTranslation } from '../translation.ts'
-import { NEVER, readTime } from './cron-text.ts'
-import { formatInterval } from './interval-text.ts'
+import { formatInterval } from './format-interval.ts'
+import { NEVER, parseSchedule } from './parse-schedule.ts'
 
 const HISTORY = { successfulJobsHistoryLimit: 3, failedJobsHistoryLimit: 1 } as const
 const OVERLAPS = { Allow: 'allow', Forbid: 'skip', Replace: 'replace' } as const
@@ -47,7 +47,7 @@ const readSchedule = (spec: DocumentReader, current: WorkloadSpec | null): Pick<
   return {
     schedule: {
       // Validation (kind.ts) rejects a schedule that does not parse.
-      ...(isSameInterval ? { interval: existing.interval } : (readTime(text) ?? { cron: text })),
+      ...(isSameInterval ? { interval: existing.interval } : (parseSchedule(text) ?? { cron: text })),
       ...omitUndefined({ startWithinMs: spec.ms('startingDeadlineSeconds') }),
       ...omitUnset({
         timeZone: spec.text('timeZone', ''),

@@ -8,13 +8,13 @@ import { withAnnotation, withoutAnnotation, withSpec } from '../../../core/objec
 import { invalidValue } from '../../../validation/problems.ts'
 import { all, atLeast, fields, oneOf, type Rules } from '../../../validation/rules.ts'
 import { byWorkload } from '../../workloads/selector.ts'
-import { amountAtOnce, amountOf, parallelismOf } from '../amounts.ts'
-import { containerColumns, count, selectorColumn, selectorText } from '../columns.ts'
+import { amountAtOnce, parallelismOf, readAmount } from '../amounts.ts'
+import { containerColumns, count, formatSelector, selectorColumn } from '../columns.ts'
 import type { Controller, ControllerView } from '../controller.ts'
 import { rollingByDefault } from '../defaults.ts'
-import { isOnDelete, withPauseShown } from '../on-delete.ts'
+import { isOnDelete, withPause } from '../on-delete.ts'
 import { countPods, livePodsOf } from '../pod-counts.ts'
-import { amountOfPresent, checkedBy, isZero, SERVICE_RULES } from '../spec-rules.ts'
+import { cappedAmount, checkedBy, isZero, SERVICE_RULES } from '../spec-rules.ts'
 import { serviceTranslation } from '../translation.ts'
 
 const NONE = { count: 0 } as const
@@ -22,10 +22,10 @@ const ONE = { count: 1 } as const
 
 const readUpdate = (spec: DocumentReader, current: WorkloadSpec | null): UpdatePolicy => {
   const rolling = spec.map('updateStrategy').map('rollingUpdate')
-  const surge = amountOf(rolling, 'maxSurge', NONE)
+  const surge = readAmount(rolling, 'maxSurge', NONE)
   const hasSurge = ('count' in surge ? surge.count : surge.percent) > 0
   return {
-    ...parallelismOf(hasSurge ? surge : amountOf(rolling, 'maxUnavailable', ONE), current),
+    ...parallelismOf(hasSurge ? surge : readAmount(rolling, 'maxUnavailable', ONE), current),
     order: hasSurge ? 'start-first' : 'stop-first',
     onFailure: 'wait',
     progressDeadlineMs: null,
@@ -54,8 +54,8 @@ const DAEMON_SETS = serviceTranslation({
 const GENERATION = 'deprecated.daemonset.template.generation'
 
 const rollingUpdate = fields({
-  maxUnavailable: amountOfPresent,
-  maxSurge: all(amountOfPresent, (value, path, { maxUnavailable }) => {
+  maxUnavailable: cappedAmount,
+  maxSurge: all(cappedAmount, (value, path, { maxUnavailable }) => {
     if (isZero(value) !== isZero(maxUnavailable)) return []
     return [invalidValue(path, value, 'exactly one of maxSurge and maxUnavailable must be 0')]
   }),
@@ -102,7 +102,7 @@ export const DAEMON_SET: Controller = {
       name: 'Node Selector',
       cell: object => {
         const template = mapOf(object, 'spec', 'template')
-        return selectorText({ matchLabels: mapOf(template, 'spec', 'nodeSelector') })
+        return formatSelector({ matchLabels: mapOf(template, 'spec', 'nodeSelector') })
       },
     },
     ...containerColumns,
@@ -122,7 +122,7 @@ export const DAEMON_SET: Controller = {
     isStopped: current?.stopped ?? false,
   }),
   withRow: (object, workload) =>
-    withAnnotation(withPauseShown(object, workload), GENERATION, String(workload.generation)),
+    withAnnotation(withPause(object, workload), GENERATION, String(workload.generation)),
   statusOf,
   hasScale: false,
 }

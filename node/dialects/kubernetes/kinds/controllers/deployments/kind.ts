@@ -10,8 +10,8 @@ import { byWorkload } from '../../workloads/selector.ts'
 import { containerColumns, count, readyColumn, selectorColumn } from '../columns.ts'
 import type { Controller, DesiredState } from '../controller.ts'
 import { rollingByDefault } from '../defaults.ts'
-import { amount, amountOfPresent, checkedBy, isZero, SERVICE_RULES } from '../spec-rules.ts'
-import { stoppedAtZero, withStopShown } from '../stopped.ts'
+import { amount, cappedAmount, checkedBy, isZero, SERVICE_RULES } from '../spec-rules.ts'
+import { stoppedAtZero, withStopped } from '../stopped.ts'
 import { deploymentStatus } from './status.ts'
 import { DEPLOYMENTS } from './translation.ts'
 
@@ -27,7 +27,7 @@ const RULES: Rules = {
       fields({
         maxSurge: amount,
         maxUnavailable: all(
-          amountOfPresent,
+          cappedAmount,
           must(
             (value, { maxSurge }) => !isZero(value) || !isZero(maxSurge),
             'may not be 0 when maxSurge is 0',
@@ -58,7 +58,7 @@ const withoutRolling = (spec: JsonMap): JsonMap => {
 }
 
 const withRow = (object: KubernetesObject, workload: Workload): KubernetesObject => {
-  const rendered = isWaiting(workload) ? object : withStopShown(object, workload)
+  const rendered = isWaiting(workload) ? object : withStopped(object, workload)
   const numbered = withAnnotation(rendered, REVISION, String(workload.generation))
   return withSpec(numbered, ({ paused: _, ...spec }) => ({
     ...withoutRolling(spec),

@@ -3,7 +3,7 @@
 import type { UpdatePolicy, WorkloadSpec } from '../../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty } from '../../../../../api/manifests/json.ts'
-import { type Amount, amountAtOnce, amountOf, parallelismOf, textOfAmount } from '../amounts.ts'
+import { type Amount, amountAtOnce, formatAmount, parallelismOf, readAmount } from '../amounts.ts'
 import { serviceTranslation } from '../translation.ts'
 
 const DEFAULT: Amount = { percent: 25 }
@@ -27,8 +27,8 @@ const readStrategy = (strategy: DocumentReader, current: WorkloadSpec | null): U
   if (strategy.text('type', '') === 'Recreate')
     return { ...parallelismOf({ percent: 100 }, current), order: 'stop-first' }
   const rolling = strategy.map('rollingUpdate')
-  const surge = amountOf(rolling, 'maxSurge', DEFAULT)
-  const unavailable = amountOf(rolling, 'maxUnavailable', DEFAULT)
+  const surge = readAmount(rolling, 'maxSurge', DEFAULT)
+  const unavailable = readAmount(rolling, 'maxUnavailable', DEFAULT)
   if (isNone(surge)) return { ...parallelismOf(unavailable, current), order: 'stop-first' }
   if ('count' in surge && 'count' in unavailable)
     return { parallelism: surge.count + unavailable.count, order: 'start-first', surge: surge.count }
@@ -49,7 +49,7 @@ const writeUpdate = (update: UpdatePolicy): Readonly<Record<string, Json | undef
 
 const writeStrategy = (update: UpdatePolicy): JsonMap => {
   const { parallelism, parallelismPercent, order, surge } = update
-  const [all, fallback] = [amountAtOnce(update), textOfAmount(DEFAULT)]
+  const [all, fallback] = [amountAtOnce(update), formatAmount(DEFAULT)]
   if (order === 'stop-first') {
     if (parallelismPercent === 100) return { type: 'Recreate' }
     return { rollingUpdate: omitEmpty({ maxSurge: 0, maxUnavailable: omitDefault(all, fallback) }) }

@@ -6,7 +6,7 @@ import { formatSpan } from '../../../core/columns.ts'
 import { kindNames } from '../../../core/kind.ts'
 import { type KubernetesObject, withSpec } from '../../../core/object.ts'
 import { timeOf } from '../../../core/row-metadata.ts'
-import type { ShownSelector } from '../../workloads/selector.ts'
+import type { AutoSelector } from '../../workloads/selector.ts'
 import { objectNameOf } from '../../workloads/workloads.ts'
 import { containerColumns, numberOf, selectorColumn } from '../columns.ts'
 import type { Controller, ControllerView } from '../controller.ts'
@@ -62,7 +62,7 @@ const conditionsOf = ({ batch, stopped }: Workload, changedAt: string): readonly
 }
 
 /** As in Kubernetes, each Job gets a generated selector on its UID. */
-const selectorOf = (workload: Workload, uid: string): ShownSelector => ({
+const selectorOf = (workload: Workload, uid: string): AutoSelector => ({
   matchLabels: { [CONTROLLER_UID]: uid },
   templateLabels: jobLabels(objectNameOf(workload), uid),
 })

@@ -4,7 +4,7 @@ import { type JsonMap, mapOf } from '../../../../../api/manifests/json.ts'
 import type { Kind } from '../../../core/kind.ts'
 import { immutable, invalidValue, required } from '../../../validation/problems.ts'
 import { all, atLeast, check, must, oneOf, type Problems, type Rules } from '../../../validation/rules.ts'
-import { misfitLabels, template } from '../spec-rules.ts'
+import { labelMismatch, template } from '../spec-rules.ts'
 
 /** The `spec` fields that cannot be updated, because pods were already started with them. */
 const IMMUTABLE = ['completions', 'selector', 'completionMode', 'podFailurePolicy', 'backoffLimitPerIndex']
@@ -49,7 +49,7 @@ const newSelectorProblems = (spec: JsonMap): Problems => {
   const isMatch = Object.entries(mapOf(selector, 'matchLabels')).every(
     ([key, value]) => labels[key] === value,
   )
-  return isMatch ? [] : [misfitLabels(spec)]
+  return isMatch ? [] : [labelMismatch(spec)]
 }
 
 const changeProblems = (after: JsonMap, before: JsonMap): Problems =>

@@ -5,11 +5,11 @@ import { kindNames } from '../../../core/kind.ts'
 import { type KubernetesObject, withSpec } from '../../../core/object.ts'
 import { required } from '../../../validation/problems.ts'
 import { check, type Rules } from '../../../validation/rules.ts'
-import { containerColumns, count, selectorColumn, selectorText } from '../columns.ts'
+import { containerColumns, count, formatSelector, selectorColumn } from '../columns.ts'
 import type { Controller, ControllerView } from '../controller.ts'
 import { countPods, livePodsOf } from '../pod-counts.ts'
-import { checkedBy, misfitLabels, SERVICE_RULES } from '../spec-rules.ts'
-import { stoppedAtZero, withStopShown } from '../stopped.ts'
+import { checkedBy, labelMismatch, SERVICE_RULES } from '../spec-rules.ts'
+import { stoppedAtZero, withStopped } from '../stopped.ts'
 import { serviceTranslation } from '../translation.ts'
 
 const REPLICAS = serviceTranslation({
@@ -26,7 +26,7 @@ const RC_RULES: Rules = {
     const labels = mapOf(spec, 'template', 'metadata', 'labels')
     const isMatch = Object.entries(mapOf(value)).every(([key, text]) => labels[key] === text)
     if (Object.keys(mapOf(value)).length === 0) return [required(path)]
-    return isMatch || spec.template === undefined ? [] : [misfitLabels(spec)]
+    return isMatch || spec.template === undefined ? [] : [labelMismatch(spec)]
   },
   template: (value, path, spec) =>
     value === undefined ? [required(path)] : SERVICE_RULES.template!(value, path, spec),
@@ -76,7 +76,7 @@ const common = {
   withDefaults,
   // Always paused, because a template change must affect only new pods.
   desiredStateOf: (document, current) => ({ ...stoppedAtZero(document, current), isPaused: true }),
-  withRow: withStopShown,
+  withRow: withStopped,
   statusOf: ({ state, workload, object, nowMs }: ControllerView) =>
     setStatus(object.metadata.generation!, countPods(livePodsOf(state, workload), workload, nowMs)),
   hasScale: true,
@@ -99,7 +99,7 @@ export const REPLICATION_CONTROLLER: Controller = {
     {
       name: 'Selector',
       isWide: true,
-      cell: object => selectorText({ matchLabels: mapOf(object, 'spec', 'selector') }),
+      cell: object => formatSelector({ matchLabels: mapOf(object, 'spec', 'selector') }),
     },
   ],
 }

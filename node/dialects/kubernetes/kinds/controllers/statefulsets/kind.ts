@@ -11,10 +11,10 @@ import { byWorkload } from '../../workloads/selector.ts'
 import { containerColumns, readyColumn } from '../columns.ts'
 import type { Controller, ControllerView } from '../controller.ts'
 import { rollingByDefault } from '../defaults.ts'
-import { isOnDelete, withPauseShown } from '../on-delete.ts'
+import { isOnDelete, withPause } from '../on-delete.ts'
 import { countPods, livePodsOf } from '../pod-counts.ts'
-import { amountOfPresent, endless, isZero, SERVICE_RULES } from '../spec-rules.ts'
-import { stoppedAtZero, withStopShown } from '../stopped.ts'
+import { cappedAmount, isZero, longRunning, SERVICE_RULES } from '../spec-rules.ts'
+import { stoppedAtZero, withStopped } from '../stopped.ts'
 import { STATEFUL_SETS } from './translation.ts'
 
 /** All other `spec` fields are immutable. */
@@ -42,7 +42,7 @@ const RULES: Rules = {
       fields({
         partition: atLeast(0),
         maxUnavailable: all(
-          amountOfPresent,
+          cappedAmount,
           must(value => !isZero(value), 'cannot be 0'),
         ),
       }),
@@ -51,7 +51,7 @@ const RULES: Rules = {
   persistentVolumeClaimRetentionPolicy: fields({ whenDeleted: retention, whenScaled: retention }),
   ...SERVICE_RULES,
   // Skips general template validation, which would reject mounts of volumes from `volumeClaimTemplates`.
-  template: endless,
+  template: longRunning,
 }
 
 const immutablePart = (spec: JsonMap): JsonMap =>
@@ -124,7 +124,7 @@ export const STATEFUL_SET: Controller = {
     ...stoppedAtZero(document, current),
     isPaused: isOnDelete(document),
   }),
-  withRow: (object, workload) => withPauseShown(withStopShown(object, workload), workload),
+  withRow: (object, workload) => withPause(withStopped(object, workload), workload),
   statusOf,
   hasScale: true,
 }

@@ -6,7 +6,7 @@ import type { UpdatePolicy, WorkloadSpec } from '../../../../../../scheduler/ind
 import { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
 import { type JsonMap, mapOf, omitDefault, omitEmpty } from '../../../../../api/manifests/json.ts'
 import { readTemplate, type TemplateSpec, writeTemplate } from '../../pod-spec/template.ts'
-import { amountAtOnce, amountOf, parallelismOf } from '../amounts.ts'
+import { amountAtOnce, parallelismOf, readAmount } from '../amounts.ts'
 import { controllerTranslation, readMinReady, writeMinReady } from '../translation.ts'
 
 const ONE = { count: 1 } as const
@@ -16,7 +16,7 @@ const readUpdate = (spec: DocumentReader, current: WorkloadSpec | null): UpdateP
   const rolling = spec.map('updateStrategy').map('rollingUpdate')
   const partition = rolling.number('partition', 0)
   return {
-    ...parallelismOf(amountOf(rolling, 'maxUnavailable', ONE), current),
+    ...parallelismOf(readAmount(rolling, 'maxUnavailable', ONE), current),
     order: 'stop-first',
     ...readMinReady(spec),
     onFailure: 'wait',

@@ -4,11 +4,11 @@ import type { DocumentReader } from '../../../../../api/manifests/document-reade
 import { type JsonMap, omitDefault, omitEmpty, omitUnset } from '../../../../../api/manifests/json.ts'
 import {
   fieldOfPodInfo,
-  fieldOfText,
+  fieldOfValue,
   type PodFacts,
-  type Told,
-  toldByField,
-  toldByResource,
+  type Resolved,
+  resolveField,
+  resolveResource,
 } from '../pod-info.ts'
 import { readMounts } from '../volumes/read.ts'
 import type { WrittenVolumes } from '../volumes/write.ts'
@@ -47,11 +47,11 @@ const readEnv = (
 }
 
 /** Resolves a downward API source. Null if the source is a ConfigMap or Secret. */
-const readDownward = (source: DocumentReader, container: string, facts: PodFacts): Told | null =>
+const readDownward = (source: DocumentReader, container: string, facts: PodFacts): Resolved | null =>
   source.has('resourceFieldRef')
-    ? toldByResource(source.map('resourceFieldRef'), container, facts)
+    ? resolveResource(source.map('resourceFieldRef'), container, facts)
     : source.has('fieldRef')
-      ? toldByField(source.map('fieldRef').text('fieldPath'), facts)
+      ? resolveField(source.map('fieldRef').text('fieldPath'), facts)
       : null
 
 /** The current value of a variable, with `$` escaped as in a manifest. */
@@ -91,7 +91,7 @@ const writeEnv = (
     return valueFrom === null ? [] : [{ name: source.name, valueFrom }]
   })
   const plain = Object.entries(env).map(([name, value]) => {
-    const valueFrom = fieldOfText(value)
+    const valueFrom = fieldOfValue(value)
     return valueFrom === null
       ? omitEmpty({ name, value: omitDefault(convert(value), '') })
       : { name, valueFrom }
@@ -123,7 +123,7 @@ const PULL_POLICIES: Readonly<Record<string, ContainerSpec['pullPolicy']>> = {
 }
 
 /** The pod-level inputs for translating each container. */
-export type PodSurroundings = {
+export type PodContext = {
   /** The `spec` of the pod. */
   readonly pod: DocumentReader
   readonly volumes: ReadonlyMap<string, DocumentReader>
@@ -133,7 +133,7 @@ export type PodSurroundings = {
 
 export const readContainer = (
   fields: DocumentReader,
-  { pod, volumes, registryCredentials, facts }: PodSurroundings,
+  { pod, volumes, registryCredentials, facts }: PodContext,
   current: ContainerSpec | undefined,
 ): ContainerSpec => {
   const amounts = readResources(fields.map('resources'), 'resources')

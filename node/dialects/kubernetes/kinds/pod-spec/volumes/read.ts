@@ -4,7 +4,7 @@ import type { DocumentReader } from '../../../../../api/manifests/document-reade
 import { omitUnset } from '../../../../../api/manifests/json.ts'
 import { readQuantity } from '../../../../../api/manifests/kubernetes-quantity.ts'
 import { Failure } from '../../../../../diagnostics/errors.ts'
-import { type PodFacts, toldByField, toldByResource } from '../pod-info.ts'
+import { type PodFacts, resolveField, resolveResource } from '../pod-info.ts'
 
 /** Kubernetes' default file mode in ConfigMap, Secret and downward API volumes. */
 export const FILE_MODE = 0o644
@@ -127,8 +127,8 @@ const readPodFiles = (fields: DocumentReader, facts: PodFacts): FileSource => {
   const [podInfo, texts]: Record<string, string>[] = [{}, {}]
   for (const item of fields.maps('items')) {
     const resolved = item.has('resourceFieldRef')
-      ? toldByResource(item.map('resourceFieldRef'), '', facts)
-      : toldByField(item.map('fieldRef').text('fieldPath'), facts)
+      ? resolveResource(item.map('resourceFieldRef'), '', facts)
+      : resolveField(item.map('fieldRef').text('fieldPath'), facts)
     if ('podInfo' in resolved) podInfo![item.text('path')] = resolved.podInfo
     else texts![item.text('path')] = resolved.text
   }

@@ -10,7 +10,7 @@ import { timeOf } from '../../../core/row-metadata.ts'
 import { mapsOf } from '../../../validation/rules.ts'
 import { type Debugger, debuggersOf } from '../view/debuggers.ts'
 import { podObject } from '../view/object.ts'
-import { findSeenPod } from '../view/seen-pods.ts'
+import { findPodView } from '../view/pod-views.ts'
 import { type PodMetadata, writeDebuggers } from './kind.ts'
 
 /** The exit code recorded when the client disconnects. */
@@ -49,7 +49,7 @@ export const debugSessionOf = (
   { name, container }: { readonly name: string; readonly container: string },
 ): DebugSession | null => {
   const state = deps.gateway.state()
-  const view = findSeenPod(state, namespaceOf(pod.workload), name)
+  const view = findPodView(state, namespaceOf(pod.workload), name)
   if (view === null) return null
   const { metadata } = podObject(state, view)
   const found = debuggersOf(state, metadata).find(({ spec }) => spec.name === container)

@@ -13,7 +13,7 @@ export type StreamClient = {
 }
 
 /** The streams that the client requested. */
-export type Wanted = {
+export type StreamFlags = {
   readonly stdin: boolean
   readonly stdout: boolean
   /** Always false with a TTY. */
@@ -26,7 +26,7 @@ export type Outcome =
   | { readonly type: 'failure'; readonly message: string }
 
 /** Protocol v4 and later use a JSON Status. Older versions use a plain message, which is empty on success. */
-export const outcomeText = (outcome: Outcome, form: 'status' | 'text'): string => {
+export const formatOutcome = (outcome: Outcome, form: 'status' | 'text'): string => {
   const status = statusOf(outcome)
   return form === 'status' ? JSON.stringify(status) : (status.message ?? '')
 }
@@ -57,7 +57,7 @@ const statusOf = (outcome: Outcome): Status => {
 const SIZE_MAX = 65_535
 
 /** Parses a resize message, such as `{"Width":80,"Height":24}`. Null if invalid. */
-export const resizeOf = (text: string): Frame | null => {
+export const parseResize = (text: string): Frame | null => {
   let size: Readonly<Record<string, unknown>> | null
   try {
     size = JSON.parse(text)

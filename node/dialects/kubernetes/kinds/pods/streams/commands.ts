@@ -13,15 +13,15 @@ import type { Session, SessionRequest } from '../../../../../runtime/session.ts'
 import { badRequest, StatusFailure } from '../../../core/errors.ts'
 import type { KubernetesDeps, Subresource } from '../../../core/kind.ts'
 import { debugSessionOf } from '../debug/session.ts'
-import type { Outcome, StreamClient, Wanted } from './client.ts'
-import { boolOf } from './parameters.ts'
+import type { Outcome, StreamClient, StreamFlags } from './client.ts'
+import { parseBool } from './parameters.ts'
 import { SPDY_PROTOCOLS, spdyClient } from './spdy/client.ts'
 import { spdyHeaders, spdyProtocol, wantsSpdy } from './spdy/handshake.ts'
 import { wireOf } from './spdy/wire.ts'
 import { containerOfRequest, podOfRequest } from './target.ts'
 import { CHANNEL_PROTOCOLS, channelClient } from './websocket/client.ts'
 
-type RelayOptions = Wanted & {
+type RelayOptions = StreamFlags & {
   /** If true, the client's stdin EOF is not forwarded, and the process's stdin stays open. */
   readonly keepsInput: boolean
   /** Completes the message "error …" that the client sees when the session fails. */
@@ -142,16 +142,16 @@ const endsWithClient = (
   { gateway }: KubernetesDeps,
   { workload }: Pod,
   container: string,
-  { stdin, tty }: Wanted,
+  { stdin, tty }: StreamFlags,
 ): boolean => {
   const specs = gateway.state().workloads.get(workload)?.spec.pod.containers ?? []
   return stdin && !tty && specs.find(({ name }) => name === container)?.stdin === 'once'
 }
 
-const parseStreams = (request: ApiRequest): Wanted => {
-  const tty = boolOf(request, 'tty')
-  const [stdin, stdout] = [boolOf(request, 'stdin'), boolOf(request, 'stdout')]
-  const stderr = boolOf(request, 'stderr') && !tty
+const parseStreams = (request: ApiRequest): StreamFlags => {
+  const tty = parseBool(request, 'tty')
+  const [stdin, stdout] = [parseBool(request, 'stdin'), parseBool(request, 'stdout')]
+  const stderr = parseBool(request, 'stderr') && !tty
   if (!stdin && !stdout && !stderr) throw badRequest('you must specify at least 1 of stdin, stdout, stderr')
   return { stdin, stdout, stderr, tty }
 }

@@ -6,7 +6,7 @@ import { badRequest, notFound } from '../../../core/errors.ts'
 import { type KubernetesDeps, kindNames } from '../../../core/kind.ts'
 import { namespaceOfRequest } from '../../../requests/namespace.ts'
 import { isDebugger } from '../view/debuggers.ts'
-import { findSeenPod } from '../view/seen-pods.ts'
+import { findPodView } from '../view/pod-views.ts'
 
 const PODS = kindNames('v1', 'Pod')
 
@@ -18,7 +18,7 @@ export const podOfRequest = (
 ): Pod => {
   const namespace = namespaceOfRequest(request, PODS, params) ?? ''
   const { name = '' } = params
-  const view = findSeenPod(gateway.state(), namespace, name)
+  const view = findPodView(gateway.state(), namespace, name)
   if (view === null) throw notFound(PODS, name)
   if (view.pod === null) throw badRequest(`pod ${name} does not have a host assigned`)
   return view.pod

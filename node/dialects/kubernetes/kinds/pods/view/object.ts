@@ -25,7 +25,7 @@ import { readTemplate, TEMPLATE_RULES, withVolumeNames, writeTemplate } from '..
 import { TEMPLATE_FIELDS } from '../../pod-spec/template-fields.ts'
 import { PODS } from '../bare/translation.ts'
 import { withDebuggers } from './debuggers.ts'
-import { isBare, type SeenPod } from './seen-pods.ts'
+import { isBare, type PodView } from './pod-views.ts'
 import { podStatus } from './status.ts'
 
 type Template = { readonly metadata: JsonMap; readonly spec: JsonMap }
@@ -87,7 +87,7 @@ const renderTemplate = ({ spec, manifests }: Workload, { pod, restart }: Revisio
 type Identity = { readonly row: Workload | Pod; readonly part: string }
 type Document = { readonly metadata: Partial<Metadata>; readonly spec: JsonMap }
 
-const documentOf = ({ workload, pod }: SeenPod): Document => {
+const documentOf = ({ workload, pod }: PodView): Document => {
   if (workload === null) {
     const containers = pod!.containers.map(({ name, image }) => ({ name, image: image ?? '' }))
     return { metadata: {}, spec: { containers } }
@@ -105,7 +105,7 @@ const withDefaults = (document: Document): Document => {
 /** Caches the defaulted pod document by workload generation. All pods of a generation share it. */
 const documentsOf = memoized((_: Workload) => new Map<number, Document>())
 
-const completeDocumentOf = (view: SeenPod): Document => {
+const completeDocumentOf = (view: PodView): Document => {
   const { workload, pod } = view
   if (workload === null) return withDefaults(documentOf(view))
   const generation = pod?.generation ?? workload.generation
@@ -119,7 +119,7 @@ const completeDocumentOf = (view: SeenPod): Document => {
  * The deletion fields of a terminating pod. A bare pod counts as terminating only when its workload is being deleted.
  */
 const deletionOf = (
-  { pod, workload, isLeaving }: SeenPod,
+  { pod, workload, isLeaving }: PodView,
   { finalizers = [] }: Partial<Metadata>,
 ): Partial<Metadata> => {
   const isRetired = workload?.stopped === true && (workload.spec.ttlAfterEndMs === 0 || finalizers.length > 0)
@@ -136,7 +136,7 @@ const deletionOf = (
 }
 
 /** The inputs from which the pod's UID is derived. A bare pod keeps its UID when it is rescheduled to another node. */
-export const identityOf = ({ workload, pod, slot }: SeenPod): Identity => {
+export const identityOf = ({ workload, pod, slot }: PodView): Identity => {
   const isBarePod = workload !== null && isBare(workload)
   return {
     row: isBarePod || pod === null ? workload! : pod,
@@ -144,7 +144,7 @@ export const identityOf = ({ workload, pod, slot }: SeenPod): Identity => {
   }
 }
 
-export const podObject = (state: State, view: SeenPod): KubernetesObject => {
+export const podObject = (state: State, view: PodView): KubernetesObject => {
   const { namespace, name, workload, pod } = view
   const document = completeDocumentOf(view)
   const node = pod === null ? undefined : state.nodes.get(pod.node)

@@ -12,8 +12,8 @@ import {
 } from '../../../../../../scheduler/index.ts'
 import { type JsonMap, omitEmpty } from '../../../../../api/manifests/json.ts'
 import { timeOf } from '../../../core/row-metadata.ts'
-import type { SeenPod } from './seen-pods.ts'
-import { textOf, troubleOf, waitingReasonOf } from './trouble.ts'
+import type { PodView } from './pod-views.ts'
+import { causeOf, formatCause, waitingReasonOf } from './waiting-reason.ts'
 
 const OUT_OF_MEMORY_CODE = 137
 
@@ -69,10 +69,10 @@ const stateOf = (
       state: { waiting: { reason: 'CrashLoopBackOff', ...message } },
       lastState: { terminated: terminated(pod, status) },
     }
-  const problem = status && troubleOf(status, pod)
+  const problem = status && causeOf(status, pod)
   const why = problem && waitingReasonOf(problem, pod)
   if (problem && why)
-    return { state: { waiting: { reason: why, message: textOf(problem, namespaceOf(pod.workload)) } } }
+    return { state: { waiting: { reason: why, message: formatCause(problem, namespaceOf(pod.workload)) } } }
   const isBehind = isInitializing || spec.role !== undefined
   const waiting = isBehind ? { reason: 'PodInitializing' } : { reason: 'ContainerCreating', ...message }
   return { state: { waiting } }
@@ -141,7 +141,7 @@ const conditionOf = ({ type, isTrue, sinceMs, reason, message }: Condition): Jso
 })
 
 /** The status of an unscheduled pod. */
-const waitingStatus = ({ workload, pending }: SeenPod): JsonMap => {
+const waitingStatus = ({ workload, pending }: PodView): JsonMap => {
   const { createdAtMs = 0, spec } = workload!
   const condition = {
     type: 'PodScheduled',
@@ -199,7 +199,7 @@ const fallbackSpecs = ({ containers }: Pod): readonly ContainerSpec[] =>
     health: null,
   }))
 
-export const podStatus = (view: SeenPod, template: Template | null, node: Node | undefined): JsonMap => {
+export const podStatus = (view: PodView, template: Template | null, node: Node | undefined): JsonMap => {
   const { pod } = view
   if (pod === null) return waitingStatus(view)
   const specs = template?.pod.containers ?? fallbackSpecs(pod)

@@ -35,7 +35,7 @@ import { defineRows, type KubernetesObject } from '../../../core/object.ts'
 import { transactional } from '../../../requests/transaction.ts'
 import { storedKind } from '../../../stored/stored-kind.ts'
 import { invalidValue } from '../../../validation/problems.ts'
-import { usualSelector } from '../../workloads/selector.ts'
+import { defaultSelector } from '../../workloads/selector.ts'
 import { endpointsOfDocument, writtenEndpoints } from '../manual-endpoints.ts'
 import { allServices, findService, type ServiceRow, serviceOfObject, serviceOfWorkload } from '../rows.ts'
 
@@ -105,7 +105,7 @@ const touchedServices = (state: State, { changes }: EntryChanges): readonly Touc
 const selectsPod = ({ workload, spec }: ServiceRow, owner: Workload, { generation }: Pod): boolean => {
   if (workload !== null) return workload.spec.name === owner.spec.name
   const { selector = [] } = spec
-  const labels = { ...usualSelector(owner.spec), ...revisionOf(owner, generation)?.pod.labels }
+  const labels = { ...defaultSelector(owner.spec), ...revisionOf(owner, generation)?.pod.labels }
   return selector.length > 0 && selector.every(({ attribute, values }) => labels[attribute] === values[0])
 }
 

@@ -5,7 +5,7 @@ import type { KindNames } from '../../../core/kind.ts'
 import type { Metadata } from '../../../core/object.ts'
 import { uidOf, withOutput } from '../../../core/row-metadata.ts'
 import { identityOf } from '../../pods/view/object.ts'
-import { seenPodOf } from '../../pods/view/seen-pods.ts'
+import { podViewOf } from '../../pods/view/pod-views.ts'
 import type { ServiceRow } from '../rows.ts'
 
 /**
@@ -27,7 +27,7 @@ export const endpointMetadata = (
 export const podReference = (state: State, pod: Pod | null): JsonMap => {
   if (pod === null) return {}
   const nodeName = state.nodes.get(pod.node)?.name
-  const seen = seenPodOf(state, state.workloads.get(pod.workload), pod)
+  const seen = podViewOf(state, state.workloads.get(pod.workload), pod)
   if (seen === null) return omitEmpty({ nodeName })
   const { row, part } = identityOf(seen)
   const { namespace, name } = seen

@@ -6,7 +6,7 @@ import type { ApiRequest } from '../../../../../../api/requests/request.ts'
 import { badRequest, invalid } from '../../../../core/errors.ts'
 import { type KubernetesDeps, kindNames, type Subresource } from '../../../../core/kind.ts'
 import { forbiddenField, invalidValue, problemsIn } from '../../../../validation/problems.ts'
-import { boolOf, integerOf } from '../parameters.ts'
+import { parseBool, parseInteger } from '../parameters.ts'
 import { containerOfRequest, podOfRequest } from '../target.ts'
 
 type LogOptions = {
@@ -23,12 +23,12 @@ type LogOptions = {
 const NAMES = kindNames('v1', 'PodLogOptions', { plural: 'pods' })
 
 /** Parses the query parameters. Throws 400 or 422 if they are invalid. */
-export const logOptionsOf = (request: ApiRequest, podName: string, nowMs: number): LogOptions => {
+export const parseLogOptions = (request: ApiRequest, podName: string, nowMs: number): LogOptions => {
   const { sinceTime } = request.query
   const [tail, bytesMax, sinceSeconds] = [
-    integerOf(request, 'tailLines'),
-    integerOf(request, 'limitBytes'),
-    integerOf(request, 'sinceSeconds'),
+    parseInteger(request, 'tailLines'),
+    parseInteger(request, 'limitBytes'),
+    parseInteger(request, 'sinceSeconds'),
   ]
   const sinceTimeMs = sinceTime === undefined ? null : Date.parse(sinceTime)
   if (Number.isNaN(sinceTimeMs))
@@ -43,9 +43,9 @@ export const logOptionsOf = (request: ApiRequest, podName: string, nowMs: number
   )
   if (problems.length > 0) throw invalid(NAMES, podName, problems)
   return {
-    follow: boolOf(request, 'follow'),
-    isPrevious: boolOf(request, 'previous'),
-    timestamps: boolOf(request, 'timestamps'),
+    follow: parseBool(request, 'follow'),
+    isPrevious: parseBool(request, 'previous'),
+    timestamps: parseBool(request, 'timestamps'),
     tail,
     sinceMs: sinceTimeMs ?? (sinceSeconds === null ? 0 : nowMs - sinceSeconds * 1_000),
     bytesMax: bytesMax ?? Number.POSITIVE_INFINITY,
@@ -61,7 +61,7 @@ export const logStream = (deps: KubernetesDeps): Subresource => {
     access: operations.logs.read.access,
     async handler(request, params) {
       const { name = '' } = params
-      const options = logOptionsOf(request, name, clock.wallMs())
+      const options = parseLogOptions(request, name, clock.wallMs())
       const pod = podOfRequest(deps, request, params)
       const container = containerOfRequest(gateway.state(), request, params, pod)
       checkOutput(pod, container, name, options)

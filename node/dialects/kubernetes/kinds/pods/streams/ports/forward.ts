@@ -10,7 +10,7 @@ import type { Answer } from '../../../../../../api/requests/route.ts'
 import { badRequest } from '../../../../core/errors.ts'
 import type { KubernetesDeps, Subresource } from '../../../../core/kind.ts'
 import { createInbox } from '../inbox.ts'
-import { spdyOn } from '../spdy/connection.ts'
+import { serveSpdy } from '../spdy/connection.ts'
 import { spdyHeaders, spdyProtocol, wantsSpdy } from '../spdy/handshake.ts'
 import type { SpdyStream } from '../spdy/stream.ts'
 import { tunnelOf, type Wire, wireOf } from '../spdy/wire.ts'
@@ -23,7 +23,7 @@ const PORT_MAX = 65_535
 const PORTS_MAX = 127
 
 /** Parses the query parameter `ports`. Throws 400 if it is missing or invalid. */
-export const portsOf = ({ parameters }: Pick<ApiRequest, 'parameters'>): readonly number[] => {
+export const parsePorts = ({ parameters }: Pick<ApiRequest, 'parameters'>): readonly number[] => {
   const named = parameters.ports ?? []
   if (named.length === 0) throw badRequest('query parameter "ports" is required')
   const texts = named.flatMap(text => text.split(','))
@@ -92,7 +92,7 @@ const forwardPairs = (wire: Wire, connect: ConnectPort): Promise<void> => {
     error.end()
   }
 
-  const { closed } = spdyOn(wire, stream => {
+  const { closed } = serveSpdy(wire, stream => {
     const { streamtype: type, port } = stream.headers
     if ((type !== 'data' && type !== 'error') || !(Number(port) >= 1 && Number(port) <= PORT_MAX))
       return false
@@ -142,7 +142,7 @@ const upgrade = async (request: ApiRequest, connect: ConnectPort): Promise<Answe
   if (wantsWebSocket(request)) {
     const { protocol, accept } = await handshake(request, PROTOCOLS)
     if (protocol === TUNNEL) return accept(socket => forwardPairs(tunnelOf(socket), connect))
-    const ports = portsOf(request)
+    const ports = parsePorts(request)
     const form = protocol === BASE64 ? 'base64' : 'binary'
     return accept(socket => forwardChannels(channelsOn(socket, form), ports, connect))
   }

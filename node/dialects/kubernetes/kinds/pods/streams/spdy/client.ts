@@ -4,8 +4,8 @@
 import type { Clock } from '../../../../../../async/clock.ts'
 import { createFanIn } from '../../../../../../async/stream.ts'
 import type { Frame } from '../../../../../../runtime/session.ts'
-import { outcomeText, resizeOf, type StreamClient, type Wanted } from '../client.ts'
-import { spdyOn } from './connection.ts'
+import { formatOutcome, parseResize, type StreamClient, type StreamFlags } from '../client.ts'
+import { serveSpdy } from './connection.ts'
 import type { SpdyStream } from './stream.ts'
 import type { Wire } from './wire.ts'
 
@@ -25,7 +25,7 @@ const STREAMS_WITHIN_MS = 30_000
 
 export type SpdyClientOptions = {
   readonly protocol: SpdyProtocol
-  readonly requested: Wanted
+  readonly requested: StreamFlags
   readonly clock: Clock
   /** Aborts when the client disconnects. */
   readonly signal: AbortSignal
@@ -43,7 +43,7 @@ export const spdyClient = async (
   const missing = new Set<string>(['error', ...expected, ...(hasResize ? ['resize'] : [])])
   const streams = new Map<string, SpdyStream>()
   const complete = Promise.withResolvers<void>()
-  const connection = spdyOn(wire, stream => {
+  const connection = serveSpdy(wire, stream => {
     const { streamtype: type = '' } = stream.headers
     if (!missing.delete(type)) return false
     streams.set(type, stream)
@@ -66,7 +66,7 @@ export const spdyClient = async (
     input: input.values,
     send: async (stream, bytes) => own(stream)?.write(bytes),
     async finish(outcome) {
-      const text = outcomeText(outcome, protocol === 'v4.channel.k8s.io' ? 'status' : 'text')
+      const text = formatOutcome(outcome, protocol === 'v4.channel.k8s.io' ? 'status' : 'text')
       if (text !== '') await own('error')?.write(Buffer.from(text))
       for (const stream of streams.values()) stream.end()
       connection.close()
@@ -83,7 +83,7 @@ async function* readStdin({ bytes }: SpdyStream): AsyncGenerator<Frame> {
 async function* readResizes({ bytes }: SpdyStream): AsyncGenerator<Frame> {
   for await (const part of bytes)
     for (const line of Buffer.from(part).toString().split('\n')) {
-      const size = resizeOf(line)
+      const size = parseResize(line)
       if (size !== null) yield size
     }
 }

@@ -40,7 +40,7 @@ type Open = { readonly stream: SpdyStream; readonly inbox: Inbox; gotFin: boolea
 /**
  * Serves SPDY on `wire`. `accept` decides whether to accept a new stream, and is called before the next frame is read.
  */
-export const spdyOn = (wire: Wire, accept: (stream: SpdyStream) => boolean): SpdyConnection => {
+export const serveSpdy = (wire: Wire, accept: (stream: SpdyStream) => boolean): SpdyConnection => {
   const open = new Map<number, Open>()
   const headers = createHeaderReader()
   let lastId = 0

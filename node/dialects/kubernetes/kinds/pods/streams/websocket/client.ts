@@ -2,7 +2,7 @@
 
 import type { WebSocket } from '../../../../../../api/http/websocket/socket.ts'
 import type { Frame } from '../../../../../../runtime/session.ts'
-import { outcomeText, resizeOf, type StreamClient, type Wanted } from '../client.ts'
+import { formatOutcome, parseResize, type StreamClient, type StreamFlags } from '../client.ts'
 import { type ChannelPart, channelsOn } from './channels.ts'
 
 export const CHANNEL_PROTOCOLS = [
@@ -31,7 +31,7 @@ const CLIENT_GO = ') kubernetes/'
 export const channelClient = (
   socket: WebSocket,
   protocol: ChannelProtocol,
-  { stdin, stdout, stderr }: Wanted,
+  { stdin, stdout, stderr }: StreamFlags,
   userAgent = '',
 ): StreamClient => {
   const { parts, write, close } = channelsOn(socket, protocol.includes('base64') ? 'base64' : 'binary')
@@ -43,7 +43,7 @@ export const channelClient = (
     input: readFrames(parts, { hasStdin: stdin, hasClose: protocol === 'v5.channel.k8s.io' }),
     send: (stream, bytes) => write(stream === 'stdout' ? STDOUT : STDERR, bytes),
     async finish(outcome) {
-      const text = outcomeText(outcome, protocol.startsWith('v') ? 'status' : 'text')
+      const text = formatOutcome(outcome, protocol.startsWith('v') ? 'status' : 'text')
       if (text !== '') await write(OUTCOME, Buffer.from(text))
       close()
     },
@@ -58,7 +58,7 @@ async function* readFrames(
     if (channel === STDIN && hasStdin) yield { type: 'data', stream: 'stdin', bytes }
     if (channel === CLOSE && hasClose && hasStdin && bytes[0] === STDIN)
       yield { type: 'end', stream: 'stdin' }
-    const resize = channel === RESIZE ? resizeOf(bytes.toString('utf8', 0, RESIZE_BYTES_MAX)) : null
+    const resize = channel === RESIZE ? parseResize(bytes.toString('utf8', 0, RESIZE_BYTES_MAX)) : null
     if (resize !== null) yield resize
   }
 }

@@ -11,7 +11,7 @@ import { controllerOfKind } from './all.ts'
 import type { Controller } from './controller.ts'
 import { completeDocument, withPullPolicies } from './defaults.ts'
 
-export const objectOf = (
+export const renderObject = (
   state: State,
   workload: Workload,
   controller: Controller,

@@ -10,11 +10,11 @@ const formatMissing = ({ config, kind, key }: Missing, namespace: string): strin
   return `couldn't find key ${key} in ${kind === 'secret' ? 'Secret' : 'ConfigMap'} ${namespace}/${config}`
 }
 
-export const textOf = (trouble: Trouble, namespace: string): string =>
+export const formatCause = (trouble: Trouble, namespace: string): string =>
   trouble.type === 'config' ? formatMissing(trouble, namespace) : trouble.text
 
 /** Falls back to `refusedFor`, the only cause that nodes of older versions report. */
-export const troubleOf = ({ trouble, refusedFor }: ContainerStatus, { reason }: Pod): Trouble | undefined =>
+export const causeOf = ({ trouble, refusedFor }: ContainerStatus, { reason }: Pod): Trouble | undefined =>
   trouble ?? (refusedFor === undefined ? undefined : { type: refusedFor, text: reason ?? '' })
 
 /** The `state.waiting.reason` of a container. Null if Kubernetes would show an ordinary start. */

@@ -28,7 +28,7 @@ const remember = ({ rows }: Cache, row: Workload): void => {
 }
 
 /** Adds the workloads that were deleted since the last call. */
-export const noteFormerWorkloads = (
+export const cacheDeletedWorkloads = (
   { consensus }: Pick<KubernetesDeps, 'consensus'>,
   { workloads }: Pick<State, 'workloads'>,
 ): void => {
@@ -45,7 +45,7 @@ export const noteFormerWorkloads = (
 }
 
 /** The deleted workload that owned the pod. Null if the workload still exists or is no longer cached. */
-export const formerWorkloadOf = ({ workloads }: Pick<State, 'workloads'>, pod: Pod): Workload | null =>
+export const deletedWorkloadOf = ({ workloads }: Pick<State, 'workloads'>, pod: Pod): Workload | null =>
   caches
     .get(workloads)
     ?.rows.get(pod.workload)

@@ -132,7 +132,7 @@ const parseExtended = (text: string): Time | null =>
 const TEXT_LENGTH_MAX = 512
 
 /** Returns the schedule as a cron expression or an ISO 8601 interval. Null if invalid. */
-export const readTime = (text: string): Time | null => {
+export const parseSchedule = (text: string): Time | null => {
   if (text.length > TEXT_LENGTH_MAX) return null
   if (text.startsWith(EVERY)) return parseEvery(text.slice(EVERY.length))
   if (text.startsWith('@')) return Object.hasOwn(MACROS, text) ? { cron: MACROS[text]! } : null

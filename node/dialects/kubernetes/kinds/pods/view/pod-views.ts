@@ -15,11 +15,11 @@ import {
   slotKey,
   type Workload,
 } from '../../../../../../scheduler/index.ts'
-import { formerWorkloadOf } from '../../workloads/former-workloads.ts'
+import { deletedWorkloadOf } from '../../workloads/deleted-workloads.ts'
 import { isRemovedPod } from '../../workloads/removals.ts'
 import { findWorkload, kindOfWorkload, objectNameOf } from '../../workloads/workloads.ts'
 
-export type SeenPod = {
+export type PodView = {
   readonly namespace: string
   readonly name: string
   readonly slot: number
@@ -87,18 +87,18 @@ const workloadOf = (workload: Workload | null | undefined, pod: Pod): Workload |
   workload != null && pod.createdIndex > workload.createdIndex ? workload : null
 
 /** `row` is the workload at the time of this version of the pod. Null if the pod is not visible to clients. */
-export const seenPodOf = (state: State, row: Workload | null | undefined, pod: Pod): SeenPod | null =>
-  isRemovedPod(state, pod) ? null : seenBeforeRemoval(state, row, pod)
+export const podViewOf = (state: State, row: Workload | null | undefined, pod: Pod): PodView | null =>
+  isRemovedPod(state, pod) ? null : viewBeforeRemoval(state, row, pod)
 
-/** Like `seenPodOf`, but includes a terminated pod that a client has deleted. */
-export const seenBeforeRemoval = (
+/** Like `podViewOf`, but includes a terminated pod that a client has deleted. */
+export const viewBeforeRemoval = (
   state: State,
   row: Workload | null | undefined,
   pod: Pod,
-): SeenPod | null => {
+): PodView | null => {
   const current = workloadOf(row, pod)
   if (!isVisible(state, current, pod)) return null
-  const workload = current ?? formerWorkloadOf(state, pod)
+  const workload = current ?? deletedWorkloadOf(state, pod)
   return {
     namespace: namespaceOf(pod.workload),
     name: nameOfPod(state, workload, pod),
@@ -111,7 +111,7 @@ export const seenBeforeRemoval = (
 }
 
 /** Synthesizes a Pending pod for each unscheduled slot. */
-export const waitingPodsOf = (workload: Workload): readonly SeenPod[] =>
+export const pendingPodsOf = (workload: Workload): readonly PodView[] =>
   workload.pending.map(pending => {
     const { slot, sinceMs } = pending
     const { name } = workload.spec
@@ -131,10 +131,10 @@ export const waitingPodsOf = (workload: Workload): readonly SeenPod[] =>
  * Synthesizes a placeholder for a bare pod whose workload has no visible pod, so that the Pod exists from its creation
  * until its workload is deleted.
  */
-const barePlaceholder = (state: State, workload: Workload): readonly SeenPod[] => {
+const barePlaceholder = (state: State, workload: Workload): readonly PodView[] => {
   if (!isBare(workload) || workload.pending.length > 0) return []
   const hasPod = podsOfWorkload(state, workload.spec.name).some(
-    pod => seenPodOf(state, workload, pod) !== null,
+    pod => podViewOf(state, workload, pod) !== null,
   )
   if (hasPod) return []
   const namespace = namespaceOf(workload.spec.name)
@@ -142,26 +142,26 @@ const barePlaceholder = (state: State, workload: Workload): readonly SeenPod[] =
 }
 
 /** The visible pods of one workload, including terminating pods. */
-export const seenPodsOf = (state: State, workload: Workload): readonly SeenPod[] => [
-  ...podsOfWorkload(state, workload.spec.name).flatMap(pod => seenPodOf(state, workload, pod) ?? []),
-  ...waitingPodsOf(workload),
+export const podViewsOf = (state: State, workload: Workload): readonly PodView[] => [
+  ...podsOfWorkload(state, workload.spec.name).flatMap(pod => podViewOf(state, workload, pod) ?? []),
+  ...pendingPodsOf(workload),
   ...barePlaceholder(state, workload),
 ]
 
 /** A null `namespace` means all namespaces. */
-export function* allSeenPods(state: State, namespace: string | null): Generator<SeenPod> {
+export function* allPodViews(state: State, namespace: string | null): Generator<PodView> {
   for (const workload of state.workloads.values())
     if (namespace === null || namespaceOf(workload.spec.name) === namespace)
-      yield* seenPodsOf(state, workload)
+      yield* podViewsOf(state, workload)
   // Add the remaining pods of deleted workloads.
   for (const [name] of state.podsByWorkload)
     if (!state.workloads.has(name) && (namespace === null || namespaceOf(name) === namespace))
-      yield* podsOfWorkload(state, name).flatMap(pod => seenPodOf(state, null, pod) ?? [])
+      yield* podsOfWorkload(state, name).flatMap(pod => podViewOf(state, null, pod) ?? [])
 }
 
-export const findSeenPod = (state: State, namespace: string, name: string): SeenPod | null => {
-  const named = (workload: Workload | null): SeenPod | null =>
-    (workload && seenPodsOf(state, workload).find(view => view.name === name)) ?? null
+export const findPodView = (state: State, namespace: string, name: string): PodView | null => {
+  const named = (workload: Workload | null): PodView | null =>
+    (workload && podViewsOf(state, workload).find(view => view.name === name)) ?? null
   const bare = named(findWorkload(state, 'Pod', namespace, name))
   if (bare !== null) return bare
   const [, set, rest = ''] = /^(.+?)-(\d+(?:-[0-9a-f]{5})?)$/.exec(name) ?? []
@@ -172,13 +172,13 @@ export const findSeenPod = (state: State, namespace: string, name: string): Seen
     const hasSuffix = name.endsWith(`-${suffixOf(pod)}`)
     // The remaining pods of a deleted workload may have stable names, without a suffix.
     if (!hasSuffix && (isEnded(pod.state) || state.workloads.has(pod.workload))) continue
-    const view = seenPodOf(state, state.workloads.get(pod.workload), pod)
+    const view = podViewOf(state, state.workloads.get(pod.workload), pod)
     if (view?.name === name) return view
   }
   if (rest === '') return null
   for (const workload of state.workloads.values()) {
     if (workload.pending.length === 0 || !workload.spec.name.startsWith(inNamespace(namespace, ''))) continue
-    const waiting = waitingPodsOf(workload).find(view => view.name === name)
+    const waiting = pendingPodsOf(workload).find(view => view.name === name)
     if (waiting !== undefined && waiting.namespace === namespace) return waiting
   }
   return null
