@@ -1,4 +1,9 @@
-/** What the search for moves needs to know of all pods. The leader keeps it from plan to plan. */
+/**
+ * Rebalancing moves running pods to even out the load, like the Kubernetes descheduler. It runs only while the cluster
+ * is otherwise idle (busy.ts), and moves a few pods at a time (moves.ts). A move is start-first: the old pod stops only
+ * after its replacement is ready. Each move must improve the same scores that placement uses (gains.ts), so rebalancing
+ * converges. This file has the search state that the leader caches between plans.
+ */
 
 import type { Workload } from '../model/workload.ts'
 import { NodeTable } from '../place/rows/node-table.ts'
@@ -19,22 +24,28 @@ export const balanceOf = (state: State): Balance => ({
   turns: new Turns(),
 })
 
-/** What one plan looks at: each node for each workload, and each pod. */
+/**
+ * The work budget of one plan's search, in rows. Each scanned workload costs one row per node, plus `ROWS_OF_POD` per
+ * pod.
+ */
 const ROWS_MAX = 20_000
-/** A pod costs as much as this number of nodes. */
+/** Scanning one pod costs as much as scanning this many nodes. */
 const ROWS_OF_POD = 10
-/** For a clock that was set back. */
+/** The scan repeats at this interval even if nothing changes, in case the clock was set back. */
 const REPEAT_MS = 60_000
 
-/** Which workloads are searched for moves. In a large cluster, each plan looks at others, until none has been left out since the last change. */
+/**
+ * A round-robin cursor over the workloads to search for moves. In a large cluster each plan scans only some workloads,
+ * until all have been scanned since the last state change.
+ */
 export class Turns {
-  /** Workloads that are still to be looked at. */
+  /** The number of workloads that remain to be scanned. */
   #left = Number.POSITIVE_INFINITY
   #endedMs = 0
   #untilMs = 0
   #workloads: Iterator<Workload> = [].values()
 
-  /** Something has changed: all are to be looked at again. */
+  /** Schedules all workloads to be scanned again. Call it when the state has changed. */
   restart(): void {
     this.#left = Number.POSITIVE_INFINITY
   }
@@ -43,33 +54,37 @@ export class Turns {
     return this.#left <= 0
   }
 
-  /** When time alone may open a node for a move, after all have been looked at. */
+  /**
+   * When to scan again after a complete scan, because the passing of time alone may make a node eligible for a move.
+   */
   get untilMs(): number {
     return this.#untilMs
   }
 
-  /** By name. */
+  /** Returns the workloads that this plan should scan, sorted by name. */
   next({ workloads, nodes, podsByWorkload }: State, nowMs: number): readonly Workload[] {
     if (this.isOver && nowMs >= this.#endedMs && nowMs < this.#untilMs) return []
     const isFirst = this.isOver || this.#left === Number.POSITIVE_INFINITY
     this.#endedMs = nowMs
     this.#untilMs = Math.min(isFirst ? nowMs + REPEAT_MS : this.#untilMs, ...probationEnds(nodes, nowMs))
     this.#left = this.isOver ? workloads.size : Math.min(this.#left, workloads.size)
-    const turn: Workload[] = []
+    const batch: Workload[] = []
     for (let rows = 0; rows < ROWS_MAX && this.#left > 0; this.#left--) {
       let next = this.#workloads.next()
       if (next.done) {
         this.#workloads = workloads.values()
         next = this.#workloads.next()
       }
-      turn.push(next.value!)
+      batch.push(next.value!)
       rows += nodes.size + ROWS_OF_POD * (podsByWorkload.get(next.value!.spec.name)?.size ?? 0)
     }
-    return turn.sort((a, b) => compareText(a.spec.name, b.spec.name))
+    return batch.sort((a, b) => compareText(a.spec.name, b.spec.name))
   }
 }
 
-/** A node that has just come back takes no moved pods before. */
+/**
+ * Returns the times at which nodes leave probation. A node that has just recovered receives no moved pods until then.
+ */
 export const probationEnds = (nodes: State['nodes'], nowMs: number): readonly number[] => {
   const ends: number[] = []
   for (const node of nodes.values()) {

@@ -1,4 +1,4 @@
-/** Whether the cluster has other things to do than to even out the load: pods wait for a place, start, or are updated. */
+/** Decides whether the cluster is too busy to rebalance, because pods are pending, starting or being updated. */
 import { isEnded } from '../model/lifecycle.ts'
 import type { Pod } from '../model/pod.ts'
 import { isOutdated } from '../rules/pods/replacement.ts'
@@ -6,22 +6,25 @@ import type { State } from '../state/state.ts'
 import { podsOfSlot, podsOfWorkload } from '../state/tables.ts'
 import type { RestlessPods } from './unsettled-pods.ts'
 
-/** A pod that has waited or started for longer than this holds up no moves. */
+/** A pod that has been pending or starting for longer than this no longer blocks rebalancing. */
 const BUSY_MS = 30_000
 
-/** When the last of these pods no longer holds up moves, at the latest; null: there is none. */
+/**
+ * Returns the latest time until which a pending, starting or updating pod blocks rebalancing, or null if no pod blocks
+ * it.
+ */
 export const busyUntilMs = (state: State, nowMs: number, { starting }: RestlessPods): number | null => {
   let untilMs: number | null = null
-  // A time further ahead comes from a wrong clock.
+  // Ignores times further ahead than `BUSY_MS`, which can only come from clock skew.
   const isLater = (endMs: number): boolean => endMs > (untilMs ?? nowMs) && endMs <= nowMs + BUSY_MS
   const wait = (sinceMs: number): void => {
     if (isLater(sinceMs + BUSY_MS)) untilMs = sinceMs + BUSY_MS
   }
   for (const pod of starting.values())
-    if (isLater(pod.createdAtMs + BUSY_MS) && holdsUpMoves(state, pod)) wait(pod.createdAtMs)
+    if (isLater(pod.createdAtMs + BUSY_MS) && blocksMoves(state, pod)) wait(pod.createdAtMs)
   for (const workload of state.workloads.values()) {
     const { spec, past, pending } = workload
-    // The row has the older templates of its pods.
+    // `past` holds the older templates that pods still use, so an update can be in progress only if it is not empty.
     if (past.length > 0 && spec.kind !== 'batch') {
       const live = podsOfWorkload(state, spec.name).filter(pod => !isEnded(pod.state))
       if (live.some(pod => pod.movesTo === undefined && isOutdated(pod, workload)))
@@ -33,11 +36,14 @@ export const busyUntilMs = (state: State, nowMs: number, { starting }: RestlessP
   return untilMs
 }
 
-/** On a drained node, which may take long. */
+/**
+ * Whether a pending batch slot still has a live pod. Such a pod is finishing its work on a drained node, which may take
+ * a long time.
+ */
 const finishesWork = (state: State, workload: string, slot: number): boolean =>
   podsOfSlot(state, workload, slot).some(({ state: now }) => !isEnded(now))
 
-const holdsUpMoves = (state: State, pod: Pod): boolean =>
+const blocksMoves = (state: State, pod: Pod): boolean =>
   state.workloads.get(pod.workload)?.spec.kind !== 'batch' && !isSuccessor(state, pod)
 
 const isSuccessor = (state: State, { workload, slot }: Pod): boolean =>

@@ -1,6 +1,7 @@
 /**
- * What a move of a pod would gain, by the same keys and in the same order as placement (place/scores.ts). So no later placement undoes a
- * move. Each move lowers the first key that it changes, for its workload, and the last key counts for all together: so moves end.
+ * Computes how much moving a pod would improve its placement. It compares the same score keys, in the same order, as
+ * placement (place/scores.ts), so a later placement never undoes a move. Rebalancing converges: each move improves the
+ * first key that it changes for its own workload, and the last key measures the load of all workloads together.
  */
 import type { NodeId } from '../model/node.ts'
 import type { Pod } from '../model/pod.ts'
@@ -12,18 +13,22 @@ import { hasRegions, regionRankOf } from '../rules/nodes/region-ranks.ts'
 import { repellingTaint } from '../rules/nodes/taints.ts'
 import type { Loads } from './loads.ts'
 
-/** `key`: the number of the first key that differs; the lowest is the most important. */
+/**
+ * The improvement from a move. `key` is the index of the first score key that differs. A lower index is more important.
+ */
 export type Gain = { readonly key: number; readonly amount: number }
 
 type Key = {
-  /** How much better `to` is than `from` for a pod that is on `from`. Negative: it is worse. */
+  /**
+   * Returns how much better the node row `to` is than `from`, for a pod that is on `from`. Negative if `to` is worse.
+   */
   readonly gain: (from: number, to: number) => number
-  /** What the gain depends on. */
+  /** Returns the property of a node row that determines the gain. */
   readonly traitOf: (row: number) => string | number
 }
 
 export class Gains {
-  /** For each row: pods of the workload, as if all present moves were done. */
+  /** The number of this workload's pods per node row, as if all moves in progress had completed. */
   readonly own: Int32Array
   readonly #keys: readonly Key[]
   readonly #labels: readonly LabelCounts[]
@@ -35,18 +40,18 @@ export class Gains {
       if (row !== undefined) this.own[row]! += 1
     }
     this.#labels = workload.spec.place.spread.map(label => labelCounts(label, loads, this.own))
-    const wishes = [
+    const preferences = [
       ...preferenceKeys(workload, loads),
       ...taintKeys(workload, loads),
       ...regionKeys(workload, loads),
     ]
     if (workload.spec.place.strategy !== 'spread') {
-      // Its pods only return to their region.
-      this.#keys = [...wishes, { gain: () => 0, traitOf: () => '' }]
+      // With any other strategy, pods move only to return to a preferred region, never to even out the load.
+      this.#keys = [...preferences, { gain: () => 0, traitOf: () => '' }]
       return
     }
     this.#keys = [
-      ...wishes,
+      ...preferences,
       ...this.#labels.map(labelKey),
       { gain: (from, to) => this.own[from]! - 1 - this.own[to]!, traitOf: row => this.own[row]! },
       {
@@ -56,12 +61,12 @@ export class Gains {
     ]
   }
 
-  /** The key about the pods of all workloads. */
+  /** The index of the key that compares the total pod counts of nodes. */
   get lastKey(): number {
     return this.#keys.length - 1
   }
 
-  /** Null: the pod is as well where it is. */
+  /** Returns the gain of a move between two node rows, or null if the move is no improvement. */
   of(from: number, to: number): Gain | null {
     for (let key = 0; key < this.#keys.length; key++) {
       const amount = this.#keys[key]!.gain(from, to)
@@ -70,7 +75,7 @@ export class Gains {
     return null
   }
 
-  /** Moves between rows of the same two kinds gain the same. */
+  /** Returns a row's equivalence class. All moves between the same two classes have the same gain. */
   kindOf(row: number): string {
     return this.#keys.map(({ traitOf }) => traitOf(row)).join('\n')
   }
@@ -85,7 +90,7 @@ export class Gains {
   }
 }
 
-/** The value of each row, and the pods of the workload by value. */
+/** For one spread label: its value on each node row, and the number of the workload's pods per value. */
 type LabelCounts = { readonly values: readonly string[]; readonly counts: Map<string, number> }
 
 const labelCounts = (label: string, loads: Loads, own: Int32Array): LabelCounts => {
@@ -103,7 +108,9 @@ const labelKey = ({ values, counts }: LabelCounts): Key => ({
   traitOf: row => values[row]!,
 })
 
-/** A small preference moves no pod, but no pod moves against one. */
+/**
+ * The key for soft constraints. A gain of at most `STRATEGY_WEIGHT` does not justify a move, but any loss prevents one.
+ */
 const preferenceKeys = ({ spec }: Workload, { nodes }: Loads): readonly Key[] => {
   const soft = spec.place.constraints.filter(({ hard }) => !hard)
   if (soft.length === 0) return []
@@ -138,7 +145,7 @@ const regionKeys = ({ spec: { place } }: Workload, { nodes }: Loads): readonly K
   return [{ gain: (from, to) => ranks[from]! - ranks[to]!, traitOf: row => ranks[row]! }]
 }
 
-/** False: no move can gain anything. It is quick, because most workloads are even. */
+/** A fast precheck, because most workloads are already balanced. Returns false if no move can be an improvement. */
 export const mayGain = ({ spec: { place } }: Workload, pods: readonly Pod[], loads: Loads): boolean => {
   const rows = pods.map(({ node }) => loads.rowOf.get(node)!)
   if (hasRegions(place) && rows.some(row => regionRankOf(place, loads.nodes[row]!) > 0)) return true
@@ -157,15 +164,18 @@ export const mayGain = ({ spec: { place } }: Workload, pods: readonly Pod[], loa
   )
 }
 
-/** Whether one of the places has at least two pods more than another. `places`: that of each pod. */
-const isUneven = (places: readonly unknown[], placeCount: number): boolean => {
+/**
+ * Whether one topology domain (a node or a label value) has at least two more pods than another. `domains` has one
+ * element per pod.
+ */
+const isUneven = (domains: readonly unknown[], domainCount: number): boolean => {
   const counts = new Map<unknown, number>()
-  for (const one of places) counts.set(one, (counts.get(one) ?? 0) + 1)
-  const lowest = counts.size < placeCount ? 0 : Math.min(...counts.values())
+  for (const one of domains) counts.set(one, (counts.get(one) ?? 0) + 1)
+  const lowest = counts.size < domainCount ? 0 : Math.min(...counts.values())
   return Math.max(0, ...counts.values()) > lowest + 1
 }
 
-/** The newest pod of a node has the fewest connections. */
+/** Picks the pod to move off a node: the newest, because it has the fewest connections. */
 export const newestOf = (pods: readonly Pod[]): Pod =>
   pods.reduce((newest, pod) =>
     pod.createdIndex > newest.createdIndex ||

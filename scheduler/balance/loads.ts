@@ -1,4 +1,4 @@
-/** The load of each node, counted as if all present moves were done. Updated with each new move. */
+/** The number of pods on each alive node, as if all moves in progress had completed. Updated with each new move. */
 import { isEnded } from '../model/lifecycle.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import type { Pod } from '../model/pod.ts'
@@ -11,9 +11,9 @@ import type { RestlessPods } from './unsettled-pods.ts'
 export class Loads {
   readonly nodes: readonly Node[]
   readonly rowOf: ReadonlyMap<NodeId, number>
-  /** Pods of services and global workloads. */
+  /** The number of service and global pods per node row. */
   readonly lasting: Int32Array
-  /** Pods of batches. They end by themselves, so nothing moves because of them alone. */
+  /** The number of batch pods per node row. Batch pods exit on their own, so they alone never cause a move. */
   readonly passing: Int32Array
   readonly podCount: number
   readonly movingCount: number
@@ -43,21 +43,24 @@ export class Loads {
       count(movesTo!, pod, 1)
       if (slots.has(slotKey(workload, slot))) continue
       slots.add(slotKey(workload, slot))
-      // Its successor is counted already.
+      // The replacement pod is already counted on the target node, so do not count it twice.
       for (const other of podsOfSlot(state, workload, slot))
         if (!isEnded(other.state) && other.movesTo === undefined) count(other.node, other, -1)
     }
     this.movingCount = slots.size
   }
 
-  /** The value of a label for each row. Nodes without it have one in common. */
+  /** Returns a label's value for each node row. Nodes without the label share the empty string. */
   valuesOf(label: string): readonly string[] {
     const known = this.#values.get(label) ?? this.nodes.map(node => attributeOf(node, label) ?? '')
     this.#values.set(label, known)
     return known
   }
 
-  /** Whether a pod may gain from leaving the node because of the pods of all workloads. */
+  /**
+   * Whether the node has at least two more service and global pods than the least loaded node, so that a move may even
+   * out the total load.
+   */
   isAboveLowest(row: number): boolean {
     this.#lowest ??= Math.min(...this.lasting)
     return this.lasting[row]! > this.#lowest + 1
@@ -69,7 +72,10 @@ export class Loads {
     this.#lowest = null
   }
 
-  /** By how many pods a node stays fuller than another one after a move between them, with and without those that end anyway. */
+  /**
+   * Returns how much a move evens out two nodes: the pods left on `from` minus the pods now on `to`. Takes the lower of
+   * the results with and without batch pods.
+   */
   gain(from: number, to: number): number {
     const lasting = this.lasting[from]! - 1 - this.lasting[to]!
     return Math.min(lasting, lasting + this.passing[from]! - this.passing[to]!)

@@ -1,4 +1,7 @@
-/** Which pods may move for a more even load, or back to their region: ready ones of services without volumes or kept containers, while nothing else happens to their workload. */
+/**
+ * Decides which pods may be moved to even out the load or to return to their region: ready service pods without volumes
+ * or retained containers, and only while their workload is stable.
+ */
 import { isEnded, isOwner, isReady } from '../model/lifecycle.ts'
 import type { Pod } from '../model/pod.ts'
 import { isResting, isWantedSlot } from '../model/slots.ts'
@@ -22,10 +25,12 @@ export const mayRebalance = (workload: Workload): boolean => {
   )
 }
 
-/** The pods that stay when all moves are done. A pod that moves now is not among `pods`, but in `moving`. */
+/**
+ * The pods of a stable workload. `moving` has the pods that are being moved, and `pods` has those of all other slots.
+ */
 export type Settled = { readonly pods: readonly Pod[]; readonly moving: readonly Pod[] }
 
-/** Null: its pods don't move now. */
+/** Returns null if the workload must not be rebalanced now. */
 export const settledPods = (state: State, workload: Workload): Settled | null => {
   if (!mayRebalance(workload) || workload.pending.length > 0) return null
   const live = podsOfWorkload(state, workload.spec.name).filter(pod => !isEnded(pod.state))

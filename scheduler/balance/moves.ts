@@ -1,4 +1,4 @@
-/** Chooses the next pods that move for a more even load: a few at a time, and only while the cluster has nothing else to do. */
+/** Chooses the next pods to move for rebalancing: a few at a time, and only while the cluster is otherwise idle. */
 import type { Pod } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
 import { wishersFor } from '../rules/pods/pod-places.ts'
@@ -14,7 +14,7 @@ import { Targets } from './targets.ts'
 
 type Move = Extract<PlanChange, { type: 'move' }>
 
-/** One of this many pods moves at a time, in each workload and in the whole cluster. */
+/** At most one in this many pods moves at a time, both per workload and in the whole cluster. */
 const PODS_PER_MOVE = 20
 const MOVES_MIN = 3
 const MOVES_MAX = 20
@@ -30,18 +30,20 @@ export const newMoves = (
     Math.min(MOVES_MAX, Math.max(MOVES_MIN, Math.ceil(loads.podCount / PODS_PER_MOVE))) - loads.movingCount
   if (free <= 0) return []
   const targets = new Targets(state, nowMs, nodes)
-  const wishers = wishersFor(state)
-  // Other pods are near them, or keep apart from them.
-  const isMinded = ({ spec }: Workload): boolean =>
-    wishers.some(({ workload, affinity }) => isSelected(affinity.selector, workload.spec.name, spec))
+  const rules = wishersFor(state)
+  // A workload that a pod affinity or anti-affinity rule selects is not moved, because other pods were placed relative
+  // to it.
+  const isAffinityTarget = ({ spec }: Workload): boolean =>
+    rules.some(({ workload, affinity }) => isSelected(affinity.selector, workload.spec.name, spec))
   const candidates = turns
     .next(state, nowMs)
     .flatMap(workload => candidateOf(state, workload, loads))
-    .filter(({ workload }) => !isMinded(workload))
-  // The pods of each workload first. Only then it shows which nodes have more than others in all.
+    .filter(({ workload }) => !isAffinityTarget(workload))
+  // First spread the pods of each workload. Only when all workloads are even, balance the total pod counts of the
+  // nodes.
   const own = choose(candidates, { loads, targets, free, isLast: false })
   const moves = own ?? choose(candidates, { loads, targets, free, isLast: true }) ?? []
-  // They may never reach the log.
+  // The plan may never be committed, so the next search must be able to find these moves again.
   if (moves.length > 0) turns.restart()
   return moves
 }
@@ -49,9 +51,9 @@ export const newMoves = (
 type Candidate = {
   readonly workload: Workload
   readonly gains: Gains
-  /** For each row: pods that may move. */
+  /** The movable pods, by node row. */
   readonly pods: Map<number, readonly Pod[]>
-  /** How many more may move now. */
+  /** How many more pods of this workload may start moving now. */
   free: number
 }
 
@@ -76,11 +78,17 @@ type Round = {
   readonly loads: Loads
   readonly targets: Targets
   readonly free: number
-  /** Whether moves count that only even out the pods of all workloads together. */
+  /**
+   * If true, considers only moves that improve the last score key, the total pod count. If false, considers only the
+   * other moves.
+   */
   readonly isLast: boolean
 }
 
-/** Null: no pod would gain from a move. */
+/**
+ * Returns null if no move is an improvement. Returns an empty list if there are such moves, but the limits allow none
+ * now.
+ */
 const choose = (
   candidates: readonly Candidate[],
   { loads, targets, free, isLast }: Round,
@@ -90,7 +98,7 @@ const choose = (
   for (const candidate of candidates) {
     const { workload, gains, pods } = candidate
     while (moves.length < free) {
-      const best = bestOf(candidate, { loads, targets, isLast })
+      const best = findBestMove(candidate, { loads, targets, isLast })
       if (best === null) break
       isEven = false
       if (candidate.free <= 0) break
@@ -111,8 +119,11 @@ const choose = (
 
 type Best = Gain & { readonly from: number; readonly to: number }
 
-/** Rows of one kind have the same gain, so only kinds are compared. Of equal moves, the one with the first rows wins. */
-const bestOf = (
+/**
+ * Finds a workload's best move. Rows of one equivalence class (`kindOf`) have the same gain, so only classes are
+ * compared. Ties go to the first rows.
+ */
+const findBestMove = (
   { workload, gains, pods }: Candidate,
   { loads, targets, isLast }: Omit<Round, 'free'>,
 ): Best | null => {

@@ -1,6 +1,6 @@
 /**
- * Calls off moves that can't succeed or that something else has overtaken. The old pod then stays, and a successor that has started ends.
- * New moves come after all other plans (moves.ts).
+ * Cancels rebalancing moves that cannot succeed or that another change has superseded. The old pod then keeps running,
+ * and its replacement is stopped if it has started. New moves are planned separately, after all other work (moves.ts).
  */
 import { isEnded, isOwner, isReady } from '../model/lifecycle.ts'
 import type { Pod } from '../model/pod.ts'
@@ -15,10 +15,10 @@ import { newMoves } from './moves.ts'
 import { Targets } from './targets.ts'
 import type { RestlessPods } from './unsettled-pods.ts'
 
-/** A successor that is not ready after this time is given up. */
+/** A move is cancelled if the replacement pod is not ready within this time. */
 const MOVE_MS_MAX = 300_000
-/** Between two plans that look for moves in a large cluster. */
-const TURN_MS = 100
+/** The delay between two partial scans for moves in a large cluster. */
+const SCAN_DELAY_MS = 100
 
 export const balanceSteps = (
   state: State,
@@ -29,11 +29,14 @@ export const balanceSteps = (
   if (moving.length === 0) return []
   const targets = new Targets(state, nowMs, nodes)
   return moving
-    .filter(pod => isCalledOff(state, pod, targets, nowMs))
+    .filter(pod => shouldCancel(state, pod, targets, nowMs))
     .map(({ id }): PlanChange => ({ type: 'move', pod: id, to: null }))
 }
 
-/** When a successor is given up, or when moves may begin; null: no move waits for a time. `known`: of the same state. Absent: all is looked at. */
+/**
+ * Returns the next time at which a move times out or new moves may begin, or null if there is none. `known` must match
+ * `state`. Without it, all workloads are scanned.
+ */
 export const balanceDueMs = (state: State, nowMs: number, known?: Balance): number | null => {
   const { restless, turns } = known ?? balanceOf(state)
   const ends = movingPods(restless).flatMap(pod => {
@@ -46,7 +49,7 @@ export const balanceDueMs = (state: State, nowMs: number, known?: Balance): numb
       ? [busyMs, ...probationEnds(state.nodes, nowMs)].filter(
           atMs => atMs !== null && newMoves(state, atMs).length > 0,
         )
-      : [busyMs ?? (turns.isOver ? turns.untilMs : nowMs + TURN_MS)]
+      : [busyMs ?? (turns.isOver ? turns.untilMs : nowMs + SCAN_DELAY_MS)]
   const times = [...ends, ...begins].filter(atMs => atMs !== null && atMs > nowMs) as number[]
   return times.length === 0 ? null : Math.min(...times)
 }
@@ -56,7 +59,7 @@ const movingPods = ({ moving }: RestlessPods): readonly Pod[] => [...moving.valu
 const successorsOf = (state: State, pod: Pod): readonly Pod[] =>
   podsOfSlot(state, pod.workload, pod.slot).filter(({ createdIndex }) => createdIndex > pod.createdIndex)
 
-const isCalledOff = (state: State, pod: Pod, targets: Targets, nowMs: number): boolean => {
+const shouldCancel = (state: State, pod: Pod, targets: Targets, nowMs: number): boolean => {
   const workload = state.workloads.get(pod.workload)
   const node = state.nodes.get(pod.node)!
   const target = state.nodes.get(pod.movesTo!)

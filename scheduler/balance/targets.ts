@@ -1,4 +1,7 @@
-/** Which nodes take a pod that moves: those where placement would put it now, beside the pods that are there. */
+/**
+ * Decides which nodes are feasible targets for a move: those that pass the placement filters now, with their current
+ * pods.
+ */
 import { isEnded } from '../model/lifecycle.ts'
 import type { NodeId } from '../model/node.ts'
 import type { Workload } from '../model/workload.ts'
@@ -14,13 +17,12 @@ import { isOutdated } from '../rules/pods/replacement.ts'
 import type { State } from '../state/state.ts'
 import { podsOfWorkload } from '../state/tables.ts'
 
+type Prepared = { readonly request: PlacementRequest; readonly checks: readonly Check[] }
+
 export class Targets {
   readonly #state: State
   readonly #nowMs: number
-  readonly #asked = new Map<
-    string,
-    { readonly request: PlacementRequest; readonly checks: readonly Check[] }
-  >()
+  readonly #prepared = new Map<string, Prepared>()
   readonly #nodes: NodeTable
   #columns: NodeColumns | null = null
 
@@ -31,20 +33,21 @@ export class Targets {
   }
 
   fits(workload: Workload, node: NodeId): boolean {
-    // Most nodes that don't fit are ruled out by this, without a look at all pods.
+    // This cheap check rejects most infeasible nodes without scanning all pods.
     if (!nodeMatcher(workload.spec)(this.#state.nodes.get(node)!)) return false
     const columns = this.#all()
     const row = columns.rowOf.get(node)!
     return (
-      this.#ask(workload).checks.every(check => check.fits(row)) && !hasFailed(this.#state, workload, node)
+      this.#prepare(workload).checks.every(check => check.fits(row)) &&
+      !hasFailed(this.#state, workload, node)
     )
   }
 
-  /** The pod counts on the node from now on. */
+  /** Reserves the resources and ports of one more pod of the workload on the node. */
   take(workload: Workload, node: NodeId): void {
     const columns = this.#all()
     const row = columns.rowOf.get(node)!
-    const { request } = this.#ask(workload)
+    const { request } = this.#prepare(workload)
     columns.take(row, request.demand, allocatePorts(columns, row, request.declared) ?? [])
     request.liveCount[row]! += 1
   }
@@ -54,19 +57,25 @@ export class Targets {
     return this.#columns
   }
 
-  #ask(workload: Workload): { readonly request: PlacementRequest; readonly checks: readonly Check[] } {
+  #prepare(workload: Workload): Prepared {
     const { name } = workload.spec
-    const known = this.#asked.get(name)
+    const known = this.#prepared.get(name)
     if (known !== undefined) return known
     const columns = this.#all()
     const request = placementRequestOf(this.#state, name, columns)
-    const asked = { request, checks: [...checksOf(request, columns), probationCheck(columns, this.#nowMs)] }
-    this.#asked.set(name, asked)
-    return asked
+    const prepared = {
+      request,
+      checks: [...checksOf(request, columns), probationCheck(columns, this.#nowMs)],
+    }
+    this.#prepared.set(name, prepared)
+    return prepared
   }
 }
 
-/** A pod of this version has failed there, or has ended before the one that it was to replace. A change of the node gives another chance. */
+/**
+ * Whether a pod of the current version has failed on the node, or has terminated there before the pod that it was meant
+ * to replace. Failures from before the node's last change are ignored.
+ */
 const hasFailed = (state: State, workload: Workload, id: NodeId): boolean => {
   const node = state.nodes.get(id)!
   const pods = podsOfWorkload(state, workload.spec.name)
