@@ -1,4 +1,9 @@
-/** Explains why a workload, slot, pod or node is as it is. Reads the state and changes nothing. */
+/**
+ * Implements `tutti explain`: describes why a workload, slot, pod or node is in its current state. Past placements are
+ * explained from the decision that is stored with each pod. Pending slots are explained by their stored reason, or by
+ * running the real placement filters again, so that explanations agree with the scheduler. Nothing here changes the
+ * state.
+ */
 
 import { isEnded, isReady, isRestarting } from '../model/lifecycle.ts'
 import type { Node } from '../model/node.ts'
@@ -20,18 +25,21 @@ import { explainSlot, livePodOf, type Moment, whyVacant } from './slot.ts'
 import { standbySentences } from './standby.ts'
 import { autoscaleSentences, counted, nodeSentence, nodeWarnings, podStanding, restText } from './words.ts'
 
-/** `text`: as for `parseTarget`, then the name or id of a node. Null when nothing has that name. */
+/**
+ * Resolves `text` as a workload, slot or pod (see `parseTarget`), or else as a node name or id. Returns null if nothing
+ * matches.
+ */
 export const explain = (state: State, text: string, nowMs: number): Explanation | null => {
   const moment = { state, nowMs }
   const target = findTarget(state, text)
   if (target === null) {
-    const node = nodeOf(state, text)
+    const node = findNode(state, text)
     return node && explainNode(moment, node)
   }
   if (target.type === 'pod') return explainPod(moment, state.pods.get(target.id as PodId)!)
   const { workload: name, slot, node: nodeName } = target
   if (nodeName !== null) {
-    const node = nodeOf(state, nodeName)
+    const node = findNode(state, nodeName)
     const pods = podsOfWorkload(state, name).filter(
       pod => pod.node === node?.id && (slot ?? pod.slot) === pod.slot,
     )
@@ -46,8 +54,8 @@ export const explain = (state: State, text: string, nowMs: number): Explanation 
 const explainPod = (moment: Moment, pod: Pod): Explanation =>
   explainSlot(moment, { workload: pod.workload, slot: pod.slot, pod })
 
-/** Members first, because a node that has left may have had the same name. */
-const nodeOf = (state: State, text: string): Node | null => {
+/** Prefers a current member, because a node that has left may have had the same name. */
+const findNode = (state: State, text: string): Node | null => {
   const nodes = [...state.nodes.values()].filter(node => node.id === text || node.name === text)
   return nodes.find(node => node.state !== 'left') ?? nodes[0] ?? null
 }
@@ -77,12 +85,12 @@ const explainWorkload = ({ state, nowMs }: Moment, workload: Workload): Workload
   const readyCount = live.filter(pod => isReady(pod) && !isUnknown(pod)).length
   const where = spec.kind === 'global' ? 'on every matching node' : `as a ${spec.kind}`
   const ended = spec.kind === 'batch' ? `, ${countSucceeded(workload, pods)} succeeded` : ''
-  const ending = live.length === 0 ? '' : `; ${counted(live.length, 'pod')} still to end`
+  const ending = live.length === 0 ? '' : `; ${counted(live.length, 'pod')} still terminating`
   const rest = restText(workload, nowMs)
   const sentences = [
     rest !== null
       ? `${rest}${ending}.`
-      : `${spec.name} runs ${where}: ${wantedCount} wanted, ${live.length} live, ${readyCount} ready${ended}.`,
+      : `${spec.name} runs ${where}: ${wantedCount} desired, ${live.length} live, ${readyCount} ready${ended}.`,
     ...autoscaleSentences(workload, nowMs),
     ...standbySentences(state, workload, nowMs),
     ...slots.flatMap(({ slot, pod, reason }) => {
@@ -124,8 +132,8 @@ const explainNode = ({ state, nowMs }: Moment, node: Node): NodeExplanation => {
       `${nodeSentence(node, nowMs)}.`,
       ...nodeWarnings(node, nowMs),
       pods.length === 0
-        ? 'It holds no pods.'
-        : `It holds ${counted(pods.length, 'pod')}, which ${pods.length === 1 ? 'reserves' : 'reserve'} ` +
+        ? 'It has no pods.'
+        : `It has ${counted(pods.length, 'pod')}, which ${pods.length === 1 ? 'reserves' : 'reserve'} ` +
           `${cores(reserved.cpuMillis)} of ${cores(cpuMillis)} CPU ` +
           `and ${amount(reserved.memoryBytes)} of ${amount(memoryBytes)} of memory.`,
       ...reservationSentences(state, node),

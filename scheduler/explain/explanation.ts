@@ -1,8 +1,8 @@
-/** Explanations as plain data, with sentences for people. */
+/** The results of `tutti explain`: structured data, plus human-readable sentences. */
 import type { Node, NodeId } from '../model/node.ts'
 import type { Candidate, Decision, Pod, PodId, PodState } from '../model/pod.ts'
 
-/** One earlier pod of a slot, newest first in lists. */
+/** A terminated pod of a slot. Lists of these are sorted newest first. */
 export type PastPod = {
   readonly id: PodId
   readonly node: NodeId
@@ -10,7 +10,7 @@ export type PastPod = {
   readonly generation: number
   readonly state: PodState
   readonly reason: string | null
-  /** Why it had been started. */
+  /** Why the pod was started. */
   readonly cause: string
   readonly createdAtMs: number
   readonly endedAtMs: number
@@ -20,15 +20,21 @@ export type SlotExplanation = {
   readonly type: 'slot'
   readonly workload: string
   readonly slot: number
-  /** The requested pod, else the live one of the slot, else its newest. Null: the slot never had one. */
+  /** The requested pod, or else the slot's live pod, or else its newest pod. Null if the slot never had a pod. */
   readonly pod: Pod | null
-  /** How that pod came to its node. Of a live pod that was placed with many others, the candidates are those of now. */
+  /**
+   * The placement decision of `pod`. For a live pod that was placed in bulk, no candidates were recorded, so the
+   * current ones are shown.
+   */
   readonly decision: Decision | null
-  /** Score or refusal of each node for another pod now, best first. Limited like `Decision.candidates`. */
+  /**
+   * Each node's score or rejection reason if another pod were placed now, best first. Truncated like
+   * `Decision.candidates`.
+   */
   readonly candidatesNow: readonly Candidate[]
-  /** Why the slot has no live pod; null when it has one, or none is wanted. */
+  /** Why the slot has no live pod. Null if it has one or needs none. */
   readonly pendingReason: string | null
-  /** What would change the decision, one sentence each. */
+  /** What would change the placement decision, as one sentence per item. */
   readonly wouldChange: readonly string[]
   readonly past: readonly PastPod[]
   readonly sentences: readonly string[]
@@ -41,7 +47,7 @@ export type WorkloadExplanation = {
   readonly liveCount: number
   readonly readyCount: number
   readonly pendingCount: number
-  /** Every slot that is wanted or has a live pod, lowest first. `reason`: why it has no live pod. */
+  /** Every slot that is desired or has a live pod, in ascending order. `reason` says why a slot has no live pod. */
   readonly slots: readonly {
     readonly slot: number
     readonly pod: Pod | null
@@ -53,7 +59,7 @@ export type WorkloadExplanation = {
 export type NodeExplanation = {
   readonly type: 'node'
   readonly node: Node
-  /** Pods that have not ended, by workload and slot. */
+  /** The node's live pods, sorted by workload and slot. */
   readonly pods: readonly Pod[]
   readonly cpuMillisReserved: number
   readonly memoryBytesReserved: number

@@ -1,4 +1,4 @@
-/** Says what is reserved on a node. */
+/** Describes the resources that are reserved for roles on a node. */
 import type { Node } from '../model/node.ts'
 import { amount, cores } from '../primitives/phrases.ts'
 import { reservationsOf } from '../share/reservations.ts'

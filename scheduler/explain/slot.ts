@@ -1,4 +1,4 @@
-/** Explains why the pod of a slot is on its node, or why the slot has none, and what would change that. */
+/** Explains why a slot's pod is on its node, or why the slot has no pod, and what would change that. */
 
 import { isEnded } from '../model/lifecycle.ts'
 import type { Candidate, Decision, Pod } from '../model/pod.ts'
@@ -20,27 +20,30 @@ import { podsOfSlot, slotKey } from '../state/tables.ts'
 import type { PastPod, SlotExplanation } from './explanation.ts'
 import { nodeSentence, podStanding, whyUnwanted } from './words.ts'
 
-type Question = {
+type SlotQuery = {
   readonly workload: string
   readonly slot: number
-  /** The pod that the user named by its id, or null. */
+  /** The pod that the user specified, or null if the user named only the slot. */
   readonly pod: Pod | null
 }
 
-/** The live pod of the slot, else one that is stopping; null when all have ended. */
+/**
+ * Returns the slot's newest live pod, preferring one that is not stopping. Returns null if all its pods have
+ * terminated.
+ */
 export const livePodOf = (pods: readonly Pod[]): Pod | null => {
   const live = pods.filter(pod => !isEnded(pod.state))
   return live.findLast(pod => pod.desired === 'running') ?? live.at(-1) ?? null
 }
 
-/** A state and the time at which it is explained. */
+/** The cluster state and the time to explain it for. */
 export type Moment = { readonly state: State; readonly nowMs: number }
 
-export const explainSlot = ({ state, nowMs }: Moment, question: Question): SlotExplanation => {
-  const { workload: name, slot } = question
+export const explainSlot = ({ state, nowMs }: Moment, query: SlotQuery): SlotExplanation => {
+  const { workload: name, slot } = query
   const pods = podsOfSlot(state, name, slot)
   const live = livePodOf(pods)
-  const pod = question.pod ?? live ?? pods.at(-1) ?? null
+  const pod = query.pod ?? live ?? pods.at(-1) ?? null
   const workload = state.workloads.get(name)
   const now = workload ? checkFeasibility(state, { workload: name, slot, nowMs }) : null
   const waits = live ? workload?.pending.find(other => other.slot === slot) : undefined
@@ -61,16 +64,19 @@ export const explainSlot = ({ state, nowMs }: Moment, question: Question): SlotE
     past: past.map(other => pastPodOf(state, other)),
     sentences: [
       ...(pod ? podSentences({ state, nowMs }, pod) : []),
-      ...whoGaveWay(state, slotKey(name, slot)),
+      ...describeVictims(state, slotKey(name, slot)),
       ...(waits ? [`${slotKey(name, slot)} is to be replaced, but not yet: ${waits.reason}.`] : []),
-      ...(unwanted ? [`${slotKey(name, slot)} is not wanted: ${unwanted}.`] : []),
+      ...(unwanted ? [`${slotKey(name, slot)} is not needed: ${unwanted}.`] : []),
       ...(pendingReason ? [`${slotKey(name, slot)} has no pod now: ${pendingReason}.`] : []),
       ...wouldChange,
     ],
   }
 }
 
-/** Many pods were placed at once (`RANKED_ROWS_MAX`). While the pod lives, the scores of now take their place. */
+/**
+ * Whether a live pod was placed in bulk, without recorded scores (see `RANKED_ROWS_MAX`). The current scores are shown
+ * instead.
+ */
 const isWithoutScores = ({ state, decision: { candidates, consideredCount } }: Pod): boolean =>
   candidates.length === 0 && consideredCount > 1 && !isEnded(state)
 
@@ -86,19 +92,24 @@ const pastPodOf = (state: State, pod: Pod): PastPod => ({
   endedAtMs: pod.stateChangedAtMs,
 })
 
-/** A global workload has no count. It wants the slot if it wants a pod on the node of the slot's last pod. */
+/**
+ * Whether a global workload needs this slot. Such a workload has no count, so it needs the slot if it should run on the
+ * node of the slot's last pod.
+ */
 const isDue = (state: State, workload: Workload | undefined, pods: readonly Pod[]): boolean => {
   const last = pods.at(-1)
   if (workload?.spec.kind !== 'global' || workload.stopped || !last) return false
   return wantedNodes(state, workload).some(({ id }) => id === last.node)
 }
 
-/** Null when nothing is missing: the slot is not wanted, or has run to its end. */
+/**
+ * Returns why a slot has no live pod. Returns null if it needs none, because the slot is not desired or has completed.
+ */
 export const whyVacant = (
   state: State,
   workload: Workload,
   slot: number,
-  surveyOf: (slot: number) => Feasibility | null,
+  feasibilityOf: (slot: number) => Feasibility | null,
 ): string | null => {
   const { name, kind } = workload.spec
   if (isResting(workload) || (kind !== 'global' && !isWantedSlot(workload, slot))) return null
@@ -117,19 +128,19 @@ export const whyVacant = (
   if (vacancy.type === 'due') {
     const turn = whyNotItsTurn(state, workload)
     if (turn !== null) return turn
-    return (kind === 'global' ? null : surveyOf(slot)?.reason) ?? 'the leader is about to start one'
+    return (kind === 'global' ? null : feasibilityOf(slot)?.reason) ?? 'the leader is about to start one'
   }
   if (vacancy.as === 'succeeded') return null
   const { reason: how, state: lastState } = pods.at(-1) ?? {}
   const what = lastState === 'lost' || lastState === 'stopped' ? `is ${lastState}` : 'failed'
-  return `its last pod ${what}${how ? ` (${how})` : ''}, and the restart policy allows no other`
+  return `its last pod ${what}${how ? ` (${how})` : ''}, and the restart policy allows no replacement`
 }
 
-/** `web.2 gave way to it, because it has a higher priority.` */
-const whoGaveWay = (state: State, key: string): readonly string[] => {
+/** Returns a sentence that names the slots which were preempted for the slot `key`, if there are any. */
+const describeVictims = (state: State, key: string): readonly string[] => {
   const pods = [...state.pods.values()].filter(({ gaveWayTo }) => gaveWayTo === key)
   const names = [...new Set(pods.map(({ workload, slot }) => slotKey(workload, slot)))]
-  return names.length === 0 ? [] : [`${names.join(', ')} gave way to it, because it has a higher priority.`]
+  return names.length === 0 ? [] : [`It preempted ${names.join(', ')}, because it has a higher priority.`]
 }
 
 const seconds = (ms: number): string => `${Math.ceil(ms / 1_000)} s`
@@ -140,8 +151,8 @@ const podSentences = ({ state, nowMs }: Moment, pod: Pod): readonly string[] => 
   const chosen = decision.candidates.find(candidate => candidate.node === pod.node)
   const refused = decision.candidates.filter(({ refusal }) => refusal !== null)
   const key = slotKey(pod.workload, pod.slot)
-  const isKept = node.stopped !== undefined && !isEnded(pod.state)
-  const mustWait = isKept && pod.lease === undefined && mayRunOn(state, pod)
+  const isNodeStopped = node.stopped !== undefined && !isEnded(pod.state)
+  const mustWait = isNodeStopped && pod.lease === undefined && mayRunOn(state, pod)
   const isHeld = !isEnded(pod.state) && waitsForNode(state, pod)
   return [
     podStanding(state, pod),
@@ -150,10 +161,10 @@ const podSentences = ({ state, nowMs }: Moment, pod: Pod): readonly string[] => 
       : [
           `It moves to ${state.nodes.get(pod.movesTo)?.name ?? pod.movesTo} for a more even load, once its successor is ready there.`,
         ]),
-    ...(isKept ? [`${nodeSentence(node, nowMs)}.`] : []),
+    ...(isNodeStopped ? [`${nodeSentence(node, nowMs)}.`] : []),
     ...(isHeld
       ? [
-          `${node.name} is dead, and only it has the volume ${pod.volumes![0]}: ${key} goes on when ${node.name} is back. To lose the data and start elsewhere: tutti node rm ${node.name} --force, then tutti volume move --force.`,
+          `${node.name} is dead, and only it has the volume ${pod.volumes![0]}: ${key} resumes when ${node.name} is back. To lose the data and start elsewhere: tutti node rm ${node.name} --force, then tutti volume move --force.`,
         ]
       : []),
     ...(!isHeld && !isEnded(pod.state) && waitsForSilence(state, pod)
@@ -167,26 +178,26 @@ const podSentences = ({ state, nowMs }: Moment, pod: Pod): readonly string[] => 
       : []),
     ...(pod.resumes === undefined
       ? []
-      : [`It goes on with the containers of an earlier pod, which are on ${node.name}.`]),
+      : [`It reuses the containers of an earlier pod, which are on ${node.name}.`]),
     decision.consideredCount === 1
       ? `It was started there because of: ${decision.cause}; no other node was considered.`
       : `It was started because of: ${decision.cause}. ${node.name} was the best of ${decision.consideredCount} nodes ` +
-        `by strategy ${decision.strategy}${chosen ? whyBest(chosen) : ''}.`,
+        `by strategy ${decision.strategy}${chosen ? describeScore(chosen) : ''}.`,
     ...(isWithoutScores(pod)
-      ? [
-          'It was placed together with many others, without a record of the scores: those shown are for another pod now.',
-        ]
+      ? ['It was placed in bulk, so its scores were not recorded: the scores shown are for a pod placed now.']
       : []),
     ...refused.map(({ name, refusal }) => `${name} was ruled out: it ${refusal}.`),
   ]
 }
 
-const whyBest = ({ score, parts }: Candidate): string => {
+const describeScore = ({ score, parts }: Candidate): string => {
   const list = Object.entries(parts).map(([part, share]) => `${part} ${share}`)
   return ` with a score of ${score} (${list.join(', ')})`
 }
 
-/** Uses only the record of the decision, so it also works for past ones. */
+/**
+ * Describes what would have changed a placement. Uses only the recorded decision, so it also works for past decisions.
+ */
 const whatWouldMove = (decision: Decision): readonly string[] => {
   const [chosen, next] = decision.candidates.filter(({ refusal }) => refusal === null)
   const refused = decision.candidates.filter(({ refusal }) => refusal !== null)
@@ -194,12 +205,12 @@ const whatWouldMove = (decision: Decision): readonly string[] => {
     ...(chosen && next
       ? [
           next.score === chosen.score
-            ? `${next.name} scored the same; chance decided.`
+            ? `${next.name} scored the same; the tie was broken randomly.`
             : `Without ${chosen.name}, ${next.name} would have been chosen (score ${next.score}).`,
         ]
       : []),
     ...refused.map(
-      ({ name, refusal }) => `${name} would join the choice once this no longer holds: it ${refusal}.`,
+      ({ name, refusal }) => `${name} would be a candidate once this is resolved: it ${refusal}.`,
     ),
   ]
 }

@@ -1,4 +1,4 @@
-/** What `tutti explain` says of the room that a workload has elsewhere. */
+/** Describes, for `tutti explain`, the standby capacity that a workload has reserved in its failover regions. */
 
 import type { Workload } from '../model/workload.ts'
 import { NodeColumns } from '../place/columns.ts'
@@ -14,13 +14,14 @@ export const standbySentences = (state: State, { spec }: Workload, nowMs: number
   if (found === undefined) return []
   const { wanted, kept, rows } = found
   const where = regions.slice(1).join(' and ')
-  if (wanted === 0) return [`So many of its pods run in ${where} that no more room is kept for it there.`]
+  if (wanted === 0) return [`Enough of its pods run in ${where}, so it needs no standby capacity there.`]
   const names = [...rows.keys()].map(row => columns.nodes[row]!.name)
   const on = names.length > 3 ? `${counted(names.length, 'node')} of ${where}` : names.join(', ')
-  const room = kept === 0 ? 'No room' : `Room for ${counted(kept, 'pod')} on ${on}`
+  const capacity =
+    kept === 0 ? 'No standby capacity' : `Standby capacity for ${counted(kept, 'pod')} on ${on}`
   return [
     kept < wanted
-      ? `${room} is kept for it in ${where}, though ${counted(wanted, 'pod')} should have some: add nodes there, or lower place.standby.`
-      : `${room} is kept for it in case region ${regions[0]} is lost.`,
+      ? `${capacity} is reserved in ${where}, but it needs enough for ${counted(wanted, 'pod')}: add nodes there, or lower place.standby.`
+      : `${capacity} is reserved in case region ${regions[0]} is lost.`,
   ]
 }

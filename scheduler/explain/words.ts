@@ -1,4 +1,4 @@
-/** Phrases for explanations. */
+/** Builds the phrases and sentences of explanations. */
 
 import { isEnded, isRestarting } from '../model/lifecycle.ts'
 import type { Node } from '../model/node.ts'
@@ -13,11 +13,11 @@ import { endText } from '../rules/workloads/batch-phrases.ts'
 import type { State } from '../state/state.ts'
 import { slotKey } from '../state/tables.ts'
 
-/** `1 pod`, `3 pods`, `no pods`. */
+/** Formats a count with its noun: `1 pod`, `3 pods`, `no pods`. */
 export const counted = (number: number, one: string): string =>
   `${number === 0 ? 'no' : number} ${one}${number === 1 ? '' : 's'}`
 
-const STANDINGS: Readonly<Record<PodState, string>> = {
+const STATE_PHRASES: Readonly<Record<PodState, string>> = {
   assigned: 'is assigned to',
   preparing: 'is being prepared on',
   starting: 'is starting on',
@@ -29,17 +29,17 @@ const STANDINGS: Readonly<Record<PodState, string>> = {
   lost: 'was lost with',
 }
 
-/** `web.2 is starting on ash: pulling busybox.` */
+/** Describes a pod's status, such as `web.2 is starting on ash: pulling busybox.` */
 export const podStanding = ({ nodes }: Pick<State, 'nodes'>, pod: Pod): string => {
   const node = nodes.get(pod.node)!
   if (node.state === 'dead' && !isEnded(pod.state))
     return `The state of ${slotKey(pod.workload, pod.slot)} is unknown: its node ${node.name} is dead.`
-  const standing = isRestarting(pod) ? 'waits to be restarted on' : STANDINGS[pod.state]
+  const status = isRestarting(pod) ? 'waits to be restarted on' : STATE_PHRASES[pod.state]
   const reason = pod.reason ? `: ${pod.reason.replace(/\.$/, '')}` : ''
-  return `${slotKey(pod.workload, pod.slot)} ${standing} ${node.name}${reason}.`
+  return `${slotKey(pod.workload, pod.slot)} ${status} ${node.name}${reason}.`
 }
 
-/** `ash is alive and drained: it gets no new pods`. */
+/** Describes a node's status, such as `ash is alive and drained: it gets no new pods`. */
 export const nodeSentence = (node: Node, nowMs: number): string => {
   const { name, state, schedulable, ailing, stopped } = node
   if (state === 'left') return `${name} has left the cluster`
@@ -47,64 +47,74 @@ export const nodeSentence = (node: Node, nowMs: number): string => {
     return `${name} ${stopped === undefined ? 'is dead' : 'was stopped and is not back'}${schedulable ? '' : ', and was drained'}`
   const leftMs = podsKeptMsOf(node, nowMs)
   if (leftMs !== null) return `${name} is ${stoppedWords(leftMs)}${schedulable ? '' : ', and it is drained'}`
-  const by = ailing === undefined ? '' : ` by the cluster for its health (${ailing})`
+  const by = ailing === undefined ? '' : ` automatically because it is unhealthy (${ailing})`
   return `${name} is alive${schedulable ? '' : ` and drained${by}: it gets no new pods`}`
 }
 
-/** Other reasons for few or no new pods on a node, as whole sentences. */
+/**
+ * Returns one sentence for each further reason why a node gets few or no new pods: cordon, taints, disk problems and
+ * probation.
+ */
 export const nodeWarnings = (node: Node, nowMs: number): readonly string[] => {
   if (node.state === 'left') return []
   const disk =
     node.diskProblem === undefined ? [] : [`It gets no new pods for now: ${diskWords(node.diskProblem)}.`]
   const cordon = node.cordoned ? ['It is cordoned: it keeps its pods and gets no new ones.'] : []
   const taints = (node.taints ?? []).map(taint => `It has the taint ${taintText(taint)}.`)
-  return [...cordon, ...taints, ...disk, ...lossDoubts(node, nowMs)]
+  return [...cordon, ...taints, ...disk, ...lossWarnings(node, nowMs)]
 }
 
-const lossDoubts = (node: Node, nowMs: number): readonly string[] => {
+const lossWarnings = (node: Node, nowMs: number): readonly string[] => {
   const losses = lossesOf(node, nowMs)
   const leftMs = probationLeftMs(node, nowMs)
   if (leftMs > 0)
     return [
-      `It was lost ${losses} times of late: for ${Math.ceil(leftMs / 1_000)} s more it gets new pods only where no other node fits.`,
+      `It was lost ${losses} times recently: for ${Math.ceil(leftMs / 1_000)} s more it gets new pods only where no other node fits.`,
     ]
-  const returns = node.ailing === undefined ? [] : [`It takes pods again after: tutti activate ${node.name}.`]
+  const returns =
+    node.ailing === undefined ? [] : [`To schedule pods on it again, run: tutti activate ${node.name}.`]
   if (losses === 0) return returns
-  return [`It was lost ${losses === 1 ? 'once' : `${losses} times`} of late.`, ...returns]
+  return [`It was lost ${losses === 1 ? 'once' : `${losses} times`} recently.`, ...returns]
 }
 
-/** `web is stopped`; null: it wants pods. */
+/**
+ * Describes a workload that is stopped, asleep or finished, such as `web is stopped`. Returns null if the workload
+ * should have pods.
+ */
 export const restText = (workload: Workload, nowMs: number): string | null => {
   const { isAsleep, spec, stopped, usedAtMs = 0 } = workload
   if (stopped) return `${spec.name} is stopped`
   if (!isAsleep) return endText(workload)
-  return `${spec.name} is asleep, last used ${spanText(nowMs - usedAtMs)} ago: the next connection to its service wakes it`
+  return `${spec.name} is asleep, last used ${formatDuration(nowMs - usedAtMs)} ago: the next connection to its service wakes it`
 }
 
-const spanText = (ms: number): string => {
+const formatDuration = (ms: number): string => {
   const seconds = Math.max(0, Math.floor(ms / 1_000))
   if (seconds < 120) return `${seconds} s`
   return seconds < 7_200 ? `${Math.floor(seconds / 60)} min` : `${Math.floor(seconds / 3_600)} h`
 }
 
-/** How many pods it may have by itself, and why it has as many. */
+/** Describes the autoscaling limits of a workload, and the reason for its last scaling decision. */
 export const autoscaleSentences = ({ spec, autoscaled }: Workload, nowMs: number): readonly string[] => {
   if (!spec.autoscale) return []
   const { min, max } = spec.autoscale
-  const limits = `It scales itself between ${min} and ${counted(max, 'pod')}`
+  const limits = `It autoscales between ${min} and ${counted(max, 'pod')}`
   if (spec.count === 0) return [`${limits}, but not while its count is 0.`]
   if (!autoscaled) return [`${limits}.`]
   const { atMs, from, to, reason } = autoscaled
-  return [`${limits}: ${spanText(nowMs - atMs)} ago from ${from} to ${to}, because ${reason}.`]
+  return [`${limits}: ${formatDuration(nowMs - atMs)} ago from ${from} to ${to}, because ${reason}.`]
 }
 
-/** Why a slot needs no pod; null when it needs one. Slots of global workloads belong to nodes. */
+/**
+ * Returns why a slot needs no pod, or null if it needs one. The slots of a global workload are tied to nodes, which the
+ * caller must check.
+ */
 export const whyUnwanted = (workload: Workload | undefined, name: string, slot: number): string | null => {
   if (!workload) return `there is no workload ${name} any more`
   const { kind, count } = workload.spec
   if (workload.pending.some(other => other.slot === slot)) return null
   if (workload.stopped) return `${name} is stopped`
-  if (workload.isAsleep) return `${name} is asleep until somebody uses it`
+  if (workload.isAsleep) return `${name} is asleep until its next connection`
   if (kind === 'global') return `${name} runs one pod on each matching node, and none has this number`
-  return isWantedSlot(workload, slot) ? null : `${name} asks for ${counted(count, 'pod')}`
+  return isWantedSlot(workload, slot) ? null : `${name} is scaled to ${counted(count, 'pod')}`
 }
