@@ -1,6 +1,8 @@
 /**
- * The offers of the leader: free room of nodes that frameworks may take. The log has none of them, so a new leader begins with new ones.
- * While a framework thinks about an offer, its room is held, and counts as used by it.
+ * Resource offers, as in Mesos' two-level scheduling. The leader divides the free capacity of nodes among frameworks
+ * and pending pods by dominant resource fairness (DRF), and sends each framework its part as offers. While an offer is
+ * outstanding, its resources are held back from other pods and count towards the framework's share. Offers exist only
+ * in the leader's memory, not in the Raft log, so a new leader starts with none.
  */
 
 import type { Resources } from '../model/container.ts'
@@ -22,27 +24,30 @@ import { buildShareInput } from './share-input.ts'
 import { UnusedRoom } from './unused-room.ts'
 import { type WaitingPods, waitingPods } from './waiting-pods.ts'
 
-type Wishes = Pick<Seeker, 'roles' | 'admits'> & { readonly suppressed: readonly string[] }
+type Subscription = Pick<Seeker, 'roles' | 'admits'> & { readonly suppressed: readonly string[] }
 
 type Acceptance = Offer & {
-  /** Null: they are not in the log yet. */
+  /** The workloads of the launched tasks. Null until they are committed to the log. */
   workloads: readonly string[] | null
 }
 
-/** Whoever keeps offers longer than this loses them, so that nobody can hoard the cluster. */
+/** An outstanding offer is rescinded after this time, so that no framework can hoard the cluster. */
 const OFFER_MS_MAX = 60_000
-/** Offers that others wait for. */
-const WANTED_OFFER_MS_MAX = 2_000
-/** Of a cycle, in one call: some milliseconds. */
+/** The shorter offer timeout that applies while pods are pending. */
+const CONTENDED_OFFER_MS_MAX = 2_000
+/** The number of allocation steps per call. This many take a few milliseconds. */
 const STEPS_MAX = 4
 
-/** It is made from the state of its beginning. */
+/** An allocation cycle in progress. It works on the state as it was when the cycle began. */
 type Cycle = {
   readonly steps: Generator<void, readonly Share[]>
   readonly waiting: WaitingPods
 }
 
-/** The next offer has the volume. */
+/**
+ * Whether a volume that was in use when the offer was made is free now. The offer is then rescinded, so that the next
+ * one includes the volume.
+ */
 const hasFreedVolume = (state: State, { node, usedVolumes: before }: Offer): boolean => {
   if (before === undefined) return false
   const used = new Set(usedVolumes(state, node))
@@ -54,9 +59,9 @@ export class OfferBook {
   readonly #offers = new Map<string, Offer>()
   readonly #accepted = new Set<Acceptance>()
   readonly #unused = new UnusedRoom()
-  /** By taker: the node that keeps what is free for its large pod or task. */
+  /** By DRF consumer: the node whose free resources are held back until the consumer's large pod or task fits. */
   #awaited: ReadonlyMap<string, NodeId> = new Map()
-  /** What the last cycle has left to pods that may start anywhere. */
+  /** The resources that the last cycle granted to pending pods without placement constraints. */
   #granted: readonly Share[] = []
   #cycle: Cycle | null = null
   #prefix = ''
@@ -64,7 +69,7 @@ export class OfferBook {
   #onChange: (() => void) | null = null
   #opened = Promise.withResolvers<void>()
 
-  /** Called when this node begins to lead. `prefix`: of the ids of its offers. */
+  /** Called when this node becomes the leader. `prefix` starts the id of each offer. */
   open(prefix: string, onChange: () => void): void {
     this.#prefix = prefix
     this.#onChange = onChange
@@ -86,7 +91,7 @@ export class OfferBook {
     return this.#onChange !== null
   }
 
-  /** Resolves when this node leads. */
+  /** Resolves when this node becomes the leader. */
   get opened(): Promise<void> {
     return this.#opened.promise
   }
@@ -95,31 +100,25 @@ export class OfferBook {
     return this.#seekers.has(framework)
   }
 
-  /** The returned function ends it, and its offers. */
+  /** Subscribes a framework to offers. The returned function unsubscribes it and drops its offers. */
   seek(
     framework: string,
-    { roles, suppressed, admits, listener }: Wishes & Pick<Seeker, 'listener'>,
+    { roles, suppressed, admits, listener }: Subscription & Pick<Seeker, 'listener'>,
   ): () => void {
     this.#drop(framework)
-    const seeker: Seeker = {
-      roles,
-      admits,
-      suppressed: new Set(suppressed),
-      refused: new Map(),
-      listener,
-    }
+    const seeker: Seeker = { roles, admits, suppressed: new Set(suppressed), refused: new Map(), listener }
     this.#seekers.set(framework, seeker)
-    // A cycle in progress may have shares for its former connection, which had other constraints.
+    // A cycle in progress may have allocated resources by the offer constraints of the framework's previous connection.
     if (admits !== undefined) this.#cycle = null
     this.#onChange?.()
     return () => {
-      // `update` replaces the seeker, and keeps its filters.
+      // `update` replaces the subscriber object but keeps its filter map, so that map identifies this subscription.
       if (this.#seekers.get(framework)?.refused === seeker.refused) this.#drop(framework)
     }
   }
 
-  /** Rescinds the offers for roles that the framework has left. */
-  update(framework: string, { roles, suppressed, admits }: Wishes): void {
+  /** Changes a framework's subscription, and rescinds the offers for roles that it no longer has. */
+  update(framework: string, { roles, suppressed, admits }: Subscription): void {
     const seeker = this.#seekers.get(framework)
     if (seeker === undefined) return
     this.#seekers.set(framework, { ...seeker, roles, admits, suppressed: new Set(suppressed) })
@@ -127,7 +126,7 @@ export class OfferBook {
       this.#offers.delete(offer.id)
       seeker.listener({ type: 'rescind', offer })
     }
-    // A cycle in progress has the former wishes.
+    // Discards the cycle in progress, which uses the previous subscription.
     this.#cycle = null
     this.#onChange?.()
   }
@@ -139,7 +138,7 @@ export class OfferBook {
     this.#onChange?.()
   }
 
-  /** Null: one of them is not valid any more. Then none is taken. */
+  /** Removes and returns the given offers. If any of them is no longer valid, removes none and returns null. */
   take(framework: string, ids: readonly string[]): readonly Offer[] | null {
     const offers = [...new Set(ids)].map(id => this.#offers.get(id))
     if (!offers.every(offer => offer?.framework === framework)) return null
@@ -147,7 +146,10 @@ export class OfferBook {
     return offers as readonly Offer[]
   }
 
-  /** Call it after each `take`, with what is left of the offers. */
+  /**
+   * Declines resources until `untilMs`, by setting Mesos offer filters. Call it after each `take`, with the unused
+   * remainder of the offers.
+   */
   refuse(offers: readonly Offer[], untilMs: number): void {
     for (const { framework, role, node, resources, reservationIndex } of offers) {
       const filter = { resources, untilMs, ...(reservationIndex === undefined ? {} : { reservationIndex }) }
@@ -156,7 +158,10 @@ export class OfferBook {
     this.#onChange?.()
   }
 
-  /** Holds room for tasks until their pods have it. The returned function tells their workloads, none of them when the launch has failed. */
+  /**
+   * Holds resources for launched tasks until their pods are placed. Call the returned function with the tasks'
+   * workloads, or with an empty list if the launch failed.
+   */
   accept(offer: Offer, resources: Resources): (workloads: readonly string[]) => void {
     const acceptance: Acceptance = { ...offer, resources, workloads: null }
     this.#accepted.add(acceptance)
@@ -166,13 +171,13 @@ export class OfferBook {
     }
   }
 
-  /** Absent roles: all. */
+  /** Stops offers for the given roles, or for all of the framework's roles if the list is empty. */
   suppress(framework: string, roles: readonly string[]): void {
     const seeker = this.#seekers.get(framework)
     for (const role of roles.length > 0 ? roles : (seeker?.roles ?? [])) seeker?.suppressed.add(role)
   }
 
-  /** Forgets what it has refused, too. */
+  /** Undoes `suppress`, and also clears the decline filters of these roles. */
   revive(framework: string, roles: readonly string[]): void {
     const seeker = this.#seekers.get(framework)
     if (seeker === undefined) return
@@ -187,15 +192,18 @@ export class OfferBook {
     return [...this.#offers.values()].filter(offer => offer.framework === framework)
   }
 
-  /** Ends old offers, and makes new ones of what is free. Undefined: nobody seeks any. */
+  /**
+   * Rescinds stale offers and makes new ones from free capacity. Returns what placement must leave free, or undefined
+   * if there are no subscribers and no accepted offers.
+   */
   renew(standing: Standing): Offered | undefined {
     if (this.#seekers.size === 0 && this.#accepted.size === 0) return undefined
     this.#release(standing.state)
     const waiting = waitingPods(standing.state, namespace => this.#seekers.has(namespace))
     this.#rescind(standing, waiting)
-    this.#shareOut(standing, waiting)
+    this.#allocate(standing, waiting)
     return {
-      ...heldRoom(standing.nodes, this.#roomIn(standing).held(), this.#granted, this.#awaited.values()),
+      ...heldRoom(standing.nodes, this.#capacityOf(standing).held(), this.#granted, this.#awaited.values()),
       isOwn: workload => this.#seekers.has(namespaceOf(workload)) || this.#isAccepted(workload),
     }
   }
@@ -205,7 +213,7 @@ export class OfferBook {
     return this.#accepted.values().some(acceptance => acceptance.framework === framework)
   }
 
-  /** Tasks whose pods have their room now, or that are gone. */
+  /** Releases the resources held for tasks whose pods have been placed or whose workloads were removed. */
   #release(state: State): void {
     for (const acceptance of this.#accepted) {
       const isWaiting = (name: string): boolean =>
@@ -216,7 +224,7 @@ export class OfferBook {
   }
 
   #rescind({ nodes, nowMs, state }: Standing, waiting: ReadonlyMap<string, unknown>): void {
-    const msMax = waiting.size > 0 ? WANTED_OFFER_MS_MAX : OFFER_MS_MAX
+    const msMax = waiting.size > 0 ? CONTENDED_OFFER_MS_MAX : OFFER_MS_MAX
     const room = new FreeRoom(state, nodes, this.#accepted)
     for (const offer of this.#offers.values()) {
       const isOver =
@@ -233,8 +241,10 @@ export class OfferBook {
     }
   }
 
-  /** In a large cluster it takes several calls, because the leader does nothing else meanwhile. */
-  #shareOut(standing: Standing, waiting: WaitingPods): void {
+  /**
+   * Advances the allocation cycle. In a large cluster a cycle spans several calls, because each call blocks the leader.
+   */
+  #allocate(standing: Standing, waiting: WaitingPods): void {
     this.#cycle ??= this.#begin(standing, waiting)
     if (this.#cycle === null) {
       this.#granted = []
@@ -250,9 +260,9 @@ export class OfferBook {
     this.#onChange?.()
   }
 
-  /** Null: nothing is free. */
+  /** Starts an allocation cycle. Returns null if no node has free resources. */
   #begin(standing: Standing, waiting: WaitingPods): Cycle | null {
-    const input = buildShareInput(standing, this.#roomIn(standing), {
+    const input = buildShareInput(standing, this.#capacityOf(standing), {
       seekers: this.#seekers,
       offers: this.#offers.values(),
       accepted: this.#accepted,
@@ -263,7 +273,7 @@ export class OfferBook {
     return input === null ? null : { steps: shareSteps(input), waiting }
   }
 
-  #roomIn({ state, nodes }: Standing): FreeRoom {
+  #capacityOf({ state, nodes }: Standing): FreeRoom {
     return new FreeRoom(state, nodes, [...this.#accepted, ...this.#offers.values()])
   }
 
@@ -281,17 +291,16 @@ export class OfferBook {
     this.#offer(standing, frameworks)
   }
 
-  /** `shares`: of frameworks. */
+  /** Turns the frameworks' shares into offers, and sends them to the subscribers. */
   #offer(standing: Standing, shares: readonly Share[]): void {
-    const made = new Map<string, Offer[]>()
+    const made: Offer[] = []
     const taken = [...this.#accepted, ...this.#offers.values()]
     for (const found of newOffers(standing, shares, { seekers: this.#seekers, taken })) {
       const offer = { id: `${this.#prefix}-O${++this.#count}`, ...found }
       this.#offers.set(offer.id, offer)
-      const others = made.get(offer.framework)
-      if (others) others.push(offer)
-      else made.set(offer.framework, [offer])
+      made.push(offer)
     }
-    for (const [framework, offers] of made) this.#seekers.get(framework)?.listener({ type: 'offers', offers })
+    for (const [framework, offers] of Map.groupBy(made, offer => offer.framework))
+      this.#seekers.get(framework)?.listener({ type: 'offers', offers })
   }
 }

@@ -1,4 +1,7 @@
-/** What will come free on each node without a decision: that of tasks and jobs. Services stay. */
+/**
+ * Tracks, per node, the resources that will become free without any intervention: those of tasks and batch jobs, but
+ * not of services.
+ */
 
 import type { Resources } from '../model/container.ts'
 import { isEnded } from '../model/lifecycle.ts'
@@ -8,21 +11,24 @@ import { type Amount, add, NOTHING, subtract } from '../share/amount.ts'
 import { followPods } from '../share/pod-sums.ts'
 import type { State } from '../state/state.ts'
 
-/** Executors of frameworks are services that never start again. */
-const endsByItself = ({ workloads }: Pick<State, 'workloads'>, { workload }: Pod): boolean => {
+/**
+ * Whether a pod is expected to exit on its own. This includes framework executors, which are services that never
+ * restart.
+ */
+const willExit = ({ workloads }: Pick<State, 'workloads'>, { workload }: Pod): boolean => {
   const spec = workloads.get(workload)?.spec
   return spec === undefined || spec.kind === 'batch' || spec.restart.policy === 'never'
 }
 
 class EndingPods {
   readonly sums = new Map<NodeId, Amount>()
-  /** The rows that are in the sums. */
+  /** The pods that are included in `sums`, as they were when they were added. */
   readonly #counted = new Map<PodId, Pod>()
 
   update(id: PodId, pod: Pod | undefined, state: Pick<State, 'workloads'>): void {
     const before = this.#counted.get(id)
     if (before) subtract(this.sums.get(before.node)!, before.resources)
-    if (pod && !isEnded(pod.state) && endsByItself(state, pod)) {
+    if (pod && !isEnded(pod.state) && willExit(state, pod)) {
       const sum = this.sums.get(pod.node) ?? { ...NOTHING }
       add(sum, pod.resources)
       this.sums.set(pod.node, sum)
@@ -33,5 +39,5 @@ class EndingPods {
 
 const endingPods = followPods(() => new EndingPods())
 
-/** By node. Those without such pods may be missing. */
+/** Returns the resources that will become free, by node. A node that has no such pods may be absent. */
 export const endingOn = (state: State): ReadonlyMap<NodeId, Resources> => endingPods(state).sums

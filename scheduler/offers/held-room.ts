@@ -1,4 +1,7 @@
-/** What pods must leave free: offers, the shares of others, and nodes that keep their room for a large pod or task. */
+/**
+ * The capacity that placement must leave free: outstanding offers, the shares granted to other tenants, and nodes held
+ * back for a large pod or task.
+ */
 import type { Resources } from '../model/container.ts'
 import type { NodeId } from '../model/node.ts'
 import type { Held } from '../place/columns.ts'
@@ -8,13 +11,16 @@ import type { Share } from '../share/tenant.ts'
 import { freeOn } from './room.ts'
 
 export type HeldRoom = {
-  /** On each node, for all pods. */
+  /** The total that is held on each node. */
   readonly held: Held
-  /** The part that is held for the pods of a tenant. */
+  /** By tenant: the part of `held` that is held for that tenant's own pods. */
   readonly heldFor: ReadonlyMap<string, Held>
 }
 
-/** `granted`: shares of tenants' pods. `awaited`: nodes that keep their room. */
+/**
+ * `granted` has the shares granted to tenants' pending pods. `awaited` has the nodes whose free capacity is all held
+ * back.
+ */
 export const heldRoom = (
   nodes: NodeTable,
   offered: Held,
@@ -36,13 +42,13 @@ export const heldRoom = (
   return { held, heldFor }
 }
 
-const sumOf = (one: Resources = NOTHING, other: Resources): Amount => {
+export const sumOf = (one: Resources = NOTHING, other: Resources): Amount => {
   const sum = { ...one }
   add(sum, other)
   return sum
 }
 
-/** For the pods of one tenant. */
+/** Returns what one tenant's pods must leave free: everything that is held, except for the tenant's own share. */
 export const heldFromTenant = ({ held, heldFor }: HeldRoom, tenant: string): Held => {
   const others = new Map(held)
   for (const [node, own] of heldFor.get(tenant) ?? []) {

@@ -1,4 +1,4 @@
-/** Makes offers of the shares of frameworks, and of what is reserved for their roles. */
+/** Builds offers from the shares allocated to frameworks, and from the resources reserved for their roles. */
 
 import type { NodeId } from '../model/node.ts'
 import { takesNewPods } from '../rules/nodes/capacity.ts'
@@ -11,23 +11,23 @@ import { FreeRoom } from './room.ts'
 
 type NewOffer = Omit<Offer, 'id'>
 type Taken = Pick<Offer, 'role' | 'node' | 'resources' | 'reserved'>
-type Present = {
+type Current = {
   readonly seekers: ReadonlyMap<string, Seeker>
-  /** Offers without an answer, and accepted ones whose tasks have no pod yet. */
+  /** Outstanding offers, and accepted offers whose tasks have no pod yet. */
   readonly taken: readonly Taken[]
 }
 
 export const newOffers = (
   standing: Standing,
   shares: readonly Share[],
-  { seekers, taken }: Present,
+  { seekers, taken }: Current,
 ): readonly NewOffer[] => {
   const { state, nodes, nowMs, seed } = standing
   const reservations = reservationsOf(state)
   if (shares.length === 0 && reservations.size === 0) return []
-  const room = new FreeRoom(state, nodes, taken)
+  const capacity = new FreeRoom(state, nodes, taken)
   const made: NewOffer[] = []
-  /** Reserved parts that an offer has. */
+  /** The reservations (role and node) that are already part of an offer. */
   const offered = new Set(taken.flatMap(({ role, node, reserved }) => (reserved ? [keyOf(role, node)] : [])))
 
   const reservedPart = (
@@ -41,7 +41,7 @@ export const newOffers = (
     const used = usedVolumes(state, node)
     return {
       reservationIndex,
-      reserved: room.leftFor(node, role),
+      reserved: capacity.leftFor(node, role),
       ...(used.length === 0 ? {} : { usedVolumes: used }),
     }
   }
@@ -51,33 +51,33 @@ export const newOffers = (
     const all = { ...resources }
     if (part.reserved) addTo(all, part.reserved)
     const offer = { framework, role, node, resources: all, ...part, atMs: nowMs }
-    room.take(offer)
+    capacity.take(offer)
     made.push(offer)
   }
 
   for (const share of shares) {
     const [framework = '', role = ''] = share.taker.split(' ')
-    // Others may have taken it since the cycle began.
+    // Other pods may have taken these resources since the allocation cycle began.
     const isLeft =
-      takesNewPods(state.nodes.get(share.node)) && fits(share.resources, room.on(share.node).free)
+      takesNewPods(state.nodes.get(share.node)) && fits(share.resources, capacity.on(share.node).free)
     if (isLeft && seekers.has(framework)) add(framework, role, share)
   }
   for (const [node, { parts }] of reservations)
     for (const { role } of parts) {
-      const resources = room.leftFor(node, role)
+      const resources = capacity.leftFor(node, role)
       if (
         offered.has(keyOf(role, node)) ||
         !isWorthOffering(resources) ||
         !takesNewPods(state.nodes.get(node))
       )
         continue
-      const takers = [...seekers].filter(
+      const eligible = [...seekers].filter(
         ([, seeker]) =>
           seeker.roles.includes(role) &&
           !seeker.suppressed.has(role) &&
           !isRefused(seeker, standing, { role, node, resources }),
       )
-      const [framework] = takers[seed % takers.length] ?? []
+      const [framework] = eligible[seed % eligible.length] ?? []
       if (framework !== undefined) add(framework, role, { node, resources: NOTHING })
     }
   return made

@@ -1,4 +1,4 @@
-/** Offers, and the frameworks that seek some. */
+/** The types of resource offers and of the frameworks that subscribe to them, and the check of decline filters. */
 import type { Resources } from '../model/container.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import type { NodeTable } from '../place/rows/node-table.ts'
@@ -8,17 +8,26 @@ import type { State } from '../state/state.ts'
 
 export type Offer = {
   readonly id: string
-  /** The namespace of what it runs. */
+  /** The framework, identified by the namespace that its tasks run in. */
   readonly framework: string
   readonly role: string
   readonly node: NodeId
-  /** With its reserved part. */
+  /** All offered resources, including `reserved`. */
   readonly resources: Resources
-  /** Of the resources: what is reserved for the role. One offer at a time has it. Absent: this one does not. */
+  /**
+   * The part of `resources` that is reserved for the role. Only one offer at a time includes a reservation. Absent if
+   * this offer does not.
+   */
   readonly reserved?: Resources
-  /** Of its node, when it was made. They are not in the offer. Absent: there were none, or it has no reserved part. */
+  /**
+   * The node's volumes that were in use when the offer was made, and so are not offered. Absent if there were none, or
+   * if `reserved` is absent.
+   */
   readonly usedVolumes?: readonly string[]
-  /** Of the last change of what the role has reserved on the node. Absent: nothing is reserved. */
+  /**
+   * The log index of the last change to the role's reservation on the node. Absent if the role has no reservation
+   * there.
+   */
   readonly reservationIndex?: number
   readonly atMs: number
 }
@@ -26,19 +35,22 @@ export type Offer = {
 export type OfferEvent =
   | { readonly type: 'offers'; readonly offers: readonly Offer[] }
   | { readonly type: 'rescind'; readonly offer: Offer }
-  /** This node leads no more. */
+  /** This node is no longer the leader. */
   | { readonly type: 'end' }
 
-/** As in Mesos, it holds for the declined resources and for less, not for more, nor after a change of what is reserved. */
+/**
+ * A decline filter. As in Mesos, it blocks offers of the declined resources or less. It does not apply to larger
+ * offers, or after the reservation has changed.
+ */
 type Filter = Pick<Offer, 'resources' | 'reservationIndex'> & { readonly untilMs: number }
 
 /** A framework whose scheduler is connected to this node. */
 export type Seeker = {
   readonly roles: readonly string[]
   readonly suppressed: Set<string>
-  /** Its offer constraints, as a pure function. Absent: every node may be offered. */
+  /** The framework's offer constraints, as a pure predicate. If absent, every node may be offered. */
   readonly admits?: ((role: string, node: Node) => boolean) | undefined
-  /** Until when it wants nothing of a node, by `keyOf`. */
+  /** The framework's decline filters, keyed by `keyOf(role, node)`. */
   readonly refused: Map<string, Filter>
   readonly listener: (event: OfferEvent) => void
 }

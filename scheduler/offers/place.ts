@@ -1,4 +1,4 @@
-/** Places new pods beside the offers that frameworks have not answered yet. */
+/** Places new pods without using the capacity that is held for outstanding offers. */
 
 import type { Held } from '../place/columns.ts'
 import { type PlaceOptions, place } from '../place/place.ts'
@@ -8,15 +8,20 @@ import { resourceRequestsOf } from '../rules/nodes/capacity.ts'
 import { hasReservedRoom, reservationsOf } from '../share/reservations.ts'
 import { tenantOf } from '../share/tenants.ts'
 import type { State } from '../state/state.ts'
-import { type HeldRoom, heldFromTenant } from './held-room.ts'
+import { type HeldRoom, heldFromTenant, sumOf } from './held-room.ts'
 
-/** The room is that of offers without an answer, of accepted ones whose tasks have no pod yet, and of shares. */
+/**
+ * The capacity held for outstanding offers, for accepted offers whose tasks have no pod yet, and for granted shares.
+ */
 export type Offered = HeldRoom & {
-  /** Workloads of frameworks, for whose pods room is held. */
+  /** Whether the workload belongs to a framework, so that held capacity is meant for its pods. */
   isOwn(workload: string): boolean
 }
 
-/** Tasks of frameworks have their room already. Urgent pods don't wait for offers: those end when their room is gone. */
+/**
+ * Whether a pod must leave held capacity free. Framework tasks need not, because the capacity is held for them. Neither
+ * do pods with a positive priority: an offer is rescinded when they take its resources.
+ */
 export const waitsForOffers = (
   state: State,
   { workload }: StartAction,
@@ -40,7 +45,7 @@ export const placeBesideOffers = (
   )
   if (own.length > 0) {
     const first = place(state, own, { ...options, held: new Map() })
-    // The next plan goes on, with what these have left.
+    // The next plan places the other pods, in the capacity that remains.
     if (others.length === 0 || first.placed.length > 0)
       return { ...first, isPartial: first.isPartial || others.length > 0 }
     const rest = placeBesideOffers(state, others, options, offered)
@@ -52,11 +57,13 @@ export const placeBesideOffers = (
   if (waiting.length === 0) return place(state, starts, options)
   if (free.length === 0) return placeByTenant(state, waiting, options, offered)
   const first = place(state, free, options)
-  // Two pods must not get the same port. The next plan goes on.
+  // A second placement would not know these host ports and could assign them again, so the other pods wait for the next
+  // plan.
   if (first.isPartial || first.placed.some(({ ports }) => ports.length > 0))
     return { ...first, isPartial: true }
   const limit = (options.limit ?? Number.POSITIVE_INFINITY) - first.placed.length
-  // What they take may be more than what was held for them. Whoever waits because of that comes with the next plan.
+  // The pods placed above may take more than was held for them. A pod that does not fit because of that is retried by
+  // the next plan.
   const rest = place(state, waiting, {
     ...options,
     limit,
@@ -69,7 +76,7 @@ export const placeBesideOffers = (
   }
 }
 
-/** Each tenant has its share, and all have what is left. */
+/** Places pods one tenant at a time. Each tenant may use its own granted share, plus the capacity that is not held. */
 const placeByTenant = (
   state: State,
   starts: readonly StartAction[],
@@ -85,7 +92,7 @@ const placeByTenant = (
   for (const [tenant, own] of byTenant) {
     const held = tenant === null ? offered.held : heldFromTenant(offered, tenant)
     const found = place(state, own, { ...options, held })
-    // The next plan goes on, with what these have left.
+    // The next plan places the other tenants' pods, in the capacity that remains.
     if (found.isPartial || found.placed.length > 0)
       return { ...found, isPartial: found.isPartial || byTenant.size > 1 }
     unplaced.push(...found.unplaced)
@@ -96,12 +103,8 @@ const placeByTenant = (
 const withPods = (state: State, held: Held | undefined, placed: readonly Placed[]): Held => {
   const all = new Map(held)
   for (const { action, node } of placed) {
-    const { cpuMillis, memoryBytes } = resourceRequestsOf(state.workloads.get(action.workload)!.spec.pod)
-    const known = all.get(node)
-    all.set(node, {
-      cpuMillis: cpuMillis + (known?.cpuMillis ?? 0),
-      memoryBytes: memoryBytes + (known?.memoryBytes ?? 0),
-    })
+    const requests = resourceRequestsOf(state.workloads.get(action.workload)!.spec.pod)
+    all.set(node, sumOf(all.get(node), requests))
   }
   return all
 }

@@ -1,4 +1,4 @@
-/** Sums of free and taken room. */
+/** Computes the free capacity of nodes after pods, reservations, standby capacity and offers are subtracted. */
 import type { Resources } from '../model/container.ts'
 import type { NodeId } from '../model/node.ts'
 import type { NodeTable } from '../place/rows/node-table.ts'
@@ -19,17 +19,17 @@ export const freeOn = (nodes: NodeTable, id: NodeId): Amount => {
 
 type Taken = { readonly node: NodeId; readonly role: string; readonly resources: Resources }
 
-type Room = {
-  /** For everybody. */
+type Capacity = {
+  /** Free resources that any role may use. */
   readonly free: Amount
-  /** For single roles. */
+  /** Unused reserved resources, by role. */
   readonly reserved: ReadonlyMap<string, Amount>
-  /** Only for pods that live in other regions. */
+  /** Standby capacity, which is only for pods that fail over from other regions. */
   readonly standby: Resources
 }
 
-/** What a role takes counts first as its reserved part. */
-const beyondReserved = ({ reserved }: Room, { role, resources }: Taken): Resources => {
+/** Returns the part of `resources` that exceeds the role's reservation. A role always uses its reservation first. */
+const beyondReserved = ({ reserved }: Capacity, { role, resources }: Taken): Resources => {
   const { cpuMillis = 0, memoryBytes = 0 } = reserved.get(role) ?? {}
   return {
     cpuMillis: Math.max(0, resources.cpuMillis - cpuMillis),
@@ -37,12 +37,12 @@ const beyondReserved = ({ reserved }: Room, { role, resources }: Taken): Resourc
   }
 }
 
-/** What offers leave of each node. */
+/** The capacity that remains on each node after the given offers. */
 export class FreeRoom {
   readonly #state: State
   readonly #nodes: NodeTable
   readonly #standby: (node: NodeId) => Resources
-  readonly #rooms = new Map<NodeId, Room>()
+  readonly #byNode = new Map<NodeId, Capacity>()
 
   constructor(state: State, nodes: NodeTable, taken: Iterable<Taken> = []) {
     this.#state = state
@@ -51,8 +51,8 @@ export class FreeRoom {
     for (const one of taken) this.take(one)
   }
 
-  on(node: NodeId): Room {
-    const known = this.#rooms.get(node)
+  on(node: NodeId): Capacity {
+    const known = this.#byNode.get(node)
     if (known !== undefined) return known
     const free = freeOn(this.#nodes, node)
     const reserved = new Map<string, Amount>()
@@ -62,12 +62,15 @@ export class FreeRoom {
     }
     const standby = this.#standby(node)
     subtract(free, standby)
-    const room = { free, reserved, standby }
-    this.#rooms.set(node, room)
-    return room
+    const left = { free, reserved, standby }
+    this.#byNode.set(node, left)
+    return left
   }
 
-  /** Of its reserved part. The machine may have shrunk since. */
+  /**
+   * Returns the unused part of a role's reservation. It is reduced if the node's capacity has shrunk since the
+   * reservation was made.
+   */
   leftFor(node: NodeId, role: string): Resources {
     const { free, reserved } = this.on(node)
     const { cpuMillis = 0, memoryBytes = 0 } = reserved.get(role) ?? {}
@@ -77,26 +80,26 @@ export class FreeRoom {
     }
   }
 
-  has(wanted: Taken): boolean {
-    const room = this.on(wanted.node)
-    return fits(beyondReserved(room, wanted), room.free)
+  has(needed: Taken): boolean {
+    const left = this.on(needed.node)
+    return fits(beyondReserved(left, needed), left.free)
   }
 
   take(taken: Taken): void {
-    const room = this.on(taken.node)
-    const beyond = beyondReserved(room, taken)
-    subtract(room.free, beyond)
-    const reserved = room.reserved.get(taken.role)
+    const left = this.on(taken.node)
+    const beyond = beyondReserved(left, taken)
+    subtract(left.free, beyond)
+    const reserved = left.reserved.get(taken.role)
     if (reserved === undefined) return
     subtract(reserved, taken.resources)
     add(reserved, beyond)
   }
 
-  /** On each node where something is offered or reserved: what pods must leave free. */
+  /** Returns what pods must leave free on each node that has offers or reservations. */
   held(): ReadonlyMap<NodeId, Resources> {
     for (const node of reservationsOf(this.#state).keys()) this.on(node)
     const held = new Map<NodeId, Resources>()
-    for (const [node, { free, standby }] of this.#rooms) {
+    for (const [node, { free, standby }] of this.#byNode) {
       const all = freeOn(this.#nodes, node)
       subtract(all, free)
       subtract(all, standby)

@@ -1,4 +1,7 @@
-/** Room that stays free although pods wait for some is of no use to them, such as that of other nodes. Frameworks get it for a while. */
+/**
+ * Detects grants that go unused. If capacity granted to a tenant's pending pods stays free, the pods evidently cannot
+ * use it, for example because they need another node. That capacity is then offered to frameworks for a while.
+ */
 import type { NodeId } from '../model/node.ts'
 import type { Share } from '../share/tenant.ts'
 
@@ -8,12 +11,15 @@ const REFUSED_MS = 10_000
 const keyOf = (tenant: string, node: NodeId): string => `${node} ${tenant}`
 
 export class UnusedRoom {
-  /** Since when room of a node is left to a tenant's pods. */
+  /** By tenant and node: since when capacity has been granted without being used. */
   readonly #left = new Map<string, number>()
-  /** Until when they get none there. */
+  /** By tenant and node: until when the tenant's pods are granted nothing on that node. */
   readonly #unused = new Map<string, number>()
 
-  /** `shares`: what is left to pods now. `startedAtMs`: when a pod of each tenant has started last. A tenant whose pods start uses its room. */
+  /**
+   * Records the `shares` that are granted to pods now. `startedAtMs` is the time of each tenant's last pod start, which
+   * counts as a use of its grants.
+   */
   note(shares: readonly Share[], nowMs: number, startedAtMs: ReadonlyMap<string, number>): void {
     const left = new Map(shares.map(({ taker, node }) => [keyOf(taker, node), taker]))
     for (const key of this.#left.keys()) if (!left.has(key)) this.#left.delete(key)

@@ -1,4 +1,4 @@
-/** Pods of users' own workloads that wait for room. */
+/** The pending pods that compete with frameworks for capacity. Framework tasks are not included. */
 
 import type { WorkloadSpec } from '../model/workload.ts'
 import { namespaceOf } from '../names/namespace.ts'
@@ -10,7 +10,7 @@ import type { State } from '../state/state.ts'
 
 export type WaitingPods = ReadonlyMap<string, readonly WaitingPod[]>
 
-/** Room is all that it needs. */
+/** Whether the pod needs only CPU and memory, and has no other placement requirement. */
 const mayStartAnywhere = ({ kind, place, pod, dependsOn }: WorkloadSpec): boolean =>
   kind !== 'global' &&
   dependsOn === undefined &&
@@ -22,7 +22,7 @@ const mayStartAnywhere = ({ kind, place, pod, dependsOn }: WorkloadSpec): boolea
   !declaredPorts(pod).some(({ port }) => port.host !== null) &&
   !hasVolumes({ pod })
 
-/** By tenant. */
+/** Returns the pending pods, grouped by tenant. */
 export const waitingPods = (state: State, isFramework: (namespace: string) => boolean): WaitingPods => {
   const waiting = new Map<string, WaitingPod[]>()
   for (const { pending, spec } of state.workloads.values()) {
