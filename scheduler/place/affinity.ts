@@ -1,4 +1,7 @@
-/** Pods that belong near others or apart from them (`podAffinity`): a filter, and the share of soft wishes. */
+/**
+ * Pod affinity, anti-affinity and topology spread (`podAffinity`). Required rules become filters, and preferred rules
+ * contribute to the score.
+ */
 import type { PodAffinity } from '../model/placement.ts'
 import type { Workload } from '../model/workload.ts'
 import type { Phrase } from '../primitives/phrases.ts'
@@ -9,19 +12,20 @@ import type { Check, Filter } from './check.ts'
 import type { NodeColumns } from './columns.ts'
 import { wording } from './constraints.ts'
 
-/** A wish prepared for one workload. `fits` follows the pods that are placed meanwhile. */
-type Wish = { readonly affinity: PodAffinity; readonly census: Census; fits(row: number): boolean }
+/** An affinity rule prepared for one workload. `fits` takes into account the pods placed earlier in the same plan. */
+type Rule = { readonly affinity: PodAffinity; readonly census: Census; fits(row: number): boolean }
 
-const wishOf = (affinity: PodAffinity, workload: Workload, columns: NodeColumns): Wish => {
+const prepareRule = (affinity: PodAffinity, workload: Workload, columns: NodeColumns): Rule => {
   const { atLeast, atMost, maxSkew } = affinity
   const census = columns.places.censusOf(affinity, workload.spec.name)
   const isOwn = isSelected(affinity.selector, workload.spec.name, workload.spec)
   const named = workloadIn(affinity.selector, workload.spec.name)
-  // The first pod of a group has none to join. And a workload that has no pods and wants none is near everywhere.
+  // The first pod of a group has no peer to join, so it is exempt. Affinity to a workload that has no pods and should
+  // have none is also satisfied everywhere.
   const isFirstExempt = isOwn || (named !== null && !columns.places.isWanted(named))
   const matches = nodeMatcher(workload.spec)
   let open: readonly string[] | null = null
-  /** Domains that the workload can use. */
+  /** Returns the topology domains that have an eligible node for this workload. */
   const openDomains = (): readonly string[] => {
     open ??= [
       ...new Set(
@@ -49,7 +53,7 @@ export const affinityChecks: Filter = ({ workload }, columns) => {
   const hard = (workload.spec.place.podAffinity ?? []).filter(affinity => affinity.hard)
   return [
     ...hard.map((affinity): Check => {
-      const { fits, census } = wishOf(affinity, workload, columns)
+      const { fits, census } = prepareRule(affinity, workload, columns)
       return {
         isLasting: false,
         fits,
@@ -58,12 +62,12 @@ export const affinityChecks: Filter = ({ workload }, columns) => {
         remedy: remedyOf(affinity),
       }
     }),
-    ...apartChecks(workload, columns),
+    ...symmetryChecks(workload, columns),
   ]
 }
 
-/** Others that keep apart from this workload. Kubernetes takes anti-affinity as mutual, too. */
-const apartChecks = (workload: Workload, columns: NodeColumns): readonly Check[] =>
+/** Enforces other workloads' anti-affinity against this workload. Anti-affinity is symmetric, as in Kubernetes. */
+const symmetryChecks = (workload: Workload, columns: NodeColumns): readonly Check[] =>
   columns.places.separatists
     .filter(
       ({ workload: other, affinity }) =>
@@ -71,23 +75,23 @@ const apartChecks = (workload: Workload, columns: NodeColumns): readonly Check[]
         isSelected(affinity.selector, other.spec.name, workload.spec),
     )
     .map(({ workload: other, affinity }): Check => {
-      const meant = columns.places.censusOf(affinity, other.spec.name)
+      const selected = columns.places.censusOf(affinity, other.spec.name)
       const own = columns.places.censusOf({ ...affinity, selector: 'self' }, other.spec.name)
       const isOwn = isSelected(affinity.selector, other.spec.name, other.spec)
-      const phrase = `a pod of ${other.spec.name}, which keeps apart from it${placeWords(affinity)}`
+      const phrase = `a pod of ${other.spec.name}, which has anti-affinity to it${formatDomain(affinity)}`
       return {
         isLasting: false,
         fits: row => {
           const domain = own.domains[row]
           if (domain === undefined || own.live(domain) === 0) return true
-          return meant.live(domain) - Number(isOwn) < affinity.atMost!
+          return selected.live(domain) - Number(isOwn) < affinity.atMost!
         },
         phrase: () => [`has ${phrase}`, `have ${phrase}`],
         remedy: `add nodes, or loosen place.podAffinity of ${other.spec.name}`,
       }
     })
 
-/** Placing other pods may open a node for it. */
+/** Whether placing other pods can make a rejected node feasible for this workload. */
 export const mayOpen = ({ spec }: Workload): boolean =>
   (spec.place.podAffinity ?? []).some(affinity => affinity.hard && isOpening(affinity))
 
@@ -96,17 +100,17 @@ const isOpening = ({ atLeast, maxSkew }: PodAffinity): boolean =>
 
 export type SoftWishes = readonly { readonly weight: number; fits(row: number): boolean }[]
 
-/** The soft wishes, each with its weight. */
+/** Returns the workload's preferred affinity rules, each with its weight. */
 export const softWishes = (workload: Workload, columns: NodeColumns): SoftWishes =>
   (workload.spec.place.podAffinity ?? [])
     .filter(({ hard }) => !hard)
-    .map(affinity => ({ weight: affinity.weight, fits: wishOf(affinity, workload, columns).fits }))
+    .map(affinity => ({ weight: affinity.weight, fits: prepareRule(affinity, workload, columns).fits }))
 
-const placeWords = ({ topologyKey }: PodAffinity): string =>
+const formatDomain = ({ topologyKey }: PodAffinity): string =>
   topologyKey === 'node.name' || topologyKey === 'node.id' ? '' : ` in its ${topologyKey}`
 
-/** `of db`, `with app=db`. */
-const selectorWords = ({ selector }: PodAffinity, { spec }: Workload): string => {
+/** Formats the rule's pod selector, such as `of db` or `with app=db`. */
+const formatSelector = ({ selector }: PodAffinity, { spec }: Workload): string => {
   if (selector === 'self') return `of ${spec.name}`
   const [first] = selector
   if (workloadIn(selector, spec.name) !== null) return `of ${first!.values[0]}`
@@ -115,17 +119,17 @@ const selectorWords = ({ selector }: PodAffinity, { spec }: Workload): string =>
 
 const phraseOf = (affinity: PodAffinity, workload: Workload): Phrase => {
   const { atLeast, atMost } = affinity
-  const what = `${selectorWords(affinity, workload)}${placeWords(affinity)}`
-  const words =
+  const what = `${formatSelector(affinity, workload)}${formatDomain(affinity)}`
+  const count =
     atLeast !== undefined
       ? `${atLeast === 1 ? 'no pod' : `fewer than ${atLeast} pods`} ${what}`
       : atMost !== undefined
         ? `${atMost === 0 ? 'a pod' : `more than ${atMost} pods`} ${what}`
         : `too many pods ${what}, compared with others (maxSkew ${affinity.maxSkew})`
-  return [`has ${words}`, `have ${words}`]
+  return [`has ${count}`, `have ${count}`]
 }
 
 const remedyOf = ({ atLeast }: PodAffinity): string =>
   atLeast === undefined
     ? 'add nodes, or loosen place.podAffinity'
-    : 'start the pods first that it belongs to, or loosen place.podAffinity'
+    : 'first start the pods that it has affinity to, or loosen place.podAffinity'

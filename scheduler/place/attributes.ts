@@ -1,8 +1,8 @@
-/** Guesses the attribute for a constraint whose attribute no node has. */
+/** Suggests the intended attribute when a constraint names one that no node has. */
 import type { Node } from '../model/node.ts'
 
-/** Other names for the attributes that every node has, after `node.`; `''` is `node` alone. */
-const HABITS: Readonly<Record<string, string>> = {
+/** Common misnomers for the built-in attributes, without the `node.` prefix. The key `''` stands for `node` alone. */
+const ALIASES: Readonly<Record<string, string>> = {
   '': 'node.name',
   name: 'node.name',
   host: 'node.name',
@@ -16,12 +16,15 @@ const HABITS: Readonly<Record<string, string>> = {
   engine: 'node.runtime',
 }
 
-/** Null: some node has a label of this name, or there is no good guess. */
+/**
+ * Returns the suggested attribute. Returns null if some node has a label of the given name, or if there is no good
+ * suggestion.
+ */
 export const attributeGuess = (attribute: string, nodes: Iterable<Node>): string | null => {
-  // Docker writes node.labels.zone.
+  // Docker Swarm's syntax for a label is `node.labels.zone`.
   const [, label] = /^(?:(?:node|engine)\.)?labels?\.(.+)$/.exec(attribute) ?? []
   const name = attribute.toLowerCase().replace(/^node[._-]?/, '')
-  const guess = label ?? (Object.hasOwn(HABITS, name) ? HABITS[name]! : null)
+  const guess = label ?? (Object.hasOwn(ALIASES, name) ? ALIASES[name]! : null)
   if (guess === null || guess === attribute) return null
   for (const { labels } of nodes) if (Object.hasOwn(labels, attribute)) return null
   return guess

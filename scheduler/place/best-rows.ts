@@ -1,6 +1,7 @@
 /**
- * The rows that fit equal pods, best first. It chooses as `rank` does, and looks only at rows that have changed since the last pod. So one
- * more pod costs no look at all nodes.
+ * The fast path for placing many identical pods: the feasible node rows in priority queues, best first. It picks the
+ * same node as `rank`, but rescores only the rows that changed since the last pod, so that each further pod needs no
+ * scan of all nodes.
  */
 
 import { attributeOf } from '../rules/nodes/match.ts'
@@ -12,8 +13,8 @@ import { compareRows, type RowCosts, RowHeap, rowCosts } from './rows/row-heap.t
 import { isAvoided, rowCostOf, tieOf } from './scores.ts'
 
 /**
- * Rows that are equal for all keys before those of the strategy: the same taints, an equally good region, and the same labels to spread over.
- * Checks that may open again have one result for all of them.
+ * An equivalence class of rows that tie on every score key before the strategy's own: probation, taints, region rank
+ * and spread labels. Checks with a `domainOf` also give one result for the whole class.
  */
 type Kind = {
   readonly isDoubted: boolean
@@ -27,25 +28,25 @@ type Options = {
   readonly columns: NodeColumns
   readonly request: PlacementRequest
   readonly seed: number
-  /** Those that are not lasting. */
+  /** The checks that are not static. */
   readonly checks: readonly Check[]
-  /** Such rows come last. */
+  /** The rows of nodes on probation, which rank last. */
   readonly doubted: ReadonlySet<number>
 }
 
 export class BestRows {
   readonly #columns: NodeColumns
-  /** A row that one of them refuses never fits again. */
+  /** Checks whose rejection is final: a rejected row never becomes feasible again during this placement. */
   readonly #closing: readonly Check[]
   readonly #opening: readonly Check[]
   readonly #costOf: (row: number) => number
-  readonly #of: RowCosts
+  readonly #costs: RowCosts
   readonly #kinds: readonly KindRows[]
   readonly #kindOf: ReadonlyMap<number, KindRows>
   readonly #labels: readonly string[]
-  /** For each of the labels: the pods of the workload by its value. */
+  /** For each spread label: the number of the workload's pods per label value. */
   readonly #counts: readonly Map<string, number>[]
-  /** As far as the list of taken rows was read. */
+  /** How many entries of `columns.taken` have been processed. */
   #seen: number
 
   constructor(rows: readonly number[], { columns, request, seed, checks, doubted }: Options) {
@@ -58,8 +59,8 @@ export class BestRows {
     this.#counts = this.#labels.map(() => new Map())
     if (this.#labels.length > 0)
       for (const [row, count] of request.stayingCount.entries()) if (count > 0) this.#addToLabels(row, count)
-    this.#of = rowCosts(columns.nodes.length)
-    const { costs, ties } = this.#of
+    this.#costs = rowCosts(columns.nodes.length)
+    const { costs, ties } = this.#costs
     for (const row of rows) {
       costs[row] = this.#costOf(row)
       ties[row] = tieOf({ columns, request, seed }, row)
@@ -67,7 +68,7 @@ export class BestRows {
     const kinds = this.#kindsOf(rows, request, doubted)
     const kindOf = new Map<number, KindRows>()
     this.#kinds = kinds.map(({ rows: own, ...kind }) => {
-      const kindRows = { ...kind, heap: new RowHeap(this.#of, own) }
+      const kindRows = { ...kind, heap: new RowHeap(this.#costs, own) }
       if (kinds.length > 1) for (const row of own) kindOf.set(row, kindRows)
       return kindRows
     })
@@ -80,7 +81,7 @@ export class BestRows {
     doubted: ReadonlySet<number>,
   ): readonly (Kind & { readonly rows: readonly number[] })[] {
     const { place } = request.workload.spec
-    // So it is in most clusters.
+    // In most clusters, all rows are in one class.
     const isOneKind =
       this.#labels.length === 0 &&
       this.#opening.length === 0 &&
@@ -106,7 +107,7 @@ export class BestRows {
     return [...kinds.values()]
   }
 
-  /** Null: no row fits. */
+  /** Returns the best feasible row, or null if there is none. */
   next(): number | null {
     this.#follow()
     let best: KindRows | null = null
@@ -119,19 +120,19 @@ export class BestRows {
     return best === null ? null : best.heap.first
   }
 
-  /** A pod of the workload was placed there. */
+  /** Records that a pod of this workload was placed on the row. */
   take(row: number): void {
     this.#addToLabels(row, 1)
   }
 
-  /** Pods of other workloads change rows, too. */
+  /** Rescores the rows that received a pod since the last call, including pods of other workloads. */
   #follow(): void {
     const { taken } = this.#columns
     for (; this.#seen < taken.length; this.#seen++) {
       const row = taken[this.#seen]!
       const kind = this.#kinds.length === 1 ? this.#kinds[0] : this.#kindOf.get(row)
       if (kind === undefined) continue
-      this.#of.costs[row] = this.#costOf(row)
+      this.#costs.costs[row] = this.#costOf(row)
       kind.heap.update(row)
     }
   }
@@ -153,7 +154,7 @@ export class BestRows {
       const counts = this.#counts[at]!
       difference = (counts.get(a.values[at]!) ?? 0) - (counts.get(b.values[at]!) ?? 0)
     }
-    return difference || compareRows(this.#of, a.heap.first!, b.heap.first!)
+    return difference || compareRows(this.#costs, a.heap.first!, b.heap.first!)
   }
 }
 

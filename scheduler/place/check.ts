@@ -1,24 +1,26 @@
-/** The types of filters, which rule nodes out. */
+/** The types of placement filters, which reject infeasible nodes. A row is the index of a node in `NodeColumns`. */
 
 import type { Phrase } from '../primitives/phrases.ts'
 import type { NodeColumns } from './columns.ts'
 import type { PlacementRequest } from './request.ts'
 
-/** A filter prepared for one request. */
+/** A filter prepared for one placement request. */
 export type Check = {
-  /** Placing pods cannot change the result. So it is computed once for each row, not for each pod. */
+  /**
+   * True if placing pods cannot change the result. A static check is evaluated once per row instead of once per pod.
+   */
   readonly isLasting: boolean
   fits(row: number): boolean
   /**
-   * Rows with the same value have the same result, and placing pods may let them fit again. Absent: a row that is refused stays so while pods
-   * are placed.
+   * Returns the row's topology domain. Rows in one domain have the same result, and placing pods may make them feasible
+   * again. If absent, a rejected row stays rejected for the rest of the placement.
    */
   readonly domainOf?: (row: number) => string | undefined
-  /** For rows that do not fit. */
+  /** Describes why the given rows were rejected. */
   phrase(rows: readonly number[]): Phrase
-  /** What would let such nodes fit, as a sentence. */
+  /** A sentence that tells the user how to make the rejected nodes feasible. */
   readonly remedy: string
 }
 
-/** Returns no check when the request makes the filter pointless. */
+/** Builds the checks for a request. Returns none if the filter does not apply to it. */
 export type Filter = (request: PlacementRequest, columns: NodeColumns) => readonly Check[]

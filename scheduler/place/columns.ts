@@ -1,5 +1,6 @@
 /**
- * The columns of the nodes (node-table.ts) for one placement, which adds its new pods to them. Filters and scores loop over a column.
+ * A working copy of the node table (rows/node-table.ts) for one placement, which adds its new pods to it. The layout is
+ * columnar: each node is a row and each quantity is an array, so that filters and scores are tight loops.
  */
 import type { Resources } from '../model/container.ts'
 import type { Node, NodeId } from '../model/node.ts'
@@ -12,30 +13,30 @@ import { Ports } from './rows/address-ports.ts'
 import type { LastingRows } from './rows/lasting-rows.ts'
 import { NodeTable } from './rows/node-table.ts'
 
-/** What these pods must leave free on each node. */
+/** The resources that the pods being placed must leave free on each node. */
 export type Held = ReadonlyMap<NodeId, Resources>
 
 export class NodeColumns {
-  /** Members, by id. */
+  /** The cluster members, sorted by id. */
   readonly nodes: readonly Node[]
   readonly rowOf: ReadonlyMap<NodeId, number>
-  /** Of the ids. */
+  /** The hash of each node's id. */
   readonly hashes: Uint32Array
   readonly cpuMillisReserved: Float64Array
   readonly memoryBytesReserved: Float64Array
-  /** Pods of any workload that have not ended. */
+  /** The number of live pods of all workloads on each node. */
   readonly podCount: Int32Array
-  /** Of the table. */
+  /** The node table's cache of static filter results. */
   readonly lasting: LastingRows
   readonly ports: Ports
   readonly places: PodPlaces
-  /** The row of each new pod, in order. */
+  /** The row of each newly placed pod, in placement order. */
   readonly taken: number[] = []
   readonly hasTaints: boolean
   readonly state: State
   #published: ReadonlyMap<string, string> | null = null
 
-  /** `table`: of the same state. `held`: as in `PlaceOptions`. */
+  /** `table` must match `state`. `held` defaults to the unused reservations of roles. */
   constructor(state: State, nowMs: number, table = new NodeTable(state), held?: Held) {
     this.state = state
     this.nodes = table.nodes
@@ -56,13 +57,13 @@ export class NodeColumns {
     }
   }
 
-  /** `80/tcp`: the service that has the port on every node. */
+  /** Maps each port that is published on all nodes, such as `80/tcp`, to its service. */
   get published(): ReadonlyMap<string, string> {
     this.#published ??= publishedPorts(this.state)
     return this.#published
   }
 
-  /** Adds a new pod to a row. */
+  /** Adds a new pod's resources and ports to a row. */
   take(row: number, demand: Resources, ports: readonly PodPort[]): void {
     this.cpuMillisReserved[row]! += demand.cpuMillis
     this.memoryBytesReserved[row]! += demand.memoryBytes

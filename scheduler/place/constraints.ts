@@ -1,4 +1,4 @@
-/** Hard constraints as filters. Each is evaluated once for each distinct value of its attribute. */
+/** Filters for hard constraints. Each constraint is evaluated once per distinct value of its attribute. */
 import type { Node } from '../model/node.ts'
 import type { Constraint } from '../model/placement.ts'
 import { type Phrase, shortened } from '../primitives/phrases.ts'
@@ -7,7 +7,7 @@ import { isInRegions } from '../rules/nodes/region-ranks.ts'
 import { attributeGuess } from './attributes.ts'
 import type { Filter } from './check.ts'
 
-/** Of the values that a constraint names. */
+/** A constraint's values are truncated to this length in messages. */
 const VALUES_LENGTH_MAX = 100
 
 export const constraintChecks: Filter = ({ workload }, columns) =>
@@ -19,25 +19,25 @@ export const constraintChecks: Filter = ({ workload }, columns) =>
         isLasting: true,
         fits: row => passes(attributeOf(columns.nodes[row]!, constraint.attribute)),
         phrase: () => phraseOf(constraint),
-        // Looks at all nodes.
+        // Computed lazily, because it scans all nodes.
         get remedy() {
           return remedyOf(constraint, columns.nodes)
         },
       }
     })
 
-/** Each list is one way to fit. */
+/** The filter for `place.anyOf`: a node must satisfy all constraints of at least one list. */
 export const alternativeChecks: Filter = ({ workload }, columns) => {
   const { anyOf } = workload.spec.place
   if (anyOf === undefined) return []
   const fits = anyListOf(anyOf)
-  const words = shortened(anyOf.map(list => list.map(wording).join(' and ')).join(', or '), VALUES_LENGTH_MAX)
+  const text = shortened(anyOf.map(list => list.map(wording).join(' and ')).join(', or '), VALUES_LENGTH_MAX)
   return [
     {
       isLasting: true,
       fits: row => fits(columns.nodes[row]!),
-      phrase: () => [`meets none of: ${words}`, `meet none of: ${words}`],
-      remedy: `start a node that meets one of: ${words}`,
+      phrase: () => [`meets none of: ${text}`, `meet none of: ${text}`],
+      remedy: `start a node that meets one of: ${text}`,
     },
   ]
 }
@@ -45,35 +45,35 @@ export const alternativeChecks: Filter = ({ workload }, columns) => {
 export const regionChecks: Filter = ({ workload }, columns) => {
   const { place } = workload.spec
   if (place.regions === undefined) return []
-  const words = place.regions.join(' or ')
+  const text = place.regions.join(' or ')
   return [
     {
       isLasting: true,
       fits: row => isInRegions(place, columns.nodes[row]!),
-      phrase: () => [`is not in region ${words}`, `are not in region ${words}`],
+      phrase: () => [`is not in region ${text}`, `are not in region ${text}`],
       remedy: `start a node with the label region=${place.regions[0]}, or name another region in place.regions`,
     },
   ]
 }
 
-/** `testOf` with a cache by value. */
+/** Returns the constraint's predicate (`testOf`), memoized by attribute value. */
 export const byValue = (constraint: Constraint): ((value: string | undefined) => boolean) => {
   const test = testOf(constraint)
-  const answers = new Map<string | undefined, boolean>()
+  const results = new Map<string | undefined, boolean>()
   return value => {
-    const known = answers.get(value)
+    const known = results.get(value)
     if (known !== undefined) return known
-    const answer = test(value)
-    answers.set(value, answer)
-    return answer
+    const result = test(value)
+    results.set(value, result)
+    return result
   }
 }
 
 const isBuiltIn = (attribute: string): boolean => attribute.startsWith('node.')
 const subject = (attribute: string): string => (isBuiltIn(attribute) ? attribute : `label ${attribute}`)
 
-/** Also of pods. */
-const wordsOf = ({ attribute, operator, values }: Constraint): string => {
+/** Formats a constraint without its negation. Also used for pod selectors. */
+const formatCondition = ({ attribute, operator, values }: Constraint): string => {
   switch (operator) {
     case '==':
     case '!=':
@@ -91,21 +91,21 @@ const wordsOf = ({ attribute, operator, values }: Constraint): string => {
   }
 }
 
-/** `zone=eu`, `zone in (eu, us)`, `zone matches /^eu/`. */
+/** Formats a constraint for messages, such as `zone=eu`, `zone in (eu, us)` or `zone matching /^eu/`. */
 export const wording = (constraint: Constraint): string =>
-  `${isForbidding(constraint) ? 'not ' : ''}${wordsOf(constraint).replace(/^label /, '')}`
+  `${isForbidding(constraint) ? 'not ' : ''}${formatCondition(constraint).replace(/^label /, '')}`
 
 const phraseOf = (constraint: Constraint): Phrase => {
-  const words = wordsOf(constraint)
-  return isForbidding(constraint) ? [`has ${words}`, `have ${words}`] : [`lacks ${words}`, `lack ${words}`]
+  const text = formatCondition(constraint)
+  return isForbidding(constraint) ? [`has ${text}`, `have ${text}`] : [`lacks ${text}`, `lack ${text}`]
 }
 
 const remedyOf = (constraint: Constraint, nodes: readonly Node[]): string => {
   const guess = attributeGuess(constraint.attribute, nodes)
   if (guess !== null) return `name ${guess} in the constraint: no node has a label ${constraint.attribute}`
-  const words = wordsOf(constraint)
+  const text = formatCondition(constraint)
   if (isBuiltIn(constraint.attribute)) return `drop the constraint on ${constraint.attribute}`
   return isForbidding(constraint)
-    ? `start a node without ${words}, or drop the constraint`
-    : `start a node with ${words}, or drop the constraint`
+    ? `start a node without ${text}, or drop the constraint`
+    : `start a node with ${text}, or drop the constraint`
 }

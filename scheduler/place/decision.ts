@@ -1,16 +1,16 @@
-/** The record of how a node was chosen, or why none was. Its size is limited. */
+/** Builds the size-limited record of a placement decision: how a node was chosen, or why none was feasible. */
 import type { Candidate } from '../model/pod.ts'
 import { count, shortened } from '../primitives/phrases.ts'
 import type { Check } from './check.ts'
 import type { NodeColumns } from './columns.ts'
 import { compareRanked, type Ranked } from './scores.ts'
 
-/** Candidates in a decision, which is part of the log and of each snapshot. */
+/** The most candidates in a decision. It is small because decisions are stored in the log and in every snapshot. */
 export const CANDIDATES_KEPT_MAX = 8
-/** The share of refused ones when enough others fit. */
+/** This many of the candidates are set aside for rejected nodes, even if there are enough feasible ones. */
 const REFUSED_KEPT_MIN = 3
 
-/** Rows that a check has ruled out. Each row is in the group of the first such check. */
+/** The node rows that one check rejected. A row is listed only under the first check that rejects it. */
 export type RefusedRows = { readonly check: Check; readonly rows: readonly number[] }
 
 export const candidatesOf = (
@@ -20,7 +20,7 @@ export const candidatesOf = (
 ): readonly Candidate[] => {
   const refusedCount = refused.reduce((sum, { rows }) => sum + rows.length, 0)
   const fittingMax = CANDIDATES_KEPT_MAX - Math.min(REFUSED_KEPT_MIN, refusedCount)
-  const fitting = firstOf(ranked, fittingMax).map(({ row, total, parts }) => ({
+  const fitting = selectTop(ranked, fittingMax).map(({ row, total, parts }) => ({
     ...nameOf(columns, row),
     score: rounded(total),
     parts: Object.fromEntries(Object.entries(parts()).map(([name, part]) => [name, rounded(part)])),
@@ -45,8 +45,8 @@ const nameOf = (columns: NodeColumns, row: number): Pick<Candidate, 'node' | 'na
 
 const rounded = (value: number): number => Math.round(value * 1_000) / 1_000
 
-/** The best few, without sorting all. */
-const firstOf = (ranked: readonly Ranked[], max: number): readonly Ranked[] => {
+/** Returns the best `max` rows (top-k selection), without sorting all of them. */
+const selectTop = (ranked: readonly Ranked[], max: number): readonly Ranked[] => {
   const best: Ranked[] = []
   for (const next of ranked) {
     if (best.length === max && compareRanked(next, best[max - 1]!) > 0) continue
@@ -57,7 +57,7 @@ const firstOf = (ranked: readonly Ranked[], max: number): readonly Ranked[] => {
   return best
 }
 
-/** Takes the kinds of refusal in turn, so that each appears before one is repeated. */
+/** Picks rejected rows round-robin by check, so that every rejection reason appears before any is repeated. */
 const oneOfEach = (refused: readonly RefusedRows[]): readonly { check: Check; row: number }[] => {
   const picked: { check: Check; row: number }[] = []
   for (let round = 0; picked.length < CANDIDATES_KEPT_MAX; round++) {
@@ -71,7 +71,7 @@ const oneOfEach = (refused: readonly RefusedRows[]): readonly { check: Check; ro
   return picked
 }
 
-/** `no node fits: 2 nodes lack label zone=eu, 1 node has 0.5 of 1 CPU free`. */
+/** Summarizes all rejections, such as `no node fits: 2 nodes lack label zone=eu, 1 node has 0.5 of 1 CPU free`. */
 export const refusalSentence = (refused: readonly RefusedRows[]): string => {
   if (refused.length === 0) return 'no node fits: there is no node'
   const reasons = refused.map(({ check, rows }) => count(rows.length, check.phrase(rows)))

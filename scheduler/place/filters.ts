@@ -1,6 +1,6 @@
 /**
- * The filters, in their order. Filters on fixed node properties run first, and those on capacity last. Each says why it rules a row out,
- * and what would help.
+ * The placement filters, in evaluation order: fixed node properties first, capacity last. Each filter also describes
+ * why it rejects a node, and how to fix that.
  */
 import type { Node, Taint } from '../model/node.ts'
 import type { Phrase } from '../primitives/phrases.ts'
@@ -25,10 +25,10 @@ const nodeCheck = (
   { isLasting: true, fits: row => fits(columns.nodes[row]!), phrase: () => phrase, remedy },
 ]
 
-const aliveFilter: Filter = (_ask, columns) =>
+const aliveFilter: Filter = (_request, columns) =>
   nodeCheck(columns, node => node.state === 'alive', ['is dead', 'are dead'], 'bring the dead nodes back')
 
-const stoppedFilter: Filter = (_ask, columns) =>
+const stoppedFilter: Filter = (_request, columns) =>
   nodeCheck(
     columns,
     node => node.stopped === undefined,
@@ -36,7 +36,7 @@ const stoppedFilter: Filter = (_ask, columns) =>
     'start the stopped node again',
   )
 
-const diskFilter: Filter = (_ask, columns) =>
+const diskFilter: Filter = (_request, columns) =>
   nodeCheck(
     columns,
     node => node.diskProblem === undefined,
@@ -44,10 +44,10 @@ const diskFilter: Filter = (_ask, columns) =>
     'free some space on the full disks (tutti nodes)',
   )
 
-const schedulableFilter: Filter = (_ask, columns) =>
+const schedulableFilter: Filter = (_request, columns) =>
   nodeCheck(columns, node => node.schedulable, ['is drained', 'are drained'], 'activate a drained node')
 
-/** Global workloads ignore cordons, as Kubernetes' DaemonSets do. */
+/** Global workloads ignore cordons, as Kubernetes DaemonSets do. So does a pod that reuses existing containers. */
 const cordonFilter: Filter = ({ workload, resumes }, columns) =>
   workload.spec.kind === 'global' || resumes
     ? []
@@ -85,7 +85,7 @@ const runtimeFilter: Filter = ({ workload }, columns) => {
   const permission = nodeCheck(
     columns,
     node => !lacksPermission(node, needs),
-    ['runs commands only for users who may reach it', 'run commands only for users who may reach them'],
+    ['runs commands only for users with host access', 'run commands only for users with host access'],
     'apply the workload with the permission host-mounts',
   )
   return [
@@ -128,7 +128,7 @@ const fixedPortsFilter: Filter = ({ declared }, columns) => {
     checkOf(
       'blocked',
       ' by another program',
-      'end the program that holds the host port, or let the scheduler choose one',
+      'stop the process that holds the host port, or let the scheduler choose one',
     ),
   ]
 }

@@ -1,4 +1,7 @@
-/** New pods that share their request and their checks, so that nodes are looked through once for all of them. */
+/**
+ * Groups new pods that have the same placement request and checks, so that the nodes are filtered once per group
+ * instead of once per pod.
+ */
 import type { NodeId } from '../model/node.ts'
 import type { StartAction } from '../reconcile/action.ts'
 import { runtimeNeeds } from '../rules/nodes/match.ts'
@@ -17,15 +20,18 @@ import type { PodCounts } from './rows/pod-counts.ts'
 import { VolumePlaces } from './volumes.ts'
 
 /**
- * A decision with its candidates needs a look at all nodes, so one placement makes them only for as many pods as this number of rows allows.
- * That is all of them in a small cluster.
+ * Recording the candidates of a decision requires ranking all nodes. One placement ranks at most this many node rows in
+ * total, and records no candidates for later pods. In a small cluster, the budget covers every pod.
  */
 const RANKED_ROWS_MAX = 5_000
 
-/** The leader does nothing else meanwhile. At least one pod is placed. */
+/**
+ * The most node rows that one placement scans for individual pods, because planning blocks the leader. At least one pod
+ * is always placed.
+ */
 const ROWS_MAX = 100_000
 
-/** The same for groups, each of which takes a look at all nodes. */
+/** The same limit for creating groups, each of which scans all nodes. */
 const NEW_ROWS_MAX = 100_000
 
 /** What placement reuses from earlier plans. `PlanMemory` implements it. */
@@ -35,14 +41,14 @@ type PlacementMemory = {
 }
 
 export type ContextOptions = {
-  /** Decides between equal nodes, and for the random strategy. */
+  /** Seeds tie-breaking between equal nodes, and the random strategy. */
   readonly seed: number
   readonly nowMs: number
-  /** Of the same state. */
+  /** Must be up to date with the state that is being planned. */
   readonly memory?: PlacementMemory | undefined
-  /** Absent: what is reserved. */
+  /** The resources to leave free on each node. Defaults to the unused reservations of roles. */
   readonly held?: Held | undefined
-  /** As `RANKED_ROWS_MAX`, which is the default. */
+  /** Overrides `RANKED_ROWS_MAX`. */
   readonly rankedRowsMax?: number
 }
 
@@ -53,40 +59,48 @@ export type Context = {
   readonly seed: number
   readonly nowMs: number
   readonly memory: PlacementMemory | undefined
-  /** Ignored when no other node fits. */
+  /** The check that rejects nodes on probation. It is ignored when no other node is feasible. */
   readonly trust: Check
-  /** Rows that it refuses. */
+  /** The rows of the nodes on probation. */
   readonly doubted: ReadonlySet<number>
-  /** By workload. Those of its older templates count the same pods. */
+  /**
+   * The placement requests, by workload. Requests for a workload's older templates share the pod counts of this one.
+   */
   readonly requests: Map<string, PlacementRequest>
   rankedRowsLeft: number
-  /** To look at for the first pods of more groups. */
+  /** The remaining budget of node rows for creating groups. */
   newRowsLeft: number
-  /** To look at for pods that need a look at all nodes. The next plan goes on. */
+  /** The remaining budget of node rows for pods that need a full scan. When it is used up, the next plan continues. */
   rowsLeft: number
 }
 
-/** What the new pods of one workload and generation ask for, and the nodes for them. */
+/** The placement request of the new pods of one workload and generation, and their candidate nodes. */
 export type Group = {
   readonly request: PlacementRequest
   readonly checks: readonly Check[]
-  /** Rows that no lasting check rules out. */
+  /** The rows that pass all static checks. */
   readonly eligible: readonly number[]
   readonly ruledOut: readonly RefusedRows[]
-  /** No node fits. Placing only uses capacity up, so none will fit later either. */
+  /**
+   * True once no node is feasible. Placement only consumes capacity, so no node will be feasible for the group's later
+   * pods either.
+   */
   isFull: boolean
-  /** All its pods have the same choice of nodes, but for failures of their slots. */
+  /**
+   * True if all pods of the group rank the nodes alike, apart from past failures of their slots. Such a group can use
+   * `BestRows`.
+   */
   readonly isUniform: boolean
   best: BestRows | null
   readonly wishes: SoftWishes
 }
 
-/** The new pods of a group, in their order. */
+/** The pods of one group that are waiting to be placed, in order. */
 export type Queue = {
   readonly priority: number
   readonly actions: readonly StartAction[]
   next: number
-  /** Null: none of them has had its turn. Making it takes a look at all nodes. */
+  /** Null until the queue's first pod is placed. Created lazily, because that scans all nodes. */
   group: Group | null
 }
 
@@ -136,7 +150,7 @@ export const groupFor = (context: Context, { workload: name, generation, resumes
 export const groupOf = ({ columns }: Context, request: PlacementRequest): Group => {
   const checks = checksOf(request, columns)
   const lasting = checks.filter(({ isLasting }) => isLasting)
-  const { fitting, refused } = columns.lasting.of(questionOf(request), lasting, () =>
+  const { fitting, refused } = columns.lasting.of(cacheKeyOf(request), lasting, () =>
     sift(
       columns.nodes.map((_node, row) => row),
       lasting,
@@ -154,8 +168,11 @@ export const groupOf = ({ columns }: Context, request: PlacementRequest): Group 
   }
 }
 
-/** All that lasting checks read, beside the nodes. Null: they also look at the ports of services. */
-const questionOf = ({ workload: { spec }, declared, resumes }: PlacementRequest): string | null => {
+/**
+ * Returns the cache key for static checks: all their inputs except the nodes. Returns null for pods with fixed host
+ * ports, whose checks also depend on the ports of services.
+ */
+const cacheKeyOf = ({ workload: { spec }, declared, resumes }: PlacementRequest): string | null => {
   if (declared.some(({ port }) => port.host !== null)) return null
   const { constraints, anyOf, tolerations, regions } = spec.place
   return JSON.stringify([
@@ -180,7 +197,7 @@ const isUniform = ({ workload, resumes }: PlacementRequest): boolean => {
   )
 }
 
-/** Sorts each row to the first check that refuses it, or to `fitting`. */
+/** Filters rows: each row goes to `fitting`, or is listed under the first check that rejects it. */
 export const sift = (
   rows: readonly number[],
   checks: readonly Check[],
@@ -199,7 +216,7 @@ export const sift = (
   return { fitting, refused: groups }
 }
 
-/** Rows on probation count only when no other row fits. */
+/** Like `sift`, but accepts nodes on probation only if no other node is feasible. */
 export const siftTrusted = (
   { trust, doubted: { size } }: Pick<Context, 'trust' | 'doubted'>,
   checks: readonly Check[],

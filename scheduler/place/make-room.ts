@@ -1,8 +1,11 @@
-/** Stops pods first whose successors cannot start beside them, but only if a successor then has a place, and within budgets. */
+/**
+ * Stop-first replacement: stops pods whose replacements cannot start alongside them. A pod is stopped only if its
+ * replacement would then fit, and only within its disruption budget.
+ */
 
 import { isEnded, isOwner } from '../model/lifecycle.ts'
 import { isResting, isWantedSlot } from '../model/slots.ts'
-import type { ReconcileAction, StartAction } from '../reconcile/action.ts'
+import type { StartAction, StopAction } from '../reconcile/action.ts'
 import type { Budgets } from '../reconcile/budget.ts'
 import { nodeOfReused } from '../rules/pods/container-reuse.ts'
 import { versionOfSlot } from '../rules/slots/slot-version.ts'
@@ -17,32 +20,36 @@ type Options = {
   readonly limit: number
   readonly budgets: Budgets
 }
-type Stop = Extract<ReconcileAction, { type: 'stop' }>
 
-/** `direct`: the placement of all others, without stopping any pod. Returns which pods stop, and which successors find no place even then. */
+/**
+ * `direct` is the result of placing all other pods without stopping any. Returns the pods to stop, and the replacements
+ * that remain unplaced.
+ */
 export const makeRoom = (
   state: State,
   stopFirst: readonly StartAction[],
   direct: Placements,
   { seed, nowMs, limit, budgets }: Options,
-): { readonly stops: readonly Stop[]; readonly unplaced: readonly Unplaced[] } => {
+): { readonly stops: readonly StopAction[]; readonly unplaced: readonly Unplaced[] } => {
   const crowded = direct.unplaced.flatMap(({ action }) => (action.replaces ? [action] : []))
-  let hopeful: readonly StartAction[] = [...stopFirst, ...crowded].slice(0, limit)
-  if (hopeful.length === 0) return { stops: [], unplaced: direct.unplaced }
+  let candidates: readonly StartAction[] = [...stopFirst, ...crowded].slice(0, limit)
+  if (candidates.length === 0) return { stops: [], unplaced: direct.unplaced }
   const claims = [...direct.placed.map(({ action }) => action), ...endingClaims(state)]
   const reasons = new Map<StartAction, string>(direct.unplaced.map(({ action, reason }) => [action, reason]))
-  // All at once at first, which finds most that fit nowhere. Then only as many as may stop now.
-  let going = hopeful
+  // The first pass simulates all stops at once, which finds most replacements that fit nowhere. Later passes simulate
+  // only the stops that the budgets allow.
+  let going = candidates
   for (let isSure = false; !isSure; ) {
-    const asked = new Set(going)
+    const simulated = new Set(going)
     const { unplaced } = place(without(state, [...claims, ...going]), [...claims, ...going], { seed, nowMs })
-    // A successor may need the capacity of another pod that then stays. So this repeats until all fit together.
+    // A replacement may rely on the capacity of another pod that ends up not being stopped. So repeat until all
+    // remaining replacements fit together.
     const refused = new Map(
-      unplaced.flatMap(({ action, reason }) => (asked.has(action) ? [[action, reason]] : [])),
+      unplaced.flatMap(({ action, reason }) => (simulated.has(action) ? [[action, reason]] : [])),
     )
     for (const [action, reason] of refused) if (!reasons.has(action)) reasons.set(action, reason)
-    hopeful = hopeful.filter(action => !refused.has(action))
-    const next = withinBudgets(budgets.copy(), hopeful)
+    candidates = candidates.filter(action => !refused.has(action))
+    const next = withinBudgets(budgets.copy(), candidates)
     isSure = next.going.length === 0 || (refused.size === 0 && next.going.length === going.length)
     going = next.going
     if (isSure) for (const [action, reason] of next.kept) reasons.set(action, reason)
@@ -55,7 +62,10 @@ export const makeRoom = (
   }
 }
 
-/** Stops as many as the budgets allow, in this order. */
+/**
+ * Charges the stops to the budgets, in order. Returns the allowed ones as `going`, and the blocked ones with their
+ * reasons as `kept`.
+ */
 const withinBudgets = (
   budgets: Budgets,
   actions: readonly StartAction[],
@@ -68,10 +78,13 @@ const withinBudgets = (
   return { going: actions.filter(action => !kept.has(action)), kept }
 }
 
-/** Slots whose pod is stopping already. Their successors go first. */
+/**
+ * Returns start actions for the slots whose pod is already stopping. Their replacements have first claim on the freed
+ * capacity.
+ */
 const endingClaims = (state: State): readonly StartAction[] =>
   [...state.pods.values()].flatMap((pod): readonly StartAction[] => {
-    // An unreachable node may report the end late.
+    // Pods on unreachable nodes are skipped, because their termination may be reported late.
     if (isEnded(pod.state) || pod.desired !== 'stopped' || state.nodes.get(pod.node)!.state !== 'alive')
       return []
     const workload = state.workloads.get(pod.workload)
@@ -87,7 +100,7 @@ const endingClaims = (state: State): readonly StartAction[] =>
     return [{ ...start, node, ...(node === null ? {} : { resumes: true }), hasMadeRoom: true }]
   })
 
-/** The state as if the replaced pods had ended. */
+/** Returns the state as if the replaced pods had already stopped. */
 const without = (state: State, actions: readonly StartAction[]): State => {
   const pods = new Map(state.pods)
   for (const { replaces } of actions) {

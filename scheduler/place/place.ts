@@ -1,6 +1,9 @@
 /**
- * Chooses nodes for new pods: filter, score, choose. Equal state, actions, seed and time give equal placements. Workloads take turns in
- * small chunks, because many equal pods in a row fill nodes unevenly.
+ * Placement chooses a node for each new pod, like kube-scheduler: filters (filters.ts) reject the infeasible nodes,
+ * scores (scores.ts) rank the rest, and the best node wins. It is deterministic: the same state, actions, seed and time
+ * give the same result. Workloads are placed round-robin in small chunks, because a long run of identical pods fills
+ * nodes unevenly. Planning blocks the leader, so each call has a work budget (groups.ts), and leaves the remaining pods
+ * to the next plan.
  */
 import assert from 'node:assert'
 import { isEnded } from '../model/lifecycle.ts'
@@ -35,33 +38,41 @@ import { allocatePorts } from './ports.ts'
 import { placementRequestOf, requestInGeneration } from './request.ts'
 import { bestOf, compareRanked, type Ranking, rank } from './scores.ts'
 
-/** Pods of a workload in one turn. */
+/** How many pods of one workload are placed before the next workload's turn. */
 const CHUNK = 5
 
-/** Among so many nodes, the record of one choice takes as long as a hundred placements. So only plans for few pods have it there. */
+/**
+ * Above this many nodes, recording the candidates of one decision costs as much as a hundred placements. Candidates are
+ * then recorded only if the plan has at most `RECORDED_MAX` pods.
+ */
 const RECORDED_NODES_MAX = 500
 const RECORDED_MAX = 10
 
 export type PlaceOptions = ContextOptions & {
-  /** Places at most this number of pods. Absent: all. */
+  /** The most pods to place. Unlimited if absent. */
   readonly limit?: number
 }
 
 /** The workload of each action must exist. */
 export const place = (state: State, actions: readonly StartAction[], options: PlaceOptions): Placements => {
-  const found = placeInTurn(state, actions.toSorted(compareNames), options)
-  const isRobbed =
+  const found = placeRoundRobin(state, actions.toSorted(compareNames), options)
+  const isClaimLost =
     found.unplaced.some(({ action }) => action.hasMadeRoom) &&
     found.placed.some(({ action }) => !action.hasMadeRoom)
-  // Without this, pods that wait for capacity would take the place of a pod that an update has just stopped.
-  return isRobbed ? placeInTurn(state, actions.toSorted(compareClaims), options) : found
+  // Place again with replacements first. Otherwise pending pods would take the capacity that an update has just freed
+  // for its own new pod.
+  return isClaimLost ? placeRoundRobin(state, actions.toSorted(compareClaims), options) : found
 }
 
 /**
- * Workloads take turns in the order of their first actions. Those of lower priority wait until the others are done. Where there are more
- * than one plan can look at, each plan begins with others.
+ * Places workloads round-robin, in the order of their first actions. Lower priorities wait until all higher ones are
+ * done. If there are more workloads than one plan can scan, the seed rotates the starting point, so that none starves.
  */
-const placeInTurn = (state: State, actions: readonly StartAction[], options: PlaceOptions): Placements => {
+const placeRoundRobin = (
+  state: State,
+  actions: readonly StartAction[],
+  options: PlaceOptions,
+): Placements => {
   const { limit = Number.POSITIVE_INFINITY, seed } = options
   const context = contextOf(state, options)
   const { length: nodeCount } = context.columns.nodes
@@ -71,18 +82,18 @@ const placeInTurn = (state: State, actions: readonly StartAction[], options: Pla
   const inOrder = [...queues.slice(first), ...queues.slice(0, first)]
   const placed: Placed[] = []
   const refused: Refused[] = []
-  const mayGoOn = (): boolean => placed.length < limit && (context.rowsLeft > 0 || placed.length === 0)
+  const canContinue = (): boolean => placed.length < limit && (context.rowsLeft > 0 || placed.length === 0)
   const hasGroup = (queue: Queue): boolean =>
     queue.group !== null || context.newRowsLeft > 0 || placed.length === 0
-  while (mayGoOn()) {
-    const round = mostUrgent(inOrder.filter(isOpen)).filter(hasGroup)
+  while (canContinue()) {
+    const round = topPriority(inOrder.filter(isOpen)).filter(hasGroup)
     if (round.length === 0) break
     for (const queue of round) {
       if (!hasGroup(queue)) continue
       if (queue.group === null) context.newRowsLeft -= nodeCount
       queue.group ??= groupFor(context, queue.actions[0]!)
       const { group } = queue
-      for (let i = 0; i < CHUNK && isOpen(queue) && mayGoOn(); i++) {
+      for (let i = 0; i < CHUNK && isOpen(queue) && canContinue(); i++) {
         const action = queue.actions[queue.next++]!
         const placement = group.isFull ? null : placeOne(context, group, action)
         if (placement) placed.push(placement)
@@ -90,7 +101,7 @@ const placeInTurn = (state: State, actions: readonly StartAction[], options: Pla
       }
     }
   }
-  const late = mayGoOn() ? placeLate(context, refused) : []
+  const late = canContinue() ? placeLate(context, refused) : []
   const found = new Set(late.map(({ action }) => action))
   const left = refused.filter(({ action }) => !found.has(action))
   return {
@@ -102,7 +113,7 @@ const placeInTurn = (state: State, actions: readonly StartAction[], options: Pla
 
 type Refused = { readonly group: Group; readonly action: StartAction }
 
-/** Pods that belong near others which were placed after them. */
+/** Retries rejected pods whose affinity may be satisfied by pods that were placed after them. */
 const placeLate = (context: Context, refused: readonly Refused[]): readonly Placed[] => {
   const placed: Placed[] = []
   let open = refused.filter(({ group }) => mayOpen(group.request.workload))
@@ -119,7 +130,7 @@ const placeLate = (context: Context, refused: readonly Refused[]): readonly Plac
 
 const isOpen = ({ next, actions }: Queue): boolean => next < actions.length
 
-const mostUrgent = (queues: readonly Queue[]): readonly Queue[] => {
+const topPriority = (queues: readonly Queue[]): readonly Queue[] => {
   const highest = queues.reduce((most, { priority }) => Math.max(most, priority), Number.NEGATIVE_INFINITY)
   return queues.filter(({ priority }) => priority === highest)
 }
@@ -138,9 +149,9 @@ const placeOne = (context: Context, group: Group, action: StartAction): Placed |
     : chooseBest(context, group)
   if (choice === null) return null
   const { row, candidates } = choice
-  const former = action.resumes ? reusablePodOf(context.state, request.workload, action.slot) : null
-  const ports = allocatePorts(columns, row, request.declared, former?.ports)
-  assert(ports, 'the filters let through only rows with ports left')
+  const previous = action.resumes ? reusablePodOf(context.state, request.workload, action.slot) : null
+  const ports = allocatePorts(columns, row, request.declared, previous?.ports)
+  assert(ports, 'the filters accept only rows with free ports')
   const isFree = isFreeToChoose(action)
   const decision = {
     strategy: isFree ? spec.place.strategy : action.resumes ? 'kept containers' : 'global',
@@ -163,23 +174,17 @@ type Choice = { readonly row: number; readonly candidates: readonly Candidate[] 
 
 const isFreeToChoose = ({ node, isMove }: StartAction): boolean => node === null || isMove === true
 
-/** Whether all rows must be compared for this pod: for its own choice, or for the record of it. */
+/** Whether this pod needs a ranking of all rows, either to choose its node or to record the candidates. */
 const mustRank = (context: Context, group: Group, { node, slot }: StartAction): boolean => {
   if (!group.isUniform || node !== null || context.rankedRowsLeft > 0) return true
   const { name } = group.request.workload.spec
   return podsOfSlot(context.state, name, slot).some(({ state }) => state === 'failed')
 }
 
-/** The same choice as `choose` makes, without a record of the candidates. */
+/** The fast path: makes the same choice as `choose`, without recording the candidates. */
 const chooseBest = ({ columns, seed, doubted }: Context, group: Group): Choice | null => {
   const { request, eligible, checks } = group
-  group.best ??= new BestRows(eligible, {
-    columns,
-    request,
-    seed,
-    checks,
-    doubted,
-  })
+  group.best ??= new BestRows(eligible, { columns, request, seed, checks, doubted })
   const row = group.best.next()
   group.isFull = row === null && !mayOpen(request.workload)
   return row === null ? null : { row, candidates: [] }
@@ -196,7 +201,7 @@ const choose = (context: Context, group: Group, action: StartAction): Choice | n
     only(columns, group.eligible, action.isMove ? null : action.node),
   )
   if (fitting.length === 0) {
-    // Another slot may have its volumes elsewhere.
+    // With volumes, the group is not full: another slot may have its volumes on a different node.
     group.isFull = action.node === null && volumeCheck === null && !mayOpen(request.workload)
     return null
   }
@@ -208,7 +213,8 @@ const choose = (context: Context, group: Group, action: StartAction): Choice | n
     ? ranked.find(({ row }) => columns.nodes[row]!.id === action.node)
     : ranked.reduce((best, next) => (compareRanked(next, best) < 0 ? next : best))
   if (chosen === undefined) return null
-  // Of several equal nodes, the first plan for the move has chosen one.
+  // The target was chosen when the move was planned, so leave the nodes that score the same or better out of the
+  // record.
   const compared = action.isMove ? ranked.filter(one => one === chosen || one.total < chosen.total) : ranked
   const ruledOut = isFreeToChoose(action) ? group.ruledOut : []
   return { row: chosen.row, candidates: candidatesOf(columns, compared, [...ruledOut, ...refused]) }
@@ -230,11 +236,14 @@ const rankingOf = (
   return { columns: context.columns, request, wishes, rows, slot, seed: context.seed, failuresByRow }
 }
 
-/** Runs after all placements. So the next plan finds the same reasons, and changes nothing. */
+/**
+ * Computes the reasons after all pods are placed, so that the next plan computes the same reasons and has nothing to
+ * update.
+ */
 const explainAll = ({ columns, volumes }: Context, refused: readonly Refused[]): readonly Unplaced[] => {
   const reasons = new Map<Group, string>()
   return refused.map(({ group, action }) => {
-    if (action.isMove) return { action, reason: 'the node of the move is full' }
+    if (action.isMove) return { action, reason: 'the target node of the move is full' }
     const { spec } = group.request.workload
     const ofVolume = volumes.sentence(spec, action, row => whyRefused(group, row))
     if (ofVolume !== null) return { action, reason: ofVolume }
@@ -250,26 +259,26 @@ const explainAll = ({ columns, volumes }: Context, refused: readonly Refused[]):
 
 const pinnedSentence = (columns: NodeColumns, group: Group, node: NodeId): string => {
   const row = columns.rowOf.get(node)
-  assert(row !== undefined, 'a pod is wanted on a member only')
+  assert(row !== undefined, 'a pod is only pinned to a cluster member')
   const why = whyRefused(group, row)
-  assert(why !== null, 'a pod that found no place was refused by a filter')
+  assert(why !== null, 'an unplaced pod was rejected by a filter')
   const { name } = columns.nodes[row]!
   return group.request.resumes
     ? `its containers are on node ${name}, which does not fit: it ${why}`
     : `node ${name} does not fit: it ${why}`
 }
 
-/** As a phrase: `is dead`. Null: the row fits. */
+/** Returns why a row was rejected, as a phrase such as `is dead`. Returns null if the row is feasible. */
 const whyRefused = ({ ruledOut, checks }: Group, row: number): string | null => {
   const refused = [...ruledOut, ...sift([row], checks).refused].find(({ rows }) => rows.includes(row))
   return refused?.check.phrase([row])[0] ?? null
 }
 
-/** Tasks may use what is reserved for their framework. */
+/** Returns the placement options that let a task use the resources reserved for its framework. */
 export const besideReserved = (state: State, workload: string): Pick<ContextOptions, 'held'> =>
   hasReservedRoom(state, workload) ? { held: new Map() } : {}
 
-/** Nodes that could take the pod if those for which `isGone` holds had ended. */
+/** Returns the nodes that would be feasible for the pod if all pods that match `isGone` had stopped. */
 export const fittingNodes = (
   state: State,
   action: StartAction,
@@ -288,7 +297,7 @@ export const fittingNodes = (
   return fitting.map(row => columns.nodes[row]!.id)
 }
 
-/** Score or refusal of each node for another pod in a slot. For explanations. */
+/** Returns each node's score or rejection reason for a new pod in the slot. Used for explanations. */
 export const checkFeasibility = (
   state: State,
   { workload, slot, nowMs }: { readonly workload: string; readonly slot: number; readonly nowMs: number },

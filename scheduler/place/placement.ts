@@ -1,4 +1,4 @@
-/** The results of placement. */
+/** The result types of placement. */
 import type { NodeId } from '../model/node.ts'
 import type { Candidate, Decision, PodPort } from '../model/pod.ts'
 import type { StartAction } from '../reconcile/action.ts'
@@ -12,26 +12,26 @@ export type Placed = {
 
 export type Unplaced = {
   readonly action: StartAction
-  /** A sentence: `no node fits: 2 nodes lack label zone=eu`. */
+  /** A message such as `no node fits: 2 nodes lack label zone=eu`. */
   readonly reason: string
 }
 
 export type Placements = {
   readonly placed: readonly Placed[]
-  /** They fit nowhere beside all of `placed`. */
+  /** The pods that fit on no node once all of `placed` are placed. */
   readonly unplaced: readonly Unplaced[]
-  /** `limit` was reached, and some actions are in neither list. */
+  /** True if a limit was reached, so that some actions are in neither list. */
   readonly isPartial: boolean
 }
 
-/** How well each node fits another pod of a workload now. */
+/** How well each node would suit a new pod of a workload now. */
 export type Feasibility = {
-  /** Best first, refused ones last. Limited like `Decision.candidates`. */
+  /** Sorted best first, with rejected nodes last. Truncated like `Decision.candidates`. */
   readonly candidates: readonly Candidate[]
   readonly consideredCount: number
   readonly fittingCount: number
-  /** Why the slot fits nowhere; null when some node fits. */
+  /** Why no node is feasible. Null if at least one is. */
   readonly reason: string | null
-  /** What would let refused nodes fit, one sentence for each kind of refusal. */
+  /** How to make rejected nodes feasible, as one sentence per rejection reason. */
   readonly remedies: readonly string[]
 }

@@ -1,4 +1,4 @@
-/** Allocates the host ports of a pod on a node: fixed ones as declared, the others from the node's range. */
+/** Allocates a pod's host ports on a node: fixed ports as declared, and dynamic ports from the node's port range. */
 
 import type { Port } from '../model/container.ts'
 import type { PodPort } from '../model/pod.ts'
@@ -9,7 +9,10 @@ const NONE: readonly PodPort[] = []
 
 export type Declared = readonly { readonly owner: string; readonly port: Port }[]
 
-/** The declared fixed port that is among `held` at the row's address; null when none is. */
+/**
+ * Returns the first declared fixed port that conflicts at the row's address, or null. `held` selects the ports to
+ * check: `taken` by pods, or `blocked` by other processes.
+ */
 export const takenFixedPort = (
   columns: NodeColumns,
   row: number,
@@ -23,7 +26,7 @@ export const takenFixedPort = (
   return null
 }
 
-/** The declared fixed port that a service has on every node, with the name of the service; null when none is. */
+/** Returns the first declared fixed port that a service publishes on every node, with that service's name, or null. */
 export const publishedFixedPort = (
   { published }: NodeColumns,
   declared: Declared,
@@ -38,14 +41,15 @@ export const publishedFixedPort = (
 }
 
 /**
- * Host ports in the order of their declaration. Null: the range has too few left. Does not check fixed ports. `former`: of the pod on this
- * node that the new one goes on for. It gets the same ones as far as they are free.
+ * Returns the host ports in declaration order, or null if the range has too few free ports. Does not check fixed ports
+ * for conflicts. `previous` has the ports of the pod whose containers are reused. The new pod gets the same ports if
+ * they are free.
  */
 export const allocatePorts = (
   columns: NodeColumns,
   row: number,
   declared: Declared,
-  former: readonly PodPort[] = [],
+  previous: readonly PodPort[] = [],
 ): readonly PodPort[] | null => {
   if (declared.length === 0) return NONE
   const own = new Set<string>()
@@ -56,7 +60,7 @@ export const allocatePorts = (
   for (const { owner, port } of declared) {
     const host =
       port.host ??
-      formerPort(columns, row, { former, own, owner, port }) ??
+      reusePort(columns, row, { former: previous, own, owner, port }) ??
       nextFree(columns, row, { own, last, protocol: port.protocol })
     if (host === null) return null
     if (port.host === null) last = host
@@ -66,11 +70,11 @@ export const allocatePorts = (
   return ports
 }
 
-const formerPort = (
+const reusePort = (
   columns: NodeColumns,
   row: number,
   {
-    former,
+    former: previous,
     own,
     owner,
     port: { name, protocol },
@@ -81,7 +85,9 @@ const formerPort = (
     readonly port: Port
   },
 ): number | null => {
-  const found = former.find(each => each.name === name && each.owner === owner && each.protocol === protocol)
+  const found = previous.find(
+    each => each.name === name && each.owner === owner && each.protocol === protocol,
+  )
   const [from, to] = columns.nodes[row]!.portRange
   if (found === undefined || found.host < from || found.host > to) return null
   return isFree(columns, row, own, portKey(found)) ? found.host : null
@@ -99,8 +105,8 @@ type Search = {
 }
 
 /**
- * Goes round the range from the last allocated port, so that each port is reused as late as possible. Ports at another address of the
- * same machine come last.
+ * Searches the range circularly from the last allocated port, so that each port is reused as late as possible. Ports of
+ * terminated pods, and ports in use at another address of the same machine, are the last resort.
  */
 const nextFree = (columns: NodeColumns, row: number, { own, last, protocol }: Search): number | null => {
   const { recent, ofMachine } = columns.ports.at(row)
@@ -118,7 +124,7 @@ const nextFree = (columns: NodeColumns, row: number, { own, last, protocol }: Se
   return usedRecently
 }
 
-/** Whether the range has enough free ports. Counts them only when the range is nearly full. */
+/** Whether the range has enough free ports. Tries a real allocation only when the range is nearly full. */
 export const hasDynamicPorts = (columns: NodeColumns, row: number, declared: Declared): boolean => {
   const [from, to] = columns.nodes[row]!.portRange
   const { taken, blocked } = columns.ports.at(row)

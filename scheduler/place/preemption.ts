@@ -1,6 +1,6 @@
 /**
- * Pods of lower priority stop for a pod that fits nowhere: the lowest and fewest of one node. Each of them is needed for that, and gets another
- * place when there is one.
+ * Preemption. When a pod fits on no node, picks a minimal set of lower-priority victims on one node, preferring the
+ * lowest priorities and the fewest victims. Victims are rescheduled when capacity is free.
  */
 
 import type { Resources } from '../model/container.ts'
@@ -10,7 +10,7 @@ import type { Pod, PodId, PodPort } from '../model/pod.ts'
 import { isWantedSlot } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { compareText } from '../primitives/canonical.ts'
-import type { ReconcileAction, StartAction } from '../reconcile/action.ts'
+import type { StartAction, StopAction } from '../reconcile/action.ts'
 import type { Budgets } from '../reconcile/budget.ts'
 import {
   declaredPorts,
@@ -29,8 +29,7 @@ import { fittingNodes } from './place.ts'
 import type { Placed, Unplaced } from './placement.ts'
 import { standbyGraceOf } from './standby-grace.ts'
 
-type Stop = Extract<ReconcileAction, { type: 'stop' }>
-/** What a pod takes of a node. */
+/** The resources and host ports that a pod uses on a node. */
 type Use = {
   readonly workload: string
   readonly node: NodeId
@@ -41,45 +40,45 @@ type Options = {
   readonly nowMs: number
   readonly limit: number
   readonly budgets: Budgets
-  /** Pods that start by the same plan. */
+  /** The pods that the same plan starts. */
   readonly placed: readonly Placed[]
-  /** Pods that the same plan stops. */
+  /** The pods that the same plan stops. */
   readonly stopped: ReadonlySet<PodId>
-  /** Pods that it may stop for another reason. */
+  /** The pods that the same plan may stop for another reason. */
   readonly leaving: readonly PodId[]
 }
 
-/** To look at for one plan, counted anew for each pod. The leader does nothing else meanwhile. */
+/** The most nodes to examine per plan, summed over all preempting pods, because planning blocks the leader. */
 const NODES_MAX = 20_000
-/** Nodes to choose from for one pod, as in Kubernetes. */
+/** The most candidate nodes to compare for one pod, as in Kubernetes. */
 const CHOICES_MAX = 100
 
 export const priorityOf = ({ workloads }: Pick<State, 'workloads'>, name: string): number =>
   workloads.get(name)?.spec.priority ?? 0
 
-/** Returns which pods stop, and all slots that still wait, with their reasons. */
+/** Returns the victims to stop, and all slots that are still pending, with updated reasons. */
 export const preempt = (
   state: State,
   unplaced: readonly Unplaced[],
   options: Options,
-): { readonly stops: readonly Stop[]; readonly unplaced: readonly Unplaced[] } => {
+): { readonly stops: readonly StopAction[]; readonly unplaced: readonly Unplaced[] } => {
   const priorities = [...state.workloads.keys()].map(name => priorityOf(state, name))
   if (new Set(priorities).size < 2) return { stops: [], unplaced }
   const lowest = Math.min(...priorities)
   const search = new Search(state, options, unplaced)
-  const stops: Stop[] = []
+  const stops: StopAction[] = []
   const reasons = new Map<Unplaced, string>()
-  const urgent = unplaced
-    // A pod whose predecessor still serves can wait.
+  const preemptors = unplaced
+    // A replacement never preempts, because the pod that it replaces is still serving.
     .filter(({ action }) => !action.replaces && priorityOf(state, action.workload) > lowest)
     .toSorted((a, b) => priorityOf(state, b.action.workload) - priorityOf(state, a.action.workload))
-  for (const one of urgent) {
+  for (const one of preemptors) {
     if (search.isOver && stops.length > 0) break
     const { workload, slot } = one.action
     const key = slotKey(workload, slot)
     const victims = search.find(one.action, options.limit - stops.length)
     if (victims === null) continue
-    const reason = `gave way to ${key}, which has priority ${priorityOf(state, workload)}`
+    const reason = `preempted by ${key}, which has priority ${priorityOf(state, workload)}`
     for (const pod of victims)
       stops.push({
         type: 'stop',
@@ -90,7 +89,7 @@ export const preempt = (
       })
     const ending = [...search.endingFor(key), ...victims].map(pod => slotKey(pod.workload, pod.slot))
     if (ending.length > 0)
-      reasons.set(one, `it waits for the end of ${ending.sort(compareText).join(', ')}, of lower priority`)
+      reasons.set(one, `it waits for preempted pods to stop: ${ending.sort(compareText).join(', ')}`)
   }
   return {
     stops,
@@ -101,28 +100,37 @@ export const preempt = (
   }
 }
 
-/** `web.2 gave way to db.1, which has priority 10; `, or nothing. */
+/**
+ * Returns a prefix for a victim's pending reason, such as `web.2 was preempted by db.1, which has priority 10; `. Empty
+ * if the slot was not preempted.
+ */
 const whyStopped = (state: State, { workload, slot }: StartAction): string => {
   const last = podsOfSlot(state, workload, slot).at(-1)
   if (last?.gaveWayTo === undefined || isOwner(last)) return ''
   const by = last.gaveWayTo
   const priority = priorityOf(state, by.slice(0, by.lastIndexOf('.')))
-  return `${slotKey(workload, slot)} gave way to ${by}, which has priority ${priority}; `
+  return `${slotKey(workload, slot)} was preempted by ${by}, which has priority ${priority}; `
 }
 
 class Search {
   readonly #state: State
   readonly #options: Options
   readonly #gone: Set<PodId>
-  /** What starts at each address, by this plan or as soon as there is room. */
+  /** By node address: the pods that will start there, either in this plan or once their victims have stopped. */
   readonly #starting = new Map<string, Use[]>()
   readonly #fitting = new Map<string, readonly NodeId[]>()
-  /** Who would stop on each node, by `keyOf`. Forgotten when something changes there. */
+  /**
+   * Caches the victims on each node, by `#keyOf`. A node's entries are invalidated when a preemption is planned at its
+   * address.
+   */
   readonly #victims = new Map<string, Map<NodeId, readonly Pod[] | null>>()
-  /** By the victims, as they were last looked at. More stops only make more breaches, so a choice never becomes better. */
+  /**
+   * The last evaluation of each victim set. Further stops can only add budget violations, so a cached choice is an
+   * optimistic bound.
+   */
   readonly #choices = new WeakMap<readonly Pod[], Choice>()
   #leftCount = NODES_MAX
-  /** They are being replaced or moved, and are left to that. */
+  /** Pods that are already being replaced or moved. They are never chosen as victims. */
   readonly #leaving: ReadonlySet<PodId>
   readonly #ending: readonly Pod[]
   readonly #sharing: ReadonlyMap<string, readonly Node[]>
@@ -144,7 +152,7 @@ class Search {
       this.#willStart({ ...this.#needOf(action), node, ports })
   }
 
-  /** The next plan goes on. */
+  /** True when the search budget is used up. The next plan continues. */
   get isOver(): boolean {
     return this.#leftCount <= 0
   }
@@ -160,7 +168,10 @@ class Search {
     return this.#ending.filter(({ gaveWayTo }) => gaveWayTo === key)
   }
 
-  /** Null: no node has room for it, whatever stops. None: it has room as soon as pods have ended that are stopping already. */
+  /**
+   * Returns the victims for a pod, or null if no preemption makes it fit. Returns an empty list if it fits once the
+   * pods that are already stopping have terminated.
+   */
   find(action: StartAction, limit: number): readonly Pod[] | null {
     const { nodes } = this.#state
     const priority = priorityOf(this.#state, action.workload)
@@ -176,7 +187,7 @@ class Search {
     const known = this.#victims.get(key) ?? new Map<NodeId, readonly Pod[] | null>()
     this.#victims.set(key, known)
     let choiceCount = 0
-    for (const id of this.#inTurn(this.#fittingFor(action, key, isGone))) {
+    for (const id of this.#rotate(this.#fittingFor(action, key, isGone))) {
       if (choiceCount === CHOICES_MAX) break
       this.#leftCount--
       if (!known.has(id))
@@ -184,9 +195,9 @@ class Search {
       const victims = known.get(id)!
       if (victims === null || victims.length > limit) continue
       choiceCount++
-      const hopeful = this.#choices.get(victims) ?? this.#choiceOf(id, victims)
-      if (best !== null && compareChoices(hopeful, best) >= 0) continue
-      const choice = { ...hopeful, breaches: this.#options.budgets.breachesOf(victims) }
+      const bound = this.#choices.get(victims) ?? this.#choiceOf(id, victims)
+      if (best !== null && compareChoices(bound, best) >= 0) continue
+      const choice = { ...bound, breaches: this.#options.budgets.breachesOf(victims) }
       this.#choices.set(victims, choice)
       if (best === null || compareChoices(choice, best) < 0) best = choice
     }
@@ -202,13 +213,13 @@ class Search {
     return best.victims
   }
 
-  /** In a large cluster, each search begins where the last one has ended. */
-  #inTurn(nodes: readonly NodeId[]): readonly NodeId[] {
+  /** Rotates the node list in a large cluster, so that each search starts where the last one stopped. */
+  #rotate(nodes: readonly NodeId[]): readonly NodeId[] {
     const first = nodes.length > CHOICES_MAX ? (NODES_MAX - this.#leftCount) % nodes.length : 0
     return first === 0 ? nodes : [...nodes.slice(first), ...nodes.slice(0, first)]
   }
 
-  /** Equal for all slots of a workload, unless they have volumes. */
+  /** Returns the cache key of an action. All slots of a workload share a key, unless they have volumes. */
   #keyOf(action: StartAction): string {
     const { workload, slot, node, generation } = action
     const { spec } = this.#versionFor(action)
@@ -223,7 +234,10 @@ class Search {
     return fitting
   }
 
-  /** The smallest pods of the highest priority stay first. Null: there is no room even without all of them. */
+  /**
+   * Selects the victims on one node: removes all candidates, then reprieves as many as fit, highest priority and
+   * smallest first. Returns null if the pod does not fit even without any of them.
+   */
   #victimsOn(
     node: Node,
     use: Use,
@@ -252,7 +266,10 @@ class Search {
     return victims
   }
 
-  /** It is stopping, and no pod of at least this priority takes its place again. */
+  /**
+   * Whether a pod's capacity counts as free: the pod is stopping, and will not be replaced by a pod of at least
+   * `priority`.
+   */
   #isFree({ id, workload: name, slot, desired }: Pod, priority: number): boolean {
     if (this.#gone.has(id)) return true
     if (desired === 'running') return false
@@ -261,7 +278,10 @@ class Search {
     return !isRefilled || priorityOf(this.#state, name) < priority
   }
 
-  /** `others`: pods at its address, because those of other nodes there share its ports. */
+  /**
+   * Whether the pod fits beside `others`, which are all pods at the node's address. Nodes with the same address share
+   * their host ports.
+   */
   #fits(node: Node, others: readonly Use[], { workload, resources, ports }: Use): boolean {
     const uses = [...others, ...(this.#starting.get(node.address) ?? [])]
     const own = uses.filter(use => use.node === node.id)
@@ -283,20 +303,13 @@ class Search {
     )
   }
 
-  /** As if no budget were broken. */
+  /** Builds a choice that assumes no disruption budget is violated. */
   #choiceOf(node: NodeId, victims: readonly Pod[]): Choice {
-    return {
-      node,
-      victims,
-      breaches: 0,
-      highest: Math.max(
-        Number.NEGATIVE_INFINITY,
-        ...victims.map(pod => priorityOf(this.#state, pod.workload)),
-      ),
-    }
+    const priorities = victims.map(pod => priorityOf(this.#state, pod.workload))
+    return { node, victims, breaches: 0, highest: Math.max(Number.NEGATIVE_INFINITY, ...priorities) }
   }
 
-  /** Of its ports only the fixed ones, because the others are not chosen yet. */
+  /** Returns what the new pod needs. Includes only fixed host ports, because dynamic ones are not allocated yet. */
   #needOf(action: StartAction): Omit<Use, 'node'> {
     const template = this.#versionFor(action).spec.pod
     const fixed = declaredPorts(template).flatMap(({ port: { host, protocol } }) =>
@@ -313,7 +326,7 @@ class Search {
 type Choice = {
   readonly node: NodeId
   readonly victims: readonly Pod[]
-  /** Victims whose workload then misses more pods than it allows. */
+  /** The number of victims whose stop would violate their workload's disruption budget. */
   readonly breaches: number
   readonly highest: number
 }

@@ -1,6 +1,6 @@
 /**
- * Nodes on probation get new pods only when no other node fits: an unstable node is better than none. So `apply` does not check this
- * filter.
+ * A node that was lost repeatedly is on probation, and gets new pods only when no other node is feasible: a flapping
+ * node is better than none. The filter is only a preference, so `apply` does not enforce it.
  */
 import { lossesOf, probationLeftMs } from '../rules/nodes/probation.ts'
 import type { Check } from './check.ts'
@@ -11,7 +11,7 @@ export const probationCheck = (columns: NodeColumns, nowMs: number): Check => ({
   fits: row => probationLeftMs(columns.nodes[row]!, nowMs) === 0,
   phrase: rows => {
     const losses = lossesOf(columns.nodes[rows[0]!]!, nowMs)
-    return [`is on probation: it was lost ${losses} times of late`, 'are on probation after several losses']
+    return [`is on probation: it was lost ${losses} times recently`, 'are on probation after several losses']
   },
-  remedy: 'wait until a node on probation is trusted again',
+  remedy: 'wait until the probation of a node expires',
 })

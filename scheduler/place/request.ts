@@ -1,4 +1,7 @@
-/** What a workload needs of its nodes, and the number of its pods on each. Updated with each placed pod. */
+/**
+ * A placement request: what a workload's pod needs from a node, and how many of its pods each node has. The counts are
+ * updated with each placed pod.
+ */
 import assert from 'node:assert'
 import type { Resources } from '../model/container.ts'
 import type { Workload } from '../model/workload.ts'
@@ -14,17 +17,20 @@ export type PlacementRequest = {
   readonly workload: Workload
   readonly demand: Resources
   readonly declared: Declared
-  /** For each row: unfinished pods of the workload. For limits. */
+  /** The number of the workload's live pods per node row. Used for `maxPerNode`. */
   readonly liveCount: Int32Array
-  /** For each row: pods of the workload that are not to be replaced, moved or stopped. For spreading. */
+  /**
+   * The number of the workload's pods per node row that are not about to be replaced, moved or stopped. Used for
+   * spreading.
+   */
   readonly stayingCount: Int32Array
-  /** Of the workload's name. */
+  /** The hash of the workload's name. */
   readonly nameHash: number
-  /** As in `StartAction`. */
+  /** True if the pod reuses existing containers. See `StartAction`. */
   readonly resumes?: true
 }
 
-/** `counts`: of the same state. Absent: made from it. */
+/** `counts` must match `state`. If absent, the counts are computed from `state`. */
 export const placementRequestOf = (
   state: State,
   name: string,
@@ -47,7 +53,7 @@ const needsOf = (workload: Workload): Pick<PlacementRequest, 'workload' | 'deman
   return { workload, demand: resourceRequestsOf(pod), declared: declaredPorts(pod) }
 }
 
-/** For pods of an older template. Both requests count the same pods. */
+/** Derives the request for pods of an older template. Both requests share the same pod counts. */
 export const requestInGeneration = (request: PlacementRequest, generation: number): PlacementRequest => {
   const workload = inGeneration(request.workload, generation)
   assert(workload, 'only a known template is placed')

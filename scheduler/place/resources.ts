@@ -1,4 +1,4 @@
-/** Filters for reserved CPU and memory. A pod that reserves none of a resource fits everywhere. */
+/** Filters for CPU and memory requests. A resource that the pod does not request is not checked. */
 
 import { amount, cores } from '../primitives/phrases.ts'
 import type { Check, Filter } from './check.ts'
@@ -7,18 +7,18 @@ type Resource = {
   readonly demand: number
   readonly free: (row: number) => number
   readonly unit: string
-  readonly word: (value: number) => string
+  readonly format: (value: number) => string
   readonly name: string
 }
 
-const check = ({ demand, free, unit, word, name }: Resource): Check => ({
+const check = ({ demand, free, unit, format, name }: Resource): Check => ({
   isLasting: false,
   fits: row => free(row) >= demand,
   phrase: rows => {
-    const most = word(Math.max(0, ...rows.map(free)))
+    const most = format(Math.max(0, ...rows.map(free)))
     return [
-      `has ${most} of ${word(demand)} ${unit} free`,
-      `have at most ${most} of ${word(demand)} ${unit} free`,
+      `has ${most} of ${format(demand)} ${unit} free`,
+      `have at most ${most} of ${format(demand)} ${unit} free`,
     ]
   },
   remedy: `reserve less ${name}, stop other pods, or add nodes`,
@@ -33,7 +33,7 @@ export const resourceChecks: Filter = ({ demand }, columns) => {
         demand: demand.cpuMillis,
         free: row => nodes[row]!.capacity.cpuMillis - cpuMillisReserved[row]!,
         unit: 'CPU',
-        word: cores,
+        format: cores,
         name: 'CPU',
       }),
     )
@@ -43,7 +43,7 @@ export const resourceChecks: Filter = ({ demand }, columns) => {
         demand: demand.memoryBytes,
         free: row => nodes[row]!.capacity.memoryBytes - memoryBytesReserved[row]!,
         unit: 'of memory',
-        word: amount,
+        format: amount,
         name: 'memory',
       }),
     )

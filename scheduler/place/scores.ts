@@ -1,6 +1,7 @@
 /**
- * Ranks the rows that fit. The keys of the strategy are compared one after the other. Soft constraints are weighed against them. Each key
- * is a column of whole numbers, so the order is exact and equal on all machines. Lower is better.
+ * Scores the feasible node rows. A strategy is a list of score keys that are compared lexicographically, and soft
+ * constraints are weighed against the result. Each key is a column of integer costs, where lower is better, so the
+ * order is exact and the same on all machines.
  */
 import { hashNumbers, hashText } from '../primitives/hash.ts'
 import { attributeOf } from '../rules/nodes/match.ts'
@@ -12,45 +13,48 @@ import type { NodeColumns } from './columns.ts'
 import { byValue } from './constraints.ts'
 import type { PlacementRequest } from './request.ts'
 
-/** A soft constraint with a higher weight outweighs the strategy. One with a lower weight decides between similar nodes. */
+/**
+ * A soft constraint with a higher weight than this overrides the strategy. One with a lower weight only decides between
+ * similar nodes.
+ */
 export const STRATEGY_WEIGHT = 50
-/** Fractions become whole numbers of this many steps. */
+/** Fractions are converted to fixed-point integers with this scale. */
 const FRACTION_STEPS = 10_000
 
-/** The rows that fit one slot. */
+/** The input for scoring one slot. `rows` are its feasible node rows. */
 export type Ranking = {
   readonly columns: NodeColumns
   readonly request: PlacementRequest
-  /** Its soft affinities. */
+  /** The workload's preferred pod affinity rules. */
   readonly wishes: SoftWishes
   readonly rows: readonly number[]
   readonly slot: number
   readonly seed: number
-  /** For each row: recent failures of the slot's pods there. */
+  /** By row: how many of the slot's pods have recently failed on that node. */
   readonly failuresByRow: ReadonlyMap<number, number>
 }
 
-/** A key of the strategy: one cost per element of `rows`. */
+/** A score key. It returns one cost per element of `rows`. */
 type Score = (ranking: Ranking) => { readonly name: string; readonly costs: Float64Array }
 
 export type Ranked = {
   readonly row: number
-  /** 0 to 1, higher is better. */
+  /** The total score, from 0 to 1. Higher is better. */
   readonly total: number
-  /** Decides between equal totals. The lowest comes first. */
+  /** Breaks ties between equal totals. The lowest value wins. */
   readonly tie: number
-  /** The share of each key in `total`. Computed only for the few rows that a decision keeps. */
+  /** Returns each key's contribution to `total`. Computed only for the few rows that a decision records. */
   parts(): Readonly<Record<string, number>>
 }
 
-/** A loop, because `Float64Array.from` with a function takes several times as long. */
+/** Uses a plain loop, because `Float64Array.from` with a callback is several times slower. */
 const columnOf = (rows: readonly number[], cost: (row: number) => number): Float64Array => {
   const costs = new Float64Array(rows.length)
   for (let i = 0; i < rows.length; i++) costs[i] = cost(rows[i]!)
   return costs
 }
 
-/** After more failures than this on a node, the slot prefers all other nodes. */
+/** A slot that has failed more often than this on a node prefers all other nodes. */
 const FAILURES_TOLERATED = 1
 
 const failuresScore: Score = ({ rows, failuresByRow }) => ({
@@ -58,7 +62,7 @@ const failuresScore: Score = ({ rows, failuresByRow }) => ({
   costs: columnOf(rows, row => Number((failuresByRow.get(row) ?? 0) > FAILURES_TOLERATED)),
 })
 
-/** It has a taint that ranks it behind the others. */
+/** Whether the node has an untolerated `prefer-no-schedule` taint, which ranks it behind the other nodes. */
 export const isAvoided = ({ workload }: PlacementRequest, { nodes }: NodeColumns, row: number): boolean =>
   repellingTaint(nodes[row]!, workload.spec.place, ['prefer-no-schedule']) !== undefined
 
@@ -72,7 +76,9 @@ const regionScore: Score = ({ columns, request, rows }) => {
   return { name: 'region', costs: columnOf(rows, row => regionRankOf(place, columns.nodes[row]!)) }
 }
 
-/** Prefers label values with few pods of the workload. Nodes without the label have a value in common. */
+/**
+ * Topology spread: prefers label values that have few pods of the workload. Nodes without the label share one value.
+ */
 const labelScore =
   (key: string): Score =>
   ({ columns, request, rows }) => {
@@ -101,13 +107,13 @@ const mostPodsScore: Score = ({ columns, rows }) => {
   return { name: 'most pods', costs: columnOf(rows, row => most - columns.podCount[row]!) }
 }
 
-/** Prefers full nodes, by the mean of CPU and memory. */
+/** Bin packing: prefers the fullest nodes, by the mean of their reserved CPU and memory fractions. */
 const packedScore: Score = ({ columns, request, rows }) => ({
   name: 'binpack',
   costs: columnOf(rows, row => emptyShare(columns, request, row)),
 })
 
-/** In steps. Counts the new pod. */
+/** Returns the node's free fraction after adding the new pod, scaled to `FRACTION_STEPS`. */
 const emptyShare = (columns: NodeColumns, { demand }: PlacementRequest, row: number): number => {
   const { cpuMillis, memoryBytes } = columns.nodes[row]!.capacity
   const cpu = fraction(columns.cpuMillisReserved[row]! + demand.cpuMillis, cpuMillis)
@@ -125,7 +131,7 @@ const randomScore: Score = ({ columns, request, rows, slot, seed }) => {
   }
 }
 
-/** Most important first. */
+/** Returns the workload's score keys, most important first. */
 const scoresOf = ({ workload }: PlacementRequest): readonly Score[] => {
   const { place } = workload.spec
   const { strategy, spread } = place
@@ -138,12 +144,12 @@ const scoresOf = ({ workload }: PlacementRequest): readonly Score[] => {
   return [failuresScore, taintScore, ...regions, ...spread.map(labelScore), ...last[strategy]]
 }
 
-/** More pods than a node can have. */
+/** An upper bound on the pods of one node. */
 const PODS_MAX = 2 ** 26
 
 /**
- * The keys of the strategy as one number, in the same order. `random` has none, because it asks for another order of the nodes for each
- * pod.
+ * Returns a cost function that packs the strategy's own keys into one number with the same order. It does not support
+ * `random`, which orders the nodes differently for each pod.
  */
 export const rowCostOf = (request: PlacementRequest, columns: NodeColumns): ((row: number) => number) => {
   const { stayingCount } = request
@@ -153,7 +159,7 @@ export const rowCostOf = (request: PlacementRequest, columns: NodeColumns): ((ro
     : row => stayingCount[row]! * PODS_MAX + podCount[row]!
 }
 
-/** Decides between equal scores: each workload and seed has its own order of the nodes. */
+/** The tie-breaker for equal scores: a hash that gives each workload and seed its own order of the nodes. */
 export const tieOf = (
   { request, columns, seed }: Pick<Ranking, 'request' | 'seed' | 'columns'>,
   row: number,
@@ -165,12 +171,12 @@ export const compareRanked = (a: Ranked, b: Ranked): number =>
 type Totals = {
   readonly strategy: readonly Shares[]
   readonly soft: ReturnType<typeof softShare>
-  /** Of the strategy. */
+  /** The strategy's fraction of the total score. */
   readonly weight: number
   readonly totals: Float64Array
 }
 
-/** One element for each of `rows`. */
+/** Computes the total score of each element of `rows`. */
 const totalsOf = (ranking: Ranking): Totals => {
   const strategy = strategyShares(ranking)
   const soft = softShare(ranking)
@@ -181,7 +187,7 @@ const totalsOf = (ranking: Ranking): Totals => {
   return { strategy, soft, weight, totals }
 }
 
-/** In the order of `rows`. */
+/** Scores all rows. The result is in the order of `rows`, not sorted. */
 export const rank = (ranking: Ranking): readonly Ranked[] => {
   const { strategy, soft, weight, totals } = totalsOf(ranking)
   return ranking.rows.map((row, i) => {
@@ -197,7 +203,7 @@ export const rank = (ranking: Ranking): readonly Ranked[] => {
   })
 }
 
-/** The first by `compareRanked`, without a list of all. At least one row is given. */
+/** Returns the best row by `compareRanked`, without building an object per row. `rows` must not be empty. */
 export const bestOf = (ranking: Ranking): number => {
   const { rows } = ranking
   const { totals } = totalsOf(ranking)
@@ -213,8 +219,8 @@ export const bestOf = (ranking: Ranking): number => {
 type Shares = { readonly name: string; readonly shares: Float64Array }
 
 /**
- * The keys as digits of one number in mixed radix: a digit's span is the spread of its costs, so a difference in one
- * key outweighs all keys after it. The shares of the best possible row sum up to 1.
+ * Encodes the keys as the digits of one mixed-radix number. Each digit's base is the range of that key's costs, so any
+ * difference in one key outweighs all later keys. The contributions of the best possible row add up to 1.
  */
 const strategyShares = (ranking: Ranking): readonly Shares[] => {
   const keys = scoresOf(ranking.request).map(score => {
@@ -233,13 +239,8 @@ const strategyShares = (ranking: Ranking): readonly Shares[] => {
     radix *= key.span + 1
   }
   const highestCode = radix - 1
-  if (highestCode === 0)
-    return [
-      {
-        name: ranking.request.workload.spec.place.strategy,
-        shares: new Float64Array(ranking.rows.length).fill(1),
-      },
-    ]
+  const { strategy } = ranking.request.workload.spec.place
+  if (highestCode === 0) return [{ name: strategy, shares: new Float64Array(ranking.rows.length).fill(1) }]
   return keys
     .filter(({ span }) => span > 0)
     .map(({ name, costs, lowest, span, radix: place }) => ({
@@ -248,14 +249,17 @@ const strategyShares = (ranking: Ranking): readonly Shares[] => {
     }))
 }
 
-/** As `costs.map`, which takes several times as long. */
+/** Equivalent to `costs.map`, which is several times slower. */
 const sharesOf = (costs: Float64Array, shareOf: (cost: number) => number): Float64Array => {
   const shares = new Float64Array(costs.length)
   for (let i = 0; i < costs.length; i++) shares[i] = shareOf(costs[i]!)
   return shares
 }
 
-/** The share of the weight of soft constraints and affinities that each row satisfies. */
+/**
+ * Returns the total weight of the soft constraints and preferred affinities, and the fraction of that weight which each
+ * row satisfies.
+ */
 const softShare = ({ request, wishes, columns, rows }: Ranking): { weight: number; shares: Float64Array } => {
   const soft = request.workload.spec.place.constraints.filter(({ hard }) => !hard)
   const shares = new Float64Array(rows.length)
@@ -266,7 +270,7 @@ const softShare = ({ request, wishes, columns, rows }: Ranking): { weight: numbe
       if (passes(attributeOf(columns.nodes[rows[i]!]!, constraint.attribute)))
         shares[i]! += constraint.weight / weight
   }
-  for (const wish of wishes)
-    for (let i = 0; i < rows.length; i++) if (wish.fits(rows[i]!)) shares[i]! += wish.weight / weight
+  for (const affinity of wishes)
+    for (let i = 0; i < rows.length; i++) if (affinity.fits(rows[i]!)) shares[i]! += affinity.weight / weight
   return { weight, shares }
 }

@@ -1,13 +1,19 @@
-/** How soon a pod must leave stand-by room when its owner needs it. */
+/** Shortens the grace period of a pod that is preempted from standby capacity during a region failover. */
 import type { Pod } from '../model/pod.ts'
 import { regionRankOf } from '../rules/nodes/region-ranks.ts'
 import { revisionOf } from '../rules/pods/replacement.ts'
 import type { State } from '../state/state.ts'
 
-/** Part of the ten seconds in which another region takes over. Many programs ignore their stop signal, and use all the time they have. */
+/**
+ * This counts towards the ten seconds that a region failover may take. Many processes ignore their stop signal and use
+ * the whole grace period.
+ */
 const STANDBY_GRACE_MS = 2_000
 
-/** For a pod that gives way to the workload `owner`. Empty: it has its own time. */
+/**
+ * Returns the grace period override for a pod that the workload `owner` preempts. Empty if the pod keeps its own grace
+ * period.
+ */
 export const standbyGraceOf = (
   { workloads, nodes }: State,
   pod: Pod,

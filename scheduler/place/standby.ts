@@ -1,6 +1,7 @@
 /**
- * Stand-by room: what regions keep free for pods that live elsewhere. Only pods of lower priority may use it, because they give way. Which
- * nodes have it is found anew for each plan, always in the same order, so it moves only when pods or nodes change.
+ * Standby capacity: resources reserved in a workload's failover regions, in case its primary region is lost. Only
+ * lower-priority pods may use it, because they can be preempted. It is not stored. Each plan recomputes it in the same
+ * node order, so it moves only when pods or nodes change.
  */
 
 import type { Resources } from '../model/container.ts'
@@ -22,14 +23,14 @@ import type { NodeTable } from './rows/node-table.ts'
 
 type Sums = { readonly cpuMillis: Float64Array; readonly memoryBytes: Float64Array }
 
-/** What a workload wants to have kept free, and where it is. */
+/** The standby capacity that one workload needs, and where it is reserved. */
 export type Standby = {
   readonly workload: Workload
-  /** Pods that it is for. */
+  /** The number of pods that need standby capacity. */
   readonly wanted: number
-  /** Fewer: there is no more room. */
+  /** The number of pods that have it. Lower than `wanted` if capacity is insufficient. */
   readonly kept: number
-  /** By row: pods that have room there. */
+  /** By node row: the number of pods that have standby capacity there. */
   readonly rows: ReadonlyMap<number, number>
 }
 
@@ -37,8 +38,11 @@ const KEYS = ['cpuMillis', 'memoryBytes'] as const
 
 const priorityOf = ({ spec }: Workload): number => spec.priority ?? 0
 
-/** A batch that must not run twice never gives way (preemption.ts). */
-const givesWay = (workload: Workload, priority: number): boolean =>
+/**
+ * Whether a pod of `priority` may preempt this workload. A batch that must not run twice is never preempted
+ * (preemption.ts).
+ */
+const isPreemptible = (workload: Workload, priority: number): boolean =>
   priorityOf(workload) < priority &&
   !(workload.spec.kind === 'batch' && workload.spec.restart.policy === 'never')
 
@@ -49,68 +53,73 @@ const standbyOwners = ({ workloads }: Pick<State, 'workloads'>): readonly Worklo
   return owners.sort((a, b) => priorityOf(b) - priorityOf(a) || compareText(a.spec.name, b.spec.name))
 }
 
-class StandbyRoom {
+class StandbyCapacity {
   readonly #columns: NodeColumns
   readonly #found: Standby[] = []
-  /** What pods of lower priority than this use. */
-  readonly #yielding = new Map<number, Sums>()
+  /** By priority: the resources used by the pods that this priority may preempt. */
+  readonly #preemptible = new Map<number, Sums>()
 
   constructor(columns: NodeColumns, owners: readonly Workload[]) {
     this.#columns = columns
-    for (const owner of owners) this.#found.push(this.#keep(owner))
+    for (const owner of owners) this.#found.push(this.#reserve(owner))
   }
 
   get all(): readonly Standby[] {
     return this.#found
   }
 
-  /** Only what is kept for others that would not give way to it. */
+  /**
+   * Returns the checks that keep a workload out of the standby capacity of other workloads, unless those could preempt
+   * it.
+   */
   checksFor(workload: Workload, demand: Resources): readonly Check[] {
     const others = this.#found.filter(
       standby =>
         standby.workload.spec.name !== workload.spec.name &&
-        !givesWay(workload, priorityOf(standby.workload)),
+        !isPreemptible(workload, priorityOf(standby.workload)),
     )
     const priorities = new Set(
       others.filter(({ kept }) => kept > 0).map(standby => priorityOf(standby.workload)),
     )
-    return [...priorities].flatMap(priority => {
-      const yielding = this.#yieldingTo(priority)
+    return [...priorities].flatMap((priority): Check => {
+      const preemptible = this.#preemptibleBy(priority)
       const kept = this.#sumOf(others.filter(standby => priorityOf(standby.workload) >= priority))
       const free = (key: keyof Resources, row: number): number =>
-        this.#lasting(key, row, yielding) - kept[key][row]!
+        this.#available(key, row, preemptible) - kept[key][row]!
       const keys = KEYS.filter(key => demand[key] > 0)
-      const check: Check = {
+      return {
         isLasting: false,
         fits: row => keys.every(key => kept[key][row] === 0 || free(key, row) >= demand[key]),
         phrase: ([row = 0]) => {
-          const room = `${cores(kept.cpuMillis[row]!)} CPU and ${amount(kept.memoryBytes[row]!)}`
-          return [`keeps ${room} free for other regions`, `keep room free for other regions, such as ${room}`]
+          const size = `${cores(kept.cpuMillis[row]!)} CPU and ${amount(kept.memoryBytes[row]!)}`
+          return [
+            `reserves ${size} as standby for other regions`,
+            `reserve standby capacity for other regions, such as ${size}`,
+          ]
         },
         remedy: 'add nodes, or lower place.standby of workloads that live in other regions',
       }
-      return check
     })
   }
 
-  /** What pods that never give way must leave free, by row. */
+  /** Returns the resources that non-preemptible pods must leave free, by node row. */
   leftFree(): Sums {
     const left = this.#emptySums()
     for (const priority of new Set(this.#found.map(({ workload }) => priorityOf(workload)))) {
       const kept = this.#sumOf(this.#found.filter(({ workload }) => priorityOf(workload) >= priority))
-      const yielding = this.#yieldingTo(priority)
+      const preemptible = this.#preemptibleBy(priority)
       for (const key of KEYS)
         for (const [row, amount] of kept[key].entries())
-          left[key][row] = Math.max(left[key][row]!, amount - yielding[key][row]!)
+          left[key][row] = Math.max(left[key][row]!, amount - preemptible[key][row]!)
     }
     return left
   }
 
-  /** What is left beside pods that stay. */
-  #lasting(key: keyof Resources, row: number, yielding: Sums): number {
+  /** Returns the capacity of a row that would be free if the `preemptible` resources were released. */
+  #available(key: keyof Resources, row: number, preemptible: Sums): number {
     const { nodes, cpuMillisReserved, memoryBytesReserved } = this.#columns
     const reserved = key === 'cpuMillis' ? cpuMillisReserved : memoryBytesReserved
-    return nodes[row]!.capacity[key] - reserved[row]! + yielding[key][row]!
+    return nodes[row]!.capacity[key] - reserved[row]! + preemptible[key][row]!
   }
 
   #emptySums(): Sums {
@@ -127,22 +136,22 @@ class StandbyRoom {
     return sums
   }
 
-  #yieldingTo(priority: number): Sums {
-    const known = this.#yielding.get(priority)
+  #preemptibleBy(priority: number): Sums {
+    const known = this.#preemptible.get(priority)
     if (known !== undefined) return known
     const sums = this.#emptySums()
     for (const workload of this.#columns.state.workloads.values()) {
-      if (!givesWay(workload, priority)) continue
+      if (!isPreemptible(workload, priority)) continue
       for (const { state, node, resources } of podsOfWorkload(this.#columns.state, workload.spec.name)) {
         const row = isEnded(state) ? undefined : this.#columns.rowOf.get(node)
         if (row !== undefined) for (const key of KEYS) sums[key][row]! += resources[key]
       }
     }
-    this.#yielding.set(priority, sums)
+    this.#preemptible.set(priority, sums)
     return sums
   }
 
-  #keep(workload: Workload): Standby {
+  #reserve(workload: Workload): Standby {
     const { spec } = workload
     const { place } = spec
     const { nodes, rowOf } = this.#columns
@@ -154,7 +163,7 @@ class StandbyRoom {
     })
     const wanted = Math.max(0, Math.ceil((spec.count * place.standbyPercent!) / 100) - away.length)
     const demand = resourceRequestsOf(spec.pod)
-    const yielding = this.#yieldingTo(priorityOf(workload))
+    const preemptible = this.#preemptibleBy(priorityOf(workload))
     const taken = this.#sumOf(this.#found)
     const matches = nodeMatcher(spec)
     const rows = new Map<number, number>()
@@ -166,7 +175,7 @@ class StandbyRoom {
       const fitting = KEYS.map(key =>
         demand[key] === 0
           ? left
-          : Math.floor((this.#lasting(key, row, yielding) - taken[key][row]!) / demand[key]),
+          : Math.floor((this.#available(key, row, preemptible) - taken[key][row]!) / demand[key]),
       )
       const count = Math.min(left, place.maxPerNode ?? left, ...fitting)
       if (count <= 0) continue
@@ -176,7 +185,7 @@ class StandbyRoom {
     return { workload, wanted, kept: wanted - left, rows }
   }
 
-  /** Those of the second region first. */
+  /** Returns the rows in the workload's failover regions, in the order of its region preference. */
   #rowsFor({ spec: { place } }: Workload): readonly number[] {
     const { nodes, hashes } = this.#columns
     const ranks = nodes.map(node => regionRankOf(place, node))
@@ -186,19 +195,22 @@ class StandbyRoom {
   }
 }
 
-const rooms = new WeakMap<NodeColumns, StandbyRoom | null>()
+const cache = new WeakMap<NodeColumns, StandbyCapacity | null>()
 
-/** As it was when it was first asked for, before any pod was placed. Null: no workload has any. */
-export const standbyRoomOf = (columns: NodeColumns): StandbyRoom | null => {
-  const known = rooms.get(columns)
+/**
+ * Returns the standby capacity, or null if no workload needs any. It is computed on the first call, before any pod is
+ * placed, and then cached.
+ */
+export const standbyRoomOf = (columns: NodeColumns): StandbyCapacity | null => {
+  const known = cache.get(columns)
   if (known !== undefined) return known
   const owners = standbyOwners(columns.state)
-  const room = owners.length === 0 ? null : new StandbyRoom(columns, owners)
-  rooms.set(columns, room)
-  return room
+  const capacity = owners.length === 0 ? null : new StandbyCapacity(columns, owners)
+  cache.set(columns, capacity)
+  return capacity
 }
 
-/** What offers to frameworks must leave free on a node. */
+/** Returns a function that gives the standby capacity on a node, which offers to frameworks must leave free. */
 export const leftForStandby = (state: State, nodes: NodeTable): ((node: NodeId) => Resources) => {
   if (standbyOwners(state).length === 0) return () => NOTHING
   const { cpuMillis, memoryBytes } = standbyRoomOf(new NodeColumns(state, 0, nodes))!.leftFree()
@@ -208,14 +220,14 @@ export const leftForStandby = (state: State, nodes: NodeTable): ((node: NodeId) 
   }
 }
 
-const podsWithRoom = (state: State): number =>
+const countReserved = (state: State): number =>
   standbyRoomOf(new NodeColumns(state, 0))?.all.reduce((sum, { kept }) => sum + kept, 0) ?? 0
 
-/** Without the node, there would be less stand-by room. */
+/** Whether removing the node would reduce the reserved standby capacity. */
 export const isNeededForStandby = (state: State, node: Node): boolean => {
   if (standbyOwners(state).length === 0) return false
   const nodes = new Map(state.nodes).set(node.id, { ...node, schedulable: false })
-  return podsWithRoom({ ...state, nodes }) < podsWithRoom(state)
+  return countReserved({ ...state, nodes }) < countReserved(state)
 }
 
 export const standbyChecks: Filter = ({ workload, demand }, columns) =>

@@ -1,4 +1,7 @@
-/** Volumes in placement: a pod runs only on the node that has its volumes. Updated with each placed pod. */
+/**
+ * Volume node affinity: a pod can run only on the node that has its volumes. The bindings are updated with each placed
+ * pod.
+ */
 import { isEnded } from '../model/lifecycle.ts'
 import type { NodeId } from '../model/node.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
@@ -7,7 +10,10 @@ import type { State } from '../state/state.ts'
 import type { Check } from './check.ts'
 import type { NodeColumns } from './columns.ts'
 
-/** A volume that some node has, or uses. After a move it may be two nodes, until the pods on the old one have ended. */
+/**
+ * A volume and the nodes that store or use it. After a volume move there may be two nodes, until the pods on the old
+ * node have terminated.
+ */
 type Held = { readonly volume: string; readonly nodes: readonly NodeId[] }
 
 export class VolumePlaces {
@@ -21,7 +27,7 @@ export class VolumePlaces {
     this.#columns = columns
   }
 
-  /** Null: the pod of the slot may run on any node. */
+  /** Returns the check that pins the slot to the node of its volumes, or null if its pod may run on any node. */
   checkOf(spec: WorkloadSpec, slot: number): Check | null {
     const held = this.#heldBy(spec, slot)
     const [first] = held
@@ -39,14 +45,15 @@ export class VolumePlaces {
     }
   }
 
-  /** Binds the volumes of the slot to the node. */
+  /** Binds the slot's volumes to the node. */
   take(spec: WorkloadSpec, slot: number, node: NodeId): void {
     for (const name of ownVolumes(this.#state, spec, slot)) this.#nodesOf(name).add(node)
   }
 
   /**
-   * Why a pod that needs its volumes finds no place. `node`: the only one for it; null: any. `whyNot`: what rules out the node that has
-   * them. Null: it has no volume on any node yet, or the reason is another.
+   * Explains why a pod's volumes prevent its placement. `node` is the node that the pod is pinned to, if any. `whyNot`
+   * returns why a node row was rejected. Returns null if no volume is bound to a node yet, or if the volumes are not
+   * the cause.
    */
   sentence(
     spec: WorkloadSpec,
@@ -58,9 +65,9 @@ export class VolumePlaces {
     if (moving !== undefined) {
       const [home, next] = nodesOfVolume(this.#state, moving.volume)
       if (next !== undefined)
-        return `its volume ${moving.volume} is copied from node ${this.#nameOf(home!)} to ${this.#nameOf(next)}: it waits for the end of that`
+        return `its volume ${moving.volume} is being copied from node ${this.#nameOf(home!)} to ${this.#nameOf(next)}: it waits for the copy to finish`
       const users = moving.nodes.filter(id => id !== home).map(id => this.#nameOf(id))
-      return `its volume ${moving.volume} is still in use on node ${users.join(' and ')}: it waits for the end of the pods there`
+      return `its volume ${moving.volume} is still in use on node ${users.join(' and ')}: it waits for the pods there to stop`
     }
     const [first] = held
     if (first === undefined) return null
@@ -92,7 +99,9 @@ export class VolumePlaces {
     return known
   }
 
-  /** Few placements need volumes, so the pods are looked through only then. */
+  /**
+   * Indexes the volumes that live pods use. Runs lazily, because it scans all pods and few placements involve volumes.
+   */
   #addUsers(): void {
     this.#isFilled = true
     for (const { volumes, state, node } of this.#state.pods.values()) {

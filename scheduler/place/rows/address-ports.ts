@@ -1,4 +1,4 @@
-/** The host ports in use at each address. Read from the pods there when a placement asks for them. */
+/** The host ports in use at each node address. Computed lazily from the pods at that address. */
 
 import { isEnded } from '../../model/lifecycle.ts'
 import type { PodPort } from '../../model/pod.ts'
@@ -7,15 +7,17 @@ import { isLoopback } from '../../rules/network/ranges.ts'
 import { portKey } from '../../rules/nodes/capacity.ts'
 import type { NodeTable } from './node-table.ts'
 
-/** Nodes that share an address share this record. */
+/** Sets of port keys such as `80/tcp`. Nodes with the same address share one record. */
 export type AddressPorts = {
-  /** `80/tcp` of pods that have not ended. */
+  /** The ports of live pods. */
   readonly taken: Set<string>
-  /** Those of kept pods that have ended. A process may not have released them yet. */
+  /** The ports of terminated pods that are still in the state. Their processes may not have released them yet. */
   readonly recent: Set<string>
-  /** Those that a program outside the cluster has in use. */
+  /** The ports that a process outside the cluster is using. */
   readonly blocked: Set<string>
-  /** Those of pods at any address of the same machine, ended pods included. A program may listen on all addresses. */
+  /**
+   * The ports of live and terminated pods at any address of the same machine. A process may listen on all addresses.
+   */
   readonly ofMachine: Set<string>
 }
 
@@ -23,7 +25,7 @@ export class Ports {
   readonly #table: NodeTable
   readonly #nowMs: number
   readonly #known = new Map<string, AddressPorts>()
-  /** By row: the last allocated port of the node's range. */
+  /** By node row: the last port allocated from the node's range. */
   readonly #last = new Map<number, number>()
   #rows: ReadonlyMap<string, readonly number[]> | null = null
   #ofLoopback: Set<string> | null = null
@@ -38,12 +40,7 @@ export class Ports {
     const known = this.#known.get(address)
     if (known) return known
     const ofMachine = isLoopback(address) ? this.#loopback() : new Set<string>()
-    const ports = {
-      taken: new Set<string>(),
-      recent: new Set<string>(),
-      blocked: new Set<string>(),
-      ofMachine,
-    }
+    const ports: AddressPorts = { taken: new Set(), recent: new Set(), blocked: new Set(), ofMachine }
     this.#known.set(address, ports)
     for (const other of this.#rowsAt(address))
       for (const pod of this.#table.podsWithPorts.get(other)?.values() ?? []) {
@@ -53,7 +50,7 @@ export class Ports {
     return ports
   }
 
-  /** 0: none yet. */
+  /** Returns the last port allocated from the node's range, or 0 if there is none. */
   lastOf(row: number): number {
     this.at(row)
     return this.#last.get(row) ?? 0
@@ -75,7 +72,7 @@ export class Ports {
     return this.#rows.get(address)!
   }
 
-  /** All loopback addresses are on one machine. */
+  /** Returns the ports of pods at all loopback addresses, which are assumed to be on one machine. */
   #loopback(): Set<string> {
     if (this.#ofLoopback !== null) return this.#ofLoopback
     this.#ofLoopback = new Set()

@@ -1,9 +1,10 @@
 /**
- * Which rows the lasting checks let through. Most workloads ask the same of their nodes, so each question is answered once for all of them.
+ * Caches which node rows pass the static checks, whose results do not depend on pods. Most workloads have the same node
+ * requirements, so they share one result.
  */
 
-/** `refused`: by the position of the check. */
-type Answer = {
+/** A cached result. `refused` identifies each check by its position in the list of checks. */
+type Entry = {
   readonly fitting: readonly number[]
   readonly refused: readonly { readonly position: number; readonly rows: readonly number[] }[]
 }
@@ -13,27 +14,30 @@ type Sifted<Check> = {
   readonly refused: readonly { readonly check: Check; readonly rows: readonly number[] }[]
 }
 
-const ANSWERS_MAX = 100
+const ENTRIES_MAX = 100
 
 export class LastingRows {
-  readonly #answers = new Map<string, Answer>()
+  readonly #entries = new Map<string, Entry>()
 
   forget(): void {
-    this.#answers.clear()
+    this.#entries.clear()
   }
 
-  /** `question`: all that the checks read, beside the nodes. Null: the answer can't be kept. `sift`: applies them. */
-  of<Check>(question: string | null, checks: readonly Check[], sift: () => Sifted<Check>): Sifted<Check> {
-    if (question === null) return sift()
-    const known = this.#answers.get(question)
+  /**
+   * Returns the cached result for `key`, or computes it with `sift`. The key must cover all inputs of the checks except
+   * the nodes. A null key bypasses the cache.
+   */
+  of<Check>(key: string | null, checks: readonly Check[], sift: () => Sifted<Check>): Sifted<Check> {
+    if (key === null) return sift()
+    const known = this.#entries.get(key)
     if (known !== undefined)
       return {
         fitting: known.fitting,
         refused: known.refused.map(({ position, rows }) => ({ check: checks[position]!, rows })),
       }
     const sifted = sift()
-    if (this.#answers.size === ANSWERS_MAX) this.forget()
-    this.#answers.set(question, {
+    if (this.#entries.size === ENTRIES_MAX) this.forget()
+    this.#entries.set(key, {
       fitting: sifted.fitting,
       refused: sifted.refused.map(({ check, rows }) => ({ position: checks.indexOf(check), rows })),
     })

@@ -1,6 +1,6 @@
 /**
- * The nodes as columns, with what their pods reserve: one row for each member, and one array for each quantity. Made from the whole state,
- * and then kept up to date by row changes.
+ * A columnar table of the nodes and of what their pods reserve: one row per cluster member, and one array per quantity.
+ * Built from the whole state once, and then updated incrementally from state changes.
  */
 
 import { isEnded } from '../../model/lifecycle.ts'
@@ -15,20 +15,23 @@ import { podsOfNode, podsOfWorkload } from '../../state/tables.ts'
 import { LastingRows } from './lasting-rows.ts'
 
 export class NodeTable {
-  /** Members, by id. */
+  /** The cluster members, sorted by id. */
   readonly nodes: Node[]
   readonly rowOf: ReadonlyMap<NodeId, number>
-  /** Of the ids. */
+  /** The hash of each node's id. */
   readonly hashes: Uint32Array
   readonly cpuMillisReserved: Float64Array
   readonly memoryBytesReserved: Float64Array
-  /** Pods of any workload that have not ended. */
+  /** The number of live pods of all workloads on each node. */
   readonly podCount: Int32Array
-  /** Those of batches. */
+  /** The number of live batch pods on each node. */
   readonly batchCount: Int32Array
-  /** By row: the pods with ports of the node, ended ones included, and those that found one in use. Oldest first. */
+  /**
+   * By row, oldest first: the node's pods that have host ports or have reported a port conflict. Includes terminated
+   * pods.
+   */
   readonly podsWithPorts = new Map<number, Map<PodId, Pod>>()
-  /** Rows by what is asked of their nodes. Forgotten when a node changes. */
+  /** The cache of static filter results. Cleared when a node changes. */
   readonly lasting = new LastingRows()
 
   constructor(state: State) {
@@ -43,7 +46,10 @@ export class NodeTable {
     for (const pod of pods.values()) this.#changePod(null, pod, state)
   }
 
-  /** `state`: after these changes, all of them since the last call. False: the members have changed, and another table is needed. */
+  /**
+   * Applies all changes since the last call. `state` is the state after them. Returns false if the membership or a
+   * node's address has changed, in which case the table must be rebuilt.
+   */
   follow(changes: readonly RowChange[], state: State): boolean {
     const changed = new Set<number>()
     for (const change of changes) {
@@ -55,7 +61,8 @@ export class NodeTable {
       const row = this.#changePod(change.before, change.after, state)
       if (row !== null) changed.add(row)
     }
-    // Subtracting fractions would not lead back to the same sum, which `apply` compares, too.
+    // Recompute the sums instead of subtracting. Floating-point subtraction would drift from the sum that `apply`
+    // checks.
     for (const row of changed) {
       const { cpuMillis, memoryBytes } = reservedOn(state, this.nodes[row]!)
       const pods = podsOfNode(state, this.nodes[row]!.id)
@@ -75,7 +82,10 @@ export class NodeTable {
     return before.address === after.address
   }
 
-  /** Returns the row on which a pod has ended or reserves another amount; null: none has. */
+  /**
+   * Returns the row whose sums must be recomputed, because the pod has terminated or its resources have changed.
+   * Returns null otherwise.
+   */
   #changePod(before: Pod | null, after: Pod | null, state: State): number | null {
     const pod = after ?? before!
     const row = this.rowOf.get(pod.node)
@@ -92,10 +102,10 @@ export class NodeTable {
     return wasLive && !(isLive && isSame(before.resources, after.resources)) ? row : null
   }
 
-  #notePorts(row: number, pod: Pod, isKept: boolean): void {
+  #notePorts(row: number, pod: Pod, exists: boolean): void {
     const others = this.podsWithPorts.get(row) ?? new Map<PodId, Pod>()
     this.podsWithPorts.set(row, others)
-    if (isKept) others.set(pod.id, pod)
+    if (exists) others.set(pod.id, pod)
     else others.delete(pod.id)
   }
 }

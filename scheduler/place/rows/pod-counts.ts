@@ -1,4 +1,4 @@
-/** How many pods of one workload each node has: for limits, and for spreading. */
+/** Counts the pods of one workload on each node, for `maxPerNode` and for spreading. */
 import { isEnded } from '../../model/lifecycle.ts'
 import type { Node, NodeId } from '../../model/node.ts'
 import type { Pod } from '../../model/pod.ts'
@@ -13,9 +13,9 @@ type Rows = { readonly nodes: readonly Node[]; readonly rowOf: ReadonlyMap<NodeI
 export class PodCounts {
   readonly #workload: Workload
   readonly #nodes: Rows
-  /** For each row: pods that have not ended. */
+  /** The number of live pods per node row. */
   readonly live: Int32Array
-  /** For each row: pods that are not to be replaced, moved or stopped. */
+  /** The number of pods per node row that are not about to be replaced, moved or stopped. */
   readonly staying: Int32Array
 
   constructor(state: State, workload: Workload, nodes: Rows) {
@@ -26,13 +26,16 @@ export class PodCounts {
     for (const pod of podsOfWorkload(state, workload.spec.name)) this.#add(pod, 1)
   }
 
-  /** One of its pods has changed. Null: there was or is none. */
+  /**
+   * Applies a change to one of the workload's pods. `before` is null for a new pod, and `after` is null for a deleted
+   * pod.
+   */
   change(before: Pod | null, after: Pod | null): void {
     if (before !== null) this.#add(before, -1)
     if (after !== null) this.#add(after, 1)
   }
 
-  /** Nodes have changed. `pods`: those of the workload there. */
+  /** Recounts the given nodes after they have changed. `pods` are the workload's pods on these nodes. */
   changeNodes(ids: Iterable<NodeId>, pods: readonly Pod[]): void {
     for (const id of ids) {
       const row = this.#nodes.rowOf.get(id)

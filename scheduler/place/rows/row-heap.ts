@@ -1,10 +1,10 @@
-/** A binary heap of rows: the one with the lowest cost comes first, then the one with the lowest tie, then the one with the lowest number. */
+/** An indexed binary min-heap of node rows, ordered by cost, then by tie-breaker, then by row number. */
 
-/** One element for each row of the nodes. Heaps of different rows may share them. */
+/** Arrays with one element per node row. Heaps with disjoint rows may share them. */
 export type RowCosts = {
   readonly costs: Float64Array
   readonly ties: Float64Array
-  /** Where the row stands in its heap; -1: nowhere. */
+  /** Each row's position in its heap, or -1 if it is in no heap. */
   readonly places: Int32Array
 }
 
@@ -15,69 +15,69 @@ export const rowCosts = (rowCount: number): RowCosts => ({
 })
 
 export class RowHeap {
-  readonly #of: RowCosts
+  readonly #costs: RowCosts
   readonly #rows: Int32Array
   #size: number
 
-  /** `of`: has the costs of these rows already. */
-  constructor(of: RowCosts, rows: readonly number[]) {
-    this.#of = of
+  /** `costs` must already have the costs of `rows`. */
+  constructor(costs: RowCosts, rows: readonly number[]) {
+    this.#costs = costs
     this.#rows = Int32Array.from(rows)
     this.#size = rows.length
-    for (let place = 0; place < rows.length; place++) of.places[rows[place]!] = place
-    for (let place = (rows.length >> 1) - 1; place >= 0; place--) this.#sink(place)
+    for (let at = 0; at < rows.length; at++) costs.places[rows[at]!] = at
+    for (let at = (rows.length >> 1) - 1; at >= 0; at--) this.#siftDown(at)
   }
 
-  /** Null: the heap is empty. */
+  /** The best row, or null if the heap is empty. */
   get first(): number | null {
     return this.#size === 0 ? null : this.#rows[0]!
   }
 
   removeFirst(): void {
     const last = this.#rows[--this.#size]!
-    this.#of.places[this.#rows[0]!] = -1
-    if (this.#size > 0) this.#sink(this.#put(last, 0))
+    this.#costs.places[this.#rows[0]!] = -1
+    if (this.#size > 0) this.#siftDown(this.#put(last, 0))
   }
 
-  /** The cost of the row has changed. */
+  /** Restores the heap order after the row's cost has changed. */
   update(row: number): void {
-    const place = this.#of.places[row]!
-    if (place !== -1) this.#sink(this.#rise(place))
+    const at = this.#costs.places[row]!
+    if (at !== -1) this.#siftDown(this.#siftUp(at))
   }
 
-  #put(row: number, place: number): number {
-    this.#rows[place] = row
-    this.#of.places[row] = place
-    return place
+  #put(row: number, at: number): number {
+    this.#rows[at] = row
+    this.#costs.places[row] = at
+    return at
   }
 
-  #rise(from: number): number {
+  #siftUp(from: number): number {
     const row = this.#rows[from]!
-    let place = from
-    while (place > 0) {
-      const parent = (place - 1) >> 1
-      if (compareRows(this.#of, row, this.#rows[parent]!) >= 0) break
-      this.#put(this.#rows[parent]!, place)
-      place = parent
+    let at = from
+    while (at > 0) {
+      const parent = (at - 1) >> 1
+      if (compareRows(this.#costs, row, this.#rows[parent]!) >= 0) break
+      this.#put(this.#rows[parent]!, at)
+      at = parent
     }
-    return this.#put(row, place)
+    return this.#put(row, at)
   }
 
-  #sink(from: number): void {
+  #siftDown(from: number): void {
     const row = this.#rows[from]!
-    let place = from
-    for (let child = 2 * place + 1; child < this.#size; child = 2 * place + 1) {
+    let at = from
+    for (let child = 2 * at + 1; child < this.#size; child = 2 * at + 1) {
       const isRight = child + 1 < this.#size && this.#compare(child + 1, child) < 0
       const least = isRight ? child + 1 : child
-      if (compareRows(this.#of, row, this.#rows[least]!) <= 0) break
-      this.#put(this.#rows[least]!, place)
-      place = least
+      if (compareRows(this.#costs, row, this.#rows[least]!) <= 0) break
+      this.#put(this.#rows[least]!, at)
+      at = least
     }
-    this.#put(row, place)
+    this.#put(row, at)
   }
 
   #compare(a: number, b: number): number {
-    return compareRows(this.#of, this.#rows[a]!, this.#rows[b]!)
+    return compareRows(this.#costs, this.#rows[a]!, this.#rows[b]!)
   }
 }
 
