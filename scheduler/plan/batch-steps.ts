@@ -1,4 +1,7 @@
-/** The next step of each batch: its beginning, its end, or its removal some time later. Kept containers are removed in the same way. */
+/**
+ * Plans the next lifecycle step of each batch: start, completion, or removal after its TTL. Other workloads with
+ * retained containers expire in the same way.
+ */
 
 import { isEnded } from '../model/lifecycle.ts'
 import { isResting } from '../model/slots.ts'
@@ -13,10 +16,10 @@ import type { State } from '../state/state.ts'
 import { slotKey } from '../state/tables.ts'
 import type { PlanMemory } from './memory.ts'
 
-/** In the reason of a failure, which must stay one readable line. */
+/** The most failed slots that a failure reason names, so that it stays one readable line. */
 const FAILED_NAMED_MAX = 3
 
-/** `memory`: of the same state. */
+/** `memory` must be up to date with `state`. */
 export const batchSteps = (state: State, nowMs: number, memory?: PlanMemory): readonly PlanChange[] => {
   const steps: PlanChange[] = []
   for (const workload of state.workloads.values()) {
@@ -45,25 +48,29 @@ const nextStep = (
   if (isResting(workload)) return null
   const { activeDeadlineMs = Number.POSITIVE_INFINITY, count } = workload.spec
   if (batch === undefined) return whyDependent(state, workload) === null ? { type: 'begin' } : null
-  // Such a beginning comes from a wrong clock. Waiting for that deadline could take forever.
+  // A start time this far ahead comes from clock skew. Reset it, or the deadline might never be reached.
   if (batch.startedAtMs - nowMs > activeDeadlineMs) return { type: 'begin' }
   const isLate = nowMs - batch.startedAtMs >= activeDeadlineMs
   if (!isLate && memory?.openSlotsOf(workload).hasAny(state)) return null
   const progress = progressOf(state, workload)
   const { succeededCount, failed } = progress
   if (succeededCount === count) return { type: 'end', as: 'succeeded', succeededCount }
-  // A failed slot does not stop the others. Their work may be needed whatever became of it.
+  // A failed slot does not stop the other slots, because their work may be needed anyway. The batch fails only when all
+  // slots have finished.
   if (succeededCount + failed.length === count)
     return { type: 'end', as: 'failed', succeededCount, reason: whyFailed(workload, failed) }
   if (!isLate) return null
   return { type: 'end', as: 'failed', succeededCount, reason: whyLate(workload, progress) }
 }
 
-/** An end further ahead than the time until removal comes from a wrong clock. */
+/**
+ * Whether the TTL has passed. An end time more than the TTL in the future comes from clock skew, and also counts as
+ * expired.
+ */
 const isExpired = ({ spec }: Workload, endedAtMs: number, nowMs: number): boolean =>
   spec.ttlAfterEndMs !== undefined && Math.abs(nowMs - endedAtMs) >= spec.ttlAfterEndMs
 
-/** When a batch reaches its deadline or is removed. Null: it waits for no time. */
+/** Returns when a batch reaches its deadline or a finished workload's TTL expires, or null if neither applies. */
 export const batchDueMs = (state: State, workload: Workload): number | null => {
   const { batch, spec } = workload
   if (spec.kind !== 'batch') {
@@ -76,12 +83,15 @@ export const batchDueMs = (state: State, workload: Workload): number | null => {
   return waitMs === undefined || (!batch.end && isResting(workload)) ? null : fromMs + waitMs
 }
 
-/** `job.3 has failed 4 times, at last: exited with code 1`, or `job.3, job.5 and 7 others have failed; job.3 4 times, at last: …`. */
+/**
+ * Formats the failure reason, such as `job.3 has failed 4 times, most recently: exited with code 1` or `job.3, job.5
+ * and 7 others have failed; job.3 4 times, most recently: …`.
+ */
 const whyFailed = ({ spec }: Workload, failed: readonly FailedSlot[]): string => {
   const names = failed.slice(0, FAILED_NAMED_MAX).map(({ slot }) => slotKey(spec.name, slot))
   const { attempts, last } = failed[0]!
   const times = attempts === 1 ? '' : ` ${attempts} times`
-  const how = last.reason === null ? '' : `${attempts === 1 ? '' : ', at last'}: ${last.reason}`
+  const how = last.reason === null ? '' : `${attempts === 1 ? '' : ', most recently'}: ${last.reason}`
   if (failed.length === 1) return `${names[0]} has failed${times}${how}`
   const otherCount = failed.length - names.length
   const rest = otherCount === 0 ? names.pop() : otherCount === 1 ? '1 other' : `${otherCount} others`
@@ -89,7 +99,10 @@ const whyFailed = ({ spec }: Workload, failed: readonly FailedSlot[]): string =>
   return times + how === '' ? all : `${all}; ${slotKey(spec.name, last.slot)}${times}${how}`
 }
 
-/** A pod that never ran tells why the time was too short. */
+/**
+ * Formats the reason for a missed deadline. It names a failed slot or a pod that never started running, since that is
+ * the likely cause.
+ */
 const whyLate = (workload: Workload, { succeededCount, failed, live }: BatchProgress): string => {
   const { spec } = workload
   const done = `its deadline of ${spanOf(spec.activeDeadlineMs!)} has passed, with ${succeededCount} of ${spec.count} succeeded`

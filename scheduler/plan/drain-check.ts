@@ -1,4 +1,7 @@
-/** Checks before an automatic drain whether the pods of the node may leave it, and other nodes have capacity for them. */
+/**
+ * The precheck for an automatic drain: disruption budgets must let the node's pods leave, and other nodes must have
+ * capacity for them.
+ */
 import { isOwner } from '../model/lifecycle.ts'
 import type { NodeId } from '../model/node.ts'
 import { place } from '../place/place.ts'
@@ -9,7 +12,10 @@ import { versionOfSlot } from '../rules/slots/slot-version.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode, podsOfSlot, slotKey } from '../state/tables.ts'
 
-/** Why not, as a phrase; null when they have. Pods of global workloads stop with the drain and need no other node. */
+/**
+ * Returns why the node cannot be drained, or null if it can. Pods of global workloads just stop with the drain, and
+ * need no other node.
+ */
 export const whyNotDrainable = (state: State, id: NodeId, nowMs: number): string | null => {
   const node = state.nodes.get(id)
   if (node === undefined) return 'it is not known'

@@ -1,4 +1,7 @@
-/** New pods by the shares of their tenants: none beyond a limit, and where room is scarce, those with the lowest shares first. */
+/**
+ * Applies fair sharing to new pods. No pod may exceed its tenant's limit, and when capacity is scarce, the tenants with
+ * the lowest dominant share (DRF) go first.
+ */
 
 import type { Resources } from '../model/container.ts'
 import type { NodeId } from '../model/node.ts'
@@ -20,7 +23,10 @@ const requestOf = ({ workloads }: State, { workload }: StartAction): Resources =
   return spec ? resourceRequestsOf(spec.pod) : { cpuMillis: 0, memoryBytes: 0 }
 }
 
-/** Those that would exceed the limit of their tenant wait. A successor takes the place of its pod, and a framework has its room already. */
+/**
+ * Marks the starts that would exceed their tenant's limit as waiting. Replacements are exempt because they take over
+ * the old pod's resources, and framework tasks because their resources were already allocated.
+ */
 export const withinLimits = (
   state: State,
   starts: readonly StartAction[],
@@ -34,27 +40,27 @@ export const withinLimits = (
     const group = groups.get(tenantOf(state, start.workload))
     if (!group || start.waitsFor !== undefined) return start
     const pod = requestOf(state, start)
-    const hasRoom = start.replaces || start.hasMadeRoom || offered?.isOwn(start.workload)
-    const waitsFor = hasRoom ? null : whyBeyond(groups, group, pod)
+    const isExempt = start.replaces || start.hasMadeRoom || offered?.isOwn(start.workload)
+    const waitsFor = isExempt ? null : whyOverLimit(groups, group, pod)
     if (waitsFor !== null) return { ...start, waitsFor }
     count(group, pod, pod)
     return start
   })
 }
 
-const whyBeyond = (groups: ReadonlyMap<string, Group>, tenant: Group, pod: Resources): string | null => {
+const whyOverLimit = (groups: ReadonlyMap<string, Group>, tenant: Group, pod: Resources): string | null => {
   for (let group: Group | null = tenant; group; group = group.parent) {
     const { limit, used } = group
     const key = limit && KEYS.find(each => pod[each] > 0 && used[each] + pod[each] > limit[each])
     if (!limit || !key) continue
     const [name] = [...groups].find(([, each]) => each === group) ?? ['']
-    const word = key === 'cpuMillis' ? `${cores(limit[key])} CPU` : `${amount(limit[key])} of memory`
-    return `${name} may have at most ${word} of the cluster`
+    const quantity = key === 'cpuMillis' ? `${cores(limit[key])} CPU` : `${amount(limit[key])} of memory`
+    return `${name} may have at most ${quantity} of the cluster`
   }
   return null
 }
 
-/** As `placeBesideOffers`. Where not all have room, pods that the shares allow come first. */
+/** Like `placeBesideOffers`, but if not all pods fit, the pods that DRF selects are placed first. */
 export const placeByShares = (
   state: State,
   starts: readonly StartAction[],
@@ -68,13 +74,16 @@ export const placeByShares = (
     first.has(start) ? 'first' : 'later',
   )
   const found = placeBesideOffers(state, early, options, offered)
-  // The others come with the next plan, which knows these pods.
+  // The other pods are left to the next plan, whose state includes the pods placed here.
   if (found.placed.length > 0) return { ...found, isPartial: true }
   const rest = placeBesideOffers(state, later, options, offered)
   return { ...rest, unplaced: [...found.unplaced, ...rest.unplaced] }
 }
 
-/** As if all that is free were on one node. Urgent pods and tasks of frameworks don't wait for others. */
+/**
+ * Returns the starts that DRF selects, treating all free capacity as one node. Pods with a positive priority and
+ * framework tasks are always selected.
+ */
 const firstByShares = (
   state: State,
   starts: readonly StartAction[],

@@ -1,6 +1,6 @@
 /**
- * What the leader keeps from plan to plan, so that a plan costs what has changed: the columns of the nodes, and which workloads need
- * nothing. Plans are the same without it.
+ * The cache that makes planning incremental. The leader keeps it between plans, so that the cost of a plan depends only
+ * on what has changed. It holds the node table and the set of idle workloads. Plans are the same without it.
  */
 import { type Balance, Turns } from '../balance/balance.ts'
 import { RestlessPods } from '../balance/unsettled-pods.ts'
@@ -16,17 +16,20 @@ import type { State } from '../state/state.ts'
 import { podsOfNode } from '../state/tables.ts'
 import { OpenSlots } from './open-slots.ts'
 
-/** A workload that needed nothing. It needs nothing until one of its rows or nodes changes, or the time comes. */
+/**
+ * A workload for which reconciliation found nothing to do. It stays idle until one of its state rows or nodes changes,
+ * or until `untilMs`.
+ */
 type Rest = {
   readonly workload: Workload
   readonly sinceMs: number
-  /** Null: it waits for no time. */
+  /** Null if no timer is pending. */
   readonly untilMs: number | null
 }
 
 export class PlanMemory {
   #state: State
-  /** The last entry whose changes are in here. */
+  /** The index of the last log entry that this cache reflects. */
   #index: number
   #nodes: NodeTable
   #restless: RestlessPods
@@ -43,7 +46,7 @@ export class PlanMemory {
     this.#restless = new RestlessPods(state)
   }
 
-  /** As of the last `follow`. */
+  /** The node table as of the last call to `follow`. */
   get nodes(): NodeTable {
     return this.#nodes
   }
@@ -52,7 +55,7 @@ export class PlanMemory {
     return { nodes: this.#nodes, restless: this.#restless, turns: this.#turns }
   }
 
-  /** Must be called before each plan. `log`: of the same state. */
+  /** Updates the cache from the change log of `state`. Must be called before each plan. */
   follow(state: State, log: ChangeLog): void {
     if (state !== this.#state || log.firstIndex > this.#index + 1) {
       this.#state = state
@@ -76,24 +79,28 @@ export class PlanMemory {
     this.#index = state.index
   }
 
-  /** The workload needed nothing when it was last looked at, and nothing has changed since. */
+  /**
+   * Returns the idle record if the workload needed nothing at its last reconciliation and nothing has changed since.
+   * Returns null otherwise.
+   */
   restOf(workload: Workload, nowMs: number): Rest | null {
     const rest = this.#resting.get(workload.spec.name)
     if (rest === undefined || rest.workload !== workload) return null
-    // The clock of a leader may be set back.
+    // The `sinceMs` check covers a leader whose clock was set back.
     return nowMs >= rest.sinceMs && (rest.untilMs === null || nowMs < rest.untilMs) ? rest : null
   }
 
-  /** `untilMs`: when it may need something although nothing changes. */
+  /** Marks a workload as idle. `untilMs` is when it must be reconciled again even if nothing changes. */
   rest(workload: Workload, sinceMs: number, untilMs: number | null): void {
     const { name } = workload.spec
-    // They have a number for each node, which is little beside at least as many pods.
+    // The counts take memory for every node, so keep them only for workloads with at least as many pods as there are
+    // nodes.
     const podCount = this.#state.podsByWorkload.get(name)?.size ?? 0
     if (podCount < this.#state.nodes.size) this.#counts.delete(name)
     if (!watchesOthers(workload)) this.#resting.set(name, { workload, sinceMs, untilMs })
   }
 
-  /** Not for global workloads. */
+  /** Returns the cached slot needs of a workload. Must not be called for global workloads. */
   needsOf(review: Review, workload: Workload): SlotNeeds {
     const { name } = workload.spec
     const known = this.#needs.get(name)
@@ -104,7 +111,7 @@ export class PlanMemory {
     return needs
   }
 
-  /** Undefined: nothing is kept of this workload. */
+  /** Returns the workload's pod counts per node, or undefined if the workload is not cached. */
   countsOf(state: State, name: string): PodCounts | undefined {
     const workload = state.workloads.get(name)!
     if (this.#needs.get(name)?.workload !== workload) return undefined
@@ -113,7 +120,7 @@ export class PlanMemory {
     return counts
   }
 
-  /** Of a batch that runs. */
+  /** Returns the unfinished slots of a running batch. */
   openSlotsOf(workload: Workload): OpenSlots {
     const { name } = workload.spec
     const known = this.#openSlots.get(name)
@@ -146,7 +153,7 @@ export class PlanMemory {
       this.#wakeAll(({ spec }) => hasVolumes(spec))
   }
 
-  /** All at once: a thousand nodes may die together. */
+  /** Handles all changed nodes in one pass, because a thousand nodes may fail together. */
   #changeNodes(ids: ReadonlySet<NodeId>): void {
     if (ids.size === 0) return
     const all = [...ids].flatMap(id => podsOfNode(this.#state, id))
@@ -157,13 +164,13 @@ export class PlanMemory {
     for (const [name, counts] of this.#counts) counts.changeNodes(ids, pods.get(name) ?? [])
   }
 
-  #wakeAll(isMeant: (workload: Workload) => boolean): void {
-    for (const [name, { workload }] of this.#resting) if (isMeant(workload)) this.#resting.delete(name)
-    for (const [name, { workload }] of this.#needs) if (isMeant(workload)) this.#forget(name)
+  #wakeAll(matches: (workload: Workload) => boolean): void {
+    for (const [name, { workload }] of this.#resting) if (matches(workload)) this.#resting.delete(name)
+    for (const [name, { workload }] of this.#needs) if (matches(workload)) this.#forget(name)
   }
 }
 
-/** What it needs depends on other workloads, too. */
+/** Whether the workload's reconciliation also depends on other workloads. Such a workload is never marked idle. */
 const watchesOthers = ({ spec, stopped }: Workload): boolean =>
   stopped ||
   spec.dependsOn !== undefined ||

@@ -1,4 +1,7 @@
-/** The slots of a batch that have no result yet. A plan looks only at those whose pods have changed since the last one. */
+/**
+ * Tracks the slots of a batch that have no result yet. Each plan rechecks only the slots whose pods changed since the
+ * previous plan.
+ */
 import { isWantedSlot, wantedSlots } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { hasResult } from '../rules/workloads/batch-progress.ts'
@@ -10,14 +13,14 @@ export class OpenSlots {
   readonly #open: Set<number>
   readonly #changed: Set<number>
 
-  /** For this row of the workload only. */
+  /** The instance is valid only for this version of the workload's state row. */
   constructor(workload: Workload) {
     this.workload = workload
     this.#open = new Set(wantedSlots(workload))
     this.#changed = new Set(this.#open)
   }
 
-  /** A pod of the slot has changed. */
+  /** Marks a slot for rechecking, because one of its pods has changed. */
   change(slot: number): void {
     if (isWantedSlot(this.workload, slot)) this.#changed.add(slot)
   }

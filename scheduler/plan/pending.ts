@@ -1,4 +1,4 @@
-/** Which slots wait, and why: the list in the row of each workload. */
+/** Maintains the `pending` list of each workload: which slots are waiting for a pod, and why. */
 
 import { isEnded, isOwner } from '../model/lifecycle.ts'
 import { isResting, isWantedSlot } from '../model/slots.ts'
@@ -11,15 +11,18 @@ import type { PlanChange } from '../state/plan-changes.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode, podsOfSlot, slotKey } from '../state/tables.ts'
 
-/** The lowest pending slots of each workload are listed. The others usually have the same reason. */
+/** Only this many of a workload's lowest pending slots are listed. The others usually have the same reason. */
 export const PENDING_KEPT_MAX = 100
 
-/** A slot that should have another pod, and why it has to wait. */
+/** A slot that needs a new pod, and the reason why it must wait. */
 export type WaitingSlot = { readonly workload: string; readonly slot: number; readonly reason: string }
 
 type Moment = { readonly state: State; readonly nowMs: number }
 
-/** `changes`: the rest of the plan. `apply` itself removes the slots that get a pod. */
+/**
+ * Returns the updates to the pending lists. `changes` is the rest of the plan. Slots that get a pod need no update,
+ * because `apply` removes them from the list.
+ */
 export const pendingChanges = (
   { state, nowMs }: Moment,
   changes: readonly PlanChange[],
@@ -50,7 +53,10 @@ export const pendingChanges = (
   return pends
 }
 
-/** Its update found no place, and now waits for other slots. The entry stays until the next attempt. */
+/**
+ * Whether the slot's replacement could not be placed, and is now queued behind other slots of the update. Its pending
+ * entry stays until the next attempt.
+ */
 const isHeldBack = (state: State, workload: Workload, slot: number): boolean => {
   const { kind, name } = workload.spec
   if (isResting(workload) || (kind !== 'global' && !isWantedSlot(workload, slot))) return false
@@ -76,8 +82,9 @@ const slotsOf = (
 }
 
 /**
- * Slots whose pod is on a node without contact, and that wait: for the node, if it alone has their volume, or until the pod has ended there.
- * Those of global workloads belong to their node, so nothing waits for them.
+ * Returns the slots that are blocked by a pod on an unreachable node. They wait for the node to return if only it has
+ * their volume, or else until fencing has stopped the pod. Slots of global workloads are tied to their node, so they
+ * never count as waiting.
  */
 export const heldSlots = (state: State): readonly WaitingSlot[] => {
   const held = new Map<string, WaitingSlot>()
@@ -104,4 +111,4 @@ export const heldSlots = (state: State): readonly WaitingSlot[] => {
 const whyHeld = (node: string, moved: string | null, volume: string): string =>
   moved === null
     ? `its volume ${volume} is on node ${node}, which is dead: it waits for that node`
-    : `its volume ${moved} is to move, but node ${node} is dead and may still write to it: it waits until ${node} is back or removed`
+    : `its volume ${moved} must move, but node ${node} is dead and may still write to it: it waits until ${node} is back or removed`

@@ -1,4 +1,10 @@
-/** Makes a plan for the log from the actions of reconcile, their placement, and the slots that must wait. */
+/**
+ * The planner, which runs on the leader. It turns the difference between desired and actual state into a plan: a
+ * bounded list of changes that is proposed to the Raft log, where `apply` rejects it if it is stale. Workload-level
+ * steps come first (steps.ts). Otherwise the plan is about pods: reconcile, place, stop pods for their replacements,
+ * preempt, evict within disruption budgets, and record the pending slots. Rebalancing runs only if nothing else needs
+ * doing. Plans are bounded because planning blocks the leader.
+ */
 
 import { newMoves } from '../balance/moves.ts'
 import type { PodId } from '../model/pod.ts'
@@ -19,19 +25,20 @@ import { type StepOptions, workloadSteps } from './steps.ts'
 import { stopWithinBudgets } from './voluntary.ts'
 
 export type PlanOptions = StepOptions & {
-  /** Decides between equal nodes, and for the random strategy. */
+  /** Seeds tie-breaking between equal nodes, and the random strategy. */
   readonly seed: number
-  /** A fresh id at each call. */
+  /** Returns a new pod id on each call. */
   readonly podId: () => PodId
-  /** Of pods. Absent: as many as a plan may have. */
+  /** The most pod changes in the plan. Defaults to `PLAN_CHANGES_MAX`. */
   readonly changesMax?: number
-  /** Absent: no framework has offers. */
+  /** The capacity held for offers. Absent if no framework has offers. */
   readonly offered?: Offered | undefined
 }
 
 /**
- * The next changes; null: there are none until the state changes or the time `nextDueMs` comes. Each plan has its limits, so ask again for the
- * same time until the answer is null. With a memory, moves for a more even load come in turns.
+ * Returns the next plan, or null if there is nothing to do until the state changes or `nextDueMs` is reached. Plans are
+ * bounded, so apply each one and call again with the same time until the result is null. With a `memory`, the search
+ * for rebalancing moves is spread over several calls.
  */
 export const plan = (state: State, options: PlanOptions): Plan | null => {
   const { nowMs } = options
@@ -43,15 +50,15 @@ export const plan = (state: State, options: PlanOptions): Plan | null => {
   return moves.length > 0 ? { basedOnIndex: state.index, changes: moves } : null
 }
 
-/** The part about single pods. */
+/** Plans the starts and stops of individual pods. */
 export const planPods = (
-  present: State,
+  current: State,
   { nowMs, seed, podId, memory, changesMax = PLAN_CHANGES_MAX, offered }: PlanOptions,
 ): Plan | null => {
-  const { state, sleeps } = putToSleep(present, nowMs)
+  const { state, sleeps } = putToSleep(current, nowMs)
   const actions = reconcile(state, nowMs, memory)
   const allLosses = actions.filter(action => action.type === 'lose')
-  // Half, so that the successors of lost pods fit into the same plan.
+  // Only half of the plan, so that the replacements of the lost pods fit into the same plan.
   const lossesMax = Math.ceil(changesMax / 2)
   const losses = allLosses.slice(0, lossesMax)
   const budgets = new Budgets(state, nowMs)
@@ -61,8 +68,8 @@ export const planPods = (
   )
   const stops = certain.slice(0, changesMax - losses.length)
   const heldBy = allLosses.slice(lossesMax).map(({ pod }) => pod)
-  const wanted = withinLimits(state, startable(state, actions, heldBy), offered)
-  const starts = wanted.filter(({ waitsFor }) => waitsFor === undefined)
+  const desired = withinLimits(state, startable(state, actions, heldBy), offered)
+  const starts = desired.filter(({ waitsFor }) => waitsFor === undefined)
   const limit = changesMax - losses.length - stops.length
   const stopFirst = starts.filter(({ isStopFirst }) => isStopFirst)
   const found = placeByShares(
@@ -78,25 +85,25 @@ export const planPods = (
     return { basedOnIndex: state.index, changes: [...first, ...placed] }
   const held = heldSlots(state)
   budgets.excuse([...direct.unplaced.map(({ action }) => action), ...held])
-  const roomMax = limit - placed.length
-  const room = makeRoom(state, stopFirst, direct, { seed, nowMs, limit: roomMax, budgets })
-  const { held: besideOffers = [], open = [] } = Object.groupBy(room.unplaced, ({ action }) =>
+  const stopsMax = limit - placed.length
+  const freed = makeRoom(state, stopFirst, direct, { seed, nowMs, limit: stopsMax, budgets })
+  const { held: besideOffers = [], open = [] } = Object.groupBy(freed.unplaced, ({ action }) =>
     waitsForOffers(state, action, offered) ? 'held' : 'open',
   )
-  const urgent = preempt(state, open, {
+  const preempted = preempt(state, open, {
     nowMs,
-    limit: roomMax - room.stops.length,
+    limit: stopsMax - freed.stops.length,
     budgets,
     placed: direct.placed,
-    stopped: new Set([...stops, ...room.stops].map(({ pod }) => pod)),
+    stopped: new Set([...stops, ...freed.stops].map(({ pod }) => pod)),
     leaving: voluntary.map(({ pod }) => pod),
   })
-  const leaving = stopWithinBudgets(state, voluntary, [...urgent.unplaced, ...besideOffers], {
-    limit: roomMax - room.stops.length - urgent.stops.length,
+  const leaving = stopWithinBudgets(state, voluntary, [...preempted.unplaced, ...besideOffers], {
+    limit: stopsMax - freed.stops.length - preempted.stops.length,
     budgets,
   })
-  const changes = [...first, ...room.stops, ...urgent.stops, ...leaving.stops, ...placed]
-  const waiting = [...leaving.waiting, ...wanted.flatMap(dependent), ...held]
+  const changes = [...first, ...freed.stops, ...preempted.stops, ...leaving.stops, ...placed]
+  const waiting = [...leaving.waiting, ...desired.flatMap(dependent), ...held]
   changes.push(...pendingChanges({ state, nowMs }, changes, waiting).slice(0, PLAN_CHANGES_MAX))
   return changes.length === 0 ? null : { basedOnIndex: state.index, changes }
 }
@@ -104,18 +111,13 @@ export const planPods = (
 const dependent = ({ workload, slot, waitsFor }: StartAction): readonly WaitingSlot[] =>
   waitsFor === undefined ? [] : [{ workload, slot, reason: waitsFor }]
 
-/** Start actions, except for slots whose lost pod is left to the next plan. */
+/** Returns the start actions, except for slots whose lost pod is deferred to the next plan. */
 const startable = (
   state: State,
   actions: readonly ReconcileAction[],
   heldBy: readonly PodId[],
 ): readonly StartAction[] => {
-  const held = new Set(
-    heldBy.map(id => {
-      const { workload, slot } = state.pods.get(id)!
-      return slotKey(workload, slot)
-    }),
-  )
+  const held = new Set(heldBy.map(id => state.pods.get(id)!).map(pod => slotKey(pod.workload, pod.slot)))
   return actions
     .filter(action => action.type === 'start')
     .filter(action => !held.has(slotKey(action.workload, action.slot)))

@@ -1,9 +1,14 @@
-/** The next step of each update that runs: progress, the wait for its promotion or for a late pod, or its end. */
+/**
+ * Plans the next step of each rollout in progress: record progress, wait for promotion or for a slow pod, finish, or
+ * fail.
+ */
+
 import { isRestarting } from '../model/lifecycle.ts'
 import type { Pod } from '../model/pod.ts'
 import { isResting } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import type { Rollout, RolloutStep } from '../model/workload-parts/rollout.ts'
+import { shortened } from '../primitives/phrases.ts'
 import { whyUpdateWaits } from '../reconcile/prior-work.ts'
 import { reviewWorkload } from '../reconcile/reconcile.ts'
 import { patienceMs, type Tally, tallyOf } from '../reconcile/rollout-tally.ts'
@@ -16,7 +21,7 @@ import type { PlanMemory } from './memory.ts'
 
 type Moment = {
   readonly nowMs: number
-  /** When the leader began to lead. */
+  /** When this node became the leader. */
   readonly leadsSinceMs: number
   readonly memory?: PlanMemory | undefined
 }
@@ -32,7 +37,7 @@ export const rolloutSteps = (state: State, moment: Moment): readonly PlanChange[
 }
 
 const nextStep = (review: Review & Moment, workload: Workload, rollout: Rollout): RolloutStep | null => {
-  // It fell asleep because all its new pods were ready.
+  // The workload needs no pods, so the rollout is done. A workload falls asleep only after all its new pods are ready.
   if (isResting(workload)) return { type: 'finish' }
   const held = whyUpdateWaits(review.state, workload)
   if (held?.hasFailed && workload.spec.update.onFailure !== 'wait' && !workload.isPaused)
@@ -40,37 +45,41 @@ const nextStep = (review: Review & Moment, workload: Workload, rollout: Rollout)
   const tally = tallyOf(review, workload, reviewWorkload(review, workload, review.memory).needs)
   const { readyCount, failed, total, isComplete } = tally
   const { maxFailureRatio = 0, onFailure } = workload.spec.update
-  const isBad = failed.length > maxFailureRatio * total
-  const isPatient = onFailure === 'wait'
-  if (isBad && !isPatient && !workload.isPaused && (onFailure !== 'continue' || isComplete))
+  const isFailing = failed.length > maxFailureRatio * total
+  const neverFails = onFailure === 'wait'
+  if (isFailing && !neverFails && !workload.isPaused && (onFailure !== 'continue' || isComplete))
     return { type: 'fail', reason: whyFailed(tally) }
-  const patience = patienceMs(workload)
+  const deadlineMs = patienceMs(workload)
   const waitedMs = review.nowMs - rollout.progressedAtMs
-  // A time far ahead comes from a wrong clock. This sets it right.
-  if (readyCount !== rollout.readyCount || (patience !== null && waitedMs < -patience))
+  // A progress time far in the future comes from clock skew. Recording progress resets it.
+  if (readyCount !== rollout.readyCount || (deadlineMs !== null && waitedMs < -deadlineMs))
     return { type: 'progress', readyCount }
-  if (held === null && isComplete && !isBad && !needsPromotion(workload, tally)) return { type: 'finish' }
+  if (held === null && isComplete && !isFailing && !needsPromotion(workload, tally)) return { type: 'finish' }
   if (workload.isPaused || rollout.state === 'waiting') return null
-  if (needsPromotion(workload, tally) && isShown(workload, tally)) return { type: 'wait' }
-  if (patience === null || waitedMs < patience) return null
-  // A leader at that time would have ended the update. So there was none, and no quorum.
+  if (needsPromotion(workload, tally) && isPromotable(workload, tally)) return { type: 'wait' }
+  if (deadlineMs === null || waitedMs < deadlineMs) return null
+  // If the deadline passed before this leader took over, there was no leader and no quorum then, or that leader would
+  // have failed the rollout.
   const { nowMs, leadsSinceMs } = review
-  const hadNoLeader = leadsSinceMs <= nowMs && leadsSinceMs - rollout.progressedAtMs >= patience
-  // A migration may take hours.
+  const hadNoLeader = leadsSinceMs <= nowMs && leadsSinceMs - rollout.progressedAtMs >= deadlineMs
+  // Restart the deadline in that case, and also while a prerequisite runs, because a migration may take hours.
   if (hadNoLeader || (held && !held.hasFailed)) return { type: 'progress', readyCount, isResumed: true }
-  if (isPatient) return { type: 'wait' }
+  if (neverFails) return { type: 'wait' }
   return {
     type: 'fail',
-    reason: `no new pod has stayed up for ${minutes(patience)}${whyOpen(workload, tally)}`,
+    reason: `no new pod became available within ${minutes(deadlineMs)}${whyOpen(workload, tally)}`,
   }
 }
 
-/** Slots that find no place now count, too: they must not get the new version later without a promotion. */
+/**
+ * Whether a canary or blue-green rollout must be promoted. Slots that cannot be placed now count too, so that they do
+ * not get the new version later without a promotion.
+ */
 const needsPromotion = (workload: Workload, { wantedCount }: Tally): boolean =>
   wantedCount > (isBesideOld(workload) ? 0 : (canaryCountOf(workload) ?? wantedCount))
 
-/** Its first pods have stayed up, so a client can decide. */
-const isShown = (workload: Workload, { readyCount, isTried }: Tally): boolean =>
+/** Whether the first new pods are available, so that a client can decide on the promotion. */
+const isPromotable = (workload: Workload, { readyCount, isTried }: Tally): boolean =>
   readyCount > 0 && (isTried || (!isBesideOld(workload) && readyCount >= (canaryCountOf(workload) ?? 0)))
 
 const REASON_LENGTH_MAX = 300
@@ -81,7 +90,7 @@ const whyFailed = ({ failed, total }: Tally): string => {
   return `${many}${describe(first!)}`
 }
 
-/** Why it waits: a slot that fits nowhere, or a pod that is not ready. */
+/** Describes what the rollout is waiting for: a slot that cannot be placed, or a pod that is not ready. */
 const whyOpen = ({ pending, spec }: Workload, { open }: Tally): string => {
   const [waiting] = pending
   if (waiting) return `: ${slotKey(spec.name, waiting.slot)} waits: ${waiting.reason}`
@@ -92,10 +101,13 @@ const whyOpen = ({ pending, spec }: Workload, { open }: Tally): string => {
 const describe = (pod: Pod): string => {
   const why = whyNotUp(pod)
   const text = `${slotKey(pod.workload, pod.slot)} ${conditionOf(pod)}${why === null ? '' : `: ${why}`}`
-  return text.length <= REASON_LENGTH_MAX ? text : `${text.slice(0, REASON_LENGTH_MAX - 1)}…`
+  return shortened(text, REASON_LENGTH_MAX)
 }
 
-/** While a pod waits for its restart, the last part of its reason says when that comes. */
+/**
+ * Returns the pod's reason. For a pod in restart backoff, drops the last clause, which only says when the restart is
+ * due.
+ */
 const whyNotUp = (pod: Pod): string | null =>
   pod.reason !== null && isRestarting(pod) ? pod.reason.replace(/; [^;]*$/, '') : pod.reason
 

@@ -1,6 +1,7 @@
 /**
- * Decisions about whole workloads: updates, batches, schedules and moves. They have plans of their own, before those about pods, which then
- * start from the new state. Each step must change the state so that it is not decided again.
+ * Plans workload-level steps: rollouts, batches, schedules and cancelled moves. They get their own plans, ahead of pod
+ * plans, so that pod plans start from the updated state. Each step must change the state so that it is not planned
+ * again.
  */
 
 import { balanceDueMs, balanceSteps } from '../balance/steps.ts'
@@ -14,11 +15,14 @@ import { rolloutSteps } from './rollout-steps.ts'
 
 export type StepOptions = {
   readonly nowMs: number
-  /** When the leader began to lead, by the same clock. Absent: it always did. */
+  /**
+   * When this node became the leader, on the same clock as `nowMs`. If absent, it counts as having always been the
+   * leader.
+   */
   readonly leadsSinceMs?: number
-  /** When schedules are due. Absent: never. */
+  /** Computes when a schedule is next due. If absent, schedules never run. */
   readonly nextTime?: NextTime
-  /** Of the same state. Absent: the plan looks at all rows. */
+  /** Must be up to date with the state that is being planned. If absent, the plan scans the whole state. */
   readonly memory?: PlanMemory | undefined
 }
 
@@ -31,11 +35,14 @@ export const workloadSteps = (
     ...batchSteps(state, nowMs, memory),
     ...balanceSteps(state, nowMs, memory?.balance),
   ]
-  // An entry of the log creates at most one workload.
+  // Only one scheduled run per plan, because a log entry may create at most one workload.
   return steps.length > 0 ? steps : runSteps(state, nowMs, nextTime).slice(0, 1)
 }
 
-/** When to plan again although no row changes: a backoff, `minReady` or a deadline ends, or a sleep, batch, run or move is due. Null: never. */
+/**
+ * Returns when to plan again even if the state does not change: a backoff, `minReady` or deadline expires, or a sleep,
+ * batch step, scheduled run or move is due. Returns null if no timer is pending.
+ */
 export const nextDueMs = (
   state: State,
   nowMs: number,

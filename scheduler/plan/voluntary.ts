@@ -1,25 +1,29 @@
-/** Pods that stop before they have a successor, because their node is drained or their volume moves. Only as many as budgets allow. */
+/**
+ * Voluntary evictions: stops pods before they have a replacement, because their node is drained or their volume moves.
+ * Disruption budgets limit how many stop.
+ */
 import type { Unplaced } from '../place/placement.ts'
-import type { ReconcileAction } from '../reconcile/action.ts'
+import type { StopAction } from '../reconcile/action.ts'
 import type { Budgets } from '../reconcile/budget.ts'
 import { movedVolume } from '../rules/workloads/volumes.ts'
 import type { State } from '../state/state.ts'
 import type { WaitingSlot } from './pending.ts'
 
-type Stop = Extract<ReconcileAction, { type: 'stop' }>
-
-/** `unplaced`: some of their pods stop although no successor has found a place. Returns the slots that wait, and why. */
+/**
+ * Also stops the old pod of each `unplaced` action that has `whyStopped`, although its replacement could not be placed.
+ * Returns the stops, and the waiting slots with their reasons.
+ */
 export const stopWithinBudgets = (
   state: State,
-  wanted: readonly Stop[],
+  requested: readonly StopAction[],
   unplaced: readonly Unplaced[],
   { budgets, limit }: { readonly budgets: Budgets; readonly limit: number },
-): { readonly stops: readonly Stop[]; readonly waiting: readonly WaitingSlot[] } => {
-  const stops: Stop[] = []
+): { readonly stops: readonly StopAction[]; readonly waiting: readonly WaitingSlot[] } => {
+  const stops: StopAction[] = []
   const waiting: WaitingSlot[] = []
-  // A volume moves only when none of its pods runs.
-  const together = Map.groupBy(wanted, ({ pod }) => movedVolume(state, state.pods.get(pod)!) ?? pod)
-  for (const group of together.values()) {
+  // A volume can move only when no pod uses it, so all its pods stop together.
+  const groups = Map.groupBy(requested, ({ pod }) => movedVolume(state, state.pods.get(pod)!) ?? pod)
+  for (const group of groups.values()) {
     if (stops.length >= limit) continue
     const why = budgets.stop(...group.map(({ pod }) => pod))
     if (why === null) stops.push(...group)
