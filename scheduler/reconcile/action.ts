@@ -1,4 +1,4 @@
-/** The actions that reconcile wants. Placement then finds nodes for the starts. */
+/** The actions that reconciliation produces. Placement then chooses nodes for the start actions. */
 import type { NodeId } from '../model/node.ts'
 import type { PodId } from '../model/pod.ts'
 import type { PlanChange } from '../state/plan-changes.ts'
@@ -9,27 +9,31 @@ export type ReconcileAction =
       readonly workload: string
       readonly slot: number
       readonly generation: number
-      /** The node of a global workload's pod, or of the containers that it goes on with; null: placement chooses. */
+      /**
+       * The node that the pod is pinned to: for a global workload, a move, or reused containers. Null if placement
+       * chooses the node.
+       */
       readonly node: NodeId | null
-      /** It goes on with containers that are there already. So neither cordons nor taints against new pods matter. */
+      /** The pod reuses containers that already exist on the node, so cordons and `no-schedule` taints do not apply. */
       readonly resumes?: true
-      /** Why, in a few words; becomes `Decision.cause`. */
+      /** A short reason for the start. It is stored as `Decision.cause`. */
       readonly cause: string
-      /** The present pod of the slot, and why it stops. */
+      /** The slot's current pod, and the reason for stopping it. */
       readonly replaces?: { readonly pod: PodId; readonly reason: string }
-      /** It only makes the load more even. Without a place on that node, nothing happens. */
+      /** The start is a rebalancing move. If the pod does not fit on `node`, nothing happens. */
       readonly isMove?: true
-      /** The present pod stops first, even if both would fit. */
+      /** The current pod must stop first, even if both pods would fit. */
       readonly isStopFirst?: true
-      /** The pod that it replaces has stopped for it. No other pod may take that place. */
+      /** The previous pod was stopped to free capacity for this one, so no other pod may take that capacity. */
       readonly hasMadeRoom?: true
-      /** The pod that it replaces stops for this reason, even if the new one finds no place. */
+      /** If set, the replaced pod is stopped with this reason even if the new pod cannot be placed. */
       readonly whyStopped?: string
-      /** It must not start yet, for this reason. */
+      /** If set, the pod must not start yet, for this reason. */
       readonly waitsFor?: string
     }
   | Extract<PlanChange, { type: 'stop' }>
-  /** The pod's node is dead or has left, so no report of its end will come. */
+  /** Marks a pod as lost. Its node is dead or has left, so its termination will never be reported. */
   | { readonly type: 'lose'; readonly pod: PodId; readonly reason: string }
 
+export type StopAction = Extract<ReconcileAction, { type: 'stop' }>
 export type StartAction = Extract<ReconcileAction, { type: 'start' }>

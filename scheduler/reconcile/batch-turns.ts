@@ -1,11 +1,11 @@
-/** How many pods of a batch run at a time. */
+/** Enforces the `parallelism` of a batch: how many of its pods may run at a time. */
 import { isEnded } from '../model/lifecycle.ts'
 import type { Workload } from '../model/workload.ts'
 import type { State } from '../state/state.ts'
 import { podsOfWorkload } from '../state/tables.ts'
 import type { SlotNeed } from './slot-actions.ts'
 
-/** Lets the lowest free slots start, as many as `parallelism` allows beside the pods that have not ended. */
+/** Lets only the lowest vacant slots start, as many as `parallelism` allows in addition to the live pods. */
 export const takeTurns = ({ spec }: Workload, needs: readonly SlotNeed[]): readonly SlotNeed[] => {
   if (spec.kind !== 'batch' || spec.parallelism === undefined) return needs
   let free = spec.parallelism - needs.filter(isTaken).length
@@ -15,11 +15,11 @@ export const takeTurns = ({ spec }: Workload, needs: readonly SlotNeed[]): reado
   })
 }
 
-/** Why a free slot has no pod yet; null: nothing holds it back here. */
+/** Returns the pending reason if `parallelism` keeps a vacant slot from starting, or null otherwise. */
 export const whyNotItsTurn = (state: State, { spec }: Workload): string | null => {
   if (spec.kind !== 'batch' || spec.parallelism === undefined) return null
   const liveCount = podsOfWorkload(state, spec.name).filter(pod => !isEnded(pod.state)).length
-  return liveCount < spec.parallelism ? null : `it waits for its turn, with ${spec.parallelism} at a time`
+  return liveCount < spec.parallelism ? null : `it is queued, because parallelism is ${spec.parallelism}`
 }
 
 const isTaken = ({ view }: SlotNeed): boolean =>

@@ -1,6 +1,7 @@
 /**
- * How many pods a workload may miss. Each pod that the cluster stops without need passes here: in updates, drains and moves, and to make
- * room. What users stop themselves does not.
+ * Disruption budgets, like Kubernetes' PodDisruptionBudget: how many pods of a workload may be unavailable. Every
+ * voluntary stop is checked here: for updates, drains, moves and freeing capacity. Stops that users request directly
+ * are not.
  */
 import { isEnded, isOwner, isReady } from '../model/lifecycle.ts'
 import type { NodeId } from '../model/node.ts'
@@ -16,21 +17,21 @@ import { podsOfNode, podsOfSlot, podsOfWorkload } from '../state/tables.ts'
 import { failingPodOf } from './new-pod.ts'
 import { wantedNodes } from './wanted.ts'
 
-/** A slot, or for a global workload its node. */
-type Place = number | NodeId
+/** The unit of availability: a slot number, or a node for a global workload. */
+type Replica = number | NodeId
 
 type Waiting = {
   readonly workload: string
   readonly slot: number
-  /** As in `StartAction`. */
+  /** The node that the pod is pinned to. See `StartAction`. */
   readonly node?: NodeId | null
 }
 
 type Budget = {
-  /** The places that should have a ready pod. */
-  readonly wanted: ReadonlySet<Place>
-  /** Those that have none, whatever the reason. */
-  readonly missing: Set<Place>
+  /** The replicas that should have a ready pod. */
+  readonly desired: ReadonlySet<Replica>
+  /** The desired replicas that have no ready pod, for any reason. */
+  readonly missing: Set<Replica>
   readonly max: number
 }
 
@@ -40,13 +41,13 @@ export class Budgets {
   readonly #stopped = new Set<PodId>()
   readonly #nowMs: number
 
-  /** `nowMs`: absent where no machine is about to vanish, or it doesn't matter. */
+  /** `nowMs` is used only for nodes with a termination notice. Omit it if there are none, or if they do not matter. */
   constructor(state: State, nowMs = Number.NEGATIVE_INFINITY) {
     this.#state = state
     this.#nowMs = nowMs
   }
 
-  /** To try out stops. */
+  /** Returns an independent copy, for simulating stops. */
   copy(): Budgets {
     const copy = new Budgets(this.#state, this.#nowMs)
     for (const [name, budget] of this.#budgets)
@@ -55,24 +56,24 @@ export class Budgets {
     return copy
   }
 
-  /** Whether its end would leave a wanted place without a ready pod. */
+  /** Whether stopping the pod would leave a desired replica without a ready pod. */
   isNeeded(id: PodId): boolean {
     const pod = this.#state.pods.get(id)!
     const workload = this.#state.workloads.get(pod.workload)
     if (workload === undefined || !this.#serves(pod)) return false
-    const place = placeOf(workload, pod)
-    if (!this.#budgetOf(workload).wanted.has(place)) return false
+    const replica = replicaOf(workload, pod)
+    if (!this.#budgetOf(workload).desired.has(replica)) return false
     const inSlot = podsOfSlot(this.#state, pod.workload, pod.slot)
-    const inPlace = workload.spec.kind === 'global' ? podsOfNode(this.#state, pod.node) : inSlot
-    const isCovered = inPlace.some(
+    const peers = workload.spec.kind === 'global' ? podsOfNode(this.#state, pod.node) : inSlot
+    const isCovered = peers.some(
       other => other !== pod && other.workload === pod.workload && this.#serves(other),
     )
-    return !isCovered && lastEnd(this.#state, workload, inSlot) !== 'succeeded'
+    return !isCovered && finalResult(this.#state, workload, inSlot) !== 'succeeded'
   }
 
   /**
-   * `slots` find no place now. They count only where a workload has a budget of its own. Otherwise it would never be updated in a full
-   * cluster, and its nodes never drained.
+   * Stops counting `slots`, which cannot be placed now, as unavailable, unless their workload has an explicit budget.
+   * Otherwise a workload in a full cluster could never be updated, and its nodes could never be drained.
    */
   excuse(slots: readonly Waiting[]): void {
     for (const { workload: name, slot, node } of slots) {
@@ -81,7 +82,10 @@ export class Budgets {
     }
   }
 
-  /** Null: the pods may stop, and count as stopped from now on. Otherwise why they must run on. */
+  /**
+   * Charges the pods to their budgets and returns null if all of them may stop. Otherwise charges nothing, and returns
+   * the reason.
+   */
   stop(...ids: readonly PodId[]): string | null {
     const needed = ids.filter(id => this.isNeeded(id)).map(id => this.#state.pods.get(id)!)
     const isUrgent = needed.every(({ node }) => mustHurry(this.#state.nodes.get(node)!, this.#nowMs))
@@ -89,16 +93,21 @@ export class Budgets {
     for (const [workload, pods] of byWorkload) {
       const { missing, max } = this.#budgetOf(workload)
       const left = max - missing.size
-      // Pods of one volume only move together. Without a budget of its own, that is no reason to stay.
-      if (!isUrgent && left < (hasBudget(workload.spec) ? pods.length : 1)) return textOf(workload.spec, max)
+      // Pods that share a volume can only move together. Without an explicit budget, the whole group may stop as long
+      // as one pod may.
+      if (!isUrgent && left < (hasBudget(workload.spec) ? pods.length : 1))
+        return formatReason(workload.spec, max)
     }
     for (const [workload, pods] of byWorkload)
-      for (const pod of pods) this.#budgetOf(workload).missing.add(placeOf(workload, pod))
+      for (const pod of pods) this.#budgetOf(workload).missing.add(replicaOf(workload, pod))
     for (const id of ids) this.#stopped.add(id)
     return null
   }
 
-  /** How many of the pods would have to run on if they were to stop one after the other. Nothing changes. */
+  /**
+   * Counts how many of the pods would violate a budget if they were stopped one after the other. Does not charge the
+   * budgets.
+   */
   breachesOf(pods: readonly Pod[]): number {
     const stopping = new Map<string, number>()
     const tried: PodId[] = []
@@ -132,40 +141,47 @@ export class Budgets {
     const { spec } = workload
     const known = this.#budgets.get(spec.name)
     if (known) return known
-    const wanted = new Set(wantedPlaces(this.#state, workload))
-    const pods = Map.groupBy(podsOfWorkload(this.#state, spec.name), pod => placeOf(workload, pod))
-    const missing = new Set<Place>()
-    for (const place of wanted) {
-      const own = pods.get(place) ?? []
+    const desired = new Set(desiredReplicas(this.#state, workload))
+    const pods = Map.groupBy(podsOfWorkload(this.#state, spec.name), pod => replicaOf(workload, pod))
+    const missing = new Set<Replica>()
+    for (const replica of desired) {
+      const own = pods.get(replica) ?? []
       const isAwaited =
-        own.length === 0 ? spec.kind !== 'batch' : lastEnd(this.#state, workload, own) === null
+        own.length === 0 ? spec.kind !== 'batch' : finalResult(this.#state, workload, own) === null
       if (isAwaited && !own.some(pod => this.#serves(pod)) && !isTolerated(this.#state, workload, own))
-        missing.add(place)
+        missing.add(replica)
     }
-    const budget = { wanted, missing, max: maxMissing(spec, wanted.size) }
+    const budget = { desired, missing, max: maxMissing(spec, desired.size) }
     this.#budgets.set(spec.name, budget)
     return budget
   }
 }
 
-const placeOf = ({ spec }: Workload, { slot, node }: Pod): Place => (spec.kind === 'global' ? node : slot)
+const replicaOf = ({ spec }: Workload, { slot, node }: Pod): Replica => (spec.kind === 'global' ? node : slot)
 
-const wantedPlaces = (state: State, workload: Workload): readonly Place[] => {
+const desiredReplicas = (state: State, workload: Workload): readonly Replica[] => {
   if (isResting(workload)) return []
   return workload.spec.kind === 'global'
     ? wantedNodes(state, workload).map(({ id }) => id)
     : wantedSlots(workload)
 }
 
-/** How the place has ended for good, by its restart policy; null: it has not. `pods`: all of one slot. */
-const lastEnd = (state: State, workload: Workload, pods: readonly Pod[]): 'succeeded' | 'failed' | null => {
+/**
+ * Returns the final result of a slot whose restart policy allows no more pods, or null if the slot is not finished.
+ * `pods` all belong to that slot.
+ */
+const finalResult = (
+  state: State,
+  workload: Workload,
+  pods: readonly Pod[],
+): 'succeeded' | 'failed' | null => {
   if (!pods.some(pod => isEnded(pod.state))) return null
   const view = viewSlot(state, workload, { slot: pods.at(-1)!.slot, pin: null, pods })
   const next = nextStartOf(state, view.version, view, 0)
   return next.type === 'done' ? next.as : null
 }
 
-/** Its new pod fails, and the update may go on all the same. `pods`: all of one slot. */
+/** Whether the slot's new pod is failing and the update policy tolerates that. `pods` all belong to that slot. */
 const isTolerated = (state: State, workload: Workload, pods: readonly Pod[]): boolean => {
   const last = pods.at(-1)
   if (last === undefined || !toleratesFailures(workload.spec)) return false
@@ -177,7 +193,7 @@ const isTolerated = (state: State, workload: Workload, pods: readonly Pod[]): bo
 const hasBudget = ({ ordered, maxUnavailable, maxUnavailablePercent }: WorkloadSpec): boolean =>
   ordered === true || maxUnavailable !== undefined || maxUnavailablePercent !== undefined
 
-/** `count`: of the wanted pods. */
+/** Returns how many pods may be unavailable, out of `count` desired pods. */
 const maxMissing = (spec: WorkloadSpec, count: number): number =>
   Math.min(spec.ordered ? 1 : Number.POSITIVE_INFINITY, maxBySpec(spec, count))
 
@@ -185,7 +201,7 @@ const maxBySpec = (spec: WorkloadSpec, count: number): number => {
   const { kind, maxUnavailable, maxUnavailablePercent: percent, update } = spec
   if (percent !== undefined) return Math.ceil((count * percent) / 100)
   if (maxUnavailable !== undefined) return maxUnavailable
-  // A drain ends them all at once, because none of them can move.
+  // A drain stops all pods of a batch at once, because none of them can be moved.
   if (kind === 'batch') return Number.POSITIVE_INFINITY
   const { order, parallelism, parallelismPercent, surge } = update
   const atOnce =
@@ -194,9 +210,9 @@ const maxBySpec = (spec: WorkloadSpec, count: number): number => {
   return Math.max(1, atOnce - beside)
 }
 
-const textOf = (spec: WorkloadSpec, max: number): string => {
+const formatReason = (spec: WorkloadSpec, max: number): string => {
   const pods = max === 0 ? 'no pod' : max === 1 ? 'only 1 pod' : `only ${max} pods`
   const isSet = (spec.maxUnavailablePercent ?? spec.maxUnavailable) !== undefined
-  const setting = isSet ? 'maxUnavailable' : spec.ordered ? 'ordered' : 'as in its updates'
-  return `it waits, because ${pods} of ${spec.name} may be missing at a time (${setting})`
+  const setting = isSet ? 'maxUnavailable' : spec.ordered ? 'ordered' : 'from its update policy'
+  return `it waits, because ${pods} of ${spec.name} may be unavailable at a time (${setting})`
 }

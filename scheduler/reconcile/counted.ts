@@ -1,4 +1,4 @@
-/** Services and batches: a pod in each wanted slot, on any node. */
+/** Reconciles services and batches, which need one pod in each desired slot, on any node. */
 
 import { isOwner } from '../model/lifecycle.ts'
 import type { Workload } from '../model/workload.ts'
@@ -13,13 +13,13 @@ import { rollOut } from './rollout.ts'
 import { type Review, type SlotNeed, stopAction } from './slot-actions.ts'
 import { SlotNeeds } from './slot-needs.ts'
 
-/** `excess`: stops for unwanted slots, the highest first. */
+/** `excess` has the stops for slots that are no longer desired, highest slot first. */
 export type WorkloadNeeds = {
   readonly excess: readonly ReconcileAction[]
   readonly needs: readonly SlotNeed[]
 }
 
-/** `known`: what is known of the same workload from before. */
+/** `known` is the workload's cached slot state from earlier plans. */
 export const reviewCounted = (
   review: Review,
   workload: Workload,
@@ -31,26 +31,26 @@ export const reviewCounted = (
     ? `workload ${spec.name} is stopped`
     : end
       ? whyOver(end)
-      : `nobody uses ${spec.name}: it is asleep`
+      : `${spec.name} is idle: it is asleep`
   const reason = known.isOver ? whyAtRest : `scaled down to ${spec.count}`
   const excess = known
     .podsWithoutNeed(review.state)
     .filter(pod => isLiveOwner(review, pod))
     .map(pod => stopAction(pod, reason))
-  const few = isAlike(workload) ? known.few(review, review.vacantMax ?? PLAN_CHANGES_MAX) : null
+  const few = hasIndependentSlots(workload) ? known.few(review, review.vacantMax ?? PLAN_CHANGES_MAX) : null
   return inOrder(review, workload, {
     excess,
     needs: takeTurns(workload, rollOut(review, workload, few ?? known.all(review))),
   })
 }
 
-/** What one slot may do does not depend on the others. */
-const isAlike = ({ spec, rollout }: Workload): boolean =>
+/** Whether each slot can be reconciled independently of the other slots. */
+const hasIndependentSlots = ({ spec, rollout }: Workload): boolean =>
   !spec.ordered &&
   !hasVolumes(spec) &&
   (spec.kind !== 'batch' || spec.parallelism === undefined) &&
   (rollout === undefined || isOver(rollout))
 
-/** Pods on dead nodes are lost instead of stopped. */
+/** Whether a pod owns its slot and is on an alive node. Pods on dead nodes are marked lost instead of being stopped. */
 export const isLiveOwner = ({ state }: Review, pod: Parameters<typeof isOwner>[0]): boolean =>
   isOwner(pod) && state.nodes.get(pod.node)!.state === 'alive'

@@ -1,6 +1,7 @@
 /**
- * The first pods of a workload wait until each workload that it depends on is ready, or has succeeded (prior-work.ts). Of workloads that are
- * stopped, those that depend on others end first. A workload with `stopsWith` has pods only while those workloads are up.
+ * Start and stop order between workloads. A workload's first pods wait until each dependency is ready, or has succeeded
+ * (prior-work.ts). When several workloads are stopped, dependents stop before their dependencies. A workload with
+ * `stopsWith` has pods only while the named workloads are up.
  */
 
 import { isEnded, isOwner, isReady } from '../model/lifecycle.ts'
@@ -16,15 +17,18 @@ import { priorWorkOf, whyNotDone } from './prior-work.ts'
 import { stopAction } from './slot-actions.ts'
 import { countWanted, slotEndsOf } from './wanted.ts'
 
-/** Null: it waits for nothing. Once it has started, it never waits again until it is stopped, unless it has `stopsWith`. */
+/**
+ * Returns which dependency the workload is waiting for, or null. After its first start a workload does not wait again
+ * until it is stopped, unless it has `stopsWith`.
+ */
 export const whyDependent = (state: State, workload: Workload): string | null => {
   const { name, dependsOn, dependsOnOptional = [], stopsWith } = workload.spec
   const unbound = whyUnbound(state, workload)
   if (unbound !== null) return unbound
   if (dependsOn === undefined || (workload.hasStarted && stopsWith === undefined)) return null
   if (podsOfWorkload(state, name).some(isOwner)) return null
-  const circle = dependencyCircle(state, workload)
-  if (circle !== null) return `it waits for itself: ${circle.join(' needs ')}`
+  const cycle = dependencyCircle(state, workload)
+  if (cycle !== null) return `it has a dependency cycle: ${cycle.join(' needs ')}`
   const mustSucceed = new Set(priorWorkOf(workload))
   const optional = new Set(dependsOnOptional.map(other => inNamespace(namespaceOf(name), other)))
   for (const other of dependenciesOf(workload)) {
@@ -36,7 +40,7 @@ export const whyDependent = (state: State, workload: Workload): string | null =>
   return null
 }
 
-/** Stops for the pods of a workload that is bound to one that is down. */
+/** Returns stops for all pods of a workload if one of its `stopsWith` workloads is down. */
 export const stopsOfUnbound = (state: State, workload: Workload): readonly ReconcileAction[] => {
   const reason = workload.stopped ? null : whyUnbound(state, workload)
   if (reason === null) return []
@@ -45,7 +49,7 @@ export const stopsOfUnbound = (state: State, workload: Workload): readonly Recon
     .map(pod => stopAction(pod, reason))
 }
 
-/** Null: all workloads of `stopsWith` are up. */
+/** Returns which `stopsWith` workload is down, or null if all are up. */
 const whyUnbound = (state: State, { spec: { name, stopsWith } }: Workload): string | null => {
   if (stopsWith === undefined) return null
   for (const reference of stopsWith) {
@@ -58,14 +62,16 @@ const whyUnbound = (state: State, { spec: { name, stopsWith } }: Workload): stri
   return null
 }
 
-/** A batch has failed, or the restart policy of another workload allows no more pods. */
+/**
+ * Whether a workload is down for good: a batch has failed, or the restart policy of any other kind allows no more pods.
+ */
 const hasEnded = (state: State, workload: Workload): boolean => {
   if (workload.spec.kind === 'batch') return workload.batch?.end?.as === 'failed'
   const endedCount = slotEndsOf(state, workload).length
   return endedCount > 0 && endedCount >= countWanted(state, workload)
 }
 
-/** Whether its pods run on for a while although it is stopped, because those of a stopped workload that needs it have not ended. */
+/** Whether a stopped workload must keep its pods for now, because a stopped dependent still has live pods. */
 export const isStillNeeded = (state: State, workload: Workload): boolean => {
   if (!workload.stopped || dependencyCircle(state, workload) !== null) return false
   const { name } = workload.spec
@@ -80,7 +86,10 @@ export const isStillNeeded = (state: State, workload: Workload): boolean => {
   )
 }
 
-/** Compose waits for the HEALTHCHECK of an image only with `service_healthy`. Such a check may need the services that depend on it. */
+/**
+ * Whether dependents should ignore the image's HEALTHCHECK. Compose waits for it only with `service_healthy`, and the
+ * check itself may need the dependent services.
+ */
 const hasUnawaitedImageCheck = ({ spec: { labels = {}, pod } }: Workload): boolean =>
   'com.docker.compose.service' in labels &&
   labels[IMAGE_HEALTH_LABEL] === 'image' &&
@@ -91,9 +100,9 @@ const whyNotReady = (state: State, name: string): string | null => {
   const workload = state.workloads.get(name)
   if (workload === undefined) return 'does not exist yet'
   if (workload.stopped) return 'is stopped'
-  // A connection to it is not refused, and wakes it.
+  // A sleeping workload counts as ready, because it accepts connections and wakes on the first one.
   if (workload.isAsleep) return null
-  // The rows of its pods may be gone.
+  // Checks the batch's result instead of its pods, which may have been garbage-collected.
   if (workload.batch?.end?.as === 'succeeded') return null
   const pods = podsOfWorkload(state, name)
   const isStartEnough = hasUnawaitedImageCheck(workload)

@@ -1,4 +1,7 @@
-/** Global workloads: one pod on each matching node. A node keeps its slot as long as the state has pods of it. */
+/**
+ * Reconciles global workloads, which run one pod on each matching node, like a DaemonSet. A node keeps its slot number
+ * as long as the state has pods of that node.
+ */
 import { isEnded, isOwner } from '../model/lifecycle.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import type { Pod } from '../model/pod.ts'
@@ -16,14 +19,14 @@ import { wantedNodes } from './wanted.ts'
 export const reviewGlobal = (review: Review, workload: Workload): WorkloadNeeds => {
   const { state } = review
   const pods = podsOfWorkload(state, workload.spec.name)
-  const wanted = workload.stopped ? [] : wantedNodes(state, workload)
-  const slots = assignSlots(review, workload, wanted, pods)
+  const desired = workload.stopped ? [] : wantedNodes(state, workload)
+  const slots = assignSlots(review, workload, desired, pods)
   const isInPlace = (pod: Pod): boolean => slots.get(pod.node) === pod.slot
   const excess = pods
     .filter(pod => isLiveOwner(review, pod) && !isInPlace(pod))
     .map(pod => stopAction(pod, whyUnwanted(state, workload, pod)))
   const groups = groupBySlot(pods)
-  const needs = wanted.map(node => {
+  const needs = desired.map(node => {
     const slot = slots.get(node.id)!
     const view = viewSlot(state, workload, { slot, pin: node.id, pods: groups.get(slot) ?? [] })
     return needOf(review, view.version, view)
@@ -32,9 +35,9 @@ export const reviewGlobal = (review: Review, workload: Workload): WorkloadNeeds 
 }
 
 /**
- * The slot of each node: that of its pod, else that of its last pod, else the lowest free one. Slots that other members had last are not
- * free, so a returning node gets its own. A slot with an unfinished pod belongs to the node of that pod, and one with a volume to the node
- * of the volume.
+ * Assigns each node a slot: that of its live pod, or else that of its last pod, or else the lowest free one. Slots last
+ * used by other members are not free, so that a returning node gets its old slot. A slot with a live pod belongs to
+ * that pod's node, and a slot with a volume belongs to the volume's node.
  */
 const assignSlots = (
   { state }: Review,
@@ -42,11 +45,11 @@ const assignSlots = (
   nodes: readonly Node[],
   pods: readonly Pod[],
 ): ReadonlyMap<NodeId, number> => {
-  const wanted = new Set(nodes.map(({ id }) => id))
+  const desired = new Set(nodes.map(({ id }) => id))
   const slots = new Map<NodeId, number>()
   const taken = new Set<number>()
   const claim = ({ node, slot }: Pick<Pod, 'node' | 'slot'>): void => {
-    if (!wanted.has(node) || slots.has(node) || taken.has(slot)) return
+    if (!desired.has(node) || slots.has(node) || taken.has(slot)) return
     slots.set(node, slot)
     taken.add(slot)
   }
@@ -77,6 +80,6 @@ const whyUnwanted = (state: State, workload: Workload, pod: Pod): string => {
   if (workload.stopped) return `workload ${workload.spec.name} is stopped`
   if (!node.schedulable) return `node ${node.name} is drained`
   return nodeMatcher(workload.spec)(node)
-    ? 'another pod of the workload is kept on the node'
+    ? 'the node already has another pod of the workload'
     : `node ${node.name} no longer matches`
 }

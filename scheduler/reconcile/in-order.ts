@@ -1,6 +1,6 @@
 /**
- * Ordered workloads, such as databases with a first member: slots start from the lowest and stop from the highest, one at a time. As in
- * Kubernetes' StatefulSets.
+ * Ordered workloads, such as databases with a bootstrap member. As in a Kubernetes StatefulSet, slots start in
+ * ascending order and stop in descending order, one at a time.
  */
 import { isEnded, isReady } from '../model/lifecycle.ts'
 import type { Workload } from '../model/workload.ts'
@@ -9,7 +9,7 @@ import { podsOfWorkload, slotKey } from '../state/tables.ts'
 import type { ReconcileAction, StartAction } from './action.ts'
 import type { Review, SlotNeed } from './slot-actions.ts'
 
-/** As `WorkloadNeeds`. */
+/** The same type as `WorkloadNeeds` in counted.ts. */
 type Needs = { readonly excess: readonly ReconcileAction[]; readonly needs: readonly SlotNeed[] }
 
 export const inOrder = (review: Review, workload: Workload, { excess, needs }: Needs): Needs =>
@@ -17,7 +17,10 @@ export const inOrder = (review: Review, workload: Workload, { excess, needs }: N
     ? { excess: highestOf(review, workload, excess), needs: startsInOrder(review, workload, needs) }
     : { excess, needs }
 
-/** `excess`: the highest slot first. The next one follows when the pod has ended. */
+/**
+ * Keeps only the first stop of `excess`, which is sorted highest slot first. Returns no stop while another pod is still
+ * terminating.
+ */
 const highestOf = (
   { state }: Review,
   { spec: { name } }: Workload,
@@ -29,7 +32,10 @@ const highestOf = (
   return isEnding ? [] : excess.slice(0, 1)
 }
 
-/** An empty slot waits until all lower ones are ready. The highest come first, because budgets let the first ones stop. */
+/**
+ * Makes each vacant slot wait until all lower slots are ready. Returns the highest slot first, because disruption
+ * budgets admit stops in list order.
+ */
 const startsInOrder = (
   review: Review,
   { spec: { name } }: Workload,
@@ -50,7 +56,10 @@ const startsInOrder = (
 const isFirst = (action: ReconcileAction): action is StartAction =>
   action.type === 'start' && action.replaces === undefined
 
-/** A pod on a dead node that alone has its volume has started before. The others don't wait for that node. */
+/**
+ * Whether higher slots may start. A slot that is blocked on a dead node with its volume counts as up: it has started
+ * before, and the others should not wait for that node.
+ */
 const isUp = ({ state, nowMs }: Review, { view }: SlotNeed): boolean => {
   if (view.isHeld || [view.current, view.outgoing].some(pod => pod !== null && isReady(pod))) return true
   return (

@@ -1,4 +1,4 @@
-/** How the new pod of one slot does. */
+/** Classifies the new pod of one slot during a rollout: available, failed or still undecided. */
 
 import type { ContainerStatus } from '../model/container.ts'
 import { isReady } from '../model/lifecycle.ts'
@@ -11,19 +11,25 @@ import type { SlotView } from '../rules/slots/slot-view.ts'
 import type { State } from '../state/state.ts'
 import { trialEndMs } from './min-ready.ts'
 
-/** Failed starts and early exits in a row. Then the pod is failing, and others need not wait for it where failures are tolerated. */
+/**
+ * After this many consecutive failed starts or early exits, a pod is crash-looping. If the update tolerates failures,
+ * other slots no longer wait for it.
+ */
 const FAILURES_MAX = 3
 /**
- * How long a failing pod is tried again before it counts as failed, where the update has no deadline of its own. What it needs may come late: its
- * image, or a database.
+ * How long a crash-looping pod is retried before it counts as failed, if the update has no explicit deadline. Something
+ * that it needs, such as its image or a database, may arrive late.
  */
 const TRIED_MS_MAX = 120_000
-/** So long a try takes at least, whatever the policy for restarts says. */
+/** The minimum time counted for each attempt, regardless of the restart policy's backoff. */
 const TRY_MS_MIN = 1_000
-/** A shell's exit codes for a program that may not be run, or that does not exist. */
+/** The shell's exit codes for a command that is not executable (126) or not found (127). */
 const COMMAND_EXIT_CODES: ReadonlySet<number | null> = new Set([126, 127])
 
-/** `ready`: it has stayed up, or has done its work. `failed`: with the pod that shows it, and no try is to come that is worth the wait. `open`: neither yet. */
+/**
+ * `ready` means that the pod is available (ready for `minReady`) or has completed. `failed` means that no further retry
+ * is worth waiting for, and includes the failing pod. `open` means neither yet.
+ */
 export type NewPod =
   | { readonly type: 'ready' }
   | { readonly type: 'open'; readonly pod: Pod | null; readonly trialEndMs: number | null }
@@ -42,7 +48,7 @@ export const newPodOf = (state: State, workload: Workload, view: SlotView, nowMs
 
 const isFailing = (pod: Pod): boolean => !isBlocked(pod) && (pod.failures ?? 0) >= FAILURES_MAX
 
-/** Whether a pod fails again and again, and its next try is not worth waiting for. An update ends then. */
+/** Whether a pod is crash-looping and its next retry is not worth waiting for. The update then fails. */
 export const isGivenUp = (workload: Workload, pod: Pod, nowMs: number): boolean =>
   isFailing(pod) && hasFailed(workload, pod, nowMs)
 
@@ -50,15 +56,20 @@ const hasFailed = ({ spec, rollout }: Workload, pod: Pod, nowMs: number): boolea
   if (pod.state === 'failed' || pod.containers.some(isFaulty)) return true
   const { progressDeadlineMs: deadlineMs } = spec.update
   if (deadlineMs === undefined) return triedMs(spec.restart, pod.failures ?? 0) >= TRIED_MS_MAX
-  // A first start is no update.
+  // Without a rollout, as on a workload's first start, the deadline counts from the pod's creation.
   return deadlineMs !== null && nowMs - (rollout?.progressedAtMs ?? pod.createdAtMs) >= deadlineMs
 }
 
-/** Nothing that it may still get would help. */
+/**
+ * Whether waiting cannot fix the failure: the command cannot run, or the container failed after it had passed its
+ * health or readiness check.
+ */
 const isFaulty = ({ refusedFor, exitCode, wasProven }: ContainerStatus): boolean =>
   refusedFor === 'command' || COMMAND_EXIT_CODES.has(exitCode) || wasProven === true
 
-/** The pauses between its tries. A long pull before the first one does not count. */
+/**
+ * Returns the total backoff time between the pod's attempts. A slow image pull before the first attempt does not count.
+ */
 const triedMs = (policy: RestartPolicy, failures: number): number => {
   let sumMs = 0
   for (let restart = 0; restart < failures - 1 && sumMs < TRIED_MS_MAX; restart++)
@@ -66,7 +77,10 @@ const triedMs = (policy: RestartPolicy, failures: number): number => {
   return sumMs
 }
 
-/** The pod that fails in this slot again and again; null: none does. A port in use and a lost node are no faults of the version. */
+/**
+ * Returns the slot's pod of the current version that is crash-looping or has failed, or null. A port conflict or a lost
+ * node is not blamed on the version.
+ */
 export const failingPodOf = ({ nodes }: State, workload: Workload, view: SlotView): Pod | null => {
   const pod = newestOf(workload, view)
   if (pod && isFailing(pod)) return pod

@@ -1,6 +1,7 @@
 /**
- * Work that must have succeeded before a workload starts, or gets a new version: a migration. An update that begins while it runs waits for it,
- * and fails when it fails.
+ * Prerequisites (`dependsOnSuccess`): workloads, such as a database migration, that must succeed before another
+ * workload starts or gets a new version. An update that begins while a prerequisite runs waits for it, and fails if it
+ * fails.
  */
 
 import { isTemplate } from '../model/slots.ts'
@@ -11,14 +12,14 @@ import { dependencyCircle } from '../rules/workloads/dependencies.ts'
 import type { State } from '../state/state.ts'
 import { countWanted, slotEndsOf } from './wanted.ts'
 
-/** `text` goes on after `it waits for migrate, which`. */
+/** `text` completes a sentence such as `it waits for migrate, which …`. */
 type Unfinished = { readonly text: string; readonly hasFailed?: true }
 
-/** The whole names of these workloads. */
+/** Returns the namespace-qualified names of a workload's prerequisites. */
 export const priorWorkOf = ({ spec: { name, dependsOnSuccess = [] } }: Pick<Workload, 'spec'>) =>
   dependsOnSuccess.map(other => inNamespace(namespaceOf(name), other))
 
-/** Null: all its pods have done their work. */
+/** Returns why the named workload has not succeeded, or null if all its pods have. */
 export const whyNotDone = (state: State, name: string): Unfinished | null => {
   const workload = state.workloads.get(name)
   if (workload === undefined) return { text: 'does not exist yet' }
@@ -35,7 +36,7 @@ export const whyNotDone = (state: State, name: string): Unfinished | null => {
   const wanted = countWanted(state, workload)
   if (ends.length >= wanted) return null
   if (spec.kind !== 'batch' && spec.restart.policy === 'always')
-    return { text: 'never ends, because its restart policy is always' }
+    return { text: 'never completes, because its restart policy is always' }
   return { text: wanted === 1 ? 'has not succeeded yet' : `has ${ends.length} of ${wanted} pods succeeded` }
 }
 
@@ -44,7 +45,10 @@ const failedWith = (reason: string | null = null): Unfinished => ({
   hasFailed: true,
 })
 
-/** Why an update replaces no pod yet. Null: it waits for no work. A way back waits for none, and none waits for what runs no more. */
+/**
+ * Returns the prerequisite that blocks an update, or null. Rollbacks and restarts never wait, and no update waits for a
+ * prerequisite that is not going to complete.
+ */
 export const whyUpdateWaits = (state: State, workload: Workload): Unfinished | null => {
   const { rollout, spec } = workload
   if (spec.dependsOnSuccess === undefined || rollout === undefined) return null

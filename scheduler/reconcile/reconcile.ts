@@ -1,4 +1,10 @@
-/** Finds the differences between the wanted and the actual pods. Placement chooses the nodes. */
+/**
+ * Reconciliation compares the desired pods with the actual pods, and returns the actions that close the gap: start,
+ * stop, or mark as lost. It works per slot, which is one replica position of a workload, such as `web.2`.
+ * slot-actions.ts decides what each slot needs, and rollout.ts, in-order.ts and dependencies.ts limit which slots may
+ * act now. It is a pure function of the state and the time, so a new leader simply continues. Placement (place/) then
+ * chooses the nodes.
+ */
 import { isResting } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { compareText } from '../primitives/canonical.ts'
@@ -25,7 +31,10 @@ type ReconcileMemory = {
   needsOf(review: Review, workload: Workload): SlotNeeds
 }
 
-/** Losses come first, because the starts rely on them. Workloads follow by name, each with its unwanted pods first. */
+/**
+ * Returns lost pods first, because the starts depend on them. Then come the workloads by name, each with the stops of
+ * its excess pods first.
+ */
 export const reconcile = (
   state: State,
   nowMs: number,
@@ -33,7 +42,7 @@ export const reconcile = (
 ): readonly ReconcileAction[] => {
   const actions = losses(state)
   const review = reviewOf(state, nowMs)
-  for (const workload of byName(state, nowMs, memory)) {
+  for (const workload of activeWorkloads(state, nowMs, memory)) {
     const stops = workload.spec.stopsWith === undefined ? null : stopsOfUnbound(state, workload)
     if (stops?.length) {
       actions.push(...stops)
@@ -64,13 +73,16 @@ const actionsOf = (
   })
 }
 
-/** The pods of one workload that should start now. */
+/** Returns the start actions that one workload needs now. */
 export const startsOf = (state: State, workload: Workload, nowMs: number): readonly StartAction[] => {
   const { needs } = reviewWorkload({ state, nowMs, vacantMax: PLAN_CHANGES_MAX }, workload)
   return actionsOf(state, workload, needs).filter(action => action.type === 'start')
 }
 
-/** The first pods of slots beyond those that a plan can start wait, also during an update, when all slots are looked at. */
+/**
+ * Drops the first-time starts beyond what one plan can hold. This also limits them during an update, when all slots are
+ * reconciled.
+ */
 const withoutSurplus = ({ spec }: Workload, needs: readonly SlotNeed[]): readonly SlotNeed[] => {
   if (needs.length <= PLAN_CHANGES_MAX || spec.kind === 'global' || spec.ordered || hasVolumes(spec))
     return needs
@@ -81,11 +93,13 @@ const withoutSurplus = ({ spec }: Workload, needs: readonly SlotNeed[]): readonl
   })
 }
 
-/** Of one plan, and of one workload: what its list of pending slots needs at least. */
+/** The most vacant slots to reconcile per plan, and the fewest per workload, which its list of pending slots needs. */
 const VACANT_SLOTS_MAX = 30_000
 const VACANT_SLOTS_MIN = 30
 
-/** The more workloads want pods, the fewer slots each has in one plan. */
+/**
+ * Builds the context of one reconciliation. The budget of vacant slots is divided among the workloads that lack pods.
+ */
 export const reviewOf = (state: State, nowMs: number): Review => {
   let count = 0
   for (const { spec } of state.workloads.values())
@@ -94,7 +108,9 @@ export const reviewOf = (state: State, nowMs: number): Review => {
   return { state, nowMs, vacantMax: Math.max(VACANT_SLOTS_MIN, Math.min(PLAN_CHANGES_MAX, share)) }
 }
 
-/** When the workload must be reconciled again although no row changes. Null: it waits for no time. */
+/**
+ * Returns when the workload must be reconciled again even if the state does not change, or null if no timer is pending.
+ */
 export const reconcileDueMs = (
   review: Review,
   workload: Workload,
@@ -109,7 +125,7 @@ export const reconcileDueMs = (
 export const earlier = (a: number | null, b: number | null): number | null =>
   a === null || b === null ? (a ?? b) : Math.min(a, b)
 
-/** What the workload waits for beside runs and the end of a batch. */
+/** Returns the workload's earliest timer. Scheduled runs and batch deadlines are not included. */
 const dueMsOf = (review: Review, workload: Workload, needs: readonly SlotNeed[]): number | null =>
   [
     ...needs.map(({ dueMs }) => dueMs),
@@ -117,8 +133,8 @@ const dueMsOf = (review: Review, workload: Workload, needs: readonly SlotNeed[])
     sleepDueMs(review.state, workload, review.nowMs),
   ].reduce(earlier, null)
 
-/** Workloads that want pods or have some, without those that rest. */
-const byName = (state: State, nowMs: number, memory?: ReconcileMemory): readonly Workload[] => {
+/** Returns the workloads that need or have pods, sorted by name. Skips those that `memory` knows to be idle. */
+const activeWorkloads = (state: State, nowMs: number, memory?: ReconcileMemory): readonly Workload[] => {
   const live: Workload[] = []
   for (const workload of state.workloads.values())
     if (!memory?.restOf(workload, nowMs) && !isQuiet(state, workload)) live.push(workload)

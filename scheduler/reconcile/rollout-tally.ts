@@ -1,4 +1,4 @@
-/** How an update does in all slots together, and the times that it waits for. */
+/** Summarizes a rollout's progress over all slots, and computes its deadlines. */
 import type { Pod } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
 import { isDrained, isMisplaced, isOutdated } from '../rules/pods/replacement.ts'
@@ -9,45 +9,51 @@ import { MIN_READY_MS_DEFAULT } from './min-ready.ts'
 import { newPodOf } from './new-pod.ts'
 import type { Review, SlotNeed } from './slot-actions.ts'
 
-/** As Kubernetes and Nomad. */
+/** The same default as in Kubernetes and Nomad. */
 const PROGRESS_DEADLINE_MS_DEFAULT = 600_000
 
 export type Tally = {
-  /** All slots beyond the partition. */
+  /** The number of slots above the update's `partition`. */
   readonly wantedCount: number
-  /** Of them, those that the update can reach now. One whose volume is on a dead node follows when the node returns. */
+  /**
+   * How many of these slots the update can reach now. A slot whose volume is on a dead node is updated when the node
+   * returns.
+   */
   readonly total: number
   readonly readyCount: number
-  /** One for each slot whose new pod has failed, in the order of the slots. */
+  /** One pod for each slot whose new pod has failed, in slot order. */
   readonly failed: readonly Pod[]
-  /** New pods that are neither, in the order of the slots. */
+  /** The new pods that are neither available nor failed yet, in slot order. */
   readonly open: readonly Pod[]
-  /** Each slot has a new pod that is ready or has failed. */
+  /** True if the new pod of every reachable slot is available or has failed. */
   readonly isTried: boolean
-  /** And no old pod is left beside a ready one, or comes back. */
+  /**
+   * True if `isTried` holds, no old pod remains beside an available new one, and no slot would start the old version
+   * again.
+   */
   readonly isComplete: boolean
-  /** When the next new pod has stayed up; null: none is on trial. */
+  /** When the next new pod becomes available. Null if no pod is in its `minReady` period. */
   readonly trialEndMs: number | null
 }
 
 export const tallyOf = ({ state, nowMs }: Review, workload: Workload, needs: readonly SlotNeed[]): Tally => {
   const { partition = 0 } = workload.spec.update
-  const wanted = needs.filter(({ view }) => view.slot > partition)
-  const views = wanted
-    .filter(need => !need.view.isHeld && !isHomeless(state, workload, need))
+  const desired = needs.filter(({ view }) => view.slot > partition)
+  const views = desired
+    .filter(need => !need.view.isHeld && !isDisplaced(state, workload, need))
     .map(({ view }) => view)
   const results = views.map(view => newPodOf(state, workload, view, nowMs))
-  const open = results.filter(({ type }) => type === 'open')
-  const ends = open.flatMap(one => (one.type === 'open' && one.trialEndMs !== null ? [one.trialEndMs] : []))
+  const open = results.filter(one => one.type === 'open')
+  const ends = open.flatMap(one => one.trialEndMs ?? [])
   return {
-    wantedCount: wanted.length,
+    wantedCount: desired.length,
     total: views.length,
     readyCount: results.filter(({ type }) => type === 'ready').length,
     failed: results.flatMap(one => (one.type === 'failed' ? [one.pod] : [])),
-    open: open.flatMap(one => (one.type === 'open' && one.pod ? [one.pod] : [])),
+    open: open.flatMap(one => one.pod ?? []),
     isTried: open.length === 0,
     isComplete:
-      wanted.every(({ view }) => isPresent(view, workload)) &&
+      desired.every(({ view }) => isPresent(view, workload)) &&
       results.every(
         ({ type }, number) => type === 'failed' || (type === 'ready' && !hasOldPod(workload, views[number]!)),
       ),
@@ -55,8 +61,11 @@ export const tallyOf = ({ state, nowMs }: Review, workload: Workload, needs: rea
   }
 }
 
-/** It has no place for another reason than the update: its node was drained, ruled out or lost. That must not fail the update. */
-const isHomeless = ({ nodes }: State, workload: Workload, { view, phase }: SlotNeed): boolean => {
+/**
+ * Whether the slot is unschedulable for a reason other than the update: its node was drained or lost, or no longer
+ * matches. That must not fail the update.
+ */
+const isDisplaced = ({ nodes }: State, workload: Workload, { view, phase }: SlotNeed): boolean => {
   const { slot, current, outgoing } = view
   if (current !== null || !workload.pending.some(pending => pending.slot === slot)) return false
   if (outgoing === null) return phase === 'settled'
@@ -68,19 +77,20 @@ const hasOldPod = (workload: Workload, { outgoing }: SlotView): boolean =>
   outgoing !== null && isOutdated(outgoing, workload)
 
 /**
- * How long it may go on without another good pod; null: forever. What a good pod takes by the policy comes on top: the trial, the pause and
- * the time that an old pod has to stop.
+ * Returns how long a rollout may continue without another pod becoming available, or null if it has no deadline. Adds
+ * the time that even a healthy pod takes: `minReady`, the update delay and the old pod's grace period.
  */
 export const patienceMs = ({ spec, past }: Workload): number | null => {
   const { progressDeadlineMs = PROGRESS_DEADLINE_MS_DEFAULT, minReadyMs, delayMs = 0 } = spec.update
   if (progressDeadlineMs === null) return null
-  // Clients of Kubernetes count on the exact time. There, a pod that stops holds up no other.
+  // Kubernetes clients rely on the exact deadline. With their policy, a terminating pod delays no other pod, so no
+  // grace period is added.
   const isExact = spec.update.onFailure === 'wait' && spec.update.order === 'start-first'
   const graces = isExact ? [0] : [spec, ...past].map(({ pod }) => pod.stopGraceMs ?? 0)
   return progressDeadlineMs + (minReadyMs ?? MIN_READY_MS_DEFAULT) + delayMs + Math.max(...graces)
 }
 
-/** When the leader must look at the update again; null: it waits for no time. */
+/** Returns when the leader must check the rollout again, or null if no timer is pending. */
 export const rolloutDueMs = (
   review: Review,
   workload: Workload,
@@ -88,11 +98,11 @@ export const rolloutDueMs = (
 ): number | null => {
   const { rollout, isPaused } = workload
   if (rollout === undefined || isOver(rollout)) return null
-  const patience = rollout.state === 'running' && !isPaused ? patienceMs(workload) : null
+  const timeoutMs = rollout.state === 'running' && !isPaused ? patienceMs(workload) : null
   const times = [
     tallyOf(review, workload, needs).trialEndMs,
     delayEndMs(workload, review.nowMs),
-    patience === null ? null : rollout.progressedAtMs + patience,
+    timeoutMs === null ? null : rollout.progressedAtMs + timeoutMs,
   ].filter(atMs => atMs !== null)
   return times.length > 0 ? Math.min(...times) : null
 }

@@ -1,4 +1,4 @@
-/** Rolling updates: which outdated slots are replaced now, and how. */
+/** Rolling updates: decides which outdated slots are replaced now, and whether start-first (surge) or stop-first. */
 import { isReady } from '../model/lifecycle.ts'
 import type { Workload } from '../model/workload.ts'
 import { canRunAlongside, isDrained, isMisplaced, isOutdated } from '../rules/pods/replacement.ts'
@@ -19,8 +19,9 @@ import { whyUpdateWaits } from './prior-work.ts'
 import { type Review, type SlotNeed, startActionOf, startWhenDue, stopAction } from './slot-actions.ts'
 
 /**
- * Begins the next slots of the update: failing pods first, then by slot, misplaced pods last. A new pod counts as moving until its
- * trial is over. So an update reaches one bad pod at a time.
+ * Starts updating the next slots: pods that are not ready first, then in slot order, and pods on nodes that no longer
+ * match last. A slot counts as in progress until its new pod has passed `minReady`, so a bad version does not spread to
+ * further slots.
  */
 export const rollOut = (
   review: Review,
@@ -28,7 +29,7 @@ export const rollOut = (
   needs: readonly SlotNeed[],
 ): readonly SlotNeed[] => {
   if (needs.every(({ phase, view }) => phase !== 'outdated' && view.outgoing === null))
-    return needs.map(withoutTrial)
+    return needs.map(withoutTimer)
   const { state } = review
   const { nodes } = state
   const { surge = Number.POSITIVE_INFINITY, partition = 0 } = workload.spec.update
@@ -45,7 +46,8 @@ export const rollOut = (
   const outdated = needs.filter(
     need => need.phase === 'outdated' && !(isOldOnly(need) && (isHeldUp || need.view.slot <= partition)),
   )
-  // There may be no other place for a misplaced pod. That must not delay the others.
+  // A pod on a node that no longer matches may fit nowhere else. It goes last, so that it does not delay the other
+  // slots.
   const rank = ({ view: { outgoing } }: SlotNeed): number =>
     isMisplaced(workload, nodes.get(outgoing!.node)!) ? 2 : isReady(outgoing!) ? 1 : 0
   const overlapping = needs.filter(({ view }) => view.current && view.outgoing).length
@@ -61,19 +63,19 @@ export const rollOut = (
     if (isOldOnly(need) && (hasStopped(workload) || need.view.slot <= partition))
       return keepOld(need, workload)
     if (isOldOnly(need) && isBesideOld(workload)) return keepBoth(need)
-    return outdated.length === 0 && !need.view.outgoing ? withoutTrial(need) : need
+    return outdated.length === 0 && !need.view.outgoing ? withoutTimer(need) : need
   })
 }
 
-/** The end of a trial matters only while there are pods to replace. */
-const withoutTrial = (need: SlotNeed): SlotNeed =>
+/** Clears a slot's `minReady` timer, which matters only while there are pods left to replace. */
+const withoutTimer = (need: SlotNeed): SlotNeed =>
   need.view.current && need.dueMs !== null ? { ...need, dueMs: null } : need
 
-/** An ordered workload is updated from its highest slot to its lowest, as a StatefulSet is. */
+/** An ordered workload is updated from its highest slot to its lowest, like a StatefulSet. */
 const bySlot = ({ spec }: Workload, a: SlotNeed, b: SlotNeed): number =>
   spec.ordered ? b.view.slot - a.view.slot : a.view.slot - b.view.slot
 
-/** How many more slots may begin now. */
+/** Returns how many more slots may start updating now. */
 const budgetOf = (review: Review, workload: Workload, needs: readonly SlotNeed[]): number => {
   const { state, nowMs } = review
   if (isBesideOld(workload)) return needs.length
@@ -89,7 +91,10 @@ const budgetOf = (review: Review, workload: Workload, needs: readonly SlotNeed[]
   return Math.max(0, Math.min(free, canaryCount - begunCount))
 }
 
-/** The old pod stops first if both may not run together, or do not fit together (place/make-room.ts). */
+/**
+ * Starts updating one slot. The old pod stops first if the two pods must not run together, or do not fit together
+ * (place/make-room.ts).
+ */
 const begin = (review: Review, workload: Workload, need: SlotNeed, isBeside: boolean): SlotNeed => {
   const { state } = review
   const { version, outgoing } = need.view
@@ -101,20 +106,20 @@ const begin = (review: Review, workload: Workload, need: SlotNeed, isBeside: boo
   return { ...need, actions: [action], phase: 'moving' }
 }
 
-/** Neither is the old pod stopped, nor does another start for it. */
+/** Keeps the slot on its old pod: that pod is not stopped, and no replacement starts. */
 const keepOld = (need: SlotNeed, workload: Workload): SlotNeed => {
   const { current, outgoing } = need.view
   const actions = need.actions.filter(action => action.type === 'stop' && action.pod !== outgoing!.id)
-  const isSurplus = isWithoutWayBack(workload) && current !== null && isReady(outgoing!)
+  const isSurplus = cannotRollBack(workload) && current !== null && isReady(outgoing!)
   const stops = isSurplus ? [stopAction(current, 'its update has failed, and the old pod stays')] : []
   return { ...need, actions: [...actions, ...stops], dueMs: null }
 }
 
-/** Its update should have led back when it failed, and there is no version to go back to. */
-const isWithoutWayBack = ({ rollout, isPaused, spec: { update } }: Workload): boolean =>
+/** Whether a failed update should have been rolled back, but there is no earlier version to roll back to. */
+const cannotRollBack = ({ rollout, isPaused, spec: { update } }: Workload): boolean =>
   rollout?.state === 'failed' && !isPaused && (update.onFailure ?? 'rollback') === 'rollback'
 
-/** The old pod runs on beside the new one, and does not make room for it either. */
+/** For blue-green updates: the old pod keeps running beside the new one, and is not stopped to free capacity either. */
 const keepBoth = (need: SlotNeed): SlotNeed => ({
   ...need,
   actions: need.actions

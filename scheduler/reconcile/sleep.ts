@@ -1,4 +1,7 @@
-/** Puts workloads to sleep that nobody uses: they have no pods until the next connection to their service. */
+/**
+ * Scale to zero: puts idle workloads to sleep. A sleeping workload has no pods until the next connection to its
+ * service.
+ */
 import { isOwner, isReady } from '../model/lifecycle.ts'
 import { isResting, wantedSlots } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
@@ -7,12 +10,13 @@ import type { PlanChange } from '../state/plan-changes.ts'
 import type { State } from '../state/state.ts'
 import { podsOfSlot } from '../state/tables.ts'
 
-/** Of one plan. The next one continues. */
+/** The most workloads that one plan puts to sleep. The next plan continues. */
 const SLEEPS_MAX = 50
 
 /**
- * When it falls asleep if nobody uses it until then; null: never, or not before all its pods are ready. So a workload that does not start
- * stays visible, a long download does not end in sleep, and no update is cut short: the next use would start all new pods at once.
+ * Returns when the workload falls asleep if it stays idle. Returns null if it never sleeps, or if not all its pods are
+ * ready and up to date. So a workload that fails to start stays visible, a slow download does not end in sleep, and no
+ * update is cut short, after which the next use would start all new pods at once.
  */
 export const sleepDueMs = (state: State, workload: Workload, nowMs: number): number | null => {
   const { name, sleepAfterMs } = workload.spec
@@ -25,25 +29,25 @@ export const sleepDueMs = (state: State, workload: Workload, nowMs: number): num
     if (pod === undefined) return null
     times.push(pod.readyAtMs ?? pod.stateChangedAtMs)
   }
-  // A later time comes from a wrong clock. Waiting for it could take forever.
+  // Ignores times too far ahead. They come from clock skew, and could delay the sleep forever.
   return Math.max(...times.filter(atMs => atMs <= nowMs + sleepAfterMs), 0) + sleepAfterMs
 }
 
-/** The state after the changes, so that the same plan ends the pods. */
+/** Returns the sleep changes and the state after them, so that the same plan also stops the pods. */
 export const putToSleep = (
   state: State,
   nowMs: number,
 ): { readonly state: State; readonly sleeps: readonly PlanChange[] } => {
-  const tired: Workload[] = []
+  const idle: Workload[] = []
   for (const workload of state.workloads.values()) {
     const dueMs = sleepDueMs(state, workload, nowMs)
-    if (dueMs !== null && dueMs <= nowMs && tired.length < SLEEPS_MAX) tired.push(workload)
+    if (dueMs !== null && dueMs <= nowMs && idle.length < SLEEPS_MAX) idle.push(workload)
   }
-  if (tired.length === 0) return { state, sleeps: [] }
+  if (idle.length === 0) return { state, sleeps: [] }
   const workloads = new Map(state.workloads)
-  for (const workload of tired) workloads.set(workload.spec.name, { ...workload, isAsleep: true })
+  for (const workload of idle) workloads.set(workload.spec.name, { ...workload, isAsleep: true })
   return {
     state: { ...state, workloads },
-    sleeps: tired.map(({ spec: { name }, usedAtMs = 0 }) => ({ type: 'sleep', workload: name, usedAtMs })),
+    sleeps: idle.map(({ spec: { name }, usedAtMs = 0 }) => ({ type: 'sleep', workload: name, usedAtMs })),
   }
 }

@@ -1,4 +1,4 @@
-/** The next actions for one slot, and its phase in a rolling update. */
+/** Computes the next actions for one slot, and the slot's phase in a rolling update. */
 
 import { isReady } from '../model/lifecycle.ts'
 import type { Node } from '../model/node.ts'
@@ -24,8 +24,10 @@ import type { ReconcileAction, StartAction } from './action.ts'
 import { moveTrialEndMs, trialEndMs } from './min-ready.ts'
 
 /**
- * `outdated`: the slot has an old pod, and its replacement has not begun. `moving`: it is being replaced, and the new pod is not ready yet.
- * The update's parallelism limits their number. `settled`: as wanted, or empty for another reason than the update.
+ * `outdated`: the slot has an old pod, and its replacement has not begun.
+ * `moving`: the replacement is in progress, and the new pod is not available yet. The update's parallelism limits the
+ * number of such slots.
+ * `settled`: the slot is as desired, or is vacant for a reason other than the update.
  */
 export type SlotPhase = 'settled' | 'moving' | 'outdated'
 
@@ -33,43 +35,46 @@ export type SlotNeed = {
   readonly view: SlotView
   readonly phase: SlotPhase
   readonly actions: readonly ReconcileAction[]
-  /** When its back-off or the trial of its new pod ends; null: it waits for no time. */
+  /** When the slot's backoff or its new pod's `minReady` period ends. Null if no timer is pending. */
   readonly dueMs: number | null
 }
 
 export type Review = {
   readonly state: State
   readonly nowMs: number
-  /** Slots without a pod to look at for each workload. All have the same choice of nodes, so what is found for them holds for the others. */
+  /**
+   * The most vacant slots to reconcile per workload. Vacant slots all have the same feasible nodes, so the result for
+   * these applies to the rest.
+   */
   readonly vacantMax?: number
 }
 
 export const needOf = (review: Review, workload: Workload, view: SlotView): SlotNeed => {
   if (view.isHeld) return { view, phase: 'settled', actions: [], dueMs: null }
-  const surplus = view.extra.map(pod => stopAction(pod, 'another pod of the slot is kept'))
-  if (view.current) return needOfHeld(review, workload, view, view.current, surplus)
+  const surplus = view.extra.map(pod => stopAction(pod, 'the slot already has another pod'))
+  if (view.current) return needOfOccupied(review, workload, view, view.current, surplus)
   if (view.isEnding || view.extra.length > 0) return { view, phase: 'moving', actions: surplus, dueMs: null }
   if (view.outgoing) return needOfLeaving(review, workload, view, view.outgoing)
   return { ...startWhenDue(review, workload, view), phase: phaseOfVacant(review.state, workload, view) }
 }
 
-const needOfHeld = (
+const needOfOccupied = (
   review: Review,
   workload: Workload,
   view: SlotView,
-  keeper: Pod,
+  current: Pod,
   surplus: readonly ReconcileAction[],
 ): SlotNeed => {
-  if (isBlocked(keeper)) {
-    const reason = blockedText(keeper, review.state.nodes.get(keeper.node)!.name)
-    return { view, phase: 'moving', actions: [...surplus, stopAction(keeper, reason)], dueMs: null }
+  if (isBlocked(current)) {
+    const reason = blockedText(current, review.state.nodes.get(current.node)!.name)
+    return { view, phase: 'moving', actions: [...surplus, stopAction(current, reason)], dueMs: null }
   }
-  const serves = workload.spec.kind === 'batch' ? keeper.state === 'running' : isReady(keeper)
-  const dueMs = trialEndMs(workload, keeper, review.nowMs)
+  const serves = workload.spec.kind === 'batch' ? current.state === 'running' : isReady(current)
+  const dueMs = trialEndMs(workload, current, review.nowMs)
   const phase = serves && dueMs === null && !view.outgoing && !view.isEnding ? 'settled' : 'moving'
-  // A pod that only moves to another node needs no trial, because its version is known.
+  // Only an update waits for `minReady`. A pod that just changes nodes runs a version that is already proven.
   const mustWait = dueMs !== null && view.outgoing !== null && isOutdated(view.outgoing, workload)
-  const movedMs = view.outgoing?.movesTo === undefined ? null : moveTrialEndMs(keeper, review.nowMs)
+  const movedMs = view.outgoing?.movesTo === undefined ? null : moveTrialEndMs(current, review.nowMs)
   if (serves && movedMs !== null) return { view, phase, actions: surplus, dueMs: movedMs }
   if (!serves || !view.outgoing || mustWait) return { view, phase, actions: surplus, dueMs }
   const reason = whyReplaced(review.state, workload, view.outgoing)
@@ -83,7 +88,7 @@ const needOfLeaving = (review: Review, workload: Workload, view: SlotView, leavi
     return { view, phase: 'moving', actions, dueMs: null }
   }
   if (isDrained(review.state.nodes.get(leaving.node)!)) return needOfDrained(review, workload, view, leaving)
-  // It would have no successor, so a restart or a new template does not stop it.
+  // A one-off pod would get no replacement, so a restart or a new template does not stop it.
   if (isOneOff(workload.spec.pod)) return { view, phase: 'settled', actions: [], dueMs: null }
   const target = targetOfMove(leaving, workload, review.state.nodes.get(leaving.node)!)
   if (target !== null) {
@@ -98,7 +103,7 @@ const needOfLeaving = (review: Review, workload: Workload, view: SlotView, leavi
   return { view, phase: 'outdated', actions: [], dueMs: null }
 }
 
-/** In a drain by an operator, a pod without another place stops after this time. */
+/** In a manual drain, a pod whose replacement cannot be placed is stopped anyway after this time. */
 export const DRAIN_PATIENCE_MS = 10_000
 
 const needOfDrained = (review: Review, workload: Workload, view: SlotView, leaving: Pod): SlotNeed => {
@@ -111,38 +116,45 @@ const needOfDrained = (review: Review, workload: Workload, view: SlotView, leavi
     dueMs: null,
   })
   if (workload.spec.kind === 'batch' && hasBegun(leaving)) {
-    const wait = finishingOf(review, workload, view, leaving)
+    const wait = letFinish(review, workload, view, leaving)
     if (wait !== null) return wait
   }
   if (workload.spec.kind !== 'service') return stop('')
-  // They would lose what their containers have written. Only an operator decides that.
+  // Moving the pod would lose the files in its retained containers. Only an operator may decide that, not an automatic
+  // drain.
   if (workload.spec.pod.keepContainers && node.ailing !== undefined)
     return { view, phase: 'settled', actions: [], dueMs: null }
   const start = { ...startWhenDue(review, workload, view), phase: 'settled' } as const
   const pending = workload.pending.find(({ slot }) => slot === view.slot)
   const isRestarting = (other: Node): boolean =>
     other.state === 'alive' && other.schedulable && other.stopped !== undefined
-  // An automatic drain stops no pod without a successor. A restarting node may have capacity soon.
+  // An automatic drain never stops a pod without a replacement. Also wait while a node is restarting, because it may
+  // have capacity soon.
   if (pending === undefined || node.ailing !== undefined || [...state.nodes.values()].some(isRestarting))
     return start
   const lastMs = lastStopMs(node, view.version.spec.pod)
   if (lastMs !== null && nowMs < lastMs) return { ...start, dueMs: lastMs }
   const leftMs = lastMs === null ? pending.sinceMs + DRAIN_PATIENCE_MS - nowMs : 0
-  // A longer time comes from a wrong clock.
+  // A longer remaining time can only come from clock skew.
   if (leftMs > 0 && leftMs <= DRAIN_PATIENCE_MS) return { ...start, dueMs: nowMs + leftMs }
-  const whyStopped = `node ${node.name} is drained, and no other has ${leaving.volumes ? 'its volume' : 'room'}`
+  const whyStopped = `node ${node.name} is drained, and no other node has ${leaving.volumes ? 'its volume' : 'capacity'}`
   const actions = start.actions.map(action => (action.type === 'start' ? { ...action, whyStopped } : action))
-  return actions.length === 0 ? stop(', and no other has room') : { ...start, actions }
+  return actions.length === 0 ? stop(', and no other node has capacity') : { ...start, actions }
 }
 
-/** In a drain by an operator, a batch has this time to finish its work. Stopped earlier, it would do all of it again. */
+/**
+ * In a manual drain, a batch pod has this long to finish. If it were stopped earlier, it would have to repeat all its
+ * work.
+ */
 export const FINISH_MS_MAX = 600_000
 
 const hasBegun = ({ state, containers }: Pod): boolean =>
   state === 'running' || containers.some(({ runtimeId }) => runtimeId !== null)
 
-/** Null: its time is over. An automatic drain ends no work. */
-const finishingOf = (
+/**
+ * Lets a batch pod finish on a drained node. Returns null when its time is up. An automatic drain has no time limit.
+ */
+const letFinish = (
   { state, nowMs }: Review,
   workload: Workload,
   view: SlotView,
@@ -155,21 +167,19 @@ const finishingOf = (
     lastStopMs(node, view.version.spec.pod) ?? Number.POSITIVE_INFINITY,
   )
   const leftMs = endMs - nowMs
-  // A longer time comes from a wrong clock.
+  // A longer remaining time can only come from clock skew.
   if (node.ailing === undefined && (leftMs <= 0 || leftMs > FINISH_MS_MAX)) return null
-  const again = isOneOff(workload.spec.pod) ? '' : ', and does it again on another node'
+  const again = isOneOff(workload.spec.pod) ? '' : ', and restarts on another node'
   const limit = node.ailing === undefined ? `; after ${spanOf(FINISH_MS_MAX)} it is stopped${again}` : ''
   const waitsFor = `it finishes its work on ${node.name}, which is drained${limit}`
   const start = { ...startActionOf(state, workload, view, ''), waitsFor }
-  return {
-    view,
-    phase: 'settled',
-    actions: [start],
-    dueMs: node.ailing === undefined ? nowMs + leftMs : null,
-  }
+  return { view, phase: 'settled', actions: [start], dueMs: node.ailing === undefined ? endMs : null }
 }
 
-/** An update waits for slots that it has emptied, or whose new pod has failed. It does not wait for lost pods and drained nodes. */
+/**
+ * Returns the phase of a vacant slot. An update waits for slots that it has emptied or whose new pod has failed, but
+ * not for lost pods or drained nodes.
+ */
 const phaseOfVacant = ({ nodes }: State, workload: Workload, view: SlotView): SlotPhase => {
   const last = view.past.at(-1)
   if (!last || last.state === 'lost' || last.state === 'succeeded') return 'settled'
@@ -177,7 +187,10 @@ const phaseOfVacant = ({ nodes }: State, workload: Workload, view: SlotView): Sl
   return isOutdated(last, workload) ? 'settled' : 'moving'
 }
 
-/** Starts a pod unless the slot is in back-off or done. If the successor has succeeded already, only the old pod stops. */
+/**
+ * Starts a pod unless the slot is in backoff or finished. If the replacement has already succeeded, only stops the old
+ * pod.
+ */
 export const startWhenDue = (
   { state, nowMs }: Review,
   workload: Workload,
@@ -187,13 +200,16 @@ export const startWhenDue = (
   if (vacancy.type === 'later') return { view, actions: [], dueMs: vacancy.atMs }
   if (vacancy.type === 'done') {
     const isFinished = vacancy.as === 'succeeded' && view.outgoing !== null
-    const actions = isFinished ? [stopAction(view.outgoing, 'its successor has run to its end')] : []
+    const actions = isFinished ? [stopAction(view.outgoing, 'its replacement has completed')] : []
     return { view, actions, dueMs: null }
   }
   return { view, actions: [startActionOf(state, workload, view, vacancy.cause)], dueMs: null }
 }
 
-/** `vacancyCause`: the cause by the slot's history. A pod that is being replaced gives a better one. */
+/**
+ * `vacancyCause` is the cause derived from the slot's history. If a pod is being replaced, the reason for that is used
+ * instead.
+ */
 export const startActionOf = (
   state: State,
   workload: Workload,
@@ -201,16 +217,16 @@ export const startActionOf = (
   vacancyCause: string,
 ): StartAction => {
   const { outgoing, slot } = view
-  const kept = view.pin === null ? nodeOfReused(state, workload, slot) : null
+  const reusedNode = view.pin === null ? nodeOfReused(state, workload, slot) : null
   const cause = outgoing ? causeOfMove(state, workload, outgoing) : vacancyCause
   return {
     type: 'start',
     workload: workload.spec.name,
     slot,
     generation: workload.generation,
-    node: view.pin ?? kept,
+    node: view.pin ?? reusedNode,
     cause: losesFiles(state, workload, slot) ? `${cause}; the files in its containers are lost` : cause,
-    ...(kept === null ? {} : { resumes: true }),
+    ...(reusedNode === null ? {} : { resumes: true }),
     ...(outgoing ? { replaces: { pod: outgoing.id, reason: whyReplaced(state, workload, outgoing) } } : {}),
     ...(outgoing && !canRunAlongside(outgoing, workload, state.nodes) ? { isStopFirst: true } : {}),
     ...(!outgoing && hasMadeRoom(state, workload, view) ? { hasMadeRoom: true } : {}),

@@ -1,6 +1,6 @@
 /**
- * The needs of the slots of one workload. A slot is looked at again when one of its pods has changed, or when its time has come. So a
- * workload costs a plan only what it has to do.
+ * An incremental cache of what each slot of one workload needs. A slot is reconciled again only when one of its pods
+ * changes or its timer expires, so that a plan's cost depends on the work to do, not on the workload's size.
  */
 
 import { isOwner } from '../model/lifecycle.ts'
@@ -17,19 +17,19 @@ import { needOf, type Review, type SlotNeed } from './slot-actions.ts'
 
 export class SlotNeeds {
   workload: Workload
-  /** It wants no pod. */
+  /** True if the workload should have no pods. */
   readonly isOver: boolean
-  /** By the number of the slot: those that have been looked for. */
+  /** The needs computed so far, indexed by slot number. */
   readonly #needs: (SlotNeed | undefined)[] = []
-  /** Wanted slots that have had no pod yet, the lowest first. */
+  /** The desired slots that have never had a pod, in ascending order. */
   readonly #vacant = new Set<number>()
-  /** The other wanted slots that need something now or later, or may. */
-  readonly #awake = new Set<number>()
-  /** Wanted slots with a pod of an older version. The update counts all slots then. */
+  /** The other desired slots that may need an action, now or later. */
+  readonly #dirty = new Set<number>()
+  /** The desired slots that have a pod of an older version. While there are any, the rolling update needs all slots. */
   readonly #replaced = new Set<number>()
-  /** Unwanted slots that have or had pods. */
+  /** The slots that are no longer desired, but have or had pods. */
   readonly #unwanted = new Set<number>()
-  /** Whether pods may stay there. */
+  /** Caches, by node, whether the workload's pods may stay on it. */
   readonly #goodNodes = new Map<NodeId, boolean>()
   #atMs: number
 
@@ -37,57 +37,63 @@ export class SlotNeeds {
     this.workload = workload
     this.isOver = isResting(workload) || workload.batch?.end !== undefined
     this.#atMs = nowMs
-    for (const slot of this.#wanted()) this.#vacant.add(slot)
+    for (const slot of this.#desired()) this.#vacant.add(slot)
     for (const pod of podsOfWorkload(state, workload.spec.name))
-      if (this.#vacant.has(pod.slot) && this.#isAsWanted(state, pod)) this.#vacant.delete(pod.slot)
+      if (this.#vacant.has(pod.slot) && this.#isAsDesired(state, pod)) this.#vacant.delete(pod.slot)
       else this.change(pod.slot)
   }
 
-  /** Returns false when the row has changed in a way that matters: then all must be found anew. */
+  /**
+   * Adopts a new version of the workload's state row. Returns false if more than its status has changed, in which case
+   * this cache must be rebuilt.
+   */
   follow(before: Workload, after: Workload): boolean {
     if (before !== this.workload || !isSameButStatus(before, after)) return false
     this.workload = after
     return true
   }
 
-  /** A pod of the slot has changed. */
+  /** Invalidates a slot, because one of its pods has changed. */
   change(slot: number): void {
     if (this.#isWanted(slot)) {
       this.#needs[slot] = undefined
       this.#vacant.delete(slot)
-      this.#awake.add(slot)
+      this.#dirty.add(slot)
     } else this.#unwanted.add(slot)
   }
 
-  /** Nodes have changed. `slots`: those with a live pod there. Needs of other slots may depend on them, too, but none begins with them. */
+  /**
+   * Invalidates the cache after nodes have changed. `slots` are those with a live pod on these nodes. Other slots'
+   * needs are recomputed too, but a node change cannot give them a new need.
+   */
   changeNodes(slots: Iterable<number>): void {
     this.#goodNodes.clear()
     this.#needs.length = 0
     for (const slot of slots) this.change(slot)
   }
 
-  /** Of all wanted slots. */
+  /** Returns the needs of all desired slots. */
   all(review: Review): readonly SlotNeed[] {
     this.#passTime(review.nowMs)
-    return this.#wanted().map(slot => this.#needAt(review, slot))
+    return this.#desired().map(slot => this.#needAt(review, slot))
   }
 
   /**
-   * Of the slots that need something, in their order, and of `vacantMax` slots without a pod. Null: an update goes on, and then all slots
-   * count.
+   * Returns, in slot order, the needs of the slots that have work to do and of up to `vacantMax` vacant slots. Returns
+   * null during an update, which needs all slots.
    */
   few(review: Review, vacantMax: number): readonly SlotNeed[] | null {
     this.#passTime(review.nowMs)
     const needs: SlotNeed[] = []
-    for (const slot of this.#awake) {
-      const need = this.#isCalm(review.state, slot) ? null : this.#needAt(review, slot)
+    for (const slot of this.#dirty) {
+      const need = this.#isSettled(review.state, slot) ? null : this.#needAt(review, slot)
       if (need !== null && isOpen(need)) needs.push(need)
       else {
-        this.#awake.delete(slot)
+        this.#dirty.delete(slot)
         this.#needs[slot] = undefined
       }
     }
-    if (this.#awake.size === 0) this.#goodNodes.clear()
+    if (this.#dirty.size === 0) this.#goodNodes.clear()
     if (this.#replaced.size > 0) return null
     let left = vacantMax
     for (const slot of this.#vacant) {
@@ -97,13 +103,13 @@ export class SlotNeeds {
     return needs.sort((a, b) => a.view.slot - b.view.slot)
   }
 
-  /** The pods of unwanted slots, those of the highest slot first. */
+  /** Returns the pods of slots that are no longer desired, highest slot first. */
   podsWithoutNeed(state: State): readonly Pod[] {
     const { name } = this.workload.spec
     return [...this.#unwanted].sort((a, b) => b - a).flatMap(slot => podsOfSlot(state, name, slot))
   }
 
-  #wanted(): readonly number[] {
+  #desired(): readonly number[] {
     return this.isOver ? [] : wantedSlots(this.workload)
   }
 
@@ -111,17 +117,20 @@ export class SlotNeeds {
     return !this.isOver && isWantedSlot(this.workload, slot)
   }
 
-  /** Its only pod is as wanted, which a shorter look tells. So it is when thousands of pods start at once. */
-  #isCalm(state: State, slot: number): boolean {
+  /**
+   * A fast path: whether the slot has exactly one pod, which is as desired. This is the common case when thousands of
+   * pods start at once.
+   */
+  #isSettled(state: State, slot: number): boolean {
     const ids = state.podsBySlot.get(slotKey(this.workload.spec.name, slot))
     if (ids?.size !== 1) return false
     const [id] = ids
-    if (!this.#isAsWanted(state, state.pods.get(id!)!)) return false
+    if (!this.#isAsDesired(state, state.pods.get(id!)!)) return false
     this.#replaced.delete(slot)
     return true
   }
 
-  #isAsWanted({ nodes }: State, pod: Pod): boolean {
+  #isAsDesired({ nodes }: State, pod: Pod): boolean {
     const { workload } = this
     const mayBeLeft =
       isOwner(pod) &&
@@ -136,12 +145,12 @@ export class SlotNeeds {
     return isGood
   }
 
-  /** The clock of a leader may be set back. Then nothing that is known holds. */
+  /** Invalidates all cached needs if the leader's clock was set back. */
   #passTime(nowMs: number): void {
     if (nowMs < this.#atMs)
-      for (const slot of this.#wanted()) {
+      for (const slot of this.#desired()) {
         this.#needs[slot] = undefined
-        if (!this.#vacant.has(slot)) this.#awake.add(slot)
+        if (!this.#vacant.has(slot)) this.#dirty.add(slot)
       }
     this.#atMs = nowMs
   }
@@ -161,14 +170,14 @@ export class SlotNeeds {
   }
 }
 
-/** The end of a trial matters only for pods that take the place of others. */
+/** Whether a slot still has work to do. A `minReady` timer counts only if the new pod replaces another pod. */
 const isOpen = ({ actions, dueMs, view }: SlotNeed): boolean =>
   actions.length > 0 || view.outgoing !== null || (dueMs !== null && view.current === null)
 
 const isGoodFor = (workload: Workload, node: Node): boolean =>
   node.state === 'alive' && node.schedulable && node.diskProblem === undefined && !isMisplaced(workload, node)
 
-/** Each change of a pod changes `statusIndex`. */
+/** Ignores `statusIndex`, which changes with every pod change. */
 const isSameButStatus = (a: Workload, b: Workload): boolean => {
   const keys = new Set([...Object.keys(a), ...Object.keys(b)] as (keyof Workload)[])
   keys.delete('statusIndex')

@@ -1,4 +1,4 @@
-/** How many pods a workload should have now. */
+/** Computes how many pods a workload should have now, and which of its slots are finished. */
 
 import { isEnded, isOwner } from '../model/lifecycle.ts'
 import type { Node } from '../model/node.ts'
@@ -13,7 +13,10 @@ import { groupBySlot, viewSlot } from '../rules/slots/slot-view.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode, podsOfWorkload } from '../state/tables.ts'
 
-/** Nodes that should run a pod of a global workload, by id. A taint against new pods does not end a running one. */
+/**
+ * Returns the nodes that should run a pod of a global workload, sorted by id. A `no-schedule` taint does not evict a
+ * pod that is already running.
+ */
 export const wantedNodes = (state: State, workload: Pick<Workload, 'spec'>): readonly Node[] => {
   const { name, place } = workload.spec
   const matches = nodeMatcher(workload.spec)
@@ -25,7 +28,7 @@ export const wantedNodes = (state: State, workload: Pick<Workload, 'spec'>): rea
     .sort((a, b) => compareText(a.id, b.id))
 }
 
-/** For global workloads, the number of matching nodes. */
+/** Returns the desired number of pods. For a global workload, this is the number of matching nodes. */
 export const countWanted = (
   state: State,
   workload: Pick<Workload, 'spec' | 'stopped' | 'isAsleep'>,
@@ -34,10 +37,10 @@ export const countWanted = (
   return workload.spec.kind === 'global' ? wantedNodes(state, workload).length : workload.spec.count
 }
 
-/** How a slot has ended for good, with its last pod. */
+/** The final result of a slot, and its last pod. */
 export type SlotEnd = { readonly as: 'succeeded' | 'failed'; readonly last: Pod }
 
-/** Of the wanted slots that stay empty, because the restart policy allows no more pods. */
+/** Returns the results of the desired slots that stay vacant because the restart policy allows no more pods. */
 export const slotEndsOf = (state: State, workload: Workload): readonly SlotEnd[] => {
   const { kind, name } = workload.spec
   if (isResting(workload)) return []
