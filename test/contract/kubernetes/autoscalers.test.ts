@@ -183,7 +183,7 @@ scaling('what has no effect is told at once, and stays in the status', async () 
   )
   assert.match(
     String(made.headers.warning),
-    /metrics of the type Pods are not known.*policies of scaleUp are not known/,
+    /metrics of the type Pods are not supported.*policies of scaleUp are not supported/,
   )
   assert.is(await scalingOf(local), undefined)
   assert.equal((await reasonsIn(local)).slice(1), [
@@ -192,7 +192,10 @@ scaling('what has no effect is told at once, and stays in the status', async () 
   ])
   const memory = resource('memory', { type: 'Utilization', averageUtilization: 60 })
   const changed = await send(local, 'PUT', `${V2}/web`, autoscaler({ metrics: [cpu(70), memory] }))
-  assert.match(String(changed.headers.warning), /memory needs containers with a request or limit/)
+  assert.match(
+    String(changed.headers.warning),
+    /a memory target requires containers with a memory request or limit/,
+  )
   assert.equal(await scalingOf(local), { min: 2, max: 10, cpuPercent: 70 })
 })
 

@@ -127,9 +127,8 @@ const autoscalerKind = (deps: KubernetesDeps): Kind => {
     await stored.put!(input)
     const arrived = current === null ? target() : null
     if (arrived !== null) await applyHpa(deps, request, arrived, document)
-    if (previous !== null && previous.spec.name !== (current ?? arrived)?.spec.name) {
+    if (previous !== null && previous.spec.name !== (current ?? arrived)?.spec.name)
       await detachHpa(deps, request, previous, document)
-    }
     return warnings
   }
 

@@ -22,17 +22,17 @@ import { formatSelector, numberOf } from './columns.ts'
 
 const SCALE = { group: 'autoscaling', version: 'v1', kind: 'Scale' } as const
 
-const scaleOf = ({ metadata, ...object }: KubernetesObject): KubernetesObject => {
-  const { name, namespace, uid, resourceVersion, creationTimestamp } = metadata
+const scaleOf = (object: KubernetesObject): KubernetesObject => {
+  const { name, namespace, uid, resourceVersion, creationTimestamp } = object.metadata
   const selector = mapOf(object as JsonMap, 'spec').selector as JsonMap | undefined
   const isPlain = selector !== undefined && !('matchLabels' in selector) && !('matchExpressions' in selector)
   return {
     kind: SCALE.kind,
     apiVersion: 'autoscaling/v1',
     metadata: { name, namespace, uid, resourceVersion, creationTimestamp } as KubernetesObject['metadata'],
-    spec: { replicas: numberOf(object as KubernetesObject, 'spec', 'replicas') },
+    spec: { replicas: numberOf(object, 'spec', 'replicas') },
     status: {
-      replicas: numberOf(object as KubernetesObject, 'status', 'replicas'),
+      replicas: numberOf(object, 'status', 'replicas'),
       selector: formatSelector(isPlain ? { matchLabels: selector } : (selector ?? {})),
     },
   }

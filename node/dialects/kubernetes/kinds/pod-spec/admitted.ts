@@ -4,6 +4,7 @@
  */
 import { isSame } from '../../../../../scheduler/index.ts'
 import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
+import { mapsOf } from '../../validation/rules.ts'
 import { eachContainer } from './defaults.ts'
 
 const TOLERATION_SECONDS = 300
@@ -45,24 +46,22 @@ const TOKEN_FILES: JsonMap = {
   },
 }
 
-const mapsIn = (map: JsonMap, name: string): readonly JsonMap[] => (map[name] ?? []) as JsonMap[]
-
 const withToken = (spec: JsonMap): JsonMap => {
   const hasOwn = (container: JsonMap): boolean =>
-    mapsIn(container, 'volumeMounts').some(({ mountPath }) => mountPath === TOKEN_PATH)
-  if (spec.automountServiceAccountToken === false || mapsIn(spec, 'containers').every(hasOwn)) return spec
+    mapsOf(container, 'volumeMounts').some(({ mountPath }) => mountPath === TOKEN_PATH)
+  if (spec.automountServiceAccountToken === false || mapsOf(spec, 'containers').every(hasOwn)) return spec
   const mounted = eachContainer(spec, container =>
     hasOwn(container)
       ? container
-      : { ...container, volumeMounts: [...mapsIn(container, 'volumeMounts'), TOKEN_MOUNT] },
+      : { ...container, volumeMounts: [...mapsOf(container, 'volumeMounts'), TOKEN_MOUNT] },
   )
-  return { ...mounted, volumes: [...mapsIn(spec, 'volumes'), TOKEN_FILES] }
+  return { ...mounted, volumes: [...mapsOf(spec, 'volumes'), TOKEN_FILES] }
 }
 
 const withoutToken = (spec: JsonMap): JsonMap => {
   const without = (map: JsonMap, list: string): JsonMap => {
     const { [list]: _, ...others } = map
-    const own = mapsIn(map, list).filter(({ name }) => !TOKEN_VOLUME_NAME.test(String(name)))
+    const own = mapsOf(map, list).filter(({ name }) => !TOKEN_VOLUME_NAME.test(String(name)))
     return own.length === 0 ? others : { ...others, [list]: own }
   }
   return without(
@@ -73,7 +72,7 @@ const withoutToken = (spec: JsonMap): JsonMap => {
 
 /** Adds the default tolerations and the token volume to a pod spec. */
 export const withAdmitted = (spec: JsonMap): JsonMap => {
-  const own = mapsIn(spec, 'tolerations')
+  const own = mapsOf(spec, 'tolerations')
   const added = TOLERATIONS.filter(toleration => !own.some(covers(toleration)))
   return withToken(added.length === 0 ? spec : { ...spec, tolerations: [...own, ...added] })
 }
@@ -81,7 +80,7 @@ export const withAdmitted = (spec: JsonMap): JsonMap => {
 /** The inverse of `withAdmitted`, for a client that writes back a pod that it read. */
 export const withoutAdmitted = (spec: JsonMap): JsonMap => {
   const { tolerations: _, ...others } = withoutToken(spec)
-  const own = mapsIn(spec, 'tolerations').filter(
+  const own = mapsOf(spec, 'tolerations').filter(
     one => !TOLERATIONS.some(added => isSame(one as Json, added)),
   )
   return own.length === 0 ? others : { ...others, tolerations: own }

@@ -26,14 +26,12 @@ const FIELD_OF = new Map(
 FIELD_OF.set('pod.hostname', 'metadata.name')
 const OWN_ADDRESS = `$(${ADDRESS_VARIABLE})`
 
-export type Amounts = Pick<ContainerSpec, 'resources' | 'limits'>
-
 /** Facts about a pod that are available only from its manifest, at translation time. */
 export type PodFacts = {
   readonly annotations: Readonly<Record<string, string>>
   readonly serviceAccount: string
   /** Requests and limits by container name. */
-  readonly amounts: ReadonlyMap<string, Amounts>
+  readonly amounts: ReadonlyMap<string, Pick<ContainerSpec, 'resources' | 'limits'>>
   /** True for a bare pod, which keeps the downward API values that it started with. */
   readonly isPod: boolean
 }

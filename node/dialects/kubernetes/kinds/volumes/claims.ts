@@ -173,10 +173,14 @@ export const claimObject = (state: State, row: VolumeRow): KubernetesObject => {
       ? { phase: 'Pending' }
       : { phase: 'Bound', accessModes: spec.accessModes as Json, capacity: { storage } }
   const own = { name: claimNameOf(row), namespace: namespaceOf(name), labels }
-  const object = {
-    apiVersion: 'v1',
-    kind: NAMES.kind,
-    metadata: withOutput(state, namedMetadata(written.metadata ?? {}, own), row, partOf(NAMES.plural, row)),
+  const metadata = withOutput(
+    state,
+    namedMetadata(written.metadata ?? {}, own),
+    row,
+    partOf(NAMES.plural, row),
+  )
+  return {
+    ...claimWithDefaults({ apiVersion: 'v1', kind: NAMES.kind, metadata, spec: spec as Json }),
+    status,
   }
-  return { ...claimWithDefaults({ ...object, spec: spec as Json }), status }
 }

@@ -84,10 +84,8 @@ export function* workloadsOfKind(
   kind: string,
   namespace: string | null,
 ): Generator<Workload> {
-  for (const workload of workloads.values())
-    if (
-      (namespace === null || namespaceOf(workload.spec.name) === namespace) &&
-      kindOfWorkload(workload) === kind
-    )
-      yield workload
+  for (const workload of workloads.values()) {
+    if (namespace !== null && namespaceOf(workload.spec.name) !== namespace) continue
+    if (kindOfWorkload(workload) === kind) yield workload
+  }
 }

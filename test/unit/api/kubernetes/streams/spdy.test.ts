@@ -140,11 +140,11 @@ test('input that nobody reads makes the client wait', async () => {
 
 test('a command has its streams once the client has opened them all, and its outcome at the end', async () => {
   const peer = new Peer()
-  const wanted = { stdin: true, stdout: true, stderr: true, tty: false }
+  const requested = { stdin: true, stdout: true, stderr: true, tty: false }
   const { signal } = new AbortController()
   const opening = spdyClient(peer.wire, {
     protocol: 'v4.channel.k8s.io',
-    wanted,
+    requested,
     clock: systemClock(),
     signal,
   })
@@ -170,11 +170,11 @@ test('a command has its streams once the client has opened them all, and its out
 
 test('a client that hangs up before it has opened its streams gets no command', async () => {
   const peer = new Peer()
-  const wanted = { stdin: true, stdout: true, stderr: true, tty: true }
+  const requested = { stdin: true, stdout: true, stderr: true, tty: true }
   const { signal } = new AbortController()
   const opening = spdyClient(peer.wire, {
     protocol: 'v4.channel.k8s.io',
-    wanted,
+    requested,
     clock: systemClock(),
     signal,
   })
