@@ -32,13 +32,13 @@ export const attributeOf = (label: string): string =>
 export const labelOf = (attribute: string): string => LABELS.get(attribute) ?? attribute
 
 /** Converts an attribute value to its label value. Kubernetes uses Go's architecture names, such as `amd64`. */
-export const shownValue = (attribute: string, value: string): string =>
+export const labelValue = (attribute: string, value: string): string =>
   attribute === 'node.arch' ? goArchOf(value) : value
 
 /** The well-known labels of a node. Omits labels whose attribute is missing. */
-export const usualLabels = (attributes: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
+export const knownLabels = (attributes: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(ATTRIBUTES).flatMap(([label, attribute]) =>
-      Object.hasOwn(attributes, attribute) ? [[label, shownValue(attribute, attributes[attribute]!)]] : [],
+      Object.hasOwn(attributes, attribute) ? [[label, labelValue(attribute, attributes[attribute]!)]] : [],
     ),
   )

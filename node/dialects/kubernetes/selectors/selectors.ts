@@ -7,7 +7,7 @@ import { withUnameArch } from '../../../api/manifests/architectures.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitEmpty } from '../../../api/manifests/json.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
-import { shownValue } from './node-labels.ts'
+import { labelValue } from './node-labels.ts'
 
 type Condition = Omit<Constraint, 'hard' | 'weight'>
 /** Whether a constraint is required (`hard`), or preferred with a weight. */
@@ -67,7 +67,7 @@ export const writeExpression = (
   if (operator === '>' || operator === '<')
     return negated ? null : { key: labelOf(attribute), operator: operator === '>' ? 'Gt' : 'Lt', values }
   const isNegative = (operator === '!=' || operator === 'notin') !== (negated === true)
-  const rendered = [...new Set(values.map(value => shownValue(attribute, value)))]
+  const rendered = [...new Set(values.map(value => labelValue(attribute, value)))]
   const name = operator === 'exists' ? (negated ? 'DoesNotExist' : 'Exists') : isNegative ? 'NotIn' : 'In'
   return omitEmpty({ key: labelOf(attribute), operator: name, values: rendered })
 }

@@ -20,7 +20,7 @@ export type Revision = {
   /** The workload's name and the template hash, such as `web-6c8f5b7d9`. */
   readonly name: string
   readonly hash: string
-  readonly isPresent: boolean
+  readonly isCurrent: boolean
   readonly createdAtMs: number
   readonly row: { readonly spec: WorkloadSpec; readonly manifests?: Manifests }
 }
@@ -46,7 +46,7 @@ export const revisionsOf = (workload: Workload): readonly Revision[] => {
       number: generation,
       name: revisionNameOf(workload, spec.pod),
       hash: templateHashOf(spec.pod),
-      isPresent: version === workload,
+      isCurrent: version === workload,
       createdAtMs: origin?.atMs ?? createdAtMs,
       row: version,
     }

@@ -4,7 +4,7 @@ import type { JsonMap } from '../../../../../api/manifests/json.ts'
 import type { Pressure } from '../../../../../membership/metadata/pressure.ts'
 import type { KubernetesObject, Metadata } from '../../../core/object.ts'
 import { timeOf, uidOf } from '../../../core/row-metadata.ts'
-import { EFFECTS, shownValue, usualLabels } from '../../../selectors/node-labels.ts'
+import { EFFECTS, knownLabels, labelValue } from '../../../selectors/node-labels.ts'
 import { conditionsOf } from './conditions.ts'
 
 /** The metadata that clients write to a Node besides its labels. It is stored in a separate row. */
@@ -20,7 +20,7 @@ type NodeExtras = {
 /** The node's own labels, and the well-known labels that every Kubernetes node has. */
 export const labelsOfNode = ({ name, labels, attributes = {} }: Node): Readonly<Record<string, string>> => ({
   ...labels,
-  ...usualLabels({ 'node.name': name, ...attributes, ...labels }),
+  ...knownLabels({ 'node.name': name, ...attributes, ...labels }),
 })
 
 export const isUnschedulable = ({ schedulable, cordoned }: Node): boolean => !schedulable || cordoned === true
@@ -72,7 +72,7 @@ export const nodeObject = (
       conditions: conditionsOf(node, pressures),
       daemonEndpoints: { kubeletEndpoint: { Port: 0 } },
       nodeInfo: {
-        architecture: shownValue('node.arch', attributes['node.arch'] ?? ''),
+        architecture: labelValue('node.arch', attributes['node.arch'] ?? ''),
         bootID: '',
         containerRuntimeVersion: `${node.runtime}://${runtimeVersionOf(node)}`,
         kernelVersion: attributes['node.kernel'] ?? '',

@@ -46,7 +46,7 @@ const removeSet = async (
   if (isDryRun || revision === undefined) return
   const isOwned = removalsOf(state, name).object !== true
   const isOrphan = propagation === 'Orphan'
-  if (!revision.isPresent)
+  if (!revision.isCurrent)
     await noteRemoval(deps, request, name, ({ revisions = [], ...rest }) => ({
       ...rest,
       revisions: [...revisions, revision.number],
@@ -56,7 +56,7 @@ const removeSet = async (
   // The Deployment adopts the orphaned pods again, so they keep running.
   if (isOrphan) return
   const pods = podsOfRevision(state, deployment, revision.hash)
-  if (revision.isPresent && !isOwned) await operations.workloads.remove.run(request, { name })
+  if (revision.isCurrent && !isOwned) await operations.workloads.remove.run(request, { name })
   else
     for (const pod of pods)
       await operations.containers.removePod.run(request, {

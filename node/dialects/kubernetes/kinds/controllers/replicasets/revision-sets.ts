@@ -74,7 +74,7 @@ const replicaSetOf = (
   const { name, uid } = replicaSetNames(state, deployment, revision.hash)
   const { count } = deployment.spec
   const others = livePodsOf(state, deployment).length - pods.length
-  const isActive = revision.isPresent && !deployment.stopped
+  const isActive = revision.isCurrent && !deployment.stopped
   // Outside a rollout, a surplus pod is being rebalanced or is about to stop, and does not count.
   const desired = others === 0 ? count : Math.max(pods.length, count - others)
   const replicas = isActive ? desired : pods.length

@@ -96,7 +96,7 @@ const statusOf = ({ state, workload, object, nowMs }: ControllerView): JsonMap =
   const revisions = revisionsOf(workload)
   const current = revisions.at(-1)!
   const old = revisions.findLast(
-    ({ hash, isPresent }) => !isPresent && pods.some(pod => hashOfPod(workload, pod) === hash),
+    ({ hash, isCurrent }) => !isCurrent && pods.some(pod => hashOfPod(workload, pod) === hash),
   )
   return {
     observedGeneration: object.metadata.generation!,

@@ -8,7 +8,7 @@ import {
 import { withUnameArch } from '../../../../../api/manifests/architectures.ts'
 import type { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitEmpty, omitUndefined, omitUnset } from '../../../../../api/manifests/json.ts'
-import { attributeOf, EFFECTS, effectOf, labelOf, shownValue } from '../../../selectors/node-labels.ts'
+import { attributeOf, EFFECTS, effectOf, labelOf, labelValue } from '../../../selectors/node-labels.ts'
 import { HARD, readExpressions, writeExpression } from '../../../selectors/selectors.ts'
 import { PREFERRED, REQUIRED, readPodAffinity, writePodAffinity } from './pod-affinity.ts'
 
@@ -154,7 +154,7 @@ export const writePlace = ({ place, pod, unreachable }: WorkloadSpec): JsonMap =
     nodeSelector: Object.fromEntries(
       constraints
         .filter(isEqual)
-        .map(({ attribute, values }) => [labelOf(attribute), shownValue(attribute, values[0] ?? '')]),
+        .map(({ attribute, values }) => [labelOf(attribute), labelValue(attribute, values[0] ?? '')]),
     ),
     affinity: omitEmpty({ nodeAffinity, ...affinity }),
     tolerations: writeTolerations(place.tolerations, unreachable),
