@@ -60,7 +60,7 @@ export const allocatePorts = (
   for (const { owner, port } of declared) {
     const host =
       port.host ??
-      reusePort(columns, row, { former: previous, own, owner, port }) ??
+      reusePort(columns, row, { previous, own, owner, port }) ??
       nextFree(columns, row, { own, last, protocol: port.protocol })
     if (host === null) return null
     if (port.host === null) last = host
@@ -70,20 +70,12 @@ export const allocatePorts = (
   return ports
 }
 
+type Reuse = Declared[number] & { readonly previous: readonly PodPort[]; readonly own: ReadonlySet<string> }
+
 const reusePort = (
   columns: NodeColumns,
   row: number,
-  {
-    former: previous,
-    own,
-    owner,
-    port: { name, protocol },
-  }: {
-    readonly former: readonly PodPort[]
-    readonly own: ReadonlySet<string>
-    readonly owner: string
-    readonly port: Port
-  },
+  { previous, own, owner, port: { name, protocol } }: Reuse,
 ): number | null => {
   const found = previous.find(
     each => each.name === name && each.owner === owner && each.protocol === protocol,

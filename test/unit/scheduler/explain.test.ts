@@ -115,18 +115,18 @@ test('the explanation of a node has its pods and reservations, by name and by id
   const byName = explain(world.state, 'ash', world.nowMs)
   if (byName?.type !== 'node') throw new Error('ash is a node')
   assert.is(byName.cpuMillisReserved, 1_000)
-  assert.is(byName.sentences[1], 'It holds 2 pods, which reserve 1 of 4 CPU and 2 GiB of 4 GiB of memory.')
+  assert.is(byName.sentences[1], 'It has 2 pods, which reserve 1 of 4 CPU and 2 GiB of 4 GiB of memory.')
   assert.equal(explain(world.state, id('ash'), world.nowMs), byName)
 })
 
 test('an unwanted slot is explained', () => {
   const world = new World().init('ash').apply({ count: 2 }).settle()
-  assert.equal(slotOf(world, 'web.9').sentences, ['web.9 is not wanted: web asks for 2 pods.'])
+  assert.equal(slotOf(world, 'web.9').sentences, ['web.9 is not needed: web is scaled to 2 pods.'])
   world.ok({ type: 'workload/Scale', name: 'web', count: 1 }).settle()
   assert.equal(slotOf(world, 'web.2').sentences.slice(0, 1), ['web.2 was stopped on ash: scaled down to 1.'])
-  assert.equal(slotOf(world, 'web.2').sentences.slice(-1), ['web.2 is not wanted: web asks for 1 pod.'])
+  assert.equal(slotOf(world, 'web.2').sentences.slice(-1), ['web.2 is not needed: web is scaled to 1 pod.'])
   world.ok({ type: 'workload/Stop', name: 'web' }).settle()
-  assert.equal(slotOf(world, 'web.1').sentences.at(-1), 'web.1 is not wanted: web is stopped.')
+  assert.equal(slotOf(world, 'web.1').sentences.at(-1), 'web.1 is not needed: web is stopped.')
   assert.equal(explain(world.state, 'web', world.nowMs)?.sentences, ['web is stopped.'])
 })
 
@@ -138,11 +138,11 @@ test('a slot of a node that no longer matches is unwanted, and a failed slot has
   world.report(onAsh, { state: 'failed', reason: 'exited with code 1' })
   assert.is(
     slotOf(world, name).pendingReason,
-    'its last pod failed (exited with code 1), and the restart policy allows no other',
+    'its last pod failed (exited with code 1), and the restart policy allows no replacement',
   )
   world.ok({ type: 'node/Drain', id: id('ash') })
   assert.is(slotOf(world, name).pendingReason, null)
-  assert.match(slotOf(world, name).sentences.at(-1) ?? '', 'is not wanted: web runs one pod on each')
+  assert.match(slotOf(world, name).sentences.at(-1) ?? '', 'is not needed: web runs one pod on each')
 })
 
 test('the explanation of a batch counts its successes', () => {
@@ -153,7 +153,7 @@ test('the explanation of a batch counts its successes', () => {
     containers: [{ name: 'main', image: null, runtimeId: '1', state: 'exited', exitCode: 1 }],
   })
   assert.equal(explain(world.state, 'web', world.nowMs)?.sentences, [
-    'web runs as a batch: 3 wanted, 2 live, 2 ready, 1 succeeded.',
+    'web runs as a batch: 3 desired, 2 live, 2 ready, 1 succeeded.',
     'web.2 waits to be restarted on ash: exited with code 1; tried again after 1 s.',
   ])
   assert.is(slotOf(world, 'web.1').sentences[0], 'web.1 has succeeded on ash.')
@@ -166,12 +166,12 @@ test('the explanation of a batch counts its successes', () => {
 test('nodes that are dead, drained or have left are explained', () => {
   const world = new World().init('ash', 'birch', 'cedar').ok({ type: 'node/Drain', id: id('birch') })
   const first = (name: string) => explain(world.state, name, world.nowMs)?.sentences.join(' ')
-  assert.is(first('birch'), 'birch is alive and drained: it gets no new pods. It holds no pods.')
+  assert.is(first('birch'), 'birch is alive and drained: it gets no new pods. It has no pods.')
   world.verdict('birch', 'dead').ok({ type: 'node/Leave', id: id('cedar') })
-  assert.is(first('birch'), 'birch is dead, and was drained. It holds no pods.')
-  assert.is(first('cedar'), 'cedar has left the cluster. It holds no pods.')
+  assert.is(first('birch'), 'birch is dead, and was drained. It has no pods.')
+  assert.is(first('cedar'), 'cedar has left the cluster. It has no pods.')
   world.apply({ count: 1 }).settle()
-  assert.match(first('ash') ?? '', 'It holds 1 pod, which reserves 0 of 4 CPU')
+  assert.match(first('ash') ?? '', 'It has 1 pod, which reserves 0 of 4 CPU')
 })
 
 test('a pod of a removed workload is explained while it lasts; an unknown name is null', () => {

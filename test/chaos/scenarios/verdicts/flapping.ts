@@ -54,7 +54,7 @@ const passedBy = async (
   const explained = await leader.tutti(['explain', `node/${victim.name}`])
   assert.match(
     explained.stdout,
-    new RegExp(`lost ${times} times of late: for \\d+ s more it gets new pods only where`),
+    new RegExp(`lost ${times} times recently: for \\d+ s more it gets new pods only where`),
   )
   await scaleWeb(leader, 2 * COUNT)
   assert.is(await countOn(cluster, victim, leader), 0)

@@ -54,7 +54,7 @@ test('a batch with a failed slot fails when its other pods have run to their end
     ],
   )
   world.settle(succeed)
-  const reason = 'job.2 has failed 3 times, at last: exit code 1'
+  const reason = 'job.2 has failed 3 times, most recently: exit code 1'
   assert.equal(endOf(world), { as: 'failed', atMs: endOf(world)?.atMs, succeededCount: 2, reason })
   assert.equal(explain(world.state, 'job', world.nowMs)?.sentences, [`job has failed after 0 s: ${reason}.`])
 })
@@ -85,7 +85,7 @@ test('parallelism limits the pods at a time, and the lowest free slots go first'
   const slots = (): number[] => world.live('job').map(({ slot }) => slot)
   assert.equal(slots(), [1, 2])
   assert.equal(explain(world.state, 'job.4', world.nowMs)?.sentences, [
-    'job.4 has no pod now: it waits for its turn, with 2 at a time.',
+    'job.4 has no pod now: it is queued, because parallelism is 2.',
   ])
   world.obey()
   world.report(world.slot('job.2'), { state: 'succeeded' })

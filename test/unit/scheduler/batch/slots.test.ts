@@ -86,7 +86,7 @@ test('a batch finishes its work on a drained node, and does none of it twice', (
   const [pending] = world.state.workloads.get('job')!.pending
   assert.is(
     pending!.reason,
-    'it finishes its work on ash, which is drained; after 10 min it is stopped, and does it again on another node',
+    'it finishes its work on ash, which is drained; after 10 min it is stopped, and restarts on another node',
   )
   const told = explain(world.state, `job.${pending!.slot}`, world.nowMs)
   assert.ok(told?.type === 'slot' && told.sentences.some(text => text.includes('finishes its work on ash')))

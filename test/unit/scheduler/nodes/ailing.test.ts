@@ -13,8 +13,11 @@ test('the reason of an automatic drain is in the row, the event and the explanat
   assert.is(world.node('ash').schedulable, false)
   assert.is(world.events.at(-1)?.text, REASON)
   const [first, second] = explain(world.state, 'ash', world.nowMs)?.sentences ?? []
-  assert.is(first, `ash is alive and drained by the cluster for its health (${REASON}): it gets no new pods.`)
-  assert.is(second, 'It takes pods again after: tutti activate ash.')
+  assert.is(
+    first,
+    `ash is alive and drained automatically because it is unhealthy (${REASON}): it gets no new pods.`,
+  )
+  assert.is(second, 'To schedule pods on it again, run: tutti activate ash.')
   assert.equal(snapshotOf(restoreState(snapshotOf(world.state))), snapshotOf(world.state))
 })
 

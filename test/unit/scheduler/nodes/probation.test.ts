@@ -84,10 +84,10 @@ test('a node on probation gets no new pods while others fit', () => {
     .settle()
   assert.equal(world.spread(), { ash: 0, birch: 2, cedar: 2 })
   const [ash] = world.slot('web.1').decision.candidates.filter(({ name }) => name === 'ash')
-  assert.is(ash?.refusal, 'is on probation: it was lost 2 times of late')
+  assert.is(ash?.refusal, 'is on probation: it was lost 2 times recently')
   assert.match(
     explain(world.state, 'ash', world.nowMs)?.sentences.join(' ') ?? '',
-    /It was lost 2 times of late: for 30 s more it gets new pods only where no other node fits\./,
+    /It was lost 2 times recently: for 30 s more it gets new pods only where no other node fits\./,
   )
   world.wait(30_000)
   world.apply({ count: 6, place }).settle()

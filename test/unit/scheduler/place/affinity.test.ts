@@ -86,7 +86,7 @@ test('a wish for a workload without pods is void, and one for a label waits with
   const place = placed(wish({ selector: [constraint('app', '==', 'db')], topologyKey: 'zone', atLeast: 1 }))
   apply(world, { name: 'other', count: 1, place }).settle()
   assert.is(whyPending(world, 'other'), 'no node fits: 5 nodes have no pod with app=db in its zone')
-  const help = 'What would help: start the pods first that it belongs to, or loosen place.podAffinity.'
+  const help = 'What would help: first start the pods that it has affinity to, or loosen place.podAffinity.'
   assert.ok(explain(world.state, 'other.1', world.nowMs)!.sentences.includes(help), 'the remedy is told')
   apply(world, {
     name: 'db',
@@ -119,7 +119,7 @@ test('workloads keep apart mutually', () => {
   assert.not.ok(nodesOf(world, 'noisy').includes(nodesOf(world, 'db')[0]!), 'none is beside db')
   world.ok({ type: 'node/Drain', id: world.running('noisy')[0]!.node })
   apply(world, { name: 'noisy', count: 4 }).settle()
-  assert.match(whyPending(world, 'noisy') ?? '', /1 node has a pod of db, which keeps apart from it/)
+  assert.match(whyPending(world, 'noisy') ?? '', /1 node has a pod of db, which has anti-affinity to it/)
 })
 
 test('pods spread over the zones that they may use', () => {

@@ -117,7 +117,7 @@ test('images need an engine, bare commands the host, a mix of both the simulated
   assert.equal(runnable(container(), command), ['n2'])
 })
 
-test('a node with an engine runs commands only for users who may reach it', () => {
+test('a node with an engine runs commands only for users with host access', () => {
   const containers = [container({ image: null, command: ['true'] })]
   const world = new World()
     .init('ash')
@@ -127,7 +127,7 @@ test('a node with an engine runs commands only for users who may reach it', () =
   world.apply({ count: 1, pod: { labels: {}, containers } }).settle()
   assert.is(
     world.state.workloads.get('web')!.pending[0]?.reason,
-    'no node fits: 1 node runs commands only for users who may reach it, 1 node cannot run commands without an image',
+    'no node fits: 1 node runs commands only for users with host access, 1 node cannot run commands without an image',
   )
   const { generation } = world.state.workloads.get('web')!
   world.apply({ count: 1, pod: { labels: {}, containers, mayReachNode: true } }).settle()

@@ -185,7 +185,7 @@ test('a fixed port that another program holds moves the pod, and is tried again 
   world.step()
   const whole = 'no node fits: 2 nodes have port 8094/tcp taken by another program'
   assert.is(world.state.workloads.get('web')?.pending[0]?.reason, whole)
-  assert.match(sentencesOf(world, 'web.1'), /end the program that holds the host port/)
+  assert.match(sentencesOf(world, 'web.1'), /stop the process that holds the host port/)
   world.wait(60_000)
   world.settle()
   assert.is(world.running().length, 1)

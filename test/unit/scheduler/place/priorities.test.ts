@@ -22,17 +22,18 @@ test('pods of a higher priority get the last places', () => {
 test('a pod that fits nowhere takes the place of one with a lower priority, which waits and comes back', () => {
   const world = new World().init('ash').apply({ count: 4 }, cpu(1_000)).settle()
   world.apply({ name: 'db', count: 1, priority: 10 }, cpu(1_000)).step()
-  assert.equal(pendingOf(world, 'db'), ['1: it waits for the end of web.4, of lower priority'])
+  assert.equal(pendingOf(world, 'db'), ['1: it waits for preempted pods to stop: web.4'])
   assert.is(world.nextPlan(), null)
   world.settle()
   assert.equal([world.running('web').length, world.running('db').length], [3, 1])
-  const why = /^4: web\.4 gave way to db\.1, which has priority 10; no node fits: 1 node has 0 of 1 CPU free$/
+  const why =
+    /^4: web\.4 was preempted by db\.1, which has priority 10; no node fits: 1 node has 0 of 1 CPU free$/
   assert.match(pendingOf(world, 'web')[0]!, why)
   assert.match(
     explain(world.state, 'web.4', world.nowMs)!.sentences.join(' '),
-    /gave way to db\.1, which has priority 10/,
+    /preempted by db\.1, which has priority 10/,
   )
-  assert.match(explain(world.state, 'db.1', world.nowMs)!.sentences.join(' '), /web\.4 gave way to it/)
+  assert.match(explain(world.state, 'db.1', world.nowMs)!.sentences.join(' '), /It preempted web\.4/)
   world.join('birch').settle()
   assert.is(world.running('web').length, 4)
 })

@@ -78,7 +78,7 @@ test('room for half of the pods stays free elsewhere, also for new services', ()
     .settle()
   assert.equal(regionsOf(world, 'other'), { us: 2 })
   const [pending] = world.state.workloads.get('other')!.pending
-  assert.match(pending!.reason, /free for other regions/)
+  assert.match(pending!.reason, /standby (capacity )?for other regions/)
   lose(world, 'eu')
   assert.equal(regionsOf(world), { us: 2 })
   assert.equal(regionsOf(world, 'other'), { us: 2 })
@@ -88,9 +88,9 @@ test('explain tells where the room is, and when there is too little', () => {
   const place = { ...LIVES_IN_EU, standbyPercent: 50 }
   const world = twoRegions().apply({ place, count: 4 }, LARGE).settle()
   const sentences = (): string => explain(world.state, 'web', world.nowMs)!.sentences.join(' ')
-  assert.match(sentences(), /Room for 2 pods on us\d is kept for it in case region eu is lost\./)
+  assert.match(sentences(), /Standby capacity for 2 pods on us\d is reserved in case region eu is lost\./)
   world.apply({ place: { ...place, standbyPercent: 100 }, count: 9 }, LARGE).settle()
-  assert.match(sentences(), /though \d pods should have some: add nodes there/)
+  assert.match(sentences(), /but it needs enough for \d pods: add nodes there/)
 })
 
 test('a batch of lower priority uses the room, and gives it back', () => {

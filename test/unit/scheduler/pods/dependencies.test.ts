@@ -114,7 +114,10 @@ test('a dependency on success waits for the tries of a batch, and for its end', 
 
 test('a dependency on the success of what always runs again is told to be impossible', () => {
   const world = new World().init('ash').apply({ name: 'migrate', count: 1 }).apply(after).settle()
-  assert.is(reason(world), 'it waits for migrate, which never ends, because its restart policy is always')
+  assert.is(
+    reason(world),
+    'it waits for migrate, which never completes, because its restart policy is always',
+  )
 })
 
 test('an update waits for the new version of the work before it, and fails with it', () => {
@@ -216,7 +219,7 @@ test('a circle is refused, or named when another change has made it', () => {
   world.refused({ type: 'workload/Apply', spec: cache, checkIndex: null }, 'E_INVALID')
   world.ok({ type: 'workload/Apply', spec: { ...cache, name: 'redis' }, checkIndex: null })
   world.ok({ type: 'workload/Rename', name: 'redis', to: 'cache' })
-  assert.is(reason(world), 'it waits for itself: web needs db needs cache needs web')
+  assert.is(reason(world), 'it has a dependency cycle: web needs db needs cache needs web')
 })
 
 test.run()

@@ -55,10 +55,7 @@ test('each start after an exit goes on with the containers of the first pod, on 
   assert.is(last(world).decision.strategy, 'kept containers')
   const told = explain(world.state, 'db.1', world.nowMs)!.sentences
   const name = nameOf(world, first)
-  assert.ok(
-    told.includes(`It goes on with the containers of an earlier pod, which are on ${name}.`),
-    String(told),
-  )
+  assert.ok(told.includes(`It reuses the containers of an earlier pod, which are on ${name}.`), String(told))
 })
 
 test('so does a start after a stop, a restart while it runs, and a start under another name', () => {

@@ -105,7 +105,7 @@ test('a pod is not replaced while its node is dead, and runs on when the node is
   ])
   assert.is(world.nextPlan(), null, 'the reason is written once')
   const told = explain(world.state, 'db.1', world.nowMs)?.sentences.join(' ') ?? ''
-  assert.match(told, /is dead, and only it has the volume data: db\.1 goes on when \w+ is back/)
+  assert.match(told, /is dead, and only it has the volume data: db\.1 resumes when \w+ is back/)
   assert.is(world.slot('db.1').id, pod)
   world.verdict(home, 'alive').settle()
   assert.is(world.slot('db.1').id, pod, 'the same pod runs on')
@@ -170,7 +170,7 @@ test('the pods follow a volume that moves, once those on the old node have ended
   world.report(world.slot('db.1'), { state: 'stopped' })
   world.step()
   assert.equal(reasonsOf(world), [
-    `its volume data is still in use on node ${home}: it waits for the end of the pods there`,
+    `its volume data is still in use on node ${home}: it waits for the pods there to stop`,
   ])
   assert.equal(nodesOf(world.settle()), [target, target])
 })
@@ -181,7 +181,7 @@ test('while a volume is copied to another node none of its pods runs, and then t
   const target = ['ash', 'birch', 'cedar'].find(name => name !== home)!
   put(world, 'data', { node: id(home), movingTo: id(target) } as Partial<ObjectSpec>).settle()
   assert.equal(nodesOf(world), [])
-  const reason = `its volume data is copied from node ${home} to ${target}: it waits for the end of that`
+  const reason = `its volume data is being copied from node ${home} to ${target}: it waits for the copy to finish`
   assert.equal(reasonsOf(world), [reason, reason])
   put(world, 'data', { node: id(target) } as Partial<ObjectSpec>).settle()
   assert.equal(nodesOf(world), [target, target])

@@ -26,7 +26,7 @@ test('a workload that was scaled to none has no pods until a client asks for som
   world.ok({ ...apply({ labels: { team: 'b' } }), keepsCount: true })
   assert.is(web(world).spec.count, 0)
   const [, sentence] = explain(world.state, 'web', world.nowMs)!.sentences
-  assert.is(sentence, 'It scales itself between 2 and 9 pods, but not while its count is 0.')
+  assert.is(sentence, 'It autoscales between 2 and 9 pods, but not while its count is 0.')
   assert.is(web(world.ok(apply({ count: 4 }))).spec.count, 4)
 })
 

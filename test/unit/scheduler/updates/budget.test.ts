@@ -54,7 +54,7 @@ test('a pod that is lost with its node counts, too', () => {
   const world = new World().init('ash', 'birch', 'cedar').apply(facts).settle()
   world.verdict('ash', 'dead').settle().apply(facts, { image: 'new' }).settle()
   assert.is(readyCount(world), 2)
-  assert.match(reasonsOf(world)[1]!, /^it waits, because only 1 pod of web may be missing at a time/)
+  assert.match(reasonsOf(world)[1]!, /^it waits, because only 1 pod of web may be unavailable at a time/)
   world.verdict('ash', 'alive')
   assert.is(leastReady(world), 2)
   assert.ok(world.running().every(({ generation }) => generation === 2))
@@ -92,13 +92,13 @@ test('a drain waits where no pod may be missing, and says why', () => {
   assert.is(leastReady(world.ok({ type: 'node/Drain', id: id('ash') })), 2)
   assert.match(
     reasonsOf(world)[0]!,
-    /^no node fits: .+; it waits, because no pod of web may be missing at a time \(maxUnavailable\)$/,
+    /^no node fits: .+; it waits, because no pod of web may be unavailable at a time \(maxUnavailable\)$/,
   )
   const { slot } = world.state.workloads.get('web')!.pending[0]!
   const sentences = explain(world.state, `web.${slot}`, world.nowMs)!.sentences.join(' ')
   assert.match(
     sentences,
-    /web\.\d is to be replaced, but not yet: no node fits: .+ no pod of web may be missing/,
+    /web\.\d is to be replaced, but not yet: no node fits: .+ no pod of web may be unavailable/,
   )
   assert.is(leastReady(world.join('cedar')), 2)
   assert.equal(world.spread(), { ash: 0, birch: 1, cedar: 1 })
@@ -136,7 +136,7 @@ test('the leader drains no node where a pod would have to stop first and may not
     .init('ash', 'birch')
     .apply({ kind: 'batch', count: 2, maxUnavailable: 0 })
     .settle()
-  assert.match(whyNotDrainable(world.state, id('ash'), world.nowMs) ?? '', /no pod of web may be missing/)
+  assert.match(whyNotDrainable(world.state, id('ash'), world.nowMs) ?? '', /no pod of web may be unavailable/)
 })
 
 const budgets: fc.Arbitrary<Partial<WorkloadSpec>> = fc.constantFrom<Partial<WorkloadSpec>>(

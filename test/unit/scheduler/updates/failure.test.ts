@@ -178,7 +178,7 @@ test('an update without another good pod for ten minutes goes back, and says wha
   assert.is(world.nowMs - startMs, 605_000)
   assert.match(
     rollout(world).undoes!.reason,
-    /^no new pod has stayed up for 10 minutes: web.1 waits: no node fits: /,
+    /^no new pod became available within 10 minutes: web.1 waits: no node fits: /,
   )
   const slow = updating({ progressDeadlineMs: 60_000 })
   slow.step()
@@ -189,7 +189,10 @@ test('an update without another good pod for ten minutes goes back, and says wha
   assert.is(slow.nextPlan(), null)
   slow.wait(1)
   slow.settle()
-  assert.match(rollout(slow).undoes!.reason, /^no new pod has stayed up for 65 seconds: web.1 is not ready$/)
+  assert.match(
+    rollout(slow).undoes!.reason,
+    /^no new pod became available within 65 seconds: web.1 is not ready$/,
+  )
 })
 
 test('a deadline that has passed while there was no leader begins again', () => {
@@ -204,7 +207,7 @@ test('a deadline that has passed while there was no leader begins again', () => 
   assert.is(nextDueMs(world.state, world.nowMs), startMs + 605_000)
   world.wait(605_000)
   world.step()
-  assert.match(rollout(world).undoes!.reason, /^no new pod has stayed up for 10 minutes/)
+  assert.match(rollout(world).undoes!.reason, /^no new pod became available within 10 minutes/)
 })
 
 test('a way back that fails too ends as failed, and goes nowhere else', () => {
