@@ -1,67 +1,71 @@
-/** How many pods a workload needs by what is measured. Pure. */
+/**
+ * Horizontal autoscaling, as in Kubernetes' HPA. Each configured metric proposes the pod count that would bring the
+ * metric to its target. The highest proposal wins, clamped to `min` and `max`. `growth.ts` extrapolates a rising load,
+ * and `steady.ts` delays scale-down. The leader supplies the measurements, so this code is pure.
+ */
 
 import type { Resources } from '../model/container.ts'
 import type { Pod, PodTemplate } from '../model/pod.ts'
 import type { Autoscale } from '../model/workload-parts/autoscale.ts'
 
-/** Null: unknown now. */
+/** The current usage of one pod. A field is null if its metric is unavailable. */
 export type PodUse = {
   readonly cpuMillis: number | null
   readonly memoryBytes: number | null
-  /** New ones each second. */
+  /** New connections per second. */
   readonly connections: number | null
 }
 
 export type Measured = {
-  /** Of pods that have been ready for a while. */
+  /** The usage of the pods that are past their warm-up (`isSettled`). */
   readonly pods: readonly PodUse[]
-  /** The answer to the query. Null: none, or there is no query. */
+  /** The result of the workload's custom metric query. Null if it has no query, or the query has no result. */
   readonly query: number | null
 }
 
 export type Desired = { readonly count: number; readonly reason: string }
 
-/** `isMet`: the pods that serve are as busy as they should be. */
+/** A proposed pod count. `isMet` is true if the load of the ready pods is within the tolerance of the target. */
 export type Need = Desired & {
   readonly isMet: boolean
-  /** How many pods would be just as busy as they should be. */
+  /** The fractional pod count that would meet the target exactly. */
   readonly load: number
 }
 
-/** Smaller differences are noise. Kubernetes has the same. */
+/** Deviations from the target of up to 10 % are ignored as noise, as in Kubernetes. */
 const TOLERANCE = 0.1
-/** What a pod is compared with that reserves no processor time. */
+/** The CPU that counts as 100 % for a pod without a CPU request or limit. */
 const ONE_CORE_MILLIS = 1_000
 
-/** Null: nothing is known, so the count stays. */
+/** Returns the highest count that any metric proposes, or null if no metric is available. */
 export const desiredCount = (
   { min, max, cpuPercent, memoryPercent, connections, query }: Autoscale,
   template: PodTemplate,
   measured: Measured,
 ): Need | null => {
   const { pods } = measured
-  const wishes = [
+  const proposals = [
     cpuPercent === undefined
       ? null
-      : byShare('processor use', cpuPercent, pods, use => use.cpuMillis, cpuOf(template)),
+      : byUtilization('CPU usage', cpuPercent, pods, use => use.cpuMillis, cpuOf(template)),
     memoryPercent === undefined
       ? null
-      : byShare('memory use', memoryPercent, pods, use => use.memoryBytes, memoryOf(template)),
+      : byUtilization('memory usage', memoryPercent, pods, use => use.memoryBytes, memoryOf(template)),
     connections === undefined
       ? null
       : byAmount(
-          'new connections each second',
+          'new connections per second',
           connections,
           pods.length,
           sumOf(pods, use => use.connections),
         ),
     query === undefined ? null : byAmount('the query', query.value, pods.length, measured.query),
-  ].filter(wish => wish !== null)
-  const most = wishes.sort((a, b) => b.count - a.count)[0]
-  return most === undefined ? null : { ...most, count: Math.min(max, Math.max(min, most.count)) }
+  ].filter(proposal => proposal !== null)
+  const highest = proposals.sort((a, b) => b.count - a.count)[0]
+  return highest === undefined ? null : { ...highest, count: Math.min(max, Math.max(min, highest.count)) }
 }
 
-/** With pods for the load that is expected later. */
+/** Predictive scaling: raises the proposal to the `expected` future load, in pods, up to `max`. */
 export const needLater = ({ max }: Autoscale, need: Need, expected: number): Need => {
   const count = Math.min(max, Math.ceil(expected))
   if (count <= need.count) return need
@@ -69,16 +73,16 @@ export const needLater = ({ max }: Autoscale, need: Need, expected: number): Nee
     ...need,
     count,
     isMet: false,
-    reason: `${need.reason}; it grows, and machines take a while to start`,
+    reason: `${need.reason}; the load is rising, and new machines take time to start`,
   }
 }
 
-/** A client may have chosen a count outside the limits. Null: it is within, or none is wanted. */
+/** Clamps a count that a client has set outside `min` and `max`. Returns null if the count is within them, or is 0. */
 export const countWithin = ({ min, max }: Autoscale, count: number): Desired | null => {
   if (count === 0 || (count >= min && count <= max)) return null
   return count < min
-    ? { count: min, reason: `it needs ${min} pods at least` }
-    : { count: max, reason: `it may have ${max} pods at most` }
+    ? { count: min, reason: `the minimum is ${min} pods` }
+    : { count: max, reason: `the maximum is ${max} pods` }
 }
 
 type Read = (use: PodUse) => number | null
@@ -88,14 +92,14 @@ const knownOf = (pods: readonly PodUse[], read: Read): readonly number[] =>
 
 const sumOf = (pods: readonly PodUse[], read: Read): number | null => {
   const known = knownOf(pods, read)
-  // Pods without a figure are taken for average ones.
+  // Pods without a measurement are assumed to have the average usage.
   return known.length === 0
     ? null
     : (known.reduce((sum, value) => sum + value, 0) * pods.length) / known.length
 }
 
-/** `whole`: what 100 % is for one pod. */
-const byShare = (
+/** Proposes a count from a utilization target in percent. `whole` is the amount that counts as 100 % for one pod. */
+const byUtilization = (
   what: string,
   target: number,
   pods: readonly PodUse[],
@@ -108,14 +112,14 @@ const byShare = (
   return needFor(
     pods.length,
     (sum * 100) / (whole * target),
-    `${what} is ${Math.round(percent)} % and should be ${target} %`,
+    `${what} is ${Math.round(percent)} %, target ${target} %`,
   )
 }
 
 const byAmount = (what: string, perPod: number, ready: number, amount: number | null): Need | null =>
   amount === null
     ? null
-    : needFor(ready, amount / perPod, `${what}: ${Number(amount.toPrecision(3))}, and ${perPod} for each pod`)
+    : needFor(ready, amount / perPod, `${what}: ${Number(amount.toPrecision(3))}, target ${perPod} per pod`)
 
 const needFor = (ready: number, load: number, reason: string): Need => {
   const isMet = Math.abs(load - ready) <= TOLERANCE * ready
@@ -124,19 +128,25 @@ const needFor = (ready: number, load: number, reason: string): Need => {
 
 type Containers = Pick<PodTemplate, 'containers'>
 
-/** What a pod's use of processors is compared with. */
+/** The CPU that counts as 100 % utilization of a pod. */
 export const cpuOf = (pod: Containers): number => reservedBy(pod, 'cpuMillis') || ONE_CORE_MILLIS
 
-/** Null: there is nothing to compare with. */
+/** The memory that counts as 100 % utilization of a pod. Null if the pod has no memory request or limit. */
 export const memoryOf = (pod: Containers): number | null => reservedBy(pod, 'memoryBytes') || null
 
-/** Init containers have ended before a pod works. */
+/**
+ * Sums the containers' requests, or else their limits. Init containers are excluded, because they exit before the pod
+ * serves.
+ */
 const reservedBy = ({ containers }: Containers, resource: keyof Resources): number =>
   containers
     .filter(({ role }) => role !== 'init')
     .reduce((sum, { resources, limits }) => sum + (resources[resource] || limits?.[resource] || 0), 0)
 
-/** So long a pod has been ready before its use counts: its start takes more than its work. */
+/**
+ * Warm-up: a pod's usage counts only after the pod has been ready this long, because startup uses more than normal
+ * work.
+ */
 const SETTLED_MS = 10_000
 
 export const isSettled = (

@@ -1,47 +1,54 @@
 /**
- * Expects a load that keeps growing to go on. Machines take a while to start, so they are asked for by the load that there will be then. Only
- * where the cluster may ask for machines.
+ * Predictive scaling: extrapolates a steadily rising load linearly. Machines take time to start, so they are requested
+ * for the load that is expected when they are ready. Used only while cluster autoscaling is enabled.
  */
 import type { MachineRequest, Machines } from '../model/machines.ts'
 
-const SEEN_MS = 20_000
-/** In a row, each higher than the one before. */
-const SEEN_MIN = 3
-/** Less is noise. */
+const WINDOW_MS = 20_000
+/** A trend requires this many consecutive samples within the window, each higher than the previous one. */
+const SAMPLES_MIN = 3
+/** The load must have grown by this factor within the window. Smaller growth is noise. */
 const GROWTH_MIN = 1.2
-/** A short peak must not fill the cluster with machines. */
-const MORE_MAX = 3
+/**
+ * Caps the forecast at this multiple of the current load, so that a short spike cannot fill the cluster with machines.
+ */
+const FACTOR_MAX = 3
 
 const START_MS = 30_000
 const START_MS_MAX = 120_000
-/** Until a new pod serves, and the next measurement. */
+/** The time for a new pod to become ready, plus the wait for the next measurement. */
 const POD_MS = 10_000
 
-/** How long it takes until more pods serve on a new machine, by the last one that came. Null: there are none to come. */
+/**
+ * Estimates the time until pods serve on a new machine, from the last successful scale-up. Null if cluster autoscaling
+ * is disabled.
+ */
 export const machineAheadMs = (machines: Machines | undefined): number | null => {
   if (machines === undefined) return null
-  const last = machines.requests.findLast(hasCome)
+  const last = machines.requests.findLast(hasJoined)
   const startMs = last === undefined ? START_MS : Math.max(0, last.endedAtMs! - last.atMs)
   return Math.min(START_MS_MAX, startMs) + POD_MS
 }
 
-const hasCome = ({ action, endedAtMs, problem }: MachineRequest): boolean =>
+const hasJoined = ({ action, endedAtMs, problem }: MachineRequest): boolean =>
   action === 'add' && endedAtMs !== undefined && problem === undefined
 
-type Seen = { readonly load: number; readonly atMs: number }
+type Sample = { readonly load: number; readonly atMs: number }
 
-/** Of one workload. */
+/** Tracks the load trend of one workload. */
 export class Growth {
-  #seen: readonly Seen[] = []
+  #seen: readonly Sample[] = []
 
-  /** The load after `aheadMs`. It is the present one unless the load grows. */
+  /**
+   * Records a sample, and forecasts the load `aheadMs` from now. Returns the current load unless the load is rising.
+   */
   expected(load: number, { nowMs, aheadMs }: { readonly nowMs: number; readonly aheadMs: number }): number {
     const last = this.#seen.at(-1)
-    const kept = last !== undefined && load > last.load ? this.#seen : []
-    this.#seen = [...kept.filter(({ atMs }) => nowMs - atMs <= SEEN_MS), { load, atMs: nowMs }]
+    const rising = last !== undefined && load > last.load ? this.#seen : []
+    this.#seen = [...rising.filter(({ atMs }) => nowMs - atMs <= WINDOW_MS), { load, atMs: nowMs }]
     const [first] = this.#seen
-    if (this.#seen.length < SEEN_MIN || load < GROWTH_MIN * first!.load) return load
+    if (this.#seen.length < SAMPLES_MIN || load < GROWTH_MIN * first!.load) return load
     const perMs = (load - first!.load) / (nowMs - first!.atMs)
-    return Math.min(MORE_MAX * load, load + perMs * aheadMs)
+    return Math.min(FACTOR_MAX * load, load + perMs * aheadMs)
   }
 }

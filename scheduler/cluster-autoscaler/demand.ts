@@ -1,4 +1,7 @@
-/** How many more machines the pods need that wait for room. Tries their placement on imagined machines. */
+/**
+ * Scale-up: computes how many more machines the unschedulable pods need, by simulating their placement on hypothetical
+ * machines.
+ */
 
 import type { Resources } from '../model/container.ts'
 import { isEnded } from '../model/lifecycle.ts'
@@ -17,26 +20,26 @@ import { regionOf } from '../rules/nodes/region.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode, slotKey } from '../state/tables.ts'
 
-/** Machines of one region that are on their way. */
+/** Machines that were requested for one region and have not joined yet. */
 export type Expected = { readonly count: number; readonly region?: string | undefined }
 
 export type Demand = {
   readonly count: number
-  /** Null: the pods want none. */
+  /** Null if the pods require no particular region. */
   readonly region: string | null
   readonly reason: string
-  /** Of the pods that the machines are for. */
+  /** The number and total resource requests of the pods that the machines are for. */
   readonly needs: Resources & { readonly pods: number }
-  /** The size that was assumed. */
+  /** The capacity that the simulation assumed for each machine. */
   readonly machine: Resources
 }
 
-/** In one call. The next one follows when these are on their way. */
+/** The limit for one request. Another request follows if more machines are needed. */
 const MACHINES_MAX = 100
 
 /**
- * As if pods that are about to end, and those with a priority below 0, were gone. Such work only takes what is left: no machine comes for it,
- * and none stays.
+ * Returns a copy of the state in which terminating pods and pods with a negative priority have stopped. Such expendable
+ * pods only use spare capacity: they neither cause a scale-up nor prevent a scale-down.
  */
 export const withoutSpareWork = (state: State): State => {
   const pods = new Map(state.pods)
@@ -50,7 +53,7 @@ export const withoutSpareWork = (state: State): State => {
 
 export const isElastic = ({ labels }: Pick<Node, 'labels'>): boolean => ELASTIC in labels
 
-/** Pods that no node has room for are among them. */
+/** Lists the pod starts that a new machine might help, which include those that fit on no node. */
 const waitingStarts = (state: State, nowMs: number): readonly StartAction[] => {
   const starts = [...state.workloads.values()].flatMap(workload => {
     const { kind, priority = 0 } = workload.spec
@@ -62,11 +65,14 @@ const waitingStarts = (state: State, nowMs: number): readonly StartAction[] => {
   return withinLimits(state, starts, undefined).filter(({ waitsFor }) => waitsFor === undefined)
 }
 
-/** An update makes room by itself. */
+/**
+ * True for a new pod, and for one that replaces a pod on a drained node. An update needs no machine, because it can
+ * stop the old pod first.
+ */
 const mustMove = ({ pods, nodes }: State, replaced: PodId | undefined): boolean =>
   replaced === undefined || nodes.get(pods.get(replaced)!.node)?.schedulable === false
 
-/** Those whose nodes are all dead. Most likely no machine can start there. */
+/** Returns the regions whose nodes are all dead. A new machine is unlikely to start in such a region. */
 const lostRegions = ({ nodes }: State): ReadonlySet<string | null> => {
   const members = [...nodes.values()].filter(({ state }) => state !== 'left')
   const lost = [...Map.groupBy(members, regionOf)].filter(([, own]) =>
@@ -75,8 +81,11 @@ const lostRegions = ({ nodes }: State): ReadonlySet<string | null> => {
   return new Set(lost.map(([region]) => region))
 }
 
-/** The first that may take its pods, and is not lost unless all are. Null: any may. */
-const wantedRegionOf = ({ place }: WorkloadSpec, lost: ReadonlySet<string | null>): string | null => {
+/**
+ * Returns the workload's first allowed region that is not lost, or its first region if all are lost. Null if any region
+ * is allowed.
+ */
+const pickRegion = ({ place }: WorkloadSpec, lost: ReadonlySet<string | null>): string | null => {
   const regions =
     place.regions ??
     place.constraints.find(
@@ -87,43 +96,49 @@ const wantedRegionOf = ({ place }: WorkloadSpec, lost: ReadonlySet<string | null
   return regions.find(region => !lost.has(region)) ?? regions[0] ?? null
 }
 
-const common = (all: readonly Labels[]): Labels =>
+const commonLabels = (all: readonly Labels[]): Labels =>
   Object.fromEntries(
     Object.entries(all[0] ?? {}).filter(([key, value]) => all.every(labels => labels[key] === value)),
   )
 
-/** As the others of its kind. Null: there is no node to compare with. */
-const usualMachine = ({ nodes, tokens }: State): Node | null => {
+/**
+ * Builds the template for a new machine: the median autoscaled node by capacity, or the median of all nodes if none is
+ * autoscaled. Null if the cluster has no node.
+ */
+const buildTemplate = ({ nodes, tokens }: State): Node | null => {
   const members = [...nodes.values()].filter(({ state }) => state !== 'left')
   const elastic = members.filter(isElastic)
   const known = (elastic.length > 0 ? elastic : members).toSorted(
     (a, b) => a.capacity.cpuMillis - b.capacity.cpuMillis || a.capacity.memoryBytes - b.capacity.memoryBytes,
   )
-  const usual = known[Math.floor((known.length - 1) / 2)]
-  if (usual === undefined) return null
+  const template = known[Math.floor((known.length - 1) / 2)]
+  if (template === undefined) return null
   const granted = [...tokens.values()].filter(
     token => token.kind === 'join' && !token.revoked && isElastic(token),
   )
-  const labels = common(
+  const labels = commonLabels(
     elastic.length > 0 ? elastic.map(node => node.labels) : granted.map(token => token.labels),
   )
-  const { cordoned: _c, ailing: _a, stopped: _s, diskProblem: _d, losses: _l, ...rest } = usual
+  const { cordoned: _c, ailing: _a, stopped: _s, diskProblem: _d, losses: _l, ...rest } = template
   return { ...rest, labels: { [ELASTIC]: 'yes', ...labels }, state: 'alive', schedulable: true }
 }
 
-const withMachines = (state: State, usual: Node, expected: readonly Expected[]): State => {
+const withMachines = (state: State, template: Node, expected: readonly Expected[]): State => {
   const nodes = new Map(state.nodes)
   let number = 0
   for (const { count, region } of expected)
     for (let i = 0; i < count; i++) {
       const name = `machine ${++number}`
-      const labels = region === undefined ? usual.labels : { ...usual.labels, region }
-      nodes.set(name as NodeId, { ...usual, id: name as NodeId, name, address: name, labels })
+      const labels = region === undefined ? template.labels : { ...template.labels, region }
+      nodes.set(name as NodeId, { ...template, id: name as NodeId, name, address: name, labels })
     }
   return { ...state, nodes }
 }
 
-/** As if these workloads filled one node after the other. So the fewest machines are counted. */
+/**
+ * Returns a copy of the state in which these workloads use bin packing, so that the simulation needs the fewest
+ * machines.
+ */
 const packed = (state: State, names: ReadonlySet<string>): State => {
   const workloads = new Map(state.workloads)
   for (const name of names) {
@@ -134,45 +149,51 @@ const packed = (state: State, names: ReadonlySet<string>): State => {
   return { ...state, workloads }
 }
 
-/** Null: no pod waits that another machine would help. `countMax`: how many more there may be. At 0, the answer is for one. */
+/**
+ * Returns the machines to request, or null if another machine would help no pending pod. `countMax` is how many more
+ * machines are allowed. If it is 0, the result is computed for one machine.
+ */
 export const demandOf = (
   state: State,
   expected: readonly Expected[],
   { nowMs, countMax }: { readonly nowMs: number; readonly countMax: number },
 ): Demand | null => {
   const starts = waitingStarts(state, nowMs)
-  const usual = starts.length === 0 ? null : usualMachine(state)
-  if (usual === null) return null
+  const template = starts.length === 0 ? null : buildTemplate(state)
+  if (template === null) return null
   const free = packed(withoutSpareWork(state), new Set(starts.map(({ workload }) => workload)))
   const options = { seed: 0, nowMs, rankedRowsMax: 0 }
   const lost = lostRegions(state)
   const likely = expected.filter(({ region }) => region === undefined || !lost.has(region))
-  const waiting = place(withMachines(free, usual, likely), starts, options).unplaced
+  const waiting = place(withMachines(free, template, likely), starts, options).unplaced
   const byRegion = Map.groupBy(
     waiting.map(({ action }) => action),
-    ({ workload }) => wantedRegionOf(state.workloads.get(workload)!.spec, lost),
+    ({ workload }) => pickRegion(state.workloads.get(workload)!.spec, lost),
   )
   for (const [region, own] of byRegion) {
-    const isAskedFor = region !== null && lost.has(region) && expected.some(one => one.region === region)
-    if (isAskedFor || hasUnused(free, region)) continue
+    const isRequested = region !== null && lost.has(region) && expected.some(one => one.region === region)
+    if (isRequested || hasUnused(free, region)) continue
     const count = Math.min(MACHINES_MAX, Math.max(1, countMax))
     const more = region === null ? { count } : { count, region }
-    const { placed } = place(withMachines(free, usual, [more]), own, options)
+    const { placed } = place(withMachines(free, template, [more]), own, options)
     const helped = placed.filter(({ node }) => !state.nodes.has(node))
     if (helped.length === 0) continue
     const actions = helped.map(({ action }) => action)
     return {
       count: new Set(helped.map(({ node }) => node)).size,
       region,
-      reason: reasonOf(state, actions),
+      reason: formatReason(state, actions),
       needs: needsOf(state, actions),
-      machine: usual.capacity,
+      machine: template.capacity,
     }
   }
   return null
 }
 
-/** Such a machine has come already, and did not help: more of them would not either. */
+/**
+ * Whether the region already has an empty autoscaled node. The pending pods do not fit on that node, so more such
+ * machines would not help.
+ */
 const hasUnused = (free: State, region: string | null): boolean =>
   [...free.nodes.values()].some(
     node =>
@@ -183,7 +204,7 @@ const hasUnused = (free: State, region: string | null): boolean =>
       isEmpty(free, node.id),
   )
 
-/** Nothing runs there but what runs on each node. */
+/** Whether the node runs only pods of global workloads, which are like DaemonSets. */
 export const isEmpty = (state: State, node: NodeId): boolean =>
   podsOfNode(state, node).every(
     pod => isEnded(pod.state) || state.workloads.get(pod.workload)?.spec.kind === 'global',
@@ -199,11 +220,11 @@ const needsOf = ({ workloads }: State, starts: readonly StartAction[]): Demand['
   return needs
 }
 
-/** `web.3 and 4 more pods wait: no node fits: 3 nodes lack 2 CPU`. */
-const reasonOf = ({ workloads }: State, starts: readonly StartAction[]): string => {
+/** Formats the reason for a request, such as `web.3 and 4 more wait: no node fits: 3 nodes lack 2 CPU`. */
+const formatReason = ({ workloads }: State, starts: readonly StartAction[]): string => {
   const { workload, slot } = starts[0]!
   const { pending } = workloads.get(workload)!
-  const why = (pending.find(entry => entry.slot === slot) ?? pending[0])?.reason ?? 'no node has room'
+  const why = (pending.find(entry => entry.slot === slot) ?? pending[0])?.reason ?? 'insufficient capacity'
   const more = starts.length === 1 ? ' waits' : ` and ${starts.length - 1} more wait`
   return `${slotKey(workload, slot)}${more}: ${why}`
 }

@@ -1,4 +1,4 @@
-/** Machines that could go: what they run fits elsewhere. */
+/** Scale-down: finds the autoscaled nodes that can be removed, because their pods fit on other nodes. */
 
 import type { Resources } from '../model/container.ts'
 import { isEnded } from '../model/lifecycle.ts'
@@ -12,10 +12,13 @@ import type { State } from '../state/state.ts'
 import { podsOfNode } from '../state/tables.ts'
 import { isElastic, isEmpty, withoutSpareWork } from './demand.ts'
 
-/** A look takes about as long as a plan. Those with the least work come first. */
-const LOOKS_MAX = 2
+/**
+ * Limits the drain simulations per call, because each takes about as long as a scheduling pass. The least loaded nodes
+ * are simulated first.
+ */
+const CHECKS_MAX = 2
 
-/** The best first: dead and empty ones, then those with the least work. */
+/** Returns the removable nodes, best first: dead and empty nodes, then the least loaded. */
 export const idleNodes = (state: State, nowMs: number): readonly NodeId[] => {
   const storing = nodesWithVolumes(state)
   const elastic = [...state.nodes.values()].filter(
@@ -26,17 +29,17 @@ export const idleNodes = (state: State, nowMs: number): readonly NodeId[] => {
   )
   if (elastic.length === 0) return []
   const free = withoutSpareWork(state)
-  const work = new Map(elastic.map(node => [node, workOn(free, node)]))
-  const hasRoomFor = roomElsewhere(free)
-  let looks = 0
+  const load = new Map(elastic.map(node => [node, loadOf(free, node)]))
+  const mayFit = buildPrecheck(free)
+  let checks = 0
   return elastic
-    .toSorted((a, b) => work.get(a)! - work.get(b)! || compareText(a.id, b.id))
+    .toSorted((a, b) => load.get(a)! - load.get(b)! || compareText(a.id, b.id))
     .filter(node => {
       const { id } = node
       if (node.state === 'dead') return podsOfNode(state, id).length === 0
       if (isNeededForStandby(free, node)) return false
       if (isEmpty(free, id)) return true
-      return hasRoomFor(node) && looks++ < LOOKS_MAX && whyNotDrainable(free, id, nowMs) === null
+      return mayFit(node) && checks++ < CHECKS_MAX && whyNotDrainable(free, id, nowMs) === null
     })
     .map(({ id }) => id)
 }
@@ -46,8 +49,11 @@ const nodesWithVolumes = (state: State): ReadonlySet<NodeId> =>
     VOLUME_KIND.list(state).flatMap(({ spec: { node, shared } }) => (node === null || shared ? [] : node)),
   )
 
-/** Whether all that is free on other nodes is as much as the pods of a node reserve. It spares most looks in a full cluster. */
-const roomElsewhere = (state: State): ((node: Node) => boolean) => {
+/**
+ * Builds a cheap precheck: do the other nodes have, in total, as much free capacity as a node's pods request? It avoids
+ * most drain simulations in a full cluster.
+ */
+const buildPrecheck = (state: State): ((node: Node) => boolean) => {
   const reservedBy = (node: Node): Resources => reservedOn(state, node, pod => isEnded(pod.state))
   const freeOf = (node: Node): Resources => {
     const { cpuMillis, memoryBytes } = reservedBy(node)
@@ -74,8 +80,8 @@ const roomElsewhere = (state: State): ((node: Node) => boolean) => {
 
 const NOTHING: Resources = { cpuMillis: 0, memoryBytes: 0 }
 
-/** As a share of the machine. */
-const workOn = (state: State, { id, capacity }: Node): number =>
+/** The load of a node: the requested fraction of its CPU plus the requested fraction of its memory. */
+const loadOf = (state: State, { id, capacity }: Node): number =>
   podsOfNode(state, id)
     .filter(pod => !isEnded(pod.state))
     .reduce(

@@ -1,4 +1,4 @@
-/** What has become of the requests for machines. */
+/** Tracks the requests to add or remove machines: which are still open, which have timed out, and when to retry. */
 
 import { countText } from '../events/machine-phrases.ts'
 import type { MachineRequest, MachineSettings } from '../model/machines.ts'
@@ -11,7 +11,7 @@ import { type Expected, isElastic } from './demand.ts'
 const PAUSE_MS = 5_000
 const PAUSE_MS_MAX = 600_000
 
-/** Each failure doubles it. */
+/** Exponential backoff: the delay before the next call of the operator's hook. */
 export const pauseMs = (failures: number): number =>
   failures === 0 ? 0 : backoffMs(PAUSE_MS, PAUSE_MS_MAX, failures - 1)
 
@@ -24,7 +24,7 @@ export const changed = (
 ): readonly MachineRequest[] =>
   requests.map(request => (request.id === id ? { ...request, ...facts } : request))
 
-/** The oldest that have ended give way. */
+/** Appends a request. Beyond `REQUESTS_MAX`, the oldest finished requests are dropped. */
 export const added = (
   requests: readonly MachineRequest[],
   request: MachineRequest,
@@ -33,7 +33,10 @@ export const added = (
   return [...requests.filter(one => isOpen(one) || surplus-- <= 0), request]
 }
 
-/** The machines that are still to come, by request. Each node that has joined since counts for the oldest one that it fits. */
+/**
+ * Returns the machines that have yet to join, by request id. Each node that has joined counts toward the oldest earlier
+ * request that it matches.
+ */
 export const expectedOf = (
   { nodes }: Pick<State, 'nodes'>,
   requests: readonly MachineRequest[],
@@ -47,7 +50,7 @@ export const expectedOf = (
   const expected = new Map<string, Expected>()
   for (const request of requests) {
     const { id, action, count, region, failures } = request
-    // The hook has refused it.
+    // `failures` is set if the hook has rejected the request.
     if (action === 'remove' || failures !== undefined) continue
     const joined = [...nodes.values()].filter(node => isNew(node, request)).slice(0, count)
     for (const node of joined) counted.add(node.id)
@@ -58,7 +61,7 @@ export const expectedOf = (
 
 type Moment = { readonly nowMs: number; readonly settings: MachineSettings }
 
-/** With those ended whose machines have come, or are late. */
+/** Marks requests as finished once all of their machines have joined, or `startMs` has elapsed. */
 export const settled = (
   requests: readonly MachineRequest[],
   expected: ReadonlyMap<string, Expected>,
@@ -73,24 +76,27 @@ export const settled = (
     return { ...request, endedAtMs: nowMs, problem }
   })
 
-/** When to ask for more after requests that failed. */
+/** Returns the earliest time for the next scale-up, with backoff after consecutive failed requests. */
 export const nextRequestMs = (requests: readonly MachineRequest[]): number => {
   const ended = requests.filter(request => request.action === 'add' && !isOpen(request))
   const failures = ended.length - 1 - ended.findLastIndex(({ problem }) => problem === undefined)
   return failures === 0 ? 0 : ended.at(-1)!.endedAtMs! + pauseMs(failures)
 }
 
-type Answer = {
-  /** Why the hook has refused; null: it did what was asked. */
+type HookResult = {
+  /** The hook's error, or null if the hook succeeded. */
   readonly problem: string | null
   readonly nowMs: number
 }
 
-/** After a refusal, the hook is called again for a machine that was to go. More machines are another request. */
+/**
+ * Records the result of a hook call. A failed removal stays open and is retried. A failed scale-up is finished, and its
+ * retry is a new request.
+ */
 export const withAnswer = (
   requests: readonly MachineRequest[],
   id: string,
-  { problem, nowMs }: Answer,
+  { problem, nowMs }: HookResult,
 ): readonly MachineRequest[] =>
   requests.map(request => {
     if (request.id !== id || !isOpen(request)) return request

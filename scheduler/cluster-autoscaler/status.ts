@@ -1,4 +1,4 @@
-/** What the cluster would do about machines now, for people. */
+/** The status of the cluster autoscaler, as displayed to users. */
 import type { NodeId } from '../model/node.ts'
 import type { State } from '../state/state.ts'
 import { demandOf } from './demand.ts'
@@ -6,16 +6,16 @@ import { idleNodes } from './idle.ts'
 import { expectedOf } from './requests.ts'
 
 export type MachineStatus = {
-  /** Machines that were asked for and have not joined. */
+  /** The number of requested machines that have not joined yet. */
   readonly comingCount: number
-  /** Why more are needed; null: they are not. */
+  /** Why more machines are needed. Null if none is needed. */
   readonly waiting: string | null
-  /** There may be no more. */
+  /** The cluster has reached its maximum number of machines. */
   readonly isFull: boolean
   readonly idle: readonly NodeId[]
 }
 
-/** Null: the cluster asks for no machines. */
+/** Returns null if cluster autoscaling is disabled. */
 export const machineStatusOf = (state: State, nowMs: number): MachineStatus | null => {
   const machines = state.cluster?.machines
   if (machines === undefined) return null

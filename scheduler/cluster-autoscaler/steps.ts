@@ -1,6 +1,8 @@
 /**
- * Decides when the cluster asks for machines, and when it gives them back. All that it has done is in the log, so a new leader goes on where
- * the last one has ended. Pure.
+ * The cluster autoscaler, a pure controller that the leader polls for its next step. It requests machines when pods fit
+ * on no node (`demand.ts`), and drains and removes nodes that have been idle for a while (`idle.ts`). It knows no cloud
+ * API: a hook of the operator, a webhook or a command, creates and deletes the machines. Each request is written to the
+ * Raft log before the hook is called, so a new leader continues where the previous one stopped.
  */
 
 import { countText } from '../events/machine-phrases.ts'
@@ -21,70 +23,73 @@ import { type Demand, demandOf, isElastic } from './demand.ts'
 import { idleNodes } from './idle.ts'
 import { added, changed, expectedOf, isOpen, nextRequestMs, pauseMs, settled } from './requests.ts'
 
-/** What the operator's hook gets, as JSON. */
+/** The JSON payload of a call to the operator's hook. */
 export type HookCall = {
-  /** The same when a call is repeated. */
+  /** Idempotency key: a retried call has the same id. */
   readonly id: string
   readonly action: 'add' | 'remove'
   readonly count: number
   readonly reason: string
   readonly region?: string
-  /** To add: what the waiting pods need, and the usual size of a machine. */
+  /** Only for `add`: what the pending pods request, and the assumed capacity of a machine. */
   readonly needs?: Demand['needs']
   readonly machine?: Resources
-  /** To remove. */
+  /** Only for `remove`: the node whose machine should be deleted. */
   readonly node?: { readonly name: string; readonly address: string; readonly labels: Labels }
 }
 
-/** `requests` come first: what is in the log is not done twice. */
+/** The actions of one step. The caller must commit `requests` first, so that no leader repeats the step. */
 export type MachineStep = {
   readonly requests?: readonly MachineRequest[]
   readonly call?: HookCall
   readonly drain?: NodeId
   readonly activate?: NodeId
   readonly leave?: NodeId
-  /** The leader itself could go. */
+  /** Transfer leadership to this node, because the leader's own machine is idle. */
   readonly transferTo?: NodeId
 }
 
 export type MachineMoment = {
   readonly nowMs: number
-  /** The leader. */
+  /** The id of the leader, which runs the autoscaler. */
   readonly self: NodeId
   readonly voters: readonly string[]
-  /** For a request. */
+  /** A fresh id, used if this step creates a request. */
   readonly id: string
 }
 
 type IdleMoment = MachineMoment & {
-  /** No pod waits, and no other machine is to come or go. */
+  /** Scale-down is allowed: no pod needs a machine, and no other request is in progress. */
   readonly mayGo: boolean
   /** More nodes are alive than the minimum. */
   readonly isSpare: boolean
 }
 
-/** A drained node with pods after this time gets work again. Batches have ten minutes to finish. */
-const MOVE_MS_MAX = 1_200_000
+/**
+ * Drain timeout: a node that still has pods after this time is made schedulable again. Batches get ten minutes to
+ * finish.
+ */
+const DRAIN_MS_MAX = 1_200_000
 
-/** Between two looks for idle machines. */
-const LOOK_MS = 5_000
+/** The interval between scans for idle nodes. */
+const SCAN_MS = 5_000
 
 const isMember = ({ state }: Node): boolean => state !== 'left'
 
-/** Remembers for one leader since when machines are idle. A new leader waits for the whole time again. */
+/** Only the time since which each node is idle is held in the leader's memory. A new leader restarts those timers. */
 export class MachineKeeper {
   #idleSinceMs: ReadonlyMap<NodeId, number> = new Map()
-  #lookedAtMs = Number.NEGATIVE_INFINITY
+  #scannedAtMs = Number.NEGATIVE_INFINITY
 
-  /** Null: there is nothing to do now. */
+  /** Returns the next step, or null if there is nothing to do. */
   next(state: State, moment: MachineMoment): MachineStep | null {
     const machines = state.cluster?.machines
     if (machines === undefined) return null
     const { settings, requests } = machines
     const { nowMs } = moment
     const expected = expectedOf(state, requests)
-    const present = settled(requests, expected, { nowMs, settings })
-    if (!isSame(present, requests)) return { requests: present }
+    const current = settled(requests, expected, { nowMs, settings })
+    if (!isSame(current, requests)) return { requests: current }
     const coming = [...expected.values()]
     const comingCount = coming.reduce((sum, { count }) => sum + count, 0)
     const aliveCount = [...state.nodes.values()].filter(node => node.state === 'alive').length
@@ -102,17 +107,17 @@ export class MachineKeeper {
       }
     }
     const mayGo = demand === null && comingCount === 0 && removal === undefined
-    return this.#giveBack(state, machines, { ...moment, mayGo, isSpare: aliveCount > settings.min })
+    return this.#scaleDown(state, machines, { ...moment, mayGo, isSpare: aliveCount > settings.min })
   }
 
-  #giveBack(
+  #scaleDown(
     state: State,
     { settings, requests }: Machines,
     { nowMs, self, voters, id, mayGo, isSpare }: IdleMoment,
   ): MachineStep | null {
     const { idleMs = IDLE_MS_DEFAULT, coolDownMs = COOL_DOWN_MS_DEFAULT } = settings
-    if (Math.abs(nowMs - this.#lookedAtMs) < Math.min(LOOK_MS, idleMs)) return null
-    this.#lookedAtMs = nowMs
+    if (Math.abs(nowMs - this.#scannedAtMs) < Math.min(SCAN_MS, idleMs)) return null
+    this.#scannedAtMs = nowMs
     const idle = idleNodes(state, nowMs)
     this.#idleSinceMs = new Map(idle.map(node => [node, this.#idleSinceMs.get(node) ?? nowMs]))
     const lastMs = Math.max(0, ...requests.filter(({ action }) => action === 'add').map(({ atMs }) => atMs))
@@ -127,13 +132,13 @@ export class MachineKeeper {
     if (node === undefined) return due.includes(self) ? transferStep(state, voters) : null
     const { name, state: nodeState } = state.nodes.get(node)!
     const reason =
-      nodeState === 'dead' ? `${name} is dead` : `${name} is not needed: what it runs fits elsewhere`
+      nodeState === 'dead' ? `${name} is dead` : `${name} is not needed: its pods fit on other nodes`
     const request = { id, action: 'remove', count: 1, reason, atMs: nowMs, node } as const
     return { requests: added(requests, request), ...(nodeState === 'dead' ? {} : { drain: node }) }
   }
 }
 
-/** Whether one of them may go: another node can vote in its place, or four others stay. */
+/** Whether a voter may be removed: a non-voter can replace it, or four other voters remain. */
 const canSpare = ({ nodes }: State, voters: readonly string[]): boolean => {
   const running = [...nodes.values()].filter(node => node.state === 'alive' && node.schedulable)
   return (
@@ -149,12 +154,12 @@ const transferStep = ({ nodes }: State, voters: readonly string[]): MachineStep 
   return own === undefined ? null : { transferTo: own.id }
 }
 
-type Wanted = Pick<Demand, 'count' | 'region' | 'reason'> & Partial<Demand>
+type ScaleUp = Pick<Demand, 'count' | 'region' | 'reason'> & Partial<Demand>
 
 const add = (
   state: State,
   requests: readonly MachineRequest[],
-  { count, region, reason, needs, machine }: Wanted,
+  { count, region, reason, needs, machine }: ScaleUp,
   { id, nowMs }: MachineMoment,
 ): MachineStep => {
   const place = region === null ? {} : { region }
@@ -168,7 +173,10 @@ const add = (
 
 type Removal = MachineMoment & { readonly machines: Machines; readonly isNeeded: boolean }
 
-/** Null: it goes on by itself. */
+/**
+ * Advances a removal: wait for the drain, call the hook, then remove the node once it is down. Returns null while the
+ * removal has to wait.
+ */
 const removalStep = (
   state: State,
   request: MachineRequest,
@@ -180,9 +188,9 @@ const removalStep = (
   if (node === undefined || node.state === 'left') return end()
   const isGone = node.state === 'dead' || node.stopped !== undefined
   if (calledAtMs === undefined) {
-    // An operator has activated it, or its drain never reached the log.
+    // An operator has made the node schedulable again, or the drain was never committed.
     if (node.schedulable && !isGone) return end()
-    const isLate = nowMs - request.atMs > MOVE_MS_MAX
+    const isLate = nowMs - request.atMs > DRAIN_MS_MAX
     if (!isGone && (isNeeded || isLate)) return { activate: node.id }
     if (
       podsOfNode(state, node.id).length > 0 ||
@@ -197,11 +205,14 @@ const removalStep = (
   const isLate = nowMs - calledAtMs >= startMs
   if (isGone) return answeredAtMs !== undefined || isLate ? { leave: node.id } : null
   if (!isLate) return null
-  const facts = { failures: failures + 1, problem: `${node.name} still runs` }
+  const facts = { failures: failures + 1, problem: `${node.name} is still running` }
   return { requests: changed(requests, id, facts) }
 }
 
-/** A drained voter is replaced first, where another node can vote. */
+/**
+ * Whether a drained voter may be removed while it still votes: four other voters remain. Otherwise the removal waits
+ * until another node has replaced the voter.
+ */
 const canSpareDrained = ({ nodes }: State, voters: readonly string[]): boolean =>
   [...nodes.values()].filter(node => voters.includes(node.id) && node.state === 'alive' && node.schedulable)
     .length >= 4

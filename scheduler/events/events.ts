@@ -1,4 +1,8 @@
-/** Makes events for people and scripts from the row changes of an entry. Pure, so equal on all nodes. */
+/**
+ * Derives the cluster's events, for users and scripts, from the row changes of a log entry. Events are not stored in
+ * the replicated state: each node compares a row before and after the entry, and uses the entry's command to tell the
+ * cause. The code is pure, so all nodes derive the same events.
+ */
 
 import type { Token } from '../model/access.ts'
 import { isEnded } from '../model/lifecycle.ts'
@@ -24,7 +28,10 @@ type Phrase = Pick<ClusterEvent, 'subject' | 'verb'> & { readonly text?: string 
 
 type Names = Pick<State, 'nodes'>
 
-/** In the order in which things happened. Writes that only keep a row up to date make no event. `names`: the state after the entry, or later. */
+/**
+ * Returns the events of an entry in the order of its changes. Bookkeeping writes produce no event. `names` supplies
+ * node names: pass the state after the entry, or a later state.
+ */
 export const eventsOf = ({ command, changes }: EntryChanges, names: Names): ClusterEvent[] =>
   changes.flatMap(change =>
     phrasesOf(change, commandOf(command, change), names).map(({ subject, verb, text = '' }) => ({
@@ -36,11 +43,14 @@ export const eventsOf = ({ command, changes }: EntryChanges, names: Names): Clus
     })),
   )
 
-/** By a client. Commands of a group write one index, but different times. */
+/**
+ * Whether a client has modified the row. The commands of a transaction (`group/Apply`) share one log index, but have
+ * different timestamps.
+ */
 const isModified = (before: Meta, after: Meta): boolean =>
   before.modifiedIndex !== after.modifiedIndex || before.modifiedAtMs !== after.modifiedAtMs
 
-/** A change in a group has the words of the one command that made it. */
+/** Returns the command that caused a change. In a transaction, that is one of the nested commands. */
 const commandOf = (command: Command, { part = 0, atMs }: RowChange): Command =>
   command.type === 'group/Apply' ? { ...command.commands[part]!, atMs } : command
 
@@ -66,7 +76,7 @@ const workloadPhrases = (
   after: Workload | null,
   command: Command,
 ): readonly Phrase[] => {
-  // The new name has an event of its own.
+  // A rename produces its event under the new name.
   if (after === null)
     return command.type === 'workload/Rename'
       ? []
@@ -76,16 +86,16 @@ const workloadPhrases = (
   if (before === null && command.type === 'workload/Rename')
     return [{ subject, verb: 'renamed', text: `from ${command.name}` }]
   if (before === null) {
-    const wanted = spec.kind === 'global' ? 'one pod per matching node' : `${spec.count} wanted`
-    return [{ subject, verb: 'created', text: `${spec.kind}, ${wanted}` }]
+    const count = spec.kind === 'global' ? 'one pod per matching node' : `${spec.count} desired`
+    return [{ subject, verb: 'created', text: `${spec.kind}, ${count}` }]
   }
-  const told = rolloutEvent(before, after, command)
-  if (told !== null) return [{ subject, ...told }]
+  const update = rolloutEvent(before, after, command)
+  if (update !== null) return [{ subject, ...update }]
   if (!isModified(before, after)) {
     if (after.isAsleep !== before.isAsleep) {
-      const text = `nobody has used it for ${durationOf(spec.sleepAfterMs ?? 0)}`
+      const text = `idle for ${durationOf(spec.sleepAfterMs ?? 0)}`
       return [
-        after.isAsleep ? { subject, verb: 'asleep', text } : { subject, verb: 'woken', text: 'it is used' },
+        after.isAsleep ? { subject, verb: 'asleep', text } : { subject, verb: 'woken', text: 'it is in use' },
       ]
     }
     const missed = missedPhrases(before, after)
@@ -114,7 +124,7 @@ const workloadPhrases = (
     case 'workload/Restart':
       return [{ subject, verb: before.stopped ? 'started' : 'restarted' }]
     default: {
-      const text = generation === before.generation ? 'its pods run on' : 'its pods are replaced'
+      const text = generation === before.generation ? 'its pods keep running' : 'its pods are replaced'
       return [{ subject, verb: 'changed', text }]
     }
   }
@@ -133,20 +143,20 @@ const podPhrases = (
   const subject = `pod/${slotKey(after.workload, after.slot)}`
   if (before === null) {
     const { candidates, cause } = after.decision
-    // A node that has left since may be in the record only.
+    // If the node has left since, its name may remain only in the placement decision.
     const known = nodes.get(after.node) ?? candidates.find(candidate => candidate.node === after.node)
     const node = known?.name ?? after.node
     return [{ subject, verb: 'assigned', text: `to ${node} (${cause})` }]
   }
   const text = after.reason ?? ''
-  // The pods of a removed workload stop with it, which is one event.
+  // The removal of a workload is one event, so its stopping pods produce none here.
   if (after.desired !== before.desired)
     return command.type === 'workload/Remove' ? [] : [{ subject, verb: 'retired', text }]
   if (after.movesTo !== before.movesTo)
     return [
       after.movesTo === undefined
-        ? { subject, verb: 'staying', text: 'its move to another node was called off' }
-        : { subject, verb: 'moving', text: 'to another node, for a more even load' },
+        ? { subject, verb: 'staying', text: 'its move to another node was cancelled' }
+        : { subject, verb: 'moving', text: 'to another node, to rebalance the load' },
     ]
   const isChecked = after.health === 'healthy' || after.health === 'unhealthy'
   return [
@@ -159,7 +169,7 @@ const podPhrases = (
 }
 
 const objectPhrases = (before: ClusterObject | null, after: ClusterObject | null): readonly Phrase[] => {
-  // Apart from clients, only `apply` itself writes objects: the node of a volume, the address of a service.
+  // Internal writes by `apply`, such as assigning a volume's node or a service's address, produce no event.
   if (before && after && !isModified(before, after)) return []
   const subject = objectKey((after ?? before)!.spec)
   return [{ subject, verb: before === null ? 'created' : after === null ? 'removed' : 'changed' }]
@@ -176,7 +186,7 @@ const nodePhrases = (
       command.type === 'node/Join' ? `at ${after.address} with token ${command.tokenId}` : 'as the first node'
     return [{ subject, verb: 'joined', text }]
   }
-  // An earlier command of the group may have written the same index.
+  // Within a transaction an unchanged index proves nothing, because an earlier command may have written the same index.
   if (after.modifiedIndex === before.modifiedIndex && part === undefined) return []
   switch (command.type) {
     case 'node/Stop':
@@ -185,7 +195,7 @@ const nodePhrases = (
       const { problem } = command
       const text =
         problem === null
-          ? 'it has room again, and gets new pods'
+          ? 'its disk has recovered, and it accepts new pods'
           : `${diskWords(problem)}: it gets no new pods`
       return [{ subject, verb: 'disk', text }]
     }
@@ -199,7 +209,7 @@ const nodePhrases = (
           text:
             command.withinMs === undefined
               ? (after.ailing ?? '')
-              : `its machine is gone in ${durationOf(command.withinMs)}`,
+              : `its machine terminates in ${durationOf(command.withinMs)}`,
         },
       ]
     case 'node/Activate':
@@ -211,8 +221,8 @@ const nodePhrases = (
         ? [{ subject, verb: 'changed', text: 'its labels or taints' }]
         : [{ subject, verb: after.cordoned ? 'cordoned' : 'uncordoned' }]
     default:
-      if (before.state !== 'alive') return [{ subject, verb: 'alive', text: 'it came back' }]
-      if (before.stopped !== undefined) return [{ subject, verb: 'alive', text: 'it runs again' }]
+      if (before.state !== 'alive') return [{ subject, verb: 'alive', text: 'it is reachable again' }]
+      if (before.stopped !== undefined) return [{ subject, verb: 'alive', text: 'it is running again' }]
       if (before.address === after.address && !isSame(before.network?.failures, after.network?.failures))
         return reloadPhrases(subject, before.network?.failures, after.network?.failures)
       return [{ subject, verb: 'changed', text: `now at ${after.address}` }]
@@ -233,15 +243,15 @@ const reloadPhrases = (
 
 const stopText = (keepPodsMs: number): string =>
   keepPodsMs === 0
-    ? 'its pods end with it, and move'
+    ? 'its pods stop too, and are rescheduled'
     : `it is expected back: its pods are kept for ${durationOf(keepPodsMs)}`
 
-/** A use of a join token is told by the node that joins, and an expired token is deleted without an event. */
+/** Using a join token produces only the node's `joined` event. Deleting an expired token produces no event. */
 const tokenPhrases = (before: Token | null, after: Token | null): readonly Phrase[] => {
   if (after === null) return []
   const subject = `token/${after.id}`
   if (before === null) {
-    const text = after.kind === 'join' ? 'admits nodes' : `role ${after.role}`
+    const text = after.kind === 'join' ? 'join token' : `role ${after.role}`
     return [{ subject, verb: 'created', text }]
   }
   return after.revoked && !before.revoked ? [{ subject, verb: 'revoked' }] : []
@@ -259,19 +269,20 @@ const clusterPhrases = (
       return [{ subject, verb: 'changed', text: `at most ${command.votersMax} nodes vote` }]
     case 'cluster/SetZoneLoss':
     case 'cluster/SetRegionLoss': {
-      const place = command.type === 'cluster/SetZoneLoss' ? 'zone' : 'region'
+      const domain = command.type === 'cluster/SetZoneLoss' ? 'zone' : 'region'
       const text =
         command.waitMs === null
-          ? `the work of a ${place} that is lost as a whole waits until it is back`
-          : `the work of a ${place} that is lost as a whole moves after ${durationOf(command.waitMs)}`
+          ? `the pods of a lost ${domain} are not rescheduled`
+          : `the pods of a lost ${domain} are rescheduled after ${durationOf(command.waitMs)}`
       return [{ subject, verb: 'changed', text }]
     }
     case 'cluster/SetMachines':
     case 'cluster/TrackMachines':
       return machinePhrases(before?.machines, after?.machines)
     case 'cluster/SetNetwork':
-      return [{ subject, verb: 'changed', text: `pods have addresses of ${after!.network!.pods}` }]
-    // A node that had the key of secrets has left, which is an event of its own.
+      return [{ subject, verb: 'changed', text: `the pod CIDR is ${after!.network!.pods}` }]
+    // The cluster row changes when a node that held the encryption key for secrets leaves. The node's own `left` event
+    // covers that.
     case 'node/Leave':
       return []
     case 'cluster/ShareKeys': {

@@ -1,4 +1,4 @@
-/** Events about machines, by what has changed in the row of the cluster. */
+/** Events of the cluster autoscaler, derived from changes to its settings and requests in the cluster row. */
 
 import type { MachineRequest, Machines } from '../model/machines.ts'
 import { isSame } from '../primitives/canonical.ts'
@@ -13,7 +13,7 @@ export const machinePhrases = (
   before: Machines | undefined,
   after: Machines | undefined,
 ): readonly Phrase[] => {
-  if (after === undefined) return [{ subject: SUBJECT, verb: 'changed', text: 'the cluster asks for none' }]
+  if (after === undefined) return [{ subject: SUBJECT, verb: 'changed', text: 'autoscaling is disabled' }]
   const { settings, requests } = after
   if (!isSame(before?.settings, settings))
     return [{ subject: SUBJECT, verb: 'changed', text: `from ${settings.min} to ${settings.max}` }]

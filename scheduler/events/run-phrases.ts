@@ -1,9 +1,12 @@
-/** Phrases about runs for events. */
+/** Events about the runs of a scheduled workload, which is like a CronJob. */
 
 import type { Workload } from '../model/workload.ts'
 import type { Run } from '../model/workload-parts/schedule.ts'
 
-/** Times without a run. One that begins has events of its own. */
+/**
+ * Returns an event for each newly missed or skipped run. A run that starts is a workload, and has that workload's
+ * events.
+ */
 export const missedPhrases = (
   before: Workload,
   after: Workload,
@@ -12,8 +15,8 @@ export const missedPhrases = (
   const known = new Set(before.runs?.recent)
   return (after.runs?.recent ?? [])
     .filter(run => !known.has(run) && (run.state === 'missed' || run.state === 'skipped'))
-    .map(run => ({ verb: run.state, text: textOf(run) }))
+    .map(run => ({ verb: run.state, text: formatRun(run) }))
 }
 
-const textOf = ({ times = 1, reason = '' }: Run): string =>
+const formatRun = ({ times = 1, reason = '' }: Run): string =>
   `${times === 1 ? 'a run' : `${times} runs in a row`}: ${reason}`

@@ -1,21 +1,30 @@
-/** Arithmetic with IPv4 ranges: the subnet of each node, and addresses within a range. */
+/** IPv4 CIDR arithmetic for the cluster network: the pod subnet of each node, and the addresses of services. */
 import type { ClusterNetwork } from '../../model/network.ts'
 
 export const NETWORK_DEFAULT: ClusterNetwork = { pods: '10.80.0.0/14', services: '10.84.0.0/16' }
 
-/** A pod range has a /24 for each node. Number 0 stays free, so that no address of the range's first subnet is used. */
+/**
+ * Each node gets one /24 of the pod CIDR, chosen by the node's number. Number 0 is never assigned, so the first /24
+ * stays unused.
+ */
 const SUBNET_SIZE = 256
-/** The first addresses of the services' range are for the cluster itself. */
+/** The first addresses of the service CIDR are reserved for the cluster itself. */
 const OWN_SERVICES = 256
-/** Kubernetes' clients in pods look for its API at the first address, too. */
+/**
+ * The offset of the API's address in the service CIDR. In-cluster Kubernetes clients expect the API at the first
+ * address.
+ */
 const API = 1
-/** Asks the other nodes' DNS when that of the pod's own node is silent. */
+/** The offset of the fallback DNS address in the service CIDR (see `otherDnsOf`). */
 const OTHER_DNS = 53
 const PART = /^(?:0|[1-9]\d{0,2})$/
 
 export type Range = { readonly first: number; readonly size: number }
 
-/** NaN: the text is no IPv4 address. A zero before other digits would make it octal for some programs. */
+/**
+ * Parses an IPv4 address into an integer, or NaN if it is invalid. Leading zeros are invalid, because some programs
+ * read them as octal.
+ */
 export const numberOfAddress = (address: string): number => {
   const parts = address.split('.')
   if (parts.length !== 4 || !parts.every(part => PART.test(part) && Number(part) < 256)) return Number.NaN
@@ -23,13 +32,13 @@ export const numberOfAddress = (address: string): number => {
 }
 
 /**
- * Whether a host is an address of the own machine, which no other machine reaches. This decides where TLS may be left out. So a name is remote,
- * except `localhost`. Members of a cluster with such addresses are on one machine.
+ * Whether a host is a loopback address. The result decides where TLS may be omitted, so every hostname except
+ * `localhost` counts as remote. Cluster members with loopback addresses run on one machine.
  */
 export const isLoopback = (host: string): boolean => {
   const address = host.toLowerCase().replace(/^\[(.*)\]$/, '$1')
   if (address === 'localhost' || address === '::1') return true
-  // URLs have the number of an IPv4 address in this form.
+  // URL parsers normalize an IPv4-mapped IPv6 address to this hexadecimal form.
   if (/^::ffff:7f[\da-f]{2}:[\da-f]{1,4}$/.test(address)) return true
   return Math.floor(numberOfAddress(address.replace(/^::ffff:/, '')) / 2 ** 24) === 127
 }
@@ -37,7 +46,7 @@ export const isLoopback = (host: string): boolean => {
 export const addressOfNumber = (number: number): string =>
   [24, 16, 8, 0].map(bits => Math.floor(number / 2 ** bits) % 256).join('.')
 
-/** Null: the text is no range such as `10.80.0.0/14`, or has bits behind its length. */
+/** Parses a CIDR such as `10.80.0.0/14`. Returns null if it is invalid or has host bits set. */
 export const parseRange = (text: string): Range | null => {
   const [address = '', length = ''] = text.split('/')
   const first = numberOfAddress(address)
@@ -52,7 +61,7 @@ const rangeOf = (text: string): Range => parseRange(text) ?? { first: 0, size: 0
 export const doOverlap = (a: Range, b: Range): boolean =>
   a.first < b.first + b.size && b.first < a.first + a.size
 
-/** Null: a cluster can have these ranges. */
+/** Returns the first error, or null if the pod and service CIDRs are valid. */
 export const whyNoNetwork = ({ pods, services }: ClusterNetwork): string | null => {
   const [podRange, serviceRange] = [parseRange(pods), parseRange(services)]
   for (const [text, range] of [
@@ -72,32 +81,41 @@ export const isInRange = (address: string, range: string): boolean => {
   return number >= first && number < first + size
 }
 
-/** The highest number of a node. */
+/** The highest node number for which the pod CIDR has a subnet. */
 export const nodeNumberMax = ({ pods }: ClusterNetwork): number => rangeOf(pods).size / SUBNET_SIZE - 1
 
-/** `10.80.7.0/24` of node 7. */
+/** The pod subnet of a node, such as `10.80.7.0/24` for node number 7. */
 export const subnetOf = ({ pods }: ClusterNetwork, node: number): string =>
   `${addressOfNumber(rangeOf(pods).first + node * SUBNET_SIZE)}/24`
 
-/** `10.80.7.1`: the node itself, for its pods and in tunnels. */
+/**
+ * The node's own address in its pod subnet, such as `10.80.7.1`. It is the pods' gateway, and the node's address in
+ * tunnels.
+ */
 export const gatewayOf = ({ pods }: ClusterNetwork, node: number): string =>
   addressOfNumber(rangeOf(pods).first + node * SUBNET_SIZE + 1)
 
-/** Where pods find the DNS of another node when that of their own is silent. */
+/**
+ * The fallback DNS address for pods. It routes to other nodes, for when the DNS server of the pod's own node does not
+ * respond.
+ */
 export const otherDnsOf = ({ services }: ClusterNetwork): string =>
   addressOfNumber(rangeOf(services).first + OTHER_DNS)
 
-/** Where pods find the API of their own node. */
+/** The virtual address at which pods reach the API server of their own node. */
 export const apiAddressOf = ({ services }: ClusterNetwork): string =>
   addressOfNumber(rangeOf(services).first + API)
 
-/** Those that services can have. The last address of a range is for broadcasts. */
+/** The addresses that can be assigned to services. Excludes the reserved addresses and the broadcast address. */
 const serviceRange = ({ services }: ClusterNetwork): Range => {
   const { first, size } = rangeOf(services)
   return { first: first + OWN_SERVICES, size: size - OWN_SERVICES - 1 }
 }
 
-/** A free virtual address, from a place that the name decides. Null: all are taken. */
+/**
+ * Finds a free virtual IP by linear probing from `start`, which the caller derives from the service's name. Returns
+ * null if all are taken.
+ */
 export const freeServiceAddress = (
   network: ClusterNetwork,
   start: number,
@@ -111,7 +129,7 @@ export const freeServiceAddress = (
   return null
 }
 
-/** Null: a service can have it. */
+/** Returns an error if the address is outside the assignable service range, or else null. */
 export const whyNoServiceAddress = (network: ClusterNetwork, address: string): string | null => {
   const { first, size } = serviceRange(network)
   const number = numberOfAddress(address)

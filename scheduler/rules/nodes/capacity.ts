@@ -1,4 +1,7 @@
-/** What a pod needs of a node, and what others have reserved there. Placement and the check of plans share it. */
+/**
+ * Resource accounting: what a pod requests, and what is already reserved on a node. Placement and the validation of
+ * plans in `apply` share it.
+ */
 
 import type { Port, Resources } from '../../model/container.ts'
 import type { Node } from '../../model/node.ts'
@@ -7,8 +10,9 @@ import type { State } from '../../state/state.ts'
 import { podsOfNode } from '../../state/tables.ts'
 
 /**
- * As in Kubernetes: the sum of the containers that run together. Init containers run one by one before them, beside the sidecars that are
- * declared earlier, so a larger one counts instead.
+ * The effective requests of a pod, as in Kubernetes: the sum of its regular and sidecar containers, or the peak during
+ * initialization if that is higher. Init containers run one at a time, each beside the sidecars that are declared
+ * before it.
  */
 export const resourceRequestsOf = (template: Pick<PodTemplate, 'containers'>): Resources => {
   const known = requests.get(template) ?? sumOf(template)
@@ -16,7 +20,7 @@ export const resourceRequestsOf = (template: Pick<PodTemplate, 'containers'>): R
   return known
 }
 
-/** Templates never change. */
+/** Memoizes the requests by template, which is immutable. */
 const requests = new WeakMap<Pick<PodTemplate, 'containers'>, Resources>()
 
 const sumOf = ({ containers }: Pick<PodTemplate, 'containers'>): Resources => {
@@ -35,7 +39,9 @@ const sumOf = ({ containers }: Pick<PodTemplate, 'containers'>): Resources => {
   }
 }
 
-/** Every port of the pod that takes one of the node, with the container that declares it, in order of declaration. */
+/**
+ * Lists the pod's ports that need a host port, in order of declaration. `owner` is the name of the declaring container.
+ */
 export const declaredPorts = (
   template: PodTemplate,
 ): readonly { readonly owner: string; readonly port: Port }[] =>
@@ -46,7 +52,7 @@ export const declaredPorts = (
 export const portKey = ({ host, protocol }: Pick<PodPort, 'host' | 'protocol'>): string =>
   `${host}/${protocol}`
 
-/** What the unfinished pods of a node reserve, except those for which `isGone` holds. */
+/** Sums the requests of a node's unfinished pods, except those for which `isGone` returns true. */
 export const reservedOn = (
   state: State,
   node: Node,
@@ -62,7 +68,10 @@ export const reservedOn = (
   return { cpuMillis, memoryBytes }
 }
 
-/** What new pods may still reserve on a node. The machine may have shrunk since its pods came. */
+/**
+ * The unreserved capacity of a node. It is clamped at 0, because the machine may have shrunk since its pods were
+ * placed.
+ */
 export const freeOn = (state: State, node: Node): Resources => {
   const { cpuMillis, memoryBytes } = reservedOn(state, node)
   return {
@@ -71,12 +80,12 @@ export const freeOn = (state: State, node: Node): Resources => {
   }
 }
 
-/** A pod that reserves none of a resource fits even if the resource is overcommitted. */
+/** A pod that requests none of a resource fits even if that resource is overcommitted. */
 export const fitsResources = (capacity: Resources, reserved: Resources, demand: Resources): boolean =>
   (demand.cpuMillis === 0 || reserved.cpuMillis + demand.cpuMillis <= capacity.cpuMillis) &&
   (demand.memoryBytes === 0 || reserved.memoryBytes + demand.memoryBytes <= capacity.memoryBytes)
 
-/** Members by address. Nodes that publish on the same address share its ports. */
+/** Groups the nodes by address. Nodes with the same address share its host ports. */
 export const nodesByAddress = (state: State): ReadonlyMap<string, readonly Node[]> => {
   const sharing = new Map<string, Node[]>()
   for (const node of state.nodes.values()) {
@@ -87,7 +96,7 @@ export const nodesByAddress = (state: State): ReadonlyMap<string, readonly Node[
   return sharing
 }
 
-/** New pods may start there, also without a toleration. */
+/** Whether new pods can be scheduled on the node without needing a toleration. */
 export const takesNewPods = (node: Node | undefined): boolean =>
   node !== undefined &&
   node.state === 'alive' &&

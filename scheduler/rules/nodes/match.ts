@@ -1,4 +1,7 @@
-/** Whether a workload may run on a node: its runtime, hard constraints, and taints that end pods. */
+/**
+ * Whether a workload may run on a node, given the node's runtime, the workload's hard constraints, and `no-execute`
+ * taints.
+ */
 import type { Node } from '../../model/node.ts'
 import type { Constraint } from '../../model/placement.ts'
 import type { PodTemplate } from '../../model/pod.ts'
@@ -8,7 +11,7 @@ import { enforcesInternal, isInternalOnly, podNetworks } from '../workloads/pod-
 import { isInRegions } from './region-ranks.ts'
 import { repellingTaint } from './taints.ts'
 
-/** The value for constraints; undefined when the node has no such label. */
+/** Returns the node's value for a constraint's attribute, or undefined if the node has no such attribute or label. */
 export const attributeOf = (node: Node, attribute: string): string | undefined => {
   switch (attribute) {
     case 'node.name':
@@ -28,8 +31,8 @@ export const attributeOf = (node: Node, attribute: string): string | undefined =
 }
 
 /**
- * A prepared constraint. Call it once for each distinct value of its attribute, not for each node. A node without the label passes only
- * `!=` and `notin`.
+ * Compiles a constraint into a predicate on attribute values. Call the predicate once per distinct value, not once per
+ * node. A node without the label passes only `!=` and `notin`.
  */
 export const testOf = (constraint: Constraint): ((value: string | undefined) => boolean) => {
   const passes = plainTestOf(constraint)
@@ -58,28 +61,28 @@ const plainTestOf = ({ operator, values }: Constraint): ((value: string | undefi
   }
 }
 
-/** What `>` and `<` compare. */
+/** Whether a string is an integer. The operators `>` and `<` compare only integers. */
 export const isWhole = (text: string | undefined): text is string =>
   text !== undefined && /^-?\d{1,19}$/.test(text)
 
 const compares = (operator: '>' | '<', value: string, limit: string): boolean =>
   operator === '>' ? BigInt(value) > BigInt(limit) : BigInt(value) < BigInt(limit)
 
-/** Whether one of the lists holds for a node. */
+/** Compiles an OR of ANDs: a node matches if it satisfies all constraints of at least one list. */
 export const anyListOf = (lists: readonly (readonly Constraint[])[]): ((node: Node) => boolean) => {
   const tests = lists.map(list => list.map(one => ({ attribute: one.attribute, passes: testOf(one) })))
   return node =>
     tests.some(list => list.every(({ attribute, passes }) => passes(attributeOf(node, attribute))))
 }
 
-/** It rules out what it names. */
+/** Whether the constraint excludes the values that it names. */
 export const isForbidding = ({ operator, negated }: Constraint): boolean =>
   (operator === '!=' || operator === 'notin') !== (negated === true)
 
 export type RuntimeNeeds = {
-  /** An engine. */
+  /** The pod has containers with an image, which require a container engine. */
   readonly images: boolean
-  /** The machine itself, for commands without an image. */
+  /** The pod has commands without an image, which run as processes on the host. */
   readonly commands: boolean
   readonly mayReachNode: boolean
 }
@@ -92,7 +95,7 @@ export const runtimeNeeds = ({ containers, mayReachNode }: PodTemplate): Runtime
 
 type WithImages = { readonly containers: readonly { readonly image: string | null }[] }
 
-/** Whether the pod runs on the machine itself. All containers of a pod run in the same place. */
+/** Whether the pod runs as processes on the host instead of in a container engine. A pod cannot mix the two. */
 export const hasHostCommands = ({ containers }: WithImages): boolean =>
   containers.some(({ image }) => image === null)
 
@@ -102,20 +105,23 @@ export const canRun = (node: Node, needs: RuntimeNeeds): boolean => {
   return node.runtime === 'process' || (node.runsCommands === true && needs.mayReachNode)
 }
 
-/** A command could reach the containers of an engine beside it. So it needs the permission that reaches nodes. */
+/**
+ * Whether only a missing permission keeps a host command off this node. A host process could reach the containers of
+ * the node's engine, so it requires `mayReachNode`.
+ */
 export const lacksPermission = (node: Node, { mayReachNode }: RuntimeNeeds): boolean =>
   node.runtime === 'docker' && node.runsCommands === true && !mayReachNode
 
 const matchers = new WeakMap<WorkloadSpec, (node: Node) => boolean>()
 
-/** Prepared once for each spec, because specs never change. */
+/** Returns a predicate for the nodes that a workload may run on. It is memoized by spec, which is immutable. */
 export const nodeMatcher = (spec: WorkloadSpec): ((node: Node) => boolean) => {
-  const matcher = matchers.get(spec) ?? matcherOf(spec)
+  const matcher = matchers.get(spec) ?? buildMatcher(spec)
   matchers.set(spec, matcher)
   return matcher
 }
 
-const matcherOf = (spec: WorkloadSpec): ((node: Node) => boolean) => {
+const buildMatcher = (spec: WorkloadSpec): ((node: Node) => boolean) => {
   const needs = runtimeNeeds(spec.pod)
   const tests = spec.place.constraints
     .filter(({ hard }) => hard)

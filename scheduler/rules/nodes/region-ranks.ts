@@ -1,4 +1,4 @@
-/** Which regions take the pods of a workload, and which of them comes first. */
+/** A workload's `regions` list: the regions in which its pods may run, in order of preference. */
 import type { Node } from '../../model/node.ts'
 import type { PlacePolicy } from '../../model/placement.ts'
 import { regionOf } from './region.ts'
@@ -6,7 +6,10 @@ import { regionOf } from './region.ts'
 export const isInRegions = ({ regions }: PlacePolicy, node: Node): boolean =>
   regions === undefined || regions.includes(regionOf(node) ?? '')
 
-/** 0: the node is where the pods live, or no region is better than another. */
+/**
+ * The position of the node's region in the workload's list. Returns 0 for the preferred region, and if the workload
+ * lists no regions.
+ */
 export const regionRankOf = ({ regions }: PlacePolicy, node: Node): number =>
   regions === undefined ? 0 : Math.max(0, regions.indexOf(regionOf(node) ?? ''))
 

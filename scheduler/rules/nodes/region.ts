@@ -1,5 +1,5 @@
-/** Where a node is: regions contain zones. Zones of different regions may have the same name. */
+/** The region of a node. Regions contain zones, and zones in different regions may have the same name. */
 import type { Node } from '../../model/node.ts'
 
-/** The region that the node's label names; null: it has none. */
+/** Returns the node's `region` label, or null if it has none. */
 export const regionOf = ({ labels }: Pick<Node, 'labels'>): string | null => labels.region ?? null

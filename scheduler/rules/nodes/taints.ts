@@ -2,7 +2,7 @@
 import type { Node, Taint } from '../../model/node.ts'
 import type { PlacePolicy } from '../../model/placement.ts'
 
-/** The first taint with one of these effects that the workload does not tolerate; undefined: there is none. */
+/** Returns the node's first taint that has one of `effects` and that the workload does not tolerate, or undefined. */
 export const repellingTaint = (
   { taints = [] }: Node,
   { tolerations = [] }: PlacePolicy,
@@ -17,6 +17,6 @@ export const repellingTaint = (
       ),
   )
 
-/** `gpu=yes:no-schedule`, as `kubectl taint` takes it. */
+/** Formats a taint in the syntax of `kubectl taint`, such as `gpu=yes:no-schedule`. */
 export const taintText = ({ key, value, effect }: Taint): string =>
   `${key}${value === '' ? '' : `=${value}`}:${effect}`

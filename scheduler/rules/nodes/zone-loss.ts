@@ -1,23 +1,25 @@
 /**
- * How long the pods of a zone or region wait when all of its nodes are lost. A lost zone is most often a switch or a line that returns soon.
- * After the wait, the pods move to other zones or regions.
+ * How long the pods of a zone or region wait before failover when all of its nodes are lost. The cause is most often a
+ * switch or network link that recovers soon. After the wait, the pods are rescheduled in other zones or regions.
  */
 import type { Cluster } from '../../model/access.ts'
 
-/** Unless an operator sets another time. */
 export const ZONE_LOSS_MS_DEFAULT = 10_000
-/** Services answer from another region within ten seconds of the loss. The rest is for an election, the end of other pods and the start. */
+/**
+ * Services should respond from another region within ten seconds of the loss. The remaining seconds are for a leader
+ * election, preempting other pods, and starting the replacements.
+ */
 export const REGION_LOSS_MS_DEFAULT = 3_000
-/** A day. For longer waits, turn the move off. */
+/** One day. To wait longer, disable the failover. */
 export const ZONE_LOSS_MS_MAX = 24 * 3_600_000
 
-/** Milliseconds that the pods of a lost zone wait; null: they never move. */
+/** How long the pods of a lost zone wait. Null if they are never rescheduled. */
 export const zoneLossMsOf = (cluster: Pick<Cluster, 'zoneLossMs'> | null): number | null =>
   cluster?.zoneLossMs === undefined ? ZONE_LOSS_MS_DEFAULT : cluster.zoneLossMs
 
-/** Milliseconds that the pods of a lost region wait; null: they never move. */
+/** How long the pods of a lost region wait. Null if they are never rescheduled. */
 export const regionLossMsOf = (cluster: Pick<Cluster, 'regionLossMs'> | null): number | null =>
   cluster?.regionLossMs === undefined ? REGION_LOSS_MS_DEFAULT : cluster.regionLossMs
 
-/** `90 s`, `1.5 s`. */
+/** Formats a duration in seconds, such as `90 s` or `1.5 s`. */
 export const durationOf = (ms: number): string => `${Math.round(ms / 100) / 10} s`

@@ -1,4 +1,7 @@
-/** Pods that go on with the containers of the one before (`keepContainers`). Planning and `apply` share the rule. */
+/**
+ * Container reuse (`keepContainers`): the next pod of a slot (one replica, such as `web.2`) restarts the containers of
+ * the previous pod, with their files, as `docker start` does. The planner and `apply` share these rules.
+ */
 import type { NodeId } from '../../model/node.ts'
 import type { Pod } from '../../model/pod.ts'
 import type { Workload } from '../../model/workload.ts'
@@ -7,7 +10,7 @@ import { podsOfSlot } from '../../state/tables.ts'
 import { whyGivenUp } from './lost-pods.ts'
 import { isMisplaced } from './replacement.ts'
 
-/** The last pod of the slot, if it has containers of this template. */
+/** Returns the slot's last pod if its containers were created from the current template, or else null. */
 const lastOf = (state: State, workload: Workload, slot: number): Pod | null => {
   const { spec, generation, keepsFrom = generation } = workload
   if (!spec.pod.keepContainers) return null
@@ -15,23 +18,27 @@ const lastOf = (state: State, workload: Workload, slot: number): Pod | null => {
   return last && last.generation >= keepsFrom && last.generation <= generation ? last : null
 }
 
-/** The pod whose containers the next one of the slot can have, on the same node. Null: the next one gets new containers. */
+/**
+ * Returns the pod whose containers the slot's next pod can reuse on the same node. Null if the next pod gets new
+ * containers.
+ */
 export const reusablePodOf = (state: State, workload: Workload, slot: number): Pod | null => {
   const last = lastOf(state, workload, slot)
-  // The node of a lost pod removes its containers when it returns.
+  // The containers of a lost pod cannot be reused, because its node removes them when it returns.
   return last === null || last.state === 'lost' || whyGivenUp(state, last) !== null ? null : last
 }
 
-/** Where the containers are that the next pod goes on with. Null: it gets new ones, anywhere. */
+/** Returns the node that has the reusable containers. Null if the next pod gets new containers, on any node. */
 export const nodeOfReused = (state: State, workload: Workload, slot: number): NodeId | null => {
-  const keeper = reusablePodOf(state, workload, slot)
-  const node = keeper && state.nodes.get(keeper.node)!
+  const previous = reusablePodOf(state, workload, slot)
+  const node = previous && state.nodes.get(previous.node)!
   if (node?.state !== 'alive' || isMisplaced(workload, node)) return null
-  // Only an operator gives up what the containers have written. A drain by the leader ends by itself.
+  // Only an operator's drain discards the containers' files. An automatic drain of an unhealthy node (`ailing`) is
+  // temporary.
   return node.schedulable || node.ailing !== undefined ? node.id : null
 }
 
-/** The next pod cannot have the containers of the last one, which may have written files. */
+/** Whether the next pod cannot reuse the previous pod's containers although they may have written files. */
 export const losesFiles = (state: State, workload: Workload, slot: number): boolean => {
   const last = lastOf(state, workload, slot)
   if (last === null || nodeOfReused(state, workload, slot) !== null) return false

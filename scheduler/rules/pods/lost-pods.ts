@@ -1,4 +1,7 @@
-/** Pods whose end no node will report, because their node is gone or cannot learn of them. The leader marks them as lost. */
+/**
+ * Pods whose termination no node will report, because their node is dead, has left, or cannot learn of them. The leader
+ * marks them as lost.
+ */
 
 import type { Node } from '../../model/node.ts'
 import type { Pod } from '../../model/pod.ts'
@@ -8,7 +11,7 @@ import { waitsForNode } from '../workloads/volumes.ts'
 import { waitsForSilence } from './lease.ts'
 import { mayRunOn, mustRunOnce } from './stopped-node.ts'
 
-/** Null: the pod is not lost. */
+/** Returns why the pod should be marked as lost, or null if it should not. */
 export const whyGivenUp = (state: State, pod: Pod): string | null => {
   const node = state.nodes.get(pod.node)!
   if (node.state === 'alive') return isStranded(pod, node) && !mustStay(state, pod) ? whyStranded(node) : null
@@ -17,13 +20,16 @@ export const whyGivenUp = (state: State, pod: Pod): string | null => {
   return `node ${node.name} ${node.state === 'left' ? 'has left' : 'is dead'}`
 }
 
-/** It may have started meanwhile. No other node has its volume or containers, so waiting costs nothing. */
+/**
+ * Whether a pod must wait for a node with a disk problem. The pod may have started meanwhile, and it either must not
+ * run twice or needs a volume or containers that no other node has.
+ */
 const mustStay = (state: State, pod: Pod): boolean =>
   pod.volumes !== undefined || pod.resumes !== undefined || pod.lease !== undefined || mustRunOnce(state, pod)
 
 const whyStranded = ({ name, diskProblem }: Node): string =>
   `node ${name} could not start it: ${diskWords(diskProblem!)}`
 
-/** Nodes that may hold such pods. */
+/** Whether the node can have pods that should be marked as lost. */
 export const mayHaveLost = ({ state, diskProblem }: Node): boolean =>
   state !== 'alive' || diskProblem !== undefined

@@ -1,4 +1,7 @@
-/** How many pods of a kind are in each domain, such as a node or a zone. Counted when an affinity asks, and updated with each placed pod. */
+/**
+ * Counts matching pods per topology domain, such as a node or a zone, for pod affinity and anti-affinity. Counts are
+ * computed on first use, and updated as pods are placed. A `row` is a node's index in the list of nodes.
+ */
 import { isEnded, isOwner } from '../../model/lifecycle.ts'
 import type { Node, NodeId } from '../../model/node.ts'
 import type { PodAffinity } from '../../model/placement.ts'
@@ -11,16 +14,19 @@ import { attributeOf } from '../nodes/match.ts'
 import { revisionOf } from './replacement.ts'
 import { isSelected } from './selector.ts'
 
-type Asked = Pick<PodAffinity, 'selector' | 'topologyKey'>
-type Wisher = { readonly workload: Workload; readonly affinity: PodAffinity }
+type Term = Pick<PodAffinity, 'selector' | 'topologyKey'>
+type OwnedAffinity = { readonly workload: Workload; readonly affinity: PodAffinity }
 
-/** Workloads with a hard wish about pods of others. */
-export const wishersFor = ({ workloads }: Pick<State, 'workloads'>): readonly Wisher[] => {
-  const wishers: Wisher[] = []
+/**
+ * Lists the required affinities and anti-affinities that select pods by a selector other than `self`, each with its
+ * workload.
+ */
+export const wishersFor = ({ workloads }: Pick<State, 'workloads'>): readonly OwnedAffinity[] => {
+  const found: OwnedAffinity[] = []
   for (const workload of workloads.values())
     for (const affinity of workload.spec.place.podAffinity ?? [])
-      if (affinity.hard && affinity.selector !== 'self') wishers.push({ workload, affinity })
-  return wishers
+      if (affinity.hard && affinity.selector !== 'self') found.push({ workload, affinity })
+  return found
 }
 
 export class PodPlaces {
@@ -29,7 +35,7 @@ export class PodPlaces {
   readonly rowOf: ReadonlyMap<NodeId, number>
   readonly #known = new Map<string, Census>()
   readonly #taken: { readonly spec: WorkloadSpec; readonly row: number }[] = []
-  #separatists: readonly Wisher[] | null = null
+  #separatists: readonly OwnedAffinity[] | null = null
 
   constructor(state: State, nodes: readonly Node[], rowOf: ReadonlyMap<NodeId, number>) {
     this.#state = state
@@ -37,20 +43,20 @@ export class PodPlaces {
     this.rowOf = rowOf
   }
 
-  /** Workloads that allow only few pods of others near their own. */
-  get separatists(): readonly Wisher[] {
+  /** The required anti-affinities: those that limit the number of selected pods near a workload's own pods. */
+  get separatists(): readonly OwnedAffinity[] {
     this.#separatists ??= wishersFor(this.#state).filter(({ affinity }) => affinity.atMost !== undefined)
     return this.#separatists
   }
 
-  /** It has pods, or gets some. */
+  /** Whether the workload should have pods now. */
   isWanted(workload: string): boolean {
     const row = this.#state.workloads.get(workload)
     return row !== undefined && !isResting(row) && (row.spec.kind === 'global' || row.spec.count > 0)
   }
 
-  /** `owner`: the workload that has the affinity. */
-  censusOf({ selector, topologyKey }: Asked, owner: string): Census {
+  /** Returns the cached counts for an affinity term. `owner` is the workload that declares the affinity. */
+  censusOf({ selector, topologyKey }: Term, owner: string): Census {
     const key = JSON.stringify([selector, topologyKey, owner])
     const known = this.#known.get(key)
     if (known) return known
@@ -64,24 +70,24 @@ export class PodPlaces {
 
   #count(census: Census, name: string): void {
     const workload = this.#state.workloads.get(name)
-    const meant = new Map<number, boolean>()
+    const matches = new Map<number, boolean>()
     for (const pod of podsOfWorkload(this.#state, name)) {
       const { generation } = pod
       const isLive = !isEnded(pod.state)
       const row = this.rowOf.get(pod.node)
       if (row === undefined || this.#nodes[row]!.state !== 'alive') continue
-      const isNear = isLive ? isOwner(pod) : isKept(this.#state, workload, pod)
+      const isNear = isLive ? isOwner(pod) : isRetained(this.#state, workload, pod)
       if (!isLive && !isNear) continue
-      if (!meant.has(generation)) {
-        // What is left of an ended pod has the present template.
+      if (!matches.has(generation)) {
+        // The retained containers of a finished pod count with the current template if the pod's own template is gone.
         const template = revisionOf(workload, generation)?.pod ?? (isLive ? undefined : workload?.spec.pod)
-        meant.set(generation, template !== undefined && census.isMeant({ name, pod: template }))
+        matches.set(generation, template !== undefined && census.isMeant({ name, pod: template }))
       }
-      if (meant.get(generation)) census.add(row, { isLive, isNear })
+      if (matches.get(generation)) census.add(row, { isLive, isNear })
     }
   }
 
-  /** Adds a new pod. */
+  /** Counts a newly placed pod. */
   take({ spec }: Workload, row: number): void {
     this.#taken.push({ spec, row })
     for (const census of this.#known.values()) addNew(census, spec, row)
@@ -92,20 +98,21 @@ const addNew = (census: Census, spec: WorkloadSpec, row: number): void => {
   if (census.isMeant(spec)) census.add(row, { isLive: true, isNear: true })
 }
 
-/** Its containers are still there, though they do not run. */
-const isKept = (state: State, workload: Workload | undefined, pod: Pod): boolean =>
+/** Whether the containers of a finished pod are retained on its node for reuse. */
+const isRetained = (state: State, workload: Workload | undefined, pod: Pod): boolean =>
   workload?.spec.pod.keepContainers === true &&
   pod.state !== 'lost' &&
   podsOfSlot(state, pod.workload, pod.slot).at(-1) === pod
 
+/** The number of pods that match one selector, per topology domain. */
 export class Census {
-  /** For each row; undefined: its node has no such label. */
+  /** The topology domain of each row. Undefined if the row's node lacks the topology label. */
   readonly domains: readonly (string | undefined)[]
   readonly isMeant: (spec: Pick<WorkloadSpec, 'name' | 'pod'>) => boolean
   readonly #live = new Map<string, number>()
   readonly #near = new Map<string, number>()
   #total = 0
-  /** Of the last question. */
+  /** Caches the last result of `lowest`. */
   #lowest: { readonly domains: readonly string[]; readonly count: number } | null = null
 
   constructor(domains: Census['domains'], isMeant: Census['isMeant']) {
@@ -122,12 +129,12 @@ export class Census {
     this.#lowest = null
   }
 
-  /** Pods that have not ended. */
+  /** Counts the domain's unfinished pods, including those that are stopping. */
   live(domain: string): number {
     return this.#live.get(domain) ?? 0
   }
 
-  /** Pods that stay, and containers that are kept without running. */
+  /** Counts the domain's pods that are not stopping, plus finished pods whose containers are retained. */
   near(domain: string): number {
     return this.#near.get(domain) ?? 0
   }
@@ -136,7 +143,7 @@ export class Census {
     return this.#total
   }
 
-  /** Pods in the emptiest of the domains. */
+  /** Returns the smallest `near` count among the domains. */
   lowest(domains: readonly string[]): number {
     if (this.#lowest?.domains !== domains) {
       const count = domains.reduce(

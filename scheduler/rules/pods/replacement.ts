@@ -1,4 +1,7 @@
-/** Which pods of a slot are replaced, and when a successor may start beside one. Planning and `apply` share these rules. */
+/**
+ * Which pods of a slot (one replica, such as `web.2`) must be replaced, and when the replacement may start while the
+ * old pod still runs. The planner and `apply` share these rules.
+ */
 import { isOwner } from '../../model/lifecycle.ts'
 import type { Node, NodeId } from '../../model/node.ts'
 import type { Pod } from '../../model/pod.ts'
@@ -6,15 +9,18 @@ import type { Revision, Workload, WorkloadSpec } from '../../model/workload.ts'
 import type { State } from '../../state/state.ts'
 import { nodeMatcher } from '../nodes/match.ts'
 
-/** Of another generation than the wanted one, and with another template. */
+/**
+ * Whether the pod has an outdated template. `resumed` lists older generations whose template is current again after a
+ * rollback.
+ */
 export const isOutdated = (
   { generation }: Pick<Pod, 'generation'>,
   workload: Pick<Workload, 'generation' | 'resumed'>,
 ): boolean => generation !== workload.generation && workload.resumed?.includes(generation) !== true
 
 /**
- * The template of one generation, which all of its pods have. Null when the workload was removed, or replaced by another one of the
- * same name. Such pods are stopping.
+ * Returns the pod template and restart policy of one generation. Null if the workload was removed, or recreated under
+ * the same name. The pods of such a generation are stopping.
  */
 export const revisionOf = (workload: Workload | undefined, generation: number): Revision | null => {
   if (workload?.generation !== generation)
@@ -23,8 +29,8 @@ export const revisionOf = (workload: Workload | undefined, generation: number): 
 }
 
 /**
- * The workload as if that generation was the wanted one: its template and restart policy are from then, all else is as now. Null: the template
- * is known no longer.
+ * Returns the workload with the template and restart policy of another generation, and all other fields current. Null
+ * if that generation's template is no longer stored.
  */
 export const inGeneration = (workload: Workload, generation: number): Workload | null => {
   if (generation === workload.generation) return workload
@@ -36,43 +42,46 @@ export const inGeneration = (workload: Workload, generation: number): Workload |
   return { ...row, generation, spec: { ...row.spec, pod: revision.pod, restart: revision.restart } }
 }
 
-/** Pods move off a drained node. Pods on a dead node are lost instead. */
+/** Whether pods must move off the node. A dead node does not count: its pods are marked as lost instead. */
 export const isDrained = (node: Node): boolean => node.state === 'alive' && !node.schedulable
 
 /**
- * The workload's constraints no longer allow the node. They, or the node's labels and taints, have changed since the pod was placed. A
- * batch pod stays where it is.
+ * Whether the workload's constraints no longer allow the pod's node, because the constraints or the node's labels or
+ * taints have changed since placement. Batch pods are never moved for this reason.
  */
 export const isMisplaced = ({ spec }: Workload, node: Node): boolean =>
   spec.kind !== 'batch' && node.state === 'alive' && !nodeMatcher(spec)(node)
 
-/** The node that it moves to for a more even load, and for no other reason; null: there is none. */
+/** Returns the target node if the pod moves only for rebalancing, or else null. */
 export const targetOfMove = (pod: Pod, workload: Workload, node: Node): NodeId | null =>
   pod.movesTo === undefined || isOutdated(pod, workload) || isDrained(node) || isMisplaced(workload, node)
     ? null
     : pod.movesTo
 
-/** Whether updates start successors first, at least some of them. Pods of a batch or an ordered workload never overlap. */
+/**
+ * Whether an update may start a replacement before it stops the old pod (surge). Batches and ordered workloads never
+ * do.
+ */
 export const mayOverlap = ({ spec }: Workload): boolean => {
   const { order, surge = order === 'start-first' ? 1 : 0, blueGreen = false } = spec.update
-  return spec.kind !== 'batch' && !spec.ordered && (surge > 0 || blueGreen || mayMissNone(spec))
+  return spec.kind !== 'batch' && !spec.ordered && (surge > 0 || blueGreen || allowsNoUnavailable(spec))
 }
 
-/** Its pods only stop when a successor is ready beside them. */
-const mayMissNone = ({ maxUnavailable, maxUnavailablePercent }: WorkloadSpec): boolean =>
+/** With `maxUnavailable: 0`, a pod may stop only once its replacement is ready. */
+const allowsNoUnavailable = ({ maxUnavailable, maxUnavailablePercent }: WorkloadSpec): boolean =>
   (maxUnavailablePercent ?? maxUnavailable) === 0
 
 /**
- * Whether a successor may start while `pod` still owns the slot. That is so in a start-first update of an outdated or misplaced pod, and
- * when a service moves off a drained node or for a more even load. In all other cases `pod` must end first, and always when it has a volume or a lease: two pods must not
- * write, or run.
+ * Whether a replacement may start while `pod` still runs in its slot. That is allowed in a start-first update of an
+ * outdated or misplaced pod, and when a service's pod moves because of a drain or rebalancing. Otherwise `pod` must
+ * stop first. It always must if it has a volume or a fencing lease, because two pods must not write or run at once.
  */
 export const canRunAlongside = (pod: Pod, workload: Workload, nodes: State['nodes']): boolean => {
   const node = nodes.get(pod.node)!
   if (!isOwner(pod) || pod.volumes !== undefined || pod.lease !== undefined) return false
   if (workload.spec.kind === 'service' && (isDrained(node) || pod.movesTo !== undefined))
     return !workload.spec.ordered
-  // Both would have the same containers.
+  // With `keepContainers`, both pods would share the same containers.
   if (workload.spec.pod.keepContainers || !mayOverlap(workload)) return false
   return isOutdated(pod, workload) || isMisplaced(workload, node)
 }

@@ -1,18 +1,25 @@
 /**
- * A node announces in the log that its program stops, and its pods run on. They stay assigned to it for a while. So a restart or an
- * upgrade moves no pod and does not count as a loss. Pure.
+ * Graceful daemon shutdown. A node announces in the log that its daemon is stopping while its pods keep running. The
+ * pods stay assigned to the node for a grace period, so a restart or upgrade reschedules no pod and does not count as a
+ * node failure. Pure.
  */
 import type { Node } from '../../model/node.ts'
 import type { Pod } from '../../model/pod.ts'
 import type { State } from '../../state/state.ts'
 import { revisionOf } from './replacement.ts'
 
-/** A restart takes seconds, and an upgrade up to a minute. If the machine was switched off instead, its pods wait for this time. */
+/**
+ * The default grace period. A restart takes seconds, and an upgrade up to a minute. If the machine was switched off
+ * instead, rescheduling is delayed by this time.
+ */
 export const KEEP_PODS_MS = 60_000
-/** The limit for commands. It must be the same in all programs, even if their own grace differs. */
+/**
+ * The longest grace period that a log command may request. All versions must use the same limit, even if their defaults
+ * differ.
+ */
 export const KEEP_PODS_MS_MAX = 3_600_000
 
-/** Milliseconds that its pods stay assigned to it. Null: it has not announced a stop, or was declared dead since. */
+/** Returns the remaining grace period. Null if the node has not announced a stop, or has since been declared dead. */
 export const podsKeptMsOf = (
   { state, stopped }: Pick<Node, 'state' | 'stopped'>,
   nowMs: number,
@@ -21,20 +28,20 @@ export const podsKeptMsOf = (
     ? null
     : Math.max(0, Math.min(stopped.keepPodsMs, stopped.atMs + stopped.keepPodsMs - nowMs))
 
-/** `stopped: its pods are kept for 42 s more`. */
+/** Formats a status such as `stopped: its pods are kept for 42 s more`. */
 export const stoppedWords = (leftMs: number): string =>
   `stopped: its pods are kept for ${Math.ceil(leftMs / 1_000)} s more`
 
 /**
- * A batch pod that must not run twice, on a node that was stopped and has not returned. Its container probably runs on. So it is not
- * lost until the node returns and reports its end, or is removed.
+ * Whether a batch pod that must not run twice is on a node whose daemon stopped and has not returned. Its container is
+ * probably still running, so the pod is not marked as lost until the node returns and reports its exit, or is removed.
  */
 export const mayRunOn = (tables: Pick<State, 'nodes' | 'workloads'>, pod: Pod): boolean => {
   const { state, stopped } = tables.nodes.get(pod.node)!
   return state === 'dead' && (stopped?.keepPodsMs ?? 0) > 0 && mustRunOnce(tables, pod)
 }
 
-/** A batch with `restart: never`. */
+/** Whether the pod belongs to a batch with `restart: never`. */
 export const mustRunOnce = ({ workloads }: Pick<State, 'workloads'>, pod: Pod): boolean => {
   const workload = workloads.get(pod.workload)
   return workload?.spec.kind === 'batch' && revisionOf(workload, pod.generation)?.restart.policy === 'never'

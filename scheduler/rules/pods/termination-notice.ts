@@ -1,29 +1,33 @@
 /**
- * Machines whose end is known, such as spot machines that a cloud takes back. Their pods move away in time. What is left then is lost at
- * once. Pure.
+ * Termination notices: a machine's shutdown time is known in advance, as when a cloud reclaims a spot instance. The
+ * node's pods are moved before the deadline, and any that remain then are marked as lost at once. `Node.vanishes`
+ * stores the times of the notice and of the deadline. Pure.
  */
 
 import type { Node } from '../../model/node.ts'
 import type { PodTemplate } from '../../model/pod.ts'
 import { STOP_GRACE_MS } from './lease.ts'
 
-/** Clouds tell it minutes before. */
+/** The longest notice that is accepted. Clouds give only minutes. */
 export const VANISH_MS_MAX = 24 * 3_600_000
 
-/** For the report of the end. */
+/** The time reserved for the node to report that a pod has stopped. */
 const REPORT_MS = 2_000
 
-type Vanishing = Pick<Node, 'vanishes'>
+type Notice = Pick<Node, 'vanishes'>
 
-export const hasVanished = ({ vanishes }: Vanishing, nowMs: number): boolean =>
+export const hasVanished = ({ vanishes }: Notice, nowMs: number): boolean =>
   vanishes !== undefined && nowMs >= vanishes.atMs
 
-/** In the second half of the time, budgets keep no pod there. */
-export const mustHurry = ({ vanishes }: Vanishing, nowMs: number): boolean =>
+/** In the second half of the notice period, disruption budgets no longer delay evictions from the node. */
+export const mustHurry = ({ vanishes }: Notice, nowMs: number): boolean =>
   vanishes !== undefined && nowMs >= (vanishes.sinceMs + vanishes.atMs) / 2
 
-/** When a pod without another place stops, so that it can end in good order. Null: the end of its machine isn't known. */
-export const lastStopMs = ({ vanishes }: Vanishing, { stopGraceMs }: PodTemplate): number | null =>
+/**
+ * The latest time at which a pod without a replacement can be stopped and still get its grace period. Null if the node
+ * has no termination notice.
+ */
+export const lastStopMs = ({ vanishes }: Notice, { stopGraceMs }: PodTemplate): number | null =>
   vanishes === undefined
     ? null
     : Math.max(vanishes.sinceMs, vanishes.atMs - (stopGraceMs ?? STOP_GRACE_MS) - REPORT_MS)

@@ -1,4 +1,7 @@
-/** Times that count from the beginning of a schedule, or from its run before. */
+/**
+ * Relative schedules: run times that count from the schedule's activation (`initialDelayMs`), from the start of the
+ * previous run (`intervalMs`), or from its completion (`delayMs`).
+ */
 import type { Delays, Run, Runs, Schedule, ScheduleTime } from '../../model/workload-parts/schedule.ts'
 import { runningOf } from './running.ts'
 
@@ -8,7 +11,10 @@ export const hasDelays = (schedule: Schedule): schedule is Schedule & Delays =>
 export const hasCalendar = (schedule: Schedule): schedule is Schedule & ScheduleTime =>
   'cron' in schedule || 'interval' in schedule
 
-/** Null: none is coming, or it waits for the end of a run. */
+/**
+ * Returns when the next run is due by these delays. Null if none is, or if the time depends on a run that has not
+ * finished.
+ */
 export const delayedRunMs = (schedule: Schedule, runs: Runs): number | null => {
   const { startedMs, decidedMs } = runs
   if (startedMs === undefined || decidedMs === undefined || !hasDelays(schedule)) return null
@@ -18,7 +24,7 @@ export const delayedRunMs = (schedule: Schedule, runs: Runs): number | null => {
     const firstMs = startedMs + initialDelayMs
     if (decidedMs < firstMs || decidedMs === startedMs) times.push(firstMs)
   }
-  // Without another time for the first run, it counts from the start.
+  // If nothing else determines the first run, its delay counts from the schedule's activation.
   const fallbackMs = initialDelayMs === undefined && !hasCalendar(schedule) ? startedMs : null
   if (intervalMs !== undefined) {
     const begunMs = latest(runs, startedMs, run => run.dueAtMs ?? run.atMs) ?? fallbackMs
@@ -28,11 +34,14 @@ export const delayedRunMs = (schedule: Schedule, runs: Runs): number | null => {
     const endedMs = latest(runs, startedMs, run => run.endedAtMs) ?? fallbackMs
     if (endedMs !== null) times.push(endedMs + delayMs)
   }
-  // Each time is decided once.
+  // `decidedMs` is the last due time that was handled. The next one must be later, so that none is handled twice.
   return times.length === 0 ? null : Math.max(decidedMs + 1, Math.min(...times))
 }
 
-/** A run that was skipped counts, because the one before was there in its place. */
+/**
+ * Returns the latest `timeOf` among the runs since the activation. Missed runs are ignored. Skipped runs count, because
+ * the previous run was still active in their place.
+ */
 const latest = (
   { recent, decidedMs = 0 }: Runs,
   startedMs: number,
@@ -41,7 +50,7 @@ const latest = (
   let latestMs: number | null = null
   for (const run of recent) {
     if (run.state === 'missed') continue
-    // A leader whose clock was ahead has decided on a later one.
+    // A due time after `decidedMs` was recorded by a leader whose clock was ahead, so it is clamped.
     const atMs = (run.dueAtMs ?? 0) > decidedMs ? decidedMs : timeOf(run)
     if (atMs !== undefined && atMs >= startedMs) latestMs = Math.max(latestMs ?? 0, atMs)
   }

@@ -1,11 +1,16 @@
-/** The times of a schedule that have passed without a decision. */
+/**
+ * Finds the due times of a schedule that have passed without being handled, such as while the cluster had no leader.
+ */
 
-/** Beyond it, the number stays at this. A minutely schedule without a leader for a month has 43,000. */
+/** Counting of missed runs stops at this limit. A schedule that fires every minute misses 43,000 runs in a month. */
 const MISSED_COUNTED_MAX = 100
 
 type Next = (afterMs: number) => number | null
 
-/** `firstMs`: the first of them, not later than `nowMs`. Only the newest one may still begin. */
+/**
+ * `firstMs` is the first unhandled due time, at or before `nowMs`. Only the newest due time may still start a run. The
+ * earlier ones are missed.
+ */
 export const overdueTimes = (
   next: Next,
   firstMs: number,
@@ -20,7 +25,7 @@ export const overdueTimes = (
   return { newestMs, missedCount }
 }
 
-/** Halves the range, because counting up from the first one could take seconds. */
+/** Binary search for the newest due time, because iterating from the first one could take seconds. */
 const newestTime = (next: Next, firstMs: number, nowMs: number): number => {
   let newestMs = firstMs
   let noneAfterMs = nowMs

@@ -1,9 +1,9 @@
-/** What a run is given, and the workload that it is. */
+/** Parameterized runs: validates the parameters of a run, and builds the run's workload from its template. */
 import type { WorkloadSpec } from '../../model/workload.ts'
 
 type Parameters = Readonly<Record<string, string>>
 
-/** Null: the run can begin with them. */
+/** Returns an error if a parameter is unknown or a required one is missing, or else null. */
 export const checkGiven = ({ name, parameters = {} }: WorkloadSpec, given: Parameters): string | null => {
   const known = Object.keys(parameters)
   const unknown = Object.keys(given).find(key => !Object.hasOwn(parameters, key))
@@ -13,7 +13,7 @@ export const checkGiven = ({ name, parameters = {} }: WorkloadSpec, given: Param
   return missing.length === 0 ? null : `${name} needs ${missing.map(key => `${key}=…`).join(' ')}`
 }
 
-/** Its containers have the parameters as variables. */
+/** Builds the spec of one run. Its containers get the parameters as environment variables. */
 export const specOfRun = (template: WorkloadSpec, name: string, given: Parameters): WorkloadSpec => {
   const { schedule: _schedule, parameters = {}, ...spec } = template
   const variables: Record<string, string> = {}

@@ -1,4 +1,7 @@
-/** Decides about the runs that are due. */
+/**
+ * The controller for scheduled workloads, like Kubernetes' CronJob controller: decides whether each due run is started,
+ * skipped or missed. `runs.decidedMs` is the last due time that was handled.
+ */
 
 import type { Workload } from '../../model/workload.ts'
 import type { DueRun, Runs, Schedule, ScheduleTime } from '../../model/workload-parts/schedule.ts'
@@ -8,12 +11,17 @@ import { delayedRunMs, hasCalendar } from './delays.ts'
 import { overdueTimes } from './overdue.ts'
 import { isStopping, runningOf } from './running.ts'
 
-/** The first time of the schedule after `afterMs`; null: there is none. This core knows no calendar. */
+/**
+ * Returns the schedule's first time after `afterMs`, or null if it has none. The caller injects this function, because
+ * the scheduler has no calendar code.
+ */
 export type NextTime = (time: ScheduleTime & Pick<Schedule, 'timeZone'>, afterMs: number) => number | null
 
-/** With `overlap: allow`. Each run takes a row of the state. */
+/** Limits the concurrent runs with `overlap: allow`. Each run is a row in the replicated state. */
 const RUNNING_MAX = 100
-/** Times that are decided this far ahead come from a leader with a wrong clock. Clocks may differ by less. */
+/**
+ * A `decidedMs` further in the future than this came from a leader with a wrong clock. Less is tolerated as clock skew.
+ */
 const CLOCK_ERROR_MS = 60_000
 
 export const runSteps = (state: State, nowMs: number, nextTime: NextTime): readonly PlanChange[] => {
@@ -25,10 +33,13 @@ export const runSteps = (state: State, nowMs: number, nextTime: NextTime): reado
   return steps
 }
 
-/** A run that is later than this after a delay counts from its own beginning, so that none is made up for. */
+/**
+ * A run of a relative schedule that starts more than this late counts as due now, so that later runs do not try to
+ * catch up.
+ */
 const LATE_MS = 1_000
 
-/** When the next run begins; null: never, or it waits for something else than a time. */
+/** Returns when the next run is due. Null if there is none, or if it waits for an event instead of a time. */
 export const nextRunMs = (workload: Workload, nextTime: NextTime): number | null => {
   const { schedule } = workload.spec
   const decidedMs = workload.runs?.decidedMs
@@ -77,8 +88,8 @@ const delayedRun = (state: State, workload: Workload, runs: Runs, nowMs: number)
 }
 
 /**
- * After the clock of a leader was ahead, times lie before the last decision that never came. They get their runs. The one that was
- * decided on is not repeated when it is the next.
+ * Resets `decidedMs` to now after a leader's clock was ahead, so that the due times in between still get their runs. If
+ * the next due time of a calendar schedule is the one already handled, there is no reset, so its run is not repeated.
  */
 const resume = (
   next: (afterMs: number) => number | null,
@@ -91,7 +102,9 @@ const resume = (
   return comingMs !== null && comingMs < decidedMs ? { dueAtMs: nowMs, as: 'resumed' } : null
 }
 
-/** Null: pods of an earlier run are still stopping. */
+/**
+ * Applies the overlap policy to a due run. Returns null if the run must wait for an earlier run or its pods to stop.
+ */
 const begin = (state: State, { spec }: Workload, runs: Runs, dueAtMs: number): DueRun | null => {
   const schedule = spec.schedule!
   const running = runningOf(runs)

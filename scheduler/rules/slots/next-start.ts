@@ -1,6 +1,7 @@
 /**
- * When an empty slot gets its next pod: now, after a back-off, or never. Back-offs are counted between creations, because those have
- * the clock of a leader. Ends have the clock of any node.
+ * Restart policy and crash-loop backoff: decides whether an empty slot (one replica, such as `web.2`) gets its next pod
+ * now, later or never. Backoff counts from the previous pod's creation, because a leader's clock sets that timestamp.
+ * Exit times come from the clocks of arbitrary nodes.
  */
 
 import type { Pod } from '../../model/pod.ts'
@@ -14,13 +15,13 @@ import { resultOfSlot } from '../workloads/batch-progress.ts'
 import { isOneOff } from '../workloads/one-off.ts'
 import type { SlotView } from './slot-view.ts'
 
-/** The least back-off of a slot whose kept pods have all failed. */
+/** The minimum backoff for a slot in which all retained pods have failed. */
 export const CRASH_LOOP_DELAY_MS_MIN = 1_000
 
 export type NextStart =
   | { readonly type: 'due'; readonly cause: string }
   | { readonly type: 'later'; readonly atMs: number }
-  /** Done by its restart policy. Only a new generation starts it again. */
+  /** The restart policy allows no further pod. Only a new generation of the workload starts the slot again. */
   | { readonly type: 'done'; readonly as: 'succeeded' | 'failed' }
 
 const FIRST: NextStart = { type: 'due', cause: 'scale' }
@@ -28,7 +29,7 @@ const FIRST: NextStart = { type: 'due', cause: 'scale' }
 export const nextStartOf = (state: State, workload: Workload, view: SlotView, nowMs: number): NextStart => {
   if (view.past.length === 0) return FIRST
   if (isOneOff(workload.spec.pod)) return { type: 'done', as: resultOfSlot(workload, view.past) ?? 'failed' }
-  // After a rollback, the earlier ends of that version do not count.
+  // Only the current generation counts, so after a rollback the earlier exits of the same template are ignored.
   const tried = view.past.filter(pod => pod.generation === workload.generation)
   const end = workload.spec.kind === 'batch' ? resultOfSlot(workload, tried) : endOfService(workload, tried)
   if (end) return { type: 'done', as: end }
@@ -36,19 +37,24 @@ export const nextStartOf = (state: State, workload: Workload, view: SlotView, no
   const waitsFor = backoff(workload, tried)
   if (waitsFor) {
     const elapsedMs = nowMs - waitsFor.sinceMs
-    // A creation further ahead than the delay comes from a wrong clock. Waiting for it could take forever.
+    // A creation time more than the delay in the future comes from clock skew, and must not delay the start
+    // indefinitely.
     if (elapsedMs > -waitsFor.delayMs && elapsedMs < waitsFor.delayMs)
       return { type: 'later', atMs: waitsFor.sinceMs + waitsFor.delayMs }
   }
   return { type: 'due', cause: causeOf(state, workload, view.past.at(-1)!) }
 }
 
-/** A framework of Mesos decides itself what runs again, under another name. A task that it counts as lost must not start a second time. */
+/**
+ * Whether the workload is a task of a Mesos framework. The framework itself retries, under a new task name, so a task
+ * that it considers lost must not restart.
+ */
 const isOfFramework = ({ owner }: Workload): boolean => owner?.startsWith('framework/') === true
 
 /**
- * `on-failure` accepts a clean exit, `never` any exit. A lost or stopped pod is no exit. Kept containers that have used up their restarts
- * are not tried again, because they would only go on.
+ * Returns the final result of a service's slot, or null if the slot restarts. A clean exit is final with `on-failure`,
+ * and any exit with `never`. A lost or stopped pod is not an exit. Reused containers (`keepContainers`) that have
+ * exhausted their restarts are final too, because a new pod would only resume them.
  */
 const endOfService = ({ spec }: Workload, tried: readonly Pod[]): 'succeeded' | 'failed' | null => {
   const { policy, attemptsMax } = spec.restart
@@ -60,8 +66,9 @@ const endOfService = ({ spec }: Workload, tried: readonly Pod[]): 'succeeded' | 
 }
 
 /**
- * The delay doubles with each exit in a row. A pod that has run well for `backoffMsMax` starts a new row. A pod that found its port in use
- * is no exit: the next one gets another port or node, and waits if there is none (`blocked-ports.ts`).
+ * Exponential backoff: the delay doubles with each consecutive exit. A pod that ran for at least `backoffMsMax` resets
+ * the count. A host port conflict is not an exit: the next pod gets another port or node, or waits for one
+ * (`blocked-ports.ts`).
  */
 const backoff = (workload: Workload, tried: readonly Pod[]): { sinceMs: number; delayMs: number } | null => {
   const { backoffMs: firstMs, backoffMsMax } = workload.spec.restart

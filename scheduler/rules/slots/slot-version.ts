@@ -1,4 +1,8 @@
-/** Which version the next pod of a slot has. A slot that an update does not reach keeps its own, also when its pod is lost or must move. */
+/**
+ * Chooses the template version for the next pod of a slot (one replica, such as `web.2`). A slot that an update does
+ * not cover, because of a partition or because the update is halted, keeps its version even when its pod is lost or
+ * must move.
+ */
 
 import { isEnded, isOwner, isReady } from '../../model/lifecycle.ts'
 import type { Pod } from '../../model/pod.ts'
@@ -10,7 +14,7 @@ import { inGeneration, isDrained, isMisplaced, isOutdated } from '../pods/replac
 import { isBesideOld, isHalted, versionBefore } from '../workloads/rollout.ts'
 import { movedVolume } from '../workloads/volumes.ts'
 
-/** The workload with the template for the slot. `pods`: all of the slot, oldest first. */
+/** Returns the workload with the template that the slot should run. `pods` are all pods of the slot, oldest first. */
 export const versionOfSlot = (
   state: State,
   workload: Workload,
@@ -20,18 +24,22 @@ export const versionOfSlot = (
   if (!isOutOfReach(workload, slot)) return workload
   const owners = pods.filter(pod => isOwner(pod) && whyGivenUp(state, pod) === null)
   const old = owners.filter(pod => isOutdated(pod, workload))
-  // The rules of updates leave such a pod alone (reconcile/rollout.ts).
+  // An old pod that can stay on its node needs no override here, because the update logic does not replace it
+  // (reconcile/rollout.ts).
   if (old.length > 0 && !old.some(pod => mustLeave(state, workload, pod))) return workload
   const fresh = owners.filter(pod => !isOutdated(pod, workload))
   const isBeside = isBesideOld(workload)
-  // The update has reached the slot. In a blue-green update, the slot needs both versions.
+  // The slot is already updated. This does not apply to a blue-green update, in which the slot needs both versions.
   if (!isBeside && (old.length > 0 ? fresh.some(isReady) : fresh.length > 0)) return workload
   const last = old.at(-1) ?? lastToEnd(isBeside ? pods.filter(pod => isOutdated(pod, workload)) : pods)
   if (last !== undefined && !isOutdated(last, workload)) return workload
   return (last && inGeneration(workload, last.generation)) ?? lastGood(workload)
 }
 
-/** The update does not reach the slot now. A way back leads to a version that is known to be good, so it reaches every slot. */
+/**
+ * Whether the update currently excludes the slot. A rollback covers every slot, because its target version is known to
+ * be good.
+ */
 export const isOutOfReach = (workload: Workload, slot: number): boolean => {
   const { rollout, spec } = workload
   if (rollout === undefined || rollout.undoes !== undefined) return false
@@ -43,7 +51,10 @@ const mustLeave = (state: State, workload: Workload, pod: Pod): boolean => {
   return isDrained(node) || isMisplaced(workload, node) || isBlocked(pod) || movedVolume(state, pod) !== null
 }
 
-/** Times decide after a rename, which changes `modifiedIndex` of all rows. Of pods that were lost together, the oldest version counts. */
+/**
+ * Returns the pod that finished last, by log index. Timestamps break ties, because a rename gives all rows the same
+ * `modifiedIndex`. Among pods that were lost together, the oldest generation wins.
+ */
 const lastToEnd = (pods: readonly Pod[]): Pod | undefined => {
   const endOf = (pod: Pod): number => (isEnded(pod.state) ? pod.modifiedIndex : Number.MAX_SAFE_INTEGER)
   const inOrder = pods.toSorted(
@@ -52,7 +63,7 @@ const lastToEnd = (pods: readonly Pod[]): Pod | undefined => {
   return inOrder.at(-1)
 }
 
-/** For slots that have had no pod yet. */
+/** Returns the workload with its last good version, for slots that have never had a pod. */
 const lastGood = (workload: Workload): Workload => {
   const version = workload.rollout?.isRestart ? null : versionBefore(workload)
   return (version && inGeneration(workload, version.generation)) ?? workload

@@ -1,4 +1,7 @@
-/** The pods of one slot, sorted for reconcile: the current one, the outgoing one, and earlier ones. */
+/**
+ * Classifies the pods of one slot (one replica, such as `web.2`) for the reconciler. An "owner" of the slot is a pod
+ * that is neither stopping nor finished.
+ */
 
 import { isEnded, isReady } from '../../model/lifecycle.ts'
 import type { NodeId } from '../../model/node.ts'
@@ -14,34 +17,37 @@ import { versionOfSlot } from './slot-version.ts'
 
 export type SlotView = {
   readonly slot: number
-  /** The workload with the template that the slot should have now: an older one where an update goes no further. */
+  /**
+   * The workload with the template that the slot should run. The template is an older one if the update excludes this
+   * slot.
+   */
   readonly version: Workload
-  /** The only node for this slot, of a global workload; null: any. */
+  /** The node that the slot of a global workload is pinned to. Null if any node will do. */
   readonly pin: NodeId | null
-  /** The owner with the wanted template, on a node where it may stay. */
+  /** The owner that has the desired template and may stay on its node. */
   readonly current: Pod | null
-  /** An owner that is to be replaced. It runs until the current one is ready. */
+  /** An owner that is being replaced. It runs until `current` is ready. */
   readonly outgoing: Pod | null
-  /** Other owners. They stop at once. */
+  /** Surplus owners, which are stopped at once. */
   readonly extra: readonly Pod[]
   /** A pod of the slot is stopping. */
   readonly isEnding: boolean
-  /** A pod is on a dead node that alone has its volume, or where it may still run. The slot waits. */
+  /** The slot must wait for a dead node, which has the only copy of a pod's volume or may still be running the pod. */
   readonly isHeld: boolean
-  /** Pods that have ended or are lost, oldest first. */
+  /** Finished and lost pods, oldest first. */
   readonly past: readonly Pod[]
 }
 
-/** The slot should have the present template, not an older one. */
+/** Whether the slot should run the workload's current template, not an older one. */
 export const isPresent = ({ version }: SlotView, { generation }: Workload): boolean =>
   version.generation === generation
 
-/** Ready pods first, then the oldest; null: there is none. */
+/** Picks the oldest ready pod, or else the oldest pod. Null if the list is empty. */
 const bestOf = (pods: readonly Pod[]): Pod | null => pods.find(isReady) ?? pods[0] ?? null
 
 const VACANT = { current: null, outgoing: null, extra: [], isEnding: false, isHeld: false, past: [] } as const
 
-/** `pods`: all kept pods of the slot, oldest first. */
+/** `pods` are all pods of the slot that the state retains, oldest first. */
 export const viewSlot = (
   state: State,
   workload: Workload,
@@ -71,14 +77,14 @@ export const viewSlot = (
     else settled.push(pod)
   }
   const current = bestOf(settled)
-  // Where both versions run side by side, the old one is what the slot must not lose.
+  // In a blue-green update the old version takes precedence as `outgoing`, because it still serves the traffic.
   const old = isBesideOld(workload) ? leaving.filter(pod => isOutdated(pod, workload)) : []
   const outgoing = bestOf(old) ?? bestOf(leaving)
   const extra = [...settled, ...leaving].filter(pod => pod !== current && pod !== outgoing)
   return { slot: place.slot, version, pin: place.pin, current, outgoing, extra, isEnding, isHeld, past }
 }
 
-/** The pods of a workload by slot, each list oldest first. */
+/** Groups pods by slot, preserving their order. */
 export const groupBySlot = (pods: readonly Pod[]): ReadonlyMap<number, readonly Pod[]> => {
   const groups = new Map<number, Pod[]>()
   for (const pod of pods) {

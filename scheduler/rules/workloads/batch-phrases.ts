@@ -1,4 +1,4 @@
-/** Phrases about batches for events and people. */
+/** Formats messages about batches (run-to-completion workloads) for events and explanations. */
 
 import type { Workload } from '../../model/workload.ts'
 import type { BatchEnd } from '../../model/workload-parts/batch.ts'
@@ -10,17 +10,17 @@ const UNITS = [
   [60_000, 'min'],
 ] as const
 
-/** `90 s`, `2.5 h`, `3 days`: in the largest unit of which there are two. */
+/** Formats a duration in the largest unit that fits at least twice: `90 s`, `2.5 h`, `3 days`. */
 export const spanOf = (ms: number): string => {
   const [unitMs, unit] = UNITS.find(([length]) => ms >= 2 * length) ?? [1_000, 's']
   return `${Math.round((10 * ms) / unitMs) / 10} ${unit}`
 }
 
-/** Why its pods stop, and no other starts. */
+/** The reason that is given for stopping the pods of a finished batch, and for starting no others. */
 export const whyOver = ({ as, reason }: BatchEnd): string =>
   reason === undefined ? `the batch has ${as}` : `the batch has ended: ${reason}`
 
-/** `job has succeeded after 62 s: 4 of 4 pods`; null: it has not ended. */
+/** Formats a summary such as `job has succeeded after 62 s: 4 of 4 pods`. Null if the batch has not finished. */
 export const endText = ({ spec, batch }: Workload): string | null => {
   if (!batch?.end) return null
   const { as, atMs, succeededCount, reason } = batch.end
@@ -28,7 +28,7 @@ export const endText = ({ spec, batch }: Workload): string | null => {
   return `${spec.name} has ${as} after ${took}: ${reason ?? `${succeededCount} of ${spec.count} pods`}`
 }
 
-/** What a step of the leader has done to a batch; null: nothing that people wait for. */
+/** Returns the event for a batch that has just finished, or null for any other change. */
 export const batchPhrase = (
   before: Workload,
   after: Workload,
@@ -40,15 +40,18 @@ export const batchPhrase = (
   return { verb: as, text: reason ?? `${succeededCount} of ${spec.count} pods, ${took}` }
 }
 
-/** Why the leader has removed a workload by itself; empty when a client did. */
+/**
+ * Returns why the leader removed a workload automatically. Empty if a client removed it, or if its owner has expired.
+ */
 export const whyRemoved = ({ spec, batch, owner }: Workload, command: Command): string => {
   if (command.type !== 'plan/Apply') return ''
   const expired = command.plan.changes.flatMap(change =>
     change.type === 'batch' && change.step.type === 'expire' ? [change.workload] : [],
   )
-  if (spec.kind !== 'batch' && expired.includes(spec.name)) return 'it has ended, and was not to be kept'
+  if (spec.kind !== 'batch' && expired.includes(spec.name))
+    return 'it has finished, and is removed automatically'
   if (batch?.end && expired.includes(spec.name))
     return `it ${batch.end.as} ${spanOf(spec.ttlAfterEndMs ?? 0)} ago`
   if (expired.some(name => owner === `workload/${name}`)) return ''
-  return batch?.end ? 'newer runs are kept' : 'the next run replaces it'
+  return batch?.end ? 'the run history limit was reached' : 'the next run replaces it'
 }

@@ -1,4 +1,7 @@
-/** How far the slots of a batch are: succeeded, failed for good, or neither. */
+/**
+ * The progress of a batch (a run-to-completion workload): whether each slot, one of its `count` tasks, has succeeded,
+ * failed permanently, or neither.
+ */
 import { isEnded } from '../../model/lifecycle.ts'
 import type { Pod } from '../../model/pod.ts'
 import { wantedSlots } from '../../model/slots.ts'
@@ -8,8 +11,9 @@ import { ENDED_KEPT_PER_SLOT, podsOfWorkload } from '../../state/tables.ts'
 import { isOneOff } from './one-off.ts'
 
 /**
- * The result of a slot without a live pod; null: it is tried again. Each start of a container counts as an attempt, also inside a pod.
- * The number of kept pods is a limit, too. `tried`: its ended pods of the present generation.
+ * Returns the final result of a slot without a live pod, or null if the slot is retried. Each container start counts as
+ * an attempt, including restarts within a pod. The number of finished pods that the state retains per slot also limits
+ * the attempts. `tried` holds the slot's finished pods of the current generation.
  */
 export const resultOfSlot = (workload: Workload, tried: readonly Pod[]): 'succeeded' | 'failed' | null => {
   if (tried.some(pod => pod.state === 'succeeded')) return 'succeeded'
@@ -21,13 +25,16 @@ export const resultOfSlot = (workload: Workload, tried: readonly Pod[]): 'succee
   return attemptsOf(failed) > attemptsMax || failed.length >= ENDED_KEPT_PER_SLOT ? 'failed' : null
 }
 
-/** `pods`: those of the slot, of the present generation. A live pod may still succeed. */
+/**
+ * Whether a slot has its final result. `pods` are its pods of the current generation. A failure is not final while a
+ * live pod may still succeed.
+ */
 export const hasResult = (workload: Workload, pods: readonly Pod[]): boolean => {
   const result = resultOfSlot(workload, pods)
   return result === 'succeeded' || (result === 'failed' && pods.every(pod => isEnded(pod.state)))
 }
 
-/** A one-off command has also failed when its pod was lost or stopped. */
+/** Returns the failed pods. For a one-off command, a lost or stopped pod also counts as failed. */
 const failuresIn = ({ spec }: Workload, pods: readonly Pod[]): readonly Pod[] =>
   pods.filter(({ state }) => state === 'failed' || (isEnded(state) && isOneOff(spec.pod)))
 
@@ -37,9 +44,9 @@ export type FailedSlot = { readonly slot: number; readonly attempts: number; rea
 
 export type BatchProgress = {
   readonly succeededCount: number
-  /** Slots that have used up their retries, the lowest first. */
+  /** The slots that have exhausted their retries, in ascending order. */
   readonly failed: readonly FailedSlot[]
-  /** A live pod of the lowest slot that has one. */
+  /** A live pod of the lowest-numbered slot that has one. */
   readonly live: Pod | null
 }
 

@@ -1,4 +1,4 @@
-/** Which workloads use a config, and which of its keys. Pure. */
+/** Finds the workloads that use a config or secret, and the keys that they use. Pure. */
 
 import type { ConfigKind } from '../../model/config.ts'
 import type { ContainerSpec } from '../../model/container.ts'
@@ -9,20 +9,21 @@ import type { State } from '../../state/state.ts'
 import { configOfPod, registryConfigOfPod } from './configs.ts'
 
 type ConfigUse = {
-  /** As the workload writes it, without its namespace. */
+  /** The config's name as written in the spec, without a namespace. */
   readonly config: string
   readonly kind?: ConfigKind
-  /** Null: every key. */
+  /** Null if every key is used. */
   readonly keys: readonly string[] | null
-  /** The container starts without it. */
+  /** The container starts even if the config is missing. */
   readonly isOptional: boolean
 }
 
 type Rows = Pick<State, 'workloads' | 'objects'>
 
 /**
- * Whether a change of a config leaves the pods running, as in Kubernetes. Only references with a `kind` count, which is how that API writes
- * them: a native workload that kubectl has labelled also has a manifest. The runs of a CronJob have only their owner's.
+ * Whether the workload came from the Kubernetes API, so that a config change leaves its pods running. Callers must also
+ * check that the reference has a `kind`, as that API writes it, because a native workload also gets a Kubernetes
+ * manifest when kubectl labels it. The runs of a CronJob have no manifest, so their owner's manifest is checked.
  */
 export const hasLiveConfigs = (
   { workloads }: Pick<State, 'workloads'>,
@@ -58,7 +59,10 @@ const useOfVariable = (source: EnvSource): readonly ConfigUse[] => {
   return [{ ...named(config, kind), keys: key === undefined ? null : [key], isOptional: optional === true }]
 }
 
-/** What its pods contain. Credentials of registries only fetch the image. */
+/**
+ * Lists the configs that a container gets as files or environment variables. Registry credentials are excluded, because
+ * only the image pull uses them.
+ */
 const usesOf = ({ mounts = [], envFrom = [] }: ContainerSpec): readonly ConfigUse[] => [
   ...mounts.flatMap(useOfMount),
   ...envFrom.flatMap(useOfVariable),
@@ -66,14 +70,14 @@ const usesOf = ({ mounts = [], envFrom = [] }: ContainerSpec): readonly ConfigUs
 
 type SpecsOf = (workload: Workload) => readonly WorkloadSpec[]
 
-const presentSpec: SpecsOf = ({ spec }) => [spec]
+const currentSpec: SpecsOf = ({ spec }) => [spec]
 export const pastSpecs: SpecsOf = ({ versions = [] }) => versions.map(({ spec }) => spec)
 
 const workloadsWhere = (
   { workloads }: Rows,
   name: string,
   isUser: (container: ContainerSpec, name: string, workload: Workload) => boolean,
-  specsOf = presentSpec,
+  specsOf = currentSpec,
 ): readonly Workload[] => {
   const namespace = namespaceOf(name)
   return [...workloads.values()].filter(
@@ -85,7 +89,7 @@ const workloadsWhere = (
   )
 }
 
-/** Those that name the config in any way. */
+/** Lists the workloads that refer to the config in any way, including as registry credentials. */
 export const usersOfConfig = (state: Rows, name: string): readonly Workload[] =>
   workloadsWhere(
     state,
@@ -98,18 +102,18 @@ export const usersOfConfig = (state: Rows, name: string): readonly Workload[] =>
 
 type ConfigChange = {
   readonly keys: ReadonlySet<string>
-  /** The config was missing, so only pods that started without it differ. */
+  /** The config was just created, so only pods with an optional reference, which started without it, are affected. */
   readonly isNew: boolean
-  /** Nodes update the files of Kubernetes pods, which are not replaced. */
+  /** Nodes update the mounted files of Kubernetes pods in place, so those pods are not replaced. */
   readonly updatesInPlace: boolean
 }
 
-/** Those whose pods have one of these keys, and must be replaced to get the new value. */
+/** Lists the workloads whose pods use one of the changed keys, and must be replaced to get the new value. */
 export const workloadsWithKeys = (
   state: Rows,
   name: string,
   { keys, isNew, updatesInPlace }: ConfigChange,
-  specsOf = presentSpec,
+  specsOf = currentSpec,
 ): readonly Workload[] =>
   workloadsWhere(
     state,

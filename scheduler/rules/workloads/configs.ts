@@ -1,6 +1,7 @@
 /**
- * Which config a pod means. Configs and secrets share one space of names. Kubernetes has one for each, so the second of a name gets its
- * kind as a suffix: `web:secret`. Names of Kubernetes and Docker have no colon.
+ * Resolves a pod's reference to a config or secret. In Tutti both share one set of names, whereas Kubernetes allows a
+ * ConfigMap and a Secret with the same name. So the second object of a name is stored with its kind as a suffix:
+ * `web:secret`. That cannot collide, because Kubernetes and Docker names contain no colon.
  */
 
 import type { Config, ConfigKind } from '../../model/config.ts'
@@ -15,10 +16,10 @@ type Objects = Pick<State, 'objects'>
 
 export const configKind = ({ secret }: Pick<Config, 'secret'>): ConfigKind => (secret ? 'secret' : 'config')
 
-/** `web:secret`: the name of a config whose own name another kind has already. */
+/** Builds the stored name, such as `web:secret`, for a config whose plain name is taken by the other kind. */
 export const withKind = (name: string, kind: ConfigKind): string => `${name}:${kind}`
 
-/** Null: there is none of this kind. Absent kind: any. */
+/** Returns null if no config of this name and kind exists. Without `kind`, either kind matches. */
 export const findConfig = (state: Objects, name: string, kind?: ConfigKind): ConfigRow | null => {
   const names = kind === undefined ? [name] : [withKind(name, kind), name]
   for (const each of names) {
@@ -28,13 +29,16 @@ export const findConfig = (state: Objects, name: string, kind?: ConfigKind): Con
   return null
 }
 
-/** Named by a pod of this workload, without a namespace. */
+/** Resolves a reference in the workload's spec, relative to the workload's namespace. */
 export const configOfPod = (
   objects: Objects,
   workload: string,
   { config, kind }: { readonly config: string; readonly kind?: ConfigKind },
 ): ConfigRow | null => findConfig(objects, inNamespace(namespaceOf(workload), config), kind)
 
-/** Credentials of registries: in Kubernetes always secrets. */
+/**
+ * Resolves a reference to registry credentials. A secret takes precedence, because Kubernetes always stores them as
+ * secrets.
+ */
 export const registryConfigOfPod = (objects: Objects, workload: string, config: string): ConfigRow | null =>
   configOfPod(objects, workload, { config, kind: 'secret' }) ?? configOfPod(objects, workload, { config })

@@ -1,23 +1,23 @@
-/** What a workload depends on. Planning and `apply` share these rules. */
+/** Startup dependencies between workloads (`dependsOn`). The planner and `apply` share these rules. */
 import type { Workload } from '../../model/workload.ts'
 import { inNamespace, namespaceOf } from '../../names/namespace.ts'
 import type { State } from '../../state/state.ts'
 
 type Known = Pick<State, 'workloads'>
 
-/** The whole names of the workloads that it depends on. They are in its namespace. */
+/** Lists the qualified names of a workload's dependencies, which are always in its own namespace. */
 export const dependenciesOf = ({
   spec: { name, dependsOn = [] },
 }: Pick<Workload, 'spec'>): readonly string[] => dependsOn.map(other => inNamespace(namespaceOf(name), other))
 
-/** Those, and the ones that its schedule runs after. */
+/** Lists a workload's dependencies, plus the workloads whose completion triggers its schedule (`schedule.after`). */
 export const startsAfter = (workload: Pick<Workload, 'spec'>): readonly string[] => {
   const { name, schedule } = workload.spec
   const after = schedule && 'after' in schedule ? schedule.after : []
   return [...dependenciesOf(workload), ...after.map(other => inNamespace(namespaceOf(name), other))]
 }
 
-/** `['web', 'db', 'web']` when the workload depends on itself by way of others; null: it does not. */
+/** Finds a dependency cycle through the workload, such as `['web', 'db', 'web']`. Returns null if there is none. */
 export const dependencyCircle = (
   state: Known,
   workload: Pick<Workload, 'spec'>,

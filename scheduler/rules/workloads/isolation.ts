@@ -1,8 +1,11 @@
-/** What lets the containers of a pod reach or harm their node. Whoever asks for it needs the permission `host-mounts`. */
+/**
+ * Finds the settings that weaken the isolation of a pod's containers from their node. Using any of them requires the
+ * permission `host-mounts`.
+ */
 import type { ContainerSpec } from '../../model/container.ts'
 import type { PodTemplate } from '../../model/pod.ts'
 
-/** They name what is the default, or restrict more. */
+/** Security options that restate the default or restrict the container further. */
 const HARMLESS_PROFILES: ReadonlySet<string> = new Set([
   'no-new-privileges',
   'no-new-privileges:true',
@@ -11,10 +14,16 @@ const HARMLESS_PROFILES: ReadonlySet<string> = new Set([
   'apparmor=docker-default',
 ])
 
-/** They stay on the node's disk, or go nowhere. The others connect to an address that the spec names. */
+/**
+ * Log drivers that write to the node's disk or discard the logs. Other drivers connect to an address that the spec
+ * names.
+ */
 const LOCAL_LOGS: ReadonlySet<unknown> = new Set([undefined, '', 'json-file', 'local', 'journald', 'none'])
 
-/** Options of Docker by what they do outside the container; those that are missing here only change the container itself. */
+/**
+ * For each Docker option that can affect the host, a test of whether a value does. Options that are not listed affect
+ * only the container.
+ */
 const REACHES_OUT: Readonly<Record<string, (value: unknown) => boolean>> = {
   CgroupParent: value => value !== '',
   Cgroup: value => value !== '',
@@ -22,11 +31,11 @@ const REACHES_OUT: Readonly<Record<string, (value: unknown) => boolean>> = {
   Runtime: value => value !== '',
   DeviceCgroupRules: isFilled,
   DeviceRequests: isFilled,
-  // Docker hides some files of the kernel, unless a list replaces its own.
+  // Docker masks or write-protects some kernel files by default. Any explicit list replaces that default.
   MaskedPaths: () => true,
   ReadonlyPaths: () => true,
   LogConfig: value => !LOCAL_LOGS.has((value as { Type?: unknown }).Type),
-  // Without memory, the kernel then ends programs of the node instead.
+  // When memory runs out, the OOM killer would then kill the node's processes instead.
   OomKillDisable: value => value === true,
   OomScoreAdj: value => Number(value) < 0,
   CpuRealtimeRuntime: value => Number(value) > 0,
@@ -37,12 +46,16 @@ function isFilled(value: unknown): boolean {
 }
 
 /**
- * An engine gives these to every container, and images are made for that: `docker run` works without a permission. Their reach ends at the
- * container, because its root user has no devices and no files of the node.
+ * Capabilities that are allowed for `docker run` containers (`keepContainers`). Docker grants them by default and
+ * images rely on them, so they need no permission. They cannot affect the host, because the container's root user has
+ * no access to the node's devices or files.
  */
-const USUAL_IN_PLAIN: ReadonlySet<string> = new Set(['capability MKNOD', 'capability NET_RAW'])
+const DOCKER_DEFAULTS: ReadonlySet<string> = new Set(['capability MKNOD', 'capability NET_RAW'])
 
-/** As the model names it: `hostNamespaces`, `hostPath /etc`, `privileged`. Empty: the pod is isolated as usual. */
+/**
+ * Lists the settings that weaken isolation, such as `hostPath /etc` or `privileged`. Empty if the pod has the default
+ * isolation.
+ */
 export const weakenedBy = ({
   hostNamespaces = [],
   containers,
@@ -50,12 +63,12 @@ export const weakenedBy = ({
 }: PodTemplate): readonly string[] => {
   const reasons = [
     ...hostNamespaces.map(name => `hostNamespaces ${name}`),
-    ...containers.flatMap(ofContainer),
-  ].filter(reason => !keepContainers || !USUAL_IN_PLAIN.has(reason))
+    ...containers.flatMap(listWeakenings),
+  ].filter(reason => !keepContainers || !DOCKER_DEFAULTS.has(reason))
   return [...new Set(reasons)]
 }
 
-const ofContainer = ({
+const listWeakenings = ({
   image,
   mounts = [],
   downloads = [],
@@ -65,7 +78,7 @@ const ofContainer = ({
   ...mounts.flatMap(({ source }) => ('hostPath' in source ? [`hostPath ${source.hostPath}`] : [])),
   ...downloads.flatMap(({ url }) => (url.startsWith('file:') ? [`download ${url}`] : [])),
   ...(security.privileged ? ['privileged'] : []),
-  // In an image, programs gain no more than the rights of the container's root user.
+  // This matters only for host processes. In a container, a process can escalate only to the container's root user.
   ...(security.allowPrivilegeEscalation && image === null ? ['allowPrivilegeEscalation'] : []),
   ...(security.capAdd ?? []).map(name => `capability ${name}`),
   ...(security.devices ?? []).map(({ hostPath }) => `device ${hostPath}`),
@@ -73,5 +86,5 @@ const ofContainer = ({
   ...Object.entries(dockerOptions).flatMap(([name, value]) => (REACHES_OUT[name]?.(value) ? [name] : [])),
 ]
 
-/** Without the profile itself, which may be a long document. */
+/** Returns only the option's name, because its value may be a long profile document. */
 const profileName = (profile: string): string => `profile ${/^[^=:]*/.exec(profile)?.[0]}`

@@ -1,10 +1,14 @@
 /**
- * One-off commands (`tutti run --like`, `tutti run --rm`): batches that get at most one pod, whatever becomes of that pod. A migration must not
- * start again because its node died, was drained, or needed the capacity. Pure.
+ * One-off commands (`tutti run --like`, `tutti run --rm`): batches that get at most one pod, whatever happens to that
+ * pod. A database migration must not start again because its node died or was drained, or because it was preempted.
+ * Pure.
  */
 import type { PodTemplate } from '../../model/pod.ts'
 
-/** A label of the pod template. Its value names the workload of the same namespace that the command is like; empty: none. */
+/**
+ * The pod label that marks a one-off command. Its value names the workload in the same namespace that `--like` copied,
+ * or is empty.
+ */
 export const ONE_OFF_LABEL = 'tutti.one-off'
 
 export const isOneOff = ({ labels }: Pick<PodTemplate, 'labels'>): boolean =>

@@ -1,6 +1,7 @@
 /**
- * Which volumes a pod mounts, and which node has them. A volume is on one node, unless it is shared, and its pods run only there. So
- * they wait for that node when it is gone. Planning and `apply` share these rules.
+ * Which volumes a pod mounts, and which node stores them. A volume that is not shared is local to one node, and its
+ * pods run only on that node. So those pods wait for the node when it is dead. The planner and `apply` share these
+ * rules.
  */
 
 import type { MountSource } from '../../model/mount.ts'
@@ -13,7 +14,10 @@ import type { State } from '../../state/state.ts'
 
 type Source = Extract<MountSource, { readonly volume: string }>
 
-/** `prod/data`, and with `perSlot` `prod/data-db.2`: the name of the volume's object, which is in the namespace of the workload unless the source names another. */
+/**
+ * Returns the name of the volume's object: `prod/data`, or `prod/data-db.2` with `perSlot` (one volume per replica).
+ * The namespace defaults to the workload's.
+ */
 export const volumeNameOf = (
   workload: string,
   slot: number,
@@ -23,15 +27,15 @@ export const volumeNameOf = (
   return inNamespace(namespace, perSlot ? `${volume}-${bare}.${slot}` : volume)
 }
 
-/** Its client had no name for it, so a random one was chosen. */
+/** Whether this is an anonymous volume, which has a random name as in Docker. */
 export const isUnnamedVolume = (name: string): boolean => /^(?:[^/]+\/)?[0-9a-f]{64}$/.test(name)
 
 export const volumeKey = (name: string): string => VOLUME_KIND.key(name)
 
-/** Most pods have none, and each placement asks. */
+/** A shared empty result, because most pods have no volumes and every placement calls `ownVolumes`. */
 const NONE: readonly string[] = []
 
-/** The volumes of the slot's pod that one node has: all but the shared ones, sorted. */
+/** Lists the node-local (not shared) volumes of a slot's pod, sorted by name. */
 export const ownVolumes = (
   state: Pick<State, 'objects'>,
   { name: workload, pod }: Pick<WorkloadSpec, 'name' | 'pod'>,
@@ -46,7 +50,7 @@ export const ownVolumes = (
 const isShared = (state: Pick<State, 'objects'>, name: string): boolean =>
   VOLUME_KIND.get(state, name)?.spec.shared === true
 
-/** As `NAMESPACE/NAME`: those that name the namespace of their volume. */
+/** Lists the mounted volumes that have an explicit namespace, as `NAMESPACE/NAME`. */
 export const volumesOfOthers = ({ containers }: WorkloadSpec['pod']): readonly string[] =>
   containers.flatMap(({ mounts = [] }) =>
     mounts.flatMap(({ source }) =>
@@ -57,13 +61,13 @@ export const volumesOfOthers = ({ containers }: WorkloadSpec['pod']): readonly s
 export const hasVolumes = ({ pod }: Pick<WorkloadSpec, 'pod'>): boolean =>
   pod.containers.some(({ mounts = [] }) => mounts.some(({ source }) => 'volume' in source))
 
-/** Whether the names of its volumes contain that of the workload. */
+/** Whether the workload has per-slot volumes, whose names contain the workload's name. */
 export const hasSlotVolumes = ({ pod }: Pick<WorkloadSpec, 'pod'>): boolean =>
   pod.containers.some(({ mounts = [] }) =>
     mounts.some(({ source }) => 'volume' in source && source.perSlot === true),
   )
 
-/** The node of each slot that has volumes of its own already. */
+/** Maps each slot whose per-slot volumes already exist to the node that stores them. */
 export const slotsWithVolumes = (
   state: Pick<State, 'objects'>,
   { name, pod }: Pick<WorkloadSpec, 'name' | 'pod'>,
@@ -81,18 +85,24 @@ export const slotsWithVolumes = (
   return slots
 }
 
-/** The volumes that only this node has, by name. */
+/** Lists the names of the volumes that only this node stores. */
 export const volumesOfNode = (state: Pick<State, 'objects'>, node: NodeId): readonly string[] =>
   VOLUME_KIND.list(state).flatMap(({ spec }) => (spec.node === node && !spec.shared ? [spec.name] : []))
 
-/** All nodes that have, or copy, the files. Two during a move: then no pod can be placed. */
+/**
+ * Lists the nodes that store or are receiving the volume's data. During a migration there are two, so no pod that
+ * mounts the volume can be placed.
+ */
 export const nodesOfVolume = ({ objects }: Pick<State, 'objects'>, name: string): readonly NodeId[] => {
   const spec = objects.get(volumeKey(name))?.spec
   if (spec?.type !== 'volume') return []
   return [spec.node, spec.movingTo].filter(node => node != null)
 }
 
-/** The first volume of a pod that moves to another node, or was moved, so that the pod must end here; null: there is none. */
+/**
+ * Returns the first volume of the pod that is migrating or has migrated to another node, so that the pod must stop.
+ * Null if there is none.
+ */
 export const movedVolume = (
   state: Pick<State, 'objects'>,
   { volumes = [], node }: Pick<Pod, 'volumes' | 'node'>,
@@ -100,6 +110,9 @@ export const movedVolume = (
   volumes.find(name => nodesOfVolume(state, name).some(other => other !== node) && !isShared(state, name)) ??
   null
 
-/** It may still write on a node that cannot be reached, and only that node has its data. So it is not lost, and not replaced. */
+/**
+ * Whether the pod has local volumes on a dead node. The pod may still be writing the only copy of its data, so it is
+ * neither marked as lost nor replaced.
+ */
 export const waitsForNode = ({ nodes }: Pick<State, 'nodes'>, pod: Pick<Pod, 'volumes' | 'node'>): boolean =>
   pod.volumes !== undefined && nodes.get(pod.node)!.state === 'dead'
