@@ -1,22 +1,23 @@
 /**
- * A site that names no port leads to port 80. In a pod with the label `tutti.port: image`, the node replaces port 80 by the only TCP port that
- * the image exposes. Only the node sees every image, so it reports the image's ports, and everybody else reads them from the pod's row.
+ * Infers a pod's HTTP port from its image. A site (an HTTP route) without a port routes to port 80. For a pod with the
+ * label `tutti.port: image`, the node replaces port 80 with the only TCP port that the image exposes. Only the node can
+ * inspect every image, so it reports the exposed ports, and other nodes read them from the pod's row.
  */
 import type { Labels } from '../model/meta.ts'
 import type { Pod, PodPort } from '../model/pod.ts'
 
-/** Where images of web servers listen. */
+/** The port on which web server images conventionally listen. */
 export const SITE_PORT_DEFAULT = 80
 export const IMAGE_PORT_LABELS = { 'tutti.port': 'image' } as const
 
 export const asksForImagePort = (labels: Labels = {}): boolean =>
   labels['tutti.port'] === IMAGE_PORT_LABELS['tutti.port']
 
-/** The port that replaces the default. Null: the image exposes several TCP ports, or none. */
+/** Returns the port that replaces the default. Null if the image exposes several TCP ports, or none. */
 const chooseImagePort = (exposedPorts: readonly number[] = []): number | null =>
   exposedPorts.length === 1 ? exposedPorts[0]! : null
 
-/** The same ports, with the one that the container listens on in place of the default. */
+/** Returns `ports` with the default container port replaced by the image's port. */
 export const withImagePort = (
   ports: readonly PodPort[],
   exposedPorts: readonly number[] | undefined,
@@ -28,12 +29,15 @@ export const withImagePort = (
   )
 }
 
-/** The ports of a pod as its containers listen on them. Only pods with one container take the image's port. */
+/**
+ * Returns a pod's ports with the numbers that its containers actually listen on. Only single-container pods use the
+ * image's port.
+ */
 export const listeningPortsOf = ({
   ports,
   containers,
 }: Pick<Pod, 'ports' | 'containers'>): readonly PodPort[] => withImagePort(ports, containers[0]?.exposedPorts)
 
-/** The port of the pod's own address that answers for a TCP port of its template. */
+/** Maps a TCP port of the pod's template to the port that the pod actually listens on. */
 export const listeningPortOf = (exposedPorts: readonly number[] | undefined, port: number): number =>
   port === SITE_PORT_DEFAULT ? (chooseImagePort(exposedPorts) ?? port) : port

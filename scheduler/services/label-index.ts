@@ -1,4 +1,8 @@
-/** Finds the workloads whose pods a selector may mean, and the services that may mean a pod, without a look at all of them. */
+/**
+ * Inverted indexes between labels and service selectors. They find the workloads that a selector may match, and the
+ * services that may select a workload's pods, without a full scan. An index key is a namespace, or a namespace with one
+ * label.
+ */
 import type { PodTemplate } from '../model/pod.ts'
 import type { Service } from '../model/service.ts'
 import type { Workload } from '../model/workload.ts'
@@ -7,25 +11,25 @@ import { WORKLOAD_LABEL } from './selected.ts'
 
 const NONE: ReadonlySet<string> = new Set()
 
-/** Pods run by the templates of their generations. */
+/** Lists the current and past templates, because pods of older generations keep their own labels. */
 const templatesOf = ({ spec, past }: Workload): readonly PodTemplate[] => [
   spec.pod,
   ...past.map(({ pod }) => pod),
 ]
 
 export class LabelIndex {
-  /** Names of workloads by namespace, and by namespace and label. */
+  /** Workload names by index key. */
   readonly #names = new Map<string, Set<string>>()
   readonly #known = new Map<
     string,
     { readonly templates: readonly PodTemplate[]; readonly keys: Set<string> }
   >()
 
-  /** Undefined: it is gone. Returns the keys that it has or had. */
+  /** Indexes a workload, or removes it if it is undefined. Returns the union of its old and new keys. */
   put(name: string, workload: Workload | undefined): ReadonlySet<string> {
     const known = this.#known.get(name)
     const templates = workload === undefined ? [] : templatesOf(workload)
-    // Most changes of a workload are news of its pods.
+    // Fast path: most writes to a workload are status updates, which leave its templates unchanged.
     if (
       known?.templates.length === templates.length &&
       templates.every((one, at) => one === known.templates[at])
@@ -56,18 +60,18 @@ export class LabelIndex {
     this.#known.delete(name)
   }
 
-  /** Names of the workloads with this key. All others have no pod that its selector means. */
+  /** Returns the names of the workloads with this key. No other workload can match a selector that has this key. */
   candidates(key: string | null): ReadonlySet<string> {
     return (key === null ? undefined : this.#names.get(key)) ?? NONE
   }
 }
 
-/** Finds the services that may mean pods of a workload. */
+/** Finds the services whose selector has a given index key. */
 export class SelectorIndex {
   readonly #services = new Map<string, Set<string>>()
   readonly #keys = new Map<string, string>()
 
-  /** Null: it means no pods, or is gone. */
+  /** Sets the key of a service. Null removes the service, because it was deleted or selects no pods. */
   put(service: string, key: string | null): void {
     const before = this.#keys.get(service)
     if (before !== undefined) {
@@ -86,7 +90,9 @@ export class SelectorIndex {
   }
 }
 
-/** A key that all workloads have whose pods this service may mean; null: it means none. */
+/**
+ * Returns an index key that every workload matching the service's selector has. Null if the service selects no pods.
+ */
 export const selectionOf = ({
   name,
   selector = [],
@@ -97,5 +103,5 @@ export const selectionOf = ({
   return label === undefined ? namespace : keyOf(namespace, label.attribute, label.values[0]!)
 }
 
-/** No namespace has a space. */
+/** A space is a safe separator, because namespaces contain none. */
 const keyOf = (namespace: string, key: string, value: string): string => `${namespace} ${key}=${value}`

@@ -1,4 +1,7 @@
-/** All pods with an address of their own: DNS answers by what it knows of the one that asks. Pure. */
+/**
+ * Lists all pods that have their own IP address, with what cluster DNS needs to know about them. DNS responses depend
+ * on which pod sends the query. Pure.
+ */
 
 import { isEnded } from '../model/lifecycle.ts'
 import type { Meta } from '../model/meta.ts'
@@ -23,63 +26,70 @@ export type NamedPod = {
   readonly workload: string
   readonly slot: number
   readonly address: string
-  /** Null: the workload gives its pods none. */
+  /** Null if the pod's template sets no hostname. */
   readonly hostname: string | null
-  /** In the namespace of the workload. */
+  /** The Docker-style networks that the pod belongs to. Their names are scoped to the workload's namespace. */
   readonly networks: readonly PodNetwork[]
-  /** Workloads of its namespace by the names that only this pod has for them. Absent: none. */
+  /**
+   * Docker links: maps aliases that only this pod resolves to workloads in its namespace. Absent if the pod has none.
+   */
   readonly links?: Readonly<Record<string, string>>
-  /** Only of one that keeps its container: what the container's id is made of. */
+  /** The inputs from which the Docker container id is derived. Set only for workloads with `keepContainers`. */
   readonly container?: Pick<Meta, 'createdIndex' | 'createdAtMs'>
-  // The fields below are only of pods in a network.
-  /** Its node, while the pod is to run on. */
+  // The fields below are set only for pods in a network.
+  /** The pod's node. Absent once the pod is terminating. */
   readonly runsOn?: NodeId
-  /** A check decides whether it is ready. */
+  /** The pod has a health or readiness check. */
   readonly isChecked?: true
-  /** See SEPARATE_NETWORKS_LABEL. */
+  /** The pod is isolated from workloads that share no network with it (see `SEPARATE_NETWORKS_LABEL`). */
   readonly isSeparate?: true
-  /** All of its networks are internal. */
+  /** All of the pod's networks are internal, so the pod has no external connectivity. */
   readonly isInternal?: true
 }
 
-type Known = {
+type Cache = {
   readonly versions: { pods: number; workloads: number }
   readonly named: Map<PodId, NamedPod>
   list: readonly NamedPod[]
-  /** A pod keeps its template. Its workload may join and leave networks. */
+  /**
+   * The last seen spec of each workload. A workload can join and leave networks without any change to its pods' rows.
+   */
   readonly specs: Map<string, Workload['spec']>
 }
 
-const knownOf = new WeakMap<State, Known>()
+const caches = new WeakMap<State, Cache>()
 
-/** Includes pods that are not ready: they ask, too. The same list as before when nothing has changed in it. */
+/**
+ * Includes pods that are not ready, because they send DNS queries too. Updates incrementally, and returns the same
+ * array if nothing has changed.
+ */
 export const namedPodsOf = (state: State): readonly NamedPod[] => {
-  const known = knownOf.get(state) ?? {
+  const cache = caches.get(state) ?? {
     versions: { pods: -1, workloads: -1 },
     named: new Map(),
     list: [],
     specs: new Map(),
   }
-  knownOf.set(state, known)
-  let isOther = false
-  for (const id of changedPods(state, known)) {
+  caches.set(state, cache)
+  let hasChanged = false
+  for (const id of changedPods(state, cache)) {
     const pod = state.pods.get(id)
-    const former = known.named.get(id)
+    const previous = cache.named.get(id)
     if (pod?.address === undefined || isEnded(pod.state)) {
-      isOther = known.named.delete(id) || isOther
+      hasChanged = cache.named.delete(id) || hasChanged
       continue
     }
     const next = namedPodOf(state, pod, pod.address)
-    if (former !== undefined && isSame(former, next)) continue
-    known.named.set(id, next)
-    isOther = true
+    if (previous !== undefined && isSame(previous, next)) continue
+    cache.named.set(id, next)
+    hasChanged = true
   }
-  if (isOther) known.list = [...known.named.values()]
-  return known.list
+  if (hasChanged) cache.list = [...cache.named.values()]
+  return cache.list
 }
 
-/** Those that may have another name than at the last call. */
-const changedPods = (state: State, { versions, named, specs }: Known): ReadonlySet<PodId> => {
+/** Returns the pods whose row or workload spec has changed since the last call. */
+const changedPods = (state: State, { versions, named, specs }: Cache): ReadonlySet<PodId> => {
   const ids = new Set(writtenSince(state.pods, versions.pods, () => named.keys()))
   for (const name of writtenSince(state.workloads, versions.workloads, () => specs.keys())) {
     const spec = state.workloads.get(name)?.spec
@@ -93,7 +103,7 @@ const changedPods = (state: State, { versions, named, specs }: Known): ReadonlyS
   return ids
 }
 
-/** `address`: the pod's node knows it before the state does. */
+/** `address` is a parameter because the pod's node knows it before it reaches the replicated state. */
 export const namedPodOf = (state: State, pod: Pod, address: string): NamedPod => {
   const row = state.workloads.get(pod.workload)
   const node = state.nodes.get(pod.node)?.name ?? ''
@@ -120,7 +130,7 @@ const networkFactsOf = ({ spec }: Workload, pod: Pod, template?: PodTemplate): P
   ...(isInternalOnly(podNetworks(spec)) ? { isInternal: true } : {}),
 })
 
-/** The other aliases are addresses, for /etc/hosts. */
+/** Extracts the aliases that point to workloads. The other aliases point to IP addresses, and go into /etc/hosts. */
 const linksOf = ({ hostAliases = {} }: Partial<PodTemplate> = {}): Pick<NamedPod, 'links'> => {
   const links = Object.entries(hostAliases).filter(([, target]) => !isHostAddress(target))
   return links.length === 0 ? {} : { links: Object.fromEntries(links) }

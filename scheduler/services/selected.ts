@@ -1,4 +1,4 @@
-/** Which pods a service leads to. */
+/** Selects the pods that a service routes to. */
 import { isOwner, isReady } from '../model/lifecycle.ts'
 import type { Pod } from '../model/pod.ts'
 import type { Service, ServiceSpec } from '../model/service.ts'
@@ -10,7 +10,10 @@ import { isBesideOld } from '../rules/workloads/rollout.ts'
 import type { State } from '../state/state.ts'
 import { podsOfSlot, podsOfWorkload } from '../state/tables.ts'
 
-/** Whether a pod may get new connections: one that is to stop gets no more, though it still serves the old ones. */
+/**
+ * Whether a pod may receive new connections. A terminating pod receives none, though it still serves its open
+ * connections.
+ */
 export const isServing =
   (state: State, { publishNotReady }: ServiceSpec) =>
   (pod: Pod): boolean =>
@@ -19,7 +22,10 @@ export const isServing =
     (isReady(pod) || (publishNotReady === true && pod.state === 'running')) &&
     state.nodes.get(pod.node)?.state === 'alive'
 
-/** The new pods of a blue-green update take connections once a client promotes them. One without an old pod in its slot takes its place at once. */
+/**
+ * The new pods of a blue-green update receive no connections until a client promotes the update. A new pod whose slot
+ * (replica) has no old pod receives them at once.
+ */
 const isHidden = (state: State, pod: Pod): boolean => {
   const workload = state.workloads.get(pod.workload)
   if (workload === undefined || !isBesideOld(workload) || isOutdated(pod, workload)) return false
@@ -28,16 +34,19 @@ const isHidden = (state: State, pod: Pod): boolean => {
   )
 }
 
-/** Every pod has it: the name of its workload, without the namespace. */
+/** An implicit label of every pod. Its value is the name of the pod's workload, without the namespace. */
 export const WORKLOAD_LABEL = 'pod.workload'
 
-type Asked = Service & { readonly name: string }
+type NamedService = Service & { readonly name: string }
 
-/** Those that pass `isMeant`. `workloads`: the names of all that may have such pods; absent: those of the namespace. */
+/**
+ * Returns the pods that match the service's selector and pass `filter`. `workloads` narrows the search to these names.
+ * By default, the service's whole namespace is searched.
+ */
 export const selectedPods = (
   state: State,
-  spec: Asked,
-  isMeant: (pod: Pod) => boolean,
+  spec: NamedService,
+  filter: (pod: Pod) => boolean,
   workloads: Iterable<string> = state.workloads.keys(),
 ): readonly Pod[] => {
   const { selector = [] } = spec
@@ -56,12 +65,12 @@ export const selectedPods = (
   for (const name of workloads) {
     if (namespaceOf(name) !== namespace) continue
     const workload = state.workloads.get(name)!
-    // All pods of a generation have its labels.
+    // The selector is evaluated once per generation, because all pods of a generation have the same labels.
     const generations = new Map<number, boolean>()
     for (const pod of podsOfWorkload(state, name)) {
       const { generation } = pod
       if (!generations.has(generation)) generations.set(generation, isSelected(workload, generation))
-      if (generations.get(generation) && isMeant(pod)) selected.push(pod)
+      if (generations.get(generation) && filter(pod)) selected.push(pod)
     }
   }
   return selected

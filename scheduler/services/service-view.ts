@@ -1,4 +1,4 @@
-/** What others need of a service: its addresses and ports, and the pods behind them. */
+/** The resolved view of a service, for proxies and DNS: its addresses, ports and endpoints. */
 
 import type { Port } from '../model/container.ts'
 import type { Node, NodeId } from '../model/node.ts'
@@ -11,59 +11,64 @@ import { revisionOf } from '../rules/pods/replacement.ts'
 import type { State } from '../state/state.ts'
 import { listeningPortOf } from './image-port.ts'
 
-/** A place where one port of a service answers. One of `own` and `host` is given at least. */
+/** A backend for one port of a service. At least one of `own` and `host` is set. */
 export type Endpoint = {
-  /** Null: an address outside the cluster. */
+  /** Null for an endpoint outside the cluster. */
   readonly pod: PodId | null
   readonly node: NodeId | null
-  /** On the pod's own address, which only nodes with `network.pods: 'addresses'` reach. */
+  /** The pod's own IP address and port. Only nodes with `network.pods: 'addresses'` can reach it. */
   readonly own: { readonly address: string; readonly port: number } | null
-  /** On the address of its node, which all nodes reach. */
+  /** The host port on the address of the pod's node, which all nodes can reach. */
   readonly host: { readonly address: string; readonly port: number } | null
 }
 
 export type ServedPort = Omit<ServicePort, 'nodePort'> & {
-  /** Open on every node. Null: it is not. */
+  /** The port that is open on every node for this service port. Null if there is none. */
   readonly nodePort: number | null
-  /** Those that may get new connections now, in the order of their slots. */
+  /** The endpoints that may receive new connections, ordered by slot (replica number). */
   readonly endpoints: readonly Endpoint[]
 }
 
-/** A pod as DNS knows it. */
+/** A pod of a service, with what DNS needs to know about it. */
 export type ServiceMember = {
   readonly pod: PodId
   readonly workload: string
   readonly slot: number
   readonly node: NodeId
-  /** Null: it has only ports of its node. */
+  /** Null if the pod has no IP address of its own, only host ports. */
   readonly address: string | null
   readonly ports: readonly PodPort[]
-  /** For `listeningPortOf`. Absent: the pod listens on the ports of its template. */
+  /**
+   * The ports that the image exposes, for `listeningPortOf`. Absent if the pod listens on the ports of its template.
+   */
   readonly exposedPorts?: readonly number[]
 }
 
 export type ServiceView = {
-  /** `web`, `shop/web`. */
+  /** The name, with the namespace unless that is the default: `web` or `shop/web`. */
   readonly name: string
-  /** `workload`: each workload has one by its name. A service object of the same name takes its place. */
+  /** Each workload has an implicit service with its name. A service object of the same name overrides that service. */
   readonly source: 'workload' | 'service'
   readonly spec: ServiceSpec
-  /** The virtual IP address. Null: DNS leads to the pods. */
+  /** The virtual IP address. Null for a headless service, whose name resolves to its pods. */
   readonly address: string | null
   readonly ports: readonly ServedPort[]
-  /** Ready for new connections, in the order of their slots. */
+  /** The pods that may receive new connections, ordered by slot. */
   readonly members: readonly ServiceMember[]
-  /** It is only an alias of this host. */
+  /** If set, the service is only a DNS alias for this hostname. */
   readonly externalName: string | null
-  /** In which pods know it by other names, too. Empty for all service objects. */
+  /** The Docker-style networks in which the service has further DNS names. Empty for service objects. */
   readonly networks: readonly PodNetwork[]
-  /** Its workload keeps its containers, as `docker run` makes them. They find each other by short names only within a network. */
+  /**
+   * The workload has `keepContainers`, as `docker run` creates it. Such containers resolve each other's short names
+   * only within a shared network.
+   */
   readonly isContainer?: true
-  /** The workload that a connection wakes: it sleeps when nobody uses it. Null: there is none. */
+  /** Scale to zero: the workload that a connection to this service wakes. Null if the workload never scales to zero. */
   readonly sleeper: string | null
-  /** Only with `sleeper`: it sleeps after this time without connections. */
+  /** The time without connections after which `sleeper` scales to zero. Set only with `sleeper`. */
   readonly sleepAfterMs?: number
-  /** Its workload is to have no pods, and no connection changes that. */
+  /** The workload is stopped or has a count of 0, and a connection does not wake it. */
   readonly isStopped?: true
 }
 
@@ -112,7 +117,7 @@ export const viewOf = (state: State, name: string, source: Source): ServiceView 
   }
 }
 
-/** Where these pods have the ports of a service, ready or not. */
+/** Resolves the endpoints of a service for the given pods, whether they are ready or not. */
 export const placesOf = (
   state: State,
   service: ServiceSpec & Partial<Service> & { readonly name: string },
@@ -127,7 +132,10 @@ export const placesOf = (
     sleeper: null,
   })
 
-/** A pod without such a port takes no connections, unless the port is a number: then it may listen there all the same. */
+/**
+ * Returns no endpoint if the pod does not declare the target port, unless the target is a number: a pod may listen on
+ * an undeclared port.
+ */
 const endpointOf = (
   state: State,
   pod: Pod,
@@ -140,7 +148,7 @@ const endpointOf = (
     ?.pod.containers.flatMap(container => container.ports)
     .find(isTarget)
   const published = ports.find(isTarget)
-  // A container port of 0 means that the process takes the number of its host port.
+  // A container port of 0 means that the process listens on the same number as its host port.
   const own = declared?.container || published?.host || (typeof targetPort === 'number' ? targetPort : null)
   const host = published ? hostOf(state.nodes.get(node)!, published, declared) : null
   const exposedPorts = protocol === 'tcp' ? pod.containers[0]?.exposedPorts : undefined
@@ -153,7 +161,7 @@ const endpointOf = (
   return endpoint.own === null && host === null ? [] : [endpoint]
 }
 
-/** Null: only programs of the node reach the port. */
+/** Returns null if the host port is bound to loopback, so that other nodes cannot reach it. */
 const hostOf = (
   { address }: Node,
   { host }: PodPort,

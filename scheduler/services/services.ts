@@ -1,6 +1,8 @@
 /**
- * All services of the cluster with the pods behind them, for proxies, kernel rules, DNS and APIs. Every node asks for them at each change.
- * So views are kept, and only those are made again whose rows have changed.
+ * Service discovery: derives all services and their endpoints from the replicated state, for proxies, kernel rules, DNS
+ * and the APIs. Endpoints are not stored, so every node computes them after every state change. To make that cheap,
+ * views are cached, and only those whose rows have changed are rebuilt. `policy/` derives network policies in the same
+ * way, and `sites/` the routes of the HTTP reverse proxy.
  */
 
 import type { NodeId } from '../model/node.ts'
@@ -18,19 +20,19 @@ import { LabelIndex, SelectorIndex, selectionOf } from './label-index.ts'
 import { isServing, selectedPods } from './selected.ts'
 import { type ServiceView, viewOf } from './service-view.ts'
 
-type Known = {
-  /** Of the tables, as far as the views follow them. */
+type Cache = {
+  /** The table versions up to which the views are current. */
   readonly versions: { nodes: number; workloads: number; objects: number }
-  /** By name. */
+  /** The views by service name. */
   readonly views: Map<string, ServiceView>
   sorted: readonly ServiceView[]
-  /** `alive 10.0.0.1`: all that services need of a node. */
+  /** A fingerprint of the node fields that affect services, such as `alive 10.0.0.1`. */
   readonly nodes: Map<NodeId, string>
   readonly labels: LabelIndex
   readonly selectors: SelectorIndex
 }
 
-const nothing = (): Known => ({
+const emptyCache = (): Cache => ({
   versions: { nodes: -1, workloads: -1, objects: -1 },
   views: new Map(),
   sorted: [],
@@ -39,24 +41,26 @@ const nothing = (): Known => ({
   selectors: new SelectorIndex(),
 })
 
-const knownOf = new WeakMap<State, Known>()
+const caches = new WeakMap<State, Cache>()
 
-/** By name. A service that has not changed is the same object as before, and so is the list. */
+/**
+ * Returns the services sorted by name. An unchanged service keeps its object identity, and so does an unchanged list.
+ */
 export const servicesOf = (state: State): readonly ServiceView[] => {
-  const known = knownOf.get(state) ?? nothing()
-  knownOf.set(state, known)
+  const cache = caches.get(state) ?? emptyCache()
+  caches.set(state, cache)
   const changed = new Map<string, ServiceView | null>()
-  for (const name of changedNames(state, known)) {
-    const former = known.views.get(name) ?? null
-    const view = viewNamed(state, name, known)
-    if (!isSame(former, view)) changed.set(name, view)
+  for (const name of changedNames(state, cache)) {
+    const previous = cache.views.get(name) ?? null
+    const view = buildView(state, name, cache)
+    if (!isSame(previous, view)) changed.set(name, view)
   }
-  if (changed.size > 0) known.sorted = withViews(known, changed)
-  return known.sorted
+  if (changed.size > 0) cache.sorted = withViews(cache, changed)
+  return cache.sorted
 }
 
 const withViews = (
-  { views, sorted }: Known,
+  { views, sorted }: Cache,
   changed: ReadonlyMap<string, ServiceView | null>,
 ): readonly ServiceView[] => {
   const countBefore = views.size
@@ -71,8 +75,11 @@ const withViews = (
     : [...views.values()].sort((a, b) => compareText(a.name, b.name))
 }
 
-/** Null: there is no such service. An object takes the place of the workload that has its name. */
-const viewNamed = (state: State, name: string, { labels }: Known): ServiceView | null => {
+/**
+ * Builds the view of a service, or returns null if none has this name. A service object overrides the workload of the
+ * same name.
+ */
+const buildView = (state: State, name: string, { labels }: Cache): ServiceView | null => {
   const object = state.objects.get(`service/${name}`)
   if (object?.spec.type === 'service')
     return viewOfObject(state, object.spec, object.assigned, labels.candidates(selectionOf(object.spec)))
@@ -84,7 +91,7 @@ const viewOfWorkload = (state: State, { spec, assigned, stopped }: Workload): Se
   const { name, pod, service = {}, sleepAfterMs } = spec
   const isStopped = stopped || (spec.count === 0 && spec.kind !== 'global')
   const isContainer = pod.keepContainers === true
-  // Docker finds containers by name whatever their health checks say.
+  // As in Docker, a container's name resolves regardless of its health checks.
   const serving = isContainer ? { ...service, publishNotReady: true as const } : service
   return viewOf(state, name, {
     source: 'workload',
@@ -116,20 +123,20 @@ const viewOfObject = (
     sleeper: null,
   })
 
-/** Names of services that may be other ones since the last call. */
-const changedNames = (state: State, known: Known): ReadonlySet<string> => {
-  const { versions, labels, selectors } = known
+/** Returns the names of the services that may have changed since the last call, and updates the indexes. */
+const changedNames = (state: State, cache: Cache): ReadonlySet<string> => {
+  const { versions, labels, selectors } = cache
   const names = new Set<string>()
-  const workloads = new Set(writtenSince(state.workloads, versions.workloads, () => known.views.keys()))
-  for (const id of writtenSince(state.nodes, versions.nodes, () => known.nodes.keys())) {
+  const workloads = new Set(writtenSince(state.workloads, versions.workloads, () => cache.views.keys()))
+  for (const id of writtenSince(state.nodes, versions.nodes, () => cache.nodes.keys())) {
     const node = state.nodes.get(id)
     const text = node && `${node.state} ${node.address}`
-    if (known.nodes.get(id) === text) continue
-    if (text === undefined) known.nodes.delete(id)
-    else known.nodes.set(id, text)
+    if (cache.nodes.get(id) === text) continue
+    if (text === undefined) cache.nodes.delete(id)
+    else cache.nodes.set(id, text)
     for (const { workload } of podsOfNode(state, id)) workloads.add(workload)
   }
-  const services = () => known.views.keys().map(name => SERVICE + name)
+  const services = () => cache.views.keys().map(name => SERVICE + name)
   for (const key of objectsWrittenSince(state.objects, versions.objects, services, () =>
     SERVICE_KIND.list(state),
   )) {
@@ -142,7 +149,7 @@ const changedNames = (state: State, known: Known): ReadonlySet<string> => {
   for (const name of workloads) {
     names.add(name)
     const workload = state.workloads.get(name)
-    // A service that had its pods before is another one now, too.
+    // The keys include the workload's old labels, because a service that no longer selects its pods has changed too.
     for (const key of labels.put(name, workload)) for (const service of selectors.of(key)) names.add(service)
   }
   versions.workloads = versionOfRows(state.workloads)

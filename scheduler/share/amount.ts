@@ -1,4 +1,4 @@
-/** Sums of resources. */
+/** Arithmetic on amounts of CPU and memory. `add` and `subtract` modify their first argument. */
 import type { Resources } from '../model/container.ts'
 
 export type Amount = { cpuMillis: number; memoryBytes: number }
@@ -15,5 +15,5 @@ export const subtract = (from: Amount, { cpuMillis, memoryBytes }: Resources): v
   from.memoryBytes -= memoryBytes
 }
 
-export const fits = (resources: Resources, room: Resources): boolean =>
-  resources.cpuMillis <= room.cpuMillis && resources.memoryBytes <= room.memoryBytes
+export const fits = (resources: Resources, capacity: Resources): boolean =>
+  resources.cpuMillis <= capacity.cpuMillis && resources.memoryBytes <= capacity.memoryBytes

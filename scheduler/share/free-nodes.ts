@@ -1,23 +1,29 @@
-/** What is free on each node while it is shared out. */
+/** Tracks the free resources of each node during one fair-share allocation. */
 import type { Resources } from '../model/container.ts'
 import type { NodeId } from '../model/node.ts'
 import type { ShareInput } from './tenant.ts'
 
-/** As in Mesos: an offer with less of both is not worth making. */
+/** As in Mesos, an offer is not made if it is below both minimums. */
 const CPU_MILLIS_MIN = 10
 const MEMORY_BYTES_MIN = 32 * 1024 * 1024
 
 export const isWorthOffering = ({ cpuMillis, memoryBytes }: Resources): boolean =>
   cpuMillis >= CPU_MILLIS_MIN || memoryBytes >= MEMORY_BYTES_MIN
 
-/** Numbered from 0, in an order that begins with another node for each seed. */
+/**
+ * Nodes are addressed by position, from 0. The seed rotates their order, so that each allocation starts at a different
+ * node.
+ */
 export class FreeNodes {
   readonly #nodes: ShareInput['nodes']
   readonly #first: number
   #positions: ReadonlyMap<NodeId, number> | null = null
   readonly #cpuMillis: Float64Array
   readonly #memoryBytes: Float64Array
-  /** The next node that is worth an offer, as far as known: `at` itself, or a later one. */
+  /**
+   * Skip pointers over exhausted nodes: `#next[at]` is `at` itself if that node is worth an offer, or else a later
+   * position.
+   */
   readonly #next: Int32Array
 
   constructor(nodes: ShareInput['nodes'], seed: number) {
@@ -44,7 +50,7 @@ export class FreeNodes {
     return this.#nodes[(at + this.#first) % this.#nodes.length]!
   }
 
-  /** -1: it is not among them. */
+  /** Returns -1 if the node is unknown. */
   positionOf(id: NodeId): number {
     this.#positions ??= new Map(this.#nodes.map((node, index) => [node.id, index]))
     const index = this.#positions.get(id)
@@ -59,12 +65,12 @@ export class FreeNodes {
     return cpuMillis <= this.#cpuMillis[at]! && memoryBytes <= this.#memoryBytes[at]!
   }
 
-  /** The first node from `start` that is worth an offer; `count` if there is none. */
+  /** Returns the first position from `start` whose node is worth an offer, or `count` if there is none. */
   nextFrom(start: number): number {
     const next = this.#next
     let end = start
     while (next[end] !== end) end = next[end]!
-    // Later searches take the short way.
+    // Path compression, as in union-find.
     for (let at = start; at !== end; ) {
       const after = next[at]!
       next[at] = end
@@ -79,7 +85,7 @@ export class FreeNodes {
     this.#skipIfFull(at)
   }
 
-  /** Nobody else gets anything there. */
+  /** Withholds the node's free resources from all other consumers. */
   keep(at: number): void {
     this.#cpuMillis[at] = 0
     this.#memoryBytes[at] = 0

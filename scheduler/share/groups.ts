@@ -1,4 +1,7 @@
-/** Tenants within tenants: what each has, and what it may still get. */
+/**
+ * The hierarchy of tenants for fair sharing, with the usage and remaining quota of each. A tenant such as `eng/dev` is
+ * a child of `eng`.
+ */
 import type { Resources } from '../model/container.ts'
 import { type Amount, add, NOTHING } from './amount.ts'
 import type { ShareInput, Tenant } from './tenant.ts'
@@ -8,15 +11,18 @@ export type Group = {
   readonly guarantee: Resources | null
   readonly limit: Resources | null
   readonly parent: Group | null
-  /** With that of its parts. */
+  /** The tenant's usage, including that of its descendants. */
   readonly used: Amount
-  /** `used` without what frameworks are offered and cannot use: CPU without memory, or the other way round. */
+  /**
+   * The usage that counts toward the share: `used` without the part of outstanding offers that Mesos frameworks cannot
+   * use, such as CPU without memory.
+   */
   readonly counted: Amount
 }
 
 const BOTH = ['cpuMillis', 'memoryBytes'] as const
 
-/** For a tenant and those above it. */
+/** Adds usage to a tenant and all of its ancestors. */
 export const count = (tenant: Group, used: Resources, counted: Resources): void => {
   for (let group: Group | null = tenant; group; group = group.parent) {
     add(group.used, used)
@@ -24,26 +30,29 @@ export const count = (tenant: Group, used: Resources, counted: Resources): void 
   }
 }
 
-/** The larger one of its parts of all CPU and of all memory. */
+/** The dominant share, as in DRF: the larger of the fractions of the cluster's CPU and memory. */
 export const dominantShare = ({ cpuMillis, memoryBytes }: Resources, total: Resources): number => {
   const cpu = total.cpuMillis > 0 ? cpuMillis / total.cpuMillis : 0
   const memory = total.memoryBytes > 0 ? memoryBytes / total.memoryBytes : 0
   return Math.max(cpu, memory)
 }
 
-/** By name, for all takers. A tenant that nobody has described has the weight 1. */
+/**
+ * Builds the hierarchy, keyed by tenant name, including the tenants of all consumers (`takers`). A tenant without
+ * settings has weight 1.
+ */
 export const groupsOf = ({
   tenants,
   takers,
 }: Pick<ShareInput, 'tenants' | 'takers'>): ReadonlyMap<string, Group> => {
-  const described = new Map<string, Tenant>()
-  for (const tenant of tenants) described.set(tenant.name, tenant)
+  const configured = new Map<string, Tenant>()
+  for (const tenant of tenants) configured.set(tenant.name, tenant)
   const groups = new Map<string, Group>()
   const groupOf = (name: string): Group => {
     const known = groups.get(name)
     if (known) return known
     const end = name.lastIndexOf('/')
-    const { weight = 1, guarantee = null, limit = null } = described.get(name) ?? {}
+    const { weight = 1, guarantee = null, limit = null } = configured.get(name) ?? {}
     const parent = end < 0 ? null : groupOf(name.slice(0, end))
     const group: Group = { weight, guarantee, limit, parent, used: { ...NOTHING }, counted: { ...NOTHING } }
     groups.set(name, group)
@@ -54,24 +63,28 @@ export const groupsOf = ({
   return groups
 }
 
-/** What the limits leave for a tenant. */
+/** Returns how much more a tenant may use under its own limit and the limits of its ancestors. */
 export const roomOf = (group: Group): Amount => {
-  const room = { cpuMillis: Number.POSITIVE_INFINITY, memoryBytes: Number.POSITIVE_INFINITY }
+  const headroom = { cpuMillis: Number.POSITIVE_INFINITY, memoryBytes: Number.POSITIVE_INFINITY }
   for (let at: Group | null = group; at; at = at.parent)
-    if (at.limit) for (const key of BOTH) room[key] = Math.min(room[key], at.limit[key] - at.used[key])
-  return room
+    if (at.limit)
+      for (const key of BOTH) headroom[key] = Math.min(headroom[key], at.limit[key] - at.used[key])
+  return headroom
 }
 
-/** What is left of its guarantee, or else of that of the tenant above it. Null: nothing. What is not guaranteed has no limit here. */
+/**
+ * Returns the unused part of the tenant's guarantee, or else that of the nearest ancestor with one. Null if no
+ * guarantee is left. A resource without a guarantee is bounded only by the limits.
+ */
 export const guaranteedRoomOf = (group: Group): Amount | null => {
   for (let at: Group | null = group; at; at = at.parent) {
     const { guarantee, used } = at
     if (!guarantee || BOTH.every(key => guarantee[key] === 0)) continue
     if (BOTH.some(key => guarantee[key] > 0 && used[key] >= guarantee[key])) continue
-    const room = roomOf(group)
+    const headroom = roomOf(group)
     for (const key of BOTH)
-      if (guarantee[key] > 0) room[key] = Math.min(room[key], guarantee[key] - used[key])
-    return room
+      if (guarantee[key] > 0) headroom[key] = Math.min(headroom[key], guarantee[key] - used[key])
+    return headroom
   }
   return null
 }

@@ -1,4 +1,4 @@
-/** What the pods of each namespace have now, and what its newest one needs. */
+/** Incrementally tracks, for each namespace, the resources that its pods request and its most recently created pod. */
 
 import type { Resources } from '../model/container.ts'
 import { isEnded } from '../model/lifecycle.ts'
@@ -13,7 +13,7 @@ type Start = { readonly atMs: number; readonly resources: Resources }
 class NamespaceUse {
   readonly sums = new Map<string, Amount>()
   readonly lastStarts = new Map<string, Start>()
-  /** The rows that are in the sums. */
+  /** The pod rows that are currently included in `sums`. */
   readonly #counted = new Map<PodId, Pod>()
 
   update(id: PodId, pod: Pod | undefined): void {
@@ -26,7 +26,7 @@ class NamespaceUse {
     } else if (before) this.#counted.delete(id)
   }
 
-  /** Ended pods tell it, too: a new leader may know no others. */
+  /** Finished pods count too, because a new leader may know no others. */
   #noteStart({ workload, createdAtMs, resources }: Pod): void {
     const namespace = namespaceOf(workload)
     const last = this.lastStarts.get(namespace)
@@ -44,8 +44,8 @@ class NamespaceUse {
 
 const useOf = followPods(() => new NamespaceUse())
 
-/** By namespace. Empty ones may be missing. */
+/** Returns the total requests of unfinished pods by namespace. A namespace without pods may be missing. */
 export const useByNamespace = (state: State): ReadonlyMap<string, Resources> => useOf(state).sums
 
-/** By namespace: its newest pod. */
+/** Returns the creation time and requests of each namespace's newest pod. */
 export const lastStarts = (state: State): ReadonlyMap<string, Start> => useOf(state).lastStarts

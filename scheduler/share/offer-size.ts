@@ -1,15 +1,19 @@
-/** How much of a node one framework is offered, so that several get something of few nodes. */
+/**
+ * Sizes the resource offers to Mesos frameworks. Nodes are split into pieces, so that several frameworks can get offers
+ * in a cluster with few nodes.
+ */
 import type { Resources } from '../model/container.ts'
 import { dominantShare } from './groups.ts'
 
-/** Where its tasks are known, a framework gets its part in as many pieces. */
+/** If a framework's task size is known, its fair share is offered in up to this many pieces. */
 const PIECES = 8
-/** Few tasks can use less. */
+/** The smallest piece if the task size is unknown. Few tasks could use less. */
 const PIECE_MIN: Resources = { cpuMillis: 1_000, memoryBytes: 2 ** 30 }
 
 /**
- * Into how many equal pieces to cut the free resources of a node. A piece is not smaller than the part of the cluster that the framework
- * would have if all began now, nor than its next task.
+ * Returns into how many equal pieces to split a node's free resources. A piece is at least as large as the framework's
+ * next task (`needs`). It is also at least `part`, the framework's fair share of an empty cluster, divided by `PIECES`
+ * if the task size is known.
  */
 export const piecesOf = (
   free: Resources,
@@ -23,18 +27,18 @@ export const piecesOf = (
     cpuMillis > 0 ? cpuMillis / free.cpuMillis : 0,
     memoryBytes > 0 ? memoryBytes / free.memoryBytes : 0,
   )
-  // Fractions are not exact: three thirds may be a little more than one.
+  // The epsilon absorbs floating-point error: three thirds may be slightly more than one.
   return Math.max(1, Math.floor(1 / least + 1e-6))
 }
 
-export const pieceOf = (free: Resources, pieces: number, room: Resources): Resources => ({
-  cpuMillis: Math.min(Math.ceil(free.cpuMillis / pieces), room.cpuMillis),
-  memoryBytes: Math.min(Math.ceil(free.memoryBytes / pieces), room.memoryBytes),
+export const pieceOf = (free: Resources, pieces: number, headroom: Resources): Resources => ({
+  cpuMillis: Math.min(Math.ceil(free.cpuMillis / pieces), headroom.cpuMillis),
+  memoryBytes: Math.min(Math.ceil(free.memoryBytes / pieces), headroom.memoryBytes),
 })
 
 /**
- * What tasks of this shape can take of an offer: much memory is worth little with little CPU. Tasks of unknown shape are assumed to have that of
- * the cluster's `total`.
+ * Returns the part of an offer that tasks with this CPU-to-memory ratio (`shape`) can use. Much memory is useless with
+ * little CPU. If the ratio is unknown, that of the cluster's `total` is assumed.
  */
 export const usableOf = (offer: Resources, shape: Resources, total: Resources): Resources => {
   const { cpuMillis, memoryBytes } = shape.cpuMillis > 0 || shape.memoryBytes > 0 ? shape : total

@@ -1,6 +1,6 @@
 /**
- * Room of nodes that belongs to roles of Mesos. What the frameworks of a role use on a node counts first as its reserved part. The rest of
- * that part stays free for them.
+ * Mesos reservations: node resources that are reserved for a role. The usage of a role's frameworks on a node is
+ * charged to the reservation first. The rest of the reservation is kept free for those frameworks.
  */
 
 import type { Resources } from '../model/container.ts'
@@ -18,14 +18,13 @@ import { frameworkRolesOf } from './tenants.ts'
 export const reservationKey = (node: NodeId): string => RESERVATION_KIND.key(node)
 
 export type Reservation = {
-  /** Of its last change. */
+  /** The log index of the reservation's last change. */
   readonly index: number
   readonly parts: readonly ReservedPart[]
 }
 
 type Reservations = ReadonlyMap<NodeId, Reservation>
 
-/** By node. */
 export const reservationsOf = (state: Pick<State, 'objects'>): Reservations =>
   readReservations(RESERVATION_KIND.list(state))
 
@@ -37,7 +36,10 @@ const readReservations = memoized((rows: readonly ObjectRow[]): Reservations => 
   return found
 })
 
-/** Undefined: the role has reserved nothing there. */
+/**
+ * Returns the log index of the last change to a node's reservations. Undefined if the role has reserved nothing on that
+ * node.
+ */
 export const reservationIndexOf = (
   state: Pick<State, 'objects'>,
   { node, role }: { readonly node: NodeId; readonly role: string },
@@ -46,13 +48,13 @@ export const reservationIndexOf = (
   return reservation?.parts.some(part => part.role === role) ? reservation.index : undefined
 }
 
-/** Volumes of the node that pods have now. */
+/** Lists the volumes that the node's pods currently mount. */
 export const usedVolumes = (state: State, node: NodeId): readonly string[] =>
   podsOfNode(state, node).flatMap(({ volumes = [] }) => volumes)
 
 type Use = Pick<Pod, 'workload' | 'resources'>
 
-/** What the role's frameworks leave of each reserved part. */
+/** Returns the unused remainder of each reservation on a node. */
 export const unusedParts = (
   state: State,
   node: NodeId,
@@ -78,15 +80,17 @@ const sumOf = (parts: readonly Resources[]): Resources => ({
   memoryBytes: parts.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0),
 })
 
-/** What others must leave free on a node. */
+/** Sums the unused reservations on a node, which other workloads must leave free. */
 export const unusedOn = (state: State, node: NodeId, uses?: readonly Use[]): Resources =>
   sumOf(unusedParts(state, node, uses))
 
-/** By node. */
 export const unusedReservations = (state: State): ReadonlyMap<NodeId, Resources> =>
   new Map([...reservationsOf(state).keys()].map(node => [node, unusedOn(state, node)]))
 
-/** It belongs to a framework one of whose roles has reserved room. Its room was offered to it, so nothing is kept from it. */
+/**
+ * Whether the workload belongs to a framework with a role that has a reservation. Such a workload's resources came from
+ * an offer, so placement withholds no reservation from it.
+ */
 export const hasReservedRoom = (state: State, workload: string): boolean => {
   const reservations = reservationsOf(state)
   if (reservations.size === 0) return false

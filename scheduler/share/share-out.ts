@@ -1,14 +1,20 @@
-/** Dominant resource fairness: the tenant with the lowest share comes first (Ghodsi et al., NSDI 2011). */
+/**
+ * Fair sharing by hierarchical, weighted dominant resource fairness (DRF; Ghodsi et al., NSDI 2011). Free resources are
+ * allocated one turn at a time, always to the tenant with the lowest dominant share relative to its weight. A turn
+ * allocates capacity for one pending pod, or one offer to a Mesos framework. A first pass satisfies guarantees, and a
+ * second pass allocates the rest up to each tenant's limit. Pods and offers share one allocator, so that neither
+ * starves the other.
+ */
 import { type Asker, Sharing } from './sharing.ts'
 import type { Share, ShareInput } from './tenant.ts'
 import { Turns } from './turns.ts'
 
-/** Nodes that are looked at in one step, which takes about a millisecond. */
-const LOOKS_PER_STEP = 5_000
-/** What a turn takes beside that. */
-const LOOKS_PER_TURN = 10
+/** The number of node checks between two yields, which take about a millisecond. */
+const CHECKS_PER_STEP = 5_000
+/** The fixed cost of a turn, counted in node checks. */
+const CHECKS_PER_TURN = 10
 
-/** Who gets what of the free resources of these nodes. Equal arguments give equal results. */
+/** Allocates the free resources of the given nodes. Deterministic: equal inputs give equal results. */
 export const shareOut = (input: ShareInput): readonly Share[] => {
   const steps = shareSteps(input)
   for (;;) {
@@ -17,26 +23,26 @@ export const shareOut = (input: ShareInput): readonly Share[] => {
   }
 }
 
-/** `shareOut` in steps of a few milliseconds, between which its caller may do something else. */
+/** `shareOut` as a generator that yields every few milliseconds, so that its caller can do other work in between. */
 export function* shareSteps(input: ShareInput): Generator<void, readonly Share[]> {
   const sharing = new Sharing(input)
   yield
-  let nextStep = LOOKS_PER_STEP
+  let nextStep = CHECKS_PER_STEP
   for (const isGuaranteed of [true, false]) {
-    let askers = sharing.begin(isGuaranteed)
-    while (askers.length > 0 && !sharing.isOver) {
-      const turns = new Turns(askers, input.total)
+    let claimants = sharing.begin(isGuaranteed)
+    while (claimants.length > 0 && !sharing.isOver) {
+      const turns = new Turns(claimants, input.total)
       const later: Asker[] = []
-      for (let asker = turns.next; asker && !sharing.isOver; asker = turns.next) {
-        const result = sharing.serve(asker)
-        if (result === 'later') later.push(asker)
+      for (let claimant = turns.next; claimant && !sharing.isOver; claimant = turns.next) {
+        const result = sharing.serve(claimant)
+        if (result === 'later') later.push(claimant)
         turns.end(result !== 'served')
-        sharing.looks += LOOKS_PER_TURN
-        if (sharing.looks < nextStep) continue
-        nextStep = sharing.looks + LOOKS_PER_STEP
+        sharing.checks += CHECKS_PER_TURN
+        if (sharing.checks < nextStep) continue
+        nextStep = sharing.checks + CHECKS_PER_STEP
         yield
       }
-      askers = later
+      claimants = later
     }
   }
   return sharing.shares

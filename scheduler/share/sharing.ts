@@ -1,4 +1,7 @@
-/** One call of `shareOut`: what is left, and what each taker has got so far. */
+/**
+ * The mutable state of one fair-share allocation (`shareOut`): what is still free, and what each consumer has received.
+ * A consumer (`Taker`) is a Mesos framework, or the pending pods of a tenant.
+ */
 
 import type { Resources } from '../model/container.ts'
 import type { NodeId } from '../model/node.ts'
@@ -10,48 +13,54 @@ import { pieceOf, piecesOf, usableOf } from './offer-size.ts'
 import type { Share, ShareInput, Taker, WaitingPod } from './tenant.ts'
 import type { Claim } from './turns.ts'
 
-/** A taker that refuses this many nodes in a row lets the others go first. */
+/** A consumer that declines this many nodes in a row is deferred until the other consumers have been served. */
 const REFUSALS_PER_TURN_MAX = 64
-/** Of all takers together. The next call begins with other nodes. */
+/** Limits the declines of all consumers in one allocation. The next allocation starts at other nodes. */
 const REFUSALS_MAX = 200_000
-/** To find one that keeps its room. The next call begins with other nodes. */
-const AWAITED_LOOKS_MAX = 100
-/** More would take longer than a search. */
+/**
+ * Limits the nodes that are checked when choosing one to hold for a large request. The next allocation starts at other
+ * nodes.
+ */
+const HOLD_CHECKS_MAX = 100
+/** Limits the length of `#tooLarge`. Checking a longer list would take longer than searching the nodes. */
 const TOO_LARGE_MAX = 20
-/** Then the other pods of a taker wait for the next call. */
-const PODS_WITHOUT_ROOM_MAX = 100
+/** After this many pods of a consumer fit nowhere, its remaining pods wait for the next allocation. */
+const MISSES_MAX = 100
 
 type Offer = { readonly taker: string; readonly node: NodeId; readonly resources: Amount }
 
 export type Asker = Claim & {
   readonly taker: Taker
   readonly counted: Amount
-  /** All nodes before this one are full, refused, or too small for `sought`. */
+  /** The search cursor. All nodes before this position are full, declined, or too small for `sought`. */
   at: number
   sought: Resources
-  /** Whether a node keeps room for it. */
+  /** Whether a node is already held for this consumer (see `#holdNode`). */
   isAwaited: boolean
-  /** Of a framework. */
+  /** A framework's latest offer. Further resources from the same node are merged into it. */
   last: Offer | null
-  /** Of the pods that wait: the next one, those with a place, and how many have found none. */
+  /**
+   * `pod` is the index of the next pending pod. `placed` holds the indexes of the pods that got capacity, and `misses`
+   * counts those that got none.
+   */
   pod: number
   readonly placed: Set<number>
   misses: number
 }
 
-/** `later`: it has refused so many nodes that others go first. */
+/** The result of a turn. `later` means that the consumer has declined so many nodes that it is deferred. */
 type Result = 'served' | 'later' | 'done'
 
 export class Sharing {
   readonly shares: Share[] = []
-  /** Nodes that were looked at. */
-  looks = 0
+  /** The number of node checks so far, as a measure of work. */
+  checks = 0
   readonly #total: Resources
   readonly #nodes: FreeNodes
-  readonly #askers: readonly Asker[]
-  /** Nodes that keep room since an earlier call. */
+  readonly #claimants: readonly Asker[]
+  /** The nodes that an earlier allocation held for a consumer. */
   readonly #awaited: ReadonlySet<NodeId | undefined>
-  /** No node has room for these, nor for more. */
+  /** Requests that fit on no node. No larger request can fit either. */
   readonly #tooLarge: Resources[] = []
   #isGuaranteed = true
   #refusals = 0
@@ -61,7 +70,7 @@ export class Sharing {
     this.#total = input.total
     this.#nodes = new FreeNodes(input.nodes, input.seed)
     this.#awaited = new Set(input.takers.map(({ awaits }) => awaits))
-    this.#askers = input.takers.map(taker => ({
+    this.#claimants = input.takers.map(taker => ({
       taker,
       group: groups.get(taker.tenant)!,
       counted: { ...taker.used },
@@ -77,125 +86,128 @@ export class Sharing {
     }))
   }
 
-  /** Guarantees come first, then all the rest. */
+  /**
+   * Starts a pass, and returns the consumers that take part. The first pass satisfies guarantees, and the second
+   * allocates the rest.
+   */
   begin(isGuaranteed: boolean): readonly Asker[] {
     this.#isGuaranteed = isGuaranteed
-    if (isGuaranteed) return this.#askers.filter(({ group }) => guaranteedRoomOf(group))
-    for (const asker of this.#askers) {
-      asker.pod = 0
-      asker.misses = 0
+    if (isGuaranteed) return this.#claimants.filter(({ group }) => guaranteedRoomOf(group))
+    for (const claimant of this.#claimants) {
+      claimant.pod = 0
+      claimant.misses = 0
     }
-    return this.#askers
+    return this.#claimants
   }
 
   get isOver(): boolean {
     return this.#refusals >= REFUSALS_MAX
   }
 
-  serve(asker: Asker): Result {
-    const { group, taker } = asker
-    const room = this.#isGuaranteed ? guaranteedRoomOf(group) : roomOf(group)
-    if (!room) return 'done'
-    return taker.waiting ? this.#servePod(asker, taker.waiting, room) : this.#serveFramework(asker, room)
+  serve(claimant: Asker): Result {
+    const { group, taker } = claimant
+    const quota = this.#isGuaranteed ? guaranteedRoomOf(group) : roomOf(group)
+    if (!quota) return 'done'
+    return taker.waiting
+      ? this.#servePod(claimant, taker.waiting, quota)
+      : this.#serveFramework(claimant, quota)
   }
 
-  #servePod(asker: Asker, waiting: readonly WaitingPod[], room: Resources): Result {
-    while (asker.placed.has(asker.pod)) asker.pod++
-    const pod = waiting[asker.pod]
+  #servePod(claimant: Asker, waiting: readonly WaitingPod[], quota: Resources): Result {
+    while (claimant.placed.has(claimant.pod)) claimant.pod++
+    const pod = waiting[claimant.pod]
     if (!pod) return 'done'
-    const result = fits(pod, room) ? this.#search(asker, pod, () => pod) : 'done'
+    const result = fits(pod, quota) ? this.#search(claimant, pod, () => pod) : 'done'
     if (result === 'later') return result
-    if (result === 'served') asker.placed.add(asker.pod)
-    asker.pod++
-    // Smaller ones behind it may have a place.
-    return result === 'served' || ++asker.misses < PODS_WITHOUT_ROOM_MAX ? 'served' : 'done'
+    if (result === 'served') claimant.placed.add(claimant.pod)
+    claimant.pod++
+    // Continue after a miss, because smaller pods later in the queue may still fit.
+    return result === 'served' || ++claimant.misses < MISSES_MAX ? 'served' : 'done'
   }
 
-  #serveFramework(asker: Asker, room: Resources): Result {
-    const { part, taker } = asker
+  #serveFramework(claimant: Asker, quota: Resources): Result {
+    const { part, taker } = claimant
     const { needs } = taker
-    if (!fits(needs ?? NOTHING, room) || !isWorthOffering(room)) return 'done'
-    return this.#search(asker, needs ?? NOTHING, (free, node) => {
+    if (!fits(needs ?? NOTHING, quota) || !isWorthOffering(quota)) return 'done'
+    return this.#search(claimant, needs ?? NOTHING, (free, node) => {
       let pieces = piecesOf(free, this.#total, part, needs)
-      // It may have declined a piece because it was too small.
-      while (pieces > 1 && taker.refuses?.(node, pieceOf(free, pieces, room))) pieces >>= 1
-      return pieceOf(free, pieces, room)
+      // The framework may have declined a piece because it was too small, so try larger pieces.
+      while (pieces > 1 && taker.refuses?.(node, pieceOf(free, pieces, quota))) pieces >>= 1
+      return pieceOf(free, pieces, quota)
     })
   }
 
-  /** Gives it something of the first node that has what it needs, and that it does not refuse. */
-  #search(
-    asker: Asker,
-    needs: Resources,
-    amountOf: (free: Resources, node: NodeId) => Resources,
-  ): 'served' | 'later' | 'done' {
+  /** First fit: allocates from the first node that has `needs` free and that the consumer does not decline. */
+  #search(claimant: Asker, needs: Resources, amountOf: (free: Resources, node: NodeId) => Resources): Result {
     const nodes = this.#nodes
-    const { taker } = asker
-    if (!fits(asker.sought, needs)) asker.at = 0
-    asker.sought = needs
+    const { taker } = claimant
+    if (!fits(claimant.sought, needs)) claimant.at = 0
+    claimant.sought = needs
     const isTooLarge = this.#tooLarge.some(other => fits(other, needs))
-    let hasLookedAtAll = asker.at === 0 && !isTooLarge
-    if (isTooLarge) asker.at = nodes.count
+    let isFullScan = claimant.at === 0 && !isTooLarge
+    if (isTooLarge) claimant.at = nodes.count
     const mayBeFull = taker.waiting !== undefined && !isWorthOffering(needs)
     const lastRefusal = this.#refusals + REFUSALS_PER_TURN_MAX
-    for (; ; asker.at++) {
-      if (!mayBeFull) asker.at = nodes.nextFrom(asker.at)
-      this.looks++
-      const { at } = asker
+    for (; ; claimant.at++) {
+      if (!mayBeFull) claimant.at = nodes.nextFrom(claimant.at)
+      this.checks++
+      const { at } = claimant
       if (at >= nodes.count) break
       if (!nodes.hasRoom(at, needs)) continue
-      hasLookedAtAll = false
+      isFullScan = false
       const { id } = nodes.nodeAt(at)
       const resources = amountOf(nodes.freeAt(at), id)
-      // Its limit may leave it memory only, and the node may have CPU only.
+      // Skip an empty offer. The tenant's limit may leave only memory, while the node has only CPU free.
       if (!taker.waiting && fits(resources, NOTHING)) continue
       if (!taker.refuses?.(id, resources)) {
-        this.#give(asker, id, resources)
+        this.#give(claimant, id, resources)
         return 'served'
       }
       if (++this.#refusals < lastRefusal) continue
-      asker.at++
+      claimant.at++
       return 'later'
     }
-    if (hasLookedAtAll && this.#tooLarge.length < TOO_LARGE_MAX && needs !== NOTHING)
-      this.#tooLarge.push(needs)
-    if (needs !== NOTHING) this.#keepFor(asker, needs)
+    if (isFullScan && this.#tooLarge.length < TOO_LARGE_MAX && needs !== NOTHING) this.#tooLarge.push(needs)
+    if (needs !== NOTHING) this.#holdNode(claimant, needs)
     return 'done'
   }
 
-  #give(asker: Asker, node: NodeId, resources: Resources): void {
-    const { taker, last, pod } = asker
-    this.#nodes.take(asker.at, resources)
+  #give(claimant: Asker, node: NodeId, resources: Resources): void {
+    const { taker, last, pod } = claimant
+    this.#nodes.take(claimant.at, resources)
     const counted = taker.waiting ? resources : usableOf(resources, taker.needs ?? taker.used, this.#total)
-    add(asker.counted, counted)
-    count(asker.group, resources, counted)
+    add(claimant.counted, counted)
+    count(claimant.group, resources, counted)
     if (taker.waiting) {
       this.shares.push({ taker: taker.id, node, resources, pod })
       return
     }
     if (last?.node === node) return add(last.resources, resources)
-    asker.last = { taker: taker.id, node, resources: { ...resources } }
-    this.shares.push(asker.last)
+    claimant.last = { taker: taker.id, node, resources: { ...resources } }
+    this.shares.push(claimant.last)
   }
 
-  /** Small tasks of others would take each bit that becomes free, and a large one would never start. */
-  #keepFor(asker: Asker, needs: Resources): void {
-    if (asker.isAwaited || asker.taker.waiting?.[asker.pod]?.isBound) return
+  /**
+   * Prevents starvation by holding one node's free resources for a request that fits nowhere. Otherwise small tasks
+   * would take resources as they become free, and a large task would never start.
+   */
+  #holdNode(claimant: Asker, needs: Resources): void {
+    if (claimant.isAwaited || claimant.taker.waiting?.[claimant.pod]?.isBound) return
     const nodes = this.#nodes
-    const { taker } = asker
+    const { taker } = claimant
     const known = taker.awaits === undefined ? -1 : nodes.positionOf(taker.awaits)
-    const best = known >= 0 && this.#mayWait(taker, known, needs) ? known : this.#fullestFor(taker, needs)
+    const best = known >= 0 && this.#mayWait(taker, known, needs) ? known : this.#closestFit(taker, needs)
     if (best < 0) return
     const { id: node } = nodes.nodeAt(best)
     this.shares.push({ taker: taker.id, node, resources: needs, isAwaited: true })
     nodes.keep(best)
-    asker.isAwaited = true
+    claimant.isAwaited = true
   }
 
-  /** Where least is missing. */
-  #fullestFor(taker: Taker, needs: Resources): number {
+  /** Returns the position of the node that comes closest to fitting `needs`, or -1 if no node can be held. */
+  #closestFit(taker: Taker, needs: Resources): number {
     const nodes = this.#nodes
-    const end = Math.min(nodes.count, AWAITED_LOOKS_MAX)
+    const end = Math.min(nodes.count, HOLD_CHECKS_MAX)
     let best = -1
     let most = -1
     for (let at = 0; at < end; at++) {
@@ -208,7 +220,7 @@ export class Sharing {
       best = at
       most = filled
     }
-    this.looks += end
+    this.checks += end
     return best
   }
 

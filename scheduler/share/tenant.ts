@@ -1,70 +1,90 @@
-/** Who shares the cluster, and what each gets of it. */
+/** The input and output types of the fair-share allocator: tenants, their consumers, and allocations. */
 import type { Resources } from '../model/container.ts'
 import type { NodeId } from '../model/node.ts'
 
 /**
- * A role of Mesos, or a namespace. The share of a tenant with weight 2 may be twice that of one with weight 1. `eng/dev` is a part of `eng`:
- * both together have the share, the guarantee and the limit of `eng`.
+ * A Mesos role or a namespace. A tenant with weight 2 is entitled to twice the share of one with weight 1. `eng/dev` is
+ * a child of `eng`, and counts toward the share, guarantee and limit of `eng`.
  */
 export type Tenant = {
   readonly name: string
   readonly weight: number
-  /** Kept free for it while it wants more. Absent: nothing. */
+  /**
+   * The resources that the tenant gets before any fair sharing, as long as it has demand. Absent if nothing is
+   * guaranteed.
+   */
   readonly guarantee?: Resources
-  /** It never has more. `Infinity`: no limit for this resource. Absent: no limit. */
+  /** A hard cap on the tenant's usage. `Infinity` leaves one resource uncapped. Absent if there is no limit. */
   readonly limit?: Resources
-  /** What it has now, offers that it has not answered included. Without that of its parts. */
+  /** The current usage, including outstanding offers, but excluding the usage of child tenants. */
   readonly used: Resources
-  /** What counts towards its share: `used` without the part of those offers that its frameworks cannot use. Absent: `used`. */
+  /**
+   * The usage that counts toward the share: `used` without the part of outstanding offers that frameworks cannot use.
+   * Defaults to `used`.
+   */
   readonly counted?: Resources
 }
 
 export type WaitingPod = Resources & {
-  /** It needs more than room, such as a certain node. So no room is kept for it. */
+  /** The pod has requirements beyond capacity, such as a specific node, so no node is held for it. */
   readonly isBound?: true
 }
 
-/** Somebody who takes resources for a tenant: a framework, or the pods of the tenant's workloads that wait. */
+/** A consumer of resources within a tenant: a Mesos framework, or the pending pods of the tenant's workloads. */
 export type Taker = {
   readonly id: string
   readonly tenant: string
-  /** With the usable part of its offers. */
+  /** The consumer's usage, including the usable part of its outstanding offers. */
   readonly used: Resources
-  /** Pods that wait, the first one first: it takes room for them one by one. Absent: a framework, which is offered all that is free on a node. */
+  /**
+   * The pending pods, which are allocated capacity one by one in this order. Absent for a framework, which is offered a
+   * node's free resources instead.
+   */
   readonly waiting?: readonly WaitingPod[]
-  /** Of a framework: what its next task needs, as far as that is known. It gets no offer with less. Absent: unknown. */
+  /**
+   * The expected size of a framework's next task. The framework gets no smaller offer. Absent if the size is unknown.
+   */
   readonly needs?: Resources
-  /** The node that keeps room for it since an earlier call. It stays the same, so that the room can grow. */
+  /**
+   * The node that an earlier allocation held for this consumer. The same node is held again, so that free capacity
+   * accumulates on it.
+   */
   readonly awaits?: NodeId | undefined
-  /** Whether it does not want this now: it has declined as much there, or more. Absent: it takes everything. */
+  /**
+   * An offer filter: true if the consumer has recently declined at least this much on the node. If absent, the consumer
+   * accepts everything.
+   */
   refuses?(node: NodeId, resources: Resources): boolean
 }
 
-/** A framework has at most one for each node. At most one of each taker is awaited. */
+/**
+ * One allocation to a consumer. A framework gets at most one per node. At most one allocation per consumer has
+ * `isAwaited`.
+ */
 export type Share = {
   readonly taker: string
   readonly node: NodeId
   readonly resources: Resources
-  /** Which of the pods that wait, from 0. Absent: it is for a framework. */
+  /** The index of the pod in the consumer's `waiting` list. Absent for a framework. */
   readonly pod?: number
-  /** The resources are not free yet. What is free on the node is kept for the taker until they are. */
+  /** The resources are not free yet. The node's free capacity is held for the consumer until they are. */
   readonly isAwaited?: true
 }
 
 export type ShareInput = {
-  /** Of all nodes, full ones included. */
+  /** The total capacity of all nodes, including full ones. */
   readonly total: Resources
   readonly nodes: readonly {
     readonly id: NodeId
     readonly free: Resources
     /**
-     * What is free once all has ended that ends by itself, such as tasks and batches. A large pod or task may then wait for it. Absent: as
-     * `free`.
+     * What will be free once all work that runs to completion, such as Mesos tasks and batches, has finished. A large
+     * pod or task may wait for that capacity. If absent, no more than `free` is expected.
      */
     readonly freeLater?: Resources
   }[]
   readonly tenants: readonly Tenant[]
   readonly takers: readonly Taker[]
-  /** Another one for each call, so that each node is offered to others in turn. */
+  /** Should differ on each call, so that nodes are offered to different consumers in turn. */
   readonly seed: number
 }

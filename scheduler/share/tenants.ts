@@ -1,4 +1,7 @@
-/** Which tenant a workload belongs to, and what each tenant has now. */
+/**
+ * Maps workloads to tenants for fair sharing, and computes each tenant's usage. A tenant is a namespace or a Mesos
+ * role.
+ */
 
 import type { Resources } from '../model/container.ts'
 import type { ClusterObject, ShareSettings } from '../model/object.ts'
@@ -11,16 +14,19 @@ import type { State } from '../state/state.ts'
 import { lastStarts, useByNamespace } from './namespace-use.ts'
 import type { Tenant } from './tenant.ts'
 
-/** Of all namespaces without settings of their own, and of the frameworks without a role. */
+/** The tenant of all namespaces without their own share settings, and of frameworks without a role. */
 export const DEFAULT_TENANT = DEFAULT_NAMESPACE
-/** Mesos' name for no role. */
+/** Mesos' name for the default role. */
 const NO_ROLE = '*'
-/** How the names of objects begin that stand for roles such as `eng/dev/web`. */
+/** The prefix of object names that encode a role such as `eng/dev/web`. */
 const ENCODED = 'role:'
 
 export const tenantOfRole = (role: string): string => (role === NO_ROLE ? DEFAULT_TENANT : role)
 
-/** The name of the object with the settings of a tenant. Roles may have names that no object can have: `eng/dev/web` becomes `role:eng:2f:dev:2f:web`. */
+/**
+ * Returns the name of the object that stores a tenant's settings. A role that is not a valid object name is escaped:
+ * `eng/dev/web` becomes `role:eng:2f:dev:2f:web`.
+ */
 export const shareObjectOf = (tenant: string): string =>
   isWorkloadName(tenant) && !tenant.startsWith(ENCODED)
     ? tenant
@@ -35,11 +41,11 @@ export const tenantOfObject = (name: string): string =>
 
 type Owners = {
   readonly settings: ReadonlyMap<string, ShareSettings>
-  /** By the id of the framework, which is the namespace of its workloads. */
+  /** The tenant of each framework, by framework id. That id is also the namespace of the framework's workloads. */
   readonly roles: ReadonlyMap<string, string>
-  /** Of frameworks with several, too. */
+  /** All roles of each framework, by framework id. A multi-role framework has several. */
   readonly allRoles: ReadonlyMap<string, readonly string[]>
-  /** With settings, a framework or reserved room. */
+  /** The tenants that have settings, a framework or a reservation. */
   readonly tenants: ReadonlySet<string>
 }
 
@@ -70,13 +76,13 @@ const readOwners = memoized((objects: readonly ClusterObject[]): Owners => {
   }
 })
 
-/** Whether any tenant has settings. Without them, pods start in the order of their workloads. */
+/** Whether any tenant has share settings. If none has, pods start in the order of their workloads. */
 export const hasShares = (state: State): boolean => ownersOf(state).settings.size > 0
 
 const tenantOfNamespace = ({ roles, tenants }: Owners, namespace: string): string =>
   roles.get(namespace) ?? (tenants.has(namespace) ? namespace : DEFAULT_TENANT)
 
-/** Of the framework that the workload belongs to. Empty: it belongs to none. */
+/** Returns the roles of the framework that owns the workload. Empty if no framework owns it. */
 export const frameworkRolesOf = (state: State, workload: string): readonly string[] =>
   ownersOf(state).allRoles.get(namespaceOf(workload)) ?? []
 
@@ -84,7 +90,7 @@ export const frameworkRolesOf = (state: State, workload: string): readonly strin
 export const tenantOf = (state: State, workload: string): string =>
   tenantOfNamespace(ownersOf(state), namespaceOf(workload))
 
-/** When the newest pod of each tenant was made. */
+/** Returns the creation time of each tenant's newest pod. */
 export const startsByTenant = (state: State): ReadonlyMap<string, number> => {
   const known = ownersOf(state)
   const starts = new Map<string, number>()
@@ -95,7 +101,7 @@ export const startsByTenant = (state: State): ReadonlyMap<string, number> => {
   return starts
 }
 
-/** What each has now, by the pods that have not ended; in the order of their names. */
+/** Returns the tenants sorted by name, with their settings and the total requests of their unfinished pods. */
 export const tenantsOf = (state: State): readonly Tenant[] => {
   const known = ownersOf(state)
   const used = new Map<string, { cpuMillis: number; memoryBytes: number }>()

@@ -1,31 +1,34 @@
-/** Whose turn it is: the tenant with the lowest share by weight, and in it the taker with the lowest. */
+/**
+ * A hierarchical priority queue for dominant resource fairness (DRF). It picks the tenant with the lowest dominant
+ * share relative to its weight, and within that tenant the consumer with the lowest share.
+ */
 import type { Resources } from '../model/container.ts'
 import { dominantShare, type Group } from './groups.ts'
 
 export type Claim = {
   readonly group: Group
   readonly counted: Resources
-  /** Decides between equal shares. */
+  /** The tie-breaker between equal shares. */
   readonly order: number
-  /** Its part of the cluster, if all that take now had nothing before. */
+  /** The consumer's fair share of the cluster by weight alone, ignoring current usage. `Turns` sets it. */
   part: number
 }
 
-/** A tenant with its takers and the tenants within it, or a taker. */
+/** A tree node: either a tenant with its consumers and child tenants, or a single consumer (`taker`) as a leaf. */
 type Branch<Taker> = {
   level: number
   readonly order: number
   readonly weight: number
   readonly counted: Resources
   readonly taker: Taker | null
-  /** A heap: the lowest is the first. */
+  /** The children, as a binary min-heap. */
   readonly parts: Branch<Taker>[]
 }
 
 const isBefore = <T>(a: Branch<T>, b: Branch<T>): boolean =>
   a.level < b.level || (a.level === b.level && a.order < b.order)
 
-const sink = <T>(heap: Branch<T>[], start: number): void => {
+const siftDown = <T>(heap: Branch<T>[], start: number): void => {
   const moving = heap[start]
   if (!moving) return
   let at = start
@@ -68,14 +71,14 @@ export class Turns<Taker extends Claim> {
     this.#arrange(this.#root, 1)
   }
 
-  /** Null: all are done. */
+  /** The consumer whose turn it is, or null if all are done. */
   get next(): Taker | null {
     let branch: Branch<Taker> | undefined = this.#root
     while (branch && !branch.taker) branch = branch.parts[0]
     return branch?.taker ?? null
   }
 
-  /** After `next` has taken something, or wants nothing more. */
+  /** Ends the turn of `next`, and reorders the queue. If `isDone`, that consumer is removed. */
   end(isDone: boolean): void {
     this.#update(this.#root, isDone)
   }
@@ -88,11 +91,14 @@ export class Turns<Taker extends Claim> {
     if (branch.taker) branch.taker.part = share
     const weights = branch.parts.reduce((sum, { weight }) => sum + weight, 0)
     for (const part of branch.parts) this.#arrange(part, (share * part.weight) / weights)
-    for (let at = (branch.parts.length >> 1) - 1; at >= 0; at--) sink(branch.parts, at)
+    for (let at = (branch.parts.length >> 1) - 1; at >= 0; at--) siftDown(branch.parts, at)
     this.#measure(branch)
   }
 
-  /** Returns whether anything is left of the branch. Shares only grow, and only those of the first ones. */
+  /**
+   * Restores the heaps along the path to `next`, and returns whether the branch still has consumers. Sifting down
+   * suffices, because shares only grow, and only at the top of each heap.
+   */
   #update(branch: Branch<Taker>, isDone: boolean): boolean {
     const { parts, taker } = branch
     const first = parts[0]
@@ -101,7 +107,7 @@ export class Turns<Taker extends Claim> {
         const last = parts.pop()!
         if (last !== first) parts[0] = last
       }
-      sink(parts, 0)
+      siftDown(parts, 0)
     }
     this.#measure(branch)
     return taker ? !isDone : parts.length > 0

@@ -1,4 +1,4 @@
-/** Resolves the selectors and named ports of a rule to addresses and port numbers. */
+/** Resolves the selectors and named ports of a network policy rule to IP addresses and port numbers. */
 import type { Labels } from '../../model/meta.ts'
 import type { Pod } from '../../model/pod.ts'
 import { bareName, inNamespace, namespaceOf } from '../../names/namespace.ts'
@@ -12,15 +12,15 @@ import { containsNumber, type Interval, mergeIntervals } from './intervals.ts'
 import { NAMESPACE_LABEL } from './known.ts'
 import type { ParsedRule, Ports, Protocol } from './parse.ts'
 
-/** Connections with one of these peers, to one of these ports. */
+/** A resolved rule: it allows connections with any of these peers, to any of these ports. */
 export type Allowed = {
-  /** Merged intervals of IPv4 addresses. Null: all. */
+  /** Merged intervals of IPv4 addresses. Null allows all peers. */
   readonly peers: readonly Interval[] | null
-  /** Null: all. */
+  /** Null allows all ports. */
   readonly ports: Ports | null
 }
 
-/** What policies see of a pod. */
+/** The attributes of a pod that policies can match. */
 export type PodTraits = {
   readonly namespace: string
   readonly labels: Labels
@@ -41,7 +41,8 @@ export const revisionKey = ({ workload, generation }: PodRevision): string => `$
 export const traitsOf = ({ workloads }: State, { workload, generation }: PodRevision): PodTraits => {
   const template = revisionOf(workloads.get(workload), generation)?.pod
   const namespace = namespaceOf(workload)
-  // A one-off command lacks the labels of its model, so that no service selects it. Policies treat it as the model.
+  // A one-off command (`tutti run --like`) lacks the labels of the workload that it copies, so that no service selects
+  // it. Policies still treat it as that workload.
   const like = template?.labels[ONE_OFF_LABEL]
   const model = like ? workloads.get(inNamespace(namespace, like))?.spec : undefined
   return {
@@ -51,7 +52,7 @@ export const traitsOf = ({ workloads }: State, { workload, generation }: PodRevi
   }
 }
 
-/** All pods of the cluster that have an address. */
+/** Groups all pods of the cluster that have an IP address by workload revision. */
 export const groupPeers = (state: State): readonly PeerGroup[] => {
   const groups = new Map<string, PeerGroup>()
   for (const { pod, address } of namedPodsOf(state)) {
@@ -74,13 +75,13 @@ export const emptyGroup = ({ objects }: State, traits: PodTraits): PeerGroup => 
 })
 
 export type RuleContext = {
-  /** The pod that the rule is for. */
+  /** The pod that the rule applies to. */
   readonly pod: PodTraits
   readonly direction: 'from' | 'to'
   readonly groups: readonly PeerGroup[]
 }
 
-/** Leaves out what has no peer or no port. */
+/** Omits results with no peer or no port, because they allow nothing. */
 export const resolveRule = (rule: ParsedRule, context: RuleContext): readonly Allowed[] => {
   const { pod, direction, groups } = context
   const selected = new Set(groups.filter(group => isSelected(rule, pod.namespace, group)))
@@ -122,7 +123,10 @@ const withNamedPorts = (ports: Ports, { namedPorts }: ParsedRule, pod: PodTraits
   return { tcp: merge('tcp'), udp: merge('udp') }
 }
 
-/** A name stands for another number on each destination, and opens that number only there. */
+/**
+ * Resolves the named ports of an egress rule. A name can map to a different number on each destination pod, and allows
+ * that number only on that pod.
+ */
 const resolveNamedDestinations = (
   rule: ParsedRule,
   groups: readonly PeerGroup[],

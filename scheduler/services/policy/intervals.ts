@@ -1,12 +1,18 @@
-/** Sets of IPv4 addresses or ports, as integer intervals. Integers cannot become syntax of the packet filter. */
+/**
+ * Sets of IPv4 addresses or ports, as integer intervals. Unlike strings, integers cannot inject syntax into nftables
+ * rules.
+ */
 import { numberOfAddress } from '../../rules/network/ranges.ts'
 
-/** Both ends are included. */
+/** A closed interval: it includes `first` and `last`. */
 export type Interval = { readonly first: number; readonly last: number }
 
 const CIDR = /^([\d.]{7,15})\/(\d|[12]\d|3[0-2])$/
 
-/** Null: the text is no IPv4 CIDR. Host bits are ignored, as in Kubernetes: `10.1.2.3/8` is `10.0.0.0/8`. */
+/**
+ * Returns null if the string is not an IPv4 CIDR. Host bits are ignored, as in Kubernetes: `10.1.2.3/8` is
+ * `10.0.0.0/8`.
+ */
 export const parseCidr = (text: string): Interval | null => {
   const [, address = '', bits = ''] = CIDR.exec(text) ?? []
   const number = numberOfAddress(address)
@@ -16,7 +22,7 @@ export const parseCidr = (text: string): Interval | null => {
   return { first, last: first + size - 1 }
 }
 
-/** The union, sorted and without overlaps, which nftables refuses in a set. */
+/** Returns the union as sorted, disjoint intervals. nftables rejects overlapping intervals in a set. */
 export const mergeIntervals = (intervals: readonly Interval[]): readonly Interval[] => {
   const merged: Interval[] = []
   for (const next of intervals.toSorted((a, b) => a.first - b.first)) {
@@ -49,7 +55,7 @@ export const containsNumber = (merged: readonly Interval[], number: number): boo
   return low < merged.length && merged[low]!.first <= number
 }
 
-/** Both lists are merged, and so is the result. */
+/** Both arguments must be sorted and disjoint, as from `mergeIntervals`. So is the result. */
 export const intersectIntervals = (a: readonly Interval[], b: readonly Interval[]): readonly Interval[] => {
   const common: Interval[] = []
   for (let [i, j] = [0, 0]; i < a.length && j < b.length; a[i]!.last < b[j]!.last ? i++ : j++) {

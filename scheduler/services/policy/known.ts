@@ -1,4 +1,6 @@
-/** The policies of a state, parsed once: its NetworkPolicies, and the `allowFrom` of its workloads. */
+/**
+ * An incremental cache of the parsed network policies: NetworkPolicy objects, and the `allowFrom` field of workloads.
+ */
 
 import type { Constraint } from '../../model/placement.ts'
 import type { Policy, PolicyPeer } from '../../model/policy.ts'
@@ -11,36 +13,36 @@ import { WORKLOAD_LABEL } from '../selected.ts'
 import { type ParsedPolicy, parsePolicy } from './parse.ts'
 
 export type KnownPolicy = ParsedPolicy & {
-  /** `networkpolicies/shop/db` or `workload/shop/db`. */
+  /** The key of the row that defines the policy: `networkpolicies/shop/db` or `workload/shop/db`. */
   readonly owner: string
   readonly namespace: string
   readonly createdIndex: number
 }
 
-type Known = {
+type Cache = {
   readonly versions: { workloads: number; objects: number }
   readonly ofWorkloads: Map<string, KnownPolicy>
   readonly ofObjects: Map<string, KnownPolicy>
   byNamespace: ReadonlyMap<string, readonly KnownPolicy[]>
 }
 
-/** Kubernetes gives it to each namespace. */
+/** The label that Kubernetes sets on every namespace, with the namespace's name as its value. */
 export const NAMESPACE_LABEL = 'kubernetes.io/metadata.name'
 
 const listPolicies = defineFilter(({ spec }) => spec.type === 'stored' && spec.policy !== undefined)
 
-const knownOf = new WeakMap<State, Known>()
+const caches = new WeakMap<State, Cache>()
 
-/** By namespace, oldest first. */
+/** Returns the policies by namespace, oldest first. */
 export const knownPolicies = (state: State): ReadonlyMap<string, readonly KnownPolicy[]> => {
-  const known: Known = knownOf.get(state) ?? {
+  const cache: Cache = caches.get(state) ?? {
     versions: { workloads: -1, objects: -1 },
     ofWorkloads: new Map(),
     ofObjects: new Map(),
     byNamespace: new Map(),
   }
-  knownOf.set(state, known)
-  const { versions, ofWorkloads, ofObjects } = known
+  caches.set(state, cache)
+  const { versions, ofWorkloads, ofObjects } = cache
   let hasChanged = false
   for (const name of writtenSince(state.workloads, versions.workloads, () => [...ofWorkloads.keys()])) {
     hasChanged = ofWorkloads.delete(name) || hasChanged
@@ -77,9 +79,9 @@ export const knownPolicies = (state: State): ReadonlyMap<string, readonly KnownP
     const all = [...ofWorkloads.values(), ...ofObjects.values()].sort(
       (a, b) => a.createdIndex - b.createdIndex,
     )
-    known.byNamespace = Map.groupBy(all, ({ namespace }) => namespace)
+    cache.byNamespace = Map.groupBy(all, ({ namespace }) => namespace)
   }
-  return known.byNamespace
+  return cache.byNamespace
 }
 
 const policyOfWorkload = (name: string, allowFrom: readonly string[]): Policy => ({
@@ -87,7 +89,7 @@ const policyOfWorkload = (name: string, allowFrom: readonly string[]): Policy =>
   from: [{ peers: allowFrom.map(peer => peerOf(namespaceOf(name), peer)) }],
 })
 
-/** `web`, `shop/web`. */
+/** Converts an `allowFrom` entry, such as `web` or `shop/web`, into a peer selector. */
 const peerOf = (namespace: string, name: string): PolicyPeer => ({
   pods: [equals(WORKLOAD_LABEL, bareName(name))],
   namespaces: [equals(NAMESPACE_LABEL, name.includes('/') ? namespaceOf(name) : namespace)],

@@ -1,8 +1,11 @@
 /**
- * Separate and internal networks as packet rules. They narrow what policies allow, whereas policies add to each other.
+ * Enforces Docker-style network isolation as packet filter rules. Workloads with separate networks reach each other
+ * only through a shared network. Pods with only internal networks reach only members of those networks. These rules
+ * intersect with what network policies allow, whereas policies are additive.
  *
- * A pod connects to others before the state has its address. So separate networks are deny lists, enforced at both ends: each pod's own rules
- * are installed before it starts. An internal network is an allow list, which has the unreported addresses of the nodes where members start.
+ * A pod can open connections before its address is in the replicated state. So separate networks use deny lists that
+ * are enforced at both ends, and each pod's own rules are installed before it starts. An internal network uses an allow
+ * list, which includes the unassigned addresses of the nodes on which members are starting.
  */
 import { isEnded } from '../../model/lifecycle.ts'
 import type { Pod } from '../../model/pod.ts'
@@ -20,30 +23,33 @@ import type { PodPolicy } from './pod-policy.ts'
 
 const EVERYWHERE: Interval = { first: 0, last: 2 ** 32 - 1 }
 const DNS: Ports = { tcp: [{ first: 53, last: 53 }], udp: [{ first: 53, last: 53 }] }
-/** After a node's gateway. */
+/** The number of pod addresses that follow the gateway in a node's /24. */
 const POD_ADDRESSES_MAX = 253
-/** For one namespace on one node, beside the budget of its policies. Pods beyond it are closed. `steps`: networks and pods looked at. */
+/**
+ * Limits the cost of one namespace on one node, separately from the budget for its policies. Pods beyond the budget
+ * fail closed. `steps` counts the networks and pods that are examined.
+ */
 const NAMESPACE_BUDGET = { steps: 200_000, rules: 1_000, intervals: 50_000 } as const
 
 type Budget = { -readonly [Name in keyof typeof NAMESPACE_BUDGET]: number }
 type Rules = readonly Allowed[] | null
 type Limits = { readonly from: Rules; readonly to: Rules }
 
-type Known = {
+type Cache = {
   version: number
-  /** All workloads with networks, by namespace and name. */
+  /** The specs of all workloads with networks, by namespace and name. */
   readonly networked: Map<string, Map<string, WorkloadSpec>>
   readonly isolated: Set<string>
 }
 
-const knownOf = new WeakMap<State, Known>()
+const caches = new WeakMap<State, Cache>()
 
-const follow = (state: State): Known => {
-  const known: Known = knownOf.get(state) ?? { version: -1, networked: new Map(), isolated: new Set() }
-  knownOf.set(state, known)
-  const { networked, isolated } = known
+const refreshCache = (state: State): Cache => {
+  const cache: Cache = caches.get(state) ?? { version: -1, networked: new Map(), isolated: new Set() }
+  caches.set(state, cache)
+  const { networked, isolated } = cache
   const names = () => [...networked.values()].flatMap(own => [...own.keys()])
-  for (const name of writtenSince(state.workloads, known.version, names)) {
+  for (const name of writtenSince(state.workloads, cache.version, names)) {
     const [spec, namespace] = [state.workloads.get(name)?.spec, namespaceOf(name)]
     isolated.delete(name)
     if (spec === undefined || podNetworks(spec).length === 0) {
@@ -54,12 +60,12 @@ const follow = (state: State): Known => {
     networked.set(namespace, (networked.get(namespace) ?? new Map()).set(name, spec))
     if (hasSeparateNetworks(spec) || isInternalOnly(podNetworks(spec))) isolated.add(name)
   }
-  known.version = versionOfRows(state.workloads)
-  return known
+  cache.version = versionOfRows(state.workloads)
+  return cache
 }
 
-/** The names of the workloads with separate or only internal networks. */
-export const isolatedWorkloads = (state: State): ReadonlySet<string> => follow(state).isolated
+/** Returns the names of the workloads that have separate networks, or only internal networks. */
+export const isolatedWorkloads = (state: State): ReadonlySet<string> => refreshCache(state).isolated
 
 const single = (number: number): Interval => ({ first: number, last: number })
 
@@ -79,7 +85,10 @@ const gatewayNumberOf = (
     ? []
     : [numberOfAddress(gatewayOf(cluster.network, node.number))]
 
-/** The addresses that these pods have, or may have got without the state knowing yet. */
+/**
+ * Returns the addresses of these pods. For a starting pod whose address is not reported yet, includes all unassigned
+ * addresses of its node.
+ */
 const possibleAddressesOf = (state: State, pods: readonly Pod[]): readonly Interval[] => {
   const starting = pods.filter(
     pod => pod.address === undefined && !isEnded(pod.state) && pod.state !== 'running',
@@ -95,7 +104,10 @@ const possibleAddressesOf = (state: State, pods: readonly Pod[]): readonly Inter
   return mergeIntervals([...addressesOf(pods), ...unreported])
 }
 
-/** Everybody reaches these through a node anyway, and the rules see such connections with the client's address. */
+/**
+ * Returns the container ports that are published on nodes, or null. They stay open to all peers, because any client can
+ * reach them through a node, and the packet filter sees such connections with the client's address.
+ */
 const publishedPortsOf = (specs: readonly WorkloadSpec[]): Ports | null => {
   const ports = specs.flatMap(({ pod, service }) => {
     const open = (service?.ports ?? []).filter(({ nodePort }) => nodePort !== undefined)
@@ -110,40 +122,44 @@ const publishedPortsOf = (specs: readonly WorkloadSpec[]): Ports | null => {
       ...open.map(({ protocol, targetPort }) => ({ protocol, container: Number(targetPort) })),
     ]
   })
-  const [tcp = [], udp = []] = ['tcp', 'udp'].map(wanted =>
+  const [tcp = [], udp = []] = ['tcp', 'udp'].map(kind =>
     mergeIntervals(
       ports.flatMap(({ protocol, container }) =>
-        protocol === wanted && container > 0 ? single(container) : [],
+        protocol === kind && container > 0 ? single(container) : [],
       ),
     ),
   )
   return tcp.length + udp.length === 0 ? null : { tcp, udp }
 }
 
-/** Null: the namespace is beyond its budget. */
+/**
+ * Computes the ingress and egress rules that a workload's networks impose. Returns null if the namespace has exceeded
+ * its budget.
+ */
 const resolveLimits = (state: State, spec: WorkloadSpec, budget: Budget): Limits | null => {
   if (budget.steps < 0) return null
   const own = new Set(podNetworks(spec).map(({ name }) => name))
-  const others = [...(follow(state).networked.get(namespaceOf(spec.name))?.values() ?? [])]
+  const others = [...(refreshCache(state).networked.get(namespaceOf(spec.name))?.values() ?? [])]
   const isMember = (other: WorkloadSpec): boolean => podNetworks(other).some(({ name }) => own.has(name))
   for (const other of others)
     budget.steps -= podNetworks(other).length + (state.podsByWorkload.get(other.name)?.size ?? 0)
   if (budget.steps < 0) return null
   const podsOf = (specs: readonly WorkloadSpec[]) => specs.flatMap(({ name }) => podsOfWorkload(state, name))
-  const everybodyTo = (ports: Ports | null): readonly Allowed[] =>
+  const allowAllTo = (ports: Ports | null): readonly Allowed[] =>
     ports === null ? [] : [{ peers: null, ports }]
-  const published = everybodyTo(publishedPortsOf([spec]))
+  const published = allowAllTo(publishedPortsOf([spec]))
   if (isInternalOnly(podNetworks(spec))) {
     const members = { peers: possibleAddressesOf(state, podsOf(others.filter(isMember))), ports: null }
-    // Other nodes answer DNS while this node's program restarts.
+    // Allow DNS to every node, because other nodes serve DNS while the local daemon restarts.
     const gateways = [...state.nodes.values()].flatMap(node => gatewayNumberOf(state, node)).map(single)
     return { from: [members, ...published], to: [members, { peers: mergeIntervals(gateways), ports: DNS }] }
   }
-  const strangers = others.filter(other => hasSeparateNetworks(other) && !isMember(other))
-  if (strangers.length === 0) return { from: null, to: null }
-  const rest = { peers: subtractIntervals(EVERYWHERE, addressesOf(podsOf(strangers))), ports: null }
-  // The rules of each stranger admit only its own published ports.
-  return { from: [rest, ...published], to: [rest, ...everybodyTo(publishedPortsOf(strangers))] }
+  const nonMembers = others.filter(other => hasSeparateNetworks(other) && !isMember(other))
+  if (nonMembers.length === 0) return { from: null, to: null }
+  const rest = { peers: subtractIntervals(EVERYWHERE, addressesOf(podsOf(nonMembers))), ports: null }
+  // Egress may allow the union of the published ports, because the ingress rules of each non-member admit only that
+  // pod's own.
+  return { from: [rest, ...published], to: [rest, ...allowAllTo(publishedPortsOf(nonMembers))] }
 }
 
 const intersect = <Value>(
@@ -157,7 +173,7 @@ const intersectPorts = (a: Ports, b: Ports): Ports => ({
   udp: intersectIntervals(a.udp, b.udp),
 })
 
-/** What both allow. `limits` has at most two entries. */
+/** Intersects two rule lists. `limits` has at most two entries, which bounds the size of the result. */
 const narrow = (rules: Rules, limits: Rules): Rules =>
   intersect(rules, limits, (a, b) =>
     a.flatMap(rule =>
@@ -177,7 +193,10 @@ const charge = (budget: Budget, { from, to }: Limits): boolean => {
   return budget.rules >= 0 && budget.intervals >= 0
 }
 
-/** `pods`: those of one namespace on one node, oldest first. `policies`: what policies allow them. */
+/**
+ * Restricts `policies`, which is what network policies allow each pod, by network isolation. `pods` are the pods of one
+ * namespace on one node, oldest first.
+ */
 export const isolateNetworks = (
   state: State,
   pods: readonly Pod[],
@@ -187,7 +206,9 @@ export const isolateNetworks = (
   if (!pods.some(({ workload }) => isolated.has(workload))) return policies
   const budget: Budget = { ...NAMESPACE_BUDGET }
   const byPod = new Map(policies.map(policy => [policy.pod, policy]))
-  /** Pods of one revision share their rules, which are charged once. Null: beyond the budget. */
+  /**
+   * Pods of one revision share their rules, which are charged to the budget once. Null if the rules exceed the budget.
+   */
   const shared = new Map<string, Limits | null>()
   const resolve = (spec: WorkloadSpec, policy: Limits): Limits | null => {
     const limits = budget.rules < 0 || budget.intervals < 0 ? null : resolveLimits(state, spec, budget)

@@ -1,6 +1,6 @@
 /**
- * Parses a stored policy into typed values. Earlier versions stored CIDRs and ports unchecked, and `apply` must still accept them. An invalid
- * peer or port allows nothing, and the rest of its policy holds.
+ * Parses a stored network policy into typed values. Earlier versions stored CIDRs and ports without validation, and
+ * `apply` must still accept them. An invalid peer or port allows nothing, and the rest of its policy still applies.
  */
 import type { Labels } from '../../model/meta.ts'
 import type { Constraint } from '../../model/placement.ts'
@@ -10,34 +10,34 @@ import { isAddress } from '../../validate/texts.ts'
 import { type Interval, mergeIntervals, parseCidr, subtractIntervals } from './intervals.ts'
 
 export type Protocol = PolicyPort['protocol']
-/** Merged intervals of ports. */
+/** Sorted, disjoint port intervals for each protocol. */
 export type Ports = Readonly<Record<Protocol, readonly Interval[]>>
 export type Selector = (labels: Labels) => boolean
 
 export type PodSelector = {
   readonly pods: Selector
-  /** Null: only the namespace of the policy. */
+  /** Null selects only the policy's own namespace. */
   readonly namespaces: Selector | null
 }
 
 export type ParsedRule = {
-  /** Null: all. */
+  /** Null allows all peers. */
   readonly peers: { readonly ranges: readonly Interval[]; readonly selectors: readonly PodSelector[] } | null
-  /** Null: all. */
+  /** Null allows all ports. */
   readonly ports: Ports | null
   readonly namedPorts: readonly { readonly protocol: Protocol; readonly name: string }[]
 }
 
-/** The rules for incoming or for outgoing connections. */
+/** The ingress rules or the egress rules of a policy. */
 export type ParsedRules = {
   readonly rules: readonly ParsedRule[]
-  /** Roughly, the comparisons that the rules take for each workload of the cluster. */
+  /** The evaluation cost: roughly the number of comparisons that the rules need for each workload in the cluster. */
   readonly weight: number
 }
 
 export type ParsedPolicy = {
   readonly selects: Selector
-  /** Null: the policy does not restrict this direction. */
+  /** `from` is ingress, and `to` is egress. Null if the policy does not restrict that direction. */
   readonly from: ParsedRules | null
   readonly to: ParsedRules | null
   readonly hasInvalidEntries: boolean
@@ -95,7 +95,10 @@ const parseRule = ({ peers, ports }: PolicyRule, onInvalid: () => void): ParsedR
 const isPort = (value: unknown): value is number =>
   typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= PORT_MAX
 
-/** An invalid exception voids its block, because the block without the exception would allow more than its author meant. */
+/**
+ * An invalid `except` entry voids its whole IP block, because the block without the exception would allow more than its
+ * author intended.
+ */
 const parseBlock = (cidr: string, except: readonly string[], onInvalid: () => void): readonly Interval[] => {
   const block = parseCidr(cidr)
   const holes = except.flatMap(text => parseCidr(text) ?? [])

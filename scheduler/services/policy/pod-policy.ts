@@ -1,16 +1,25 @@
-/** What policies and networks allow one pod. */
+/** The resolved firewall rules of one pod, from network policies and network isolation. */
 import type { PodId } from '../../model/pod.ts'
 import type { Allowed } from './allowed.ts'
 
 export type PodPolicy = {
-  /** The id by which the runtime knows the pod: that of the pod which it resumes, or its own. */
+  /**
+   * The id by which the container runtime knows the pod: that of the earlier pod whose containers it reuses, or else
+   * its own.
+   */
   readonly pod: PodId
-  /** Null: the pod has not reported one yet. Its node knows the address earlier, and installs the rules before the pod starts. */
+  /**
+   * Null until the pod's address is reported. The pod's node knows the address earlier, and installs the rules before
+   * the pod starts.
+   */
   readonly address: string | null
-  /** Who may connect to the pod. Null: everybody. */
+  /** The allowed ingress. Null if ingress is unrestricted. */
   readonly from: readonly Allowed[] | null
-  /** Where it may connect to. Null: everywhere. */
+  /** The allowed egress. Null if egress is unrestricted. */
   readonly to: readonly Allowed[] | null
-  /** Owners of policies that allow nothing here, because their namespace has exceeded `NAMESPACE_BUDGET`. Absent: none. */
+  /**
+   * The keys of the policies that allow nothing for this pod, because their namespace has exceeded `NAMESPACE_BUDGET`.
+   * Absent if there are none.
+   */
   readonly overLimit?: readonly string[]
 }

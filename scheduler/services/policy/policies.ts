@@ -1,4 +1,8 @@
-/** What policies mean for the pods of one node, as addresses and ports. Nothing is done while the cluster has none. */
+/**
+ * Network policies. Each node resolves the policies that select its own pods into allow lists of addresses and ports,
+ * which its packet filter enforces. Policies are additive, as in Kubernetes. A budget per namespace keeps one tenant
+ * from slowing a node, and policies beyond it fail closed. A cluster without policies does no work here.
+ */
 
 import { isEnded } from '../../model/lifecycle.ts'
 import type { NodeId } from '../../model/node.ts'
@@ -27,15 +31,16 @@ export type { Allowed, PodPolicy }
 type Budget = { weight: number; rules: number; intervals: number }
 
 /**
- * What the policies of one namespace may cost on one node. All namespaces share one nftables transaction, whose time grows with the square
- * of its sets: 1,000 rules take about half a second, and so do 50,000 intervals. `weight` limits the evaluation of selectors.
+ * Limits what the policies of one namespace may cost on one node. All namespaces share one nftables transaction, whose
+ * duration is quadratic in the number of sets: 1,000 rules take about half a second, and so do 50,000 intervals.
+ * `weight` limits the evaluation of selectors.
  */
 const NAMESPACE_BUDGET: Readonly<Budget> = { weight: 10_000, rules: 1_000, intervals: 50_000 }
 
 const NONE: readonly PodPolicy[] = []
 const lastOf = new WeakMap<State, readonly PodPolicy[]>()
 
-/** Oldest pod first. The same list as before when nothing has changed in it. */
+/** Returns the rules for a node's restricted pods, oldest pod first. Returns the same array if nothing has changed. */
 export const podPoliciesOf = (state: State, node: NodeId): readonly PodPolicy[] => {
   const policies = knownPolicies(state)
   const isolated = isolatedWorkloads(state)
@@ -64,7 +69,7 @@ const resolveNamespace = (
   groups: readonly PeerGroup[],
 ): readonly PodPolicy[] => {
   const budget = { ...NAMESPACE_BUDGET }
-  /** Pods with the same policies share their rules, which are charged once. */
+  /** Pods with the same policies share their rules, which are charged to the budget once. */
   const shared = new Map<string, Resolved>()
   return pods.flatMap(row => {
     const pod = traitsOf(state, row)
@@ -93,7 +98,10 @@ const resolveNamespace = (
   })
 }
 
-/** For one pod, with the whole budget of its namespace. Null: no policy restricts this direction. */
+/**
+ * Resolves the rules of a single pod, with the whole budget of its namespace. Null if no policy restricts this
+ * direction.
+ */
 export const resolveAlone = (
   policies: readonly KnownPolicy[],
   context: RuleContext,
@@ -104,7 +112,7 @@ export const resolveAlone = (
   return own.length === 0 ? null : resolvePolicies(own, context, { ...NAMESPACE_BUDGET }).allowed
 }
 
-/** Policies only add to what is allowed, so leaving one out fails closed. */
+/** Policies are additive, so omitting one that exceeds the budget fails closed. */
 const resolvePolicies = (
   policies: readonly KnownPolicy[],
   context: RuleContext,
@@ -117,7 +125,7 @@ const resolvePolicies = (
   }
 }
 
-/** Null: the rules exceed the budget. Otherwise they are charged to it. */
+/** Resolves the rules and charges them to the budget. Returns null if they exceed it. */
 const resolveWithin = (
   budget: Budget,
   { rules, weight }: ParsedRules,
@@ -143,18 +151,19 @@ const resolveWithin = (
 }
 
 export type PolicyGaps = {
-  /** Owners of stored policies with an invalid peer or port, which allows nothing. */
+  /** The keys of stored policies with an invalid peer or port. Such an entry allows nothing. */
   readonly invalid: readonly string[]
-  /** Running pods that a policy selects, and that no packet filter guards. */
+  /** Running pods that a policy selects, but whose node has no packet filter to enforce it. */
   readonly unenforced: readonly Pod[]
 }
 
-/** Where policies do not do what they say, in the whole cluster. */
+/** Finds where policies do not have their intended effect, across the whole cluster. */
 export const findPolicyGaps = (state: State): PolicyGaps => {
   const policies = knownPolicies(state)
   const isolated = isolatedWorkloads(state)
   const isUnenforced = (pod: Pod): boolean => {
-    // An engine keeps its own networks apart.
+    // A pod without a cluster address is not checked here, because its container engine isolates the engine's own
+    // networks.
     if (isolated.has(pod.workload) && pod.address !== undefined && pod.state === 'running')
       return !enforcesPolicies(state.nodes.get(pod.node) ?? {})
     const own = policies.get(namespaceOf(pod.workload))

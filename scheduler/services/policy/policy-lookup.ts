@@ -1,4 +1,7 @@
-/** The policies of any pod of the cluster, for a proxy that judges single connections. Rules are resolved on demand, and then cached. */
+/**
+ * Looks up the network policies of any pod in the cluster, for a proxy that checks individual connections. Rules are
+ * resolved on demand and cached.
+ */
 import type { Pod, PodId } from '../../model/pod.ts'
 import { namespaceOf } from '../../names/namespace.ts'
 import { addressOfNumber, numberOfAddress, parseRange } from '../../rules/network/ranges.ts'
@@ -19,11 +22,13 @@ import { knownPolicies } from './known.ts'
 import type { Protocol } from './parse.ts'
 import { resolveAlone } from './policies.ts'
 
-/** Null: everything is allowed. */
+/** Null allows everything. */
 type Rules = readonly Allowed[] | null
 
 type Flow = {
-  /** The client for ingress rules, the destination for egress rules. No range contains an IPv6 address. */
+  /**
+   * The client's address for ingress rules, or the destination's for egress rules. An IPv6 address matches no range.
+   */
   readonly peer: string
   readonly protocol: Protocol
   readonly port: number
@@ -41,7 +46,7 @@ export const isAllowed = (rules: Rules, { peer, protocol, port }: Flow): boolean
 
 type Wake = {
   readonly client: string
-  /** Null: the client has no egress policy to obey. */
+  /** Null if the client is not subject to an egress policy. */
   readonly clientPod: PodId | null
   readonly workload: string
   readonly protocol: Protocol
@@ -52,25 +57,31 @@ export type PolicyLookup = {
   hasPolicies(namespace: string): boolean
   podAt(address: string): Pod | undefined
   ingressOf(pod: PodRevision): Rules
-  /** Whether the client could reach a pod of the workload, which has none now. */
+  /**
+   * Whether a client may wake a workload that is scaled to zero: the policies must allow the connection to its future
+   * pod.
+   */
   mayWake(wake: Wake): boolean
 }
 
-/** Egress rules are cached for each pair of client revision and sleeping workload. */
+/**
+ * Bounds the cache, because egress rules are cached for each pair of client revision and workload that is scaled to
+ * zero.
+ */
 const CACHED_RULES_MAX = 4_096
 
-const cachedOf = new WeakMap<State, { readonly inputs: readonly unknown[]; readonly lookup: PolicyLookup }>()
+const caches = new WeakMap<State, { readonly inputs: readonly unknown[]; readonly lookup: PolicyLookup }>()
 
-/** Null: the cluster has no policy. The result is valid until the state changes. */
+/** Returns null if the cluster has no policy. The lookup is valid until the state changes. */
 export const policyLookupOf = (state: State): PolicyLookup | null => {
   const policies = knownPolicies(state)
   if (policies.size === 0) return null
-  // Objects have the labels of namespaces.
+  // The objects table is an input, because it holds the labels of namespaces.
   const inputs = [policies, namedPodsOf(state), versionOfRows(state.objects)]
-  const cached = cachedOf.get(state)
+  const cached = caches.get(state)
   if (cached?.inputs.every((input, position) => input === inputs[position])) return cached.lookup
   const lookup = createLookup(state)
-  cachedOf.set(state, { inputs, lookup })
+  caches.set(state, { inputs, lookup })
   return lookup
 }
 
@@ -79,14 +90,19 @@ const createLookup = (state: State): PolicyLookup => {
   const cache = new Map<string, Rules>()
   let podIds: ReadonlyMap<string, PodId> | undefined
   let groups: readonly PeerGroup[] | undefined
-  /** Stands for the address of a pod that does not exist yet. No pod has the first address of the range. */
+  /** A placeholder for the address of a pod that does not exist yet. No pod has the first address of the pod CIDR. */
   const future = parseRange(state.cluster?.network?.pods ?? '')?.first ?? 0
 
-  /** A workload that is removed and created again repeats its generations. */
+  /**
+   * The key includes `createdIndex`, because a workload that is removed and recreated repeats its generation numbers.
+   */
   const keyOf = (pod: PodRevision): string =>
     `${revisionKey(pod)} ${state.workloads.get(pod.workload)?.createdIndex}`
 
-  /** `sleeper`: asks for the egress rules, with a future pod of this revision among the peers. */
+  /**
+   * Returns the pod's ingress rules. If `sleeper` is given, returns its egress rules toward a future pod of that
+   * revision instead.
+   */
   const resolve = (pod: PodRevision, sleeper: PodRevision | null): Rules => {
     const own = policies.get(namespaceOf(pod.workload))
     if (own === undefined) return null

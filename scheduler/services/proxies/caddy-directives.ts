@@ -1,4 +1,7 @@
-/** Translates the directives of a Caddy site block into site rules (caddyserver.com/docs/caddyfile/directives). */
+/**
+ * Translates the directives of a Caddy site block (caddyserver.com/docs/caddyfile/directives) into site rules, the
+ * middlewares of Tutti's reverse proxy.
+ */
 import type { Site, SiteRule } from '../../model/site.ts'
 import { escapeReplacement, groupReference, stringPrefixOf, URL_PATTERN } from './site-rules.ts'
 import { isProxyHeader, OWN_HEADER } from './traefik-settings.ts'
@@ -12,17 +15,20 @@ import {
   type Unenforced,
 } from './translation.ts'
 
-/** Labels by what follows `caddy.`. */
+/** The labels of one site block, keyed by the part of their name after `caddy.`. */
 export type Block = ReadonlyMap<string, string>
 export type PathMatcher = Pick<Site, 'path' | 'isExact' | 'isStringPrefix'>
-/** An empty matcher stands for every request. */
+/** The rules from one directive, with the paths that they apply to. An empty matcher matches every request. */
 export type Step = { readonly matcher: PathMatcher; readonly rules: readonly SiteRule[] }
 
-/** Labels have a prefix for their order and a suffix to tell them apart: `1_header`, `header_2`. */
+/** Strips a label's ordering prefix or uniqueness suffix: `1_header` and `header_2` both become `header`. */
 export const nameOf = (segment: string): string => segment.replace(/^\d{1,9}_|_\d{1,9}$/g, '')
 
-/** Go templates make a label empty where a user interface cannot. */
-const splitWords = (text = ''): readonly string[] =>
+/**
+ * Splits a value into arguments, honouring quotes. The Go template `{{""}}` is how users write an empty label where a
+ * UI forbids one.
+ */
+const splitArgs = (text = ''): readonly string[] =>
   text === '{{""}}'
     ? []
     : [...text.matchAll(/"((?:[^"\\]|\\.){0,16384})"|`([^`]{0,16384})`|\S+/g)].map(
@@ -37,43 +43,46 @@ class Directive {
   readonly #block: Block
   readonly label: string
   readonly words: readonly string[]
-  /** Undefined: every request. */
+  /** Undefined if the directive applies to every request. */
   readonly matcher: string | undefined
 
   constructor(settings: SettingsReader, block: Block, label: string) {
     this.#settings = settings
     this.#block = block
     this.label = label
-    const words = splitWords(block.get(label)?.trim())
+    const words = splitArgs(block.get(label)?.trim())
     const hasMatcher = /^(?:[/@]|\*$)/.test(words[0] ?? '')
     this.matcher = hasMatcher && words[0] !== '*' ? words[0] : undefined
     this.words = hasMatcher ? words.slice(1) : words
   }
 
-  /** Counts the directive's own label as read. */
+  /** Returns the arguments, and marks the directive's own label as read. */
   take(): readonly string[] {
     this.#settings.text(this.label)
     return this.words
   }
 
-  /** The subdirectives with this name, or all of them, of this directive or of a named matcher. */
+  /**
+   * Returns the subdirectives of `parent`, which is this directive or a named matcher, and marks them as read. `name`
+   * filters them.
+   */
   takeLines(name?: string, parent = this.label): readonly Line[] {
     return this.#settings.namesBelow(`${parent}.`).flatMap(label => {
       const own = nameOf(label.slice(parent.length + 1))
       return name === undefined || own === name
-        ? [{ label, name: own, words: splitWords(this.#settings.text(label)) }]
+        ? [{ label, name: own, words: splitArgs(this.#settings.text(label)) }]
         : []
     })
   }
 
-  /** The words of each condition of the named matcher. */
+  /** Returns each condition of the directive's named matcher (`@name`) as a list of tokens. */
   takeConditions(): readonly (readonly string[])[] {
     const matcher = this.matcher ?? ''
     const lines = this.takeLines(undefined, matcher).map(({ name, words }) => [
       ...name.split('.').map(nameOf),
       ...words,
     ])
-    const own = this.#block.has(matcher) ? splitWords(this.#settings.text(matcher)) : []
+    const own = this.#block.has(matcher) ? splitArgs(this.#settings.text(matcher)) : []
     return own.length === 0 ? lines : [own, ...lines]
   }
 
@@ -86,7 +95,9 @@ type Read = (directive: Directive) => readonly SiteRule[]
 
 const NO_PLACEHOLDER = "Tutti's proxy only sets a header to a fixed value or removes it"
 
-/** `Name value` or `-Name`. Null: another operation, or a value with a placeholder. */
+/**
+ * Parses `Name value` (set) or `-Name` (remove). Returns null for any other operation, or a value with a placeholder.
+ */
 const parseHeader = ([field = '', value, ...more]: readonly string[]): readonly [string, string] | null => {
   if (/^[+?]|\*/.test(field) || more.length > 0 || /\{[^\s"{}]+\}/.test(value ?? '')) return null
   if (field.startsWith('-')) return [field.slice(1).toLowerCase(), '']
@@ -107,7 +118,7 @@ const readHeaders = (
     )
       directive.warn(label, OWN_HEADER.warned)
     else if (header !== null) return [header]
-    else if (side === 'request') throw new SettingError(`${NO_PLACEHOLDER}, so visitors could forge this one`)
+    else if (side === 'request') throw new SettingError(`${NO_PLACEHOLDER}, so clients could forge this one`)
     else if (name !== 'defer') directive.warn(label, NO_PLACEHOLDER)
     return []
   })
@@ -147,25 +158,25 @@ const URL_GROUPS: ReadonlyMap<string, number> = new Map([
 
 const readRedirect: Read = directive => {
   const [target = '', code = 'temporary', ...more] = directive.take()
-  if (more.length > 0) throw new SettingError('redir takes a target and a status')
+  if (more.length > 0) throw new SettingError('redir accepts only a target and a status')
   const status = code === 'temporary' ? 302 : code === 'permanent' ? 301 : Number(code)
   if (!target.includes('{')) return [{ type: 'redirect', to: target, status }]
   const to = escapeReplacement(target).replace(/\{[^{}]{0,64}\}?/g, placeholder => {
     const group = URL_GROUPS.get(placeholder)
     if (group === undefined)
-      throw new SettingError('Tutti has only the placeholders {scheme}, {host}, {uri} and {path}')
+      throw new SettingError('Tutti supports only the placeholders {scheme}, {host}, {uri} and {path}')
     return groupReference(group)
   })
   return [{ type: 'redirect', pattern: URL_PATTERN, to, status }]
 }
 
-/** Caddy before 2.6 required hashes in Base64. `JDJ` is `$2`. */
+/** Caddy before 2.6 required Base64-encoded hashes. `JDJ` is the encoded start of a bcrypt hash, `$2`. */
 const decodeHash = (hash: string): string => (/^JDJ[+/A-Za-z\d]{77}$/.test(hash) ? atob(hash) : hash)
 
 const readBasicAuth: Read = directive => {
   const [algorithm = 'bcrypt', realm = 'restricted'] = directive.take()
   const users = directive.takeLines().map(({ name, words }) => `${name}:${decodeHash(words.join(' '))}`)
-  if (algorithm !== 'bcrypt') throw new SettingError('of the hash algorithms of Caddy, Tutti has only bcrypt')
+  if (algorithm !== 'bcrypt') throw new SettingError('Tutti supports only the hash algorithm bcrypt')
   return [{ type: 'basic-auth', users, realm }]
 }
 
@@ -181,7 +192,10 @@ const readForwardAuth: Read = directive => {
 
 const PRIVATE_RANGES = ['192.168.0.0/16', '172.16.0.0/12', '10.0.0.0/8', '127.0.0.1/8', 'fd00::/8', '::1']
 
-/** `admits`: the directive serves the requests that its matcher matches. Otherwise it rejects them. */
+/**
+ * Translates an IP matcher into a filter. `admits` is true if the directive serves the matching requests, and false if
+ * it rejects them.
+ */
 const readAddressFilter = (directive: Directive, admits: boolean): readonly SiteRule[] => {
   directive.take()
   const [condition = [], ...others] = directive.matcher?.startsWith('@') ? directive.takeConditions() : []
@@ -208,7 +222,10 @@ const readCompression: Read = directive => {
 
 type Row = readonly [names: readonly string[], isProtective: boolean, read: Read]
 
-/** In Caddy's directive order, except that addresses are filtered before passwords are checked. */
+/**
+ * In Caddy's directive order, except that IP filters run before authentication. A protective directive may restrict
+ * access, so its site is denied if the directive cannot be translated.
+ */
 const DIRECTIVES: readonly Row[] = [
   [['header'], false, readHeaderDirective('response')],
   [['request_body'], true, readBodyLimit],
@@ -231,15 +248,15 @@ const DIRECTIVES: readonly Row[] = [
   ],
 ]
 
-/** `/admin/*` or `/login`. */
+/** Parses a path matcher such as `/admin/*` or `/login`. */
 const parseMatcher = (text: string | undefined): PathMatcher => {
   if (text === undefined) return {}
   if (!/^\/[^*{]*\*?$/.test(text))
-    throw new SettingError("Tutti's proxy has only path matchers such as /admin/*")
+    throw new SettingError("Tutti's proxy supports only path matchers such as /admin/*")
   return text.endsWith('*') ? stringPrefixOf(text.slice(0, -1)) : { path: text, isExact: true }
 }
 
-/** The settings are those of the labels that a rule stands for, or should have. */
+/** Returns the block's rules, and in `settings` the outcome for each label that a translator has read. */
 export const translateBlock = (
   block: Block,
   unenforced: Unenforced,
@@ -253,7 +270,8 @@ export const translateBlock = (
       const read = (reader: SettingsReader): readonly SiteRule[] => {
         const directive = new Directive(reader, block, label)
         const rules = readRules(directive)
-        // A named matcher is either the address filter, or one that `reverse_proxy` has already been checked for.
+        // These matchers are not path matchers: either the named matcher became the IP filter, or the first
+        // `reverse_proxy` row has already validated it.
         const isFilter = rules[0]?.type === 'ip-filter' || nameOf(label) === 'reverse_proxy'
         if (!isFilter) matcher = parseMatcher(directive.matcher)
         return rules

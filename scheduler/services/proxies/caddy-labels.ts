@@ -1,4 +1,7 @@
-/** Translates the labels of caddy-docker-proxy into sites: `caddy: shop.example.com` with `caddy.reverse_proxy: {{upstreams 8080}}`. */
+/**
+ * Translates the labels of caddy-docker-proxy into sites, the HTTP routes of Tutti's reverse proxy. An example is
+ * `caddy: shop.example.com` with `caddy.reverse_proxy: {{upstreams 8080}}`.
+ */
 import type { Labels } from '../../model/meta.ts'
 import { classifyUnknown, reviewSettings, type UnsupportedSetting } from '../../validate/settings.ts'
 import { SITE_RULES_MAX } from '../../validate/site-rules.ts'
@@ -21,17 +24,17 @@ import {
 import { NO_BACKEND_TLS, NO_TLS_OPTIONS } from './traefik-settings.ts'
 import type { Unenforced } from './translation.ts'
 
-/** `caddy_1` begins another site block. */
+/** Captures the site block and the directive. A suffix, as in `caddy_1`, names another site block. */
 const LABEL = /^(caddy(?:_\d+)?)(?:\.(.+))?$/
 const UPSTREAMS = /^\{\{ ?upstreams(?: (https?))?(?: (\d{1,5}))? ?\}\}$/
 const ADDRESS = /^(https?:\/\/)?([^/:]*)(?::(\d+))?(\/.*)?$/
 const ADDRESSES_MAX = 500
-/** Every node reads the labels, so their cost is limited. */
+/** Bounds the parsing cost, which every node pays. */
 const LABELS_MAX = 200
-/** Of a block that only redirects. It adds no port to the pods. */
+/** The port of a block that only redirects. Such a block adds no port to the pods. */
 const NO_PORT = 'none'
 
-/** `port`: of the pod, for blocks that name none. */
+/** `port` is the pod's port for blocks that name none. */
 export const readCaddyLabels = (labels: Labels, port: number, unenforced: Unenforced): LabelReading => {
   const blocks = new Map<string, Map<string, string>>()
   for (const [label, value] of Object.entries(labels)) {
@@ -48,7 +51,8 @@ export const readCaddyLabels = (labels: Labels, port: number, unenforced: Unenfo
   )
   const sites = readings.flatMap(({ sites }) => sites)
   if (sites.length > ADDRESSES_MAX || exceedsRulesLength(sites)) return overLimit(port)
-  // A block for `http://` often only redirects to the block for the same host.
+  // Drop a redirect-only site if the same host and path are also served. An `http://` block often just redirects to its
+  // HTTPS counterpart.
   const served = new Set(sites.filter(site => site.port !== NO_PORT).map(placeKeyOf))
   return {
     sites: sites.filter(site => site.port !== NO_PORT || !served.has(placeKeyOf(site))),
@@ -68,11 +72,11 @@ const readServed = (block: Block, port: number, unenforced: Unenforced): LabelRe
 }
 
 const readBlock = (name: string, block: Block, port: string, unenforced: Unenforced): LabelReading => {
-  const places = splitList(block.get('')).map(parseAddress)
+  const addresses = splitList(block.get('')).map(parseAddress)
   const { steps, settings } = translateBlock(block, unenforced)
-  const hasOtherPort = places.some(({ listenPort }) => !['80', '443', undefined].includes(listenPort))
+  const hasOtherPort = addresses.some(({ listenPort }) => !['80', '443', undefined].includes(listenPort))
   const hasTwoPaths =
-    places.some(({ site }) => site.path !== undefined) &&
+    addresses.some(({ site }) => site.path !== undefined) &&
     steps.some(({ matcher }) => matcher.path !== undefined)
   const review = reviewSettings([
     ...[...block]
@@ -100,7 +104,10 @@ const readBlock = (name: string, block: Block, port: string, unenforced: Unenfor
   ])
   const [problem] = review.rejections
   const paths = problem === undefined ? pathsOf(steps) : [{ problem }]
-  return { sites: places.flatMap(({ site }) => paths.map(path => ({ ...site, port, ...path }))), ...review }
+  return {
+    sites: addresses.flatMap(({ site }) => paths.map(path => ({ ...site, port, ...path }))),
+    ...review,
+  }
 }
 
 const matches = (outer: PathMatcher, inner: PathMatcher): boolean =>
@@ -108,7 +115,10 @@ const matches = (outer: PathMatcher, inner: PathMatcher): boolean =>
     ? inner.isExact === true && outer.path === inner.path
     : (inner.path ?? '').startsWith(outer.path ?? '')
 
-/** The whole site and each path that a directive names, with the rules of all directives that match it. */
+/**
+ * Returns one entry for the whole site and one for each path that a directive names, each with the rules of all
+ * matching directives.
+ */
 const pathsOf = (steps: readonly Step[]): readonly (PathMatcher & Pick<LabelSite, 'rules'>)[] => {
   const matchers = [{}, ...steps.map(({ matcher }) => matcher)]
   const distinct = new Map(matchers.map(matcher => [placeKeyOf({ host: '', ...matcher }), matcher]))
@@ -118,7 +128,10 @@ const pathsOf = (steps: readonly Step[]): readonly (PathMatcher & Pick<LabelSite
   }))
 }
 
-/** Such a block is a site if it redirects every request. Older nodes ignore it, which exposes nothing. */
+/**
+ * Reads a block other than the main `caddy` block with `reverse_proxy`. It is served only if it redirects every
+ * request. Older nodes ignore such a block, which exposes nothing.
+ */
 const readUnserved = (name: string, block: Block, port: number): LabelReading => {
   const directives = [...block.keys()].filter(directive => directive !== '')
   if (!directives.some(directive => nameOf(directive) === 'reverse_proxy')) {
@@ -161,7 +174,10 @@ const parseUpstreams = (
   return found && { scheme: found[1], port: found[2] }
 }
 
-/** For a label that no rule stands for. Any directive that is not listed may restrict access, as `import` and `handle` do. */
+/**
+ * Classifies a label that was not translated into a rule. Unlisted directives are rejected, because they may restrict
+ * access, as `import` and `handle` do.
+ */
 const classifyDirective = (directive: string, value: string): UnsupportedSetting | null => {
   const [head, option = ''] = directive.split('.', 2)
   if (directive === 'reverse_proxy') {
@@ -172,19 +188,19 @@ const classifyDirective = (directive: string, value: string): UnsupportedSetting
     return upstreams.scheme === 'https' ? NO_BACKEND_TLS : null
   }
   if (head === 'reverse_proxy' && option.includes('header_up'))
-    return { refused: 'visitors could forge the header; write it as the value of header_up' }
+    return { refused: 'clients could forge the header; write it as the value of header_up' }
   if (head === 'tls' && /client_auth|protocols|ciphers|curves/.test(option)) return NO_TLS_OPTIONS
   return ['reverse_proxy', 'encode', 'tls', 'log', 'header'].includes(head!)
-    ? { warned: "Tutti's proxy does not have this directive" }
-    : { refused: 'only Caddy has this directive, which may restrict access' }
+    ? { warned: "Tutti's proxy does not support this directive" }
+    : { refused: 'this directive is unsupported, and may restrict access' }
 }
 
-/** Tutti serves nothing for such a block, but the block may protect a path of another one. */
+/** Classifies a directive of a block that Tutti does not serve. The block may still protect a path of another block. */
 const classifyUnserved = (directive: string): UnsupportedSetting => {
   const setting = classifyUnknown(directive)
   if ('refused' in setting) return setting
   return /(?:^|[._])(?:respond|abort|error|import|remote_ip|client_ip)(?:$|[._])/.test(directive)
-    ? { refused: 'only Caddy has this directive, which may restrict access' }
+    ? { refused: 'this directive is unsupported, and may restrict access' }
     : {
         warned:
           'Tutti serves only the labels caddy and caddy.reverse_proxy together, and blocks that only redirect',

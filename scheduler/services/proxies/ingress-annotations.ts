@@ -1,6 +1,8 @@
 /**
- * Classifies the annotations of an Ingress that no rule stands for. Controllers use similar names under their own prefixes, so the rules match words.
- * Sources: the annotation references of ingress-nginx, Traefik and HAProxy's ingress controller.
+ * Classifies the Ingress annotations that were not translated into proxy rules: each is accepted, accepted with a
+ * warning, or rejected because it may restrict access. Controllers use similar names under their own prefixes, so the
+ * patterns match keywords. Sources: the annotation references of ingress-nginx, Traefik and HAProxy's ingress
+ * controller.
  */
 import type { Labels } from '../../model/meta.ts'
 import { classifyUnknown, type UnsupportedSetting } from '../../validate/settings.ts'
@@ -17,20 +19,29 @@ const TRAEFIK_ROUTER = 'traefik.ingress.kubernetes.io/router.'
 const CLASS = 'kubernetes.io/ingress.class'
 const NAME_LENGTH_MAX = 320
 
-/** Prefixes of ingress controllers. Other annotations are metadata, unless their names suggest a protection. */
+/**
+ * Matches the annotation prefixes of ingress controllers. Other annotations are treated as metadata, unless their names
+ * suggest access control.
+ */
 const CONTROLLER =
   /ingress|nginx|haproxy|traefik|konghq|projectcontour|apisix|zalando\.org|ambassador|pomerium|tailscale|networking\.gke\.io|ngrok|higress|cilium/
-/** Tools that only read an Ingress. Their annotations have names such as `widget.password`. */
+/**
+ * Matches the prefixes of tools that only read an Ingress. Their annotations are harmless despite names such as
+ * `widget.password`.
+ */
 const METADATA =
   /(?:^|\.)(?:kubectl\.kubernetes\.io|helm\.sh|argoproj\.io|fluxcd\.io|cattle\.io|gethomepage\.dev|stakater\.com|prometheus\.io)$/
 const NEEDS_OTHER_CONTROLLER = /(?:^|\.)(?:cert-manager\.io|external-dns\.alpha\.kubernetes\.io)$/
 
 const unsupported = (what: string): UnsupportedSetting => ({
-  refused: `Tutti has ${what} only through the annotations of ingress-nginx that "tutti help site-labels" lists`,
+  refused: `Tutti supports ${what} only through the annotations of ingress-nginx that "tutti help site-labels" lists`,
 })
 const NO_REWRITE = unsupported('rewrites')
 
-/** By the name after the prefix, with its words joined by hyphens. The first match counts. */
+/**
+ * Patterns for annotations that may restrict access. They are tested against the name after the prefix, with its words
+ * joined by hyphens. The first match wins.
+ */
 const PROTECTIONS: readonly (readonly [RegExp, UnsupportedSetting])[] = [
   [
     /auth-tls|client-(?:ca|crt|cert)|passthrough|ciphers|(?:ssl|tls)-(?:min|options|policy|protocols)/,
@@ -51,7 +62,10 @@ const INTERNAL = /(?:^|[^a-z])(?:internal|private|intranet|vpn|lan|tailscale)(?:
 const NOT_PUBLIC = { refused: 'Tutti serves routes publicly on every node' }
 const UNKNOWN = { warned: 'Tutti does not implement this annotation' }
 
-/** `translated`: the settings of the annotations of ingress-nginx that became rules, by their names without the prefix. */
+/**
+ * `translated` holds the outcomes of the ingress-nginx annotations that were translated into rules, by name without the
+ * prefix.
+ */
 export const classifyIngress = (
   annotations: Labels,
   siteClass: string | undefined,
@@ -102,13 +116,14 @@ const classifyControllerOption = (name: string, option: string, value: string): 
   if (/^(?:white|allow)-?list(?:-source-range)?$/.test(option) && splitList(value).includes('0.0.0.0/0'))
     return null
   if (name === `${NGINX}use-regex`) return null
-  // A target with a prefix of its own confines visitors to a part of the application.
+  // A target with its own path prefix confines clients to a part of the application, so it cannot be ignored.
   if (option === 'rewrite-target') return /^\/?(?:\$\d)?$/.test(value) ? UNKNOWN : NO_REWRITE
   if (option === 'path-rewrite' || option === 'rewrites') return NO_REWRITE
   if (option === 'backend-protocol' && /^(?:https|grpcs)$/i.test(value)) return NO_BACKEND_TLS
   if (option === 'scheme' && INTERNAL.test(value)) return NOT_PUBLIC
   if (option === 'use-private-ip' && isFalse(value)) return null
-  // Without CORS headers, browsers allow less. Tutti's sticky cookie is always HttpOnly, and is no credential.
+  // These are safe to ignore. Without CORS headers, browsers allow less. Tutti's sticky cookie is always HttpOnly, and
+  // is not a credential.
   if (/(?:^|-)cors(?:$|-)|cookie/.test(option) && !option.startsWith('auth')) return UNKNOWN
   const protection = PROTECTIONS.find(([pattern]) => pattern.test(option.replace(/^router-/, '')))?.[1]
   const setting = protection ?? classifyUnknown(name.slice(name.indexOf('/') + 1))

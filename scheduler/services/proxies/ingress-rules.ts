@@ -1,4 +1,7 @@
-/** Translates the annotations of ingress-nginx into site rules. Source: `docs/user-guide/nginx-configuration/annotations.md` of its repository. */
+/**
+ * Translates the annotations of ingress-nginx into site rules, the middlewares of Tutti's reverse proxy. Source:
+ * `docs/user-guide/nginx-configuration/annotations.md` in the ingress-nginx repository.
+ */
 import type { Labels } from '../../model/meta.ts'
 import type { SiteRule } from '../../model/site.ts'
 import { escapeReplacement, groupReference, URL_PATTERN } from './site-rules.ts'
@@ -13,7 +16,7 @@ import {
 } from './translation.ts'
 
 export const NGINX = 'nginx.ingress.kubernetes.io/'
-/** Stands for the site's hostname in the URLs of forward auth. */
+/** The placeholder for the site's hostname in forward auth URLs. */
 export const HOST_VARIABLE = '$host'
 
 type Read = Translator['read']
@@ -33,10 +36,10 @@ const URL_GROUPS: ReadonlyMap<string, number> = new Map([
 ])
 
 const readRedirect: Read = settings => {
-  // The temporal one takes precedence.
-  const redirects = Object.entries({ temporal: 302, permanent: 301 }).flatMap(([kind, usual]) => {
+  // `temporal-redirect` takes precedence over `permanent-redirect`.
+  const redirects = Object.entries({ temporal: 302, permanent: 301 }).flatMap(([kind, fallback]) => {
     const target = settings.text(`${kind}-redirect`)
-    const status = settings.integer(`${kind}-redirect-code`) ?? usual
+    const status = settings.integer(`${kind}-redirect-code`) ?? fallback
     return target === undefined ? [] : [{ target, status }]
   })
   return redirects.slice(0, 1).map(({ target, status }): SiteRule => {
@@ -45,7 +48,7 @@ const readRedirect: Read = settings => {
     const to = target.replace(/\$\w*/g, variable => {
       const group = URL_GROUPS.get(variable)
       if (group === undefined)
-        throw new SettingError('Tutti has only the variables $scheme, $host, $request_uri and $uri')
+        throw new SettingError('Tutti supports only the variables $scheme, $host, $request_uri and $uri')
       return groupReference(group)
     })
     return { type: 'redirect', pattern: URL_PATTERN, to, status }
@@ -98,12 +101,12 @@ const readRateLimits: Read = settings => {
 }
 
 const readAllowed = (settings: SettingsReader): readonly string[] | undefined => {
-  const [current, former] = [settings.list('allowlist-source-range'), settings.list('whitelist-source-range')]
-  if (current !== undefined && former !== undefined && current.join() !== former.join())
+  const [current, legacy] = [settings.list('allowlist-source-range'), settings.list('whitelist-source-range')]
+  if (current !== undefined && legacy !== undefined && current.join() !== legacy.join())
     throw new SettingError(
-      'whitelist-source-range is its former name, and has other ranges; remove one of them',
+      'whitelist-source-range is its deprecated name, and has different ranges; remove one of them',
     )
-  return current ?? former
+  return current ?? legacy
 }
 
 const readAllowList: Read = settings => {
@@ -118,7 +121,7 @@ const readBasicAuth =
     const reference = settings.text('auth-secret') ?? ''
     const form = settings.text('auth-secret-type') ?? 'auth-file'
     const realm = settings.text('auth-realm')
-    if (type !== 'basic') throw new SettingError("Tutti's proxy has only auth-type: basic")
+    if (type !== 'basic') throw new SettingError("Tutti's proxy supports only auth-type: basic")
     if (form !== 'auth-file' && form !== 'auth-map')
       throw new SettingError('auth-secret-type must be auth-file or auth-map')
     const name = reference.startsWith(`${namespace}/`) ? reference.slice(namespace.length + 1) : reference
@@ -126,14 +129,17 @@ const readBasicAuth =
     return [{ type: 'basic-auth', ...optional('secret', secret), ...optional('realm', realm) }]
   }
 
-/** The proxy adds the original URL as `rd` itself. */
+/**
+ * Matches the `rd` (return URL) parameter of a sign-in URL. It is stripped, because the proxy adds the original URL as
+ * `rd` itself.
+ */
 const RETURN_PARAMETER =
   /[?&]rd=(?:(?:\$scheme|https?)(?::\/\/|%3A%2F%2F)\$(?:best_http_|http_)?host)?\$(?:escaped_)?request_uri$/
 
 const parseAuthUrl = (text: string): string => {
   const url = text.replace(/\$(?:best_http_|http_)host\b/g, () => HOST_VARIABLE)
   if (/\$(?!host\b)/.test(url))
-    throw new SettingError('of the variables of nginx, Tutti has only $host in this URL')
+    throw new SettingError('Tutti supports only the nginx variable $host in this URL')
   return url
 }
 
@@ -142,10 +148,10 @@ const readForwardAuth: Read = settings => {
   const signIn = settings.text('auth-signin')?.replace(RETURN_PARAMETER, '')
   const responseHeaders = settings.list('auth-response-headers')
   if ((settings.text('auth-method') ?? 'GET') !== 'GET')
-    throw new SettingError("Tutti's proxy asks with the method GET")
+    throw new SettingError("Tutti's proxy sends auth requests only with GET")
   for (const name of [...settings.namesBelow('auth-cache-'), ...settings.namesBelow('auth-keepalive')])
     settings.classify(name, {
-      warned: "Tutti's proxy asks for every request, and manages its own connections",
+      warned: "Tutti's proxy authenticates every request, and manages its own connections",
     })
   return [
     {
@@ -157,7 +163,10 @@ const readForwardAuth: Read = settings => {
   ]
 }
 
-/** Replaces the whole path. The site's own pattern takes the place of this one, and supplies the groups. */
+/**
+ * Builds a rule that replaces the whole path. If a site has a path pattern, that pattern later replaces this rule's,
+ * and supplies the capture groups.
+ */
 const readRewrite: Read = settings => {
   const target = settings.text('rewrite-target') ?? ''
   if (/\$(?!\d)|^https?:/.test(target))
@@ -171,7 +180,7 @@ const readRewrite: Read = settings => {
   ]
 }
 
-/** In the order of nginx's phases. */
+/** The translators, in the order of nginx's request phases. If a protective one fails, the Ingress is rejected. */
 const translatorsOf = (namespace: string): readonly Translator[] => [
   { isProtective: false, read: readAppRoot },
   { isProtective: false, read: readCors },
@@ -182,7 +191,7 @@ const translatorsOf = (namespace: string): readonly Translator[] => [
     isProtective: true,
     read: settings => [{ type: 'ip-filter', deny: settings.list('denylist-source-range') ?? [] }],
   },
-  // Older nodes listen only on IPv4.
+  // Allowing `0.0.0.0/0` restricts nothing on older nodes, which listen only on IPv4.
   {
     isProtective: settings =>
       settings.list('whitelist-source-range')?.join() !== '0.0.0.0/0' ||
@@ -191,14 +200,14 @@ const translatorsOf = (namespace: string): readonly Translator[] => [
   },
   { isProtective: true, read: readBasicAuth(namespace) },
   { isProtective: true, read: readForwardAuth },
-  // A target with a prefix of its own confines visitors to a part of the application.
+  // A target with its own path prefix confines clients to a part of the application.
   {
     isProtective: settings => !/^\/?(?:\$\d)?$/.test(settings.text('rewrite-target') ?? ''),
     read: readRewrite,
   },
 ]
 
-/** The settings have the names of the annotations without their prefix. */
+/** The returned `settings` are keyed by annotation name without the prefix. */
 export const translateAnnotations = (
   annotations: Labels,
   namespace: string,

@@ -1,6 +1,6 @@
 /**
- * The sites of an Ingress with the effect of its annotations. Only the manifest has those, also of an Ingress that an earlier version accepted
- * without checking them.
+ * Applies the annotations of an Ingress to its sites, the HTTP routes of Tutti's reverse proxy. Annotations are read
+ * from the stored manifest, which also covers an Ingress that an earlier version accepted without validating them.
  */
 import type { Labels } from '../../model/meta.ts'
 import type { Stored } from '../../model/object.ts'
@@ -24,7 +24,7 @@ type Manifest = {
   }
 }
 
-/** A dot alone does not make a path a pattern. */
+/** Matches regular expression metacharacters. The dot is excluded, because it is common in literal paths. */
 const PATTERN = /[()[\]{}*+?|^$\\]/
 
 /** Whether ingress-nginx reads the paths as regular expressions. */
@@ -32,7 +32,7 @@ export const hasPathPatterns = (annotations: Labels): boolean =>
   /^(?:true|t|1)$/i.test(String(annotations[`${NGINX}use-regex`])) ||
   Boolean(annotations[`${NGINX}rewrite-target`])
 
-/** The paths as they were written, by their stored form, which has no trailing slash. */
+/** Maps the stored form of each path, which has no trailing slash, to the path as written in the manifest. */
 const readPaths = ({ spec }: Manifest): ReadonlyMap<string, string> => {
   const listOf = <Item>(value: readonly Item[] | undefined): readonly Item[] =>
     Array.isArray(value) ? value : []
@@ -40,7 +40,10 @@ const readPaths = ({ spec }: Manifest): ReadonlyMap<string, string> => {
   return new Map(paths.map(one => String(one?.path ?? '/')).map(path => [trimSlashes(path), path]))
 }
 
-/** `manifest`: the parsed document, which the log has not checked. `hasOlderNodes`: protective annotations are rejections. */
+/**
+ * `manifest` is the parsed document, which `apply` has not validated. With `hasOlderNodes`, annotations that restrict
+ * access are rejected, because older nodes would not enforce them.
+ */
 export const readIngress = (
   { name, sites = [], siteClass }: Pick<Stored, 'sites' | 'siteClass'> & { readonly name: string },
   manifest: unknown,
@@ -53,7 +56,8 @@ export const readIngress = (
     namespaceOf(name),
     hasOlderNodes ? OLDER_NODES : null,
   )
-  // Another Ingress of the host can make ingress-nginx read every path as a pattern, so a protection covers what the pattern matches.
+  // Another Ingress for the same host can make ingress-nginx read every path as a regular expression. So an access
+  // restriction must cover everything that the path would then match.
   const readsPatterns = hasPathPatterns(annotations) || restrictsAccess({ rules })
   const paths = readPaths(document)
   const secured = requiresHttps(annotations) ? sites.map(({ https: _https, ...site }) => site) : sites
@@ -84,7 +88,10 @@ export const readIngress = (
   }
 }
 
-/** `written`: the site's path in the manifest. Undefined: the site is the default backend, or its path was translated when it was stored. */
+/**
+ * Specializes a rule for one site. `written` is the site's path in the manifest. It is undefined if the site is the
+ * default backend, or if its path was translated when it was stored.
+ */
 const adaptRule = (rule: SiteRule, site: ServedSite, written: string | undefined): readonly SiteRule[] => {
   if (rule.type === 'forward-auth' && site.host !== '' && !site.host.startsWith('*')) {
     const fill = (url: string): string => url.replaceAll(HOST_VARIABLE, site.host)
@@ -134,7 +141,10 @@ export const LITERAL_PATH = `the path is matched literally; a pattern needs path
 
 export const looksLikePattern = (path: string): boolean => /[()[\]*^$|]/.test(path)
 
-/** A denial covers everything that the path could match as a regular expression. */
+/**
+ * Widens a denied site to the literal prefix of its path, so that the denial covers everything that the path could
+ * match as a regular expression.
+ */
 const widenPattern = (site: ServedSite): ServedSite => {
   const { path = '', isExact: _isExact, isStringPrefix: _isStringPrefix, pathPattern, ...rest } = site
   if (pathPattern === undefined && !PATTERN.test(path)) return site

@@ -1,26 +1,35 @@
-/** Parses the rules of Traefik's routers, as people write them in labels: ``Host(`a.org`) && PathPrefix(`/api`)``. Linear in the rule's length. */
+/**
+ * Parses the rule of a Traefik router, such as ``Host(`a.org`) && PathPrefix(`/api`)``, into a list of host and path
+ * matchers. Takes linear time in the rule's length.
+ */
 import type { Site } from '../../model/site.ts'
 import { literalPrefixOf, normalizeHost } from './places.ts'
 import { stringPrefixOf } from './site-rules.ts'
 
-/** Absent: any. */
+/** A host and path matcher. An absent field matches everything. */
 export type Place = Partial<Pick<Site, 'host' | 'path' | 'isExact' | 'isStringPrefix' | 'pathPattern'>>
 
 export type Rule = {
-  /** A request matches the rule if it matches one place. With a `problem`, the places cover at least the requests that the rule matches. */
+  /**
+   * A request matches the rule if it matches any of these matchers. If `problem` is set, they match a superset of the
+   * rule's requests.
+   */
   readonly places: readonly Place[]
-  /** Why Tutti cannot evaluate the rule. Null: the places are exact. */
+  /** Why Tutti cannot evaluate the rule. Null if the matchers are exact. */
   readonly problem: string | null
 }
 
-/** Enough for PLACES_MAX long host names. */
+/** Enough for `MATCHERS_MAX` long hostnames. */
 const RULE_LENGTH_MAX = 16 * 1024
-const PLACES_MAX = 50
-/** Of parentheses and negations. The parser is recursive. */
+const MATCHERS_MAX = 50
+/** Limits the nesting of parentheses and negations, because the parser is recursive. */
 const DEPTH_MAX = 16
 const QUOTED_LENGTH_MAX = 80
 
-/** No alternative can backtrack into another, and the parser stops at the first text that is no token. */
+/**
+ * Safe from catastrophic backtracking: the alternatives do not overlap, and the parser stops at the first invalid
+ * token.
+ */
 const TOKEN = /\s*(\w+|`[^`]*`|"[^"]*"|'[^']*'|&&|\|\||[(),!])/y
 const QUOTES = '`"\''
 const ANYWHERE: readonly Place[] = [{}]
@@ -38,13 +47,13 @@ export const parseRule = (text: string): Rule => {
   }
 }
 
-/** The hosts that a malformed rule names. Any host, if it names none or too many. */
+/** Extracts the hosts from a malformed rule. Adds a matcher for all hosts if the rule names none or too many. */
 const findHosts = (text: string): readonly Place[] => {
   const calls = text.matchAll(/\bHost\s{0,8}\(([^()]*)/gi)
   const names = [...calls].flatMap(([, values = '']) => values.split(/[\s,`"']+/))
   const hosts = [...new Set(names.map(normalizeHost))].filter(host => host !== '')
-  const places = hosts.slice(0, PLACES_MAX).map(host => ({ host }))
-  return hosts.length === 0 || hosts.length > PLACES_MAX ? [...places, {}] : places
+  const places = hosts.slice(0, MATCHERS_MAX).map(host => ({ host }))
+  return hosts.length === 0 || hosts.length > MATCHERS_MAX ? [...places, {}] : places
 }
 
 /** Recursive descent: `||` binds less tightly than `&&`. */
@@ -95,7 +104,7 @@ class RuleParser {
     }
     if (this.#take('(')) {
       const inner = this.#parseOr(depth + 1)
-      if (!this.#take(')')) throw new RuleError('a bracket of the rule is not closed')
+      if (!this.#take(')')) throw new RuleError('the rule has an unclosed parenthesis')
       return inner
     }
     const name = this.#tokens[this.#at++]
@@ -131,7 +140,7 @@ class RuleParser {
     return isPath ? stringPrefixOf(value.slice(0, value.indexOf('{'))) : {}
   }
 
-  /** Empty: no request matches both. */
+  /** Returns a matcher for the requests that match both arguments, or an empty list if no request does. */
   #intersect(a: Place, b: Place): readonly Place[] {
     if (a.host !== undefined && b.host !== undefined && a.host !== b.host) return []
     if (a.pathPattern !== undefined && b.pathPattern !== undefined)
@@ -149,16 +158,17 @@ class RuleParser {
   }
 
   #noteUnsupported(what: string): void {
-    this.#problem ??= `the rule has ${what.slice(0, QUOTED_LENGTH_MAX)}, which only Traefik itself knows`
+    this.#problem ??= `the rule has ${what.slice(0, QUOTED_LENGTH_MAX)}, which Tutti does not support`
   }
 
   #malformed(): RuleError {
-    return new RuleError(`the rule ${this.#text.slice(0, QUOTED_LENGTH_MAX)} is not understood`)
+    return new RuleError(`the rule ${this.#text.slice(0, QUOTED_LENGTH_MAX)} is malformed`)
   }
 }
 
 const limited = (places: readonly Place[]): readonly Place[] => {
-  if (places.length > PLACES_MAX) throw new RuleError(`the rule has more than ${PLACES_MAX} places`)
+  if (places.length > MATCHERS_MAX)
+    throw new RuleError(`the rule has more than ${MATCHERS_MAX} hosts and paths`)
   return places
 }
 

@@ -1,22 +1,28 @@
-/** Host names, paths and lists in the settings of other proxies. The text is unvalidated, so each function takes linear time. */
+/**
+ * Parses and compares the hostnames, paths and lists in the settings of other reverse proxies. The input is untrusted,
+ * so each function takes linear time.
+ */
 import type { Site } from '../../model/site.ts'
 import type { SettingsReview } from '../../validate/settings.ts'
 
 export type LabelSite = Site & {
-  /** Why the route denies requests, as a sentence. Absent: its pods answer. */
+  /** Why the route denies requests, as a sentence. Absent if the route is served. */
   readonly problem?: string
-  /** The problem involves no protection, so another route for the same requests takes precedence. */
+  /**
+   * The problem involves no access restriction, so another route for the same requests takes precedence over this
+   * denial.
+   */
   readonly yields?: true
 }
 
-/** What the labels of one proxy ask for. */
+/** The sites (HTTP routes) that the labels of one proxy define, with warnings and rejections. */
 export type LabelReading = SettingsReview & {
   readonly sites: readonly LabelSite[]
   /** A rejection that cannot be attributed to one route, so that every route of the workload's labels denies requests. Absent: none. */
   readonly problem?: string
 }
 
-/** A regular expression such as `/\/+$/` would take quadratic time. */
+/** Uses a loop, because a regular expression such as `/\/+$/` would take quadratic time. */
 const trimEnd = (text: string, character: string): string => {
   let end = text.length
   while (text[end - 1] === character) end--
@@ -29,7 +35,10 @@ export const normalizeHost = (host: string): string => trimEnd(host.toLowerCase(
 
 export const splitList = (text = ''): readonly string[] => text.split(/[\s,]+/).filter(word => word !== '')
 
-/** Of two sites with the same key, one shadows the other. A prefix of characters and one of segments count as the same. */
+/**
+ * Returns a key for a site's host and path. If two sites have the same key, one shadows the other. A string prefix and
+ * a path segment prefix get the same key.
+ */
 export const placeKeyOf = ({
   host,
   path = '/',
@@ -38,7 +47,7 @@ export const placeKeyOf = ({
 }: Pick<Site, 'host' | 'path' | 'isExact' | 'pathPattern'>): string =>
   `${host} ${path} ${isExact === true} ${pathPattern}`
 
-/** The text with which every match of an anchored regular expression begins. */
+/** Returns the literal prefix with which every match of an anchored regular expression begins. */
 export const literalPrefixOf = (pattern: string): string => {
   if (hasTopLevelAlternative(pattern)) return ''
   const end = pattern.search(/[.()[\]{}*+?|^$\\]/)
@@ -48,7 +57,7 @@ export const literalPrefixOf = (pattern: string): string => {
 }
 
 const hasTopLevelAlternative = (pattern: string): boolean => {
-  // Escapes and classes may hide parentheses.
+  // Be conservative, because escapes and character classes may contain parentheses that do not group.
   if (/[\\[]/.test(pattern)) return pattern.includes('|')
   let depth = 0
   for (const character of pattern) {
@@ -59,5 +68,5 @@ const hasTopLevelAlternative = (pattern: string): boolean => {
   return false
 }
 
-/** Go's `strconv.ParseBool`, which these proxies use. */
+/** Matches the false values of Go's `strconv.ParseBool`, which these proxies use. */
 export const isFalse = (value: string | undefined): boolean => /^(?:false|f|0)$/i.test(value ?? '')

@@ -1,4 +1,7 @@
-/** Questions about the rules of a site, and the RE2 patterns that translations build. */
+/**
+ * Predicates on site rules, the middlewares of Tutti's reverse proxy, and builders for the RE2 patterns that translated
+ * rules use.
+ */
 import type { Site, SiteRule } from '../../model/site.ts'
 import { literalPrefixOf } from './places.ts'
 
@@ -13,7 +16,9 @@ export const ORIGIN_PATTERN = '^(https?)://[^/]*'
 /** Matches every URL. Groups: 1 scheme, 2 host, 3 path and query, 4 path. */
 export const URL_PATTERN = '^(https?)://([^/:]*)[^/]*(([^?]*).*)$'
 
-/** The target of a site that redirects every request, and therefore needs no pods. Null: requests may reach pods. */
+/**
+ * Returns the target if the site redirects every request, and therefore needs no pods. Null if requests may reach pods.
+ */
 export const findRedirectTarget = ({ rules = [] }: Ruled): string | null => {
   for (const rule of rules)
     if (
@@ -28,22 +33,28 @@ export const escapePattern = (text: string): string => text.replace(/[.()[\]{}*+
 
 export const escapeReplacement = (text: string): string => text.replaceAll('$', '$$$$')
 
-/** A reference to a group, in braces so that a letter may follow it. */
+/** Formats a capture group reference, in braces so that a letter may follow it. */
 export const groupReference = (group: number | string): string => `\${${group}}`
 
 export const stringPrefixOf = (path: string): Pick<Site, 'path' | 'isStringPrefix'> =>
   path === '' || path === '/' ? {} : { path, isStringPrefix: true }
 
-/** The place of a path that ingress-nginx reads as a regular expression: anchored at its start, in any case. */
+/**
+ * Builds the matcher for a path that ingress-nginx reads as a regular expression: anchored at the start, and
+ * case-insensitive.
+ */
 export const ingressPatternOf = (path: string): Pick<Site, 'path' | 'isStringPrefix' | 'pathPattern'> => ({
   ...stringPrefixOf(literalPrefixOf(path)),
   pathPattern: `(?i)^(?:${path})`,
 })
 
-/** Sites without rules have no such field. */
+/** Builds a site's `rules` field, which is omitted if there are no rules. */
 export const withRules = (rules: readonly SiteRule[]): Ruled => (rules.length === 0 ? {} : { rules })
 
-/** Of the rules of all sites of a workload or Ingress, as JSON. One setting may apply to hundreds of sites, and nodes prepare it for each. */
+/**
+ * Limits the total JSON length of the rules of all sites of a workload or Ingress. One setting may apply to hundreds of
+ * sites, and nodes compile it for each.
+ */
 export const SITE_RULES_LENGTH_MAX = 2 * 1024 * 1024
 
 export const exceedsRulesLength = (sites: readonly Ruled[]): boolean => {

@@ -1,4 +1,7 @@
-/** Translates Traefik's labels into sites. A router with a protection that Tutti cannot enforce becomes a site that denies requests. */
+/**
+ * Translates Traefik's labels into sites, the HTTP routes of Tutti's reverse proxy. It fails closed: a router with an
+ * access restriction that Tutti cannot enforce becomes a site that denies requests.
+ */
 import type { Labels } from '../../model/meta.ts'
 import type { SiteRule } from '../../model/site.ts'
 import { reviewSettings, type UnsupportedSetting } from '../../validate/settings.ts'
@@ -17,10 +20,12 @@ import {
 } from './traefik-settings.ts'
 import type { Unenforced } from './translation.ts'
 
-/** Every node reads the labels, so their cost is limited. Large real files have about a hundred labels for one service. */
+/**
+ * Bounds the parsing cost, which every node pays. Large real Compose files have about a hundred labels for one service.
+ */
 const LABELS_MAX = 1_000
 const RULES_LENGTH_MAX = 32 * 1024
-/** Of one router, with the members of its chains. */
+/** Limits the middlewares of one router, including the members of its chains. */
 const MIDDLEWARES_MAX = 50
 
 const SECTION = /^traefik\.http\.(routers|middlewares|services)\.([^.]+)\.(.+)$/i
@@ -29,10 +34,10 @@ type Entry = readonly [label: string, setting: UnsupportedSetting | null]
 
 /** A router, middleware or service. */
 type Section = {
-  /** By name in lower case: Traefik ignores the case of options. */
+  /** The options by lower-case name, because Traefik ignores their case. */
   readonly options: Map<string, string>
   readonly entries: Entry[]
-  /** Of a middleware. */
+  /** The site rules that a middleware translates to. Empty for routers and services. */
   readonly rules: readonly SiteRule[]
 }
 
@@ -44,7 +49,7 @@ const CLASSIFIERS = {
   services: classifyServiceOption,
 }
 
-/** `port`: of the pod, for routers that name none. */
+/** `port` is the pod's port for routers that name none. */
 export const readTraefikLabels = (labels: Labels, port: number, unenforced: Unenforced): LabelReading => {
   const own = Object.entries(labels).filter(([label]) => /^traefik\./i.test(label))
   if (own.some(([label, value]) => label.toLowerCase() === 'traefik.enable' && isFalse(value)))
@@ -118,7 +123,7 @@ const readSection = (kind: keyof Sections, labels: readonly Label[], unenforced:
 const withoutProvider = (name: string): string => name.replace(/@(?:docker|swarm)$/, '')
 const isRefused = ([, setting]: Entry): boolean => setting !== null && 'refused' in setting
 
-/** Reads routers, and collects the settings that they use. */
+/** Translates routers into routes, and tracks which middlewares and services they use. */
 class RouterReader {
   readonly #sections: Sections
   readonly #port: number
@@ -133,7 +138,7 @@ class RouterReader {
     this.#port = port
   }
 
-  /** Call it after the last `read`. */
+  /** Returns the outcome for every label. Call it after the last `read`. */
   entries(): readonly Entry[] {
     const { routers, middlewares, services } = this.#sections
     const all = [...routers.values(), ...middlewares.values(), ...services.values()]
@@ -185,7 +190,7 @@ class RouterReader {
       rule.problem === null ? undefined : this.#note(`${prefix}.rule`, { refused: rule.problem })
     const foreignService = serviceName.includes('@')
       ? this.#note(`${prefix}.service`, {
-          warned: 'only Traefik has this service, so the route is not served',
+          warned: 'this service exists only in Traefik, so the route is not served',
         })
       : undefined
 
@@ -239,7 +244,8 @@ class RouterReader {
       middlewares,
       missing: this.#note(`${prefix}.middlewares`, { refused }),
     })
-    // Depth first, so that the members of a chain take its place. The limit also ends a chain that contains itself.
+    // Expands chains depth first, so that their members keep their order. The limit also stops a chain that contains
+    // itself.
     const pending = this.#split(list).toReversed()
     for (let name = pending.pop(); name !== undefined; name = pending.pop()) {
       if (middlewares.length + pending.length >= MIDDLEWARES_MAX)
@@ -259,7 +265,7 @@ class RouterReader {
     return services.get(name) ?? all.find(({ options }) => options.has('loadbalancer.server.port')) ?? all[0]
   }
 
-  /** Older nodes strip only a route's own path. */
+  /** Rejects `stripprefix` if older nodes could not apply it. They can strip only a route's own path. */
   #checkStrips(prefix: string, strips: readonly string[], { path = '' }: Place): Entry | undefined {
     if (this.#unenforced === null) return undefined
     const stripsOwnPath = (list: string): boolean =>
@@ -271,7 +277,10 @@ class RouterReader {
 const hasTls = (options: Section['options']): boolean =>
   [...options].some(([name, value]) => name.startsWith('tls') && !isFalse(value))
 
-/** A denial covers the whole prefix of a pattern, with or without its slash. */
+/**
+ * Widens the matcher of a denied route, so that the denial covers the whole literal prefix, with or without its
+ * trailing slash.
+ */
 const widen = ({ path = '', isExact }: Place): Place => {
   if (isExact) return { path, isExact }
   return trimSlashes(path) === '' ? {} : { path: trimSlashes(path) }

@@ -1,4 +1,7 @@
-/** Translates one of Traefik's middlewares into site rules. Defaults are those of github.com/traefik/traefik, `pkg/middlewares`. */
+/**
+ * Translates one Traefik middleware into site rules, the middlewares of Tutti's reverse proxy. Defaults are those of
+ * github.com/traefik/traefik, `pkg/middlewares`.
+ */
 import type { SiteRule } from '../../model/site.ts'
 import { findSyntaxProblem } from '../../validate/site-rules.ts'
 import { isFalse } from './places.ts'
@@ -22,7 +25,7 @@ const harmless = (read: Read): Translator => ({ isProtective: false, read })
 
 const required = (settings: SettingsReader, name: string): string => {
   const value = settings.text(name)
-  if (value === undefined) throw new SettingError(`the middleware needs ${name}`)
+  if (value === undefined) throw new SettingError(`the middleware requires ${name}`)
   return value
 }
 
@@ -43,7 +46,8 @@ const readForwardAuth: Read = settings => {
     ...optional('requestHeaders', settings.list('forwardauth.authrequestheaders')),
     ...optional('responseHeaders', settings.list('forwardauth.authresponseheaders')),
   }
-  // In Traefik too, only trusted proxies can supply these headers: its entry points remove those of other clients.
+  // Accept and ignore this option. In Traefik too, only trusted proxies can supply forwarded headers: its entry points
+  // strip those of other clients.
   settings.text('forwardauth.trustforwardheader')
   return [rule]
 }
@@ -69,7 +73,7 @@ const readRedirect: Read = settings => {
 
 const DURATION = /^(?:(\d{1,9})h)?(?:(\d{1,9})m)?(?:(\d{1,9}(?:\.\d{1,3})?)s?)?(?:(\d{1,9})ms)?$/
 
-/** A duration of Go, or a number of seconds. */
+/** Parses a Go duration such as `1m30s`, or a number of seconds. */
 const parsePeriodMs = (text: string): number => {
   const found = /^\d{1,9}ms$/.test(text) ? ['', '0', '0', '0', text.slice(0, -2)] : DURATION.exec(text)
   if (found === null) throw new SettingError('the period must be a duration such as 1s or 1m')
@@ -90,7 +94,7 @@ const readBuffering: Read = settings => {
   return bytesMax === 0 ? [] : [{ type: 'body-limit', bytesMax }]
 }
 
-/** The rule that removes the first of these patterns with which the path begins. */
+/** Builds a rule that strips the first of these patterns that matches the start of the path. */
 export const stripRuleOf = (patterns: readonly string[]): SiteRule => ({
   type: 'rewrite',
   pattern: patterns.length === 0 ? '' : `^(?:${patterns.join('|')})`,
@@ -121,7 +125,10 @@ const readRequestHeaders: Read = settings => {
   return entries.length === 0 ? [] : [{ type: 'headers', request: Object.fromEntries(entries) }]
 }
 
-/** The option, its header, and the value for an option that is a flag. Later rows replace earlier ones. */
+/**
+ * Each row has the option, its header, and the header's value if the option is a boolean. Later rows override earlier
+ * ones.
+ */
 const SECURITY_HEADERS: readonly (readonly [option: string, header: string, value?: string])[] = [
   ['framedeny', 'x-frame-options', 'DENY'],
   ['customframeoptionsvalue', 'x-frame-options'],
@@ -135,7 +142,7 @@ const SECURITY_HEADERS: readonly (readonly [option: string, header: string, valu
   ['permissionspolicy', 'permissions-policy'],
 ]
 
-/** One header that cannot be set does not take the others with it. */
+/** An invalid header produces a warning, and the other headers are still set. */
 const readResponseHeaders: Read = settings => {
   const headers = new Map<string, string>()
   const set = (option: string, name: string, text: string): void => {
@@ -183,12 +190,15 @@ const readCors: Read = settings => {
     ...optional('allowsCredentials', settings.flag('headers.accesscontrolallowcredentials')),
     maxAgeSeconds: settings.integer('headers.accesscontrolmaxage') ?? 0,
   }
-  // The proxy adds `Vary` whenever the response depends on the origin.
+  // Accept and ignore this option: the proxy adds `Vary` whenever the response depends on the origin.
   settings.text('headers.addvaryheader')
   return [rule]
 }
 
-/** By the middleware's type. `compress` has no option that it needs, and `stripprefix` depends on the route. */
+/**
+ * The translators by middleware type. `translateMiddleware` handles `compress`, which has no required option, and the
+ * special case of `stripprefix`.
+ */
 const TRANSLATORS: ReadonlyMap<string, readonly Translator[]> = new Map([
   ['basicauth', [protective(readBasicAuth)]],
   ['forwardauth', [protective(readForwardAuth)]],
@@ -229,14 +239,15 @@ const TRANSLATORS: ReadonlyMap<string, readonly Translator[]> = new Map([
   ],
 ])
 
-/** `options`: by name in lower case, such as `basicauth.users`. */
+/** `options` is keyed by lower-case name, such as `basicauth.users`. */
 export const translateMiddleware = (
   options: ReadonlyMap<string, string>,
   unenforced: Unenforced,
 ): Translated => {
   const types = new Set([...options.keys()].map(option => option.split('.', 1)[0]!))
   const translators = [...types].flatMap(type => TRANSLATORS.get(type) ?? [])
-  // Older nodes strip a route's own path, so the router decides about `stripprefix`.
+  // Older nodes can strip a route's own path, so `stripprefix` is not rejected here. It is checked for each router
+  // instead.
   const isOnlyStrip = types.size === 1 && types.has('stripprefix')
   const { rules, settings } = translate(options, translators, isOnlyStrip ? null : unenforced)
   const [first = ''] = options.keys()

@@ -1,6 +1,7 @@
 /**
- * Merges the routes of a workload's Traefik routers into sites. Traefik has a router for each scheme and chooses by priority. Tutti has one
- * site for both schemes, and chooses the most exact host and then the longest path. Where the two differ, the stricter result counts.
+ * Merges the routes of a workload's Traefik routers into sites, the HTTP routes of Tutti's reverse proxy. Traefik has
+ * one router per scheme, and picks by priority. Tutti has one site for both schemes, and picks the most specific host
+ * and then the longest path. Where the two would differ, the stricter result applies.
  */
 
 import type { SiteRule } from '../../model/site.ts'
@@ -11,10 +12,10 @@ import { stripRuleOf } from './traefik-middlewares.ts'
 
 export type Route = {
   readonly site: LabelSite
-  /** Traefik's: the explicit one, or the length of the rule. */
+  /** Traefik's priority: the explicit value, or else the length of the rule. */
   readonly priority: number
   readonly isSecure: boolean
-  /** From HTTP to HTTPS. */
+  /** The router redirects HTTP to HTTPS. */
   readonly redirects: boolean
 }
 
@@ -27,12 +28,15 @@ const isRedirectOnly = (route: Route): boolean =>
   !restrictsAccess(route.site) &&
   (redirectsHttp(route) || (!route.isSecure && route.site.rules?.some(redirectsAllHttp) === true))
 
-/** Such as `^http://(.*)` and `^http://example.com/(.*)`, which would let requests over HTTPS pass. */
+/**
+ * Whether a rule redirects all plain HTTP requests and no HTTPS request, as `^http://(.*)` and
+ * `^http://example.com/(.*)` do.
+ */
 export const redirectsAllHttp = (rule: SiteRule): boolean =>
   rule.type === 'redirect' &&
   /^\^?http:(?:\\?\/){2}(?:\[\^\/\]|[^/])*\/?\(\.[*+]\)\$?$/.test(rule.pattern ?? '')
 
-/** Whether the rule changes which requests reach the pods, or what they ask for. */
+/** Whether the rule changes which requests reach the pods, or modifies those requests. */
 const isProtective = (rule: SiteRule): boolean =>
   rule.type === 'headers'
     ? rule.request !== undefined
@@ -46,11 +50,14 @@ const coversPath = (outer: LabelSite, inner: LabelSite): boolean =>
     ? inner.isExact === true && outer.path === inner.path
     : (inner.path ?? '').startsWith(outer.path ?? '')
 
-/** Whether `outer` matches every request of `inner`, apart from its pattern. */
+/** Whether `outer` matches every request that `inner` matches, ignoring path patterns. */
 const covers = ({ site: outer }: Route, { site: inner }: Route): boolean =>
   coversHost(outer.host, inner.host) && coversPath(outer, inner)
 
-/** The route of `winner` for the requests that both match, if Tutti would give those to `loser`. Null: it would not. */
+/**
+ * Returns a copy of `winner` for the requests that both routes match, if Tutti would otherwise route them to `loser`.
+ * Null if it would not.
+ */
 const findOverlap = (winner: Route, loser: Route): Route | null => {
   const [high, low] = [winner.site, loser.site]
   if (!coversHost(high.host, low.host)) return null
@@ -65,7 +72,10 @@ const findOverlap = (winner: Route, loser: Route): Route | null => {
   return { ...winner, site: { ...rest, host: low.host, ...Object.fromEntries(place) } }
 }
 
-/** Adds a route wherever a router with a protection or a pattern outranks a more specific one. Null: there would be too many. */
+/**
+ * Adds a route wherever a router with a protective rule or a pattern has priority over a more specific router. Returns
+ * null if that exceeds `ROUTES_MAX`.
+ */
 const withOverlaps = (routes: readonly Route[]): readonly Route[] | null => {
   const open = routes.filter(isOpen)
   const winners = open.filter(({ site }) => site.pathPattern !== undefined || site.rules?.some(isProtective))
@@ -85,7 +95,10 @@ const withOverlaps = (routes: readonly Route[]): readonly Route[] | null => {
   return [...routes, ...added]
 }
 
-/** Of several routes for one place, the first difference decides. */
+/**
+ * Ranks routes with the same host and path. The first criterion in which they differ decides, and the higher value
+ * wins.
+ */
 const PREFERENCES: readonly ((route: Route) => boolean | number)[] = [
   isDenied,
   isOpen,
@@ -99,7 +112,10 @@ const PREFERENCES: readonly ((route: Route) => boolean | number)[] = [
 const compareRoutes = (a: Route, b: Route): number =>
   PREFERENCES.map(rank => Number(rank(b)) - Number(rank(a))).find(difference => difference !== 0) ?? 0
 
-/** Whether plain HTTP may get the site of `winner`, because `route` serves it with no further protection. */
+/**
+ * Whether the chosen site (the second argument) may be served over plain HTTP: `route` serves HTTP, and has no
+ * protective rule that the site lacks.
+ */
 const servesHttpAs = (route: Route, { site }: Route): boolean =>
   !route.isSecure &&
   !route.redirects &&
@@ -107,7 +123,9 @@ const servesHttpAs = (route: Route, { site }: Route): boolean =>
     rule => !isProtective(rule) || site.rules?.some(other => isSame(rule, other)),
   )
 
-/** A site that only strips its own path needs no rule for that, so HAProxy can serve it. */
+/**
+ * Replaces a rule that only strips the site's own path with the `stripsPath` flag, so that HAProxy can serve the site.
+ */
 const withStrippedPath = (site: LabelSite): LabelSite => {
   const { rules = [], ...rest } = site
   const strip = stripRuleOf([escapePattern(site.path ?? '')])
@@ -120,12 +138,12 @@ const withStrippedPath = (site: LabelSite): LabelSite => {
     : { ...rest, stripsPath: true, ...withRules(others) }
 }
 
-/** Null: the routers make more than ROUTES_MAX routes. */
+/** Returns null if the routers produce more than `ROUTES_MAX` routes. */
 export const mergeRoutes = (routes: readonly Route[]): readonly LabelSite[] | null => {
   const denied = routes.filter(isDenied)
   const redirecting = routes.filter(redirectsHttp)
   const secureHosts = new Set(routes.filter(({ isSecure }) => isSecure).map(({ site }) => site.host))
-  // Beside routers with TLS, a redirect must not expose further paths over HTTPS.
+  // Drop redirect-only routes for hosts that have TLS routers, because they would expose further paths over HTTPS.
   const serving = withOverlaps(
     routes.filter(route => !isRedirectOnly(route) || !secureHosts.has(route.site.host)),
   )
@@ -133,7 +151,7 @@ export const mergeRoutes = (routes: readonly Route[]): readonly LabelSite[] | nu
   const places = [...Map.groupBy(serving, ({ site }) => placeKeyOf(site)).values()].map(same =>
     same.toSorted(compareRoutes),
   )
-  // Of the patterns at one path, the first that matches counts.
+  // Sort patterns by priority, because among the patterns for one path the first match wins.
   const patternRankOf = ([route]: readonly Route[]): number =>
     route!.site.pathPattern === undefined ? 0 : route!.priority
   return places

@@ -1,4 +1,7 @@
-/** Classifies Traefik's settings (doc.traefik.io/traefik/reference/dynamic-configuration/docker). Names are in lower case. Null: implemented. */
+/**
+ * Classifies Traefik's settings (doc.traefik.io/traefik/reference/dynamic-configuration/docker) as supported (null),
+ * ignored with a warning (`warned`), or rejected (`refused`). Names are in lower case.
+ */
 import { classifyUnknown, type UnsupportedSetting } from '../../validate/settings.ts'
 import { isFalse, splitList } from './places.ts'
 
@@ -10,11 +13,11 @@ const tableOf = (rows: readonly (readonly [names: string, setting: Setting])[]):
 
 export const NO_TLS_OPTIONS = { refused: "Tutti's proxy has fixed TLS options and no client certificates" }
 export const NO_BACKEND_TLS = { refused: "Tutti's proxy does not use TLS towards pods" }
-const NO_AUTHENTICATION = { refused: "Tutti's proxy has only basic auth and forward auth" }
+const NO_AUTHENTICATION = { refused: "Tutti's proxy supports only basic auth and forward auth" }
 const UNKNOWN = { refused: 'Tutti does not know this setting, which may restrict access' }
 const OWN_BALANCING = { warned: "Tutti's proxy balances and retries by its own rules" }
 
-/** The options that no rule stands for, by their first one or two words. */
+/** The middleware options that are not translated into rules, keyed by the first one or two segments of their name. */
 const MIDDLEWARES = tableOf([
   ['redirectscheme chain.middlewares headers.sslredirect', null],
   ['digestauth passtlsclientcert', NO_AUTHENTICATION],
@@ -23,28 +26,28 @@ const MIDDLEWARES = tableOf([
     'ipallowlist.ipstrategy ipwhitelist.ipstrategy ratelimit.sourcecriterion',
     {
       refused:
-        "Tutti's proxy tells clients apart by their address, which trusted proxies may supply (tutti help site-rules)",
+        "Tutti's proxy identifies clients by their IP address, which trusted proxies may supply (tutti help site-rules)",
     },
   ],
   ['inflightreq', { refused: "Tutti's proxy does not limit concurrent requests; use ratelimit" }],
   [
     'forwardauth.authresponseheadersregex',
-    { refused: 'visitors could forge these headers; name them in authResponseHeaders' },
+    { refused: 'clients could forge these headers; name them in authResponseHeaders' },
   ],
   ['headers.allowedhosts', { refused: "Tutti's proxy checks the host only against the router's rule" }],
   ['retry circuitbreaker', OWN_BALANCING],
   ['buffering contenttype errors grpcweb', { warned: "Tutti's proxy streams bodies unchanged" }],
   ['compress', { warned: "Tutti's proxy chooses the encodings, types and sizes that it compresses" }],
-  ['ratelimit.redis', { warned: 'each node counts requests by itself' }],
+  ['ratelimit.redis', { warned: 'each node counts requests separately' }],
   [
     `ipallowlist.rejectstatuscode stripprefix.forceslash forwardauth.addauthcookiestoresponse forwardauth.headerfield forwardauth.maxbodysize
     forwardauth.maxresponsebodysize forwardauth.preservelocationheader headers.accesscontrolalloworigin headers.accesscontrolalloworiginlistregex
     headers.hostsproxyheaders headers.publickey headers.sslforcehost headers.sslhost headers.sslproxyheaders headers.ssltemporaryredirect`,
-    { warned: "Tutti's proxy does not have this option" },
+    { warned: "Tutti's proxy does not support this option" },
   ],
 ])
 
-/** Tutti's proxy replaces or removes what visitors send under these names. */
+/** Tutti's proxy replaces or removes these headers in client requests. */
 const PROXY_HEADER = /^(?:x-forwarded-(?:for|host|port|prefix|proto)|x-real-ip|forwarded|connection|upgrade)$/
 
 export const isProxyHeader = (name: string): boolean => PROXY_HEADER.test(name)
@@ -54,7 +57,10 @@ const headOf = (option: string): string => option.split(/[.[]/, 1)[0]!
 const lookUp = (table: Table, name: string, otherwise: Setting): Setting =>
   table.has(name) ? (table.get(name) ?? null) : otherwise
 
-/** `option`: what follows the middleware's name, if no rule stands for it. Plugins and other unknown options are protective. */
+/**
+ * Classifies an untranslated option. `option` is the part of the label after the middleware's name. Plugins and other
+ * unknown options are rejected, because they may restrict access.
+ */
 export const classifyMiddleware = (option: string, value: string): Setting => {
   const [type = '', field = ''] = option.split('.', 2)
   if (option === 'compress') return null
@@ -88,12 +94,15 @@ const ROUTER_OPTIONS = tableOf([
     'priority',
     {
       warned:
-        'the most exact host wins, then the longest path; only protections and patterns of this workload keep their priority',
+        'the most specific host wins, then the longest path; priority applies only to the protections and patterns of this workload',
     },
   ],
 ])
 
-/** Entry points are defined in Traefik's static configuration, which Tutti cannot see. Only their usual names are taken as public. */
+/**
+ * Entry points are defined in Traefik's static configuration, which Tutti cannot see. So only conventional names, such
+ * as `web` and `websecure`, count as public.
+ */
 export const classifyRouterOption = (option: string, value: string): Setting => {
   if (option === 'entrypoints') {
     const names = entryPointsIn(value)
@@ -119,7 +128,10 @@ export const classifyServiceOption = (option: string, value: string): Setting =>
     : UNKNOWN
 }
 
-/** `label`: what follows `traefik.`, outside of HTTP routers, middlewares and services. It includes the labels of Traefik 1. */
+/**
+ * Classifies a label outside of HTTP routers, middlewares and services, including the labels of Traefik 1. `label` is
+ * the part after `traefik.`.
+ */
 export const classifyOtherLabel = (label: string): Setting => {
   if (label === 'enable') return null
   const head = headOf(label)

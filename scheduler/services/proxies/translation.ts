@@ -1,12 +1,19 @@
-/** Turns the settings of another proxy into site rules, and classifies each setting that it has read. */
+/**
+ * The shared framework for translating the settings of another reverse proxy into site rules, the middlewares of
+ * Tutti's proxy. It records the outcome for each setting that a translator reads: supported, ignored with a warning, or
+ * rejected.
+ */
 import type { SiteRule } from '../../model/site.ts'
 import type { UnsupportedSetting } from '../../validate/settings.ts'
 import { findSyntaxProblem } from '../../validate/site-rules.ts'
 
-/** Null: the setting is implemented. */
+/** The outcome for one setting. Null if the setting is supported. */
 export type Setting = UnsupportedSetting | null
 
-/** Why Tutti's proxy must not be trusted with protective rules, although it has them. Null: it enforces them. */
+/**
+ * A reason to reject protective rules even though they can be translated. Null if Tutti's proxy can be relied on to
+ * enforce them.
+ */
 export type Unenforced = { readonly refused: string } | null
 
 /** Nodes of protocol 4 read the same labels and annotations, and would serve the route without its rules. */
@@ -15,15 +22,18 @@ export const OLDER_NODES = {
 }
 
 export type Translator = {
-  /** Without a protective rule the route must not be served. Without any other, it is served with a warning. */
+  /**
+   * Whether the settings may restrict access. If a protective translator fails, the route must not be served. If any
+   * other fails, the route is served with a warning.
+   */
   readonly isProtective: boolean | ((settings: SettingsReader) => boolean)
-  /** Throws SettingError. */
+  /** Throws `SettingError` if a setting is invalid or unsupported. */
   read(settings: SettingsReader): readonly SiteRule[]
 }
 
 export class SettingError extends Error {}
 
-/** Notes the settings that a translator reads. */
+/** Gives a translator typed access to the settings, and records which ones it reads. */
 export class SettingsReader {
   readonly used = new Map<string, Setting>()
   readonly #values: ReadonlyMap<string, string>
@@ -38,7 +48,7 @@ export class SettingsReader {
     return value?.trim()
   }
 
-  /** Separated by commas or line breaks. Undefined: the setting is absent. */
+  /** Parses a list that is separated by commas or line breaks. Undefined if the setting is absent. */
   list(name: string): readonly string[] | undefined {
     return this.text(name)
       ?.split(/[,\n]/)
@@ -46,7 +56,7 @@ export class SettingsReader {
       .filter(item => item !== '')
   }
 
-  /** Go's `strconv.ParseBool`. */
+  /** Parses a boolean as Go's `strconv.ParseBool` does. */
   flag(name: string): boolean {
     return /^(?:true|t|1)$/i.test(this.text(name) ?? '')
   }
@@ -57,7 +67,7 @@ export class SettingsReader {
     throw new SettingError(`${name} must be an integer`)
   }
 
-  /** The names that begin with `prefix`, which this does not count as read. */
+  /** Lists the names that begin with `prefix`, without marking them as read. */
   namesBelow(prefix: string): readonly string[] {
     return [...this.#values.keys()].filter(name => name.startsWith(prefix))
   }
@@ -70,7 +80,7 @@ export class SettingsReader {
 export type Translated = {
   /** In the order of the translators. */
   readonly rules: readonly SiteRule[]
-  /** Only those that a translator has read. The caller classifies the others. */
+  /** The outcomes for the settings that a translator has read. The caller classifies the other settings. */
   readonly settings: ReadonlyMap<string, Setting>
 }
 
@@ -97,7 +107,7 @@ export const translate = (
   return { rules, settings }
 }
 
-/** A text is the problem. */
+/** Returns the translator's rules, or an error message. */
 const readRules = (translator: Translator, reader: SettingsReader): readonly SiteRule[] | string => {
   try {
     const rules = translator.read(reader)
@@ -108,7 +118,7 @@ const readRules = (translator: Translator, reader: SettingsReader): readonly Sit
   }
 }
 
-/** `{ name: value }`, or nothing for a value that the model leaves out. */
+/** Returns `{ name: value }` for spreading, or `{}` if the value is undefined, false or empty. */
 export const optional = <Name extends string, Value>(
   name: Name,
   value: Value,
@@ -118,5 +128,5 @@ export const optional = <Name extends string, Value>(
   return (isAbsent ? {} : { [name]: value }) as { readonly [Key in Name]?: Exclude<Value, undefined | false> }
 }
 
-/** Go's HTTP server sends a value of several lines, such as a long content security policy, as one. */
+/** Joins a multi-line header value, such as a long content security policy, into one line, as Go's HTTP server does. */
 export const joinLines = (value: string): string => value.replace(/[\r\n]/g, ' ')

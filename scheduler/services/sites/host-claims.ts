@@ -1,12 +1,21 @@
-/** The stored objects that tie a hostname to namespaces. Each is named after the hostname, and its label keys are the namespaces. */
+/**
+ * The stored objects that assign a hostname to namespaces. Each object is named after the hostname, and its label keys
+ * are the namespaces.
+ */
 import type { State } from '../../state/state.ts'
 
-/** Names the namespace that took a free hostname, and is the optimistic lock for concurrent attempts. Sites of earlier versions have none. */
+/**
+ * The kind of object that records which namespace claimed a free hostname. It is also the optimistic lock for
+ * concurrent claims. Sites (HTTP routes) from earlier versions have no claim.
+ */
 export const HOST_CLAIM = 'site-claim'
-/** Names the further namespaces that an admin has admitted. */
+/** The kind of object that lists the further namespaces that an admin has allowed to use a hostname. */
 export const HOST_SHARE = 'site-share'
 
-/** Object names are limited in length and alphabet. Labels may hold any text as a host. */
+/**
+ * Encodes a host as an object name, which has a limited length and alphabet. A host from a proxy label can be any
+ * string.
+ */
 export const hostObjectName = (host: string): string =>
   `host:${host.replace(/^\*/, '@').replace(/[^\w.@-]/g, ':')}`.slice(0, 253)
 

@@ -1,6 +1,7 @@
 /**
- * Which namespace a hostname belongs to. A hostname belongs to the first namespace with a site for it, for as long as that namespace has one.
- * Sites of earlier versions have no claim, so those that already share a hostname keep working. The API rejects only new ones.
+ * Hostname ownership. A hostname belongs to the first namespace with a site (an HTTP route) for it, for as long as that
+ * namespace has one. Sites from earlier versions have no claim, so those that already share a hostname keep working.
+ * The API rejects only new conflicts.
  */
 import { namespaceOf } from '../../names/namespace.ts'
 import type { State } from '../../state/state.ts'
@@ -9,17 +10,20 @@ import { restrictsAccess } from '../proxies/site-rules.ts'
 import { claimantOf, isHostSharedWith } from './host-claims.ts'
 import { type SiteView, sitesOf } from './sites.ts'
 
-/** `*.example.com` for `shop.example.com`. */
+/** Returns the wildcard that matches a host: `*.example.com` for `shop.example.com`. */
 export const wildcardOf = (host: string): string => `*${host.slice(Math.max(0, host.indexOf('.')))}`
 
 const indexes = new WeakMap<readonly SiteView[], ReadonlyMap<string, readonly SiteView[]>>()
 
 type Placed = Pick<SiteView, 'host' | 'path' | 'isExact' | 'pathPattern' | 'yields' | 'isForeign'>
 
-/** A rule that Tutti cannot evaluate does not hold the catch-all. */
+/**
+ * Whether a site occupies its hostname. A site whose hostname belongs to another namespace does not. Nor does a
+ * catch-all (empty host) that stands in for a rule that Tutti cannot evaluate.
+ */
 const holdsHost = ({ host, yields, isForeign }: Placed): boolean => !isForeign && (host !== '' || !yields)
 
-/** The sites that hold each hostname, oldest first. No other site is in the routing table. */
+/** Groups the sites that occupy a hostname by host, oldest first. No other site is in the routing table. */
 export const sitesByHost = (sites: readonly SiteView[]): ReadonlyMap<string, readonly SiteView[]> => {
   const known = indexes.get(sites)
   if (known !== undefined) return known
@@ -33,18 +37,22 @@ export const sitesByHost = (sites: readonly SiteView[]): ReadonlyMap<string, rea
   return index
 }
 
-/** The namespaces with sites for exactly this hostname. The first is its owner. `all`: pass it in loops, because a draft of the state has no cache. */
+/**
+ * Lists the namespaces with sites for exactly this hostname, owner first. Pass `all` when calling in a loop, because
+ * `sitesOf` is not cached for a draft of the state.
+ */
 export const findHostNamespaces = (state: State, host: string, all = sitesOf(state)): readonly string[] => {
   const sites = sitesByHost(all).get(host) ?? []
-  const present = [...new Set(sites.map(({ service }) => namespaceOf(service)))]
-  const claimed = present.filter(namespace => namespace === claimantOf(state, host))
-  const unshared = present.filter(namespace => !isHostSharedWith(state, host, namespace))
-  return [...new Set([...claimed, ...unshared, ...present])]
+  const using = [...new Set(sites.map(({ service }) => namespaceOf(service)))]
+  const claimed = using.filter(namespace => namespace === claimantOf(state, host))
+  const unshared = using.filter(namespace => !isHostSharedWith(state, host, namespace))
+  return [...new Set([...claimed, ...unshared, ...using])]
 }
 
 /**
- * The hostname of another namespace that keeps `namespace` from adding a site for `host`, or null. A wildcard conflicts with the names that it
- * matches. The catch-all conflicts only with itself, because it never gets requests for the hostnames of other namespaces.
+ * Returns the hostname of another namespace that prevents `namespace` from adding a site for `host`, or null. A
+ * wildcard conflicts with the names that it matches. The catch-all conflicts only with itself, because it never gets
+ * requests for the hostnames of other namespaces.
  */
 export const findHostConflict = (
   state: State,
@@ -67,7 +75,7 @@ export const findHostConflict = (
 
 export type HostOverlap = { readonly host: string; readonly namespaces: readonly string[] }
 
-/** Hostnames that several namespaces use without an admin's share. */
+/** Lists the hostnames that several namespaces use although no admin has shared them. */
 export const findHostOverlaps = (state: State): readonly HostOverlap[] =>
   [...sitesByHost(sitesOf(state)).keys()].flatMap(host => {
     const [owner = '', ...others] = findHostNamespaces(state, host)
@@ -85,14 +93,14 @@ export const findHostOverlaps = (state: State): readonly HostOverlap[] =>
     ]
   })
 
-/** The hostnames of the sites in `after` whose host and path are not in `before`. */
+/** Lists the hostnames of the sites in `after` whose host and path are not in `before`. */
 export const findAddedHosts = (before: readonly Placed[], after: readonly Placed[]): readonly string[] => {
   const known = new Set(before.filter(holdsHost).map(placeKeyOf))
   const added = after.filter(site => holdsHost(site) && !known.has(placeKeyOf(site)))
   return [...new Set(added.map(({ host }) => host))]
 }
 
-/** For each site that another one with the same host and path keeps from being served, that other site. */
+/** Maps each shadowed site to the site with the same host and path that is served instead. */
 export const findShadowingSites = (sites: readonly SiteView[]): ReadonlyMap<SiteView, SiteView> => {
   const winners = new Map<string, SiteView>()
   const holders = sites.filter(holdsHost)
@@ -111,7 +119,7 @@ export const findShadowingSites = (sites: readonly SiteView[]): ReadonlyMap<Site
 const strictnessOf = (site: SiteView): number =>
   site.problem !== undefined ? 2 : restrictsAccess(site) ? 1 : 0
 
-/** The older site wins, but a stricter one takes the place of the other sites of its own namespace. */
+/** The older site wins, unless it yields, or the younger site is stricter and in the same namespace. */
 const takesPrecedence = (younger: SiteView, older: SiteView): boolean =>
   younger.yields === undefined &&
   (older.yields === true ||

@@ -1,6 +1,7 @@
 /**
- * Sites that labels ask for: `tutti.sites`, and the labels of Traefik and of caddy-docker-proxy, so that published files work without these
- * programs. Their middlewares and directives become site rules. A protection that only those programs can enforce is a rejection, and its site denies requests.
+ * Derives sites (HTTP routes) from labels: `tutti.sites`, and the labels of Traefik and caddy-docker-proxy, so that
+ * published Compose files work without those proxies. Their middlewares and directives become site rules. An access
+ * restriction that only those proxies can enforce is rejected, and its site denies requests.
  */
 import type { Labels } from '../../model/meta.ts'
 import { classifyUnknown, reviewSettings, type SettingsReview } from '../../validate/settings.ts'
@@ -17,7 +18,10 @@ import { OLDER_NODES } from '../proxies/translation.ts'
 
 const OWN = 'tutti.sites'
 const OWN_PORT = `${OWN}.port`
-/** With the value `external`, the user runs the proxy that enforces the labels. Tutti accepts them, and its own proxy still denies requests. */
+/**
+ * The value `external` declares that the user runs the proxy that enforces the labels. Tutti then accepts the labels,
+ * but its own proxy still denies requests to restricted routes.
+ */
 const OWN_PROXY = `${OWN}.proxy`
 const EXTERNAL = { refused: `${OWN_PROXY}=external leaves protections to your own proxy` }
 const OWN_SITES_MAX = 500
@@ -50,13 +54,16 @@ const readLabels = (labels: Labels, port: number, hasOlderNodes: boolean): Label
   }
 }
 
-/** `port`: of the pod, for routers that name none. */
+/** `port` is the pod's port for routers that name none. */
 export const sitesInLabels = (labels: Labels, port: number): readonly LabelSite[] =>
   readLabels(labels, port, false).sites
 
 type Labelled = { readonly labels?: Labels; readonly pod: { readonly labels?: Labels } }
 
-/** The warnings and rejections for the proxy labels of a workload and of its pods. `hasOlderNodes`: every protective label is a rejection. */
+/**
+ * Returns the warnings and rejections for the proxy labels of a workload and its pods. With `hasOlderNodes`, every
+ * label that restricts access is rejected, because older nodes would not enforce it.
+ */
 export const reviewSiteLabels = (
   { labels, pod }: Labelled,
   { hasOlderNodes = false }: { readonly hasOlderNodes?: boolean } = {},
@@ -69,7 +76,9 @@ export const reviewSiteLabels = (
   return { warnings: denied, rejections: [] }
 }
 
-/** `shop.example.com, example.com/shop`, and the port of the pods in `tutti.sites.port`. */
+/**
+ * Reads `tutti.sites`, a list such as `shop.example.com, example.com/shop`, and the pods' port from `tutti.sites.port`.
+ */
 const readOwnLabels = (labels: Labels, port: number): LabelReading => {
   const unknown = Object.keys(labels).filter(
     name => name.startsWith(`${OWN}.`) && name !== OWN_PORT && name !== OWN_PROXY,

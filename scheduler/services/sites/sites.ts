@@ -1,4 +1,8 @@
-/** All sites of the cluster, for the nodes that answer them. Of two for the same requests, the older one counts. */
+/**
+ * Sites are the routes of the HTTP reverse proxy on each node: a host and path that route to a service. This file
+ * collects them from workloads, proxy labels and Ingresses, and updates the list incrementally as rows change. If two
+ * sites match the same requests, the older one takes precedence.
+ */
 
 import type { Meta } from '../../model/meta.ts'
 import type { NodeId } from '../../model/node.ts'
@@ -20,20 +24,20 @@ import { claimantOf, HOST_CLAIM, HOST_SHARE, isHostSharedWith } from './host-cla
 import { hasSiteLabels, sitesInLabels } from './label-sites.ts'
 
 export type SiteView = Omit<LabelSite, 'certificate'> & {
-  /** `workload/web`, `ingress/shop/web`: who has it. */
+  /** The key of the row that defines the site: `workload/web` or `ingress/shop/web`. */
   readonly owner: string
-  /** With its namespace, as the name of a `ServiceView`. */
+  /** The backend service, with its namespace, as in `ServiceView.name`. */
   readonly service: string
-  /** The key of the secret's object. Null: the cluster orders a certificate. */
+  /** The key of the secret that holds the TLS certificate. Null if the cluster orders a certificate through ACME. */
   readonly certificate: string | null
   readonly createdIndex: number
-  /** Another namespace has claimed its hostname, so it gets no requests. It also has a `problem`. */
+  /** Another namespace has claimed the hostname, so this site gets no requests. It also has a `problem`. */
   readonly isForeign?: true
 }
 
-type Known = {
+type Cache = {
   readonly versions: { workloads: number; objects: number }
-  /** By owner. */
+  /** The sites by `owner`. */
   readonly sites: Map<string, readonly SiteView[]>
   sorted: readonly SiteView[]
 }
@@ -44,17 +48,17 @@ const listSiteObjects = defineFilter(
     (spec.sites !== undefined || spec.kind === HOST_CLAIM || spec.kind === HOST_SHARE),
 )
 
-const knownOf = new WeakMap<State, Known>()
+const caches = new WeakMap<State, Cache>()
 
-/** The oldest first. The same list as before when nothing has changed in it. */
+/** Returns all sites, oldest first. Returns the same array if nothing has changed. */
 export const sitesOf = (state: State): readonly SiteView[] => {
-  const known = knownOf.get(state) ?? {
+  const cache = caches.get(state) ?? {
     versions: { workloads: -1, objects: -1 },
     sites: new Map(),
     sorted: [],
   }
-  knownOf.set(state, known)
-  const { versions, sites } = known
+  caches.set(state, cache)
+  const { versions, sites } = cache
   const owners = (): readonly string[] => [...sites.keys()]
   const workloads = writtenSince(state.workloads, versions.workloads, () =>
     owners().flatMap(owner => (owner.startsWith(WORKLOAD) ? [owner.slice(WORKLOAD.length)] : [])),
@@ -63,11 +67,11 @@ export const sitesOf = (state: State): readonly SiteView[] => {
   const objects = objectsWrittenSince(state.objects, versions.objects, knownKeys, () =>
     listSiteObjects(state),
   )
-  let isOther = false
+  let hasChanged = false
   const put = (owner: string, now: readonly SiteView[]): void => {
     const before = sites.get(owner) ?? []
     if ((now.length === 0 && before.length === 0) || isSame(before, now)) return
-    isOther = true
+    hasChanged = true
     if (now.length === 0) sites.delete(owner)
     else sites.set(owner, now)
   }
@@ -83,26 +87,29 @@ export const sitesOf = (state: State): readonly SiteView[] => {
     )
   }
   const changed = new Set(objects)
-  // A controller has come or gone, and the ingresses of its class with it.
+  // An IngressClass has changed, which may hand Ingresses to another controller or take them back.
   if ([...changed].some(key => key.startsWith(CLASS)))
     for (const { spec } of listSiteObjects(state))
       if (spec.type === 'stored' && spec.siteClass !== undefined) changed.add(objectKey(spec))
   for (const key of changed) {
-    if (key.startsWith(`${HOST_CLAIM}/`) || key.startsWith(`${HOST_SHARE}/`)) isOther = true
+    if (key.startsWith(`${HOST_CLAIM}/`) || key.startsWith(`${HOST_SHARE}/`)) hasChanged = true
     const row = state.objects.get(key)
     const own = row === undefined ? [] : sitesIn(state, row)
     put(key, row === undefined ? [] : own.map(site => viewOf(site, { owner: key, name: row.spec.name, row })))
   }
   versions.workloads = versionOfRows(state.workloads)
   versions.objects = versionOfRows(state.objects)
-  if (isOther)
-    known.sorted = markForeign(state, [...sites.values()].flat()).sort(
+  if (hasChanged)
+    cache.sorted = markForeign(state, [...sites.values()].flat()).sort(
       (a, b) => a.createdIndex - b.createdIndex || compareText(a.owner, b.owner),
     )
-  return known.sorted
+  return cache.sorted
 }
 
-/** Sites also appear without the API's check, as after an automatic rollback, and shares can be withdrawn. */
+/**
+ * Marks the sites whose hostname another namespace has claimed. The API's check is not enough: an automatic rollback
+ * can restore a site, and an admin can stop sharing a hostname.
+ */
 const markForeign = (state: State, sites: readonly SiteView[]): SiteView[] => {
   const isClaimants = ({ host, service }: SiteView): boolean =>
     claimantOf(state, host) === namespaceOf(service)
@@ -119,8 +126,8 @@ const markForeign = (state: State, sites: readonly SiteView[]): SiteView[] => {
 type ServedPort = ServiceView['ports'][number]
 
 /**
- * The port of the service that a site names, or that of its pods: labels of other programs name ports that no service has. `addressOf`: a node.
- * Null: there is none.
+ * Resolves a site's port to endpoints. It is a port of the service, or else a container port, because Traefik and Caddy
+ * labels name ports that no service declares. `addressOf` returns a node's address. Null if no such port exists.
  */
 export const portOfSite = (
   service: ServiceView | undefined,
@@ -144,10 +151,12 @@ export const portOfSite = (
   return { name: port, port: number, targetPort: number, protocol: 'tcp', nodePort: null, endpoints }
 }
 
-/** Where images of web servers listen. */
 const PORT_DEFAULT = 80
 
-/** Rows are immutable, and each draft of a write is a new state, so what is parsed from a row is cached by the row. */
+/**
+ * Parse results are cached by row and not by state, because rows are immutable, and each draft of a write is a new
+ * state.
+ */
 const labelSites = new WeakMap<WorkloadSpec, readonly LabelSite[]>()
 const ingressSites = new WeakMap<ClusterObject, readonly IngressSite[]>()
 
@@ -164,7 +173,7 @@ export const sitesOfSpec = (spec: WorkloadSpec): readonly LabelSite[] => {
 
 const WORKLOAD = 'workload/'
 const CLASS = 'ingressclasses/'
-/** Of this program. */
+/** The ingress class of Tutti's built-in controller. */
 const OWN_CLASS = 'tutti'
 
 /** Whether an IngressClass hands the Ingresses of this class to another controller. */
@@ -183,14 +192,14 @@ const readManifest = ({ manifests }: ClusterObject): unknown => {
   try {
     return JSON.parse(manifests?.kubernetes ?? '{}')
   } catch {
-    // The log does not check manifests. One malformed row must not stop the sites of all others.
+    // `apply` does not validate manifests. One malformed row must not break the sites of all other rows.
     return {}
   }
 }
 
 type Owner = {
   readonly owner: string
-  /** With its namespace. */
+  /** The owner's name, with its namespace. */
   readonly name: string
   readonly row: Pick<Meta, 'createdIndex'>
 }
