@@ -10,18 +10,18 @@ import { NodeTable } from '../place/rows/node-table.ts'
 import { compareText } from '../primitives/canonical.ts'
 import { probationLeftMs } from '../rules/nodes/probation.ts'
 import type { State } from '../state/state.ts'
-import { RestlessPods } from './unsettled-pods.ts'
+import { UnsettledPods } from './unsettled-pods.ts'
 
 export type Balance = {
   readonly nodes: NodeTable
-  readonly restless: RestlessPods
-  readonly turns: Turns
+  readonly unsettled: UnsettledPods
+  readonly scan: ScanCursor
 }
 
-export const balanceOf = (state: State): Balance => ({
+export const createBalance = (state: State): Balance => ({
   nodes: new NodeTable(state),
-  restless: new RestlessPods(state),
-  turns: new Turns(),
+  unsettled: new UnsettledPods(state),
+  scan: new ScanCursor(),
 })
 
 /**
@@ -38,7 +38,7 @@ const REPEAT_MS = 60_000
  * A round-robin cursor over the workloads to search for moves. In a large cluster each plan scans only some workloads,
  * until all have been scanned since the last state change.
  */
-export class Turns {
+export class ScanCursor {
   /** The number of workloads that remain to be scanned. */
   #left = Number.POSITIVE_INFINITY
   #endedMs = 0

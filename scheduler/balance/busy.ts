@@ -4,7 +4,7 @@ import type { Pod } from '../model/pod.ts'
 import { isOutdated } from '../rules/pods/replacement.ts'
 import type { State } from '../state/state.ts'
 import { podsOfSlot, podsOfWorkload } from '../state/tables.ts'
-import type { RestlessPods } from './unsettled-pods.ts'
+import type { UnsettledPods } from './unsettled-pods.ts'
 
 /** A pod that has been pending or starting for longer than this no longer blocks rebalancing. */
 const BUSY_MS = 30_000
@@ -13,7 +13,7 @@ const BUSY_MS = 30_000
  * Returns the latest time until which a pending, starting or updating pod blocks rebalancing, or null if no pod blocks
  * it.
  */
-export const busyUntilMs = (state: State, nowMs: number, { starting }: RestlessPods): number | null => {
+export const busyUntilMs = (state: State, nowMs: number, { starting }: UnsettledPods): number | null => {
   let untilMs: number | null = null
   // Ignores times further ahead than `BUSY_MS`, which can only come from clock skew.
   const isLater = (endMs: number): boolean => endMs > (untilMs ?? nowMs) && endMs <= nowMs + BUSY_MS

@@ -56,7 +56,7 @@ export class Gains {
       { gain: (from, to) => this.own[from]! - 1 - this.own[to]!, traitOf: row => this.own[row]! },
       {
         gain: (from, to) => loads.gain(from, to),
-        traitOf: row => `${loads.lasting[row]} ${loads.passing[row]}`,
+        traitOf: row => `${loads.services[row]} ${loads.batches[row]}`,
       },
     ]
   }

@@ -6,28 +6,28 @@ import type { NodeTable } from '../place/rows/node-table.ts'
 import { attributeOf } from '../rules/nodes/match.ts'
 import type { State } from '../state/state.ts'
 import { podsOfSlot, slotKey } from '../state/tables.ts'
-import type { RestlessPods } from './unsettled-pods.ts'
+import type { UnsettledPods } from './unsettled-pods.ts'
 
 export class Loads {
   readonly nodes: readonly Node[]
   readonly rowOf: ReadonlyMap<NodeId, number>
   /** The number of service and global pods per node row. */
-  readonly lasting: Int32Array
+  readonly services: Int32Array
   /** The number of batch pods per node row. Batch pods exit on their own, so they alone never cause a move. */
-  readonly passing: Int32Array
+  readonly batches: Int32Array
   readonly podCount: number
   readonly movingCount: number
   readonly hasTaints: boolean
   #lowest: number | null = null
   readonly #values = new Map<string, readonly string[]>()
 
-  constructor(state: State, { rowOf, podCount, batchCount }: NodeTable, { moving }: RestlessPods) {
+  constructor(state: State, { rowOf, podCount, batchCount }: NodeTable, { moving }: UnsettledPods) {
     this.nodes = [...state.nodes.values()].filter(node => node.state === 'alive')
     this.rowOf = new Map(this.nodes.map((node, row) => [node.id, row]))
-    this.passing = Int32Array.from(this.nodes, ({ id }) => batchCount[rowOf.get(id)!]!)
-    this.lasting = Int32Array.from(
+    this.batches = Int32Array.from(this.nodes, ({ id }) => batchCount[rowOf.get(id)!]!)
+    this.services = Int32Array.from(
       this.nodes,
-      ({ id }, row) => podCount[rowOf.get(id)!]! - this.passing[row]!,
+      ({ id }, row) => podCount[rowOf.get(id)!]! - this.batches[row]!,
     )
     this.podCount = podCount.reduce((sum, count) => sum + count, 0)
     this.hasTaints = this.nodes.some(({ taints = [] }) => taints.length > 0)
@@ -35,7 +35,7 @@ export class Loads {
     const count = (node: NodeId, pod: Pod, change: 1 | -1): void => {
       const row = this.rowOf.get(node)
       const isBatch = state.workloads.get(pod.workload)?.spec.kind === 'batch'
-      if (row !== undefined) (isBatch ? this.passing : this.lasting)[row]! += change
+      if (row !== undefined) (isBatch ? this.batches : this.services)[row]! += change
     }
     for (const pod of moving.values()) {
       const { workload, slot, node, movesTo } = pod
@@ -62,13 +62,13 @@ export class Loads {
    * out the total load.
    */
   isAboveLowest(row: number): boolean {
-    this.#lowest ??= Math.min(...this.lasting)
-    return this.lasting[row]! > this.#lowest + 1
+    this.#lowest ??= Math.min(...this.services)
+    return this.services[row]! > this.#lowest + 1
   }
 
   move(from: number, to: number): void {
-    this.lasting[from]! -= 1
-    this.lasting[to]! += 1
+    this.services[from]! -= 1
+    this.services[to]! += 1
     this.#lowest = null
   }
 
@@ -77,7 +77,7 @@ export class Loads {
    * the results with and without batch pods.
    */
   gain(from: number, to: number): number {
-    const lasting = this.lasting[from]! - 1 - this.lasting[to]!
-    return Math.min(lasting, lasting + this.passing[from]! - this.passing[to]!)
+    const services = this.services[from]! - 1 - this.services[to]!
+    return Math.min(services, services + this.batches[from]! - this.batches[to]!)
   }
 }

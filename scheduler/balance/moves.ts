@@ -5,7 +5,7 @@ import { wishersFor } from '../rules/pods/pod-places.ts'
 import { isSelected } from '../rules/pods/selector.ts'
 import type { PlanChange } from '../state/plan-changes.ts'
 import type { State } from '../state/state.ts'
-import { type Balance, balanceOf } from './balance.ts'
+import { type Balance, createBalance } from './balance.ts'
 import { busyUntilMs } from './busy.ts'
 import { type Gain, Gains, mayGain, newestOf } from './gains.ts'
 import { Loads } from './loads.ts'
@@ -22,10 +22,10 @@ const MOVES_MAX = 20
 export const newMoves = (
   state: State,
   nowMs: number,
-  { nodes, restless, turns }: Balance = balanceOf(state),
+  { nodes, unsettled, scan }: Balance = createBalance(state),
 ): readonly Move[] => {
-  if (state.nodes.size < 2 || busyUntilMs(state, nowMs, restless) !== null) return []
-  const loads = new Loads(state, nodes, restless)
+  if (state.nodes.size < 2 || busyUntilMs(state, nowMs, unsettled) !== null) return []
+  const loads = new Loads(state, nodes, unsettled)
   const free =
     Math.min(MOVES_MAX, Math.max(MOVES_MIN, Math.ceil(loads.podCount / PODS_PER_MOVE))) - loads.movingCount
   if (free <= 0) return []
@@ -35,7 +35,7 @@ export const newMoves = (
   // to it.
   const isAffinityTarget = ({ spec }: Workload): boolean =>
     rules.some(({ workload, affinity }) => isSelected(affinity.selector, workload.spec.name, spec))
-  const candidates = turns
+  const candidates = scan
     .next(state, nowMs)
     .flatMap(workload => candidateOf(state, workload, loads))
     .filter(({ workload }) => !isAffinityTarget(workload))
@@ -44,7 +44,7 @@ export const newMoves = (
   const own = choose(candidates, { loads, targets, free, isLast: false })
   const moves = own ?? choose(candidates, { loads, targets, free, isLast: true }) ?? []
   // The plan may never be committed, so the next search must be able to find these moves again.
-  if (moves.length > 0) turns.restart()
+  if (moves.length > 0) scan.restart()
   return moves
 }
 

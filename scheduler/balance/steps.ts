@@ -8,12 +8,12 @@ import { isDrained, isMisplaced, isOutdated } from '../rules/pods/replacement.ts
 import type { PlanChange } from '../state/plan-changes.ts'
 import type { State } from '../state/state.ts'
 import { podsOfSlot } from '../state/tables.ts'
-import { type Balance, balanceOf, probationEnds } from './balance.ts'
+import { type Balance, createBalance, probationEnds } from './balance.ts'
 import { busyUntilMs } from './busy.ts'
 import { mayRebalance } from './movable.ts'
 import { newMoves } from './moves.ts'
 import { Targets } from './targets.ts'
-import type { RestlessPods } from './unsettled-pods.ts'
+import type { UnsettledPods } from './unsettled-pods.ts'
 
 /** A move is cancelled if the replacement pod is not ready within this time. */
 const MOVE_MS_MAX = 300_000
@@ -23,9 +23,9 @@ const SCAN_DELAY_MS = 100
 export const balanceSteps = (
   state: State,
   nowMs: number,
-  { nodes, restless }: Balance = balanceOf(state),
+  { nodes, unsettled }: Balance = createBalance(state),
 ): readonly PlanChange[] => {
-  const moving = movingPods(restless)
+  const moving = movingPods(unsettled)
   if (moving.length === 0) return []
   const targets = new Targets(state, nowMs, nodes)
   return moving
@@ -38,23 +38,23 @@ export const balanceSteps = (
  * `state`. Without it, all workloads are scanned.
  */
 export const balanceDueMs = (state: State, nowMs: number, known?: Balance): number | null => {
-  const { restless, turns } = known ?? balanceOf(state)
-  const ends = movingPods(restless).flatMap(pod => {
+  const { unsettled, scan } = known ?? createBalance(state)
+  const ends = movingPods(unsettled).flatMap(pod => {
     const successor = successorsOf(state, pod).find(isOwner)
     return successor === undefined || isReady(successor) ? [] : [successor.createdAtMs + MOVE_MS_MAX]
   })
-  const busyMs = busyUntilMs(state, nowMs, restless)
+  const busyMs = busyUntilMs(state, nowMs, unsettled)
   const begins =
     known === undefined
       ? [busyMs, ...probationEnds(state.nodes, nowMs)].filter(
           atMs => atMs !== null && newMoves(state, atMs).length > 0,
         )
-      : [busyMs ?? (turns.isOver ? turns.untilMs : nowMs + SCAN_DELAY_MS)]
+      : [busyMs ?? (scan.isOver ? scan.untilMs : nowMs + SCAN_DELAY_MS)]
   const times = [...ends, ...begins].filter(atMs => atMs !== null && atMs > nowMs) as number[]
   return times.length === 0 ? null : Math.min(...times)
 }
 
-const movingPods = ({ moving }: RestlessPods): readonly Pod[] => [...moving.values()].filter(isOwner)
+const movingPods = ({ moving }: UnsettledPods): readonly Pod[] => [...moving.values()].filter(isOwner)
 
 const successorsOf = (state: State, pod: Pod): readonly Pod[] =>
   podsOfSlot(state, pod.workload, pod.slot).filter(({ createdIndex }) => createdIndex > pod.createdIndex)

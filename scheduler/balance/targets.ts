@@ -7,10 +7,10 @@ import type { NodeId } from '../model/node.ts'
 import type { Workload } from '../model/workload.ts'
 import type { Check } from '../place/check.ts'
 import { NodeColumns } from '../place/columns.ts'
-import { checksOf } from '../place/filters.ts'
+import { buildChecks } from '../place/filters.ts'
 import { allocatePorts } from '../place/ports.ts'
 import { probationCheck } from '../place/probation.ts'
-import { type PlacementRequest, placementRequestOf } from '../place/request.ts'
+import { buildRequest, type PlacementRequest } from '../place/request.ts'
 import type { NodeTable } from '../place/rows/node-table.ts'
 import { nodeMatcher } from '../rules/nodes/match.ts'
 import { isOutdated } from '../rules/pods/replacement.ts'
@@ -62,10 +62,10 @@ export class Targets {
     const known = this.#prepared.get(name)
     if (known !== undefined) return known
     const columns = this.#all()
-    const request = placementRequestOf(this.#state, name, columns)
+    const request = buildRequest(this.#state, name, columns)
     const prepared = {
       request,
-      checks: [...checksOf(request, columns), probationCheck(columns, this.#nowMs)],
+      checks: [...buildChecks(request, columns), probationCheck(columns, this.#nowMs)],
     }
     this.#prepared.set(name, prepared)
     return prepared

@@ -3,7 +3,7 @@ import { isEnded, isReady } from '../model/lifecycle.ts'
 import type { Pod, PodId } from '../model/pod.ts'
 import type { State } from '../state/state.ts'
 
-export class RestlessPods {
+export class UnsettledPods {
   /** Pods that are being replaced by a pod of the same slot on another node. */
   readonly moving = new Map<PodId, Pod>()
   /** All other live pods that are not ready. */

@@ -15,15 +15,22 @@ import { checkFeasibility } from '../place/place.ts'
 import type { Feasibility } from '../place/placement.ts'
 import { compareText } from '../primitives/canonical.ts'
 import { amount, cores } from '../primitives/phrases.ts'
-import { countWanted } from '../reconcile/wanted.ts'
+import { countDesired } from '../reconcile/desired.ts'
 import { reservedOn } from '../rules/nodes/capacity.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode, podsOfSlot, podsOfWorkload, slotKey } from '../state/tables.ts'
 import type { Explanation, NodeExplanation, WorkloadExplanation } from './explanation.ts'
 import { reservationSentences } from './reservations.ts'
+import {
+  autoscaleSentences,
+  counted,
+  describePod,
+  nodeSentence,
+  nodeWarnings,
+  restText,
+} from './sentences.ts'
 import { explainSlot, livePodOf, type Moment, whyVacant } from './slot.ts'
 import { standbySentences } from './standby.ts'
-import { autoscaleSentences, counted, nodeSentence, nodeWarnings, podStanding, restText } from './words.ts'
 
 /**
  * Resolves `text` as a workload, slot or pod (see `parseTarget`), or else as a node name or id. Returns null if nothing
@@ -64,7 +71,7 @@ const explainWorkload = ({ state, nowMs }: Moment, workload: Workload): Workload
   const { spec } = workload
   const pods = podsOfWorkload(state, spec.name)
   const live = pods.filter(pod => !isEnded(pod.state))
-  const wantedCount = countWanted(state, workload)
+  const wantedCount = countDesired(state, workload)
   const numbers = new Set(live.map(pod => pod.slot))
   if (spec.kind !== 'global')
     for (const slot of isResting(workload) || workload.batch?.end ? [] : wantedSlots(workload))
@@ -95,8 +102,8 @@ const explainWorkload = ({ state, nowMs }: Moment, workload: Workload): Workload
     ...standbySentences(state, workload, nowMs),
     ...slots.flatMap(({ slot, pod, reason }) => {
       if (reason) return [`${slotKey(spec.name, slot)} has no pod: ${reason}.`]
-      if (pod && isUnknown(pod)) return [podStanding(state, pod)]
-      return pod && (!isReady(pod) || isRestarting(pod)) && pod.reason ? [podStanding(state, pod)] : []
+      if (pod && isUnknown(pod)) return [describePod(state, pod)]
+      return pod && (!isReady(pod) || isRestarting(pod)) && pod.reason ? [describePod(state, pod)] : []
     }),
   ]
   return {

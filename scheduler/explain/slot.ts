@@ -6,8 +6,8 @@ import { isResting, isWantedSlot } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { checkFeasibility } from '../place/place.ts'
 import type { Feasibility } from '../place/placement.ts'
-import { whyNotItsTurn } from '../reconcile/batch-turns.ts'
-import { wantedNodes } from '../reconcile/wanted.ts'
+import { desiredNodes } from '../reconcile/desired.ts'
+import { whyQueued } from '../reconcile/parallelism.ts'
 import { diskWords, isStranded } from '../rules/nodes/disk.ts'
 import { silenceSentence, waitsForSilence } from '../rules/pods/lease.ts'
 import { mayRunOn } from '../rules/pods/stopped-node.ts'
@@ -18,7 +18,7 @@ import { waitsForNode } from '../rules/workloads/volumes.ts'
 import type { State } from '../state/state.ts'
 import { podsOfSlot, slotKey } from '../state/tables.ts'
 import type { PastPod, SlotExplanation } from './explanation.ts'
-import { nodeSentence, podStanding, whyUnwanted } from './words.ts'
+import { describePod, nodeSentence, whyUnwanted } from './sentences.ts'
 
 type SlotQuery = {
   readonly workload: string
@@ -99,7 +99,7 @@ const pastPodOf = (state: State, pod: Pod): PastPod => ({
 const isDue = (state: State, workload: Workload | undefined, pods: readonly Pod[]): boolean => {
   const last = pods.at(-1)
   if (workload?.spec.kind !== 'global' || workload.stopped || !last) return false
-  return wantedNodes(state, workload).some(({ id }) => id === last.node)
+  return desiredNodes(state, workload).some(({ id }) => id === last.node)
 }
 
 /**
@@ -126,7 +126,7 @@ export const whyVacant = (
   if (vacancy.type === 'later')
     return `its last pod ${pods.at(-1)?.state}; the next starts ${seconds(vacancy.atMs - endedAtMs)} after that`
   if (vacancy.type === 'due') {
-    const turn = whyNotItsTurn(state, workload)
+    const turn = whyQueued(state, workload)
     if (turn !== null) return turn
     return (kind === 'global' ? null : feasibilityOf(slot)?.reason) ?? 'the leader is about to start one'
   }
@@ -155,7 +155,7 @@ const podSentences = ({ state, nowMs }: Moment, pod: Pod): readonly string[] => 
   const mustWait = isNodeStopped && pod.lease === undefined && mayRunOn(state, pod)
   const isHeld = !isEnded(pod.state) && waitsForNode(state, pod)
   return [
-    podStanding(state, pod),
+    describePod(state, pod),
     ...(pod.movesTo === undefined || isEnded(pod.state)
       ? []
       : [

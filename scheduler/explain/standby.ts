@@ -2,15 +2,15 @@
 
 import type { Workload } from '../model/workload.ts'
 import { NodeColumns } from '../place/columns.ts'
-import { standbyRoomOf } from '../place/standby.ts'
+import { standbyOf } from '../place/standby.ts'
 import type { State } from '../state/state.ts'
-import { counted } from './words.ts'
+import { counted } from './sentences.ts'
 
 export const standbySentences = (state: State, { spec }: Workload, nowMs: number): readonly string[] => {
   const { standbyPercent, regions = [] } = spec.place
   if (standbyPercent === undefined) return []
   const columns = new NodeColumns(state, nowMs)
-  const found = standbyRoomOf(columns)?.all.find(({ workload }) => workload.spec.name === spec.name)
+  const found = standbyOf(columns)?.all.find(({ workload }) => workload.spec.name === spec.name)
   if (found === undefined) return []
   const { wanted, kept, rows } = found
   const where = regions.slice(1).join(' and ')

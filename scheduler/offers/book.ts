@@ -15,16 +15,16 @@ import type { Share } from '../share/tenant.ts'
 import { startsByTenant } from '../share/tenants.ts'
 import type { State } from '../state/state.ts'
 import { podsOfWorkload } from '../state/tables.ts'
-import { heldRoom } from './held-room.ts'
+import { FreeCapacity } from './free-capacity.ts'
+import { heldCapacity } from './held-capacity.ts'
 import { newOffers } from './new-offers.ts'
-import { keyOf, type Offer, type Seeker, type Standing } from './offer.ts'
+import { keyOf, type Offer, type OfferContext, type Subscriber } from './offer.ts'
 import type { Offered } from './place.ts'
-import { FreeRoom } from './room.ts'
 import { buildShareInput } from './share-input.ts'
-import { UnusedRoom } from './unused-room.ts'
+import { UnusedGrants } from './unused-grants.ts'
 import { type WaitingPods, waitingPods } from './waiting-pods.ts'
 
-type Subscription = Pick<Seeker, 'roles' | 'admits'> & { readonly suppressed: readonly string[] }
+type Subscription = Pick<Subscriber, 'roles' | 'admits'> & { readonly suppressed: readonly string[] }
 
 type Acceptance = Offer & {
   /** The workloads of the launched tasks. Null until they are committed to the log. */
@@ -55,10 +55,10 @@ const hasFreedVolume = (state: State, { node, usedVolumes: before }: Offer): boo
 }
 
 export class OfferBook {
-  readonly #seekers = new Map<string, Seeker>()
+  readonly #subscribers = new Map<string, Subscriber>()
   readonly #offers = new Map<string, Offer>()
   readonly #accepted = new Set<Acceptance>()
-  readonly #unused = new UnusedRoom()
+  readonly #unused = new UnusedGrants()
   /** By DRF consumer: the node whose free resources are held back until the consumer's large pod or task fits. */
   #awaited: ReadonlyMap<string, NodeId> = new Map()
   /** The resources that the last cycle granted to pending pods without placement constraints. */
@@ -79,12 +79,12 @@ export class OfferBook {
   close(): void {
     this.#onChange = null
     this.#opened = Promise.withResolvers()
-    const seekers = [...this.#seekers.values()]
+    const subscribers = [...this.#subscribers.values()]
     this.#cycle = null
     this.#awaited = new Map()
     this.#granted = []
-    for (const table of [this.#seekers, this.#offers, this.#accepted, this.#unused]) table.clear()
-    for (const { listener } of seekers) listener({ type: 'end' })
+    for (const table of [this.#subscribers, this.#offers, this.#accepted, this.#unused]) table.clear()
+    for (const { listener } of subscribers) listener({ type: 'end' })
   }
 
   get isOpen(): boolean {
@@ -97,34 +97,40 @@ export class OfferBook {
   }
 
   isSeeking(framework: string): boolean {
-    return this.#seekers.has(framework)
+    return this.#subscribers.has(framework)
   }
 
   /** Subscribes a framework to offers. The returned function unsubscribes it and drops its offers. */
   seek(
     framework: string,
-    { roles, suppressed, admits, listener }: Subscription & Pick<Seeker, 'listener'>,
+    { roles, suppressed, admits, listener }: Subscription & Pick<Subscriber, 'listener'>,
   ): () => void {
     this.#drop(framework)
-    const seeker: Seeker = { roles, admits, suppressed: new Set(suppressed), refused: new Map(), listener }
-    this.#seekers.set(framework, seeker)
+    const subscriber: Subscriber = {
+      roles,
+      admits,
+      suppressed: new Set(suppressed),
+      refused: new Map(),
+      listener,
+    }
+    this.#subscribers.set(framework, subscriber)
     // A cycle in progress may have allocated resources by the offer constraints of the framework's previous connection.
     if (admits !== undefined) this.#cycle = null
     this.#onChange?.()
     return () => {
       // `update` replaces the subscriber object but keeps its filter map, so that map identifies this subscription.
-      if (this.#seekers.get(framework)?.refused === seeker.refused) this.#drop(framework)
+      if (this.#subscribers.get(framework)?.refused === subscriber.refused) this.#drop(framework)
     }
   }
 
   /** Changes a framework's subscription, and rescinds the offers for roles that it no longer has. */
   update(framework: string, { roles, suppressed, admits }: Subscription): void {
-    const seeker = this.#seekers.get(framework)
-    if (seeker === undefined) return
-    this.#seekers.set(framework, { ...seeker, roles, admits, suppressed: new Set(suppressed) })
+    const subscriber = this.#subscribers.get(framework)
+    if (subscriber === undefined) return
+    this.#subscribers.set(framework, { ...subscriber, roles, admits, suppressed: new Set(suppressed) })
     for (const offer of this.offersOf(framework).filter(({ role }) => !roles.includes(role))) {
       this.#offers.delete(offer.id)
-      seeker.listener({ type: 'rescind', offer })
+      subscriber.listener({ type: 'rescind', offer })
     }
     // Discards the cycle in progress, which uses the previous subscription.
     this.#cycle = null
@@ -132,7 +138,7 @@ export class OfferBook {
   }
 
   #drop(framework: string): void {
-    this.#seekers.delete(framework)
+    this.#subscribers.delete(framework)
     for (const offer of this.#offers.values())
       if (offer.framework === framework) this.#offers.delete(offer.id)
     this.#onChange?.()
@@ -153,7 +159,7 @@ export class OfferBook {
   refuse(offers: readonly Offer[], untilMs: number): void {
     for (const { framework, role, node, resources, reservationIndex } of offers) {
       const filter = { resources, untilMs, ...(reservationIndex === undefined ? {} : { reservationIndex }) }
-      this.#seekers.get(framework)?.refused.set(keyOf(role, node), filter)
+      this.#subscribers.get(framework)?.refused.set(keyOf(role, node), filter)
     }
     this.#onChange?.()
   }
@@ -173,18 +179,18 @@ export class OfferBook {
 
   /** Stops offers for the given roles, or for all of the framework's roles if the list is empty. */
   suppress(framework: string, roles: readonly string[]): void {
-    const seeker = this.#seekers.get(framework)
-    for (const role of roles.length > 0 ? roles : (seeker?.roles ?? [])) seeker?.suppressed.add(role)
+    const subscriber = this.#subscribers.get(framework)
+    for (const role of roles.length > 0 ? roles : (subscriber?.roles ?? [])) subscriber?.suppressed.add(role)
   }
 
   /** Undoes `suppress`, and also clears the decline filters of these roles. */
   revive(framework: string, roles: readonly string[]): void {
-    const seeker = this.#seekers.get(framework)
-    if (seeker === undefined) return
-    const revived = new Set(roles.length > 0 ? roles : seeker.roles)
-    for (const role of revived) seeker.suppressed.delete(role)
-    for (const key of seeker.refused.keys())
-      if (revived.has(key.slice(key.indexOf(' ') + 1))) seeker.refused.delete(key)
+    const subscriber = this.#subscribers.get(framework)
+    if (subscriber === undefined) return
+    const revived = new Set(roles.length > 0 ? roles : subscriber.roles)
+    for (const role of revived) subscriber.suppressed.delete(role)
+    for (const key of subscriber.refused.keys())
+      if (revived.has(key.slice(key.indexOf(' ') + 1))) subscriber.refused.delete(key)
     this.#onChange?.()
   }
 
@@ -196,15 +202,15 @@ export class OfferBook {
    * Rescinds stale offers and makes new ones from free capacity. Returns what placement must leave free, or undefined
    * if there are no subscribers and no accepted offers.
    */
-  renew(standing: Standing): Offered | undefined {
-    if (this.#seekers.size === 0 && this.#accepted.size === 0) return undefined
-    this.#release(standing.state)
-    const waiting = waitingPods(standing.state, namespace => this.#seekers.has(namespace))
-    this.#rescind(standing, waiting)
-    this.#allocate(standing, waiting)
+  renew(context: OfferContext): Offered | undefined {
+    if (this.#subscribers.size === 0 && this.#accepted.size === 0) return undefined
+    this.#release(context.state)
+    const waiting = waitingPods(context.state, namespace => this.#subscribers.has(namespace))
+    this.#rescind(context, waiting)
+    this.#allocate(context, waiting)
     return {
-      ...heldRoom(standing.nodes, this.#capacityOf(standing).held(), this.#granted, this.#awaited.values()),
-      isOwn: workload => this.#seekers.has(namespaceOf(workload)) || this.#isAccepted(workload),
+      ...heldCapacity(context.nodes, this.#capacityOf(context).held(), this.#granted, this.#awaited.values()),
+      isOwn: workload => this.#subscribers.has(namespaceOf(workload)) || this.#isAccepted(workload),
     }
   }
 
@@ -223,9 +229,9 @@ export class OfferBook {
     }
   }
 
-  #rescind({ nodes, nowMs, state }: Standing, waiting: ReadonlyMap<string, unknown>): void {
+  #rescind({ nodes, nowMs, state }: OfferContext, waiting: ReadonlyMap<string, unknown>): void {
     const msMax = waiting.size > 0 ? CONTENDED_OFFER_MS_MAX : OFFER_MS_MAX
-    const room = new FreeRoom(state, nodes, this.#accepted)
+    const room = new FreeCapacity(state, nodes, this.#accepted)
     for (const offer of this.#offers.values()) {
       const isOver =
         nowMs - offer.atMs > msMax ||
@@ -237,33 +243,33 @@ export class OfferBook {
         continue
       }
       this.#offers.delete(offer.id)
-      this.#seekers.get(offer.framework)?.listener({ type: 'rescind', offer })
+      this.#subscribers.get(offer.framework)?.listener({ type: 'rescind', offer })
     }
   }
 
   /**
    * Advances the allocation cycle. In a large cluster a cycle spans several calls, because each call blocks the leader.
    */
-  #allocate(standing: Standing, waiting: WaitingPods): void {
-    this.#cycle ??= this.#begin(standing, waiting)
+  #allocate(context: OfferContext, waiting: WaitingPods): void {
+    this.#cycle ??= this.#begin(context, waiting)
     if (this.#cycle === null) {
       this.#granted = []
-      return this.#offer(standing, [])
+      return this.#offer(context, [])
     }
     for (let count = 0; count < STEPS_MAX; count++) {
       const step = this.#cycle.steps.next()
       if (step.done !== true) continue
       const cycle = this.#cycle
       this.#cycle = null
-      return this.#makeOffers(standing, cycle, step.value)
+      return this.#makeOffers(context, cycle, step.value)
     }
     this.#onChange?.()
   }
 
   /** Starts an allocation cycle. Returns null if no node has free resources. */
-  #begin(standing: Standing, waiting: WaitingPods): Cycle | null {
-    const input = buildShareInput(standing, this.#capacityOf(standing), {
-      seekers: this.#seekers,
+  #begin(context: OfferContext, waiting: WaitingPods): Cycle | null {
+    const input = buildShareInput(context, this.#capacityOf(context), {
+      subscribers: this.#subscribers,
       offers: this.#offers.values(),
       accepted: this.#accepted,
       waiting,
@@ -273,11 +279,11 @@ export class OfferBook {
     return input === null ? null : { steps: shareSteps(input), waiting }
   }
 
-  #capacityOf({ state, nodes }: Standing): FreeRoom {
-    return new FreeRoom(state, nodes, [...this.#accepted, ...this.#offers.values()])
+  #capacityOf({ state, nodes }: OfferContext): FreeCapacity {
+    return new FreeCapacity(state, nodes, [...this.#accepted, ...this.#offers.values()])
   }
 
-  #makeOffers(standing: Standing, { waiting }: Cycle, shares: readonly Share[]): void {
+  #makeOffers(context: OfferContext, { waiting }: Cycle, shares: readonly Share[]): void {
     const {
       awaited = [],
       pods = [],
@@ -287,20 +293,20 @@ export class OfferBook {
     )
     this.#granted = pods.filter(({ taker, pod = 0 }) => !waiting.get(taker)?.[pod]?.isBound)
     this.#awaited = new Map(awaited.map(({ taker, node }) => [taker, node]))
-    this.#unused.note(pods, standing.nowMs, startsByTenant(standing.state))
-    this.#offer(standing, frameworks)
+    this.#unused.note(pods, context.nowMs, startsByTenant(context.state))
+    this.#offer(context, frameworks)
   }
 
   /** Turns the frameworks' shares into offers, and sends them to the subscribers. */
-  #offer(standing: Standing, shares: readonly Share[]): void {
+  #offer(context: OfferContext, shares: readonly Share[]): void {
     const made: Offer[] = []
     const taken = [...this.#accepted, ...this.#offers.values()]
-    for (const found of newOffers(standing, shares, { seekers: this.#seekers, taken })) {
+    for (const found of newOffers(context, shares, { subscribers: this.#subscribers, taken })) {
       const offer = { id: `${this.#prefix}-O${++this.#count}`, ...found }
       this.#offers.set(offer.id, offer)
       made.push(offer)
     }
     for (const [framework, offers] of Map.groupBy(made, offer => offer.framework))
-      this.#seekers.get(framework)?.listener({ type: 'offers', offers })
+      this.#subscribers.get(framework)?.listener({ type: 'offers', offers })
   }
 }

@@ -6,26 +6,26 @@ import { add as addTo, fits, NOTHING } from '../share/amount.ts'
 import { isWorthOffering } from '../share/free-nodes.ts'
 import { reservationIndexOf, reservationsOf, usedVolumes } from '../share/reservations.ts'
 import type { Share } from '../share/tenant.ts'
-import { isRefused, keyOf, type Offer, type Seeker, type Standing } from './offer.ts'
-import { FreeRoom } from './room.ts'
+import { FreeCapacity } from './free-capacity.ts'
+import { isRefused, keyOf, type Offer, type OfferContext, type Subscriber } from './offer.ts'
 
 type NewOffer = Omit<Offer, 'id'>
 type Taken = Pick<Offer, 'role' | 'node' | 'resources' | 'reserved'>
 type Current = {
-  readonly seekers: ReadonlyMap<string, Seeker>
+  readonly subscribers: ReadonlyMap<string, Subscriber>
   /** Outstanding offers, and accepted offers whose tasks have no pod yet. */
   readonly taken: readonly Taken[]
 }
 
 export const newOffers = (
-  standing: Standing,
+  context: OfferContext,
   shares: readonly Share[],
-  { seekers, taken }: Current,
+  { subscribers, taken }: Current,
 ): readonly NewOffer[] => {
-  const { state, nodes, nowMs, seed } = standing
+  const { state, nodes, nowMs, seed } = context
   const reservations = reservationsOf(state)
   if (shares.length === 0 && reservations.size === 0) return []
-  const capacity = new FreeRoom(state, nodes, taken)
+  const capacity = new FreeCapacity(state, nodes, taken)
   const made: NewOffer[] = []
   /** The reservations (role and node) that are already part of an offer. */
   const offered = new Set(taken.flatMap(({ role, node, reserved }) => (reserved ? [keyOf(role, node)] : [])))
@@ -60,7 +60,7 @@ export const newOffers = (
     // Other pods may have taken these resources since the allocation cycle began.
     const isLeft =
       takesNewPods(state.nodes.get(share.node)) && fits(share.resources, capacity.on(share.node).free)
-    if (isLeft && seekers.has(framework)) add(framework, role, share)
+    if (isLeft && subscribers.has(framework)) add(framework, role, share)
   }
   for (const [node, { parts }] of reservations)
     for (const { role } of parts) {
@@ -71,11 +71,11 @@ export const newOffers = (
         !takesNewPods(state.nodes.get(node))
       )
         continue
-      const eligible = [...seekers].filter(
-        ([, seeker]) =>
-          seeker.roles.includes(role) &&
-          !seeker.suppressed.has(role) &&
-          !isRefused(seeker, standing, { role, node, resources }),
+      const eligible = [...subscribers].filter(
+        ([, subscriber]) =>
+          subscriber.roles.includes(role) &&
+          !subscriber.suppressed.has(role) &&
+          !isRefused(subscriber, context, { role, node, resources }),
       )
       const [framework] = eligible[seed % eligible.length] ?? []
       if (framework !== undefined) add(framework, role, { node, resources: NOTHING })

@@ -45,7 +45,7 @@ export type OfferEvent =
 type Filter = Pick<Offer, 'resources' | 'reservationIndex'> & { readonly untilMs: number }
 
 /** A framework whose scheduler is connected to this node. */
-export type Seeker = {
+export type Subscriber = {
   readonly roles: readonly string[]
   readonly suppressed: Set<string>
   /** The framework's offer constraints, as a pure predicate. If absent, every node may be offered. */
@@ -55,7 +55,7 @@ export type Seeker = {
   readonly listener: (event: OfferEvent) => void
 }
 
-export type Standing = {
+export type OfferContext = {
   readonly state: State
   readonly nodes: NodeTable
   readonly nowMs: number
@@ -65,8 +65,8 @@ export type Standing = {
 export const keyOf = (role: string, node: NodeId): string => `${node} ${role}`
 
 export const isRefused = (
-  { refused, admits }: Seeker,
-  { state, nowMs }: Standing,
+  { refused, admits }: Subscriber,
+  { state, nowMs }: OfferContext,
   offer: Pick<Offer, 'role' | 'node' | 'resources'>,
 ): boolean => {
   const node = admits && state.nodes.get(offer.node)

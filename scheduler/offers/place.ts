@@ -8,12 +8,12 @@ import { resourceRequestsOf } from '../rules/nodes/capacity.ts'
 import { hasReservedRoom, reservationsOf } from '../share/reservations.ts'
 import { tenantOf } from '../share/tenants.ts'
 import type { State } from '../state/state.ts'
-import { type HeldRoom, heldFromTenant, sumOf } from './held-room.ts'
+import { type HeldCapacity, heldFromTenant, sumOf } from './held-capacity.ts'
 
 /**
  * The capacity held for outstanding offers, for accepted offers whose tasks have no pod yet, and for granted shares.
  */
-export type Offered = HeldRoom & {
+export type Offered = HeldCapacity & {
   /** Whether the workload belongs to a framework, so that held capacity is meant for its pods. */
   isOwn(workload: string): boolean
 }

@@ -11,16 +11,16 @@ import type { ShareInput, Taker, Tenant } from '../share/tenant.ts'
 import { tenantOfRole, tenantsOf } from '../share/tenants.ts'
 import type { State } from '../state/state.ts'
 import { endingOn } from './ending-pods.ts'
-import { isRefused, type Offer, type Seeker, type Standing } from './offer.ts'
-import { type FreeRoom, freeOn } from './room.ts'
-import type { UnusedRoom } from './unused-room.ts'
+import { type FreeCapacity, freeOn } from './free-capacity.ts'
+import { isRefused, type Offer, type OfferContext, type Subscriber } from './offer.ts'
+import type { UnusedGrants } from './unused-grants.ts'
 import type { WaitingPods } from './waiting-pods.ts'
 
 /** For this long, a framework's next task is expected to need the same resources as its last one. */
 const NEEDS_MS = 10_000
 
 type Demand = {
-  readonly seekers: ReadonlyMap<string, Seeker>
+  readonly subscribers: ReadonlyMap<string, Subscriber>
   /** Offers without a response. */
   readonly offers: Iterable<Offer>
   /** The resources of tasks whose pods are not placed yet. */
@@ -28,23 +28,27 @@ type Demand = {
   readonly waiting: WaitingPods
   /** By consumer: the node whose free resources are held back for its large pod or task. */
   readonly awaited: ReadonlyMap<string, NodeId>
-  readonly unused: UnusedRoom
+  readonly unused: UnusedGrants
 }
 
 /** Resources that a framework holds without a pod. `counted` is the part that counts towards its share. */
 type Hold = { readonly offer: Offer; readonly counted: Resources }
 
 /** Returns null if no node has free resources. */
-export const buildShareInput = (standing: Standing, room: FreeRoom, demand: Demand): ShareInput | null => {
-  const { state, seed } = standing
-  const nodes = freeNodes(standing, room)
+export const buildShareInput = (
+  context: OfferContext,
+  room: FreeCapacity,
+  demand: Demand,
+): ShareInput | null => {
+  const { state, seed } = context
+  const nodes = freeNodes(context, room)
   if (nodes.length === 0) return null
   const tenants = tenantsOf(state)
   const total = { cpuMillis: 0, memoryBytes: 0 }
-  for (const { capacity } of standing.nodes.nodes) add(total, capacity)
+  for (const { capacity } of context.nodes.nodes) add(total, capacity)
   const holds = listHolds(state, demand, total)
   const used = useByFramework(state, demand, holds)
-  const takers = [...frameworkTakers(standing, demand, used), ...podTakers(standing, demand, tenants)]
+  const takers = [...frameworkTakers(context, demand, used), ...podTakers(context, demand, tenants)]
   return { total, nodes, tenants: withHolds(tenants, holds), takers, seed }
 }
 
@@ -63,7 +67,7 @@ const listHolds = (state: State, { offers, accepted }: Demand, total: Resources)
   return holds
 }
 
-const freeNodes = ({ state, nodes }: Standing, room: FreeRoom): ShareInput['nodes'] => {
+const freeNodes = ({ state, nodes }: OfferContext, room: FreeCapacity): ShareInput['nodes'] => {
   const ending = endingOn(state)
   return nodes.nodes.flatMap(({ id }) => {
     if (!takesNewPods(state.nodes.get(id))) return []
@@ -80,17 +84,17 @@ const freeNodes = ({ state, nodes }: Standing, room: FreeRoom): ShareInput['node
 
 /** One consumer for each role of each framework. Also deletes the filters that have expired. */
 const frameworkTakers = (
-  standing: Standing,
-  { seekers, awaited }: Demand,
+  context: OfferContext,
+  { subscribers, awaited }: Demand,
   used: ReadonlyMap<string, Resources>,
 ): readonly Taker[] => {
   const takers: Taker[] = []
-  const starts = lastStarts(standing.state)
-  for (const [framework, seeker] of seekers) {
+  const starts = lastStarts(context.state)
+  for (const [framework, subscriber] of subscribers) {
     const last = starts.get(framework)
-    const isRecent = last !== undefined && standing.nowMs - last.atMs < NEEDS_MS
-    const { roles, suppressed, refused } = seeker
-    for (const [key, { untilMs }] of refused) if (untilMs <= standing.nowMs) refused.delete(key)
+    const isRecent = last !== undefined && context.nowMs - last.atMs < NEEDS_MS
+    const { roles, suppressed, refused } = subscriber
+    for (const [key, { untilMs }] of refused) if (untilMs <= context.nowMs) refused.delete(key)
     for (const role of roles)
       if (!suppressed.has(role))
         takers.push({
@@ -99,20 +103,20 @@ const frameworkTakers = (
           used: used.get(framework) ?? NOTHING,
           awaits: awaited.get(`${framework} ${role}`),
           ...(isRecent ? { needs: last.resources } : {}),
-          refuses: (node, resources) => isRefused(seeker, standing, { role, node, resources }),
+          refuses: (node, resources) => isRefused(subscriber, context, { role, node, resources }),
         })
   }
   return takers
 }
 
 const podTakers = (
-  { state, nowMs }: Standing,
-  { seekers, waiting, awaited, unused }: Demand,
+  { state, nowMs }: OfferContext,
+  { subscribers, waiting, awaited, unused }: Demand,
   tenants: readonly Tenant[],
 ): readonly Taker[] =>
   [...waiting].map(([tenant, pods]) => {
     const own = { ...(tenants.find(({ name }) => name === tenant)?.used ?? NOTHING) }
-    for (const [framework, { roles }] of seekers)
+    for (const [framework, { roles }] of subscribers)
       if (roles.some(role => tenantOfRole(role) === tenant))
         subtract(own, useByNamespace(state).get(framework) ?? NOTHING)
     const refuses = (node: NodeId): boolean => unused.has(tenant, node, nowMs)
@@ -122,11 +126,11 @@ const podTakers = (
 /** What counts towards the share of each subscribed framework. */
 const useByFramework = (
   state: State,
-  { seekers }: Demand,
+  { subscribers }: Demand,
   holds: readonly Hold[],
 ): ReadonlyMap<string, Resources> => {
   const known = useByNamespace(state)
-  const used = new Map([...seekers.keys()].map(name => [name, { ...NOTHING, ...known.get(name) }]))
+  const used = new Map([...subscribers.keys()].map(name => [name, { ...NOTHING, ...known.get(name) }]))
   for (const { offer, counted } of holds) {
     const sum = used.get(offer.framework)
     if (sum !== undefined) add(sum, counted)

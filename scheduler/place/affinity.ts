@@ -10,7 +10,7 @@ import type { Census } from '../rules/pods/pod-places.ts'
 import { isSelected, workloadIn } from '../rules/pods/selector.ts'
 import type { Check, Filter } from './check.ts'
 import type { NodeColumns } from './columns.ts'
-import { wording } from './constraints.ts'
+import { formatConstraint } from './constraints.ts'
 
 /** An affinity rule prepared for one workload. `fits` takes into account the pods placed earlier in the same plan. */
 type Rule = { readonly affinity: PodAffinity; readonly census: Census; fits(row: number): boolean }
@@ -55,7 +55,7 @@ export const affinityChecks: Filter = ({ workload }, columns) => {
     ...hard.map((affinity): Check => {
       const { fits, census } = prepareRule(affinity, workload, columns)
       return {
-        isLasting: false,
+        isStatic: false,
         fits,
         ...(isOpening(affinity) ? { domainOf: row => census.domains[row] } : {}),
         phrase: () => phraseOf(affinity, workload),
@@ -80,7 +80,7 @@ const symmetryChecks = (workload: Workload, columns: NodeColumns): readonly Chec
       const isOwn = isSelected(affinity.selector, other.spec.name, other.spec)
       const phrase = `a pod of ${other.spec.name}, which has anti-affinity to it${formatDomain(affinity)}`
       return {
-        isLasting: false,
+        isStatic: false,
         fits: row => {
           const domain = own.domains[row]
           if (domain === undefined || own.live(domain) === 0) return true
@@ -98,10 +98,10 @@ export const mayOpen = ({ spec }: Workload): boolean =>
 const isOpening = ({ atLeast, maxSkew }: PodAffinity): boolean =>
   atLeast !== undefined || maxSkew !== undefined
 
-export type SoftWishes = readonly { readonly weight: number; fits(row: number): boolean }[]
+export type SoftAffinities = readonly { readonly weight: number; fits(row: number): boolean }[]
 
 /** Returns the workload's preferred affinity rules, each with its weight. */
-export const softWishes = (workload: Workload, columns: NodeColumns): SoftWishes =>
+export const softAffinities = (workload: Workload, columns: NodeColumns): SoftAffinities =>
   (workload.spec.place.podAffinity ?? [])
     .filter(({ hard }) => !hard)
     .map(affinity => ({ weight: affinity.weight, fits: prepareRule(affinity, workload, columns).fits }))
@@ -114,7 +114,7 @@ const formatSelector = ({ selector }: PodAffinity, { spec }: Workload): string =
   if (selector === 'self') return `of ${spec.name}`
   const [first] = selector
   if (workloadIn(selector, spec.name) !== null) return `of ${first!.values[0]}`
-  return `with ${selector.map(wording).join(' and ')}`
+  return `with ${selector.map(formatConstraint).join(' and ')}`
 }
 
 const phraseOf = (affinity: PodAffinity, workload: Workload): Phrase => {

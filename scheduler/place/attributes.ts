@@ -20,7 +20,7 @@ const ALIASES: Readonly<Record<string, string>> = {
  * Returns the suggested attribute. Returns null if some node has a label of the given name, or if there is no good
  * suggestion.
  */
-export const attributeGuess = (attribute: string, nodes: Iterable<Node>): string | null => {
+export const guessAttribute = (attribute: string, nodes: Iterable<Node>): string | null => {
   // Docker Swarm's syntax for a label is `node.labels.zone`.
   const [, label] = /^(?:(?:node|engine)\.)?labels?\.(.+)$/.exec(attribute) ?? []
   const name = attribute.toLowerCase().replace(/^node[._-]?/, '')

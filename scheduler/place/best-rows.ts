@@ -17,7 +17,7 @@ import { isAvoided, rowCostOf, tieOf } from './scores.ts'
  * and spread labels. Checks with a `domainOf` also give one result for the whole class.
  */
 type Kind = {
-  readonly isDoubted: boolean
+  readonly isOnProbation: boolean
   readonly isAvoided: boolean
   readonly regionRank: number
   readonly values: readonly string[]
@@ -31,7 +31,7 @@ type Options = {
   /** The checks that are not static. */
   readonly checks: readonly Check[]
   /** The rows of nodes on probation, which rank last. */
-  readonly doubted: ReadonlySet<number>
+  readonly onProbation: ReadonlySet<number>
 }
 
 export class BestRows {
@@ -49,7 +49,7 @@ export class BestRows {
   /** How many entries of `columns.taken` have been processed. */
   #seen: number
 
-  constructor(rows: readonly number[], { columns, request, seed, checks, doubted }: Options) {
+  constructor(rows: readonly number[], { columns, request, seed, checks, onProbation }: Options) {
     this.#columns = columns
     this.#closing = checks.filter(({ domainOf }) => domainOf === undefined)
     this.#opening = checks.filter(({ domainOf }) => domainOf !== undefined)
@@ -65,7 +65,7 @@ export class BestRows {
       costs[row] = this.#costOf(row)
       ties[row] = tieOf({ columns, request, seed }, row)
     }
-    const kinds = this.#kindsOf(rows, request, doubted)
+    const kinds = this.#kindsOf(rows, request, onProbation)
     const kindOf = new Map<number, KindRows>()
     this.#kinds = kinds.map(({ rows: own, ...kind }) => {
       const kindRows = { ...kind, heap: new RowHeap(this.#costs, own) }
@@ -78,28 +78,28 @@ export class BestRows {
   #kindsOf(
     rows: readonly number[],
     request: PlacementRequest,
-    doubted: ReadonlySet<number>,
+    onProbation: ReadonlySet<number>,
   ): readonly (Kind & { readonly rows: readonly number[] })[] {
     const { place } = request.workload.spec
     // In most clusters, all rows are in one class.
     const isOneKind =
       this.#labels.length === 0 &&
       this.#opening.length === 0 &&
-      doubted.size === 0 &&
+      onProbation.size === 0 &&
       !hasRegions(place) &&
       !this.#columns.hasTaints
-    if (isOneKind) return [{ isDoubted: false, isAvoided: false, regionRank: 0, values: [], rows }]
+    if (isOneKind) return [{ isOnProbation: false, isAvoided: false, regionRank: 0, values: [], rows }]
     const kinds = new Map<string, Kind & { readonly rows: number[] }>()
     for (const row of rows) {
       const kind = {
-        isDoubted: doubted.has(row),
+        isOnProbation: onProbation.has(row),
         isAvoided: isAvoided(request, this.#columns, row),
         regionRank: regionRankOf(place, this.#columns.nodes[row]!),
         values: this.#labels.map(key => attributeOf(this.#columns.nodes[row]!, key) ?? ''),
       }
       const domains = this.#opening.map(({ domainOf }) => domainOf!(row))
       const values = [...kind.values, ...domains]
-      const name = `${kind.isDoubted} ${kind.isAvoided} ${kind.regionRank} ${values.length > 0 ? JSON.stringify(values) : ''}`
+      const name = `${kind.isOnProbation} ${kind.isAvoided} ${kind.regionRank} ${values.length > 0 ? JSON.stringify(values) : ''}`
       const known = kinds.get(name)
       if (known) known.rows.push(row)
       else kinds.set(name, { ...kind, rows: [row] })
@@ -147,7 +147,7 @@ export class BestRows {
 
   #compare(a: KindRows, b: KindRows): number {
     let difference =
-      Number(a.isDoubted) - Number(b.isDoubted) ||
+      Number(a.isOnProbation) - Number(b.isOnProbation) ||
       Number(a.isAvoided) - Number(b.isAvoided) ||
       a.regionRank - b.regionRank
     for (let at = 0; difference === 0 && at < this.#counts.length; at++) {

@@ -9,7 +9,7 @@ export type Check = {
   /**
    * True if placing pods cannot change the result. A static check is evaluated once per row instead of once per pod.
    */
-  readonly isLasting: boolean
+  readonly isStatic: boolean
   fits(row: number): boolean
   /**
    * Returns the row's topology domain. Rows in one domain have the same result, and placing pods may make them feasible

@@ -10,8 +10,8 @@ import { PodPlaces } from '../rules/pods/pod-places.ts'
 import { unusedReservations } from '../share/reservations.ts'
 import type { State } from '../state/state.ts'
 import { Ports } from './rows/address-ports.ts'
-import type { LastingRows } from './rows/lasting-rows.ts'
 import { NodeTable } from './rows/node-table.ts'
+import type { StaticRows } from './rows/static-rows.ts'
 
 /** The resources that the pods being placed must leave free on each node. */
 export type Held = ReadonlyMap<NodeId, Resources>
@@ -27,7 +27,7 @@ export class NodeColumns {
   /** The number of live pods of all workloads on each node. */
   readonly podCount: Int32Array
   /** The node table's cache of static filter results. */
-  readonly lasting: LastingRows
+  readonly staticRows: StaticRows
   readonly ports: Ports
   readonly places: PodPlaces
   /** The row of each newly placed pod, in placement order. */
@@ -45,7 +45,7 @@ export class NodeColumns {
     this.cpuMillisReserved = table.cpuMillisReserved.slice()
     this.memoryBytesReserved = table.memoryBytesReserved.slice()
     this.podCount = table.podCount.slice()
-    this.lasting = table.lasting
+    this.staticRows = table.staticRows
     this.hasTaints = table.nodes.some(({ taints }) => taints !== undefined && taints.length > 0)
     this.ports = new Ports(table, nowMs)
     this.places = new PodPlaces(state, this.nodes, this.rowOf)

@@ -4,7 +4,7 @@ import type { Constraint } from '../model/placement.ts'
 import { type Phrase, shortened } from '../primitives/phrases.ts'
 import { anyListOf, attributeOf, isForbidding, testOf } from '../rules/nodes/match.ts'
 import { isInRegions } from '../rules/nodes/region-ranks.ts'
-import { attributeGuess } from './attributes.ts'
+import { guessAttribute } from './attributes.ts'
 import type { Filter } from './check.ts'
 
 /** A constraint's values are truncated to this length in messages. */
@@ -16,7 +16,7 @@ export const constraintChecks: Filter = ({ workload }, columns) =>
     .map(constraint => {
       const passes = byValue(constraint)
       return {
-        isLasting: true,
+        isStatic: true,
         fits: row => passes(attributeOf(columns.nodes[row]!, constraint.attribute)),
         phrase: () => phraseOf(constraint),
         // Computed lazily, because it scans all nodes.
@@ -31,10 +31,13 @@ export const alternativeChecks: Filter = ({ workload }, columns) => {
   const { anyOf } = workload.spec.place
   if (anyOf === undefined) return []
   const fits = anyListOf(anyOf)
-  const text = shortened(anyOf.map(list => list.map(wording).join(' and ')).join(', or '), VALUES_LENGTH_MAX)
+  const text = shortened(
+    anyOf.map(list => list.map(formatConstraint).join(' and ')).join(', or '),
+    VALUES_LENGTH_MAX,
+  )
   return [
     {
-      isLasting: true,
+      isStatic: true,
       fits: row => fits(columns.nodes[row]!),
       phrase: () => [`meets none of: ${text}`, `meet none of: ${text}`],
       remedy: `start a node that meets one of: ${text}`,
@@ -48,7 +51,7 @@ export const regionChecks: Filter = ({ workload }, columns) => {
   const text = place.regions.join(' or ')
   return [
     {
-      isLasting: true,
+      isStatic: true,
       fits: row => isInRegions(place, columns.nodes[row]!),
       phrase: () => [`is not in region ${text}`, `are not in region ${text}`],
       remedy: `start a node with the label region=${place.regions[0]}, or name another region in place.regions`,
@@ -92,7 +95,7 @@ const formatCondition = ({ attribute, operator, values }: Constraint): string =>
 }
 
 /** Formats a constraint for messages, such as `zone=eu`, `zone in (eu, us)` or `zone matching /^eu/`. */
-export const wording = (constraint: Constraint): string =>
+export const formatConstraint = (constraint: Constraint): string =>
   `${isForbidding(constraint) ? 'not ' : ''}${formatCondition(constraint).replace(/^label /, '')}`
 
 const phraseOf = (constraint: Constraint): Phrase => {
@@ -101,7 +104,7 @@ const phraseOf = (constraint: Constraint): Phrase => {
 }
 
 const remedyOf = (constraint: Constraint, nodes: readonly Node[]): string => {
-  const guess = attributeGuess(constraint.attribute, nodes)
+  const guess = guessAttribute(constraint.attribute, nodes)
   if (guess !== null) return `name ${guess} in the constraint: no node has a label ${constraint.attribute}`
   const text = formatCondition(constraint)
   if (isBuiltIn(constraint.attribute)) return `drop the constraint on ${constraint.attribute}`

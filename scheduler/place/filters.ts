@@ -22,7 +22,7 @@ const nodeCheck = (
   phrase: Phrase,
   remedy: string,
 ): readonly Check[] => [
-  { isLasting: true, fits: row => fits(columns.nodes[row]!), phrase: () => phrase, remedy },
+  { isStatic: true, fits: row => fits(columns.nodes[row]!), phrase: () => phrase, remedy },
 ]
 
 const aliveFilter: Filter = (_request, columns) =>
@@ -58,7 +58,7 @@ const taintFilter: Filter = ({ workload, resumes }, columns) => {
   const taintOf = (row: number) => repellingTaint(columns.nodes[row]!, workload.spec.place, effects)
   return [
     {
-      isLasting: true,
+      isStatic: true,
       fits: row => taintOf(row) === undefined,
       phrase: rows => {
         const text = taintText(taintOf(rows[0]!)!)
@@ -107,7 +107,7 @@ const internalNetworkFilter: Filter = ({ workload }, columns) =>
 const fixedPortsFilter: Filter = ({ declared }, columns) => {
   if (!declared.some(({ port }) => port.host !== null)) return []
   const checkOf = (held: 'taken' | 'blocked', by: string, remedy: string): Check => ({
-    isLasting: false,
+    isStatic: false,
     fits: row => takenFixedPort(columns, row, { declared, held }) === null,
     phrase: rows => {
       const key = takenFixedPort(columns, rows[0]!, { declared, held })
@@ -119,7 +119,7 @@ const fixedPortsFilter: Filter = ({ declared }, columns) => {
   const text = `port ${published?.port} taken by service ${published?.service}`
   return [
     {
-      isLasting: true,
+      isStatic: true,
       fits: () => published === null,
       phrase: () => [`has ${text}`, `have ${text}`],
       remedy: 'let the scheduler choose the host port, or give the service another port',
@@ -138,7 +138,7 @@ const dynamicPortsFilter: Filter = ({ declared }, columns) => {
   if (needed === 0) return []
   return [
     {
-      isLasting: false,
+      isStatic: false,
       fits: row => hasDynamicPorts(columns, row, declared),
       phrase: () => ['has too few ports left in its range', 'have too few ports left in their range'],
       remedy: 'start nodes with a larger port range',
@@ -152,7 +152,7 @@ const maxPerNodeFilter: Filter = ({ workload, liveCount }) => {
   if (limit === null || kind === 'global') return []
   return [
     {
-      isLasting: false,
+      isStatic: false,
       fits: row => liveCount[row]! < limit,
       phrase: () => [
         `runs ${limit} of at most ${limit} pods of ${name}`,
@@ -183,5 +183,5 @@ export const FILTERS: readonly Filter[] = [
   standbyChecks,
 ]
 
-export const checksOf = (request: PlacementRequest, columns: NodeColumns): readonly Check[] =>
+export const buildChecks = (request: PlacementRequest, columns: NodeColumns): readonly Check[] =>
   FILTERS.flatMap(filter => filter(request, columns))

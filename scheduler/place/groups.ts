@@ -7,17 +7,17 @@ import type { StartAction } from '../reconcile/action.ts'
 import { runtimeNeeds } from '../rules/nodes/match.ts'
 import { hasVolumes } from '../rules/workloads/volumes.ts'
 import type { State } from '../state/state.ts'
-import { type SoftWishes, softWishes } from './affinity.ts'
+import { type SoftAffinities, softAffinities } from './affinity.ts'
 import type { BestRows } from './best-rows.ts'
 import type { Check } from './check.ts'
 import { type Held, NodeColumns } from './columns.ts'
 import type { RefusedRows } from './decision.ts'
-import { checksOf } from './filters.ts'
+import { buildChecks } from './filters.ts'
 import { probationCheck } from './probation.ts'
-import { type PlacementRequest, placementRequestOf, requestInGeneration } from './request.ts'
+import { buildRequest, type PlacementRequest, requestInGeneration } from './request.ts'
 import type { NodeTable } from './rows/node-table.ts'
 import type { PodCounts } from './rows/pod-counts.ts'
-import { VolumePlaces } from './volumes.ts'
+import { VolumeBindings } from './volumes.ts'
 
 /**
  * Recording the candidates of a decision requires ranking all nodes. One placement ranks at most this many node rows in
@@ -55,14 +55,14 @@ export type ContextOptions = {
 export type Context = {
   readonly state: State
   readonly columns: NodeColumns
-  readonly volumes: VolumePlaces
+  readonly volumes: VolumeBindings
   readonly seed: number
   readonly nowMs: number
   readonly memory: PlacementMemory | undefined
   /** The check that rejects nodes on probation. It is ignored when no other node is feasible. */
-  readonly trust: Check
+  readonly probation: Check
   /** The rows of the nodes on probation. */
-  readonly doubted: ReadonlySet<number>
+  readonly onProbation: ReadonlySet<number>
   /**
    * The placement requests, by workload. Requests for a workload's older templates share the pod counts of this one.
    */
@@ -92,7 +92,7 @@ export type Group = {
    */
   readonly isUniform: boolean
   best: BestRows | null
-  readonly wishes: SoftWishes
+  readonly affinities: SoftAffinities
 }
 
 /** The pods of one group that are waiting to be placed, in order. */
@@ -104,19 +104,19 @@ export type Queue = {
   group: Group | null
 }
 
-export const contextOf = (state: State, options: ContextOptions): Context => {
+export const createContext = (state: State, options: ContextOptions): Context => {
   const { seed, nowMs, memory, held, rankedRowsMax = RANKED_ROWS_MAX } = options
   const columns = new NodeColumns(state, nowMs, memory?.nodes, held)
-  const trust = probationCheck(columns, nowMs)
+  const probation = probationCheck(columns, nowMs)
   return {
     state,
     columns,
-    volumes: new VolumePlaces(state, columns),
+    volumes: new VolumeBindings(state, columns),
     seed,
     nowMs,
     memory,
-    trust,
-    doubted: new Set(columns.nodes.keys().filter(row => !trust.fits(row))),
+    probation,
+    onProbation: new Set(columns.nodes.keys().filter(row => !probation.fits(row))),
     requests: new Map(),
     rankedRowsLeft: rankedRowsMax,
     newRowsLeft: NEW_ROWS_MAX,
@@ -124,7 +124,7 @@ export const contextOf = (state: State, options: ContextOptions): Context => {
   }
 }
 
-export const queuesOf = (state: State, actions: readonly StartAction[]): readonly Queue[] => {
+export const buildQueues = (state: State, actions: readonly StartAction[]): readonly Queue[] => {
   const queues = new Map<string, StartAction[]>()
   for (const action of actions) {
     const key = `${action.workload} ${action.generation} ${action.resumes === true}`
@@ -140,16 +140,15 @@ export const queuesOf = (state: State, actions: readonly StartAction[]): readonl
 
 export const groupFor = (context: Context, { workload: name, generation, resumes }: StartAction): Group => {
   const { state, columns, memory, requests } = context
-  const request =
-    requests.get(name) ?? placementRequestOf(state, name, columns, memory?.countsOf(state, name))
+  const request = requests.get(name) ?? buildRequest(state, name, columns, memory?.countsOf(state, name))
   requests.set(name, request)
   const ofGeneration = requestInGeneration(request, generation)
-  return groupOf(context, resumes ? { ...ofGeneration, resumes } : ofGeneration)
+  return buildGroup(context, resumes ? { ...ofGeneration, resumes } : ofGeneration)
 }
 
-export const groupOf = ({ columns }: Context, request: PlacementRequest): Group => {
-  const checks = checksOf(request, columns)
-  const lasting = checks.filter(({ isLasting }) => isLasting)
+export const buildGroup = ({ columns }: Context, request: PlacementRequest): Group => {
+  const checks = buildChecks(request, columns)
+  const lasting = checks.filter(({ isStatic }) => isStatic)
   const { fitting, refused } = columns.lasting.of(cacheKeyOf(request), lasting, () =>
     sift(
       columns.nodes.map((_node, row) => row),
@@ -158,13 +157,13 @@ export const groupOf = ({ columns }: Context, request: PlacementRequest): Group 
   )
   return {
     request,
-    checks: checks.filter(({ isLasting }) => !isLasting),
+    checks: checks.filter(({ isStatic }) => !isStatic),
     eligible: fitting,
     ruledOut: refused,
     isFull: false,
     isUniform: isUniform(request),
     best: null,
-    wishes: softWishes(request.workload, columns),
+    affinities: softAffinities(request.workload, columns),
   }
 }
 
@@ -218,15 +217,15 @@ export const sift = (
 
 /** Like `sift`, but accepts nodes on probation only if no other node is feasible. */
 export const siftTrusted = (
-  { trust, doubted: { size } }: Pick<Context, 'trust' | 'doubted'>,
+  { probation, onProbation: { size } }: Pick<Context, 'probation' | 'onProbation'>,
   checks: readonly Check[],
   rows: readonly number[],
 ): ReturnType<typeof sift> => {
   if (size === 0) return sift(rows, checks)
-  const { fitting: trusted, refused: doubted } = sift(rows, [trust])
+  const { fitting: trusted, refused: onProbation } = sift(rows, [probation])
   const first = sift(trusted, checks)
-  if (doubted.length === 0) return first
-  if (first.fitting.length > 0) return { ...first, refused: [...doubted, ...first.refused] }
+  if (onProbation.length === 0) return first
+  if (first.fitting.length > 0) return { ...first, refused: [...onProbation, ...first.refused] }
   return sift(rows, checks)
 }
 

@@ -21,21 +21,21 @@ import { BestRows } from './best-rows.ts'
 import type { NodeColumns } from './columns.ts'
 import { candidatesOf, refusalSentence } from './decision.ts'
 import {
+  buildGroup,
+  buildQueues,
   type Context,
   type ContextOptions,
-  contextOf,
+  createContext,
   type Group,
   groupFor,
-  groupOf,
   only,
   type Queue,
-  queuesOf,
   sift,
   siftTrusted,
 } from './groups.ts'
 import type { Feasibility, Placed, Placements, Unplaced } from './placement.ts'
 import { allocatePorts } from './ports.ts'
-import { placementRequestOf, requestInGeneration } from './request.ts'
+import { buildRequest, requestInGeneration } from './request.ts'
 import { bestOf, compareRanked, type Ranking, rank } from './scores.ts'
 
 /** How many pods of one workload are placed before the next workload's turn. */
@@ -74,10 +74,10 @@ const placeRoundRobin = (
   options: PlaceOptions,
 ): Placements => {
   const { limit = Number.POSITIVE_INFINITY, seed } = options
-  const context = contextOf(state, options)
+  const context = createContext(state, options)
   const { length: nodeCount } = context.columns.nodes
   if (actions.length > RECORDED_MAX && nodeCount > RECORDED_NODES_MAX) context.rankedRowsLeft = 0
-  const queues = queuesOf(state, actions)
+  const queues = buildQueues(state, actions)
   const first = queues.length * nodeCount > context.newRowsLeft ? seed % queues.length : 0
   const inOrder = [...queues.slice(first), ...queues.slice(0, first)]
   const placed: Placed[] = []
@@ -182,9 +182,9 @@ const mustRank = (context: Context, group: Group, { node, slot }: StartAction): 
 }
 
 /** The fast path: makes the same choice as `choose`, without recording the candidates. */
-const chooseBest = ({ columns, seed, doubted }: Context, group: Group): Choice | null => {
+const chooseBest = ({ columns, seed, onProbation }: Context, group: Group): Choice | null => {
   const { request, eligible, checks } = group
-  group.best ??= new BestRows(eligible, { columns, request, seed, checks, doubted })
+  group.best ??= new BestRows(eligible, { columns, request, seed, checks, onProbation })
   const row = group.best.next()
   group.isFull = row === null && !mayOpen(request.workload)
   return row === null ? null : { row, candidates: [] }
@@ -222,7 +222,7 @@ const choose = (context: Context, group: Group, action: StartAction): Choice | n
 
 const rankingOf = (
   context: Context,
-  { request, wishes }: Group,
+  { request, affinities }: Group,
   slot: number,
   rows: readonly number[],
 ): Ranking => {
@@ -233,7 +233,7 @@ const rankingOf = (
       continue
     failuresByRow.set(row, (failuresByRow.get(row) ?? 0) + 1)
   }
-  return { columns: context.columns, request, wishes, rows, slot, seed: context.seed, failuresByRow }
+  return { columns: context.columns, request, affinities, rows, slot, seed: context.seed, failuresByRow }
 }
 
 /**
@@ -288,7 +288,10 @@ export const fittingNodes = (
   const pods = new Map(state.pods)
   for (const pod of state.pods.values())
     if (!isEnded(pod.state) && isGone(pod)) pods.set(pod.id, { ...pod, state: 'stopped' })
-  const context = contextOf({ ...state, pods }, { seed: 0, nowMs, ...besideReserved(state, action.workload) })
+  const context = createContext(
+    { ...state, pods },
+    { seed: 0, nowMs, ...besideReserved(state, action.workload) },
+  )
   const { columns, volumes } = context
   const group = groupFor(context, action)
   const volumeCheck = volumes.checkOf(group.request.workload.spec, action.slot)
@@ -302,10 +305,10 @@ export const checkFeasibility = (
   state: State,
   { workload, slot, nowMs }: { readonly workload: string; readonly slot: number; readonly nowMs: number },
 ): Feasibility => {
-  const context = contextOf(state, { seed: 0, nowMs, ...besideReserved(state, workload) })
-  const request = placementRequestOf(state, workload, context.columns)
+  const context = createContext(state, { seed: 0, nowMs, ...besideReserved(state, workload) })
+  const request = buildRequest(state, workload, context.columns)
   const { generation } = versionOfSlot(state, request.workload, slot, podsOfSlot(state, workload, slot))
-  const group = groupOf(context, requestInGeneration(request, generation))
+  const group = buildGroup(context, requestInGeneration(request, generation))
   const { spec } = group.request.workload
   const volumeCheck = context.volumes.checkOf(spec, slot)
   const checks = volumeCheck ? [volumeCheck, ...group.checks] : group.checks

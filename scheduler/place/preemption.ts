@@ -197,7 +197,7 @@ class Search {
       choiceCount++
       const bound = this.#choices.get(victims) ?? this.#choiceOf(id, victims)
       if (best !== null && compareChoices(bound, best) >= 0) continue
-      const choice = { ...bound, breaches: this.#options.budgets.breachesOf(victims) }
+      const choice = { ...bound, violations: this.#options.budgets.countViolations(victims) }
       this.#choices.set(victims, choice)
       if (best === null || compareChoices(choice, best) < 0) best = choice
     }
@@ -306,7 +306,7 @@ class Search {
   /** Builds a choice that assumes no disruption budget is violated. */
   #choiceOf(node: NodeId, victims: readonly Pod[]): Choice {
     const priorities = victims.map(pod => priorityOf(this.#state, pod.workload))
-    return { node, victims, breaches: 0, highest: Math.max(Number.NEGATIVE_INFINITY, ...priorities) }
+    return { node, victims, violations: 0, highest: Math.max(Number.NEGATIVE_INFINITY, ...priorities) }
   }
 
   /** Returns what the new pod needs. Includes only fixed host ports, because dynamic ones are not allocated yet. */
@@ -327,12 +327,12 @@ type Choice = {
   readonly node: NodeId
   readonly victims: readonly Pod[]
   /** The number of victims whose stop would violate their workload's disruption budget. */
-  readonly breaches: number
+  readonly violations: number
   readonly highest: number
 }
 
 const compareChoices = (a: Choice, b: Choice): number =>
-  a.breaches - b.breaches ||
+  a.violations - b.violations ||
   a.highest - b.highest ||
   a.victims.length - b.victims.length ||
   compareText(a.node, b.node)

@@ -7,7 +7,7 @@ import type { Check } from './check.ts'
 import type { NodeColumns } from './columns.ts'
 
 export const probationCheck = (columns: NodeColumns, nowMs: number): Check => ({
-  isLasting: false,
+  isStatic: false,
   fits: row => probationLeftMs(columns.nodes[row]!, nowMs) === 0,
   phrase: rows => {
     const losses = lossesOf(columns.nodes[rows[0]!]!, nowMs)

@@ -31,7 +31,7 @@ export type PlacementRequest = {
 }
 
 /** `counts` must match `state`. If absent, the counts are computed from `state`. */
-export const placementRequestOf = (
+export const buildRequest = (
   state: State,
   name: string,
   columns: NodeColumns,

@@ -12,7 +12,7 @@ type Resource = {
 }
 
 const check = ({ demand, free, unit, format, name }: Resource): Check => ({
-  isLasting: false,
+  isStatic: false,
   fits: row => free(row) >= demand,
   phrase: rows => {
     const most = format(Math.max(0, ...rows.map(free)))

@@ -8,7 +8,7 @@ import { attributeOf } from '../rules/nodes/match.ts'
 import { hasRegions, regionRankOf } from '../rules/nodes/region-ranks.ts'
 import { repellingTaint } from '../rules/nodes/taints.ts'
 import { slotKey } from '../state/tables.ts'
-import type { SoftWishes } from './affinity.ts'
+import type { SoftAffinities } from './affinity.ts'
 import type { NodeColumns } from './columns.ts'
 import { byValue } from './constraints.ts'
 import type { PlacementRequest } from './request.ts'
@@ -26,7 +26,7 @@ export type Ranking = {
   readonly columns: NodeColumns
   readonly request: PlacementRequest
   /** The workload's preferred pod affinity rules. */
-  readonly wishes: SoftWishes
+  readonly affinities: SoftAffinities
   readonly rows: readonly number[]
   readonly slot: number
   readonly seed: number
@@ -260,17 +260,22 @@ const sharesOf = (costs: Float64Array, shareOf: (cost: number) => number): Float
  * Returns the total weight of the soft constraints and preferred affinities, and the fraction of that weight which each
  * row satisfies.
  */
-const softShare = ({ request, wishes, columns, rows }: Ranking): { weight: number; shares: Float64Array } => {
+const softShare = ({
+  request,
+  affinities,
+  columns,
+  rows,
+}: Ranking): { weight: number; shares: Float64Array } => {
   const soft = request.workload.spec.place.constraints.filter(({ hard }) => !hard)
   const shares = new Float64Array(rows.length)
-  const weight = [...soft, ...wishes].reduce((sum, one) => sum + one.weight, 0)
+  const weight = [...soft, ...affinities].reduce((sum, one) => sum + one.weight, 0)
   for (const constraint of soft) {
     const passes = byValue(constraint)
     for (let i = 0; i < rows.length; i++)
       if (passes(attributeOf(columns.nodes[rows[i]!]!, constraint.attribute)))
         shares[i]! += constraint.weight / weight
   }
-  for (const affinity of wishes)
+  for (const affinity of affinities)
     for (let i = 0; i < rows.length; i++) if (affinity.fits(rows[i]!)) shares[i]! += affinity.weight / weight
   return { weight, shares }
 }

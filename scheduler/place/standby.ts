@@ -88,7 +88,7 @@ class StandbyCapacity {
         this.#available(key, row, preemptible) - kept[key][row]!
       const keys = KEYS.filter(key => demand[key] > 0)
       return {
-        isLasting: false,
+        isStatic: false,
         fits: row => keys.every(key => kept[key][row] === 0 || free(key, row) >= demand[key]),
         phrase: ([row = 0]) => {
           const size = `${cores(kept.cpuMillis[row]!)} CPU and ${amount(kept.memoryBytes[row]!)}`
@@ -201,7 +201,7 @@ const cache = new WeakMap<NodeColumns, StandbyCapacity | null>()
  * Returns the standby capacity, or null if no workload needs any. It is computed on the first call, before any pod is
  * placed, and then cached.
  */
-export const standbyRoomOf = (columns: NodeColumns): StandbyCapacity | null => {
+export const standbyOf = (columns: NodeColumns): StandbyCapacity | null => {
   const known = cache.get(columns)
   if (known !== undefined) return known
   const owners = standbyOwners(columns.state)
@@ -213,7 +213,7 @@ export const standbyRoomOf = (columns: NodeColumns): StandbyCapacity | null => {
 /** Returns a function that gives the standby capacity on a node, which offers to frameworks must leave free. */
 export const leftForStandby = (state: State, nodes: NodeTable): ((node: NodeId) => Resources) => {
   if (standbyOwners(state).length === 0) return () => NOTHING
-  const { cpuMillis, memoryBytes } = standbyRoomOf(new NodeColumns(state, 0, nodes))!.leftFree()
+  const { cpuMillis, memoryBytes } = standbyOf(new NodeColumns(state, 0, nodes))!.leftFree()
   return node => {
     const row = nodes.rowOf.get(node)
     return row === undefined ? NOTHING : { cpuMillis: cpuMillis[row]!, memoryBytes: memoryBytes[row]! }
@@ -221,7 +221,7 @@ export const leftForStandby = (state: State, nodes: NodeTable): ((node: NodeId) 
 }
 
 const countReserved = (state: State): number =>
-  standbyRoomOf(new NodeColumns(state, 0))?.all.reduce((sum, { kept }) => sum + kept, 0) ?? 0
+  standbyOf(new NodeColumns(state, 0))?.all.reduce((sum, { kept }) => sum + kept, 0) ?? 0
 
 /** Whether removing the node would reduce the reserved standby capacity. */
 export const isNeededForStandby = (state: State, node: Node): boolean => {
@@ -231,4 +231,4 @@ export const isNeededForStandby = (state: State, node: Node): boolean => {
 }
 
 export const standbyChecks: Filter = ({ workload, demand }, columns) =>
-  standbyRoomOf(columns)?.checksFor(workload, demand) ?? []
+  standbyOf(columns)?.checksFor(workload, demand) ?? []

@@ -16,7 +16,7 @@ import type { NodeColumns } from './columns.ts'
  */
 type Held = { readonly volume: string; readonly nodes: readonly NodeId[] }
 
-export class VolumePlaces {
+export class VolumeBindings {
   readonly #state: State
   readonly #columns: NodeColumns
   readonly #nodes = new Map<string, Set<NodeId>>()
@@ -35,7 +35,7 @@ export class VolumePlaces {
     const { nodes } = this.#columns
     const where = first.nodes.map(id => this.#nameOf(id)).join(' and ')
     return {
-      isLasting: false,
+      isStatic: false,
       fits: row => held.every(({ nodes: ids }) => ids.every(id => id === nodes[row]!.id)),
       phrase: () => {
         const what = `its volume ${first.volume}, which is on ${where}`

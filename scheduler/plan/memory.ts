@@ -2,8 +2,8 @@
  * The cache that makes planning incremental. The leader keeps it between plans, so that the cost of a plan depends only
  * on what has changed. It holds the node table and the set of idle workloads. Plans are the same without it.
  */
-import { type Balance, Turns } from '../balance/balance.ts'
-import { RestlessPods } from '../balance/unsettled-pods.ts'
+import { type Balance, ScanCursor } from '../balance/balance.ts'
+import { UnsettledPods } from '../balance/unsettled-pods.ts'
 import type { NodeId } from '../model/node.ts'
 import type { Workload } from '../model/workload.ts'
 import { NodeTable } from '../place/rows/node-table.ts'
@@ -32,8 +32,8 @@ export class PlanMemory {
   /** The index of the last log entry that this cache reflects. */
   #index: number
   #nodes: NodeTable
-  #restless: RestlessPods
-  readonly #turns = new Turns()
+  #unsettled: UnsettledPods
+  readonly #scan = new ScanCursor()
   readonly #resting = new Map<string, Rest>()
   readonly #needs = new Map<string, SlotNeeds>()
   readonly #counts = new Map<string, PodCounts>()
@@ -43,7 +43,7 @@ export class PlanMemory {
     this.#state = state
     this.#index = state.index
     this.#nodes = new NodeTable(state)
-    this.#restless = new RestlessPods(state)
+    this.#unsettled = new UnsettledPods(state)
   }
 
   /** The node table as of the last call to `follow`. */
@@ -52,7 +52,7 @@ export class PlanMemory {
   }
 
   get balance(): Balance {
-    return { nodes: this.#nodes, restless: this.#restless, turns: this.#turns }
+    return { nodes: this.#nodes, unsettled: this.#unsettled, scan: this.#scan }
   }
 
   /** Updates the cache from the change log of `state`. Must be called before each plan. */
@@ -64,12 +64,12 @@ export class PlanMemory {
       this.#counts.clear()
       this.#openSlots.clear()
       this.#nodes = new NodeTable(state)
-      this.#restless = new RestlessPods(state)
-      this.#turns.restart()
+      this.#unsettled = new UnsettledPods(state)
+      this.#scan.restart()
     } else {
       const changes = log.from(this.#index + 1, Number.POSITIVE_INFINITY).flatMap(entry => entry.changes)
       for (const change of changes) this.#wake(change)
-      if (changes.length > 0) this.#turns.restart()
+      if (changes.length > 0) this.#scan.restart()
       if (!this.#nodes.follow(changes, state)) {
         this.#nodes = new NodeTable(state)
         this.#counts.clear()
@@ -138,7 +138,7 @@ export class PlanMemory {
   #wake({ table, before, after }: RowChange): void {
     if (table === 'pod') {
       const { workload, slot } = (after ?? before)!
-      this.#restless.change(before, after)
+      this.#unsettled.change(before, after)
       this.#resting.delete(workload)
       this.#needs.get(workload)?.change(slot)
       this.#openSlots.get(workload)?.change(slot)

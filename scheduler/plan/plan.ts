@@ -9,9 +9,9 @@
 import { newMoves } from '../balance/moves.ts'
 import type { PodId } from '../model/pod.ts'
 import { type Offered, waitsForOffers } from '../offers/place.ts'
-import { makeRoom } from '../place/make-room.ts'
 import type { Placed } from '../place/placement.ts'
 import { preempt } from '../place/preemption.ts'
+import { planStopFirst } from '../place/stop-first.ts'
 import type { ReconcileAction, StartAction } from '../reconcile/action.ts'
 import { Budgets } from '../reconcile/budget.ts'
 import { reconcile } from '../reconcile/reconcile.ts'
@@ -86,7 +86,7 @@ export const planPods = (
   const held = heldSlots(state)
   budgets.excuse([...direct.unplaced.map(({ action }) => action), ...held])
   const stopsMax = limit - placed.length
-  const freed = makeRoom(state, stopFirst, direct, { seed, nowMs, limit: stopsMax, budgets })
+  const freed = planStopFirst(state, stopFirst, direct, { seed, nowMs, limit: stopsMax, budgets })
   const { held: besideOffers = [], open = [] } = Object.groupBy(freed.unplaced, ({ action }) =>
     waitsForOffers(state, action, offered) ? 'held' : 'open',
   )

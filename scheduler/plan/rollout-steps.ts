@@ -9,9 +9,9 @@ import { isResting } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import type { Rollout, RolloutStep } from '../model/workload-parts/rollout.ts'
 import { shortened } from '../primitives/phrases.ts'
-import { whyUpdateWaits } from '../reconcile/prior-work.ts'
+import { whyUpdateWaits } from '../reconcile/prerequisites.ts'
 import { reviewWorkload } from '../reconcile/reconcile.ts'
-import { patienceMs, type Tally, tallyOf } from '../reconcile/rollout-tally.ts'
+import { progressTimeoutMs, type Tally, tallyOf } from '../reconcile/rollout-tally.ts'
 import type { Review } from '../reconcile/slot-actions.ts'
 import { canaryCountOf, isBesideOld, isOver } from '../rules/workloads/rollout.ts'
 import type { PlanChange } from '../state/plan-changes.ts'
@@ -49,7 +49,7 @@ const nextStep = (review: Review & Moment, workload: Workload, rollout: Rollout)
   const neverFails = onFailure === 'wait'
   if (isFailing && !neverFails && !workload.isPaused && (onFailure !== 'continue' || isComplete))
     return { type: 'fail', reason: whyFailed(tally) }
-  const deadlineMs = patienceMs(workload)
+  const deadlineMs = progressTimeoutMs(workload)
   const waitedMs = review.nowMs - rollout.progressedAtMs
   // A progress time far in the future comes from clock skew. Recording progress resets it.
   if (readyCount !== rollout.readyCount || (deadlineMs !== null && waitedMs < -deadlineMs))

@@ -14,8 +14,8 @@ import { viewSlot } from '../rules/slots/slot-view.ts'
 import { toleratesFailures } from '../rules/workloads/rollout.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode, podsOfSlot, podsOfWorkload } from '../state/tables.ts'
+import { desiredNodes } from './desired.ts'
 import { failingPodOf } from './new-pod.ts'
-import { wantedNodes } from './wanted.ts'
 
 /** The unit of availability: a slot number, or a node for a global workload. */
 type Replica = number | NodeId
@@ -108,7 +108,7 @@ export class Budgets {
    * Counts how many of the pods would violate a budget if they were stopped one after the other. Does not charge the
    * budgets.
    */
-  breachesOf(pods: readonly Pod[]): number {
+  countViolations(pods: readonly Pod[]): number {
     const stopping = new Map<string, number>()
     const tried: PodId[] = []
     let count = 0
@@ -162,7 +162,7 @@ const replicaOf = ({ spec }: Workload, { slot, node }: Pod): Replica => (spec.ki
 const desiredReplicas = (state: State, workload: Workload): readonly Replica[] => {
   if (isResting(workload)) return []
   return workload.spec.kind === 'global'
-    ? wantedNodes(state, workload).map(({ id }) => id)
+    ? desiredNodes(state, workload).map(({ id }) => id)
     : wantedSlots(workload)
 }
 

@@ -7,8 +7,8 @@ import { isOver } from '../rules/workloads/rollout.ts'
 import { hasVolumes } from '../rules/workloads/volumes.ts'
 import { PLAN_CHANGES_MAX } from '../state/plan-changes.ts'
 import type { ReconcileAction } from './action.ts'
-import { takeTurns } from './batch-turns.ts'
 import { inOrder } from './in-order.ts'
+import { limitParallelism } from './parallelism.ts'
 import { rollOut } from './rollout.ts'
 import { type Review, type SlotNeed, stopAction } from './slot-actions.ts'
 import { SlotNeeds } from './slot-needs.ts'
@@ -40,7 +40,7 @@ export const reviewCounted = (
   const few = hasIndependentSlots(workload) ? known.few(review, review.vacantMax ?? PLAN_CHANGES_MAX) : null
   return inOrder(review, workload, {
     excess,
-    needs: takeTurns(workload, rollOut(review, workload, few ?? known.all(review))),
+    needs: limitParallelism(workload, rollOut(review, workload, few ?? known.all(review))),
   })
 }
 

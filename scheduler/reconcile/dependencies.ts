@@ -13,9 +13,9 @@ import type { State } from '../state/state.ts'
 import { podsOfWorkload } from '../state/tables.ts'
 import { IMAGE_HEALTH_LABEL, isHealthRequired } from '../validate/image-health.ts'
 import type { ReconcileAction } from './action.ts'
-import { priorWorkOf, whyNotDone } from './prior-work.ts'
+import { countDesired, slotEndsOf } from './desired.ts'
+import { prerequisitesOf, whyNotDone } from './prerequisites.ts'
 import { stopAction } from './slot-actions.ts'
-import { countWanted, slotEndsOf } from './wanted.ts'
 
 /**
  * Returns which dependency the workload is waiting for, or null. After its first start a workload does not wait again
@@ -29,7 +29,7 @@ export const whyDependent = (state: State, workload: Workload): string | null =>
   if (podsOfWorkload(state, name).some(isOwner)) return null
   const cycle = dependencyCircle(state, workload)
   if (cycle !== null) return `it has a dependency cycle: ${cycle.join(' needs ')}`
-  const mustSucceed = new Set(priorWorkOf(workload))
+  const mustSucceed = new Set(prerequisitesOf(workload))
   const optional = new Set(dependsOnOptional.map(other => inNamespace(namespaceOf(name), other)))
   for (const other of dependenciesOf(workload)) {
     const row = state.workloads.get(other)
@@ -68,7 +68,7 @@ const whyUnbound = (state: State, { spec: { name, stopsWith } }: Workload): stri
 const hasEnded = (state: State, workload: Workload): boolean => {
   if (workload.spec.kind === 'batch') return workload.batch?.end?.as === 'failed'
   const endedCount = slotEndsOf(state, workload).length
-  return endedCount > 0 && endedCount >= countWanted(state, workload)
+  return endedCount > 0 && endedCount >= countDesired(state, workload)
 }
 
 /** Whether a stopped workload must keep its pods for now, because a stopped dependent still has live pods. */
@@ -119,7 +119,7 @@ const whyNotReady = (state: State, name: string): string | null => {
       state.nodes.get(pod.node)!.state === 'alive'
     if (isDone || serves) done.add(pod.slot)
   }
-  const wanted = countWanted(state, workload)
+  const wanted = countDesired(state, workload)
   const ready =
     workload.spec.kind === 'global' ? done.size : wantedSlots(workload).filter(slot => done.has(slot)).length
   if (ready >= wanted) return null

@@ -12,14 +12,14 @@ import { slotsWithVolumes } from '../rules/workloads/volumes.ts'
 import type { State } from '../state/state.ts'
 import { podsOfWorkload } from '../state/tables.ts'
 import { isLiveOwner, type WorkloadNeeds } from './counted.ts'
+import { desiredNodes } from './desired.ts'
 import { rollOut } from './rollout.ts'
 import { needOf, type Review, stopAction } from './slot-actions.ts'
-import { wantedNodes } from './wanted.ts'
 
 export const reviewGlobal = (review: Review, workload: Workload): WorkloadNeeds => {
   const { state } = review
   const pods = podsOfWorkload(state, workload.spec.name)
-  const desired = workload.stopped ? [] : wantedNodes(state, workload)
+  const desired = workload.stopped ? [] : desiredNodes(state, workload)
   const slots = assignSlots(review, workload, desired, pods)
   const isInPlace = (pod: Pod): boolean => slots.get(pod.node) === pod.slot
   const excess = pods

@@ -21,7 +21,7 @@ const FACTOR_MAX = 64
  * Returns when a ready pod's `minReady` period ends. Returns null if it is over, if the pod is not ready, or for a
  * batch.
  */
-export const trialEndMs = ({ spec }: Workload, pod: Pod, nowMs: number): number | null => {
+export const minReadyEndMs = ({ spec }: Workload, pod: Pod, nowMs: number): number | null => {
   if (spec.kind === 'batch' || !isReady(pod)) return null
   const { createdAtMs, readyAtMs = pod.stateChangedAtMs, failures = 0 } = pod
   const { minReadyMs = MIN_READY_MS_DEFAULT, onFailure } = spec.update
@@ -40,7 +40,7 @@ export const trialEndMs = ({ spec }: Workload, pod: Pod, nowMs: number): number 
 const MOVE_OVERLAP_MS = 2_000
 
 /** Given the replacement pod of a move, returns when the old pod may stop, or null if it may stop now. */
-export const moveTrialEndMs = (
+export const moveOverlapEndMs = (
   { createdAtMs, readyAtMs, stateChangedAtMs }: Pod,
   nowMs: number,
 ): number | null => {
@@ -55,7 +55,7 @@ export const watchedUntilMs = (state: State, workload: Workload, nowMs: number):
   for (const pods of groupBySlot(podsOfWorkload(state, workload.spec.name)).values()) {
     if (!pods.some(pod => isOutdated(pod, workload))) continue
     for (const pod of pods) {
-      const endMs = isOwner(pod) && !isOutdated(pod, workload) ? trialEndMs(workload, pod, nowMs) : null
+      const endMs = isOwner(pod) && !isOutdated(pod, workload) ? minReadyEndMs(workload, pod, nowMs) : null
       if (endMs !== null) untilMs = Math.max(untilMs ?? endMs, endMs)
     }
   }

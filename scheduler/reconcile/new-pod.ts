@@ -9,7 +9,7 @@ import { isBlocked } from '../rules/network/blocked-ports.ts'
 import { isOutdated } from '../rules/pods/replacement.ts'
 import type { SlotView } from '../rules/slots/slot-view.ts'
 import type { State } from '../state/state.ts'
-import { trialEndMs } from './min-ready.ts'
+import { minReadyEndMs } from './min-ready.ts'
 
 /**
  * After this many consecutive failed starts or early exits, a pod is crash-looping. If the update tolerates failures,
@@ -32,18 +32,18 @@ const COMMAND_EXIT_CODES: ReadonlySet<number | null> = new Set([126, 127])
  */
 export type NewPod =
   | { readonly type: 'ready' }
-  | { readonly type: 'open'; readonly pod: Pod | null; readonly trialEndMs: number | null }
+  | { readonly type: 'open'; readonly pod: Pod | null; readonly minReadyEndMs: number | null }
   | { readonly type: 'failed'; readonly pod: Pod }
 
 export const newPodOf = (state: State, workload: Workload, view: SlotView, nowMs: number): NewPod => {
   const pod = newestOf(workload, view)
-  const untilMs = pod && trialEndMs(workload, pod, nowMs)
+  const untilMs = pod && minReadyEndMs(workload, pod, nowMs)
   if (pod && isReady(pod) && untilMs === null) return { type: 'ready' }
   const failing = failingPodOf(state, workload, view)
   if (failing && hasFailed(workload, failing, nowMs)) return { type: 'failed', pod: failing }
   const last = view.past.findLast(({ generation }) => generation === workload.generation)
   const isDone = !pod && last?.state === 'succeeded' && workload.spec.restart.policy !== 'always'
-  return isDone ? { type: 'ready' } : { type: 'open', pod, trialEndMs: untilMs }
+  return isDone ? { type: 'ready' } : { type: 'open', pod, minReadyEndMs: untilMs }
 }
 
 const isFailing = (pod: Pod): boolean => !isBlocked(pod) && (pod.failures ?? 0) >= FAILURES_MAX

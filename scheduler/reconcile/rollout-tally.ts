@@ -33,7 +33,7 @@ export type Tally = {
    */
   readonly isComplete: boolean
   /** When the next new pod becomes available. Null if no pod is in its `minReady` period. */
-  readonly trialEndMs: number | null
+  readonly minReadyEndMs: number | null
 }
 
 export const tallyOf = ({ state, nowMs }: Review, workload: Workload, needs: readonly SlotNeed[]): Tally => {
@@ -44,7 +44,7 @@ export const tallyOf = ({ state, nowMs }: Review, workload: Workload, needs: rea
     .map(({ view }) => view)
   const results = views.map(view => newPodOf(state, workload, view, nowMs))
   const open = results.filter(one => one.type === 'open')
-  const ends = open.flatMap(one => one.trialEndMs ?? [])
+  const ends = open.flatMap(one => one.minReadyEndMs ?? [])
   return {
     wantedCount: desired.length,
     total: views.length,
@@ -57,7 +57,7 @@ export const tallyOf = ({ state, nowMs }: Review, workload: Workload, needs: rea
       results.every(
         ({ type }, number) => type === 'failed' || (type === 'ready' && !hasOldPod(workload, views[number]!)),
       ),
-    trialEndMs: ends.length > 0 ? Math.min(...ends) : null,
+    minReadyEndMs: ends.length > 0 ? Math.min(...ends) : null,
   }
 }
 
@@ -80,7 +80,7 @@ const hasOldPod = (workload: Workload, { outgoing }: SlotView): boolean =>
  * Returns how long a rollout may continue without another pod becoming available, or null if it has no deadline. Adds
  * the time that even a healthy pod takes: `minReady`, the update delay and the old pod's grace period.
  */
-export const patienceMs = ({ spec, past }: Workload): number | null => {
+export const progressTimeoutMs = ({ spec, past }: Workload): number | null => {
   const { progressDeadlineMs = PROGRESS_DEADLINE_MS_DEFAULT, minReadyMs, delayMs = 0 } = spec.update
   if (progressDeadlineMs === null) return null
   // Kubernetes clients rely on the exact deadline. With their policy, a terminating pod delays no other pod, so no
@@ -98,9 +98,9 @@ export const rolloutDueMs = (
 ): number | null => {
   const { rollout, isPaused } = workload
   if (rollout === undefined || isOver(rollout)) return null
-  const timeoutMs = rollout.state === 'running' && !isPaused ? patienceMs(workload) : null
+  const timeoutMs = rollout.state === 'running' && !isPaused ? progressTimeoutMs(workload) : null
   const times = [
-    tallyOf(review, workload, needs).trialEndMs,
+    tallyOf(review, workload, needs).minReadyEndMs,
     delayEndMs(workload, review.nowMs),
     timeoutMs === null ? null : rollout.progressedAtMs + timeoutMs,
   ].filter(atMs => atMs !== null)

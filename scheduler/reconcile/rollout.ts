@@ -15,7 +15,7 @@ import {
 import { movedVolume } from '../rules/workloads/volumes.ts'
 import type { StartAction } from './action.ts'
 import { failingPodOf } from './new-pod.ts'
-import { whyUpdateWaits } from './prior-work.ts'
+import { whyUpdateWaits } from './prerequisites.ts'
 import { type Review, type SlotNeed, startActionOf, startWhenDue, stopAction } from './slot-actions.ts'
 
 /**

@@ -21,7 +21,7 @@ import { isOneOff } from '../rules/workloads/one-off.ts'
 import { movedVolume } from '../rules/workloads/volumes.ts'
 import type { State } from '../state/state.ts'
 import type { ReconcileAction, StartAction } from './action.ts'
-import { moveTrialEndMs, trialEndMs } from './min-ready.ts'
+import { minReadyEndMs, moveOverlapEndMs } from './min-ready.ts'
 
 /**
  * `outdated`: the slot has an old pod, and its replacement has not begun.
@@ -70,11 +70,11 @@ const needOfOccupied = (
     return { view, phase: 'moving', actions: [...surplus, stopAction(current, reason)], dueMs: null }
   }
   const serves = workload.spec.kind === 'batch' ? current.state === 'running' : isReady(current)
-  const dueMs = trialEndMs(workload, current, review.nowMs)
+  const dueMs = minReadyEndMs(workload, current, review.nowMs)
   const phase = serves && dueMs === null && !view.outgoing && !view.isEnding ? 'settled' : 'moving'
   // Only an update waits for `minReady`. A pod that just changes nodes runs a version that is already proven.
   const mustWait = dueMs !== null && view.outgoing !== null && isOutdated(view.outgoing, workload)
-  const movedMs = view.outgoing?.movesTo === undefined ? null : moveTrialEndMs(current, review.nowMs)
+  const movedMs = view.outgoing?.movesTo === undefined ? null : moveOverlapEndMs(current, review.nowMs)
   if (serves && movedMs !== null) return { view, phase, actions: surplus, dueMs: movedMs }
   if (!serves || !view.outgoing || mustWait) return { view, phase, actions: surplus, dueMs }
   const reason = whyReplaced(review.state, workload, view.outgoing)
@@ -104,7 +104,7 @@ const needOfLeaving = (review: Review, workload: Workload, view: SlotView, leavi
 }
 
 /** In a manual drain, a pod whose replacement cannot be placed is stopped anyway after this time. */
-export const DRAIN_PATIENCE_MS = 10_000
+export const DRAIN_TIMEOUT_MS = 10_000
 
 const needOfDrained = (review: Review, workload: Workload, view: SlotView, leaving: Pod): SlotNeed => {
   const { state, nowMs } = review
@@ -134,9 +134,9 @@ const needOfDrained = (review: Review, workload: Workload, view: SlotView, leavi
     return start
   const lastMs = lastStopMs(node, view.version.spec.pod)
   if (lastMs !== null && nowMs < lastMs) return { ...start, dueMs: lastMs }
-  const leftMs = lastMs === null ? pending.sinceMs + DRAIN_PATIENCE_MS - nowMs : 0
+  const leftMs = lastMs === null ? pending.sinceMs + DRAIN_TIMEOUT_MS - nowMs : 0
   // A longer remaining time can only come from clock skew.
-  if (leftMs > 0 && leftMs <= DRAIN_PATIENCE_MS) return { ...start, dueMs: nowMs + leftMs }
+  if (leftMs > 0 && leftMs <= DRAIN_TIMEOUT_MS) return { ...start, dueMs: nowMs + leftMs }
   const whyStopped = `node ${node.name} is drained, and no other node has ${leaving.volumes ? 'its volume' : 'capacity'}`
   const actions = start.actions.map(action => (action.type === 'start' ? { ...action, whyStopped } : action))
   return actions.length === 0 ? stop(', and no other node has capacity') : { ...start, actions }

@@ -1,6 +1,6 @@
 /** Counts the pods of each workload for the metrics. */
 import {
-  countWanted,
+  countDesired,
   isEnded,
   isReady,
   podsOfWorkload,
@@ -32,7 +32,7 @@ const countPods = (state: State, workload: Workload): WorkloadCounts => {
   const ready = live.filter(pod => isReady(pod) && pod.desired === 'running' && isNodeUp(pod.node))
   return {
     name: spec.name,
-    wanted: countWanted(state, workload),
+    wanted: countDesired(state, workload),
     healthy: new Set(ready.map(({ slot }) => slot)).size,
     pending: pending.length,
     failing: live.filter(({ failures = 0 }) => failures > 1).length,

@@ -12,7 +12,7 @@ import { reservedOn } from '../../rules/nodes/capacity.ts'
 import type { RowChange } from '../../state/changes.ts'
 import type { State } from '../../state/state.ts'
 import { podsOfNode, podsOfWorkload } from '../../state/tables.ts'
-import { LastingRows } from './lasting-rows.ts'
+import { StaticRows } from './static-rows.ts'
 
 export class NodeTable {
   /** The cluster members, sorted by id. */
@@ -32,7 +32,7 @@ export class NodeTable {
    */
   readonly podsWithPorts = new Map<number, Map<PodId, Pod>>()
   /** The cache of static filter results. Cleared when a node changes. */
-  readonly lasting = new LastingRows()
+  readonly staticRows = new StaticRows()
 
   constructor(state: State) {
     const { nodes, pods } = state
@@ -78,7 +78,7 @@ export class NodeTable {
     const row = after === null ? undefined : this.rowOf.get(after.id)
     if (before === null || after === null || row === undefined || !isMember(after)) return false
     this.nodes[row] = after
-    this.lasting.forget()
+    this.staticRows.forget()
     return before.address === after.address
   }
 

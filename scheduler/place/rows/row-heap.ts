@@ -5,13 +5,13 @@ export type RowCosts = {
   readonly costs: Float64Array
   readonly ties: Float64Array
   /** Each row's position in its heap, or -1 if it is in no heap. */
-  readonly places: Int32Array
+  readonly positions: Int32Array
 }
 
 export const rowCosts = (rowCount: number): RowCosts => ({
   costs: new Float64Array(rowCount),
   ties: new Float64Array(rowCount),
-  places: new Int32Array(rowCount).fill(-1),
+  positions: new Int32Array(rowCount).fill(-1),
 })
 
 export class RowHeap {
@@ -24,7 +24,7 @@ export class RowHeap {
     this.#costs = costs
     this.#rows = Int32Array.from(rows)
     this.#size = rows.length
-    for (let at = 0; at < rows.length; at++) costs.places[rows[at]!] = at
+    for (let at = 0; at < rows.length; at++) costs.positions[rows[at]!] = at
     for (let at = (rows.length >> 1) - 1; at >= 0; at--) this.#siftDown(at)
   }
 
@@ -35,19 +35,19 @@ export class RowHeap {
 
   removeFirst(): void {
     const last = this.#rows[--this.#size]!
-    this.#costs.places[this.#rows[0]!] = -1
+    this.#costs.positions[this.#rows[0]!] = -1
     if (this.#size > 0) this.#siftDown(this.#put(last, 0))
   }
 
   /** Restores the heap order after the row's cost has changed. */
   update(row: number): void {
-    const at = this.#costs.places[row]!
+    const at = this.#costs.positions[row]!
     if (at !== -1) this.#siftDown(this.#siftUp(at))
   }
 
   #put(row: number, at: number): number {
     this.#rows[at] = row
-    this.#costs.places[row] = at
+    this.#costs.positions[row] = at
     return at
   }
 

@@ -4,7 +4,7 @@
  */
 
 import {
-  countWanted,
+  countDesired,
   isOutdated,
   isReady,
   nextDueMs,
@@ -66,7 +66,7 @@ const workProblem = (world: View): string | null => {
   for (const workload of state.workloads.values()) {
     if (workload.spec.kind === 'batch') continue
     const own = live.filter(pod => pod.workload === workload.spec.name)
-    const missing = countWanted(state, workload) - own.length - workload.pending.length
+    const missing = countDesired(state, workload) - own.length - workload.pending.length
     if (missing > 0) return `${missing} pods of ${workload.spec.name} are missing`
   }
   for (const machine of world.machines) {

@@ -11,7 +11,7 @@ import {
   type Workload,
   wantedSlots,
 } from '../../../scheduler/index.ts'
-import { wantedNodes } from '../../../scheduler/reconcile/wanted.ts'
+import { desiredNodes } from '../../../scheduler/reconcile/desired.ts'
 import { actions, NAMES, startCluster } from './arbitrary.ts'
 import { container, id, World } from './fixtures.ts'
 
@@ -41,7 +41,7 @@ const checkWorkload = (world: World, workload: Workload): void => {
       assert.ok(pending.length > 0, 'an update stands still')
   }
   if (spec.kind === 'global') {
-    const wanted = workload.stopped ? [] : wantedNodes(world.state, workload)
+    const wanted = workload.stopped ? [] : desiredNodes(world.state, workload)
     for (const { id: node, name } of wanted) {
       const last = world.pods(spec.name).findLast(pod => pod.node === node && pod.generation === generation)
       const isAccounted =

@@ -1,6 +1,6 @@
 /** Computes how much of a namespace's quota its workloads use. Pure. */
 import {
-  countWanted,
+  countDesired,
   namespaceOf,
   type PodTemplate,
   type Resources,
@@ -29,7 +29,7 @@ export const limitsOf = ({ containers }: Pick<PodTemplate, 'containers'>): Resou
 const countPods = (state: State, workload: Desired): number => {
   const { spec, batch } = workload
   if (batch?.end !== undefined) return 0
-  return Math.min(countWanted(state, workload), spec.parallelism ?? Number.POSITIVE_INFINITY)
+  return Math.min(countDesired(state, workload), spec.parallelism ?? Number.POSITIVE_INFINITY)
 }
 
 export const usageOf = (state: State, workload: Desired): Usage => {

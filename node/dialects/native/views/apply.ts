@@ -1,7 +1,7 @@
 /** Formats the result message of an apply or its dry run. */
 
 import {
-  attributeGuess,
+  guessAttribute,
   isSame,
   type PlanChange,
   reviewSiteLabels,
@@ -106,7 +106,7 @@ const formatRollout = (count: number, { update }: WorkloadSpec): string => {
 /** Warns about constraints on labels that no node has. They are valid, but probably misspelt. */
 const findTypos = ({ place }: WorkloadSpec, state: State): readonly string[] =>
   place.constraints.flatMap(({ attribute }, at) => {
-    const guess = attributeGuess(attribute, state.nodes.values())
+    const guess = guessAttribute(attribute, state.nodes.values())
     return guess === null
       ? []
       : [`place.constraints[${at}]: no node has a label ${attribute} — did you mean ${guess}?`]

@@ -1,6 +1,6 @@
 /** Views of services and their backends. Pure. */
 import {
-  countWanted,
+  countDesired,
   type Endpoint,
   isEnded,
   isRestarting,
@@ -47,7 +47,7 @@ const serviceView = (state: State, service: Service): ServiceView => {
       nodePort,
     })),
     ready: service.members.length,
-    wanted: workload === undefined ? podsBehind(state, service).length : countWanted(state, workload),
+    wanted: workload === undefined ? podsBehind(state, service).length : countDesired(state, workload),
     isAsleep: workload?.isAsleep === true,
     outside: listExternal(service).map(({ name }) => name),
     alias: service.externalName,

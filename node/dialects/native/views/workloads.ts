@@ -1,7 +1,7 @@
 /** Views of workloads and their pods. */
 import {
   compareText,
-  countWanted,
+  countDesired,
   isEnded,
   isGivenUp,
   isMisplaced,
@@ -41,7 +41,7 @@ export const workloadView = ({ state, nowMs }: Snapshot, workload: Workload): Wo
   const live = pods.filter(pod => !isEnded(pod.state))
   const ends = slotEndsOf(state, workload)
   const done = spec.kind === 'batch' ? succeededSlots(pods, generation) : finishedSlots(workload, ends)
-  const wanted = countWanted(state, workload)
+  const wanted = countDesired(state, workload)
   const seen = live.filter(pod => !isOnDeadNode(state, pod))
   const serving = seen.filter(pod => isReady(pod) && pod.desired === 'running')
   const good = serving.filter(pod => isAsWanted(state, workload, pod))

@@ -1,6 +1,6 @@
 /** The first pod of a workload is placed only after each workload that it depends on was ready in full, or has succeeded. */
 import {
-  countWanted,
+  countDesired,
   isReady,
   podsOfWorkload,
   type State,
@@ -46,5 +46,5 @@ const isFullyReady = (state: State, workload: Workload): boolean => {
   const good = podsOfWorkload(state, name).filter(pod =>
     kind === 'batch' ? pod.state === 'succeeded' : isReady(pod) && pod.desired === 'running',
   )
-  return !workload.stopped && new Set(good.map(({ slot }) => slot)).size >= countWanted(state, workload)
+  return !workload.stopped && new Set(good.map(({ slot }) => slot)).size >= countDesired(state, workload)
 }

@@ -1,10 +1,10 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
-  attributeGuess,
   type Constraint,
   type ContainerSpec,
   explain,
+  guessAttribute,
   type NodeRegistration,
   type PlacePolicy,
 } from '../../../../scheduler/index.ts'
@@ -97,7 +97,7 @@ test('an attribute that no node has gets a guess', () => {
     ['constructor', null],
   ]
   for (const [attribute, guess] of cases)
-    assert.is(attributeGuess(attribute, state.nodes.values()), guess, attribute)
+    assert.is(guessAttribute(attribute, state.nodes.values()), guess, attribute)
 })
 
 const runnable = (...containers: ContainerSpec[]): string[] => {

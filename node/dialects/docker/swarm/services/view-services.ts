@@ -1,7 +1,7 @@
 /** Workloads as `docker service ls` and `docker service inspect` show them. Pure. */
 
 import {
-  countWanted,
+  countDesired,
   isOverdue,
   podsOfWorkload,
   type State,
@@ -76,7 +76,7 @@ const countsOf = (state: State, workload: Workload): object => {
   const count = (podState: string): number => states.filter(each => each === podState).length
   return {
     RunningTasks: count('running'),
-    DesiredTasks: countWanted(state, workload),
+    DesiredTasks: countDesired(state, workload),
     CompletedTasks: workload.spec.kind === 'batch' ? count('succeeded') : 0,
   }
 }

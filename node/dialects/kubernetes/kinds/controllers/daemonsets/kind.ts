@@ -1,6 +1,6 @@
 /** The DaemonSet kind, stored as a Tutti workload of kind `global` (one pod per node). */
 
-import { countWanted, type UpdatePolicy, type WorkloadSpec } from '../../../../../../scheduler/index.ts'
+import { countDesired, type UpdatePolicy, type WorkloadSpec } from '../../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
 import { type JsonMap, mapOf, omitDefault, omitEmpty, omitUnset } from '../../../../../api/manifests/json.ts'
 import { kindNames } from '../../../core/kind.ts'
@@ -73,7 +73,7 @@ const RULES: Rules = {
 
 const statusOf = ({ state, workload, object, nowMs }: ControllerView): JsonMap => {
   const counts = countPods(livePodsOf(state, workload), workload, nowMs)
-  const desired = countWanted(state, workload)
+  const desired = countDesired(state, workload)
   return {
     currentNumberScheduled: Math.min(counts.all, desired),
     numberMisscheduled: 0,

@@ -8,9 +8,9 @@ import type { Held } from '../place/columns.ts'
 import type { NodeTable } from '../place/rows/node-table.ts'
 import { type Amount, add, fits, NOTHING, subtract } from '../share/amount.ts'
 import type { Share } from '../share/tenant.ts'
-import { freeOn } from './room.ts'
+import { freeOn } from './free-capacity.ts'
 
-export type HeldRoom = {
+export type HeldCapacity = {
   /** The total that is held on each node. */
   readonly held: Held
   /** By tenant: the part of `held` that is held for that tenant's own pods. */
@@ -21,12 +21,12 @@ export type HeldRoom = {
  * `granted` has the shares granted to tenants' pending pods. `awaited` has the nodes whose free capacity is all held
  * back.
  */
-export const heldRoom = (
+export const heldCapacity = (
   nodes: NodeTable,
   offered: Held,
   granted: readonly Share[],
   awaited: Iterable<NodeId>,
-): HeldRoom => {
+): HeldCapacity => {
   const held = new Map(offered)
   const heldFor = new Map<string, Map<NodeId, Amount>>()
   for (const { taker, node, resources } of granted) {
@@ -49,7 +49,7 @@ export const sumOf = (one: Resources = NOTHING, other: Resources): Amount => {
 }
 
 /** Returns what one tenant's pods must leave free: everything that is held, except for the tenant's own share. */
-export const heldFromTenant = ({ held, heldFor }: HeldRoom, tenant: string): Held => {
+export const heldFromTenant = ({ held, heldFor }: HeldCapacity, tenant: string): Held => {
   const others = new Map(held)
   for (const [node, own] of heldFor.get(tenant) ?? []) {
     const rest = { ...(held.get(node) ?? NOTHING) }

@@ -10,7 +10,7 @@ const REFUSED_MS = 10_000
 
 const keyOf = (tenant: string, node: NodeId): string => `${node} ${tenant}`
 
-export class UnusedRoom {
+export class UnusedGrants {
   /** By tenant and node: since when capacity has been granted without being used. */
   readonly #left = new Map<string, number>()
   /** By tenant and node: until when the tenant's pods are granted nothing on that node. */

@@ -17,7 +17,7 @@ import { podsOfNode, podsOfWorkload } from '../state/tables.ts'
  * Returns the nodes that should run a pod of a global workload, sorted by id. A `no-schedule` taint does not evict a
  * pod that is already running.
  */
-export const wantedNodes = (state: State, workload: Pick<Workload, 'spec'>): readonly Node[] => {
+export const desiredNodes = (state: State, workload: Pick<Workload, 'spec'>): readonly Node[] => {
   const { name, place } = workload.spec
   const matches = nodeMatcher(workload.spec)
   const hasPod = (node: Node): boolean =>
@@ -29,12 +29,12 @@ export const wantedNodes = (state: State, workload: Pick<Workload, 'spec'>): rea
 }
 
 /** Returns the desired number of pods. For a global workload, this is the number of matching nodes. */
-export const countWanted = (
+export const countDesired = (
   state: State,
   workload: Pick<Workload, 'spec' | 'stopped' | 'isAsleep'>,
 ): number => {
   if (isResting(workload)) return 0
-  return workload.spec.kind === 'global' ? wantedNodes(state, workload).length : workload.spec.count
+  return workload.spec.kind === 'global' ? desiredNodes(state, workload).length : workload.spec.count
 }
 
 /** The final result of a slot, and its last pod. */
@@ -44,7 +44,7 @@ export type SlotEnd = { readonly as: 'succeeded' | 'failed'; readonly last: Pod 
 export const slotEndsOf = (state: State, workload: Workload): readonly SlotEnd[] => {
   const { kind, name } = workload.spec
   if (isResting(workload)) return []
-  const nodes = kind === 'global' ? new Set(wantedNodes(state, workload).map(({ id }) => id)) : null
+  const nodes = kind === 'global' ? new Set(desiredNodes(state, workload).map(({ id }) => id)) : null
   const ends: SlotEnd[] = []
   for (const [slot, pods] of groupBySlot(podsOfWorkload(state, name))) {
     const last = pods.at(-1)!

@@ -16,7 +16,7 @@ type Sifted<Check> = {
 
 const ENTRIES_MAX = 100
 
-export class LastingRows {
+export class StaticRows {
   readonly #entries = new Map<string, Entry>()
 
   forget(): void {

@@ -30,7 +30,7 @@ const STATE_PHRASES: Readonly<Record<PodState, string>> = {
 }
 
 /** Describes a pod's status, such as `web.2 is starting on ash: pulling busybox.` */
-export const podStanding = ({ nodes }: Pick<State, 'nodes'>, pod: Pod): string => {
+export const describePod = ({ nodes }: Pick<State, 'nodes'>, pod: Pod): string => {
   const node = nodes.get(pod.node)!
   if (node.state === 'dead' && !isEnded(pod.state))
     return `The state of ${slotKey(pod.workload, pod.slot)} is unknown: its node ${node.name} is dead.`

@@ -10,13 +10,13 @@ import { inNamespace, namespaceOf } from '../names/namespace.ts'
 import { isOutdated } from '../rules/pods/replacement.ts'
 import { dependencyCircle } from '../rules/workloads/dependencies.ts'
 import type { State } from '../state/state.ts'
-import { countWanted, slotEndsOf } from './wanted.ts'
+import { countDesired, slotEndsOf } from './desired.ts'
 
 /** `text` completes a sentence such as `it waits for migrate, which …`. */
 type Unfinished = { readonly text: string; readonly hasFailed?: true }
 
 /** Returns the namespace-qualified names of a workload's prerequisites. */
-export const priorWorkOf = ({ spec: { name, dependsOnSuccess = [] } }: Pick<Workload, 'spec'>) =>
+export const prerequisitesOf = ({ spec: { name, dependsOnSuccess = [] } }: Pick<Workload, 'spec'>) =>
   dependsOnSuccess.map(other => inNamespace(namespaceOf(name), other))
 
 /** Returns why the named workload has not succeeded, or null if all its pods have. */
@@ -33,7 +33,7 @@ export const whyNotDone = (state: State, name: string): Unfinished | null => {
   const ends = slotEndsOf(state, workload).filter(({ last }) => !isOutdated(last, workload))
   const failed = ends.find(({ as }) => as === 'failed')
   if (failed) return failedWith(failed.last.reason)
-  const wanted = countWanted(state, workload)
+  const wanted = countDesired(state, workload)
   if (ends.length >= wanted) return null
   if (spec.kind !== 'batch' && spec.restart.policy === 'always')
     return { text: 'never completes, because its restart policy is always' }
@@ -54,7 +54,7 @@ export const whyUpdateWaits = (state: State, workload: Workload): Unfinished | n
   if (spec.dependsOnSuccess === undefined || rollout === undefined) return null
   if (rollout.endedAtMs !== undefined || rollout.undoes || rollout.isRestart) return null
   if (dependencyCircle(state, workload) !== null) return null
-  for (const name of priorWorkOf(workload)) {
+  for (const name of prerequisitesOf(workload)) {
     const other = state.workloads.get(name)
     if (other === undefined || other.stopped || isTemplate(other.spec)) continue
     if (other.spec.kind !== 'batch' && other.spec.restart.policy === 'always') continue

@@ -25,7 +25,7 @@ type Options = {
  * `direct` is the result of placing all other pods without stopping any. Returns the pods to stop, and the replacements
  * that remain unplaced.
  */
-export const makeRoom = (
+export const planStopFirst = (
   state: State,
   stopFirst: readonly StartAction[],
   direct: Placements,

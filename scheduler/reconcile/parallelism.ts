@@ -6,7 +6,7 @@ import { podsOfWorkload } from '../state/tables.ts'
 import type { SlotNeed } from './slot-actions.ts'
 
 /** Lets only the lowest vacant slots start, as many as `parallelism` allows in addition to the live pods. */
-export const takeTurns = ({ spec }: Workload, needs: readonly SlotNeed[]): readonly SlotNeed[] => {
+export const limitParallelism = ({ spec }: Workload, needs: readonly SlotNeed[]): readonly SlotNeed[] => {
   if (spec.kind !== 'batch' || spec.parallelism === undefined) return needs
   let free = spec.parallelism - needs.filter(isTaken).length
   return needs.map(need => {
@@ -16,7 +16,7 @@ export const takeTurns = ({ spec }: Workload, needs: readonly SlotNeed[]): reado
 }
 
 /** Returns the pending reason if `parallelism` keeps a vacant slot from starting, or null otherwise. */
-export const whyNotItsTurn = (state: State, { spec }: Workload): string | null => {
+export const whyQueued = (state: State, { spec }: Workload): string | null => {
   if (spec.kind !== 'batch' || spec.parallelism === undefined) return null
   const liveCount = podsOfWorkload(state, spec.name).filter(pod => !isEnded(pod.state)).length
   return liveCount < spec.parallelism ? null : `it is queued, because parallelism is ${spec.parallelism}`

@@ -38,7 +38,7 @@ const beyondReserved = ({ reserved }: Capacity, { role, resources }: Taken): Res
 }
 
 /** The capacity that remains on each node after the given offers. */
-export class FreeRoom {
+export class FreeCapacity {
   readonly #state: State
   readonly #nodes: NodeTable
   readonly #standby: (node: NodeId) => Resources
