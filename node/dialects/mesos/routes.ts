@@ -1,4 +1,4 @@
-/** All routes of Mesos' API. */
+/** All routes of the Mesos dialect. `mesos.ts` loads this file on first use. */
 import type { DialectDeps } from '../../api/dialect.ts'
 import type { Route } from '../../api/requests/route.ts'
 import { executorRoutes } from './executor/routes.ts'

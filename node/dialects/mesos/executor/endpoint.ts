@@ -1,4 +1,4 @@
-/** Where an executor calls its agent. */
+/** Finds the agent endpoint: the address at which a custom executor calls the node that runs it. */
 import type { NodeId } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
@@ -8,10 +8,12 @@ import { EXECUTOR_PATH } from './tokens.ts'
 
 export const ENDPOINT_PATH = `${EXECUTOR_PATH}/endpoint`
 
-/** Where executors that run on this node call it. */
+/**
+ * Returns the address at which executors on this node reach the executor API. Throws E_CONFLICT if the node has none.
+ */
 export const ownEndpoint = async ({ processAddress }: DialectDeps): Promise<string> => {
   if (processAddress !== undefined) return processAddress()
-  throw conflict('this node takes no calls of executors')
+  throw conflict('this node does not serve the executor API')
 }
 
 export const agentEndpoints = (
@@ -19,19 +21,22 @@ export const agentEndpoints = (
 ): ((request: ApiRequest, agentId: string) => Promise<string>) => {
   const { gateway, node, peers } = deps
 
-  /** By the signal of each call: its tasks ask an agent once, because a connection takes few requests at a time. */
+  /**
+   * Caches endpoints per request, keyed by its signal. All tasks of a request share one lookup per agent, because a
+   * peer connection allows few concurrent requests.
+   */
   const endpoints = new WeakMap<AbortSignal, Map<string, Promise<string>>>()
 
-  /** Of the node that is to run the executor. */
+  /** Returns the endpoint of the agent that will run the executor. */
   const endpointOf = (request: ApiRequest, agentId: string): Promise<string> => {
-    const known = endpoints.get(request.signal) ?? new Map<string, Promise<string>>()
-    endpoints.set(request.signal, known)
-    const endpoint = known.get(agentId) ?? askEndpoint(request, agentId)
-    known.set(agentId, endpoint)
+    const cache = endpoints.get(request.signal) ?? new Map<string, Promise<string>>()
+    endpoints.set(request.signal, cache)
+    const endpoint = cache.get(agentId) ?? fetchEndpoint(request, agentId)
+    cache.set(agentId, endpoint)
     return endpoint
   }
 
-  const askEndpoint = async (request: ApiRequest, agentId: string): Promise<string> => {
+  const fetchEndpoint = async (request: ApiRequest, agentId: string): Promise<string> => {
     if (agentId === node.id) return ownEndpoint(deps)
     const agent = gateway.state().nodes.get(agentId as NodeId)
     if (agent === undefined) throw notFound({ message: `there is no agent ${agentId}`, try: 'a new offer' })
@@ -39,7 +44,7 @@ export const agentEndpoints = (
     const head = { method: 'POST', path: ENDPOINT_PATH, caller, requestId: `${requestId}.endpoint`, signal }
     const reply = await peers.forward(agent, ownRequest(head))
     const text = await replyText(reply)
-    if (reply.status !== 200) throw conflict(`the agent ${agent.name} takes no executors: ${text}`)
+    if (reply.status !== 200) throw conflict(`the agent ${agent.name} cannot run executors: ${text}`)
     return (JSON.parse(text) as { readonly endpoint: string }).endpoint
   }
 

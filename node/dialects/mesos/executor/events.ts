@@ -1,6 +1,6 @@
 /**
- * What an executor is told, made from the rows of its tasks. So it goes on after any death: a new stream begins with what the executor cannot
- * know yet.
+ * The event stream of a custom executor. Events are derived from the stored task rows, so the stream survives any
+ * restart: a new subscription begins with the events that the executor has missed.
  */
 import type { RowChange, State } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
@@ -19,16 +19,16 @@ import {
 } from './rows.ts'
 import { hasEnded } from './statuses.ts'
 
-/** What it has, as it tells when it subscribes. */
+/** The tasks and status updates that the executor reports in its SUBSCRIBE call. */
 export type Known = {
   readonly taskIds: ReadonlySet<string>
-  /** Of statuses that it has no acknowledgement for. */
+  /** The UUIDs of the executor's unacknowledged status updates. */
   readonly uuids: ReadonlySet<string>
 }
 
 const SHUTDOWN: JsonMap = { type: 'SHUTDOWN' }
 
-const acknowledged = ({ info }: TaskRow, uuid: string): JsonMap => ({
+const ackEvent = ({ info }: TaskRow, uuid: string): JsonMap => ({
   type: 'ACKNOWLEDGED',
   acknowledged: { task_id: { value: idOf(info, 'task_id') }, uuid },
 })
@@ -38,7 +38,7 @@ const uuidsOf = (statuses: readonly JsonMap[]): readonly string[] =>
     typeof uuid === 'string' && source === 'SOURCE_EXECUTOR' ? [uuid] : [],
   )
 
-const launched = (rows: readonly TaskRow[]): readonly JsonMap[] => {
+const launchEvents = (rows: readonly TaskRow[]): readonly JsonMap[] => {
   const groups = Map.groupBy(rows, row => row.group ?? idOf(row.info, 'task_id'))
   return [...groups.values()].map(group =>
     group[0]!.group === undefined
@@ -47,7 +47,7 @@ const launched = (rows: readonly TaskRow[]): readonly JsonMap[] => {
   )
 }
 
-const killed = ({ info, killPolicy }: TaskRow): JsonMap => ({
+const killEvent = ({ info, killPolicy }: TaskRow): JsonMap => ({
   type: 'KILL',
   kill: {
     task_id: { value: idOf(info, 'task_id') },
@@ -55,40 +55,43 @@ const killed = ({ info, killPolicy }: TaskRow): JsonMap => ({
   },
 })
 
-class Tasks {
+/** Turns task rows into events, and tracks which events one subscription has already received. */
+class TaskEvents {
   readonly #name: string
   readonly #sent: Set<string>
-  /** By task: the policy that it was sent last. */
+  /** The kill policy last sent to the executor, as JSON, by task id. */
   readonly #killed = new Map<string, string>()
-  readonly #waiting: Set<string>
+  readonly #unacked: Set<string>
   #isStopping = false
 
   constructor(name: string, { taskIds, uuids }: Known) {
     this.#name = name
     this.#sent = new Set(taskIds)
-    this.#waiting = new Set(uuids)
+    this.#unacked = new Set(uuids)
   }
 
-  /** Of a task that is there, or was until now. */
-  #newsOf(row: TaskRow, isGone: boolean): readonly JsonMap[] {
+  /**
+   * Returns the ACKNOWLEDGED and KILL events for one task. `isGone` means that the task's row has just been deleted.
+   */
+  #taskEvents(row: TaskRow, isGone: boolean): readonly JsonMap[] {
     const id = idOf(row.info, 'task_id')
     const uuids = uuidsOf(isGone ? row.statuses : row.statuses.slice(0, row.acknowledgedCount))
-    const done = uuids.filter(uuid => this.#waiting.delete(uuid)).map(uuid => acknowledged(row, uuid))
+    const done = uuids.filter(uuid => this.#unacked.delete(uuid)).map(uuid => ackEvent(row, uuid))
     for (const uuid of uuidsOf(row.statuses.slice(row.acknowledgedCount)))
-      if (!isGone) this.#waiting.add(uuid)
+      if (!isGone) this.#unacked.add(uuid)
     const policy = JSON.stringify(row.killPolicy ?? {})
     if (!row.isKilled || this.#killed.get(id) === policy || isGone || hasEnded(row)) return done
     this.#killed.set(id, policy)
-    return [...done, killed(row)]
+    return [...done, killEvent(row)]
   }
 
-  #news(rows: readonly TaskRow[]): readonly JsonMap[] {
+  #events(rows: readonly TaskRow[]): readonly JsonMap[] {
     const fresh = rows.filter(row => !this.#sent.has(idOf(row.info, 'task_id')) && row.statuses.length === 0)
     for (const { info } of fresh) this.#sent.add(idOf(info, 'task_id'))
-    return [...launched(fresh), ...rows.flatMap(row => this.#newsOf(row, false))]
+    return [...launchEvents(fresh), ...rows.flatMap(row => this.#taskEvents(row, false))]
   }
 
-  #end(state: State): readonly JsonMap[] {
+  #shutdown(state: State): readonly JsonMap[] {
     if (this.#isStopping || isLive(state, this.#name)) return []
     this.#isStopping = true
     return [SHUTDOWN]
@@ -96,7 +99,7 @@ class Tasks {
 
   all(state: State): readonly JsonMap[] {
     const rows = tasksOfExecutor(state, { name: this.#name }).map(({ row }) => row)
-    return [...this.#news(rows), ...this.#end(state)]
+    return [...this.#events(rows), ...this.#shutdown(state)]
   }
 
   after(changes: readonly RowChange[], state: State): readonly JsonMap[] {
@@ -114,14 +117,14 @@ class Tasks {
     }
     const newest = new Map(rows.map(row => [idOf(row.info, 'task_id'), row]))
     return [
-      ...this.#news([...newest.values()]),
-      ...gone.flatMap(row => this.#newsOf(row, true)),
-      ...(mayEnd ? this.#end(state) : []),
+      ...this.#events([...newest.values()]),
+      ...gone.flatMap(row => this.#taskEvents(row, true)),
+      ...(mayEnd ? this.#shutdown(state) : []),
     ]
   }
 }
 
-/** Ends with the signal. */
+/** Yields SUBSCRIBED, then task events and framework messages, until the signal aborts. */
 export async function* executorEvents(
   deps: DialectDeps,
   { name, row }: Found<ExecutorRow>,
@@ -139,7 +142,7 @@ export async function* executorEvents(
       agent_info: agent === undefined ? { id: { value: row.agentId }, hostname: '' } : agentInfo(agent),
     },
   }
-  const tasks = new Tasks(name, known)
+  const tasks = new TaskEvents(name, known)
 
   async function* fromRows(): AsyncGenerator<JsonMap> {
     const state = gateway.state()

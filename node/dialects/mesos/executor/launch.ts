@@ -1,6 +1,7 @@
 /**
- * Starts tasks in executors, and an executor with its first task on an agent. Launches with one executor id take turns: they choose its name,
- * and add up its resources. Those that wait share the next entry of the log.
+ * Launches tasks in custom executors, and starts an executor with its first task on an agent. Launches with the same
+ * executor id are serialized, because they pick the executor's workload name and add up its resources. Queued launches
+ * are batched into one Raft log entry.
  */
 import { GROUP_COMMANDS_MAX, inNamespace, type State } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
@@ -23,22 +24,22 @@ import { createExecutorToken } from './tokens.ts'
 import { executorSpec, resourcesOf } from './workload.ts'
 import { putTask, resizeExecutor } from './writes.ts'
 
-/** Of one name, on any nodes and one after the other. */
+/** The maximum number of workloads for one executor id, across all nodes and including terminated ones. */
 const RUNS_MAX = 1_000
 
-/** Beside one for each task: four that start an executor, or one that changes its resources. */
+/** The log commands that a launch needs besides one per task: four to start an executor, or one to resize it. */
 const LAUNCH_COMMANDS_MAX = 4
 
 type Launch = {
   readonly request: ApiRequest
   readonly framework: JsonMap
-  /** Of the executor. */
+  /** The `ExecutorInfo`. */
   readonly info: JsonMap
   readonly agentId: string
   readonly tasks: readonly JsonMap[]
-  /** Of the executor. */
+  /** The secrets extracted from the `ExecutorInfo`. */
   readonly secrets: Omit<Extracted, 'programs'>
-  /** With the workload of the executor. */
+  /** Resolves to the name of the executor's workload. */
   readonly done: PromiseWithResolvers<string>
 }
 
@@ -48,8 +49,8 @@ const executorKeyOf = ({ framework, info, agentId }: Launch) => ({
   agentId,
 })
 
-/** How many of them fit into one entry; at least the first one. */
-const countOfEntry = (waiting: readonly Launch[]): number => {
+/** Returns how many of the queued launches fit into one log entry, at least one. */
+const batchSize = (waiting: readonly Launch[]): number => {
   let commands = 0
   const count = waiting.findIndex(({ tasks }) => {
     commands += tasks.length + LAUNCH_COMMANDS_MAX
@@ -61,16 +62,16 @@ const countOfEntry = (waiting: readonly Launch[]): number => {
 export const executorLauncher = (deps: DialectDeps): TaskKeeper['launch'] => {
   const { gateway, operations, vault, randomId } = deps
   const endpointOf = agentEndpoints(deps)
-  /** By framework and executor id, while one of its launches is written. */
+  /** Queued launches by framework and executor id. A queue exists only while one of its launches is being written. */
   const queues = new Map<string, Launch[]>()
 
-  const freeName = (state: State, framework: string, executorId: string): string => {
+  const findFreeName = (state: State, framework: string, executorId: string): string => {
     const name = workloadOfTask(framework, executorId)
     for (let run = 1; run <= RUNS_MAX; run++) {
       const candidate = run === 1 ? name : `${name}-${run}`
       if (!state.workloads.has(candidate)) return candidate
     }
-    throw conflict(`${name} has run too often: remove ended ones`)
+    throw conflict(`${name} has run too often: remove terminated executors`)
   }
 
   const startExecutor = async (
@@ -79,7 +80,7 @@ export const executorLauncher = (deps: DialectDeps): TaskKeeper['launch'] => {
     endpoint: string,
   ): Promise<string> => {
     const namespace = idOf(framework, 'id')
-    const name = freeName(gateway.state(), namespace, idOf(info, 'executor_id'))
+    const name = findFreeName(gateway.state(), namespace, idOf(info, 'executor_id'))
     const { token, secretHash } = createExecutorToken(name)
     const bare = `${name.slice(name.indexOf('/') + 1)}.executor-token`
     const secret = inNamespace(namespace, bare)
@@ -102,31 +103,32 @@ export const executorLauncher = (deps: DialectDeps): TaskKeeper['launch'] => {
     return name
   }
 
-  /** Returns the executor of each. */
+  /** Returns the executor's workload name for each launch. */
   const write = async (request: ApiRequest, launches: readonly Launch[]): Promise<readonly string[]> => {
     const executors: string[] = []
-    const grown = new Map<string, Found<ExecutorRow>>()
+    const resized = new Map<string, Found<ExecutorRow>>()
     for (const launch of launches) {
       const { agentId, tasks } = launch
-      const place = executorKeyOf(launch)
-      const found = findExecutor(gateway.state(), place)
-      if (found !== null) grown.set(found.name, found)
+      const key = executorKeyOf(launch)
+      const found = findExecutor(gateway.state(), key)
+      if (found !== null) resized.set(found.name, found)
       const executor =
         found?.name ?? (await startExecutor(request, launch, await endpointOf(launch.request, agentId)))
       const group = tasks.length > 1 ? { group: idOf(tasks[0]!, 'task_id') } : {}
       for (const task of tasks) {
         const row = { executor, info: task, statuses: [], acknowledgedCount: 0, ...group }
-        await putTask(deps, request, workloadOfTask(place.framework, idOf(task, 'task_id')), row, null)
+        await putTask(deps, request, workloadOfTask(key.framework, idOf(task, 'task_id')), row, null)
       }
       executors.push(executor)
     }
-    for (const executor of grown.values()) await resizeExecutor(deps, request, executor)
+    for (const executor of resized.values()) await resizeExecutor(deps, request, executor)
     return executors
   }
 
-  /** Never throws. After a refusal, each is tried alone. */
+  /** Writes a batch and settles its promises; never throws. If the batch is rejected, each launch is retried alone. */
   const settle = async (launches: readonly Launch[]): Promise<void> => {
-    // A launch that comes again may have other company. The lock of a task's row keeps it from starting twice.
+    // A retried launch may land in a different batch, so each batch gets a new request id. Optimistic locking on the
+    // task's row prevents a double start.
     const request = { ...launches[0]!.request, requestId: randomId() }
     try {
       const { result } = await transaction(deps, request, () => write(request, launches))
@@ -141,28 +143,28 @@ export const executorLauncher = (deps: DialectDeps): TaskKeeper['launch'] => {
   const enqueue = async (launch: Launch): Promise<void> => {
     const { framework, executorId } = executorKeyOf(launch)
     const key = `${framework} ${executorId}`
-    const known = queues.get(key)
-    if (known !== undefined) return void known.push(launch)
+    const queue = queues.get(key)
+    if (queue !== undefined) return void queue.push(launch)
     const waiting = [launch]
     queues.set(key, waiting)
-    while (waiting.length > 0) await settle(waiting.splice(0, countOfEntry(waiting)))
+    while (waiting.length > 0) await settle(waiting.splice(0, batchSize(waiting)))
     queues.delete(key)
   }
 
-  return async (request, framework, asked) => {
-    if (asked.some(({ resources }) => reservedEntries(resources).some(({ disk }) => disk !== undefined)))
+  return async (request, framework, taskInfos) => {
+    if (taskInfos.some(({ resources }) => reservedEntries(resources).some(({ disk }) => disk !== undefined)))
       throw invalid({
-        message: 'a task with an executor of its own cannot have a persistent volume',
+        message: 'a task with a custom executor cannot have a persistent volume',
         why: 'it runs in the pod of its executor',
         try: 'the volume in the resources of the executor',
       })
-    const executor = executorOfTasks(asked)
-    const agentId = idOf(asked[0]!, 'agent_id')
+    const executor = executorOfTasks(taskInfos)
+    const agentId = idOf(taskInfos[0]!, 'agent_id')
     const {
       programs: [info = {}],
       ...secrets
     } = extractSecrets([executor], `executor ${agentId} ${idOf(executor, 'executor_id')}`)
-    const tasks = asked.map(task => ({ ...task, executor: info }))
+    const tasks = taskInfos.map(task => ({ ...task, executor: info }))
     assertEnforceable(reviewLaunch(tasks))
     const launch = {
       request,
@@ -173,7 +175,7 @@ export const executorLauncher = (deps: DialectDeps): TaskKeeper['launch'] => {
       secrets,
       done: Promise.withResolvers<string>(),
     }
-    // Before its turn, so that no other launch waits for the agent.
+    // Fetch the endpoint before queueing, so that a slow agent blocks no other launch.
     if (findExecutor(gateway.state(), executorKeyOf(launch)) === null) await endpointOf(request, agentId)
     void enqueue(launch)
     return [await launch.done.promise]

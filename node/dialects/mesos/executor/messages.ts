@@ -1,6 +1,6 @@
 /**
- * Messages between a framework and its executors. They pass through the nodes that both are connected to, and nobody keeps them: as with
- * Mesos, a framework sends again what was lost.
+ * Framework messages between a scheduler and its executors. The nodes that the two are connected to relay them, and
+ * none stores them. As in Mesos, delivery is best effort: the framework resends lost messages.
  */
 import type { NodeId } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
@@ -12,48 +12,48 @@ import { WAITING_DATA_LENGTH_MAX } from '../messages/limits.ts'
 import { findExecutor } from './rows.ts'
 import { EXECUTOR_PATH } from './tokens.ts'
 
-/** `data`: as base64. */
+/** A framework message. `data` is base64. */
 export type ExecutorMessage = {
-  /** Its namespace. */
+  /** The framework id, which is also its namespace. */
   readonly framework: string
   readonly executorId: string
   readonly agentId: string
   readonly data: string
 }
 
-/** For each listener that is slow. The oldest are dropped first. */
-const WAITING_MAX = 1_000
+/** The maximum queue length per slow listener. The oldest messages are dropped first. */
+const QUEUED_MAX = 1_000
 
 export const TO_EXECUTOR_PATH = `${EXECUTOR_PATH}/to-executor`
 export const TO_FRAMEWORK_PATH = `${EXECUTOR_PATH}/to-framework`
 
 type Listener = { take(message: ExecutorMessage): void }
 
-/** Who is connected to this node. */
-class Post {
+/** In-memory publish/subscribe for the schedulers and executors that are connected to this node. */
+class Broker {
   readonly #listeners = new Map<string, Set<Listener>>()
 
-  /** False: nobody listens here. */
+  /** Returns false if the address has no listener on this node. */
   deliver(address: string, message: ExecutorMessage): boolean {
     const listeners = this.#listeners.get(address)
     for (const listener of listeners ?? []) listener.take(message)
     return listeners !== undefined
   }
 
-  /** Listens from the call on, not from the first reading. */
+  /** Buffers messages from the moment of the call, not from the first read of the generator. */
   listen(address: string, signal: AbortSignal): AsyncGenerator<ExecutorMessage> {
-    const waiting: ExecutorMessage[] = []
+    const queue: ExecutorMessage[] = []
     const notifier = createNotifier()
     let dataLength = 0
     const shift = (): ExecutorMessage | undefined => {
-      dataLength -= waiting[0]?.data.length ?? 0
-      return waiting.shift()
+      dataLength -= queue[0]?.data.length ?? 0
+      return queue.shift()
     }
     const own: Listener = {
       take(message) {
-        waiting.push(message)
+        queue.push(message)
         dataLength += message.data.length
-        while (waiting.length > WAITING_MAX || dataLength > WAITING_DATA_LENGTH_MAX) shift()
+        while (queue.length > QUEUED_MAX || dataLength > WAITING_DATA_LENGTH_MAX) shift()
         notifier.notify()
       },
     }
@@ -82,39 +82,39 @@ class Post {
 }
 
 export type ExecutorMessages = {
-  /** To an executor, on whatever node it runs. Throws E_NOT_FOUND for one that has ended. */
+  /** Sends a message to an executor on any node. Throws E_NOT_FOUND if the executor has terminated. */
   toExecutor(request: ApiRequest, message: ExecutorMessage): Promise<void>
-  /** From the executors of a framework, from the call on until the signal aborts. */
+  /** Yields messages from the framework's executors, from the moment of the call until the signal aborts. */
   messagesFrom(framework: string, signal: AbortSignal): AsyncIterable<ExecutorMessage>
-  /** For executors. Without a listener on any node it is lost. */
+  /** Sends an executor's message to its scheduler. The message is dropped if the scheduler is connected to no node. */
   toFramework(request: ApiRequest, message: ExecutorMessage): Promise<void>
-  /** For the stream of one executor: its messages on this node. `name`: of its workload. */
+  /** Yields the messages that reach this node for one executor. `name` is the executor's workload name. */
   messagesTo(name: string, signal: AbortSignal): AsyncIterable<ExecutorMessage>
-  /** On this node only. False: nobody listens. */
+  /** Delivers a message on this node only. Returns false if there is no listener. */
   deliverHere(to: 'executor' | 'framework', message: ExecutorMessage): boolean
 }
 
-const posts = new WeakMap<object, ExecutorMessages>()
+const relays = new WeakMap<object, ExecutorMessages>()
 
-/** The same for all users of one node. */
+/** Returns this node's single message relay. */
 export const executorMessages = (deps: DialectDeps): ExecutorMessages => {
-  const known = posts.get(deps.gateway) ?? create(deps)
-  posts.set(deps.gateway, known)
-  return known
+  const relay = relays.get(deps.gateway) ?? createRelay(deps)
+  relays.set(deps.gateway, relay)
+  return relay
 }
 
-const create = ({ gateway, peers, node }: DialectDeps): ExecutorMessages => {
-  const post = new Post()
-  /** Where each framework listened last. */
-  const places = new Map<string, string>()
+const createRelay = ({ gateway, peers, node }: DialectDeps): ExecutorMessages => {
+  const broker = new Broker()
+  /** The node that each framework's scheduler was last connected to. */
+  const lastNodes = new Map<string, string>()
 
   const nameOf = (message: ExecutorMessage): string | null =>
     findExecutor(gateway.state(), message)?.name ?? null
 
   const deliverHere: ExecutorMessages['deliverHere'] = (to, message) => {
-    if (to === 'framework') return post.deliver(`framework ${message.framework}`, message)
+    if (to === 'framework') return broker.deliver(`framework ${message.framework}`, message)
     const name = nameOf(message)
-    return name !== null && post.deliver(`executor ${name}`, message)
+    return name !== null && broker.deliver(`executor ${name}`, message)
   }
 
   const sendTo = async (
@@ -136,9 +136,9 @@ const create = ({ gateway, peers, node }: DialectDeps): ExecutorMessages => {
       if (nameOf(message) === null)
         throw notFound({
           message: `there is no executor ${executorId} on the agent ${agentId}`,
-          why: 'it has ended, or was never started there',
+          why: 'it has terminated, or was never started on that agent',
         })
-      // One that is not connected yet gets nothing, as with Mesos.
+      // As in Mesos, the message is dropped if the executor has not subscribed yet.
       if (agentId === node.id) deliverHere('executor', message)
       else await sendTo(request, agentId, TO_EXECUTOR_PATH, message)
     },
@@ -147,15 +147,15 @@ const create = ({ gateway, peers, node }: DialectDeps): ExecutorMessages => {
       const { framework } = message
       const send = (id: string): Promise<boolean> =>
         sendTo(request, id, TO_FRAMEWORK_PATH, message).catch(() => false)
-      const last = places.get(framework)
+      const last = lastNodes.get(framework)
       if (last !== undefined && (await send(last))) return
-      places.delete(framework)
+      lastNodes.delete(framework)
       const others = [...gateway.state().nodes.keys()].filter(id => id !== node.id && id !== last)
-      const taken = await Promise.all(others.map(send))
-      const place = others.find((_, at) => taken[at])
-      if (place !== undefined) places.set(framework, place)
+      const delivered = await Promise.all(others.map(send))
+      const receiver = others.find((_, at) => delivered[at])
+      if (receiver !== undefined) lastNodes.set(framework, receiver)
     },
-    messagesFrom: (framework, signal) => post.listen(`framework ${framework}`, signal),
-    messagesTo: (name, signal) => post.listen(`executor ${name}`, signal),
+    messagesFrom: (framework, signal) => broker.listen(`framework ${framework}`, signal),
+    messagesTo: (name, signal) => broker.listen(`executor ${name}`, signal),
   }
 }

@@ -1,4 +1,7 @@
-/** `POST /api/v1/executor`: what executors call on their node, and what nodes ask each other about them. */
+/**
+ * The executor API (`POST /api/v1/executor`), which custom executors call on their own node, and the internal routes by
+ * which nodes look up endpoints and relay framework messages.
+ */
 
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
@@ -22,11 +25,11 @@ import { hasEnded } from './statuses.ts'
 import { EXECUTOR_PATH, executorOfCaller } from './tokens.ts'
 import { putTask, resizeExecutor } from './writes.ts'
 
-/** Of an idle stream, so that both ends know that the other one is there. */
+/** The heartbeat interval of an idle event stream. Heartbeats let both sides detect a dead connection. */
 const HEARTBEAT_MS = 15_000
 
-/** The signal of a request ends with its client. */
-async function* recordsOf(
+/** Encodes events as RecordIO. The events stop when the client disconnects, which aborts the request's signal. */
+async function* encodeRecords(
   events: AsyncIterable<JsonMap>,
   accept: string | undefined,
 ): AsyncGenerator<Uint8Array> {
@@ -41,7 +44,7 @@ export const executorRoutes = (deps: DialectDeps): readonly Route[] => {
   const { gateway, clock, node } = deps
   const messages = executorMessages(deps)
 
-  const executorOf = (request: ApiRequest, call: JsonMap): Found<ExecutorRow> => {
+  const findCaller = (request: ApiRequest, call: JsonMap): Found<ExecutorRow> => {
     const framework = idOf(call, 'framework_id')
     const executorId = idOf(call, 'executor_id')
     const own = executorOfCaller(request.caller)
@@ -63,7 +66,7 @@ export const executorRoutes = (deps: DialectDeps): readonly Route[] => {
     })
   }
 
-  const takeStatus = async (
+  const storeUpdate = async (
     request: ApiRequest,
     executor: Found<ExecutorRow>,
     update: JsonMap,
@@ -83,30 +86,31 @@ export const executorRoutes = (deps: DialectDeps): readonly Route[] => {
     }
     const write = async (): Promise<void> => {
       const found = findTask(gateway.state(), idOf(executor.row.framework, 'id'), taskId)
-      // A status that comes again is known, and one of a forgotten task was acknowledged.
+      // Ignore an update for a task that is already terminal, or that was acknowledged and forgotten. The next check
+      // drops duplicates.
       if (found === null || found.row.executor !== executor.name || hasEnded(found.row)) return
       if (found.row.statuses.some(each => each.uuid === uuid)) return
       const row = { ...found.row, statuses: [...found.row.statuses, status] }
       await putTask(deps, request, found.name, row, found.object)
       if (isEndStatus(status)) await resizeExecutor(deps, request, executor)
     }
-    // Known executors report a task as failed when a call is refused.
+    // Retry instead of failing, because known executors report the task as failed when an update is rejected.
     await untilCertain(clock, request.signal, () => transaction(deps, request, write))
   }
 
   const subscribe = async (request: ApiRequest, call: JsonMap): Promise<Reply> => {
-    const executor = executorOf(request, call)
+    const executor = findCaller(request, call)
     if (!isLive(gateway.state(), executor.name))
       throw new Failure('E_CONFLICT', {
         message: `the executor ${idOf(call, 'executor_id')} has ended`,
-        why: 'its tasks are lost, so another process cannot go on with them',
+        why: 'its tasks are lost, so another process cannot resume them',
       })
-    const asked = mapOf(call, 'subscribe')
-    const updates = mapsOf(asked.unacknowledged_updates)
+    const body = mapOf(call, 'subscribe')
+    const updates = mapsOf(body.unacknowledged_updates)
     for (const [at, update] of updates.entries())
-      await takeStatus({ ...request, requestId: `${request.requestId}.${at}` }, executor, update)
+      await storeUpdate({ ...request, requestId: `${request.requestId}.${at}` }, executor, update)
     const known = {
-      taskIds: new Set(mapsOf(asked.unacknowledged_tasks).map(task => idOf(task, 'task_id'))),
+      taskIds: new Set(mapsOf(body.unacknowledged_tasks).map(task => idOf(task, 'task_id'))),
       uuids: new Set(updates.map(update => String(mapOf(update, 'status').uuid ?? update.uuid))),
     }
     const accept = request.headers.accept
@@ -122,11 +126,11 @@ export const executorRoutes = (deps: DialectDeps): readonly Route[] => {
         'content-type': contentTypeOf(accept),
         'mesos-stream-id': deps.randomId(),
       },
-      body: recordsOf(events, accept),
+      body: encodeRecords(events, accept),
     }
   }
 
-  const answer = async (request: ApiRequest): Promise<Reply> => {
+  const handleCall = async (request: ApiRequest): Promise<Reply> => {
     const call = readMessage(
       'executor.Call',
       await readWhole(request, EXECUTOR_BODY_MIB_MAX),
@@ -136,10 +140,10 @@ export const executorRoutes = (deps: DialectDeps): readonly Route[] => {
       case 'SUBSCRIBE':
         return subscribe(request, call)
       case 'UPDATE':
-        await takeStatus(request, executorOf(request, call), mapOf(call, 'update'))
+        await storeUpdate(request, findCaller(request, call), mapOf(call, 'update'))
         return ACCEPTED
       case 'MESSAGE': {
-        const { row } = executorOf(request, call)
+        const { row } = findCaller(request, call)
         await messages.toFramework(request, {
           framework: idOf(row.framework, 'id'),
           executorId: idOf(row.info, 'executor_id'),
@@ -153,13 +157,13 @@ export const executorRoutes = (deps: DialectDeps): readonly Route[] => {
       default:
         throw invalid({
           message: `type must be a call of an executor, got ${JSON.stringify(call.type)}`,
-          why: 'it takes SUBSCRIBE, UPDATE, MESSAGE and HEARTBEAT',
+          why: 'supported types are SUBSCRIBE, UPDATE, MESSAGE and HEARTBEAT',
         })
     }
   }
 
-  /** From another node, which has checked it. */
-  const take = (to: 'executor' | 'framework') => async (request: ApiRequest) => {
+  /** Handles a framework message relayed by another node, which has already validated the message. */
+  const receive = (to: 'executor' | 'framework') => async (request: ApiRequest) => {
     checkForwarded(request)
     const message = (await request.body()) as ExecutorMessage
     if (!isOwn(`${message.framework}/`, request.caller))
@@ -168,12 +172,12 @@ export const executorRoutes = (deps: DialectDeps): readonly Route[] => {
   }
 
   return [
-    route('POST', EXECUTOR_PATH, OPERATOR, answer),
+    route('POST', EXECUTOR_PATH, OPERATOR, handleCall),
     route('POST', ENDPOINT_PATH, OPERATOR, async request => {
       checkForwarded(request)
       return json({ endpoint: await ownEndpoint(deps) })
     }),
-    route('POST', TO_EXECUTOR_PATH, OPERATOR, take('executor')),
-    route('POST', TO_FRAMEWORK_PATH, OPERATOR, take('framework')),
+    route('POST', TO_EXECUTOR_PATH, OPERATOR, receive('executor')),
+    route('POST', TO_FRAMEWORK_PATH, OPERATOR, receive('framework')),
   ]
 }

@@ -1,4 +1,7 @@
-/** What the cluster keeps of executors and their tasks, as stored objects. Any node can answer for them. */
+/**
+ * The stored objects for custom executors and their tasks. They are replicated, so any node can serve requests about
+ * them.
+ */
 import {
   type ClusterObject,
   defineKind,
@@ -14,13 +17,13 @@ import { workloadOfTask } from '../tasks/names.ts'
 export const TASK_KIND = defineKind<TaskRow>('mesos-task', 'mesos')
 export const EXECUTOR_KIND = defineKind<ExecutorRow>('mesos-executor', 'mesos')
 
-/** An executor on one node. Its workload has the same name. */
+/** A custom executor on one agent. The object has the same name as the executor's workload. */
 export type ExecutorRow = {
-  /** `FrameworkInfo` and `ExecutorInfo`, as the framework has sent them. */
+  /** `framework` is the `FrameworkInfo` and `info` the `ExecutorInfo`, both as the framework sent them. */
   readonly framework: JsonMap
   readonly info: JsonMap
   readonly agentId: string
-  /** Of the token in its environment. */
+  /** The hash of the secret in the executor's authentication token. */
   readonly secretHash: string
 }
 
@@ -28,19 +31,19 @@ export type TaskRow = {
   /** The name of the executor's workload. */
   readonly executor: string
   readonly info: JsonMap
-  /** That the executor has sent. */
+  /** The status updates that the executor has sent, oldest first. */
   readonly statuses: readonly JsonMap[]
   readonly acknowledgedCount: number
-  /** The framework wants its end. */
+  /** Set once the framework has sent KILL for the task. */
   readonly isKilled?: true
-  /** `KillPolicy` of the last KILL. */
+  /** The `KillPolicy` of the last KILL call. */
   readonly killPolicy?: JsonMap
-  /** The id of the first task that was launched with it. Absent: it was launched alone. */
+  /** The id of the first task in the task group. Absent if the task was launched alone. */
   readonly group?: string
 }
 
 export type Found<Row> = {
-  /** With its namespace. */
+  /** The object's name, including its namespace. */
   readonly name: string
   readonly object: ClusterObject
   readonly row: Row
@@ -52,7 +55,7 @@ const found = <Row>(kind: ObjectKind<Row>, object: ClusterObject): Found<Row> =>
   row: kind.documentOf(object)!,
 })
 
-/** `{ "value": "…" }`, as Mesos writes all ids. */
+/** Reads an id field, which Mesos writes as `{ "value": "…" }`. Returns '' if the field is absent. */
 export const idOf = (message: JsonMap, field: string): string => String(mapOf(message, field).value ?? '')
 
 export const findTask = (state: State, framework: string, id: string): Found<TaskRow> | null => {
@@ -60,14 +63,14 @@ export const findTask = (state: State, framework: string, id: string): Found<Tas
   return object === undefined ? null : found(TASK_KIND, object)
 }
 
-/** Of the namespace of a framework. */
+/** Lists the framework's tasks that run in custom executors. */
 export const tasksOf = (state: State, framework: string): readonly Found<TaskRow>[] =>
   TASK_KIND.list(state, framework).map(object => found(TASK_KIND, object))
 
 export const executorsOf = (state: State, framework: string): readonly Found<ExecutorRow>[] =>
   EXECUTOR_KIND.list(state, framework).map(object => found(EXECUTOR_KIND, object))
 
-/** By the name of its workload. */
+/** Finds an executor by its workload name. */
 export const executorNamed = (state: State, name: string): Found<ExecutorRow> | null => {
   const object = EXECUTOR_KIND.get(state, name)
   return object === undefined ? null : found(EXECUTOR_KIND, object)
@@ -76,14 +79,17 @@ export const executorNamed = (state: State, name: string): Found<ExecutorRow> | 
 export const tasksOfExecutor = (state: State, { name }: Pick<Found<ExecutorRow>, 'name'>) =>
   tasksOf(state, name.slice(0, Math.max(0, name.indexOf('/')))).filter(({ row }) => row.executor === name)
 
-/** The only pod that runs the executor: its successor would not know the tasks. Null: it is not placed yet. */
+/**
+ * Returns the executor's first pod, or null if none is scheduled yet. A replacement pod is ignored, because it would
+ * not know the tasks.
+ */
 export const podOfExecutor = (state: State, name: string): Pod | null => {
   const workload = state.workloads.get(name)
   const own = (pod: Pod): boolean => pod.createdIndex >= (workload?.createdIndex ?? 0)
   return podsOfWorkload(state, name).find(own) ?? null
 }
 
-/** It runs, or will. */
+/** Whether the executor is running or about to start. */
 export const isLive = (state: State, name: string): boolean => {
   const workload = state.workloads.get(name)
   if (workload === undefined || workload.stopped) return false
@@ -91,9 +97,13 @@ export const isLive = (state: State, name: string): boolean => {
   return pod === null || !(isEnded(pod.state) || pod.desired === 'stopped')
 }
 
-type Place = { readonly framework: string; readonly executorId: string; readonly agentId: string }
+export type ExecutorKey = {
+  readonly framework: string
+  readonly executorId: string
+  readonly agentId: string
+}
 
-export const findExecutor = (state: State, { framework, executorId, agentId }: Place) =>
+export const findExecutor = (state: State, { framework, executorId, agentId }: ExecutorKey) =>
   executorsOf(state, framework).find(
     ({ name, row }) =>
       row.agentId === agentId && idOf(row.info, 'executor_id') === executorId && isLive(state, name),

@@ -1,4 +1,4 @@
-/** What a framework's scheduler asks of its executors: messages, and their end. */
+/** The scheduler calls that address a custom executor: MESSAGE and SHUTDOWN. */
 
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
@@ -9,21 +9,24 @@ import { findExecutor, idOf } from './rows.ts'
 
 type Place = { readonly framework: string; readonly executorId: string; readonly agentId: string }
 
-/** It gets the event SHUTDOWN, and is killed after its grace period. Does nothing when it has ended. */
+/**
+ * Stops the executor's workload: the executor receives SHUTDOWN, and is killed after its grace period. Does nothing if
+ * it has terminated.
+ */
 export const shutdownExecutor = async (
   { gateway, operations }: Pick<DialectDeps, 'gateway' | 'operations'>,
   request: ApiRequest,
-  place: Place,
+  key: Place,
 ): Promise<void> => {
-  const found = findExecutor(gateway.state(), place)
+  const found = findExecutor(gateway.state(), key)
   if (found !== null) await operations.workloads.stop.run(request, { name: found.name })
 }
 
 type SchedulerCall = (request: ApiRequest, framework: string, call: JsonMap) => Promise<void>
 
-/** By the type of the call. */
+/** Returns the handlers by call type. */
 export const executorCalls = (deps: DialectDeps): Readonly<Record<'MESSAGE' | 'SHUTDOWN', SchedulerCall>> => {
-  const placeOf = (framework: string, message: JsonMap): Place => ({
+  const keyOf = (framework: string, message: JsonMap): Place => ({
     framework,
     executorId: idOf(message, 'executor_id'),
     agentId: idOf(message, 'agent_id'),
@@ -33,18 +36,18 @@ export const executorCalls = (deps: DialectDeps): Readonly<Record<'MESSAGE' | 'S
       const message = mapOf(call.message)
       const data = String(message.data ?? '')
       await executorMessages(deps)
-        .toExecutor(request, { ...placeOf(framework, message), data })
+        .toExecutor(request, { ...keyOf(framework, message), data })
         .catch(thrown => {
           // Mesos drops messages that it cannot deliver.
           if (!hasCode(thrown, 'E_NOT_FOUND') && !hasCode(thrown, 'E_UNREACHABLE')) throw thrown
         })
     },
     SHUTDOWN: (request, framework, call) =>
-      shutdownExecutor(deps, request, placeOf(framework, mapOf(call.shutdown))),
+      shutdownExecutor(deps, request, keyOf(framework, mapOf(call.shutdown))),
   }
 }
 
-/** Sends the scheduler what its executors send, until the signal aborts. */
+/** Forwards the executors' framework messages to the scheduler until the signal aborts. */
 export const forwardMessages = async (
   deps: DialectDeps,
   framework: string,

@@ -1,4 +1,7 @@
-/** The statuses of tasks, with the last one that an executor could not send: its end, or that of its node, is theirs. Pure. */
+/**
+ * The statuses of tasks in custom executors. When an executor exits or its node is lost, adds the terminal status that
+ * the executor could not send. Pure.
+ */
 import { createHash } from 'node:crypto'
 import { isEnded, type Pod, type State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
@@ -9,7 +12,7 @@ import { type ExecutorRow, executorNamed, type Found, idOf, podOfExecutor, type 
 
 export const hasEnded = ({ statuses }: Pick<Task, 'statuses'>): boolean => statuses.some(isEndStatus)
 
-const endOf = ({ row }: Found<TaskRow>, pod: Pod, executor: Found<ExecutorRow>): JsonMap => {
+const terminalStatus = ({ row }: Found<TaskRow>, pod: Pod, executor: Found<ExecutorRow>): JsonMap => {
   const isLost = pod.state === 'lost'
   const lost = hasCapability(executor.row.framework, 'PARTITION_AWARE') ? 'TASK_GONE' : 'TASK_LOST'
   const id = idOf(row.info, 'task_id')
@@ -22,7 +25,7 @@ const endOf = ({ row }: Found<TaskRow>, pod: Pod, executor: Found<ExecutorRow>):
     agent_id: { value: executor.row.agentId },
     executor_id: { value: idOf(executor.row.info, 'executor_id') },
     timestamp: pod.stateChangedAtMs / 1_000,
-    // The same on each node.
+    // The UUID is deterministic, so every node computes the same one.
     uuid: createHash('sha256').update(`${pod.id} ${id}`).digest().subarray(0, 16).toString('base64'),
   }
 }
@@ -34,7 +37,7 @@ export const statusesOf = (state: State, found: Found<TaskRow>): readonly JsonMa
   const pod = podOfExecutor(state, name)
   return executor === null || pod === null || !isEnded(pod.state)
     ? statuses
-    : [...statuses, endOf(found, pod, executor)]
+    : [...statuses, terminalStatus(found, pod, executor)]
 }
 
 export const viewTask = (state: State, framework: string, found: Found<TaskRow>): Task => ({

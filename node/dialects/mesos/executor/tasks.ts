@@ -1,4 +1,7 @@
-/** Tasks that run in an executor of their framework. The rows tell it what to do: `events.ts` sends their changes. */
+/**
+ * The task backend for custom executors. It only writes task rows; `events.ts` turns their changes into events for the
+ * executor.
+ */
 import type { State } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { mapOf } from '../../../api/manifests/json.ts'

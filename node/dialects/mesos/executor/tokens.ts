@@ -1,4 +1,7 @@
-/** The secret of an executor, which opens only the calls of executors on any node, and only for itself. */
+/**
+ * Executor authentication tokens. A token is valid on any node, but only for the executor API and `/state`, and only
+ * for its own executor.
+ */
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { namespaceOf, type State } from '../../../../scheduler/index.ts'
 import type { Authenticate } from '../../../api/logins/auth.ts'
@@ -8,7 +11,7 @@ import type { Caller } from '../../../peers/caller.ts'
 import { executorNamed } from './rows.ts'
 
 export const EXECUTOR_PATH = '/api/v1/executor'
-/** Some executors read it before they subscribe. */
+/** Some executors read the agent's state before they subscribe. */
 export const AGENT_STATE_PATH = '/state'
 const OWN_PATHS: readonly string[] = [EXECUTOR_PATH, AGENT_STATE_PATH]
 
@@ -27,7 +30,10 @@ export const createExecutorToken = (
   }
 }
 
-/** For the dialect's `authenticate`. */
+/**
+ * Implements the dialect's `authenticate`. Returns null if the token is not an executor token. Throws E_AUTH if it is
+ * invalid.
+ */
 export const authenticateExecutor = (
   state: State,
   { token, path, address }: Parameters<Authenticate>[0],
@@ -35,14 +41,14 @@ export const authenticateExecutor = (
   const [, encoded, secret] = PATTERN.exec(token) ?? []
   if (encoded === undefined || secret === undefined) return null
   const name = Buffer.from(encoded, 'base64url').toString()
-  const known = Buffer.from(executorNamed(state, name)?.row.secretHash ?? '0'.repeat(64), 'hex')
-  const isProven = timingSafeEqual(Buffer.from(hashSecret(secret), 'hex'), known)
-  if (!isProven || !state.workloads.has(name))
-    throw new Failure('E_AUTH', 'this executor is not known: it has ended, or was removed')
+  const expected = Buffer.from(executorNamed(state, name)?.row.secretHash ?? '0'.repeat(64), 'hex')
+  const isValid = timingSafeEqual(Buffer.from(hashSecret(secret), 'hex'), expected)
+  if (!isValid || !state.workloads.has(name))
+    throw new Failure('E_AUTH', 'this executor is not known: it has terminated, or was removed')
   if (!OWN_PATHS.includes(path))
     throw new Failure('E_AUTH', {
       message: 'the token of an executor is not valid here',
-      why: `it opens only ${OWN_PATHS.join(' and ')}`,
+      why: `it is valid only for ${OWN_PATHS.join(' and ')}`,
     })
   return {
     role: 'operator',
@@ -54,6 +60,6 @@ export const authenticateExecutor = (
   }
 }
 
-/** The name of the executor's workload. Null: the caller is no executor. */
+/** Returns the executor's workload name, or null if the caller is not an executor. */
 export const executorOfCaller = ({ name }: Caller): string | null =>
   name.startsWith(CALLER) ? name.slice(CALLER.length) : null

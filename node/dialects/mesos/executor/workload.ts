@@ -1,4 +1,4 @@
-/** The workload that runs an executor, and what it reserves. */
+/** Builds the workload that runs a custom executor, and computes the resources that the workload reserves. */
 import {
   hasHostCommands,
   type Resources,
@@ -18,10 +18,10 @@ import { idOf } from './rows.ts'
 
 const NANOS = 1_000_000
 const GRACE_MS = 5_000
-/** Its sandbox can be read for this time after the end. */
-const KEPT_MS = 24 * 3_600_000
+/** How long the sandbox stays readable after the executor has terminated. */
+const RETENTION_MS = 24 * 3_600_000
 
-/** `messages`: each `ExecutorInfo` or `TaskInfo`. */
+/** Sums the resources of `ExecutorInfo` and `TaskInfo` messages. */
 export const resourcesOf = (messages: readonly JsonMap[]): Resources =>
   messages
     .map(message => readResources(new DocumentReader(message)))
@@ -35,26 +35,26 @@ const graceMsOf = (info: JsonMap): number => {
   return nanoseconds === undefined ? GRACE_MS : Math.round(Number(nanoseconds) / NANOS)
 }
 
-/** It reaches its node only in the network of the host. */
+/** Rejects every network mode but HOST, because an executor can reach its node only from the host network. */
 const checkNetwork = (info: JsonMap): void => {
   const { network = 'HOST' } = mapOf(info.container, 'docker')
   if (network === 'HOST') return
   throw invalid({
     message: `the executor asks for the network ${network}`,
-    why: 'it calls its node by plain HTTP, which only programs in the network of the host may do',
+    why: 'it calls its node over plain HTTP, which is allowed only from the host network',
     try: 'the network HOST',
   })
 }
 
 type ExecutorInput = {
-  /** With its namespace. */
+  /** The workload name, including its namespace. */
   readonly name: string
   readonly info: JsonMap
   readonly framework: JsonMap
   readonly agentId: string
-  /** `HOST:PORT` of its node. */
+  /** The `HOST:PORT` at which the executor reaches its node. */
   readonly endpoint: string
-  /** Of the same namespace. It has the token. */
+  /** The name of the secret that holds the executor's token, in the same namespace. */
   readonly secret: string
   readonly resources: Resources
 }
@@ -78,7 +78,7 @@ export const executorSpec = (input: ExecutorInput): WorkloadSpec => {
     count: 1,
     pod: {
       labels: {},
-      // Only such pods take other resources while they run.
+      // Only pods with this setting can be resized in place.
       keepContainers: true,
       stopGraceMs: graceMs,
       ...(container.image === null ? {} : { hostNamespaces: ['network'] as const }),
@@ -91,7 +91,7 @@ export const executorSpec = (input: ExecutorInput): WorkloadSpec => {
             MESOS_SLAVE_PID: `slave(1)@${endpoint}`,
             MESOS_HTTP_COMMAND_EXECUTOR: '0',
             MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD: `${graceMs}ms`,
-            // A node that starts again goes on with its executors, whatever the framework asks for.
+            // A restarted node always recovers its executors, regardless of the framework's `checkpoint` setting.
             MESOS_CHECKPOINT: '1',
             MESOS_RECOVERY_TIMEOUT: '15mins',
             MESOS_SUBSCRIPTION_BACKOFF_MAX: '2secs',
@@ -99,7 +99,8 @@ export const executorSpec = (input: ExecutorInput): WorkloadSpec => {
           },
           envFrom: [...envFrom, { name: TOKEN_VARIABLE, config: secret, kind: 'secret' }],
           resources,
-          // The event SHUTDOWN asks it to end, and no signal comes before the grace period is over.
+          // SIGCONT is a no-op: the SHUTDOWN event asks the executor to exit, and no signal may kill it before the
+          // grace period expires.
           stopSignal: 'SIGCONT',
         },
       ],
@@ -113,7 +114,7 @@ export const executorSpec = (input: ExecutorInput): WorkloadSpec => {
     },
     restart: { policy: 'never', backoffMs: 1_000, backoffMsMax: 60_000, attemptsMax: 0 },
     update: { parallelism: 1, order: 'stop-first' },
-    ttlAfterEndMs: KEPT_MS,
+    ttlAfterEndMs: RETENTION_MS,
   }
 }
 
@@ -123,8 +124,8 @@ export const withResources = (spec: WorkloadSpec, resources: Resources): Workloa
 })
 
 /**
- * The same request, with the permissions that the workload was made with. For changes of what it reserves: any other permission would change
- * where it may run, and so replace its pod.
+ * Returns the request with the permissions that the workload was created with. Resizing needs this: different
+ * permissions would change where the workload may run, and so replace its pod.
  */
 export const inItsName = (request: ApiRequest, { spec: { pod } }: Workload): ApiRequest => ({
   ...request,

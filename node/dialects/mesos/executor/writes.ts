@@ -1,4 +1,4 @@
-/** Changes the rows of tasks, and what their executor reserves. */
+/** Writes the task rows of custom executors, and resizes an executor when its tasks change. */
 import type { ClusterObject } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
@@ -13,12 +13,16 @@ export const putTask = async (
   row: TaskRow,
   before: ClusterObject | null,
 ): Promise<void> => {
-  // A wait for the leader would let others change the row. The lock tells when it is outdated.
+  // Read locally, because waiting for the leader would let other writers change the row. The optimistic lock detects a
+  // stale read.
   const input = { name, document: row, lock: before?.modifiedIndex ?? 0, owner: `workload/${row.executor}` }
   await operations.store(TASK_KIND).put({ ...request, consistency: 'local' }, input)
 }
 
-/** What the executor and its tasks take together, now that one more or less runs. Throws E_CONFLICT without room on the node. */
+/**
+ * Sets the executor's resources to its own plus those of its non-terminal tasks. Throws E_CONFLICT if the node has
+ * insufficient capacity.
+ */
 export const resizeExecutor = async (
   { gateway, operations: { workloads } }: Pick<DialectDeps, 'gateway' | 'operations'>,
   request: ApiRequest,

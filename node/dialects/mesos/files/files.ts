@@ -1,4 +1,7 @@
-/** Reads the sandboxes of tasks and executors, on whatever node they are. `stdout` and `stderr` come from the logs. */
+/**
+ * Reads the sandboxes of tasks and executors on any node. `stdout` and `stderr` are served from the container logs, and
+ * other files from a tar stream of the container.
+ */
 import { Readable } from 'node:stream'
 import { extract, type Header } from 'tar-stream'
 import type { DialectDeps } from '../../../api/dialect.ts'
@@ -12,18 +15,18 @@ export type FileInfo = {
   readonly path: string
   readonly size: number
   readonly mtimeMs: number
-  /** As `stat` has it, with the type. */
+  /** The `stat` mode, including the file type bits. */
   readonly mode: number
 }
 
 export type FilePart = { readonly size: number; readonly data: Buffer }
 
 export type SandboxFiles = {
-  /** What is in a folder. Throws E_NOT_FOUND. */
+  /** Lists a directory. Throws E_NOT_FOUND. */
   list(request: ApiRequest, path: string): Promise<readonly FileInfo[]>
-  /** The part from `offset` on, and how long the file is. Throws E_NOT_FOUND. */
+  /** Returns the requested byte range and the file's total size. Throws E_NOT_FOUND. */
   read(request: ApiRequest, path: string, part: { offset: number; length: number }): Promise<FilePart>
-  /** The whole of a file. Throws E_NOT_FOUND. */
+  /** Streams a whole file. Throws E_NOT_FOUND. */
   content(request: ApiRequest, path: string): Promise<AsyncIterable<Uint8Array>>
 }
 
@@ -31,13 +34,13 @@ const OUTPUTS = ['stdout', 'stderr'] as const
 const REGULAR = 0o100_000
 const DIRECTORY = 0o040_000
 const OUTPUT_MODE = 0o644
-/** A list reads the files, too. In larger sandboxes it ends there. */
+/** A listing streams the file contents too, so it is truncated after this many bytes. */
 const LISTED_BYTES_MAX = 256 * 1_024 * 1_024
 
 const isOutput = (file: string): file is (typeof OUTPUTS)[number] =>
   (OUTPUTS as readonly string[]).includes(file)
 
-async function* archiveOf(session: Session, bytesMax: number): AsyncGenerator<Uint8Array> {
+async function* readArchive(session: Session, bytesMax: number): AsyncGenerator<Uint8Array> {
   let length = 0
   for await (const frame of session.frames) {
     if (frame.type !== 'data' || frame.stream !== 'stdout') continue
@@ -49,10 +52,10 @@ async function* archiveOf(session: Session, bytesMax: number): AsyncGenerator<Ui
 
 type Entry = AsyncIterable<Uint8Array> & { readonly header: Header; resume(): void }
 
-/** The next one comes when this one is read, or was resumed. */
-async function* entriesOf(session: Session, bytesMax = Number.POSITIVE_INFINITY): AsyncGenerator<Entry> {
+/** Yields tar entries. The caller must read or `resume()` each entry to get the next one. */
+async function* readEntries(session: Session, bytesMax = Number.POSITIVE_INFINITY): AsyncGenerator<Entry> {
   const parser = extract()
-  const archive = Readable.from(archiveOf(session, bytesMax))
+  const archive = Readable.from(readArchive(session, bytesMax))
   archive.on('error', thrown => parser.destroy(thrown))
   archive.pipe(parser as unknown as NodeJS.WritableStream)
   try {
@@ -66,7 +69,7 @@ async function* entriesOf(session: Session, bytesMax = Number.POSITIVE_INFINITY)
 export const sandboxFiles = (deps: DialectDeps): SandboxFiles => {
   const { gateway, operations } = deps
 
-  async function* outputOf(
+  async function* readOutput(
     request: ApiRequest,
     { pod, container }: SandboxFile,
     stream: string,
@@ -84,9 +87,9 @@ export const sandboxFiles = (deps: DialectDeps): SandboxFiles => {
       { type: 'archive', pod: pod.id, container, path: `${folder}/${file}` },
     )
 
-  async function* fileOf(entries: AsyncIterable<Entry>, path: string): AsyncGenerator<Uint8Array> {
+  async function* readFile(entries: AsyncIterable<Entry>, path: string): AsyncGenerator<Uint8Array> {
     for await (const entry of entries) {
-      if (entry.header.type !== 'file') throw notFound(`${path} is no file`)
+      if (entry.header.type !== 'file') throw notFound(`${path} is not a file`)
       yield* entry
       return
     }
@@ -94,26 +97,29 @@ export const sandboxFiles = (deps: DialectDeps): SandboxFiles => {
 
   const content: SandboxFiles['content'] = async (request, path) => {
     const found = findFile(gateway.state(), path, request.caller)
-    if (isOutput(found.file)) return outputOf(request, found, found.file)
-    if (found.file === '') throw notFound(`${path} is no file`)
-    return fileOf(entriesOf(await open(request, found)), path)
+    if (isOutput(found.file)) return readOutput(request, found, found.file)
+    if (found.file === '') throw notFound(`${path} is not a file`)
+    return readFile(readEntries(await open(request, found)), path)
   }
 
-  const sizeOf = async (bytes: AsyncIterable<Uint8Array>): Promise<number> => {
+  const countBytes = async (bytes: AsyncIterable<Uint8Array>): Promise<number> => {
     let size = 0
-    for await (const piece of bytes) size += piece.byteLength
+    for await (const chunk of bytes) size += chunk.byteLength
     return size
   }
 
-  /** Those who may not copy files see the output, which they may read. */
-  const otherFiles = async (request: ApiRequest, found: SandboxFile, path: string) => {
+  /**
+   * Lists the real files in a directory. At the sandbox root, expected errors are ignored, so a caller who may not copy
+   * files still sees `stdout` and `stderr`.
+   */
+  const listFiles = async (request: ApiRequest, found: SandboxFile, path: string) => {
     const files: FileInfo[] = []
     let start: string | null = null
     try {
-      for await (const entry of entriesOf(await open(request, found), LISTED_BYTES_MAX)) {
+      for await (const entry of readEntries(await open(request, found), LISTED_BYTES_MAX)) {
         const { header } = entry
         const name = header.name.replace(/^\.\//, '').replace(/\/$/, '')
-        // The first one is the folder itself.
+        // The first tar entry is the directory itself.
         if (start === null) start = name === '.' || name === '' ? '' : `${name}/`
         else {
           const own = name.startsWith(start) ? name.slice(start.length) : name
@@ -138,12 +144,12 @@ export const sandboxFiles = (deps: DialectDeps): SandboxFiles => {
     content,
     async list(request, path) {
       const found = findFile(gateway.state(), path, request.caller)
-      const others = await otherFiles(request, found, path)
+      const others = await listFiles(request, found, path)
       if (found.file !== '') return others
       const outputs = await Promise.all(
         OUTPUTS.map(async name => ({
           path: `${path.replace(/\/$/, '')}/${name}`,
-          size: await sizeOf(outputOf(request, found, name)),
+          size: await countBytes(readOutput(request, found, name)),
           mtimeMs: found.pod.stateChangedAtMs,
           mode: REGULAR | OUTPUT_MODE,
         })),
@@ -152,15 +158,15 @@ export const sandboxFiles = (deps: DialectDeps): SandboxFiles => {
     },
     async read(request, path, { offset, length }) {
       if (offset < 0 || length < 0) throw new Failure('E_INVALID', 'offset and length must not be negative')
-      const pieces: Uint8Array[] = []
+      const chunks: Uint8Array[] = []
       let size = 0
-      for await (const piece of await content(request, path)) {
+      for await (const chunk of await content(request, path)) {
         const start = Math.max(0, offset - size)
-        const end = Math.min(piece.byteLength, offset + length - size)
-        if (start < end) pieces.push(piece.subarray(start, end))
-        size += piece.byteLength
+        const end = Math.min(chunk.byteLength, offset + length - size)
+        if (start < end) chunks.push(chunk.subarray(start, end))
+        size += chunk.byteLength
       }
-      return { size, data: Buffer.concat(pieces) }
+      return { size, data: Buffer.concat(chunks) }
     },
   }
 }

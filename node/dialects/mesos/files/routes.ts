@@ -1,4 +1,4 @@
-/** `/files/`: the sandboxes of tasks, as the pages and tools of Mesos read them. */
+/** The `/files/` endpoints, through which Mesos' web UI and tools browse, read and download task sandboxes. */
 import { basename } from 'node:path/posix'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
@@ -9,13 +9,13 @@ import { type Handler, type Route, route } from '../../../api/requests/route.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { type FileInfo, sandboxFiles } from './files.ts'
 
-/** Of one answer. */
+/** The maximum number of bytes in one `read` response. */
 const LENGTH_MAX = 1_024 * 1_024
-const LENGTH_USUAL = 64 * 1_024
+const LENGTH_DEFAULT = 64 * 1_024
 const DIRECTORY = 0o040_000
 const SECOND = 1_000
 
-/** `-rw-r--r--` */
+/** Formats a file mode as `ls -l` does, such as `-rw-r--r--`. */
 export const modeText = (mode: number): string => {
   const letters = [...'rwxrwxrwx'].map((letter, at) => (mode & (1 << (8 - at)) ? letter : '-'))
   return `${mode & DIRECTORY ? 'd' : '-'}${letters.join('')}`
@@ -36,22 +36,23 @@ const pathOf = ({ query }: ApiRequest): string => {
   throw invalid({ message: 'path is missing', try: '?path= with the directory of a task' })
 }
 
-/** Null: it is not given, or -1. */
-const amountOf = ({ query }: ApiRequest, name: string): number | null => {
+/** Parses a non-negative integer query parameter. Returns null if it is absent or -1. */
+const parseAmount = ({ query }: ApiRequest, name: string): number | null => {
   const text = query[name]
   if (text === undefined || text === '' || text === '-1') return null
   if (/^\d{1,15}$/.test(text)) return Number(text)
-  throw invalid(`${name} must be a whole number that is not negative, or -1, got "${text}"`)
+  throw invalid(`${name} must be a non-negative integer or -1, got "${text}"`)
 }
 
 export const fileRoutes = (deps: DialectDeps): readonly Route[] => {
   const files = sandboxFiles(deps)
   const routes: Readonly<Record<string, Handler>> = {
     browse: async request => json((await files.list(request, pathOf(request))).map(viewFile)),
-    /** Without an offset, clients only want to know where the end is. */
+    /** Without an offset, returns no data and the file's size as the offset. */
     async read(request) {
-      const offset = amountOf(request, 'offset')
-      const length = offset === null ? 0 : Math.min(LENGTH_MAX, amountOf(request, 'length') ?? LENGTH_USUAL)
+      const offset = parseAmount(request, 'offset')
+      const length =
+        offset === null ? 0 : Math.min(LENGTH_MAX, parseAmount(request, 'length') ?? LENGTH_DEFAULT)
       const { size, data } = await files.read(request, pathOf(request), { offset: offset ?? 0, length })
       return json({ data: data.toString(), offset: offset ?? size })
     },

@@ -1,9 +1,9 @@
-/** Bodies of calls, which may be protobuf. */
+/** Reads the body of a call as raw bytes, since it may be protobuf. */
 
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 
-/** Throws E_TOO_LARGE. */
+/** Buffers the whole body. Throws E_TOO_LARGE if it exceeds `mibMax`. */
 export const readWhole = async (
   { bytes, headers }: Pick<ApiRequest, 'bytes' | 'headers'>,
   mibMax: number,
@@ -13,12 +13,12 @@ export const readWhole = async (
       throw new Failure('E_TOO_LARGE', `this call may have at most ${mibMax} MiB`)
   }
   checkLength(Number(headers['content-length'] ?? 0))
-  const pieces: Uint8Array[] = []
+  const chunks: Uint8Array[] = []
   let length = 0
-  for await (const piece of bytes()) {
-    length += piece.length
+  for await (const chunk of bytes()) {
+    length += chunk.length
     checkLength(length)
-    pieces.push(piece)
+    chunks.push(chunk)
   }
-  return Buffer.concat(pieces)
+  return Buffer.concat(chunks)
 }

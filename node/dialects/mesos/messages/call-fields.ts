@@ -1,4 +1,7 @@
-/** Calls, events and responses of Mesos' schedulers, executors and master. `schema.ts` has the notation. From Mesos 1.11. */
+/**
+ * The protobuf schema of the calls, events and responses of the scheduler, executor and operator APIs, as of Mesos
+ * 1.11. `schema.ts` explains the notation.
+ */
 export const CALL_FIELDS = `
 scheduler.AttributeConstraint: selector 1 Selector!, predicate 2 Predicate!
 scheduler.AttributeConstraint.Predicate: exists 1 Exists, not_exists 2 NotExists, text_equals 3 TextEquals,

@@ -1,4 +1,7 @@
-/** Messages that several APIs of Mesos share, such as tasks and offers. `schema.ts` has the notation. From Mesos 1.11. */
+/**
+ * The protobuf schema of the messages that Mesos' APIs share, such as tasks and offers, as of Mesos 1.11. `schema.ts`
+ * explains the notation.
+ */
 export const COMMON_FIELDS = `
 Address: hostname 1 string, ip 2 string, port 3 int32!
 AgentID: value 1 string!

@@ -1,4 +1,4 @@
-/** The messages of Mesos' v1 HTTP API, as JSON and as protobuf. */
+/** Encodes and decodes the messages of Mesos' v1 HTTP API, as JSON or protobuf. */
 import { classifyUnknown, reviewSettings, type UnsupportedSetting } from '../../../../scheduler/index.ts'
 import { assertEnforceable } from '../../../api/manifests/fields.ts'
 import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
@@ -18,18 +18,19 @@ export type MessageType =
   | 'master.Response'
   | 'master.Event'
 
-/** What clients know of it. */
+/** The Mesos version reported to clients. */
 export const MESOS_VERSION = '1.11.0'
 
-/** For the warnings about one call. */
+/** Limits on the unknown-field warnings of one call: their number, and the length of each path. */
 const [UNKNOWN_FIELDS_MAX, PATH_LENGTH_MAX] = [10, 200]
 
 const JSON_TYPE = 'application/json'
 const PROTOBUF_TYPE = 'application/x-protobuf'
 
 /**
- * The message as plain JSON, with the field names of Mesos. Leaves out nulls, empty lists and maps, unknown fields and unknown names of
- * enums. Defaults are not filled in. Throws E_INVALID with the field's name. Without a content type the body is JSON.
+ * Decodes and validates a body into plain JSON with Mesos' field names. Drops nulls, empty lists and maps, unknown
+ * fields and unknown enum values, and does not fill in defaults. Throws E_INVALID with the field's name. The content
+ * type defaults to JSON.
  */
 export const readMessage = (
   type: MessageType,
@@ -42,7 +43,10 @@ export const readMessage = (
   return message
 }
 
-/** Mesos ignores what it does not know. Here that gets a warning, or is rejected if its name suggests a protection. */
+/**
+ * Decodes a scheduler call. Mesos ignores unknown fields; Tutti warns about them, and rejects those whose name suggests
+ * a security setting.
+ */
 export const readSchedulerCall = (
   body: Uint8Array,
   contentType: string | undefined,
@@ -61,51 +65,56 @@ export const readSchedulerCall = (
 const decodeBody = (type: MessageType, body: Uint8Array, contentType = JSON_TYPE): JsonMap => {
   const mediaType = contentType.split(';')[0]!.trim().toLowerCase()
   if (mediaType === PROTOBUF_TYPE)
-    return parsed(type, 'protobuf', () => decodeMessage(messageNamed(type), body))
+    return tryParse(type, 'protobuf', () => decodeMessage(messageNamed(type), body))
   if (mediaType !== JSON_TYPE)
     throw invalid({
       message: `a ${type} cannot have the content type "${mediaType}"`,
       try: `send it as ${JSON_TYPE} or ${PROTOBUF_TYPE}`,
     })
-  const message = parsed(type, 'JSON', () => parseJson(new TextDecoder().decode(body)))
+  const message = tryParse(type, 'JSON', () => parseJson(new TextDecoder().decode(body)))
   if (!isMap(message)) throw invalid(`the body must be a ${type}, as a JSON object`)
   return message
 }
 
-/** Throws E_INVALID above the limits, and a SyntaxError. */
+/** Parses JSON. Throws E_INVALID if the size or depth limits are exceeded, and SyntaxError if it is malformed. */
 export const parseJson = (text: string): Json => {
-  const refuse = (excess: string | null): void => {
+  const reject = (excess: string | null): void => {
     if (excess !== null) throw exceedsLimit(excess)
   }
-  refuse(findJsonExcess(text, DEPTH_MAX))
+  reject(findJsonExcess(text, DEPTH_MAX))
   const value = JSON.parse(text) as Json
-  refuse(findExcess(value, DEPTH_MAX))
+  reject(findExcess(value, DEPTH_MAX))
   return value
 }
 
-const parsed = <Value>(type: MessageType, form: string, parse: () => Value): Value => {
+const tryParse = <Value>(type: MessageType, form: string, parse: () => Value): Value => {
   try {
     return parse()
   } catch (thrown) {
     if (hasCode(thrown, 'E_INVALID')) throw thrown
-    throw invalid({ message: `the body is no ${type} in ${form}`, why: messageOf(thrown), cause: thrown })
+    throw invalid({
+      message: `the body is not a valid ${type} in ${form}`,
+      why: messageOf(thrown),
+      cause: thrown,
+    })
   }
 }
 
 /**
- * JSON or protobuf, as `accept` asks for. JSON has the defaults of fields that are not set, as from Mesos. It is ASCII only, because a
- * known client counts characters in place of bytes. Throws an Error if a required field is missing, because clients would fail.
+ * Encodes a message as JSON or protobuf, according to the `Accept` header. As in Mesos, JSON includes the defaults of
+ * unset fields. JSON is ASCII only, because a known client counts characters instead of bytes. Throws an Error if a
+ * required field is missing, since clients would fail on the message.
  */
 export const writeMessage = (type: MessageType, message: JsonMap, accept: string | undefined): Uint8Array => {
   const schema = messageNamed(type)
-  const checked = checkedOutput(type, message)
+  const checked = validateOutput(type, message)
   if (contentTypeOf(accept) === PROTOBUF_TYPE) return encodeMessage(schema, checked)
   const text = JSON.stringify(withDefaults(schema, checked))
   return Buffer.from(text.replace(/[^\0-\x7f]/g, escaped), 'latin1')
 }
 
-/** A wrong message of our own is no fault of the client. */
-const checkedOutput = (type: MessageType, message: JsonMap): JsonMap => {
+/** Validates an outgoing message. A failure is a bug in Tutti, so it throws a plain Error instead of E_INVALID. */
+const validateOutput = (type: MessageType, message: JsonMap): JsonMap => {
   try {
     return checkMessage(messageNamed(type), message)
   } catch (thrown) {
@@ -115,14 +124,14 @@ const checkedOutput = (type: MessageType, message: JsonMap): JsonMap => {
 
 const escaped = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
 
-/** As Mesos: protobuf only for clients that take no JSON. */
+/** Negotiates the content type as Mesos does: protobuf only if the client does not accept JSON. */
 export const contentTypeOf = (accept: string | undefined): 'application/json' | 'application/x-protobuf' => {
   const types = (accept ?? JSON_TYPE).split(',').map(type => type.split(';')[0]!.trim().toLowerCase())
-  const takesJson = types.some(type => type === JSON_TYPE || type === 'application/*' || type === '*/*')
-  return !takesJson && types.includes(PROTOBUF_TYPE) ? PROTOBUF_TYPE : JSON_TYPE
+  const acceptsJson = types.some(type => type === JSON_TYPE || type === 'application/*' || type === '*/*')
+  return !acceptsJson && types.includes(PROTOBUF_TYPE) ? PROTOBUF_TYPE : JSON_TYPE
 }
 
-/** The part of a call that is named like its type. Throws E_INVALID if it is missing. */
+/** Returns the field named after the call's type, such as `accept` for ACCEPT. Throws E_INVALID if it is missing. */
 export const requireCallBody = (call: JsonMap): JsonMap => {
   const name = String(call.type).toLowerCase()
   const body = call[name]
@@ -130,9 +139,12 @@ export const requireCallBody = (call: JsonMap): JsonMap => {
   throw invalid(`the call ${call.type} needs the field ${name}`)
 }
 
-/** RecordIO: the length in decimal digits, a line feed, and the bytes. */
+/** Frames a message as RecordIO: its length in decimal digits, a line feed, and its bytes. */
 export const recordOf = (message: Uint8Array): Uint8Array =>
   Buffer.concat([Buffer.from(`${message.length}\n`), message])
 
-/** For calls without a result. Known clients keep the connection for the next call, even hours later, and fail when it is closed. */
+/**
+ * The response to calls without a result. The keep-alive is long, because known clients reuse the connection hours
+ * later, and fail if it was closed.
+ */
 export const ACCEPTED = { status: 202, headers: { 'keep-alive': 'timeout=604800' }, body: '' } as const

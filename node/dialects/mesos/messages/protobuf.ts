@@ -1,4 +1,4 @@
-/** Messages of Mesos as protobuf, to and from their JSON form. Pure. */
+/** Converts Mesos messages between protobuf and their JSON form. Pure. */
 
 import type { Json, JsonMap } from '../../../api/manifests/json.ts'
 import { BODY_VALUES_MAX, TOO_MANY_VALUES } from '../../../api/requests/body-limits.ts'
@@ -16,7 +16,7 @@ import { DEPTH_MAX, tooDeep } from './json.ts'
 import { exceedsLimit } from './limits.ts'
 import type { Field, Message, ValueType } from './schema.ts'
 
-/** Takes a message that `checkMessage` has returned. */
+/** Encodes a message that `checkMessage` has normalized. */
 export const encodeMessage = (schema: Message, message: JsonMap): Uint8Array => {
   const parts: WrittenPart[] = []
   for (const { name, number, form, value: type } of schema.fields) {
@@ -56,19 +56,25 @@ const encodeValue = (field: number, type: ValueType, value: Json): WrittenPart =
   }
 }
 
-/** Throws an Error for what is no message, and E_INVALID above the limits. Values may be out of range, and required fields may be missing. */
+/**
+ * Throws an Error for malformed protobuf, and E_INVALID if a limit is exceeded. Does not validate: values may be out of
+ * range, and required fields may be missing.
+ */
 export const decodeMessage = (schema: Message, bytes: Uint8Array): JsonMap => {
   const countValue = createValueCounter(BODY_VALUES_MAX, () => exceedsLimit(TOO_MANY_VALUES))
-  return decodePieces(schema, [bytes], { countValue, depth: 0 })
+  return decodeChunks(schema, [bytes], { countValue, depth: 0 })
 }
 
 type Progress = { readonly countValue: CountValue; readonly depth: number }
 
-/** Protobuf merges the occurrences of a message field. They are not concatenated, because each level would copy the body again. */
-const decodePieces = (schema: Message, pieces: readonly Uint8Array[], progress: Progress): JsonMap => {
+/**
+ * Decodes all occurrences of a message field as one message, as protobuf requires. The chunks are not concatenated,
+ * because each nesting level would copy the body again.
+ */
+const decodeChunks = (schema: Message, chunks: readonly Uint8Array[], progress: Progress): JsonMap => {
   if (progress.depth > DEPTH_MAX) throw tooDeep('')
   const parts = Map.groupBy(
-    pieces.flatMap(piece => partsOf(piece, progress.countValue)),
+    chunks.flatMap(chunk => partsOf(chunk, progress.countValue)),
     ({ field }) => field,
   )
   const message: Record<string, Json> = {}
@@ -106,14 +112,14 @@ const decodeField = (
 const isNumeric = ({ type }: ValueType): boolean =>
   type !== 'message' && type !== 'string' && type !== 'bytes'
 
-/** The last occurrence of a scalar counts. */
+/** Decodes the occurrences of one field. For a scalar, the last occurrence wins. */
 const decodeValue = (type: ValueType, values: Part['value'][], progress: Progress): Json | undefined => {
-  const known = values.filter(value => isNumeric(type) === (typeof value === 'number'))
-  const last = known.at(-1)
+  const matching = values.filter(value => isNumeric(type) === (typeof value === 'number'))
+  const last = matching.at(-1)
   if (last === undefined) return undefined
   if (typeof last !== 'number') {
     if (type.type === 'message')
-      return decodePieces(type, known as Buffer[], { ...progress, depth: progress.depth + 1 })
+      return decodeChunks(type, matching as Buffer[], { ...progress, depth: progress.depth + 1 })
     return last.toString(type.type === 'bytes' ? 'base64' : 'utf8')
   }
   if (type.type === 'bool') return last !== 0

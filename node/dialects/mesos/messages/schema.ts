@@ -1,9 +1,10 @@
 /**
- * The messages of Mesos and their fields, read from a table on first use.
+ * The protobuf schema of Mesos' messages, compiled from a compact table on first use.
  *
- * `TaskInfo: name 1 string!, resources 4 Resource[], limits 15 Value.Scalar{}` is a message: the name, number and type of each field.
- * `!`: required. `[]`: a list. `{}`: a map by text. `=5`: the default. `enum DrainState: UNKNOWN 0` is an enum.
- * A type is looked up beside the fields first, then in each message around them. A dot at its start: only in the whole table.
+ * `TaskInfo: name 1 string!, resources 4 Resource[], limits 15 Value.Scalar{}` declares a message by the name, number
+ * and type of each field. `!` marks a required field, `[]` a list, `{}` a map with string keys, and `=5` a default.
+ * `enum DrainState: UNKNOWN 0` declares an enum. As in protobuf, a type name is resolved from the innermost message
+ * outwards, and a leading dot means the top level.
  */
 import type { Json } from '../../../api/manifests/json.ts'
 import { CALL_FIELDS } from './call-fields.ts'
@@ -31,7 +32,7 @@ export type Field = {
   readonly number: number
   readonly form: 'required' | 'optional' | 'list' | 'map'
   readonly value: ValueType
-  /** Null: none. */
+  /** The default value, or null if the field has none. */
   readonly usual: Json
 }
 
@@ -49,10 +50,10 @@ const SCALARS: Readonly<Record<string, ValueType>> = {
 
 const FORMS = { '!': 'required', '[]': 'list', '{}': 'map', '': 'optional' } as const
 
-/** A message or an enum as it stands in the table. */
+/** One unparsed message or enum declaration from the table. */
 type Entry = { readonly name: string; readonly isEnum: boolean; readonly parts: readonly string[] }
 
-const entriesOf = (table: string): readonly Entry[] =>
+const parseTable = (table: string): readonly Entry[] =>
   table
     .trim()
     .replaceAll(',\n ', ',')
@@ -63,7 +64,7 @@ const entriesOf = (table: string): readonly Entry[] =>
       return { name, isEnum: name !== title, parts: parts.split(',').filter(part => part !== '') }
     })
 
-const enumOf = (parts: readonly string[]): Enum => {
+const parseEnum = (parts: readonly string[]): Enum => {
   const numbers = parts.map((part): [string, number] => {
     const [name = '', number] = part.trim().split(' ')
     return [name, Number(number)]
@@ -74,40 +75,40 @@ const enumOf = (parts: readonly string[]): Enum => {
 const compile = (table: string): ReadonlyMap<string, ValueType> => {
   const types = new Map<string, ValueType>(Object.entries(SCALARS))
   const messages: (Entry & { readonly fields: Field[] })[] = []
-  for (const entry of entriesOf(table)) {
+  for (const entry of parseTable(table)) {
     const fields: Field[] = []
-    types.set(entry.name, entry.isEnum ? enumOf(entry.parts) : { type: 'message', fields })
+    types.set(entry.name, entry.isEnum ? parseEnum(entry.parts) : { type: 'message', fields })
     if (!entry.isEnum) messages.push({ ...entry, fields })
   }
   for (const { name, parts, fields } of messages) {
-    fields.push(...parts.map(part => fieldOf(part, wanted => typeFrom(types, name, wanted))))
-    // The order in which protobuf libraries write them.
+    fields.push(...parts.map(part => parseField(part, typeName => resolveType(types, name, typeName))))
+    // Protobuf libraries write fields in the order of their numbers.
     fields.sort((a, b) => a.number - b.number)
   }
   return types
 }
 
-const typeFrom = (types: ReadonlyMap<string, ValueType>, message: string, wanted: string): ValueType => {
-  const around = wanted.startsWith('.') ? [] : message.split('.')
-  for (let depth = around.length; depth >= 0; depth -= 1) {
-    const found = types.get([...around.slice(0, depth), wanted.replace(/^\./, '')].join('.'))
+const resolveType = (types: ReadonlyMap<string, ValueType>, message: string, typeName: string): ValueType => {
+  const scopes = typeName.startsWith('.') ? [] : message.split('.')
+  for (let depth = scopes.length; depth >= 0; depth -= 1) {
+    const found = types.get([...scopes.slice(0, depth), typeName.replace(/^\./, '')].join('.'))
     if (found !== undefined) return found
   }
-  throw new Error(`${message} has a field of the unknown type ${wanted}`)
+  throw new Error(`${message} has a field of the unknown type ${typeName}`)
 }
 
-const fieldOf = (part: string, typeOf: (name: string) => ValueType): Field => {
+const parseField = (part: string, typeOf: (name: string) => ValueType): Field => {
   const match = /^ ?(\w+) (\d+) ([\w.]+)(!|\[\]|\{\}|)(?:=(.+))?$/.exec(part)
   if (match === null) throw new Error(`no field of a message: ${part}`)
   const [, name = '', number, type = '', form, usual] = match
   const value = typeOf(type)
-  const isText = value.type === 'string' || value.type === 'enum'
+  const isString = value.type === 'string' || value.type === 'enum'
   return {
     name,
     number: Number(number),
     form: FORMS[form as keyof typeof FORMS],
     value,
-    usual: usual === undefined ? null : isText ? usual : (JSON.parse(usual) as Json),
+    usual: usual === undefined ? null : isString ? usual : (JSON.parse(usual) as Json),
   }
 }
 

@@ -1,4 +1,7 @@
-/** What a call of an operator does. `call`: the part of the message that is named like its type. */
+/**
+ * The handler type for operator calls that change state. `call` is the field named after the call's type, such as
+ * `drain_agent`.
+ */
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 

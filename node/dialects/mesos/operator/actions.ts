@@ -1,4 +1,4 @@
-/** Calls of operators that change something, and the operation behind each. */
+/** Maps each operator call that changes state to Tutti's operations. */
 
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
@@ -35,11 +35,11 @@ export const actionsOf = (deps: DialectDeps, viewer: Viewer): Readonly<Record<st
       reservations.createVolumes(request, agentOf(call).name, volumesIn(call.volumes)),
     DESTROY_VOLUMES: (request, call) =>
       reservations.destroyVolumes(request, agentOf(call).name, volumesIn(call.volumes)),
-    /** Pods have their own time to stop, so `max_grace_period` has no effect. */
+    /** `max_grace_period` is ignored, because each pod has its own stop grace period. */
     DRAIN_AGENT(request, call) {
       if (call.mark_gone === true)
         throw invalid({
-          message: 'a drained agent cannot be marked as gone by itself',
+          message: 'a drained agent cannot be marked as gone automatically',
           try: 'DRAIN_AGENT without mark_gone, then stop the node, then MARK_AGENT_GONE',
         })
       return nodes.drain.run(request, agentOf(call))

@@ -1,4 +1,4 @@
-/** Nodes as agents. Pure. */
+/** Renders Tutti's nodes as Mesos agents. Pure. */
 import {
   DEFAULT_TENANT,
   type Node,
@@ -17,7 +17,7 @@ const NANOS_PER_MS = 1_000_000
 
 export const timeOf = (atMs: number): JsonMap => ({ nanoseconds: atMs * NANOS_PER_MS })
 
-/** Mesos' name for the workloads of all who have no share of their own. */
+/** Returns the Mesos role of a fair-sharing tenant. The default tenant is Mesos' default role, `*`. */
 export const roleOfTenant = (tenant: string): string => (tenant === DEFAULT_TENANT ? '*' : tenant)
 
 export const sumOf = (amounts: readonly Resources[]): Resources => ({
@@ -25,7 +25,10 @@ export const sumOf = (amounts: readonly Resources[]): Resources => ({
   memoryBytes: amounts.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0),
 })
 
-/** Of all workloads, by role. Those of Tutti's own have the role of their namespace. */
+/**
+ * Returns the resources that all pods on the node use, by role. Pods that no framework launched have the role of their
+ * namespace.
+ */
 export const usedOn = (state: State, { id }: Node): readonly JsonMap[] => {
   const roles = Map.groupBy(podsOfNode(state, id), pod => roleOfTenant(tenantOf(state, pod.workload)))
   return [...roles].flatMap(([role, pods]) => listOf(sumOf(pods.map(({ resources }) => resources)), role))
@@ -38,11 +41,11 @@ export const offeredBy = (offers: readonly Offer[]): readonly JsonMap[] =>
     listOf(sumOf(some.map(({ resources }) => resources)), role),
   )
 
-/** It gets offers. */
+/** Whether the node's resources are offered to frameworks. */
 export const isActive = ({ state, schedulable, cordoned }: Node): boolean =>
   state === 'alive' && schedulable && cordoned !== true
 
-/** The port of the API, which is that of the master and of the agent. */
+/** Returns the node's API port, which serves as both master port and agent port. */
 export const portOf = ({ apiAddress }: Pick<Node, 'apiAddress'>): number =>
   Number(/:(\d+)$/.exec(apiAddress ?? '')?.[1] ?? 0)
 

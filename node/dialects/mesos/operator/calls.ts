@@ -1,4 +1,4 @@
-/** `POST /api/v1`: finds what answers a call. */
+/** Dispatches the calls of the operator API (`POST /api/v1`) to their handlers. */
 
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
@@ -12,10 +12,10 @@ import { questionsOf } from './questions.ts'
 import { subscribe } from './subscription.ts'
 import type { Viewer } from './view.ts'
 
-/** Why this cluster has nothing to do for them. */
-const REFUSED: Readonly<Record<string, { readonly why: string; readonly try: string }>> = {
+/** Unsupported calls, each with the reason and hint for its error. */
+const UNSUPPORTED: Readonly<Record<string, { readonly why: string; readonly try: string }>> = {
   SET_LOGGING_LEVEL: {
-    why: 'a node has its level from its start',
+    why: 'the log level of a node is set at startup',
     try: 'tutti logs and tutti events show what happens',
   },
   GROW_VOLUME: { why: 'volumes have no size here', try: 'the volume as it is' },
@@ -26,7 +26,7 @@ const DONE = { status: 200, headers: {}, body: '' } as const
 
 export type Calls = (request: ApiRequest, body: Uint8Array) => Promise<Answer>
 
-/** For the leader, which reads the body again. */
+/** Returns the request with a replayable body, so that it can be forwarded to the leader. */
 const withBody = (request: ApiRequest, body: Uint8Array): ApiRequest => ({
   ...request,
   async *bytes() {
@@ -40,36 +40,36 @@ export const callsOf = (
   askLeader: AskLeader,
   actions: Readonly<Record<string, Action>>,
 ): Calls => {
-  const questions = questionsOf(deps, viewer)
+  const queries = questionsOf(deps, viewer)
   return async (request, body) => {
     const call: JsonMap = readMessage('master.Call', body, request.headers['content-type'])
     const type = String(call.type ?? '')
     const { accept } = request.headers
     const action = actions[type]
-    const again = withBody(request, body)
+    const replayable = withBody(request, body)
     if (action !== undefined) {
       const act = (): Promise<Answer> => action(request, requireCallBody(call)).then(() => DONE)
-      // The leader keeps the history of frameworks.
-      return type === 'TEARDOWN' ? askLeader(again, act) : act()
+      // TEARDOWN runs on the leader, which holds the history of completed frameworks.
+      return type === 'TEARDOWN' ? askLeader(replayable, act) : act()
     }
     const headers = { 'content-type': contentTypeOf(accept) }
     if (type === 'SUBSCRIBE')
-      return askLeader(again, async () => ({
+      return askLeader(replayable, async () => ({
         status: 200,
         headers,
         body: await subscribe(deps, viewer, request),
       }))
-    const question = questions[type]
-    if (question !== undefined)
-      return askLeader(again, async () => ({
+    const query = queries[type]
+    if (query !== undefined)
+      return askLeader(replayable, async () => ({
         status: 200,
         headers,
-        body: writeMessage('master.Response', { type, ...(await question(request, call)) }, accept),
+        body: writeMessage('master.Response', { type, ...(await query(request, call)) }, accept),
       }))
-    const known = ['SUBSCRIBE', ...Object.keys(questions), ...Object.keys(actions)]
+    const known = ['SUBSCRIBE', ...Object.keys(queries), ...Object.keys(actions)]
     throw invalid({
       message: type === '' ? 'the call has no known type' : `the call ${type} is not supported`,
-      ...(REFUSED[type] ?? { why: `known are ${known.join(', ')}` }),
+      ...(UNSUPPORTED[type] ?? { why: `supported types are ${known.join(', ')}` }),
     })
   }
 }

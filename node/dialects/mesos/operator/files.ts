@@ -1,16 +1,16 @@
-/** Files of sandboxes, as calls have them. */
+/** The operator calls LIST_FILES and READ_FILE, which read task sandboxes. */
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { sandboxFiles } from '../files/files.ts'
 import { timeOf } from './agents.ts'
 
-/** Of one answer. Clients ask for the next part. */
+/** The maximum number of bytes in one READ_FILE response. Clients page through larger files. */
 const LENGTH_MAX = 1_024 * 1_024
 
-type FileQuestion = (request: ApiRequest, call: JsonMap) => Promise<JsonMap>
+type FileQuery = (request: ApiRequest, call: JsonMap) => Promise<JsonMap>
 
-export const fileQuestions = (deps: DialectDeps): Readonly<Record<string, FileQuestion>> => {
+export const fileQuestions = (deps: DialectDeps): Readonly<Record<string, FileQuery>> => {
   const files = sandboxFiles(deps)
   return {
     async LIST_FILES(request, { list_files }) {

@@ -1,10 +1,10 @@
-/** A framework and its tasks, as operators of Mesos see them. */
+/** The read models of a framework and its tasks, from which operator responses are rendered. */
 import type { Offer } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import type { Task } from '../tasks/task.ts'
 
 export type TaskView = Pick<Task, 'framework' | 'id' | 'info' | 'statuses'> & {
-  /** `TASK_RUNNING` */
+  /** The latest `TaskState`, such as `TASK_RUNNING`. */
   readonly state: string
   readonly agent: string
   readonly hasEnded: boolean
@@ -12,14 +12,17 @@ export type TaskView = Pick<Task, 'framework' | 'id' | 'info' | 'statuses'> & {
 
 export type FrameworkView = {
   readonly id: string
-  /** `FrameworkInfo` */
+  /** The `FrameworkInfo`. */
   readonly info: JsonMap
   readonly registeredAtMs: number
-  /** Of its row, which changes when it subscribes with other settings. */
+  /**
+   * The log index of the last write to the framework's object. It changes when the framework subscribes with different
+   * settings.
+   */
   readonly modifiedIndex: number
-  /** Its scheduler is connected. Only the leader knows. */
+  /** Whether the framework's scheduler is connected. Accurate only on the leader. */
   readonly isConnected: boolean
-  /** Those that have ended included. */
+  /** All tasks, including terminal ones. */
   readonly tasks: readonly TaskView[]
   readonly offers: readonly Offer[]
 }

@@ -1,20 +1,21 @@
 /**
- * What this node remembers of tasks and frameworks that have left the replicated state. As in Mesos, it is in memory, and only the leader's is
- * complete: other nodes know what they saw when they were asked.
+ * The history of completed frameworks, and counters of terminal tasks, which outlive the replicated state. As in Mesos,
+ * the history is in memory. Only the leader's is complete: other nodes record only what they see while serving
+ * requests.
  */
 import type { FrameworkView, TaskView } from './framework-view.ts'
 
 export type CompletedFramework = FrameworkView & { readonly unregisteredAtMs: number }
 
-/** As Mesos. */
+/** The same limit as in Mesos. */
 const COMPLETED_FRAMEWORKS_MAX = 50
 const COMPLETED_TASKS_MAX = 100
-/** Ends that are counted one by one before the list of counted ones is pruned. */
+/** How many terminal tasks `observeTerminal` may count before a full `observe` must prune the `counted` set. */
 const UNPRUNED_MAX = 1_000
 
 type Known = {
   readonly view: FrameworkView
-  /** The ends that are in the counters already. */
+  /** The keys of the terminal tasks that the counters already include. */
   readonly counted: Set<string>
 }
 
@@ -29,7 +30,7 @@ const killed = (task: TaskView, nowMs: number): TaskView => {
 class History {
   readonly #known = new Map<string, Known>()
   readonly #completed = new Map<string, CompletedFramework>()
-  /** By state, and by state and agent. */
+  /** Counts of terminal tasks, keyed by state, and by state and agent. */
   readonly #counters = new Map<string, number>()
 
   get knownIds(): readonly string[] {
@@ -40,12 +41,12 @@ class History {
     return [...this.#completed.values()]
   }
 
-  /** Tasks that have ended in this state. It never falls. `agent`: only those of one node. */
+  /** Returns the monotonic count of tasks that terminated in `state`, on one agent if `agent` is given. */
   endedCount(state: string, agent?: string): number {
     return this.#counters.get(agent === undefined ? state : `${state} ${agent}`) ?? 0
   }
 
-  /** For tasks that were never launched. */
+  /** Counts tasks that were rejected at launch. */
   countRefused(state: string, count: number): void {
     this.#counters.set(state, this.endedCount(state) + count)
   }
@@ -63,7 +64,10 @@ class History {
     this.#completed.delete(view.id)
   }
 
-  /** The cheap way for one task. False: the caller must `observe` its framework instead. */
+  /**
+   * The fast path of `observe` for one terminal task. Returns false if the caller must `observe` the whole framework
+   * instead.
+   */
   observeEnd(task: TaskView): boolean {
     const known = this.#known.get(task.framework)
     if (known === undefined || known.counted.size > known.view.tasks.length + UNPRUNED_MAX) return false
@@ -72,7 +76,7 @@ class History {
     return true
   }
 
-  /** The framework was removed, which kills its tasks. */
+  /** Records the removal of a framework, and marks its remaining tasks as killed. */
   complete(id: string, nowMs: number): void {
     const view = this.#known.get(id)?.view
     if (view === undefined) return
@@ -88,7 +92,7 @@ class History {
 
 const histories = new WeakMap<object, History>()
 
-/** One for each node. */
+/** Returns the history of the node that owns `gateway`. */
 export const historyOf = (gateway: object): History => {
   const history = histories.get(gateway) ?? new History()
   histories.set(gateway, history)

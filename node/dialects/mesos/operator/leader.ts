@@ -1,4 +1,6 @@
-/** Only the leader knows which schedulers are connected and what they are offered. So it answers questions about that. */
+/**
+ * Forwards operator requests to the leader, because only the leader knows the connected schedulers and their offers.
+ */
 
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
@@ -6,18 +8,21 @@ import type { Answer } from '../../../api/requests/route.ts'
 import { hasCode } from '../../../diagnostics/errors.ts'
 import { leaderRow } from './master.ts'
 
-/** Without a leader, this node answers with what it knows. */
-export type AskLeader = (request: ApiRequest, answer: () => Answer | Promise<Answer>) => Promise<Answer>
+/**
+ * Forwards a request to the leader. Runs `handle` locally if this node is the leader, the request was already
+ * forwarded, or no leader is reachable.
+ */
+export type AskLeader = (request: ApiRequest, handle: () => Answer | Promise<Answer>) => Promise<Answer>
 
 export const createAskLeader =
   (deps: Pick<DialectDeps, 'gateway' | 'node' | 'peers'>): AskLeader =>
-  async (request, answer) => {
+  async (request, handle) => {
     const leader = leaderRow(deps)
-    if (leader === null || leader.id === deps.node.id || request.isForwarded) return answer()
+    if (leader === null || leader.id === deps.node.id || request.isForwarded) return handle()
     try {
       return await deps.peers.forward(leader, request)
     } catch (thrown) {
-      if (hasCode(thrown, 'E_UNREACHABLE')) return answer()
+      if (hasCode(thrown, 'E_UNREACHABLE')) return handle()
       throw thrown
     }
   }

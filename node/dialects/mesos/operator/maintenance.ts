@@ -1,4 +1,7 @@
-/** Maintenance: a machine in the schedule is drained when its maintenance begins, and takes pods again when it ends. */
+/**
+ * Mesos' maintenance primitives. A machine in the schedule is drained when its maintenance starts, and becomes
+ * schedulable again when it stops.
+ */
 import { defineKind, type Node, type State } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
@@ -16,9 +19,9 @@ export const scheduleOf = (state: State): JsonMap => MAINTENANCE_KIND.read(state
 const machinesOf = (schedule: JsonMap): readonly JsonMap[] =>
   mapsOf(schedule.windows).flatMap(window => mapsOf(window.machine_ids))
 
-const shown = ({ hostname, ip }: JsonMap): string => String(hostname ?? ip ?? '')
+const labelOf = ({ hostname, ip }: JsonMap): string => String(hostname ?? ip ?? '')
 
-/** Several nodes may run on one machine. */
+/** Returns the nodes that match a `MachineID`. Several nodes may run on one machine. */
 const nodesOf = (state: State, { hostname, ip }: JsonMap): readonly Node[] =>
   membersOf(state).filter(
     ({ name, address }) =>
@@ -26,7 +29,7 @@ const nodesOf = (state: State, { hostname, ip }: JsonMap): readonly Node[] =>
       (ip === undefined || ip === address),
   )
 
-/** The window of the schedule that the node's machine is in. Null: none is planned. */
+/** Returns the `Unavailability` of the maintenance window that includes the node, or null if there is none. */
 export const unavailabilityOf = (state: State, node: Node): JsonMap | null => {
   for (const window of mapsOf(scheduleOf(state).windows))
     for (const machine of mapsOf(window.machine_ids))
@@ -53,21 +56,21 @@ export const statusOf = (state: State): JsonMap => {
 const checkSchedule = (state: State, schedule: JsonMap): void => {
   const machines = machinesOf(schedule)
   for (const [at, machine] of machines.entries()) {
-    if (nodesOf(state, machine).length === 0 || shown(machine) === '')
+    if (nodesOf(state, machine).length === 0 || labelOf(machine) === '')
       throw invalid({
-        message: `no node runs on the machine "${shown(machine)}"`,
+        message: `no node runs on the machine "${labelOf(machine)}"`,
         why: 'a machine has the name of a node, or its address',
         try: 'GET_AGENTS, which lists the addresses as hostname',
       })
     if (machines.findIndex(other => isSame(other, machine)) !== at)
-      throw invalid(`the machine "${shown(machine)}" is in the schedule twice`)
+      throw invalid(`the machine "${labelOf(machine)}" is in the schedule twice`)
   }
-  const lost = machinesOf(scheduleOf(state)).find(
+  const removed = machinesOf(scheduleOf(state)).find(
     machine => isDown(state, machine) && !machines.some(other => isSame(other, machine)),
   )
-  if (lost !== undefined)
+  if (removed !== undefined)
     throw invalid({
-      message: `the machine "${shown(lost)}" is down for maintenance, and must stay in the schedule`,
+      message: `the machine "${labelOf(removed)}" is down for maintenance, and must stay in the schedule`,
       try: 'STOP_MAINTENANCE first',
     })
 }
@@ -87,7 +90,7 @@ export const maintenanceOf = (deps: DialectDeps) => {
   const put = (request: ApiRequest, schedule: JsonMap) =>
     operations.store(MAINTENANCE_KIND).put(request, { name: NAME, document: schedule })
 
-  /** All machines must be as `isReady` says. */
+  /** Runs `act` in a transaction. Throws E_INVALID with `why` unless every machine in the call satisfies `isReady`. */
   const change = (
     request: ApiRequest,
     call: unknown,
@@ -98,7 +101,7 @@ export const maintenanceOf = (deps: DialectDeps) => {
       const state = gateway.state()
       const machines = mapsOf(mapOf(call).machines)
       const wrong = machines.find(machine => !isReady(state, machine))
-      if (wrong !== undefined) throw invalid(`the machine "${shown(wrong)}" ${why}`)
+      if (wrong !== undefined) throw invalid(`the machine "${labelOf(wrong)}" ${why}`)
       await act(
         machines,
         machines.flatMap(machine => nodesOf(state, machine)),

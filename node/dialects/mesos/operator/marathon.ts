@@ -1,4 +1,7 @@
-/** The apps and pods of Marathon's API as the framework `marathon`. Mesos-DNS makes names such as `app.marathon.mesos` of its tasks. Pure. */
+/**
+ * Presents the apps and pods of the Marathon dialect as a framework named `marathon`. Mesos-DNS derives names such as
+ * `app.marathon.mesos` from its tasks. Pure.
+ */
 import {
   isEnded,
   isRestarting,
@@ -36,7 +39,7 @@ const viewPod = (
     ...(pod.health === 'healthy' || pod.health === 'unhealthy' ? { healthy: pod.health === 'healthy' } : {}),
   }
   const info = {
-    // `/shop/web` is `web.shop`.
+    // The app `/shop/web` has the task name `web.shop`.
     name: app.slice(1).split('/').reverse().join('.'),
     resources: [
       ...listOf(pod.resources),
@@ -46,7 +49,7 @@ const viewPod = (
   return { framework, id, info, statuses: isRunning ? [status] : [], state, agent: pod.node, hasEnded: false }
 }
 
-/** Null: nobody uses Marathon's API. Its id is the one in Marathon's `/v2/info`. */
+/** Returns null if there are no Marathon workloads. The framework id is the one that Marathon's `/v2/info` reports. */
 export const viewMarathon = (state: State, names: AppNames, hostname: string): FrameworkView | null => {
   const id = state.cluster?.id ?? ''
   const workloads = [...state.workloads.values()].filter(({ manifests }) =>

@@ -1,4 +1,4 @@
-/** This node as a master. Pure. */
+/** Renders a node as a Mesos master. Pure. */
 import type { Node, State } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
@@ -7,8 +7,8 @@ import { pidOf, portOf } from './agents.ts'
 
 export const versionInfo = (): JsonMap => ({ version: MESOS_VERSION })
 
-/** As Mesos has it: the bytes of an IPv4 address, the first one lowest. */
-const numberOfIp = (address: string): number => {
+/** Packs an IPv4 address into an integer as Mesos does, with the first byte lowest. Returns 0 for any other address. */
+const packIp = (address: string): number => {
   const bytes = address.split('.').map(Number)
   const isIp = bytes.length === 4 && bytes.every(byte => byte >= 0 && byte <= 255)
   return isIp ? bytes.reduce((sum, byte, at) => sum + byte * 256 ** at, 0) : 0
@@ -16,7 +16,7 @@ const numberOfIp = (address: string): number => {
 
 export const masterInfo = (node: Node): JsonMap => ({
   id: node.id,
-  ip: numberOfIp(node.address),
+  ip: packIp(node.address),
   port: portOf(node),
   pid: pidOf('master', node),
   hostname: node.address,
@@ -28,13 +28,13 @@ export const masterInfo = (node: Node): JsonMap => ({
 export const ownRow = ({ gateway, node }: Pick<DialectDeps, 'gateway' | 'node'>): Node =>
   gateway.state().nodes.get(node.id as Node['id'])!
 
-/** Null: there is none now, or this node does not know it. */
+/** Returns the leader's node, or null if this node knows of no leader. */
 export const leaderRow = ({ gateway }: Pick<DialectDeps, 'gateway'>): Node | null => {
   const { leader } = gateway.status()
   return leader === null ? null : (gateway.state().nodes.get(leader as string as Node['id']) ?? null)
 }
 
-/** Settings of Mesos that tools show, as far as this cluster has them. */
+/** Returns the master flags that tools display, limited to those with an equivalent in Tutti. */
 export const flagsOf = (state: State, node: Node): Readonly<Record<string, string>> => ({
   allocator: 'HierarchicalDRF',
   authenticate_http_readonly: 'true',

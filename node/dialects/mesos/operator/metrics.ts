@@ -1,4 +1,4 @@
-/** Figures as Mesos' master and agent name them. Each node is both. */
+/** Metrics under the names that a Mesos master and agent use. Every node reports both sets. */
 import { loadavg } from 'node:os'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
@@ -16,7 +16,7 @@ const COUNTERS = ['finished', 'failed', 'killed', 'lost', 'error', 'dropped', 'g
 export type Metrics = Readonly<Record<string, number>>
 
 const resourceMetrics = (
-  program: 'master' | 'slave',
+  prefix: 'master' | 'slave',
   total: readonly JsonMap[],
   used: readonly JsonMap[],
 ): Metrics => {
@@ -25,24 +25,24 @@ const resourceMetrics = (
     RESOURCES.flatMap(name => {
       const [sum, part] = [Number(all[name]), Number(taken[name])]
       return [
-        [`${program}/${name}_total`, sum],
-        [`${program}/${name}_used`, part],
-        [`${program}/${name}_percent`, sum === 0 ? 0 : part / sum],
+        [`${prefix}/${name}_total`, sum],
+        [`${prefix}/${name}_used`, part],
+        [`${prefix}/${name}_percent`, sum === 0 ? 0 : part / sum],
       ]
     }),
   )
 }
 
 const taskMetrics = (
-  program: 'master' | 'slave',
+  prefix: 'master' | 'slave',
   tasks: readonly TaskView[],
-  countEnded: (state: string) => number,
+  countTerminal: (state: string) => number,
 ): Metrics => {
-  const countPresent = (wanted: string): number => tasks.filter(({ state }) => state === wanted).length
+  const countCurrent = (name: string): number => tasks.filter(({ state }) => state === name).length
   return Object.fromEntries(
     [...GAUGES, ...COUNTERS].map(name => [
-      `${program}/tasks_${name}`,
-      (GAUGES.includes(name) ? countPresent : countEnded)(`TASK_${name.toUpperCase()}`),
+      `${prefix}/tasks_${name}`,
+      (GAUGES.includes(name) ? countCurrent : countTerminal)(`TASK_${name.toUpperCase()}`),
     ]),
   )
 }

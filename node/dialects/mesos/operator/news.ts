@@ -1,4 +1,4 @@
-/** The events that lead from one view of a framework or an agent to the next. Pure. */
+/** Diffs two views of a framework, or of the agents, into operator API events. Pure. */
 import type { Node, State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { viewAgent } from './agents.ts'
@@ -6,9 +6,9 @@ import type { FrameworkView, TaskView } from './framework-view.ts'
 import { viewFramework, viewTask } from './state.ts'
 import type { ClusterView } from './view.ts'
 
-const taskNews = (before: TaskView | undefined, task: TaskView): readonly JsonMap[] => {
+const diffTask = (before: TaskView | undefined, task: TaskView): readonly JsonMap[] => {
   const { framework, statuses } = task
-  // A framework may give a new task the id of an old one.
+  // A framework may reuse a task id, so the UUID of the first status identifies the task.
   const isKnown =
     before !== undefined && (before.statuses[0]?.uuid ?? statuses[0]?.uuid) === statuses[0]?.uuid
   const added = { task: viewTask({ ...task, state: 'TASK_STAGING', statuses: [] }) }
@@ -21,7 +21,7 @@ const taskNews = (before: TaskView | undefined, task: TaskView): readonly JsonMa
   ]
 }
 
-/** Null: there is none. */
+/** `before` is null for a new framework, and `after` is null for a removed one. */
 export const frameworkNews = (
   state: State,
   before: FrameworkView | null,
@@ -42,7 +42,7 @@ export const frameworkNews = (
   return [
     ...(before === null ? [{ type: 'FRAMEWORK_ADDED', framework_added: { framework } }] : []),
     ...(before === null || isSame ? [] : [{ type: 'FRAMEWORK_UPDATED', framework_updated: { framework } }]),
-    ...after.tasks.flatMap(task => taskNews(known.get(task.id), task)),
+    ...after.tasks.flatMap(task => diffTask(known.get(task.id), task)),
   ]
 }
 
@@ -55,10 +55,10 @@ export const agentNews = (
     const ids = new Set(nodes.map(({ id }) => id))
     return ({ id }: Node): boolean => ids.has(id)
   }
-  const [isKnown, isLeft] = [isIn(before), isIn(after)]
+  const [isKnown, remains] = [isIn(before), isIn(after)]
   return [
     ...before
-      .filter(node => !isLeft(node))
+      .filter(node => !remains(node))
       .map(({ id }) => ({ type: 'AGENT_REMOVED', agent_removed: { agent_id: { value: id } } })),
     ...after
       .filter(node => !isKnown(node))

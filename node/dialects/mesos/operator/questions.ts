@@ -1,4 +1,4 @@
-/** Calls of operators that only read. */
+/** The read-only calls of the operator API. */
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
@@ -10,7 +10,7 @@ import { quotasOf, weightsOf } from './shares.ts'
 import { getAgents, getExecutors, getFrameworks, getRoles, getState, getTasks } from './state.ts'
 import type { Viewer } from './view.ts'
 
-/** Returns the response without its type. */
+/** Handles one call, and returns the response without its `type` field. */
 export type Question = (request: ApiRequest, call: JsonMap) => JsonMap | Promise<JsonMap>
 
 export const questionsOf = (deps: DialectDeps, viewer: Viewer): Readonly<Record<string, Question>> => {

@@ -1,12 +1,15 @@
-/** Resources as Mesos writes them: a list in messages, sums by name in the older documents. Pure. */
+/**
+ * Converts resources to and from Mesos' two formats: `Resource` lists in v1 messages, and sums by name in legacy
+ * documents. Pure.
+ */
 import type { Resources } from '../../../../scheduler/index.ts'
 import { type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
 
 const MIB = 1024 ** 2
-/** Of each agent, as offers have them. */
+/** The port range that every agent offers. */
 const PORTS = { begin: 31_000, end: 32_000 }
 
-/** With `role`: allocated to it. */
+/** Converts amounts to a `Resource` list, allocated to `role` if one is given. */
 export const listOf = ({ cpuMillis, memoryBytes }: Resources, role?: string): readonly JsonMap[] => {
   const allocation = role === undefined ? {} : { allocation_info: { role } }
   const amounts = { cpus: cpuMillis / 1_000, mem: Math.floor(memoryBytes / MIB) }
@@ -27,15 +30,18 @@ const typeOf = ({ ranges, set }: JsonMap): string => {
   return set === undefined ? 'SCALAR' : 'SET'
 }
 
-/** The resources of a task. Documents from other APIs lack the type. */
+/** Returns the resources of a task. Adds `type`, which is missing in documents written through other APIs. */
 export const resourcesOf = (info: JsonMap): readonly JsonMap[] =>
   mapsOf(info.resources).map(resource => ({ type: typeOf(resource), ...resource }))
 
-const rangeText = ({ begin, end }: JsonMap): string => `${begin}-${end}`
+const formatRange = ({ begin, end }: JsonMap): string => `${begin}-${end}`
 
-/** `{ cpus: 1, mem: 128, disk: 0, gpus: 0, ports: "[31000-31001]" }`: known tools need the first four. */
+/**
+ * Sums resources by name: `{ cpus: 1, mem: 128, disk: 0, gpus: 0, ports: "[31000-31001]" }`. Known tools require the
+ * first four keys.
+ */
 export const summedOf = (resources: readonly JsonMap[]): JsonMap => {
-  // Without prototypes, because a resource may be named `constructor`.
+  // The maps have no prototype, because a resource may be named `constructor`.
   const sums: Record<string, number> = Object.assign(Object.create(null), {
     cpus: 0,
     gpus: 0,
@@ -48,16 +54,16 @@ export const summedOf = (resources: readonly JsonMap[]): JsonMap => {
     if (scalar !== undefined) sums[key] = (sums[key] ?? 0) + Number(mapOf(scalar).value ?? 0)
     else if (some !== undefined) {
       ranges[key] ??= []
-      ranges[key].push(...mapsOf(mapOf(some).range).map(rangeText))
+      ranges[key].push(...mapsOf(mapOf(some).range).map(formatRange))
     }
   }
   const texts = Object.entries(ranges).map(([name, parts]) => [name, `[${parts.join(', ')}]`] as const)
-  // Thousandths of a core must not add up to 0.30000000000000004.
+  // Round away floating-point error, such as 0.30000000000000004.
   const rounded = Object.entries(sums).map(([name, sum]) => [name, Math.round(sum * 1e6) / 1e6] as const)
   return Object.fromEntries([...rounded, ...texts])
 }
 
-/** What scalars named `cpus` and `mem` ask for. Undefined: nothing is said about it. */
+/** Converts the scalars `cpus` and `mem` to Tutti's units. A missing scalar stays absent. */
 export const amountsOf = (scalars: Readonly<Record<string, number>>): Partial<Resources> => ({
   ...(scalars.cpus === undefined ? {} : { cpuMillis: Math.round(scalars.cpus * 1_000) }),
   ...(scalars.mem === undefined ? {} : { memoryBytes: Math.round(scalars.mem * MIB) }),

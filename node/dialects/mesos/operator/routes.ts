@@ -1,4 +1,4 @@
-/** What operators of Mesos and their tools ask: `POST /api/v1` for all calls, and the older endpoints. */
+/** The routes for operators and their tools: the v1 operator API (`POST /api/v1`) and the legacy endpoints. */
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { CLUSTER_VIEWER } from '../../../api/operations/operation.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
@@ -13,7 +13,7 @@ import { changeRoutes } from './older/changes.ts'
 import { olderRoutes } from './older/routes.ts'
 import { createViewer } from './view.ts'
 
-/** The last one is what a known client asks. Mesos takes any path below the first. */
+/** Mesos accepts any path below `/api/v1`, and a known client uses `/api/v1/operator`. */
 const PATHS = ['/api/v1', '/master/api/v1', '/api/v1/operator']
 
 export const operatorRoutes = (deps: DialectDeps): readonly Route[] => {

@@ -1,4 +1,4 @@
-/** Weights and quotas of roles, which are the shares of tenants. */
+/** Role weights and quotas, stored as the fair-sharing settings of Tutti's tenants. */
 import {
   type Resources,
   SHARE_KIND,
@@ -45,7 +45,10 @@ export const quotasOf = (state: State): JsonMap => {
   }
 }
 
-/** Of a resource list or of `{ cpus: { value: 4 } }`. Throws E_INVALID for resources that no share has. */
+/**
+ * Sums pairs of a resource name and a scalar, such as `['cpus', { value: 4 }]`. Throws E_INVALID for negative amounts,
+ * and for resources other than cpus and mem.
+ */
 const amountsIn = (role: string, scalars: readonly (readonly [string, unknown])[]): Partial<Resources> => {
   const sums: Record<string, number> = {}
   for (const [name, scalar] of scalars) {
@@ -53,10 +56,10 @@ const amountsIn = (role: string, scalars: readonly (readonly [string, unknown])[
     if (!['cpus', 'mem'].includes(name) && value !== 0)
       throw invalid({
         message: `the quota of ${role} has ${name}`,
-        why: 'only cpus and mem are shared out',
+        why: 'quotas support only cpus and mem',
         try: `the quota without ${name}`,
       })
-    if (value < 0) throw invalid(`the quota of ${role} has ${value} ${name}, which is less than nothing`)
+    if (value < 0) throw invalid(`the quota of ${role} has ${value} ${name}, which is negative`)
     if (['cpus', 'mem'].includes(name)) sums[name] = (sums[name] ?? 0) + value
   }
   return amountsOf(sums)
@@ -80,7 +83,7 @@ const checkQuota = ({ role, guarantee, limit }: Quota): void => {
 export const shareActions = (deps: DialectDeps): Readonly<Record<string, Action>> => {
   const { gateway, operations } = deps
 
-  /** All of them or none. The last write checks the guarantees of all. */
+  /** Writes all quotas atomically. Only the last write checks the guarantees, so that the check covers all of them. */
   const putQuotas = (request: ApiRequest, quotas: readonly Quota[], isForced: boolean) =>
     transaction(deps, request, async () => {
       for (const quota of quotas) checkQuota(quota)
@@ -119,7 +122,7 @@ export const shareActions = (deps: DialectDeps): Readonly<Record<string, Action>
       })
       return putQuotas(request, quotas, call.force === true)
     },
-    /** From before limits: the guarantee is the limit, too. */
+    /** SET_QUOTA predates quota limits, so the guarantee also serves as the limit. */
     SET_QUOTA(request, call) {
       const { role: name, guarantee, force } = mapOf(call.quota_request)
       const role = String(name ?? '')

@@ -1,4 +1,4 @@
-/** Responses with what the cluster runs: tasks, frameworks, executors, roles. Pure. */
+/** Renders the v1 operator responses that list tasks, frameworks, executors, agents and roles. Pure. */
 import { tenantsOf } from '../../../../scheduler/index.ts'
 import { type Json, type JsonMap, mapOf, omitEmpty } from '../../../api/manifests/json.ts'
 import { rolesOf } from '../scheduler/frameworks.ts'
@@ -8,12 +8,12 @@ import type { FrameworkView, TaskView } from './framework-view.ts'
 import { listOf, resourcesOf } from './resources.ts'
 import type { ClusterView } from './view.ts'
 
-/** Of `TaskInfo`, which `Task` has too. */
-const SAME_FIELDS = ['labels', 'discovery', 'container', 'health_check', 'kill_policy', 'limits'] as const
+/** The fields that are copied unchanged from `TaskInfo` to `Task`. */
+const COPIED_FIELDS = ['labels', 'discovery', 'container', 'health_check', 'kill_policy', 'limits'] as const
 
 export const viewTask = ({ framework, id, info, statuses, state, agent }: TaskView): JsonMap => {
   const last = statuses.at(-1)
-  const same = SAME_FIELDS.map(name => [name, info[name] ?? null] as const)
+  const same = COPIED_FIELDS.map(name => [name, info[name] ?? null] as const)
   return {
     name: String(info.name ?? id),
     task_id: { value: id },
@@ -39,7 +39,7 @@ export const isUnreachable = ({ state }: TaskView): boolean => state === 'TASK_U
 
 export const getTasks = ({ frameworks, completed }: ClusterView): JsonMap => {
   const tasks = tasksIn([...frameworks, ...completed])
-  const some = (isMeant: (task: TaskView) => boolean) => tasks.filter(isMeant).map(viewTask)
+  const some = (matches: (task: TaskView) => boolean) => tasks.filter(matches).map(viewTask)
   return {
     tasks: some(task => !task.hasEnded && !isUnreachable(task)),
     unreachable_tasks: some(isUnreachable),
@@ -49,7 +49,7 @@ export const getTasks = ({ frameworks, completed }: ClusterView): JsonMap => {
 
 const roleOf = ({ info }: FrameworkView): string => rolesOf(info)[0] ?? '*'
 
-/** Of its tasks that have not ended. */
+/** Returns the resources of the framework's non-terminal tasks. */
 export const allocatedTo = (framework: FrameworkView): readonly JsonMap[] =>
   framework.tasks
     .filter(({ hasEnded }) => !hasEnded)
@@ -78,7 +78,7 @@ export const getFrameworks = (view: ClusterView): JsonMap => ({
   })),
 })
 
-/** Those that frameworks bring themselves, and that have work. */
+/** Returns the framework's custom executors that have a non-terminal task. */
 export const executorsOf = ({ id, tasks }: FrameworkView): readonly JsonMap[] => {
   const found = new Map<string, JsonMap>()
   for (const { info, agent, hasEnded } of tasks) {
@@ -108,7 +108,7 @@ export const getState = (view: ClusterView): JsonMap => ({
   get_agents: getAgents(view),
 })
 
-/** Whoever has a share of the cluster, or a framework. */
+/** Lists every role that has a share of the cluster or a framework. */
 export const getRoles = ({ state, frameworks }: ClusterView): JsonMap => ({
   roles: tenantsOf(state).map(({ name: tenant, weight, used }) => {
     const name = roleOfTenant(tenant)

@@ -1,4 +1,7 @@
-/** The events that operators subscribe to. The leader sends them, because only it knows which schedulers are connected. */
+/**
+ * The event stream of the operator call SUBSCRIBE. The leader serves it, because only the leader knows which schedulers
+ * are connected.
+ */
 
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
@@ -12,17 +15,20 @@ import { agentNews, frameworkNews } from './news.ts'
 import { getState } from './state.ts'
 import type { Viewer } from './view.ts'
 
-/** As Mesos. */
+/** The same interval as in Mesos. */
 const HEARTBEAT_MS = 15_000
-/** Schedulers come and go, and some statuses come with time alone. */
-const LOOK_MS = 1_000
-/** Changes come in bursts. */
-const GATHER_MS = 20
-/** After the death of a leader there is a new one within a second. */
-const LEADER_WITHIN_MS = 10_000
+/** Polling catches what writes no log entry: scheduler connections, and statuses caused by timeouts. */
+const POLL_MS = 1_000
+/** Debounces bursts of changes. */
+const DEBOUNCE_MS = 20
+/** How long a subscription waits for a leader. An election normally takes about a second. */
+const LEADER_WAIT_MS = 10_000
 
 type Changes = {
-  /** Namespaces with changes since the last call. Null: any may have changed. */
+  /**
+   * Returns the namespaces that changed since the last call, or null if log entries were missed and any may have
+   * changed.
+   */
   take(): ReadonlySet<string> | null
   next(): Promise<void>
 }
@@ -39,7 +45,7 @@ const followChanges = ({ gateway, clock, log }: DialectDeps, signal: AbortSignal
       notifier.notify()
     }
   }
-  follow().catch(thrown => log.error('changes for operators not read', { error: thrown }))
+  follow().catch(thrown => log.error('failed to read changes for operator subscriptions', { error: thrown }))
   return {
     take() {
       const taken = hasGap ? null : changed
@@ -48,31 +54,31 @@ const followChanges = ({ gateway, clock, log }: DialectDeps, signal: AbortSignal
       return taken
     },
     async next() {
-      const cancel = clock.after(LOOK_MS, notifier.notify)
+      const cancel = clock.after(POLL_MS, notifier.notify)
       signal.addEventListener('abort', notifier.notify)
       await notifier.next()
       signal.removeEventListener('abort', notifier.notify)
       cancel()
-      await pause(clock, GATHER_MS, signal)
+      await pause(clock, DEBOUNCE_MS, signal)
     },
   }
 }
 
-/** Throws E_NO_LEADER. */
+/** Opens the event stream. Throws E_NO_LEADER if this node does not become the leader in time. */
 export const subscribe = async (
   deps: DialectDeps,
   viewer: Viewer,
   { signal, headers }: ApiRequest,
 ): Promise<AsyncIterable<Uint8Array>> => {
   const { offers: book, clock } = deps
-  await Promise.race([book.opened, pause(clock, LEADER_WITHIN_MS, signal)])
+  await Promise.race([book.opened, pause(clock, LEADER_WAIT_MS, signal)])
   if (!book.isOpen)
     throw new Failure('E_NO_LEADER', { message: 'the cluster has no leader now', try: 'again in a moment' })
   const record = (event: JsonMap): Uint8Array => recordOf(writeMessage('master.Event', event, headers.accept))
-  return eventsOf(deps, viewer, signal, record)
+  return streamEvents(deps, viewer, signal, record)
 }
 
-async function* eventsOf(
+async function* streamEvents(
   deps: DialectDeps,
   viewer: Viewer,
   signal: AbortSignal,

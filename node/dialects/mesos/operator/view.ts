@@ -1,4 +1,4 @@
-/** What the cluster runs, as operators of Mesos see it: agents, frameworks and their tasks, taken at one moment. */
+/** Builds a snapshot of the cluster in Mesos' terms: agents, frameworks and their tasks. */
 import { compareText, type Node, namespaceOf, type State } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { mapOf } from '../../../api/manifests/json.ts'
@@ -13,7 +13,7 @@ import { viewMarathon } from './marathon.ts'
 
 export type ClusterView = {
   readonly state: State
-  /** Nodes that have contact, by name. */
+  /** The live nodes, sorted by name. */
   readonly agents: readonly Node[]
   readonly frameworks: readonly FrameworkView[]
   readonly completed: readonly CompletedFramework[]
@@ -32,7 +32,9 @@ const viewTask = ({ framework, id, info, statuses }: Omit<Task, 'acknowledgedCou
   }
 }
 
-/** Their frameworks need them no more, but people may. */
+/**
+ * Returns the tasks whose terminal status was acknowledged. The framework no longer sees them, but operators still do.
+ */
 const forgottenTasks = (state: State, framework: string, nowMs: number): readonly TaskView[] =>
   rowsOf(state, framework).flatMap(found =>
     found.document.tasks
@@ -44,15 +46,15 @@ const forgottenTasks = (state: State, framework: string, nowMs: number): readonl
 
 export type Viewer = {
   cluster(): ClusterView
-  /** With the apps of Marathon's API as one more framework. */
+  /** Like `cluster`, but adds the Marathon dialect's apps as one more framework. */
   withMarathon(): ClusterView
-  /** Updates the history. Call it before and after a framework is removed. */
+  /** Records the framework in the history. Call it both before and after removing a framework. */
   record(id: string): void
-  /** Updates the history, before a task that has ended is forgotten. */
+  /** Records a terminal task in the history. Call it before the task is forgotten. */
   recordEnd(task: Task): void
   agents(): readonly Node[]
   frameworkIds(): readonly string[]
-  /** Null: there is none. */
+  /** Returns null if the framework does not exist. */
   framework(id: string): FrameworkView | null
 }
 
@@ -107,7 +109,8 @@ export const createViewer = (
     },
     record(id) {
       framework(id)
-      // Frameworks that timed out are noticed here, so that none is remembered for ever.
+      // Also complete the frameworks that were removed by their failover timeout, so that the history does not leak
+      // them.
       for (const known of history.knownIds)
         if (!gateway.state().objects.has(frameworkKey(known))) history.complete(known, clock.wallMs())
     },
@@ -120,5 +123,5 @@ export const createViewer = (
 export const membersOf = ({ nodes }: State): readonly Node[] =>
   [...nodes.values()].filter(node => node.state !== 'left').sort((a, b) => compareText(a.name, b.name))
 
-/** As with Mesos, an agent without contact is none until it comes back. */
+/** As in Mesos, an unreachable agent is not listed until it reconnects. */
 const agentsOf = (state: State): readonly Node[] => membersOf(state).filter(node => node.state === 'alive')

@@ -1,4 +1,7 @@
-/** Reserves resources of nodes for roles, and gives them back. */
+/**
+ * Dynamic reservations and persistent volumes: the operations RESERVE, UNRESERVE, CREATE and DESTROY, for frameworks
+ * and operators.
+ */
 import {
   type Node,
   type NodeId,
@@ -22,11 +25,11 @@ const agentOf = ({ nodes }: State, id: string): Node => {
   throw notFound({ message: `there is no agent ${id}`, try: 'GET_AGENTS' })
 }
 
-/** Throws E_CONFLICT. */
-const checkRoom = (name: string, wanted: number, free: number, node: Node): void => {
-  if (wanted <= free) return
+/** Throws E_CONFLICT if more is requested than is free. */
+const checkCapacity = (name: string, requested: number, free: number, node: Node): void => {
+  if (requested <= free) return
   throw conflict({
-    message: `${node.name} cannot reserve ${wanted} ${name}`,
+    message: `${node.name} cannot reserve ${requested} ${name}`,
     why: `only ${Math.max(0, free)} are free there`,
     try: 'less, or another agent',
   })
@@ -36,7 +39,10 @@ const MIB = 1024 ** 2
 const sumOf = (entries: readonly Entry[], name: string): number =>
   entries.reduce((sum, entry) => sum + (entry.name === name ? entry.value : 0), 0)
 
-/** On the node. `offered`: what the offers of a framework have that is not reserved. Null: for an operator. */
+/**
+ * Checks that the entries fit. A framework is limited to `offered`, the unreserved part of its offers. For an operator,
+ * `offered` is null and the limit is the node's free capacity.
+ */
 const checkFree = (
   state: State,
   node: Node,
@@ -48,12 +54,12 @@ const checkFree = (
     cpuMillis: node.capacity.cpuMillis - used.cpuMillis - reserved.cpuMillis,
     memoryBytes: node.capacity.memoryBytes - used.memoryBytes - reserved.memoryBytes,
   }
-  checkRoom('cpus', sumOf(entries, 'cpus'), free.cpuMillis / 1_000, node)
-  checkRoom('mem', sumOf(entries, 'mem'), free.memoryBytes / MIB, node)
-  checkRoom('disk', sumOf(entries, 'disk'), freeDiskOf(state, node), node)
+  checkCapacity('cpus', sumOf(entries, 'cpus'), free.cpuMillis / 1_000, node)
+  checkCapacity('mem', sumOf(entries, 'mem'), free.memoryBytes / MIB, node)
+  checkCapacity('disk', sumOf(entries, 'disk'), freeDiskOf(state, node), node)
 }
 
-/** Tasks that run may not lose their room. */
+/** Throws E_CONFLICT if running tasks use the resources to be unreserved. */
 const checkUnused = (state: State, node: Node, entries: readonly Entry[]): void => {
   const unused = new Map(unusedParts(state, node.id).map(part => [part.role, part]))
   for (const { role, cpuMillis, memoryBytes } of partsOf(entries)) {
@@ -61,19 +67,19 @@ const checkUnused = (state: State, node: Node, entries: readonly Entry[]): void 
     if (left === undefined || (cpuMillis <= left.cpuMillis && memoryBytes <= left.memoryBytes)) continue
     throw conflict({
       message: `tasks of the role ${role} use what is reserved on ${node.name}`,
-      try: 'again when they have ended',
+      try: 'again when they have terminated',
     })
   }
 }
 
-/** `also`: what else belongs to the log entry of a change. */
+/** Returns the reservation operations. `also` adds further writes to the transaction of each change. */
 export const reservationChanges = (
   deps: Pick<DialectDeps, 'gateway' | 'operations'>,
   also: (call: ApiRequest) => Promise<void> = async () => undefined,
 ) => {
   const { gateway, operations } = deps
 
-  /** Runs again when another write comes first. */
+  /** Replaces the node's reservation entries with optimistic locking. `next` runs again after a conflicting write. */
   const change = (
     request: ApiRequest,
     agent: string,
@@ -91,7 +97,7 @@ export const reservationChanges = (
     })
 
   return {
-    /** `offered`: what a framework may reserve. Null: whatever is free. */
+    /** `offered` caps what a framework may reserve. Null allows all of the node's free capacity. */
     reserve: (
       request: ApiRequest,
       agent: string,
@@ -107,7 +113,7 @@ export const reservationChanges = (
         checkUnused(state, node, entries)
         return left
       }),
-    /** Each volume is one of the cluster, on this node. */
+    /** Backs each persistent volume with a Tutti volume on the agent. */
     createVolumes: (request: ApiRequest, agent: string, volumes: readonly Entry[]) =>
       change(request, agent, async (state, node) => {
         const entries = volumes.reduce(withVolume, entriesOn(state, node.id))
@@ -119,14 +125,14 @@ export const reservationChanges = (
           })
         return entries
       }),
-    /** With their files. */
+    /** Destroys the volumes, including their files. */
     async destroyVolumes(request: ApiRequest, agent: string, volumes: readonly Entry[]) {
       const node = agentOf(gateway.state(), agent)
       volumes.reduce(withoutVolume, entriesOn(gateway.state(), node.id))
       for (const volume of volumes) {
         const name = volumeOf(node.id, volume)
         const own = { ...request, requestId: `${request.requestId}.${name}` }
-        // Somebody may have removed it by itself.
+        // A user may have removed the Tutti volume directly.
         if (gateway.state().objects.has(volumeKey(name)))
           await operations.volumes.remove.run(own, { name, isForced: false })
       }

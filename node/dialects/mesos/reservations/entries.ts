@@ -1,4 +1,7 @@
-/** Reserved resources, as clients name them. Equal ones are one entry. Pure. */
+/**
+ * Reservation entries: the stored form of dynamically reserved resources, and arithmetic on them. Resources that differ
+ * only in amount merge into one entry. Pure.
+ */
 import { createHash } from 'node:crypto'
 import { canonicalText, type ReservedPart } from '../../../../scheduler/index.ts'
 import { isMap, type JsonMap, mapOf, mapsOf, omitUnset } from '../../../api/manifests/json.ts'
@@ -6,22 +9,22 @@ import { conflict, invalid } from '../../../diagnostics/errors.ts'
 
 export type Entry = {
   readonly name: string
-  /** As in Mesos: cores and MiB. */
+  /** The amount in Mesos' units: cores or MiB. */
   readonly value: number
   readonly role: string
   readonly principal?: string
   readonly labels?: JsonMap
-  /** Of a persistent volume: `persistence` and `volume`. */
+  /** Set for a persistent volume: the fields `persistence` and `volume` of its `DiskInfo`. */
   readonly disk?: JsonMap
 }
 
 const NAMES: ReadonlySet<string> = new Set(['cpus', 'mem', 'disk'])
 const MIB = 1024 ** 2
 
-/** As Mesos, which has three decimals. */
+/** Mesos scalars have three decimal places. */
 const rounded = (value: number): number => Math.round(value * 1_000) / 1_000
 
-/** Null: it is not reserved. */
+/** Converts a `Resource` to an entry. Returns null if the resource is unreserved. */
 export const reservedEntry = (resource: JsonMap): Entry | null => {
   const [refined] = mapsOf(resource.reservations)
   const reservation = refined ?? mapOf(resource.reservation)
@@ -40,11 +43,14 @@ export const reservedEntry = (resource: JsonMap): Entry | null => {
   }
 }
 
-/** Without those that are not reserved. */
+/** Converts a `Resource` list to entries, and skips unreserved resources. */
 export const reservedEntries = (resources: unknown): readonly Entry[] =>
   mapsOf(resources).flatMap(resource => reservedEntry(resource) ?? [])
 
-/** The name of a persistent volume in the cluster. Its id is unique for a role on an agent. */
+/**
+ * Returns the name of the Tutti volume behind a persistent volume. A persistence id is unique only per role and agent,
+ * so the name includes a hash of all three.
+ */
 export const volumeOf = (agent: string, { role, disk }: Entry): string => {
   const id = String(mapOf(disk, 'persistence').id)
   const hash = createHash('sha256')
@@ -75,7 +81,9 @@ const checkResource = (resource: JsonMap, { name, value }: Entry): void => {
     })
 }
 
-/** Throws E_INVALID for what cannot be reserved, and for what has no reservation. */
+/**
+ * Parses a `Resource` list. Throws E_INVALID if it is empty, or if a resource has no reservation or cannot be reserved.
+ */
 export const entriesOf = (resources: unknown): readonly Entry[] => {
   const list = mapsOf(resources)
   if (list.length === 0)
@@ -92,7 +100,7 @@ export const entriesOf = (resources: unknown): readonly Entry[] => {
   })
 }
 
-/** Entries are compared pair by pair, and their labels may be long. */
+/** Caches comparison keys, because entries are compared pairwise and their labels may be long. */
 const keys = new WeakMap<Entry, string>()
 
 const keyOf = (entry: Entry): string => {
@@ -104,13 +112,13 @@ const keyOf = (entry: Entry): string => {
 
 export const plus = (entries: readonly Entry[], added: Entry): readonly Entry[] => {
   const at = entries.findIndex(entry => keyOf(entry) === keyOf(added))
-  const known = entries[at]
-  return known === undefined
+  const existing = entries[at]
+  return existing === undefined
     ? [...entries, added]
-    : entries.with(at, { ...known, value: rounded(known.value + added.value) })
+    : entries.with(at, { ...existing, value: rounded(existing.value + added.value) })
 }
 
-/** Takes away what there is. */
+/** Subtracts `taken`, clamping at zero. */
 export const without = (entries: readonly Entry[], taken: Entry): readonly Entry[] =>
   entries.flatMap(entry => {
     if (keyOf(entry) !== keyOf(taken)) return [entry]
@@ -118,13 +126,16 @@ export const without = (entries: readonly Entry[], taken: Entry): readonly Entry
     return value > 0 ? [{ ...entry, value }] : []
   })
 
-/** Throws E_CONFLICT when less is reserved. */
+/** Subtracts `taken`. Throws E_CONFLICT if less than that is reserved. */
 export const minus = (entries: readonly Entry[], taken: Entry): readonly Entry[] => {
-  const known = entries.find(entry => keyOf(entry) === keyOf(taken))
-  if (known !== undefined && known.value >= taken.value) return without(entries, taken)
+  const existing = entries.find(entry => keyOf(entry) === keyOf(taken))
+  if (existing !== undefined && existing.value >= taken.value) return without(entries, taken)
   throw conflict({
     message: `the node has not reserved ${taken.value} ${taken.name} like this for the role ${taken.role}`,
-    why: known === undefined ? 'role, principal, labels and disk must be the same' : `it has ${known.value}`,
+    why:
+      existing === undefined
+        ? 'role, principal, labels and disk must be the same'
+        : `it has ${existing.value}`,
     try: 'the resource as offers have it',
   })
 }
@@ -132,7 +143,7 @@ export const minus = (entries: readonly Entry[], taken: Entry): readonly Entry[]
 const isSameVolume = (a: Entry, b: Entry): boolean =>
   a.role === b.role && mapOf(a.disk, 'persistence').id === mapOf(b.disk, 'persistence').id
 
-/** The disk becomes a volume. Throws E_CONFLICT. */
+/** Converts reserved disk into a persistent volume. Throws E_CONFLICT. */
 export const withVolume = (entries: readonly Entry[], volume: Entry): readonly Entry[] => {
   const { disk: _, ...space } = volume
   if (entries.some(entry => entry.disk !== undefined && isSameVolume(entry, volume)))
@@ -143,25 +154,25 @@ export const withVolume = (entries: readonly Entry[], volume: Entry): readonly E
   return [...minus(entries, space), volume]
 }
 
-/** The volume becomes disk again. Throws E_CONFLICT. */
+/** Converts a persistent volume back into reserved disk. Throws E_CONFLICT. */
 export const withoutVolume = (entries: readonly Entry[], volume: Entry): readonly Entry[] => {
   const { disk: _, ...space } = volume
   return plus(minus(entries, volume), space)
 }
 
-/** Throws E_INVALID. */
+/** Parses a list of persistent volumes. Throws E_INVALID. */
 export const volumesIn = (resources: unknown): readonly Entry[] =>
   entriesOf(resources).map(entry => {
     const path = mapOf(entry.disk, 'volume').container_path
     if (entry.name === 'disk' && entry.disk !== undefined && typeof path === 'string' && path !== '')
       return entry
     throw invalid({
-      message: `the resource ${entry.name} is no persistent volume`,
+      message: `the resource ${entry.name} is not a persistent volume`,
       try: 'disk with persistence.id and volume.container_path',
     })
   })
 
-/** For the scheduler, which shares out processors and memory. */
+/** Sums the reserved CPU and memory by role, for Tutti's scheduler. */
 export const partsOf = (entries: readonly Entry[]): readonly ReservedPart[] =>
   [...Map.groupBy(entries, ({ role }) => role)].map(([role, own]) => {
     const sum = (name: string): number =>
@@ -169,7 +180,10 @@ export const partsOf = (entries: readonly Entry[]): readonly ReservedPart[] =>
     return { role, cpuMillis: Math.round(sum('cpus') * 1_000), memoryBytes: Math.round(sum('mem') * MIB) }
   })
 
-/** As a resource. `isRefined`: for clients with the capability RESERVATION_REFINEMENT. */
+/**
+ * Renders an entry as a `Resource`. `isRefined` selects the format for frameworks with the capability
+ * RESERVATION_REFINEMENT.
+ */
 export const resourceOf = (
   { name, value, role, principal, labels, disk }: Entry,
   isRefined: boolean,

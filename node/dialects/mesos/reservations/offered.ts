@@ -1,4 +1,4 @@
-/** What of the reserved resources of a node is free for an offer. Pure. */
+/** Computes which reserved resources of a node are unused and can be offered. Pure. */
 import {
   defineKind,
   type Node,
@@ -14,22 +14,28 @@ import { documentOf } from '../tasks/document.ts'
 import { isDone } from '../tasks/ends.ts'
 import { type Entry, reservedEntries, volumeOf, without } from './entries.ts'
 
-/** The scheduler reads the amounts in the row. The document has the resources as frameworks sent them. */
+/**
+ * One object per node. Tutti's scheduler reads only the object's `reserved` amounts; its document holds the resources
+ * as frameworks sent them.
+ */
 export const ENTRIES_KIND = defineKind<readonly Entry[]>(RESERVATION_KIND.name, 'mesos')
 const MIB = 1024 ** 2
 const GIGABYTE = 1e9
 
-/** Of all roles. */
+/** Returns the node's reservation entries for all roles. */
 export const entriesOn = (state: Pick<State, 'objects'>, node: NodeId): readonly Entry[] =>
   ENTRIES_KIND.read(state, node) ?? []
 
-/** In MiB, without what is reserved. Pods share the disk of their node, and none start there when it is full. 0: the node has not told its size. */
+/**
+ * Returns the node's unreserved disk in MiB. The size counts as 0 until the node has reported it. Usage is not
+ * subtracted: pods share the node's disk, and none start there when it is full.
+ */
 export const freeDiskOf = (state: Pick<State, 'objects'>, { id, attributes }: Node): number => {
   const all = Math.floor((Number(attributes?.['node.disk'] ?? 0) * GIGABYTE) / MIB)
   return entriesOn(state, id).reduce((left, { name, value }) => (name === 'disk' ? left - value : left), all)
 }
 
-/** Those that no task of the node names. */
+/** Returns the node's reservation entries minus what the tasks in `pods` use. */
 export const unnamedEntries = (
   state: State,
   node: NodeId,
@@ -50,19 +56,22 @@ export const unnamedEntries = (
 
 export const offeredEntries = (state: State, { node, role, reserved }: Offer): readonly Entry[] => {
   if (reserved === undefined) return []
-  const room = new Map([
+  const remaining = new Map([
     ['cpus', reserved.cpuMillis / 1_000],
     ['mem', Math.floor((1_000 * reserved.memoryBytes) / MIB) / 1_000],
   ])
   return unnamedEntries(state, node).flatMap(entry => {
     if (entry.role !== role) return []
-    const value = Math.min(entry.value, room.get(entry.name) ?? entry.value)
-    if (room.has(entry.name)) room.set(entry.name, room.get(entry.name)! - value)
+    const value = Math.min(entry.value, remaining.get(entry.name) ?? entry.value)
+    if (remaining.has(entry.name)) remaining.set(entry.name, remaining.get(entry.name)! - value)
     return value > 0 ? [{ ...entry, value }] : []
   })
 }
 
-/** Throws E_INVALID for a volume that is not there, that another task has, or that belongs to none of the framework's `roles`. */
+/**
+ * Throws E_INVALID if a persistent volume does not exist, is used by another task, or belongs to none of the
+ * framework's `roles`.
+ */
 export const checkVolumes = (
   state: State,
   node: NodeId,
@@ -77,7 +86,8 @@ export const checkVolumes = (
       message: `the volume ${mapOf(foreign.disk, 'persistence').id} belongs to the role ${foreign.role}, which the framework lacks`,
       try: 'the resource as an offer has it',
     })
-  // A framework learns that a task has finished before the pod has ended, and may launch the next one at once.
+  // Ignore pods whose containers have exited: a framework gets TASK_FINISHED before the pod terminates, and may launch
+  // the next task at once.
   const running = podsOfNode(state, node).filter(pod => !isDone(pod))
   let free = unnamedEntries(state, node, running)
   for (const entry of tasks.flatMap(({ resources }) => reservedEntries(resources))) {

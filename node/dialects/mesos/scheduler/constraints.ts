@@ -1,6 +1,6 @@
 /**
- * Offer constraints: the nodes that a framework wants offers from, for each role. A node must satisfy all constraints of at least one group.
- * Patterns match whole values, in linear time. Pure.
+ * Offer constraints, by which a framework filters the nodes that it gets offers from, per role. A node must satisfy all
+ * constraints of at least one group. Regular expressions match whole values, in linear time. Pure.
  */
 import { compilePattern, type Node } from '../../../../scheduler/index.ts'
 import { type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
@@ -10,14 +10,14 @@ import { attributesOf } from '../operator/agents.ts'
 
 export type Admits = (role: string, node: Node) => boolean
 
-/** Undefined: the node lacks the attribute. */
+/** Tests an attribute value, which is undefined if the node lacks the attribute. */
 type Predicate = (value: string | undefined) => boolean
 
-/** Of one framework. The leader evaluates them for every node. */
+/** The limit per framework. The leader evaluates the constraints for every node. */
 const CONSTRAINTS_MAX = 1_000
-/** The sum over its distinct patterns, with counted repeats unrolled. */
+/** The limit on the total size of a framework's distinct patterns, with counted repetitions (`{n}`) expanded. */
 const PATTERNS_SIZE_MAX = 2_000
-/** Results that each pattern remembers. */
+/** The size of each pattern's result cache. */
 const RESULTS_MAX = 10_000
 
 const PSEUDO_ATTRIBUTES: Readonly<Record<string, (node: Node) => string | undefined>> = {
@@ -26,7 +26,10 @@ const PSEUDO_ATTRIBUTES: Readonly<Record<string, (node: Node) => string | undefi
   ZONE: ({ labels }) => labels.zone,
 }
 
-/** An upper bound: a repeated character adds its count, and a repeated group multiplies the whole. */
+/**
+ * Returns an upper bound on the expanded size: a repeated character adds its count, and a repeated group multiplies the
+ * total.
+ */
 const estimateSize = (pattern: string): number => {
   let [sum, factor] = [pattern.length, 1]
   for (const [, group, min, max] of pattern.matchAll(/(\)?)\{(\d{1,3}),?(\d{0,3})\}/g)) {
@@ -41,7 +44,7 @@ const createMatchers = (): ((pattern: string) => Predicate) => {
   const matchers = new Map<string, Predicate>()
   let size = 0
   const compile = (pattern: string): Predicate => {
-    // The first check keeps `a)|(b` from escaping the anchors.
+    // Compile the pattern alone first, so that `a)|(b` cannot escape the anchors.
     const alone = compilePattern(pattern)
     const compiled = alone.ok ? compilePattern(`^(${pattern})$`) : alone
     if (!compiled.ok)
@@ -74,11 +77,11 @@ const parsePredicate = (predicate: JsonMap, matcherFor: (pattern: string) => Pre
   if (name === undefined || others.length > 0)
     throw invalid('an offer constraint needs exactly one predicate')
   const { value: text, regex } = mapOf(predicate[name])
-  const holds: Predicate =
+  const test: Predicate =
     typeof regex === 'string'
       ? matcherFor(regex)
       : value => value !== undefined && (text === undefined || value === text)
-  return name.includes('not_') ? value => !holds(value) : holds
+  return name.includes('not_') ? value => !test(value) : test
 }
 
 const parseSelector = ({ attribute_name: name, pseudoattribute_type: type }: JsonMap) => {
@@ -94,15 +97,18 @@ const parseSelector = ({ attribute_name: name, pseudoattribute_type: type }: Jso
   }
 }
 
-/** `constraints`: `OfferConstraints`. Undefined: there are none. Throws E_INVALID. */
+/**
+ * Compiles an `OfferConstraints` message into a node filter. Returns undefined if there are no constraints. Throws
+ * E_INVALID.
+ */
 export const parseOfferConstraints = (constraints: JsonMap, roles: readonly string[]): Admits | undefined => {
   const matcherFor = createMatchers()
   let count = 0
   const parseConstraint = ({ selector, predicate }: JsonMap) => {
     if (++count > CONSTRAINTS_MAX)
       throw exceedsLimit(`a framework has at most ${CONSTRAINTS_MAX} offer constraints`)
-    const [select, holds] = [parseSelector(mapOf(selector)), parsePredicate(mapOf(predicate), matcherFor)]
-    return (node: Node): boolean => holds(select(node))
+    const [select, test] = [parseSelector(mapOf(selector)), parsePredicate(mapOf(predicate), matcherFor)]
+    return (node: Node): boolean => test(select(node))
   }
   const byRole = new Map(
     Object.entries(mapOf(constraints.role_constraints)).map(([role, own]) => {
@@ -120,7 +126,7 @@ export const parseOfferConstraints = (constraints: JsonMap, roles: readonly stri
   return (role, node) => {
     const own = byRole.get(role)
     if (own === undefined) return true
-    const result = own.results.get(node) ?? own.groups.some(group => group.every(holds => holds(node)))
+    const result = own.results.get(node) ?? own.groups.some(group => group.every(test => test(node)))
     own.results.set(node, result)
     return result
   }

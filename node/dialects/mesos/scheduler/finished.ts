@@ -1,4 +1,7 @@
-/** Operations that have changed something, kept as stored objects until their framework acknowledges them. Any later leader knows them. */
+/**
+ * Stores the status of each finished offer operation until the framework acknowledges it, so that a new leader can
+ * resend the status.
+ */
 import { defineKind, type State } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
@@ -8,16 +11,16 @@ import { workloadOfTask } from '../tasks/names.ts'
 import { frameworkKey } from './frameworks.ts'
 
 const OPERATION_KIND = defineKind<JsonMap>('mesos-operation', 'mesos')
-/** Of a framework that acknowledges nothing. The oldest is forgotten first. */
-const KEPT_MAX = 1_000
+/** The limit on unacknowledged statuses per framework. The oldest is dropped first. */
+const STORED_MAX = 1_000
 
-/** The ids of operations become names as those of tasks do. */
+/** Operation ids map to object names in the same way as task ids. */
 const nameOf = workloadOfTask
 
 const rowsOf = (state: State, framework: string) =>
   OPERATION_KIND.list(state, framework).toSorted((one, other) => one.modifiedIndex - other.modifiedIndex)
 
-/** `OperationStatus` of each, the oldest first. */
+/** Returns the unacknowledged `OperationStatus` messages, oldest first. */
 export const finishedOperations = (state: State, framework: string): readonly JsonMap[] =>
   rowsOf(state, framework).map(row => OPERATION_KIND.documentOf(row)!)
 
@@ -33,8 +36,8 @@ export const keepFinished = async (
   status: JsonMap,
 ): Promise<void> => {
   const store = operations.store(OPERATION_KIND)
-  const known = rowsOf(gateway.state(), framework)
-  for (const { spec } of known.slice(0, Math.max(0, known.length + 1 - KEPT_MAX)))
+  const stored = rowsOf(gateway.state(), framework)
+  for (const { spec } of stored.slice(0, Math.max(0, stored.length + 1 - STORED_MAX)))
     await store.remove(call, spec.name)
   const name = nameOf(framework, idOf(status, 'operation_id'))
   await store.put(call, { name, document: status, owner: frameworkKey(framework) })

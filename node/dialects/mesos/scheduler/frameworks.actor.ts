@@ -1,6 +1,7 @@
 /**
- * On the leader: keeps the share of frameworks whose schedulers have just gone, because most of them come back after the death of a node. Removes
- * those that have been away for too long, with all that they run.
+ * Enforces the failover timeout, on the leader. Briefly holds the fair share of a framework whose scheduler has
+ * disconnected, because most schedulers reconnect after a node failure. Removes a framework that stays disconnected,
+ * with all its tasks.
  */
 
 import { type ObjectRow, type OfferBook, objectKey } from '../../../../scheduler/index.ts'
@@ -20,41 +21,50 @@ export type FrameworksMessage =
 
 const CHECK_MS = 1_000
 const SUBMIT_TIMEOUT_MS = 5_000
-/** So long each of them may take to find another node after the death of the leader, or of the one in between. */
-const AWAY_MS_MIN = 30_000
-/** Without its offers, others would take its share and not give it back. */
-const SHARE_KEPT_MS = 10_000
+/**
+ * The minimum failover timeout. It gives a scheduler time to find another node after the leader or the forwarding node
+ * fails.
+ */
+const FAILOVER_MS_MIN = 30_000
+/**
+ * How long offers are held for a disconnected framework. Otherwise other frameworks would take its share and not
+ * release it.
+ */
+const SHARE_HELD_MS = 10_000
 
 export const frameworksActor = ({ consensus, offers }: FrameworksDeps): Behavior<FrameworksMessage> => {
   const removing = new Set<string>()
-  /** On the monotonic clock. */
+  /** When each framework was first seen disconnected, on the monotonic clock. */
   const awaySinceMs = new Map<string, number>()
-  /** Those whose share is kept, and what ends it. A scheduler that comes back takes its place. */
-  const kept = new Map<string, () => void>()
+  /**
+   * The frameworks whose share is held by a placeholder subscription, each with the function that cancels it. A
+   * reconnecting scheduler replaces the placeholder.
+   */
+  const held = new Map<string, () => void>()
 
   const release = (key: string): void => {
-    kept.get(key)?.()
-    kept.delete(key)
+    held.get(key)?.()
+    held.delete(key)
   }
 
   const check = ({ spec, modifiedIndex }: ObjectRow, ctx: ActorContext<FrameworksMessage>) => {
     const key = objectKey(spec)
     if (removing.has(key)) return
     const id = spec.name.slice(0, spec.name.indexOf('/'))
-    if (offers.isSeeking(id) && !kept.has(key)) return void awaySinceMs.delete(key)
+    if (offers.isSeeking(id) && !held.has(key)) return void awaySinceMs.delete(key)
     const nowMs = ctx.monotonicMs()
     const sinceMs = awaySinceMs.get(key)
     if (sinceMs === undefined) {
       awaySinceMs.set(key, nowMs)
       const roles = spec.role === undefined ? [] : [spec.role]
-      kept.set(key, offers.seek(id, { roles, suppressed: [], listener: () => undefined }))
+      held.set(key, offers.seek(id, { roles, suppressed: [], listener: () => undefined }))
       return
     }
-    if (nowMs - sinceMs >= SHARE_KEPT_MS) {
+    if (nowMs - sinceMs >= SHARE_HELD_MS) {
       release(key)
       if (offers.isSeeking(id)) return void awaySinceMs.delete(key)
     }
-    if (nowMs - sinceMs < Math.max(AWAY_MS_MIN, spec.failoverMs ?? 0)) return
+    if (nowMs - sinceMs < Math.max(FAILOVER_MS_MIN, spec.failoverMs ?? 0)) return
     removing.add(key)
     ctx.log.info('framework removed, because its scheduler did not come back', { key })
     const command = { type: 'object/Remove', atMs: ctx.wallMs(), key, checkIndex: modifiedIndex } as const
@@ -75,7 +85,7 @@ export const frameworksActor = ({ consensus, offers }: FrameworksDeps): Behavior
       ctx.after(CHECK_MS, { type: 'frameworks/Check' })
       if (consensus.status().role !== 'leader') return
       const { objects } = consensus.state()
-      for (const key of kept.keys()) if (!objects.has(key)) release(key)
+      for (const key of held.keys()) if (!objects.has(key)) release(key)
       for (const row of FRAMEWORK_KIND.list({ objects })) check(row, ctx)
     },
   }

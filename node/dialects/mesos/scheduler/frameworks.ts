@@ -1,4 +1,7 @@
-/** Frameworks in the replicated state. All that a framework runs has its row as owner, and goes with it. */
+/**
+ * Frameworks in the replicated state. A framework's object owns everything that the framework runs, so removing the
+ * object cascades to its tasks.
+ */
 import { DEFAULT_NAMESPACE, defineKind, isNamespace, type State } from '../../../../scheduler/index.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
@@ -7,7 +10,7 @@ export const FRAMEWORK_KIND = defineKind<JsonMap>('framework', 'mesos')
 const YEARS_MAX_MS = 100 * 366 * 86_400_000
 const STREAM_LABEL = 'stream'
 
-/** After this event, clients do not connect again. */
+/** The error event for a removed framework. Clients do not reconnect after it. */
 export const REMOVED: JsonMap = { error: { message: 'Framework has been removed' } }
 
 export const frameworkName = (id: string): string => `${id}/framework`
@@ -24,11 +27,14 @@ export const hasCapability = ({ capabilities }: JsonMap, type: string): boolean 
 export const findFramework = (state: State, id: string): JsonMap | null =>
   FRAMEWORK_KIND.read(state, frameworkName(id)) ?? null
 
-/** The `Mesos-Stream-Id` of its last subscription. Undefined: an older version has written the row. */
+/**
+ * Returns the `Mesos-Stream-Id` of the framework's last subscription, or undefined if an older Tutti version wrote the
+ * object.
+ */
 export const lastStreamOf = ({ objects }: State, id: string): string | undefined =>
   objects.get(frameworkKey(id))?.spec.labels?.[STREAM_LABEL]
 
-/** The id is also the namespace of its tasks. Throws E_INVALID. */
+/** Validates a framework id, which is also the namespace of the framework's tasks. Throws E_INVALID. */
 export const checkId = (id: string): string => {
   if (isNamespace(id) && id !== DEFAULT_NAMESPACE) return id
   throw invalid({
@@ -37,7 +43,7 @@ export const checkId = (id: string): string => {
   })
 }
 
-/** For `store(FRAMEWORK_KIND).put`. */
+/** Builds the input for `store(FRAMEWORK_KIND).put`. */
 export const rowOf = (id: string, info: JsonMap, streamId?: string) => ({
   name: frameworkName(id),
   labels: streamId === undefined ? {} : { [STREAM_LABEL]: streamId },

@@ -1,27 +1,27 @@
-/** Asks a framework to leave nodes that are drained, or whose maintenance is planned. */
+/** Inverse offers, which ask a framework to vacate nodes that are draining or scheduled for maintenance. */
 import { isEnded, type Node, namespaceOf, type State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { unavailabilityOf } from '../operator/maintenance.ts'
 import type { Session } from './session.ts'
 
-type Asked = {
+type Outstanding = {
   readonly id: string
-  /** As text, to see a change. */
+  /** The `Unavailability` as JSON, for detecting changes. */
   readonly unavailability: string
-  /** Asked again then, because the framework has declined. */
-  againMs: number
+  /** When to resend the inverse offer. Infinite until the framework declines it. */
+  resendAtMs: number
 }
 
 const NANOS = 1_000_000
 
-/** A drained node is being left from now on. */
+/** Returns an `Unavailability` without an end for a draining node, and null for any other node. */
 const drainOf = ({ schedulable, state, stateChangedAtMs }: Node): JsonMap | null =>
   schedulable || state !== 'alive' ? null : { start: { nanoseconds: stateChangedAtMs * NANOS } }
 
 export class InverseOffers {
   readonly #session: Session
   readonly #framework: string
-  readonly #asked = new Map<string, Asked>()
+  readonly #outstanding = new Map<string, Outstanding>()
   #count = 0
 
   constructor(session: Session, framework: string) {
@@ -32,16 +32,16 @@ export class InverseOffers {
   update(state: State, nowMs: number): void {
     for (const node of state.nodes.values()) {
       const unavailability = drainOf(node) ?? unavailabilityOf(state, node)
-      const known = this.#asked.get(node.id)
-      if (unavailability === null && known === undefined) continue
-      const wanted =
+      const sent = this.#outstanding.get(node.id)
+      if (unavailability === null && sent === undefined) continue
+      const desired =
         unavailability !== null && this.#runsOn(state, node) ? JSON.stringify(unavailability) : null
-      if (known !== undefined && wanted === known.unavailability && nowMs < known.againMs) continue
-      if (known !== undefined) {
-        this.#asked.delete(node.id)
-        this.#session.send({ rescind_inverse_offer: { inverse_offer_id: { value: known.id } } })
+      if (sent !== undefined && desired === sent.unavailability && nowMs < sent.resendAtMs) continue
+      if (sent !== undefined) {
+        this.#outstanding.delete(node.id)
+        this.#session.send({ rescind_inverse_offer: { inverse_offer_id: { value: sent.id } } })
       }
-      if (wanted !== null) this.#ask(node, wanted)
+      if (desired !== null) this.#send(node, desired)
     }
   }
 
@@ -54,9 +54,9 @@ export class InverseOffers {
     return false
   }
 
-  #ask(node: Node, unavailability: string): void {
+  #send(node: Node, unavailability: string): void {
     const id = `${this.#session.id}-I${++this.#count}`
-    this.#asked.set(node.id, { id, unavailability, againMs: Number.POSITIVE_INFINITY })
+    this.#outstanding.set(node.id, { id, unavailability, resendAtMs: Number.POSITIVE_INFINITY })
     const offer = {
       id: { value: id },
       framework_id: { value: this.#framework },
@@ -66,8 +66,11 @@ export class InverseOffers {
     this.#session.send({ inverse_offers: { inverse_offers: [offer] } })
   }
 
-  /** A framework that declines is asked again later. One that accepts leaves by itself. */
-  answer(ids: readonly string[], againMs: number): void {
-    for (const asked of this.#asked.values()) if (ids.includes(asked.id)) asked.againMs = againMs
+  /**
+   * Schedules declined inverse offers to be resent. Accepting one needs no handling: the framework then vacates the
+   * node itself.
+   */
+  decline(ids: readonly string[], resendAtMs: number): void {
+    for (const offer of this.#outstanding.values()) if (ids.includes(offer.id)) offer.resendAtMs = resendAtMs
   }
 }

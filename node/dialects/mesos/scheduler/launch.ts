@@ -1,4 +1,4 @@
-/** ACCEPT: tasks take the room of offers. */
+/** Handles the ACCEPT call: runs its offer operations, then launches its tasks with the offered resources. */
 import type { Offer, Resources } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
@@ -15,12 +15,12 @@ import { isChange, type Operations } from './operations.ts'
 import type { Session } from './session.ts'
 import { isUncertain, RETRY_MS } from './uncertain.ts'
 
-/** As Mesos has it. */
+/** Mesos' default for `Filters.refuse_seconds`. */
 const REFUSE_SECONDS = 5
 const REFUSE_SECONDS_MAX = 365 * 86_400
 const MIB = 1024 ** 2
 
-/** Tasks that start together, in one pod where there are several. */
+/** A single task, or a task group that starts in one pod. */
 type Launch = readonly JsonMap[]
 
 export const idsOf = (value: unknown): readonly string[] => mapsOf(value).map(id => String(id.value))
@@ -30,7 +30,7 @@ export const refusedUntilMs = (filters: unknown, nowMs: number): number => {
   return nowMs + 1_000 * Math.min(REFUSE_SECONDS_MAX, Math.max(0, seconds))
 }
 
-const launchesOf = (operations: readonly JsonMap[]): readonly Launch[] =>
+const parseLaunches = (operations: readonly JsonMap[]): readonly Launch[] =>
   operations.flatMap(({ type, launch, launch_group }): readonly Launch[] => {
     if (type === 'LAUNCH') return mapsOf(mapOf(launch).task_infos).map(task => [task])
     if (type !== 'LAUNCH_GROUP') return []
@@ -56,10 +56,10 @@ const together = (amounts: readonly Resources[]): Resources => ({
   memoryBytes: amounts.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0),
 })
 
-type Room = { -readonly [Name in keyof Resources]: Resources[Name] }
+type Remaining = { -readonly [Name in keyof Resources]: Resources[Name] }
 
-/** A task can't take what is on another node. */
-const roomsOf = (offers: readonly Offer[]): ReadonlyMap<string, Room> =>
+/** Sums the offered resources per node, because a task can use only the offers of its own agent. */
+const sumByNode = (offers: readonly Offer[]): ReadonlyMap<string, Remaining> =>
   new Map(
     [...Map.groupBy(offers, ({ node }) => node)].map(([node, own]) => [
       node,
@@ -67,9 +67,9 @@ const roomsOf = (offers: readonly Offer[]): ReadonlyMap<string, Room> =>
     ]),
   )
 
-export const countTasks = ({ operations }: JsonMap): number => launchesOf(mapsOf(operations)).flat().length
+export const countTasks = ({ operations }: JsonMap): number => parseLaunches(mapsOf(operations)).flat().length
 
-/** Returns the warnings about its tasks. */
+/** Handles one ACCEPT call, and returns warnings about its tasks. */
 export type Launcher = (
   request: ApiRequest,
   session: Session,
@@ -84,11 +84,11 @@ export const createLauncher = (
 ): Launcher => {
   const { offers: book, gateway, clock, log } = deps
 
-  /** Of a task that was never started, and may run elsewhere. */
+  /** Returns the state for a task that never started and can be relaunched elsewhere. */
   const droppedIn = ({ info }: Session): string =>
     hasCapability(info, 'PARTITION_AWARE') ? 'TASK_DROPPED' : 'TASK_LOST'
 
-  const refuse = (session: Session, launch: Launch, status: JsonMap): void => {
+  const reject = (session: Session, launch: Launch, status: JsonMap): void => {
     historyOf(gateway).countRefused(String(status.state), launch.length)
     for (const { task_id, agent_id } of launch)
       session.send({
@@ -104,7 +104,7 @@ export const createLauncher = (
       })
   }
 
-  /** On their way to the log. */
+  /** The keys of tasks whose launch is not committed to the log yet. */
   const starting = new Set<string>()
   const keyOf = (framework: string, task: JsonMap): string => `${framework} ${mapOf(task.task_id).value}`
 
@@ -116,34 +116,44 @@ export const createLauncher = (
   const isStarted = (framework: string, launch: Launch): boolean =>
     launch.some(task => starting.has(keyOf(framework, task))) || isKnown(framework, launch)
 
-  /** Asks again while the outcome is not known. A task that may run must not be refused. */
+  /**
+   * Retries while the outcome of the write is unknown, because a task that may be running must not be reported as
+   * rejected.
+   */
   const launchOnce = async (
     request: ApiRequest,
     session: Session,
     keeper: TaskKeeper,
     launch: Launch,
   ): Promise<readonly string[]> => {
-    for (let isRepeated = false; ; isRepeated = true)
+    for (let isRetry = false; ; isRetry = true)
       try {
         return await keeper.launch(request, session.info, launch)
       } catch (thrown) {
-        // An earlier attempt may have reached the log meanwhile.
-        if ((isRepeated || isUncertain(thrown)) && isKnown(idOf(session.info, 'id'), launch)) return []
+        // An earlier attempt may have been committed in the meantime.
+        if ((isRetry || isUncertain(thrown)) && isKnown(idOf(session.info, 'id'), launch)) return []
         if (!isUncertain(thrown) || session.isOver) throw thrown
         await pause(clock, RETRY_MS, request.signal)
       }
   }
 
-  /** An executor takes room with its first task on an agent. `executors`: those of this call, which gets another one. */
+  /**
+   * Returns the resources that a launch needs. A custom executor's resources are charged to its first task on an agent.
+   * `executors` tracks the executors already charged in this call, and is updated.
+   */
   const neededBy = (framework: string, launch: Launch, executors: Set<string>): Resources => {
     const [task = {}] = launch
     const executor = mapOf(task.executor)
-    const place = { framework, executorId: idOf(executor, 'executor_id'), agentId: idOf(task, 'agent_id') }
-    const key = `${place.agentId} ${place.executorId}`
+    const executorKey = {
+      framework,
+      executorId: idOf(executor, 'executor_id'),
+      agentId: idOf(task, 'agent_id'),
+    }
+    const key = `${executorKey.agentId} ${executorKey.executorId}`
     const isNew =
       Object.keys(mapOf(executor.command)).length > 0 &&
       !executors.has(key) &&
-      findExecutor(gateway.state(), place) === null
+      findExecutor(gateway.state(), executorKey) === null
     if (isNew) executors.add(key)
     return together([...launch, ...(isNew ? [executor] : [])].map(amountOf))
   }
@@ -155,7 +165,7 @@ export const createLauncher = (
     { offer, needed }: { readonly offer: Offer; readonly needed: Resources },
   ): Promise<void> => {
     const keeper = keepers.find(each => launch.every(task => each.takes(task)))
-    const tell = book.accept(offer, needed)
+    const releaseOffer = book.accept(offer, needed)
     const keys = launch.map(task => keyOf(offer.framework, task))
     for (const key of keys) starting.add(key)
     let workloads: readonly string[] = []
@@ -166,9 +176,9 @@ export const createLauncher = (
     } catch (thrown) {
       if (isUncertain(thrown)) return
       const { message, why, hint } = failureOf(thrown)
-      log.debug('task refused', { reason: message })
+      log.debug('task rejected', { reason: message })
       const invalid = launch.length > 1 ? 'REASON_TASK_GROUP_INVALID' : 'REASON_TASK_INVALID'
-      refuse(session, launch, {
+      reject(session, launch, {
         ...(hasCode(thrown, 'E_UNREACHABLE')
           ? { state: droppedIn(session), reason: 'REASON_AGENT_DISCONNECTED' }
           : { state: 'TASK_ERROR', reason: invalid }),
@@ -176,38 +186,38 @@ export const createLauncher = (
       })
     } finally {
       for (const key of keys) starting.delete(key)
-      tell(workloads)
+      releaseOffer(workloads)
     }
   }
 
   return async (request, session, framework, accept) => {
-    const asked = mapsOf(accept.operations)
-    const launches = launchesOf(asked)
+    const requested = mapsOf(accept.operations)
+    const launches = parseLaunches(requested)
     const offers = book.take(framework, idsOf(accept.offer_ids))
     if (offers === null || offers.length === 0) {
-      // A client that has lost the answer sends its call again.
+      // A client that lost the response repeats its call, so skip tasks that have already started.
       for (const launch of launches.filter(each => !isStarted(framework, each)))
-        refuse(session, launch, {
+        reject(session, launch, {
           state: droppedIn(session),
           reason: 'REASON_INVALID_OFFERS',
           message: 'Task launched with invalid offers: Offer is no longer valid',
         })
-      operations.refuse(session, asked)
+      operations.refuse(session, requested)
       return []
     }
-    // Without a pause between `take` and `accept`, in which others could be offered the room.
-    const release = asked.some(isChange)
-      ? await operations.run(request, { session, offers }, asked)
+    // No await may separate `book.take` from `book.accept`, or the resources could be offered to another framework.
+    const release = requested.some(isChange)
+      ? await operations.run(request, { session, offers }, requested)
       : () => undefined
-    const rooms = roomsOf(offers)
+    const freeByNode = sumByNode(offers)
     const executors = new Set<string>()
     const started: Promise<void>[] = []
     for (const [number, launch] of launches.entries()) {
       const needed = neededBy(framework, launch, executors)
       const offer = offers.find(({ node }) => launch.every(task => mapOf(task.agent_id).value === node))
-      const room = offer && rooms.get(offer.node)
-      if (!room || needed.cpuMillis > room.cpuMillis || needed.memoryBytes > room.memoryBytes) {
-        refuse(session, launch, {
+      const free = offer && freeByNode.get(offer.node)
+      if (!free || needed.cpuMillis > free.cpuMillis || needed.memoryBytes > free.memoryBytes) {
+        reject(session, launch, {
           state: 'TASK_ERROR',
           reason: 'REASON_TASK_INVALID',
           message:
@@ -217,15 +227,15 @@ export const createLauncher = (
         })
         continue
       }
-      room.cpuMillis -= needed.cpuMillis
-      room.memoryBytes -= needed.memoryBytes
+      free.cpuMillis -= needed.cpuMillis
+      free.memoryBytes -= needed.memoryBytes
       const own = { ...request, requestId: `${request.requestId}.${number}` }
       started.push(start(own, session, launch, { offer, needed }))
     }
     release()
-    // They come to the log together, because writes that wait share an entry.
+    // The launches run concurrently, so that their writes are batched into one log entry.
     await Promise.all(started)
-    const rest = offers.map(offer => ({ ...offer, resources: rooms.get(offer.node)! }))
+    const rest = offers.map(offer => ({ ...offer, resources: freeByNode.get(offer.node)! }))
     book.refuse(rest, refusedUntilMs(accept.filters, clock.wallMs()))
     return launches.flatMap(launch => reviewLaunch(launch).warnings)
   }

@@ -1,4 +1,4 @@
-/** Calls on any node, which the leader answers: only it has the offers. */
+/** Forwards scheduler calls from any node to the leader, which alone holds the offers. */
 
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
@@ -10,14 +10,18 @@ import { FRAMEWORK_BODY_MIB_MAX } from '../messages/limits.ts'
 import { HEARTBEAT_MS } from './session.ts'
 
 export const STREAM_ID = 'mesos-stream-id'
-/** After the death of a leader there is a new one within seconds. Known clients wait 10 s, and then never ask again. */
-const LEADER_WITHIN_MS = 9_000
-/** The node that forwards a call knows the next leader sooner than a former one. */
-const FORWARDED_WITHIN_MS = 1_000
+/**
+ * How long a call waits for a leader. An election takes seconds at most, and known clients give up for good after 10 s.
+ */
+const LEADER_WAIT_MS = 9_000
+/**
+ * A forwarded call waits less, because the forwarding node learns of the new leader sooner than a deposed leader does.
+ */
+const FORWARDED_WAIT_MS = 1_000
 const RETRY_MS = 100
-const SILENCE_MS_MAX = 3 * HEARTBEAT_MS
+const IDLE_MS_MAX = 3 * HEARTBEAT_MS
 
-/** The same request, with a body that can be read again. */
+/** Buffers the body, and returns it with a request whose body can be replayed. */
 const withBody = async (request: ApiRequest): Promise<readonly [ApiRequest, Uint8Array]> => {
   const body = await readWhole(request, FRAMEWORK_BODY_MIB_MAX)
   async function* bytes() {
@@ -26,25 +30,31 @@ const withBody = async (request: ApiRequest): Promise<readonly [ApiRequest, Uint
   return [{ ...request, bytes }, body]
 }
 
-/** The events of a framework from the leader. They end when it has died, because some clients notice only an end. */
-async function* untilCut<T>(events: AsyncIterable<T>, { clock, log }: DialectDeps): AsyncGenerator<T> {
-  const late = (): Error => new Error(`no event within ${SILENCE_MS_MAX} ms`)
+/**
+ * Relays the leader's event stream, and closes it cleanly if the leader fails or stops sending heartbeats. Some clients
+ * notice only a clean close.
+ */
+async function* relayEvents<T>(events: AsyncIterable<T>, { clock, log }: DialectDeps): AsyncGenerator<T> {
+  const late = (): Error => new Error(`no event within ${IDLE_MS_MAX} ms`)
   try {
-    yield* withDeadline(events, SILENCE_MS_MAX, clock, late)
+    yield* withDeadline(events, IDLE_MS_MAX, clock, late)
   } catch (thrown) {
-    log.debug('the leader has left a framework', { reason: failureOf(thrown).message })
+    log.debug('event stream from the leader was interrupted', { reason: failureOf(thrown).message })
   }
 }
 
-/** `act`: on the leader. */
+/**
+ * Returns a handler that runs `act` if this node is the leader, and otherwise forwards the request. Retries during a
+ * leader change.
+ */
 export const byLeader = (
   deps: DialectDeps,
   act: (request: ApiRequest, body: Uint8Array) => Promise<Answer>,
 ): ((request: ApiRequest) => Promise<Answer>) => {
   const { offers: book, gateway, peers, clock, node } = deps
 
-  /** Null: this node leads. */
-  const leaderOf = async (request: ApiRequest, untilMs: number) => {
+  /** Waits for a leader and returns its node, or null if this node is the leader. Throws E_NO_LEADER at `untilMs`. */
+  const awaitLeader = async (request: ApiRequest, untilMs: number) => {
     while (clock.monotonicMs() < untilMs && !request.signal.aborted) {
       if (book.isOpen) return null
       const { leader } = gateway.status()
@@ -56,8 +66,8 @@ export const byLeader = (
     throw new Failure('E_NO_LEADER', { message: 'the cluster has no leader now', try: 'again in a moment' })
   }
 
-  const ask = async (request: ApiRequest, body: Uint8Array, untilMs: number): Promise<Answer> => {
-    const leader = await leaderOf(request, untilMs)
+  const attempt = async (request: ApiRequest, body: Uint8Array, untilMs: number): Promise<Answer> => {
+    const leader = await awaitLeader(request, untilMs)
     if (leader === null) return act(request, body)
     const reply = await peers.forward(leader, request)
     if (reply.status === 503) throw new Failure('E_NO_LEADER', 'the leader has changed')
@@ -65,24 +75,24 @@ export const byLeader = (
     const { body: events } = reply
     return typeof events === 'string' || events instanceof Uint8Array
       ? reply
-      : { ...reply, body: untilCut(events, deps) }
+      : { ...reply, body: relayEvents(events, deps) }
   }
 
   return async incoming => {
     const [request, body] = await withBody(incoming)
-    const untilMs = clock.monotonicMs() + (request.isForwarded ? FORWARDED_WITHIN_MS : LEADER_WITHIN_MS)
+    const untilMs = clock.monotonicMs() + (request.isForwarded ? FORWARDED_WAIT_MS : LEADER_WAIT_MS)
     for (;;)
       try {
-        return await ask(request, body, untilMs)
+        return await attempt(request, body, untilMs)
       } catch (thrown) {
         const isLate = clock.monotonicMs() >= untilMs || request.signal.aborted
-        // Each call may come twice: offers are taken once, and tasks have ids.
-        if (isLate || !isPassing(thrown)) throw thrown
+        // Retrying is safe, because calls are idempotent: an offer can be used only once, and tasks have ids.
+        if (isLate || !isTransient(thrown)) throw thrown
         await pause(clock, RETRY_MS, request.signal)
       }
   }
 }
 
-/** A leader that is just dying or being elected. */
-const isPassing = (thrown: unknown): boolean =>
+/** Whether the error is typical of a leader failure or an election. */
+const isTransient = (thrown: unknown): boolean =>
   ['E_NO_LEADER', 'E_UNREACHABLE', 'E_NO_QUORUM', 'E_TIMEOUT'].includes(failureOf(thrown).code)

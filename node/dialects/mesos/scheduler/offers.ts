@@ -1,4 +1,4 @@
-/** Offers as Mesos' clients read them. */
+/** Renders Tutti's offers as Mesos `Offer` messages. */
 import type { Node, Offer, Pod, State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { executorsOf, idOf, isLive } from '../executor/rows.ts'
@@ -7,14 +7,16 @@ import { freeDiskOf, offeredEntries } from '../reservations/offered.ts'
 import { hasCapability } from './frameworks.ts'
 
 const MIB = 1024 ** 2
-/** As Mesos offers them. */
+/** Mesos' default port range. */
 const [PORT_MIN, PORT_MAX] = [31_000, 32_000]
 
-/** Others compare resources as a whole, and would find none without a role among those with one. */
-const knowsSeveralRoles = (info: JsonMap): boolean =>
-  hasCapability(info, 'MULTI_ROLE') || Array.isArray(info.roles)
+/**
+ * Only multi-role frameworks get `allocation_info`. Other frameworks compare whole `Resource` messages, so the extra
+ * field would prevent any match.
+ */
+const isMultiRole = (info: JsonMap): boolean => hasCapability(info, 'MULTI_ROLE') || Array.isArray(info.roles)
 
-/** `info`: of the framework that gets the offer. Absent: an operator gets it. */
+/** `info` is the `FrameworkInfo` of the recipient. It is absent when the offer is rendered for an operator. */
 export const offerOf = (state: State, offer: Offer, info?: JsonMap): JsonMap => {
   const node = state.nodes.get(offer.node) as Node
   const { reserved = { cpuMillis: 0, memoryBytes: 0 } } = offer
@@ -22,8 +24,7 @@ export const offerOf = (state: State, offer: Offer, info?: JsonMap): JsonMap => 
   const memoryBytes = offer.resources.memoryBytes - reserved.memoryBytes
   const disk = freeDiskOf(state, node)
   const isRefined = info !== undefined && hasCapability(info, 'RESERVATION_REFINEMENT')
-  const allocation =
-    info === undefined || knowsSeveralRoles(info) ? { allocation_info: { role: offer.role } } : {}
+  const allocation = info === undefined || isMultiRole(info) ? { allocation_info: { role: offer.role } } : {}
   const unreserved = isRefined ? allocation : { role: '*', ...allocation }
   const scalar = (name: string, value: number): JsonMap => ({
     name,
@@ -56,7 +57,7 @@ export const offerOf = (state: State, offer: Offer, info?: JsonMap): JsonMap => 
   }
 }
 
-/** Clients take the address of their tasks from it. */
+/** Builds the agent's URL, from which clients take the address of their tasks. */
 const urlOf = ({ address, apiAddress }: Node): JsonMap => {
   const port = Number(/:(\d+)$/.exec(apiAddress ?? '')?.[1] ?? 0)
   return { scheme: 'https', address: { hostname: address, ip: address, port }, path: '/slave(1)' }

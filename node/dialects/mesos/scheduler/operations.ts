@@ -1,4 +1,7 @@
-/** What an ACCEPT call does to the resources of its offers, beside launches. */
+/**
+ * The offer operations of an ACCEPT call other than launches (RESERVE, UNRESERVE, CREATE, DESTROY), with their status
+ * updates and reconciliation.
+ */
 import type { Offer, Resources } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
@@ -14,17 +17,20 @@ import { Repeats } from './repeats.ts'
 import type { Session } from './session.ts'
 import { isUncertain, RETRY_MS } from './uncertain.ts'
 
-/** Launches change no resources. */
+/** Whether the operation converts resources, as every type but a launch does. */
 export const isChange = ({ type }: JsonMap): boolean => type !== 'LAUNCH' && type !== 'LAUNCH_GROUP'
 
 type Accepted = { readonly session: Session; readonly offers: readonly Offer[] }
 type Sum = { -readonly [Name in keyof Resources]: Resources[Name] }
-/** `free`: what the call may still reserve. */
+/** An ACCEPT call in progress. `free` is the amount that the call may still reserve. */
 type Running = Accepted & { readonly free: Sum }
-/** `status`: what is kept when it has ended well. Null: the framework wants to know nothing. */
+/**
+ * `status` is stored if the operation succeeds. It is null if the operation has no id, which means that the framework
+ * wants no feedback.
+ */
 type Operation = { readonly operation: JsonMap; readonly status: JsonMap | null }
 
-/** What of these offers is not reserved. */
+/** Sums the unreserved resources of the offers. */
 const freeIn = (offers: readonly Offer[]): Sum => {
   const sum = { cpuMillis: 0, memoryBytes: 0 }
   for (const { resources, reserved } of offers) {
@@ -34,7 +40,7 @@ const freeIn = (offers: readonly Offer[]): Sum => {
   return sum
 }
 
-/** Throws E_INVALID. */
+/** Returns the entries, or throws E_INVALID if one has a role that none of the offers is for. */
 const checkRole = (entries: readonly Entry[], offers: readonly Offer[]): readonly Entry[] => {
   const other = entries.find(({ role }) => !offers.some(offer => offer.role === role))
   if (other !== undefined)
@@ -52,17 +58,17 @@ const withoutUuid = ({ uuid: _, ...status }: JsonMap): JsonMap => status
 
 export class Operations {
   readonly #deps: DialectDeps
-  /** Of operations that run now, by framework and id. */
+  /** The statuses of operations in progress, by framework and operation id. */
   readonly #pending = new Map<string, JsonMap>()
-  readonly #repeats = new WeakMap<Session, Repeats>()
+  readonly #retries = new WeakMap<Session, Repeats>()
 
   constructor(deps: DialectDeps) {
     this.#deps = deps
   }
 
   /**
-   * One after the other. A framework that gives them an id hears how each has ended. Holds the room of the offers until the returned function is
-   * called.
+   * Runs the operations in order, and sends a status update for each one that has an id. Holds the offered resources
+   * until the returned function is called.
    */
   async run(request: ApiRequest, accepted: Accepted, operations: readonly JsonMap[]): Promise<() => void> {
     const { session, offers } = accepted
@@ -78,7 +84,7 @@ export class Operations {
       )
       this.#pending.delete(keyOf(session, change.operation))
       if (error === null) this.sendNews(session)
-      else this.#refuse(session, change.operation, [error.message, error.why, error.hint])
+      else this.#reject(session, change.operation, [error.message, error.why, error.hint])
     }
     return () => {
       for (const release of releases) release([])
@@ -93,10 +99,10 @@ export class Operations {
     return { operation, status: { ...base, state: 'OPERATION_FINISHED', uuid: { value: uuid } } }
   }
 
-  /** As Mesos: told once, and not kept. */
-  #refuse(session: Session, { id }: JsonMap, reasons: readonly (string | undefined)[]): void {
+  /** Sends OPERATION_ERROR. As in Mesos, the status is sent once and not stored. */
+  #reject(session: Session, { id }: JsonMap, reasons: readonly (string | undefined)[]): void {
     const message = reasons.filter(Boolean).join(': ')
-    this.#deps.log.debug('operation refused', { reason: message })
+    this.#deps.log.debug('operation rejected', { reason: message })
     if (id !== undefined) this.#send(session, { operation_id: id, state: 'OPERATION_ERROR', message })
   }
 
@@ -104,12 +110,15 @@ export class Operations {
     session.send({ update_operation_status: { status } })
   }
 
-  /** Their offers are gone. An operation that has ended is told again, because the call may have come twice. */
+  /**
+   * Rejects operations whose offers are no longer valid. The call may be a duplicate, so the status of an already
+   * finished operation is resent instead.
+   */
   refuse(session: Session, operations: readonly JsonMap[]): void {
     for (const operation of operations.filter(isChange)) {
       if (this.#pending.has(keyOf(session, operation))) continue
       const status = this.#find(session, idOf(operation, 'id'))
-      if (status === null) this.#refuse(session, operation, ['Operation attempted with invalid offers'])
+      if (status === null) this.#reject(session, operation, ['Operation attempted with invalid offers'])
       else this.#send(session, status)
     }
   }
@@ -118,21 +127,24 @@ export class Operations {
     return findFinished(this.#deps.gateway.state(), frameworkOf(session), id)
   }
 
-  /** What has ended, again and again until it is acknowledged. Called at least each second. */
+  /**
+   * Sends the statuses of finished operations, and retries each until it is acknowledged. Called at least once a
+   * second.
+   */
   sendNews(session: Session): void {
     const { gateway, clock } = this.#deps
-    const repeats = this.#repeats.get(session) ?? new Repeats()
-    this.#repeats.set(session, repeats)
+    const retries = this.#retries.get(session) ?? new Repeats()
+    this.#retries.set(session, retries)
     const finished = finishedOperations(gateway.state(), frameworkOf(session))
     const waiting = new Map(finished.map(status => [idOf(status, 'uuid'), status]))
-    for (const status of repeats.due(waiting, clock.monotonicMs())) this.#send(session, status)
+    for (const status of retries.due(waiting, clock.monotonicMs())) this.#send(session, status)
   }
 
   async #runOnce(request: ApiRequest, running: Running, change: Operation): Promise<void> {
     const { session } = running
     for (;;)
       try {
-        return await this.#act(request, running, change)
+        return await this.#execute(request, running, change)
       } catch (thrown) {
         if (!isUncertain(thrown) || session.isOver) throw thrown
         await pause(this.#deps.clock, RETRY_MS, request.signal)
@@ -142,7 +154,7 @@ export class Operations {
       }
   }
 
-  async #act(
+  async #execute(
     request: ApiRequest,
     { session, offers, free }: Running,
     { operation, status }: Operation,
@@ -193,7 +205,10 @@ export class Operations {
       await forgetFinished(this.#deps, call, framework, id)
   }
 
-  /** Without names: all that were not acknowledged. */
+  /**
+   * Reconciles the listed operations. An empty list means all pending and unacknowledged operations (implicit
+   * reconciliation).
+   */
   reconcile(session: Session, operations: readonly JsonMap[]): void {
     const framework = frameworkOf(session)
     if (operations.length === 0) {

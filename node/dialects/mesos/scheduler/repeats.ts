@@ -1,27 +1,27 @@
-/** When a status is sent again that waits for its acknowledgement. */
+/** Exponential backoff for resending unacknowledged status updates. */
 import { backoffMs } from '../../../../scheduler/index.ts'
 
-/** As Mesos repeats them: the pause doubles. */
-const [REPEAT_MS_MIN, REPEAT_MS_MAX] = [10_000, 600_000]
+/** The same bounds as in Mesos. The delay doubles with each retry. */
+const [RETRY_MS_MIN, RETRY_MS_MAX] = [10_000, 600_000]
 
-type Sent = { readonly nextMs: number; readonly repeats: number }
+type Sent = { readonly nextMs: number; readonly retries: number }
 
-/** Of one connection. */
+/** The retry state of one scheduler connection. */
 export class Repeats {
   #sent: ReadonlyMap<string, Sent> = new Map()
 
-  /** Those that are to be sent now. `waiting`: all that wait, by keys that are unique. */
-  due<Status>(waiting: ReadonlyMap<string, Status>, nowMs: number): readonly Status[] {
+  /** Returns the statuses to send now. `unacked` must hold all unacknowledged statuses, under unique keys. */
+  due<Status>(unacked: ReadonlyMap<string, Status>, nowMs: number): readonly Status[] {
     const sent = new Map<string, Sent>()
     const due: Status[] = []
-    for (const [key, status] of waiting) {
+    for (const [key, status] of unacked) {
       const last = this.#sent.get(key)
       if (last !== undefined && nowMs < last.nextMs) {
         sent.set(key, last)
         continue
       }
-      const repeats = last === undefined ? 0 : last.repeats + 1
-      sent.set(key, { nextMs: nowMs + backoffMs(REPEAT_MS_MIN, REPEAT_MS_MAX, repeats), repeats })
+      const retries = last === undefined ? 0 : last.retries + 1
+      sent.set(key, { nextMs: nowMs + backoffMs(RETRY_MS_MIN, RETRY_MS_MAX, retries), retries })
       due.push(status)
     }
     this.#sent = sent

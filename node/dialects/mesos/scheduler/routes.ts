@@ -1,4 +1,4 @@
-/** `POST /api/v1/scheduler`: all calls of a framework's scheduler. */
+/** The scheduler API (`POST /api/v1/scheduler`): dispatches every call of a framework's scheduler. */
 
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
@@ -25,8 +25,8 @@ import { createSubscriber } from './subscribe.ts'
 
 const CALLS_WITHOUT_BODY: ReadonlySet<string> = new Set(['TEARDOWN', 'REVIVE', 'SUPPRESS'])
 
-/** Some clients compare these texts with those of Mesos. */
-const refuse = (status: number, message: string): Answer => ({
+/** Builds a plain-text error response. Messages must keep Mesos' wording, because some clients compare them. */
+const reject = (status: number, message: string): Answer => ({
   status,
   headers: { 'content-type': 'text/plain; charset=utf-8' },
   body: message,
@@ -56,8 +56,9 @@ export const schedulerRoutes = (deps: DialectDeps): readonly Route[] => {
     return null
   }
 
-  type Act<Stream> = (request: ApiRequest, framework: string, call: JsonMap, connected: Stream) => unknown
-  const CALLS_OF_TASKS: Readonly<Record<string, Act<Connected | null>>> = {
+  type Handler<Stream> = (request: ApiRequest, framework: string, call: JsonMap, connected: Stream) => unknown
+  /** The calls that also work without an open event stream. */
+  const OFFLINE_CALLS: Readonly<Record<string, Handler<Connected | null>>> = {
     async ACKNOWLEDGE(request, framework, { acknowledge }) {
       const { task_id, uuid } = mapOf(acknowledge)
       const found = findTask(framework, String(mapOf(task_id).value))
@@ -85,8 +86,8 @@ export const schedulerRoutes = (deps: DialectDeps): readonly Route[] => {
       viewer.record(framework)
     },
   }
-  const CALLS: Readonly<Record<string, Act<Connected>>> = {
-    ...CALLS_OF_TASKS,
+  const CALLS: Readonly<Record<string, Handler<Connected>>> = {
+    ...OFFLINE_CALLS,
     DECLINE(_request, framework, { decline }) {
       const { offer_ids, filters } = mapOf(decline)
       const nowMs = clock.wallMs()
@@ -95,69 +96,73 @@ export const schedulerRoutes = (deps: DialectDeps): readonly Route[] => {
         if (offers !== null) book.refuse(offers, refusedUntilMs(filters, nowMs))
       }
     },
-    REVIVE: (_request, framework, { revive }) => book.revive(framework, textsOf(mapOf(revive).roles)),
-    SUPPRESS: (_request, framework, { suppress }) => book.suppress(framework, textsOf(mapOf(suppress).roles)),
+    REVIVE: (_request, framework, { revive }) => book.revive(framework, toStrings(mapOf(revive).roles)),
+    SUPPRESS: (_request, framework, { suppress }) =>
+      book.suppress(framework, toStrings(mapOf(suppress).roles)),
     RECONCILE(_request, _framework, { reconcile }, { statuses }) {
       statuses.reconcile(gateway.state(), mapsOf(mapOf(reconcile).tasks), clock.wallMs() / 1_000)
     },
     RECONCILE_OPERATIONS: (_request, _framework, { reconcile_operations }, { session, statuses }) =>
       statuses.whenSettled(() => changes.reconcile(session, mapsOf(mapOf(reconcile_operations).operations))),
     REQUEST: () => undefined,
-    // It leaves by itself, and is not asked again.
+    // Nothing to do: the framework vacates the node itself, and the inverse offer is not resent.
     ACCEPT_INVERSE_OFFERS: () => undefined,
     DECLINE_INVERSE_OFFERS(_request, _framework, { decline_inverse_offers }, { inverseOffers }) {
       const { inverse_offer_ids, filters } = mapOf(decline_inverse_offers)
-      inverseOffers.answer(idsOf(inverse_offer_ids), refusedUntilMs(filters, clock.wallMs()))
+      inverseOffers.decline(idsOf(inverse_offer_ids), refusedUntilMs(filters, clock.wallMs()))
     },
     ...executorCalls(deps),
   }
   const TYPES = ['SUBSCRIBE', 'UPDATE_FRAMEWORK', 'ACCEPT', ...Object.keys(CALLS)]
 
-  /** Reports the tasks and operations of such calls as lost. */
-  const answerMissed = async (request: ApiRequest, framework: string): Promise<void> => {
+  /**
+   * Replays the ACCEPT calls that arrived while the framework was disconnected, which reports their tasks and
+   * operations as failed.
+   */
+  const replayMissed = async (request: ApiRequest, framework: string): Promise<void> => {
     const session = sessions.find(framework)?.session
     if (session !== undefined)
       for (const accept of missed.take(framework)) await launch(request, session, framework, accept)
   }
 
   /**
-   * Mesos rejects every call of a disconnected framework, and pymesos then exits. That must not happen to a scheduler whose call was in
-   * flight while a node died.
+   * Mesos rejects every call of a disconnected framework, and pymesos then exits. Tutti tolerates the call if a node
+   * failure caused the disconnect, so that a scheduler with a call in flight survives.
    */
-  const answerDisconnected = async (
+  const handleDisconnected = async (
     request: ApiRequest,
     framework: string,
     call: JsonMap,
   ): Promise<Answer> => {
-    if (findFramework(gateway.state(), framework) === null) return refuse(400, 'Framework cannot be found')
+    if (findFramework(gateway.state(), framework) === null) return reject(400, 'Framework cannot be found')
     const isTolerated =
       call.type !== 'UPDATE_FRAMEWORK' &&
       (await sessions.wasCutOff(framework, request.headers[STREAM_ID] ?? '')) &&
       (call.type !== 'ACCEPT' || missed.add(gateway.state(), framework, mapOf(call.accept)))
-    if (!isTolerated) return refuse(403, 'Framework is not subscribed')
-    await CALLS_OF_TASKS[String(call.type)]?.(request, framework, call, null)
-    await answerMissed(request, framework)
+    if (!isTolerated) return reject(403, 'Framework is not subscribed')
+    await OFFLINE_CALLS[String(call.type)]?.(request, framework, call, null)
+    await replayMissed(request, framework)
     return ACCEPTED
   }
 
-  const answer = async (request: ApiRequest, body: Uint8Array): Promise<Answer> => {
+  const handleCall = async (request: ApiRequest, body: Uint8Array): Promise<Answer> => {
     const { call, warnings } = readSchedulerCall(body, request.headers['content-type'])
     const type = String(call.type)
     if (type === 'SUBSCRIBE') {
       const { framework, reply } = await subscriber.subscribe(request, call, warnings)
-      await answerMissed(request, framework)
+      await replayMissed(request, framework)
       return reply
     }
     if (!TYPES.includes(type))
-      throw invalid({ message: 'the call has no known type', why: `known are ${TYPES.join(', ')}` })
+      throw invalid({ message: 'the call has no known type', why: `supported types are ${TYPES.join(', ')}` })
     const fields = CALLS_WITHOUT_BODY.has(type) ? {} : requireCallBody(call)
     if (type === 'ACCEPT' && countTasks(fields) > ACCEPT_TASKS_MAX)
       throw exceedsLimit(`an ACCEPT call launches at most ${ACCEPT_TASKS_MAX} tasks`)
     const framework = idOf(call, 'framework_id')
     const connected = sessions.find(framework)
-    if (connected === null) return answerDisconnected(request, framework, call)
+    if (connected === null) return handleDisconnected(request, framework, call)
     if (request.headers[STREAM_ID] !== connected.session.id)
-      return refuse(
+      return reject(
         400,
         `The stream ID included in this request didn't match the stream ID currently associated with framework ID ${framework}`,
       )
@@ -168,7 +173,7 @@ export const schedulerRoutes = (deps: DialectDeps): readonly Route[] => {
     await CALLS[type]?.(request, framework, call, connected)
     return accepted(202, warnings)
   }
-  return [route('POST', '/api/v1/scheduler', CLUSTER_OPERATOR, byLeader(deps, answer))]
+  return [route('POST', '/api/v1/scheduler', CLUSTER_OPERATOR, byLeader(deps, handleCall))]
 }
 
-const textsOf = (value: unknown): readonly string[] => (Array.isArray(value) ? value.map(String) : [])
+const toStrings = (value: unknown): readonly string[] => (Array.isArray(value) ? value.map(String) : [])

@@ -1,4 +1,4 @@
-/** The connection by which a framework's scheduler gets its events. */
+/** The event stream of one subscribed scheduler: a bounded queue, written as RecordIO with heartbeats. */
 
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import type { Clock } from '../../../async/clock.ts'
@@ -6,17 +6,23 @@ import { createNotifier, pause } from '../../../async/stream.ts'
 import { WAITING_DATA_LENGTH_MAX } from '../messages/limits.ts'
 import { recordOf, writeMessage } from '../messages/messages.ts'
 
-/** Known clients give up after 10 s of silence. */
+/** Known clients disconnect after 10 s without an event. */
 export const HEARTBEAT_MS = 5_000
-/** Of a client that does not read. It connects again, and learns what it has missed. */
-const WAITING_MAX = 20_000
-/** A known client, which names no type in `Accept`, reads two events that come at once as one. */
+/**
+ * The queue limit for a client that stops reading. At the limit the stream closes; the client resubscribes and catches
+ * up.
+ */
+const QUEUED_MAX = 20_000
+/**
+ * The delay between events for clients that send no `Accept` header. One such client parses two events that arrive
+ * together as one.
+ */
 const GAP_MS = 5
 
 export type SessionOptions = {
-  /** `Mesos-Stream-Id` */
+  /** The `Mesos-Stream-Id`. */
   readonly id: string
-  /** `FrameworkInfo` with its id. */
+  /** The `FrameworkInfo`, including its id. */
   readonly info: JsonMap
   readonly accept: string | undefined
   readonly clock: Clock
@@ -25,12 +31,12 @@ export type SessionOptions = {
 
 export class Session {
   readonly id: string
-  /** UPDATE_FRAMEWORK replaces it. */
+  /** The current `FrameworkInfo`. UPDATE_FRAMEWORK replaces it. */
   info: JsonMap
   readonly #options: SessionOptions
-  readonly #waiting: JsonMap[] = []
+  readonly #queue: JsonMap[] = []
   readonly #notifier = createNotifier()
-  #waitingDataLength = 0
+  #queuedDataLength = 0
   #isOver = false
 
   constructor(options: SessionOptions) {
@@ -43,17 +49,17 @@ export class Session {
     return this.#isOver || this.#options.signal.aborted
   }
 
-  /** An event without its type: `{ offers: … }`. */
+  /** Queues an event, given without its `type` field: `{ offers: … }`. */
   send(event: JsonMap): void {
-    if (this.#waiting.length >= WAITING_MAX) return this.end()
+    if (this.#queue.length >= QUEUED_MAX) return this.end()
     const length = dataLengthOf(event)
-    if (length > 0 && this.#waitingDataLength + length > WAITING_DATA_LENGTH_MAX) return
-    this.#waitingDataLength += length
-    this.#waiting.push(event)
+    if (length > 0 && this.#queuedDataLength + length > WAITING_DATA_LENGTH_MAX) return
+    this.#queuedDataLength += length
+    this.#queue.push(event)
     this.#notifier.notify()
   }
 
-  /** After what has been sent. */
+  /** Closes the stream once the queued events have been written. */
   end(): void {
     this.#isOver = true
     this.#notifier.notify()
@@ -65,9 +71,9 @@ export class Session {
     try {
       while (!signal.aborted) {
         const notified = this.#notifier.next()
-        const event = this.#waiting.shift()
+        const event = this.#queue.shift()
         if (event !== undefined) {
-          this.#waitingDataLength -= dataLengthOf(event)
+          this.#queuedDataLength -= dataLengthOf(event)
           yield recordOf(writeMessage('scheduler.Event', withType(event), accept))
           if (accept === undefined) await pause(clock, GAP_MS, signal)
           continue

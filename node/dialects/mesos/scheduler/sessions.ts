@@ -1,4 +1,7 @@
-/** The schedulers that are connected to this node, while it leads: one for each framework. */
+/**
+ * The schedulers connected to this node while it is the leader, one per framework. Sends them offers, rescinds, inverse
+ * offers and status updates.
+ */
 import type { NodeId } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
@@ -14,13 +17,13 @@ import type { Operations } from './operations.ts'
 import { Session } from './session.ts'
 import { StatusSender } from './statuses.ts'
 
-/** Changes come in bursts. */
-const GATHER_MS = 5
-/** For statuses that time alone brings, and for those that are repeated. */
-const LOOK_MS = 1_000
+/** Debounces bursts of changes. */
+const DEBOUNCE_MS = 5
+/** The polling interval for retries, and for statuses caused by timeouts. */
+const POLL_MS = 1_000
 const PROBE_TIMEOUT_MS = 3_000
 
-/** What a framework asks for. `info`: `FrameworkInfo` with its id. */
+/** A framework's subscription settings. `info` is the `FrameworkInfo`, including its id. */
 export type Settings = {
   readonly info: JsonMap
   readonly suppressed: readonly string[]
@@ -31,7 +34,7 @@ export type Connected = {
   readonly session: Session
   readonly statuses: StatusSender
   readonly inverseOffers: InverseOffers
-  /** Ends the connection, after a last event. */
+  /** Closes the connection, after sending `event` if one is given. */
   close(event?: JsonMap): void
 }
 
@@ -41,7 +44,10 @@ export class Sessions {
   readonly #operations: Operations
   readonly #byFramework = new Map<string, Connected>()
   readonly #viewer: Viewer
-  /** By framework: its last stream that was closed from the other end. */
+  /**
+   * For each framework, the last stream that was closed remotely, by the client or by the failure of the forwarding
+   * node.
+   */
   readonly #closed = new Map<string, { readonly streamId: string; readonly isByClient: Promise<boolean> }>()
   #watch: AbortController | null = null
 
@@ -57,8 +63,8 @@ export class Sessions {
   }
 
   /**
-   * Whether the framework's stream ended through a failure of the cluster: a change of the leader, or the death of the node that forwarded it.
-   * Its scheduler may not have noticed yet.
+   * Whether a cluster failure closed the framework's stream: a leader change, or the failure of the forwarding node.
+   * The scheduler may not have noticed yet.
    */
   async wasCutOff(framework: string, streamId: string): Promise<boolean> {
     if (streamId === '' || streamId !== (lastStreamOf(this.#deps.gateway.state(), framework) ?? streamId))
@@ -67,7 +73,7 @@ export class Sessions {
     return closed?.streamId !== streamId || !(await closed.isByClient)
   }
 
-  /** False: the node that forwarded the stream does not answer. */
+  /** Probes the node that forwarded the stream. Returns true if it responds, or if the stream was not forwarded. */
   async #isForwarderAlive({ caller: { via } }: ApiRequest): Promise<boolean> {
     const { gateway, peers } = this.#deps
     const forwarder = via === null ? undefined : gateway.state().nodes.get(via as NodeId)
@@ -78,7 +84,7 @@ export class Sessions {
     )
   }
 
-  /** Takes the place of an earlier connection of the framework. */
+  /** Opens a session, and closes any earlier one of the framework (scheduler failover). */
   open(
     request: ApiRequest,
     streamId: string,
@@ -137,17 +143,17 @@ export class Sessions {
     const watch = new AbortController()
     this.#watch = watch
     const { clock, log } = this.#deps
-    const look = (): void => {
+    const poll = (): void => {
       if (watch.signal.aborted) return
-      this.#sendNews(this.#byFramework.keys())
+      this.#sendUpdates(this.#byFramework.keys())
       for (const { inverseOffers } of this.#byFramework.values())
         inverseOffers.update(this.#deps.gateway.state(), clock.wallMs())
-      clock.after(LOOK_MS, look)
+      clock.after(POLL_MS, poll)
     }
-    clock.after(LOOK_MS, look)
+    clock.after(POLL_MS, poll)
     this.#readChanges(watch.signal).catch(thrown => {
-      log.error('changes for frameworks not read', { error: thrown })
-      // They connect again, and learn what they have missed.
+      log.error('failed to read changes for frameworks', { error: thrown })
+      // Close all streams, so that the schedulers resubscribe and catch up.
       for (const connected of this.#byFramework.values()) connected.close()
     })
   }
@@ -158,7 +164,7 @@ export class Sessions {
     const send = (): void => {
       const frameworks = [...changed]
       changed.clear()
-      this.#sendNews(frameworks)
+      this.#sendUpdates(frameworks)
     }
     for await (const entry of gateway.entries({
       fromIndex: gateway.state().index + 1,
@@ -168,18 +174,18 @@ export class Sessions {
       const frameworks = 'type' in entry ? this.#byFramework.keys() : entry.changes.map(frameworkOfChange)
       for (const framework of frameworks) {
         if (framework === null || !this.#byFramework.has(framework)) continue
-        if (changed.size === 0) clock.after(GATHER_MS, send)
+        if (changed.size === 0) clock.after(DEBOUNCE_MS, send)
         changed.add(framework)
       }
     }
   }
 
-  #sendNews(frameworks: Iterable<string>): void {
+  #sendUpdates(frameworks: Iterable<string>): void {
     const { gateway, clock } = this.#deps
     const state = gateway.state()
     for (const framework of frameworks) {
       const connected = this.#byFramework.get(framework)
-      // By an operator.
+      // If the framework's object is gone, an operator has torn the framework down.
       if (!state.objects.has(frameworkKey(framework))) connected?.close(REMOVED)
       else if (connected !== undefined) {
         connected.statuses.sendNews(state, clock.monotonicMs())

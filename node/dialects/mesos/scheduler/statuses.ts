@@ -1,4 +1,4 @@
-/** Sends a framework the statuses of its tasks, each again and again until it is acknowledged. */
+/** Sends task status updates to a framework, retries each until it is acknowledged, and serves task reconciliation. */
 import type { State } from '../../../../scheduler/index.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import type { Task, TaskKeeper } from '../tasks/task.ts'
@@ -6,17 +6,20 @@ import { hasCapability } from './frameworks.ts'
 import { Repeats } from './repeats.ts'
 import type { Session } from './session.ts'
 
-/** A former leader may have handed a launch over that is still on its way to the log. Until then, no task is lost. */
+/**
+ * How long after subscribing no task is reported as unknown. A launch submitted by the previous leader may still be
+ * committed during this time.
+ */
 const SETTLE_MS = 1_000
 
 export class StatusSender {
   readonly #session: Session
   readonly #framework: string
   readonly #keepers: readonly TaskKeeper[]
-  readonly #repeats = new Repeats()
-  /** Questions about tasks that were not known yet. */
-  readonly #waiting: ((state: State) => void)[] = []
-  /** Null: not called yet. */
+  readonly #retries = new Repeats()
+  /** Reconciliation requests that are deferred until `SETTLE_MS` has passed. */
+  readonly #deferred: ((state: State) => void)[] = []
+  /** When the settling period ends. Null before the first call of `sendUpdates`. */
   #settledMs: number | null = null
   #isSettled = false
 
@@ -26,45 +29,48 @@ export class StatusSender {
     this.#keepers = keepers
   }
 
-  /** Called at least each second. */
+  /** Sends the oldest unacknowledged status of each task, if it is due. Called at least once a second. */
   sendNews(state: State, nowMs: number): void {
     this.#settledMs ??= nowMs + SETTLE_MS
     this.#isSettled ||= nowMs >= this.#settledMs
-    if (this.#isSettled) for (const ask of this.#waiting.splice(0)) ask(state)
-    const waiting = new Map<string, JsonMap>()
+    if (this.#isSettled) for (const run of this.#deferred.splice(0)) run(state)
+    const unacked = new Map<string, JsonMap>()
     for (const keeper of this.#keepers)
       for (const { id, statuses, acknowledgedCount } of keeper.tasksOf(state, this.#framework)) {
         const status = statuses[acknowledgedCount]
-        if (status !== undefined) waiting.set(`${id} ${status.uuid}`, status)
+        if (status !== undefined) unacked.set(`${id} ${status.uuid}`, status)
       }
-    for (const status of this.#repeats.due(waiting, nowMs)) this.#session.send({ update: { status } })
+    for (const status of this.#retries.due(unacked, nowMs)) this.#session.send({ update: { status } })
   }
 
-  /** For questions about what a former leader may have done. */
-  whenSettled(ask: () => void): void {
-    if (this.#isSettled) ask()
-    else this.#waiting.push(ask)
+  /** Runs `run` once `SETTLE_MS` has passed, when all writes of the previous leader should be visible. */
+  whenSettled(run: () => void): void {
+    if (this.#isSettled) run()
+    else this.#deferred.push(run)
   }
 
-  /** The last status of each, which needs no acknowledgement. Without names: of all tasks that have not ended. */
+  /**
+   * Sends the latest status of each listed task, without a UUID, so that it needs no acknowledgement. An empty list
+   * means all non-terminal tasks (implicit reconciliation).
+   */
   reconcile(state: State, tasks: readonly JsonMap[], atSeconds: number): void {
-    const answer = (status: JsonMap): void =>
+    const send = (status: JsonMap): void =>
       this.#session.send({ update: { status: { ...status, timestamp: atSeconds } } })
     const known = this.#keepers.flatMap(keeper => keeper.tasksOf(state, this.#framework))
     if (tasks.length === 0) {
-      for (const task of known) if (!isEnded(task)) answer(reconciled(task))
+      for (const task of known) if (!isEnded(task)) send(reconciled(task))
       return
     }
     const byId = new Map(known.map(task => [task.id, task]))
     const unknown: JsonMap[] = []
-    for (const asked of tasks) {
-      const { task_id, agent_id } = asked
+    for (const entry of tasks) {
+      const { task_id, agent_id } = entry
       const task = byId.get(String(mapOf(task_id).value))
-      if (task !== undefined) answer(reconciled(task))
-      else if (this.#isSettled) answer(this.#unknown(task_id, agent_id))
-      else unknown.push(asked)
+      if (task !== undefined) send(reconciled(task))
+      else if (this.#isSettled) send(this.#unknown(task_id, agent_id))
+      else unknown.push(entry)
     }
-    if (unknown.length > 0) this.#waiting.push(later => this.reconcile(later, unknown, atSeconds))
+    if (unknown.length > 0) this.#deferred.push(later => this.reconcile(later, unknown, atSeconds))
   }
 
   #unknown(task_id: JsonMap[string] | undefined, agent_id: JsonMap[string] | undefined): JsonMap {

@@ -1,4 +1,4 @@
-/** SUBSCRIBE and UPDATE_FRAMEWORK: the calls that register a framework and set what it wants. */
+/** SUBSCRIBE and UPDATE_FRAMEWORK: the calls that register a framework and set its roles and offer constraints. */
 import { createHash } from 'node:crypto'
 import { isSame } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
@@ -31,13 +31,13 @@ const ASSIGNED_ID = /^mesos-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
 /** The fields that UPDATE_FRAMEWORK may not change, with their defaults. */
 const IMMUTABLE_FIELDS = { principal: '', user: '', checkpoint: false } as const
 
-/** Derived from the request, so that an attempt that is repeated on another leader registers the same framework. */
+/** Derives the framework id from the request id, so that a retry on another leader registers the same framework. */
 const assignId = ({ caller, requestId }: ApiRequest): string => {
   const hash = createHash('sha256').update(`${caller.name} ${requestId}`).digest('hex')
   return `mesos-${hash.slice(0, 32).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')}`
 }
 
-/** `body`: `Subscribe` or `UpdateFramework`. Throws E_INVALID. */
+/** Parses a `Subscribe` or `UpdateFramework` message. Throws E_INVALID. */
 const parseSettings = (body: JsonMap, id: string): Settings & { readonly warnings: readonly string[] } => {
   const info = { ...mapOf(body.framework_info), id: { value: id } }
   const roles = rolesOf(info)
@@ -54,7 +54,7 @@ const parseSettings = (body: JsonMap, id: string): Settings & { readonly warning
   }
 }
 
-/** Clients expect a chunked response. */
+/** Wraps one record in a stream, because clients expect a chunked response. */
 async function* streamOf(record: Uint8Array): AsyncGenerator<Uint8Array> {
   yield record
 }
@@ -62,7 +62,10 @@ async function* streamOf(record: Uint8Array): AsyncGenerator<Uint8Array> {
 export const createSubscriber = (deps: DialectDeps, sessions: Sessions, viewer: Viewer) => {
   const { offers: book, operations, randomId } = deps
 
-  /** The cluster knows every framework to which it has assigned an id, until it is removed. */
+  /**
+   * Whether the framework was removed: it has no stored object, but its id has the form that Tutti assigns or is in the
+   * history.
+   */
   const wasRemoved = async (request: ApiRequest, id: string): Promise<boolean> =>
     !(await readForWrite(deps, request)).objects.has(frameworkKey(id)) &&
     (ASSIGNED_ID.test(id) || viewer.cluster().completed.some(framework => framework.id === id))
@@ -76,11 +79,11 @@ export const createSubscriber = (deps: DialectDeps, sessions: Sessions, viewer: 
       const body = requireCallBody(call)
       if (request.headers[STREAM_ID])
         throw invalid("Subscribe calls should not include the 'Mesos-Stream-Id' header")
-      const [asked, other] = new Set(
+      const [givenId, other] = new Set(
         [idOf(mapOf(body.framework_info), 'id'), idOf(call, 'framework_id')].filter(Boolean),
       )
       if (other !== undefined) throw invalid('framework_id differs from subscribe.framework_info.id')
-      const id = asked === undefined ? assignId(request) : checkId(asked)
+      const id = givenId === undefined ? assignId(request) : checkId(givenId)
       const { warnings, ...settings } = parseSettings(body, id)
       const { accept } = request.headers
       const streamId = randomId()
@@ -89,13 +92,13 @@ export const createSubscriber = (deps: DialectDeps, sessions: Sessions, viewer: 
         [STREAM_ID]: streamId,
         ...warningHeader([...callWarnings, ...warnings]),
       }
-      if (asked !== undefined && (await wasRemoved(request, id))) {
+      if (givenId !== undefined && (await wasRemoved(request, id))) {
         const error = recordOf(writeMessage('scheduler.Event', { type: 'ERROR', ...REMOVED }, accept))
         return { framework: id, reply: { status: 200, headers, body: streamOf(error) } }
       }
       const write = { ...request, requestId: `${request.requestId}.${streamId}` }
       await operations.store(FRAMEWORK_KIND).put(write, rowOf(id, settings.info, streamId))
-      // A session on a node that has just lost its leadership would never get an offer, nor end.
+      // A session on a node that has just lost its leadership would never get an offer, and never close.
       if (!book.isOpen) throw new Failure('E_NO_LEADER', 'the leader has changed')
       const subscribed = {
         framework_id: { value: id },
@@ -107,7 +110,7 @@ export const createSubscriber = (deps: DialectDeps, sessions: Sessions, viewer: 
       return { framework: id, reply: { status: 200, headers, body: session.read() } }
     },
 
-    /** Returns the warnings. */
+    /** Handles UPDATE_FRAMEWORK, and returns warnings about its settings. */
     async update(
       request: ApiRequest,
       id: string,
@@ -117,14 +120,14 @@ export const createSubscriber = (deps: DialectDeps, sessions: Sessions, viewer: 
       if (idOf(mapOf(body.framework_info), 'id') !== id)
         throw invalid('update_framework.framework_info.id must be the same as framework_id')
       const { warnings, info, suppressed, admits } = parseSettings(body, id)
-      for (const [name, usual] of Object.entries(IMMUTABLE_FIELDS))
-        if (!isSame(info[name] ?? usual, session.info[name] ?? usual))
+      for (const [name, fallback] of Object.entries(IMMUTABLE_FIELDS))
+        if (!isSame(info[name] ?? fallback, session.info[name] ?? fallback))
           throw invalid(`the ${name} of a framework cannot be changed`)
       const roles = rolesOf(info)
       const foreign = suppressed.find(role => !roles.includes(role))
       if (foreign !== undefined)
         throw invalid(`suppressed_roles names the role ${foreign}, which the framework lacks`)
-      // The lock keeps an update from reviving a framework that is being removed.
+      // The optimistic lock keeps an update from recreating a framework that is being removed.
       const lock = (await readForWrite(deps, request)).objects.get(frameworkKey(id))?.modifiedIndex
       if (lock === undefined) throw invalid('Framework cannot be found')
       await operations.store(FRAMEWORK_KIND).put(request, { ...rowOf(id, info, session.id), lock })

@@ -1,4 +1,4 @@
-/** Writes that may still come into force although they have failed. */
+/** Detects and retries writes with an unknown outcome: the write failed, but may still be committed. */
 import type { Clock } from '../../../async/clock.ts'
 import { pause } from '../../../async/stream.ts'
 import { type ErrorCode, failureOf } from '../../../diagnostics/errors.ts'
@@ -7,10 +7,12 @@ const UNCERTAIN: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['E_TIMEOUT', 'E_NO
 
 export const isUncertain = (thrown: unknown): boolean => UNCERTAIN.has(failureOf(thrown).code)
 
-/** Between two attempts with the same request id, which the log takes once. */
+/** The delay between attempts. They share a request id, so the log applies the write only once. */
 export const RETRY_MS = 250
 
-/** Acts again while there is no leader, until the client leaves. `act` must have one request id. */
+/**
+ * Retries `act` while its outcome is unknown, until the signal aborts. `act` must use the same request id each time.
+ */
 export const untilCertain = async <Result>(
   clock: Clock,
   signal: AbortSignal,

@@ -1,4 +1,6 @@
-/** `health_check` of a task, which ends it, and `check`, which only tells. Pure. */
+/**
+ * Translates a task's `health_check`, whose failure kills the task, and its `check`, which only reports a result. Pure.
+ */
 import { type HealthCheck, isSame, type Port } from '../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, mapOf, omitDefault, omitEmpty } from '../../../api/manifests/json.ts'
@@ -7,28 +9,28 @@ import { readWords, writeWords } from './command.ts'
 import { portNamed } from './ports.ts'
 
 const SECOND = 1_000
-const USUAL = { delay: 15, interval: 10, timeout: 20, grace: 10, failures: 3 } as const
-/** Mesos has 0 for no limit. */
+const DEFAULTS = { delay: 15, interval: 10, timeout: 20, grace: 10, failures: 3 } as const
+/** Replaces a timeout of 0, which means no limit in Mesos. */
 const TIMEOUT_MS_MAX = 86_400_000
 
-/** Old clients name no `type`, and each has a field of its own. */
+/** Infers the check's type from the field that is set, because old clients omit `type`. */
 const typeOf = (check: DocumentReader): 'http' | 'tcp' | 'command' | undefined =>
   (['http', 'tcp', 'command'] as const).find(name => check.has(name))
 
-/** Null: it is a command. */
+/** Returns null for a command check. */
 const portOf = (check: DocumentReader): number | null => {
   const type = typeOf(check)
   return type === 'http' || type === 'tcp' ? check.map(type).number('port') : null
 }
 
-/** Ports that the checks of a task ask. */
+/** Returns the ports that the task's checks probe. */
 export const checkedPortsOf = (task: DocumentReader): readonly number[] =>
   [task.map('health_check'), task.map('check')].map(portOf).filter(port => port !== null)
 
 export const readHealth = (task: DocumentReader, ports: readonly Port[]): HealthCheck | null =>
   readCheck(task, 'health_check', ports)
 
-/** Its result is whether the container is ready. */
+/** Translates `check` into a readiness check. */
 export const readReadiness = (task: DocumentReader, ports: readonly Port[]): HealthCheck | null => {
   const check = readCheck(task, 'check', ports)
   return check === null ? null : { ...check, startPeriodMs: 0, threshold: 1 }
@@ -41,12 +43,12 @@ const readCheck = (
 ): HealthCheck | null => {
   const check = task.map(name)
   if (check.names().length === 0) return null
-  const delayMs = check.number('delay_seconds', USUAL.delay) * SECOND
+  const delayMs = check.number('delay_seconds', DEFAULTS.delay) * SECOND
   const common = {
-    intervalMs: Math.max(1, check.number('interval_seconds', USUAL.interval) * SECOND),
-    timeoutMs: check.number('timeout_seconds', USUAL.timeout) * SECOND || TIMEOUT_MS_MAX,
-    startPeriodMs: check.number('grace_period_seconds', USUAL.grace) * SECOND,
-    threshold: Math.max(1, check.number('consecutive_failures', USUAL.failures)),
+    intervalMs: Math.max(1, check.number('interval_seconds', DEFAULTS.interval) * SECOND),
+    timeoutMs: check.number('timeout_seconds', DEFAULTS.timeout) * SECOND || TIMEOUT_MS_MAX,
+    startPeriodMs: check.number('grace_period_seconds', DEFAULTS.grace) * SECOND,
+    threshold: Math.max(1, check.number('consecutive_failures', DEFAULTS.failures)),
     ...(delayMs === 0 ? {} : { initialDelayMs: delayMs }),
   }
   const port = () => portNamed(ports, portOf(check)!)?.name ?? ''
@@ -75,13 +77,13 @@ export const writeReadiness = (check: HealthCheck | undefined, ports: readonly P
 
 export const writeHealth = (health: HealthCheck | null, ports: readonly Port[]): JsonMap => {
   if (health === null || health.type === 'grpc') return {}
-  const seconds = (ms: number, usual: number) => omitDefault(ms / SECOND, usual)
+  const seconds = (ms: number, fallback: number) => omitDefault(ms / SECOND, fallback)
   const times = omitEmpty<Json>({
-    delay_seconds: seconds(health.initialDelayMs ?? 0, USUAL.delay),
-    interval_seconds: seconds(health.intervalMs, USUAL.interval),
-    timeout_seconds: seconds(health.timeoutMs, USUAL.timeout),
-    grace_period_seconds: seconds(health.startPeriodMs, USUAL.grace),
-    consecutive_failures: omitDefault(health.threshold, USUAL.failures),
+    delay_seconds: seconds(health.initialDelayMs ?? 0, DEFAULTS.delay),
+    interval_seconds: seconds(health.intervalMs, DEFAULTS.interval),
+    timeout_seconds: seconds(health.timeoutMs, DEFAULTS.timeout),
+    grace_period_seconds: seconds(health.startPeriodMs, DEFAULTS.grace),
+    consecutive_failures: omitDefault(health.threshold, DEFAULTS.failures),
   })
   if (health.type === 'exec') return { command: writeWords(health.command), ...times }
   const port = ports.find(({ name }) => name === health.port)
@@ -95,10 +97,13 @@ export const writeHealth = (health: HealthCheck | null, ports: readonly Port[]):
   return { http, ...times }
 }
 
-/** What a check gives that has passed. Of others only the connection is known. */
+/**
+ * The `CheckStatusInfo` results of a passed check. A failed check has no recorded status code or exit code, so only a
+ * TCP check reports its failure.
+ */
 const PASSED = { http: { status_code: 200 }, tcp: { succeeded: true }, command: { exit_code: 0 } } as const
 
-/** `isReady`: null before the first result. */
+/** Builds a `CheckStatusInfo`. `isReady` is null before the first result. */
 export const checkStatusOf = (check: JsonMap, isReady: boolean | null): JsonMap => {
   const type = typeOf(new DocumentReader(check)) ?? 'command'
   const failed = type === 'tcp' && isReady === false ? { succeeded: false } : {}

@@ -1,4 +1,4 @@
-/** `CommandInfo`: what a task runs, with which variables and files. Pure. */
+/** Translates `CommandInfo`: a task's command, environment variables and URIs to fetch. Pure. */
 import type { ContainerSpec, Download, EnvSource } from '../../../../scheduler/index.ts'
 import { DOWNLOADS_FOLDER, isSame } from '../../../../scheduler/index.ts'
 import { CONTENT_KEY } from '../../../api/manifests/docker-flags.ts'
@@ -9,12 +9,18 @@ import { isShellForm } from '../../../api/manifests/shell-form.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 
 const SHELL = ['/bin/sh', '-c'] as const
-/** Only the node knows the folder in which a command begins. */
+/**
+ * A shell wrapper that sets the sandbox variables at start, because only the node knows a host command's working
+ * directory.
+ */
 const IN_SANDBOX = [...SHELL, 'MESOS_SANDBOX=$PWD MESOS_DIRECTORY=$PWD exec "$0" "$@"'] as const
 
-type Words = Pick<ContainerSpec, 'command' | 'entrypoint'>
+type Invocation = Pick<ContainerSpec, 'command' | 'entrypoint'>
 
-/** Of a command of the host, and of a check. The first argument is the program's own name, as for `execvp`. */
+/**
+ * Returns the argv of a host command or a check. As with `execvp`, `arguments[0]` is the program's own name, so it is
+ * skipped.
+ */
 export const readWords = (command: DocumentReader, path: string): readonly string[] => {
   const value = command.textOrNull('value')
   if (value === null) throw invalid(`${path}.value is missing: it is the command`)
@@ -22,29 +28,30 @@ export const readWords = (command: DocumentReader, path: string): readonly strin
   return [value, ...command.texts('arguments').slice(1)]
 }
 
-export const writeWords = (words: readonly string[]): JsonMap => {
-  const [program = '', flag, line] = words
-  if (program === SHELL[0] && flag === SHELL[1] && words.length === 3) return { value: line! }
-  return { shell: false, value: program, ...(words.length > 1 ? { arguments: words } : {}) }
+export const writeWords = (argv: readonly string[]): JsonMap => {
+  const [program = '', flag, line] = argv
+  if (program === SHELL[0] && flag === SHELL[1] && argv.length === 3) return { value: line! }
+  return { shell: false, value: program, ...(argv.length > 1 ? { arguments: argv } : {}) }
 }
 
-/** `entrypoint`: of the parameters for Docker. */
+/** Translates the command of a task. `entrypoint` comes from the task's Docker parameters. */
 export const readCommand = (
   command: DocumentReader,
   container: { readonly hasImage: boolean; readonly isDocker: boolean },
   entrypoint: readonly string[],
-): Words => {
+): Invocation => {
   if (!container.hasImage) return { entrypoint: IN_SANDBOX, command: readWords(command, 'command') }
   const value = command.textOrNull('value')
-  const words = command.texts('arguments')
+  const argv = command.texts('arguments')
   const own = entrypoint.length === 0 ? {} : { entrypoint }
   if (command.value('shell') !== false)
     return value === null ? { command: [], ...own } : { entrypoint: SHELL, command: [value] }
-  if (value === null) return { command: words, ...own }
-  // Mesos gives Docker the value as the first argument, and replaces the program of the image otherwise.
+  if (value === null) return { command: argv, ...own }
+  // The Docker containerizer passes `value` as the first argument. The Mesos containerizer uses it to replace the
+  // image's entrypoint.
   return container.isDocker
-    ? { command: [value, ...words], ...own }
-    : { entrypoint: [value], command: words.slice(1) }
+    ? { command: [value, ...argv], ...own }
+    : { entrypoint: [value], command: argv.slice(1) }
 }
 
 export const writeCommand = (container: ContainerSpec): JsonMap => {
@@ -55,7 +62,7 @@ export const writeCommand = (container: ContainerSpec): JsonMap => {
   return command.length === 0 ? {} : { shell: false, arguments: command }
 }
 
-type Surroundings = {
+type TaskContext = {
   readonly framework: string
   readonly role: string
   readonly agent: string
@@ -63,8 +70,8 @@ type Surroundings = {
   readonly hasImage: boolean
 }
 
-/** Those that Mesos sets. */
-export const taskVariables = (task: Surroundings): Readonly<Record<string, string>> => ({
+/** Returns the environment variables that Mesos sets for every task. */
+export const taskVariables = (task: TaskContext): Readonly<Record<string, string>> => ({
   MESOS_TASK_ID: task.id,
   MESOS_EXECUTOR_ID: task.id,
   MESOS_FRAMEWORK_ID: task.framework,
@@ -77,8 +84,11 @@ export const taskVariables = (task: Surroundings): Readonly<Record<string, strin
 const variablesOf = (command: DocumentReader): readonly DocumentReader[] =>
   command.map('environment').maps('variables')
 
-/** Only documents of earlier versions have one: `secrets.ts` replaces it before the launch. */
-const textOfSecret = (variable: DocumentReader): string =>
+/**
+ * Decodes an inline secret. Only documents from earlier versions have one, because `secrets.ts` now replaces it with a
+ * reference before the launch.
+ */
+const decodeSecret = (variable: DocumentReader): string =>
   Buffer.from(variable.map('secret').map('value').text('data', ''), 'base64').toString()
 
 const isReference = (variable: DocumentReader): boolean => variable.map('secret').has('reference')
@@ -89,11 +99,11 @@ export const readVariables = (command: DocumentReader): Readonly<Record<string, 
       .filter(variable => !isReference(variable))
       .map(variable => [
         variable.text('name'),
-        variable.has('secret') ? textOfSecret(variable) : variable.text('value', ''),
+        variable.has('secret') ? decodeSecret(variable) : variable.text('value', ''),
       ]),
   )
 
-/** Secrets of the cluster, by their names. */
+/** Returns the environment variables that reference Tutti secrets by name. */
 export const readSecretVariables = (command: DocumentReader): readonly EnvSource[] =>
   variablesOf(command)
     .filter(isReference)
@@ -110,13 +120,13 @@ export const readSecretVariables = (command: DocumentReader): readonly EnvSource
 export const referenceTo = (name: string, key = CONTENT_KEY): JsonMap =>
   key === CONTENT_KEY ? { name } : { name, key }
 
-/** `usual`: what a task has without being asked for. */
+/** Renders the container's environment variables, except for those that equal `defaults`, which every task gets. */
 export const writeVariables = (
   { env, envFrom = [] }: ContainerSpec,
-  usual: Readonly<Record<string, string>>,
+  defaults: Readonly<Record<string, string>>,
 ): readonly JsonMap[] => [
   ...Object.entries(env)
-    .filter(([name, value]) => usual[name] !== value)
+    .filter(([name, value]) => defaults[name] !== value)
     .map(([name, value]) => (value === '' ? { name } : { name, value })),
   ...envFrom.flatMap(source =>
     'config' in source && source.name !== undefined

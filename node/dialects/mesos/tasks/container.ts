@@ -1,4 +1,4 @@
-/** One `TaskInfo` as a container. Pure. */
+/** Translates between one `TaskInfo` and a container spec. Pure. */
 import type { ContainerSpec, PodTemplate, Port } from '../../../../scheduler/index.ts'
 import { isSame } from '../../../../scheduler/index.ts'
 import { readDockerSettings, writeDockerSettings } from '../../../api/manifests/docker-settings.ts'
@@ -20,11 +20,14 @@ import { portNamed, portOfCheck, readPorts, writeDiscovery, writeMappings } from
 import { readLimits, readResources, writeLimits, writeResources } from './resources.ts'
 import { readPersistentVolumes, readVolumes, writeVolumes } from './volumes.ts'
 
-/** What all tasks of a workload have in common. */
+/** The settings that all tasks of a workload share. */
 export type Owner = {
   readonly framework: string
   readonly role: string
-  /** Runs tasks that name no user, except those of the Docker containerizer, as in Mesos. Empty: the user of the node or image. */
+  /**
+   * The framework's user. As in Mesos, it is the default for tasks outside the Docker containerizer. Empty means the
+   * user of the node or image.
+   */
   readonly user: string
   readonly agent: string
 }
@@ -39,7 +42,7 @@ export const imageOf = (task: DocumentReader): string | null => {
   )
 }
 
-/** `used`: names of ports that the pod has already. */
+/** Translates a task into a container. `used` holds the port names that are already taken in the pod. */
 export const readTask = (task: DocumentReader, owner: Owner, used: ReadonlySet<string>): ContainerSpec => {
   const container = task.map('container')
   const docker = container.map('docker')
@@ -89,7 +92,7 @@ export const readTask = (task: DocumentReader, owner: Owner, used: ReadonlySet<s
   }
 }
 
-/** `RLMT_NOFILE` is `nofile`. */
+/** Translates rlimits into ulimits: `RLMT_NOFILE` becomes `nofile`. */
 const readUlimits = (container: DocumentReader): NonNullable<ContainerSpec['ulimits']> =>
   Object.fromEntries(
     container
@@ -107,29 +110,35 @@ const readCapabilities = (container: DocumentReader): readonly string[] => {
   return linux.map(name).texts('capabilities')
 }
 
-/** Those that Docker gives a container by default. */
+/** The Linux capabilities that Docker grants by default. */
 const DEFAULT_CAPABILITIES =
   'AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW SETFCAP SETGID SETPCAP SETUID SYS_CHROOT'.split(
     ' ',
   )
 
-/** The effective set is all that a task has, also when it is empty. A bounding set alone only takes capabilities away. */
+/**
+ * An effective set, even an empty one, replaces all capabilities. A bounding set alone only drops the default
+ * capabilities that it lacks.
+ */
 const readDroppedCapabilities = (container: DocumentReader): readonly string[] => {
   const linux = container.map('linux_info')
   if (linux.has('effective_capabilities') || linux.has('capability_info')) return ['ALL']
   if (!linux.has('bounding_capabilities')) return []
-  const kept = linux.map('bounding_capabilities').texts('capabilities')
-  return DEFAULT_CAPABILITIES.filter(name => !kept.includes(name))
+  const bounding = linux.map('bounding_capabilities').texts('capabilities')
+  return DEFAULT_CAPABILITIES.filter(name => !bounding.includes(name))
 }
 
-/** `owner`: as `readTask` will have it. `pod`: only for the first task. */
+/**
+ * The inverse of `readTask`, which must later get the same `owner`. `pod` is null for all but the first task of a
+ * group.
+ */
 export const writeTask = (container: ContainerSpec, owner: Owner, pod: PodTemplate | null): JsonMap => {
   const { name, image, env, resources, limits, health, mounts, ports } = container
   const hasImage = image !== null
   const known = env.MESOS_TASK_ID ?? name
   const id = containerOfTask(known) === name ? known : name
   const listed = ports.slice(0, ports.findLastIndex(port => !isOnlyForCheck(port, container)) + 1)
-  const usual = taskVariables({ ...owner, id, hasImage })
+  const defaults = taskVariables({ ...owner, id, hasImage })
   const discovery = writeDiscovery(listed)
   const { entrypoint: _, ...withoutProgram } = container
   const docker = omitEmpty<Json>({
@@ -148,7 +157,7 @@ export const writeTask = (container: ContainerSpec, owner: Owner, pod: PodTempla
     ...omitEmpty<Json>({
       command: omitEmpty<Json>({
         ...writeCommand(container),
-        environment: omitEmpty<Json>({ variables: writeVariables(container, usual) }),
+        environment: omitEmpty<Json>({ variables: writeVariables(container, defaults) }),
         uris: writeUris(container.downloads),
         user: container.user === owner.user && !hasImage ? null : (container.user ?? null),
       }),

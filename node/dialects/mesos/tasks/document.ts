@@ -1,4 +1,7 @@
-/** What the workload of a task keeps: the framework, its tasks as they were sent, and what it has acknowledged. Pure. */
+/**
+ * The document stored with a task's workload: the framework, the tasks as they were sent, and the acknowledged status
+ * updates. Pure.
+ */
 import { namespaceOf, type State, type Workload } from '../../../../scheduler/index.ts'
 import { isMap, type Json, type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import { workloadOfTask } from './names.ts'
@@ -6,30 +9,30 @@ import { TASKS } from './translation.ts'
 
 export type TaskDocument = {
   readonly framework: JsonMap
-  /** Several are a group. */
+  /** The `TaskInfo` messages. More than one means a task group. */
   readonly tasks: readonly JsonMap[]
-  /** Names of statuses, by the id of the task. */
+  /** The names of the acknowledged statuses (see `nameOfStatus`), by task id. */
   readonly acknowledged: Readonly<Record<string, readonly string[]>>
-  /** Ids of tasks whose framework needs them no more. */
+  /** The ids of tasks that the framework no longer sees, because it has acknowledged their terminal status. */
   readonly forgotten: readonly string[]
 }
 
-/** `capabilities`: a list of `{ type }`. */
+/** Builds the document for a launch. It retains only the `FrameworkInfo` fields that affect the tasks. */
 export const newDocument = (framework: JsonMap, tasks: readonly JsonMap[]): TaskDocument => {
   const { id = null, user = null, role = null, capabilities = null } = framework
-  const kept = Object.entries({ id, user, role, capabilities }).filter(([, value]) => value !== null)
-  return { framework: Object.fromEntries(kept), tasks, acknowledged: {}, forgotten: [] }
+  const fields = Object.entries({ id, user, role, capabilities }).filter(([, value]) => value !== null)
+  return { framework: Object.fromEntries(fields), tasks, acknowledged: {}, forgotten: [] }
 }
 
-/** Documents stay as they are until a client writes, and lists read them often. */
+/** Caches parsed documents. Listings read them often, and they change only when a client writes. */
 const documents = new WeakMap<object, TaskDocument>()
 
-/** Null: the workload is no task of a framework. */
+/** Returns null if the workload is not a Mesos task. */
 export const documentOf = ({ manifests }: Pick<Workload, 'manifests'>): TaskDocument | null => {
   const text = manifests?.[TASKS.name]
   if (manifests === undefined || text === undefined) return null
-  const known = documents.get(manifests)
-  if (known !== undefined) return known
+  const cached = documents.get(manifests)
+  if (cached !== undefined) return cached
   const found = JSON.parse(text) as Partial<TaskDocument>
   const document = { framework: {}, tasks: [], acknowledged: {}, forgotten: [], ...found }
   documents.set(manifests, document)
@@ -51,7 +54,7 @@ export const rowsOf = (state: State, framework: string): readonly TaskRow[] =>
     return document === null ? [] : [{ row, document }]
   })
 
-/** A group has the name of its first task. */
+/** Finds the workload of a task. A task group is named after its first task, so the other tasks need a scan. */
 export const rowOfTask = (state: State, framework: string, id: string): TaskRow | null => {
   const hasTask = ({ document }: TaskRow): boolean => document.tasks.some(info => idOfTask(info) === id)
   const row = state.workloads.get(workloadOfTask(framework, id))

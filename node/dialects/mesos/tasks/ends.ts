@@ -1,4 +1,4 @@
-/** How a task has ended, from the rows of its workload and pod. Pure. */
+/** Derives a task's terminal status from its workload and pod. Pure. */
 import {
   type ContainerStatus,
   isEnded,
@@ -11,10 +11,13 @@ import {
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { hasCapability, type TaskDocument, type TaskRow } from './document.ts'
 
-/** A task that finds no place on its node within this time has ended. */
+/** A task that cannot be scheduled on its agent within this time is dropped. */
 export const PLACE_WITHIN_MS = 20_000
 
-/** `name`: that of the state, or a change of a running task. */
+/**
+ * A status before it is rendered as `TaskStatus`. `name` is a task state, or a transition of a running task such as
+ * `healthy`.
+ */
 export type Status = {
   readonly name: string
   readonly atMs: number
@@ -27,19 +30,21 @@ export type Status = {
 export type Subject = TaskRow & {
   readonly state: State
   readonly info: JsonMap
-  /** The first one. What the cluster may start after it is not the task. */
+  /** The workload's first pod. A replacement pod is not considered the same task. */
   readonly pod: Pod | null
   readonly container: ContainerStatus | undefined
   readonly nowMs: number
 }
 
-/** Pods of an earlier workload with this name may still be there. */
+/** Returns the workload's first pod. Ignores pods left over from an earlier workload with the same name. */
 export const podOfTask = (state: State, row: Workload): Pod | null =>
   podsOfWorkload(state, row.spec.name)
     .filter(({ createdIndex }) => createdIndex > row.createdIndex)
     .reduce<Pod | null>((first, pod) => (first && first.createdIndex <= pod.createdIndex ? first : pod), null)
 
-/** All its programs have ended by themselves. Its node may not have said so of the pod yet. */
+/**
+ * Whether all containers have exited without being stopped. The node may not have reported the pod as terminated yet.
+ */
 export const isDone = ({ state, containers }: Pod): boolean =>
   state === 'succeeded' ||
   state === 'failed' ||
@@ -54,19 +59,25 @@ export const hasRun = ({ state, containers }: Pod, container: ContainerStatus | 
   return container.startedAtMs !== undefined || container.exitCode !== null || container.state === 'running'
 }
 
-const exitWords = (code: number | null | undefined): string =>
+const exitMessage = (code: number | null | undefined): string =>
   code == null ? 'Command terminated with an unknown status' : `Command exited with status ${code}`
 
 const lostAs = (document: TaskDocument, name: 'TASK_GONE' | 'TASK_DROPPED'): string =>
   hasCapability(document, 'PARTITION_AWARE') ? name : 'TASK_LOST'
 
-/** Without contact, so that its pod may still run. Null: it has contact, or the pod has ended. */
+/**
+ * Returns the pod's node if it is unreachable, in which case the pod may still be running. Null if the node is
+ * reachable or the pod has terminated.
+ */
 export const silentNodeOf = ({ state, pod }: Subject): Node | null => {
   const node = pod === null || isEnded(pod.state) ? undefined : state.nodes.get(pod.node)
   return node?.state === 'dead' ? node : null
 }
 
-/** Once the framework knows it, the node ends the pod as soon as it has contact again. */
+/**
+ * Builds TASK_LOST for an unreachable node. Once the framework has acknowledged it, the node stops the pod on
+ * reconnecting.
+ */
 const lostWith = ({ name, stateChangedAtMs }: Node): Status => ({
   name: 'TASK_LOST',
   atMs: stateChangedAtMs,
@@ -75,14 +86,14 @@ const lostWith = ({ name, stateChangedAtMs }: Node): Status => ({
   source: 'SOURCE_MASTER',
 })
 
-/** Null: it has not ended. */
+/** Returns the task's terminal status, or null if the task has not terminated. */
 export const endOf = (subject: Subject): Status | null => {
   const { row, document, pod, container } = subject
-  if (pod === null) return endWithoutPod(subject)
+  if (pod === null) return statusWithoutPod(subject)
   const { reason: why } = pod
   const atMs = container?.endedAtMs ?? pod.stateChangedAtMs
-  const finished = { name: 'TASK_FINISHED', atMs, message: exitWords(0) }
-  // In a group, each task ends by itself.
+  const finished = { name: 'TASK_FINISHED', atMs, message: exitMessage(0) }
+  // A task in a group can finish while the pod still runs.
   if (!isEnded(pod.state)) {
     if (container?.state === 'exited' && container.exitCode === 0 && pod.state === 'running') return finished
     const node = silentNodeOf(subject)
@@ -95,7 +106,7 @@ export const endOf = (subject: Subject): Status | null => {
       if (container?.exitCode === 0) return finished
       if (row.spec.pod.containers.length > 1 && why !== null && !why.startsWith(`${container?.name}:`))
         return { name: 'TASK_KILLED', atMs, message: `Another task of the group has failed: ${why}` }
-      return failureOf(subject, pod, atMs)
+      return failedStatus(subject, pod, atMs)
     case 'stopped':
       if (row.stopped)
         return { name: 'TASK_KILLED', atMs, message: 'Command terminated with signal Terminated' }
@@ -117,10 +128,10 @@ export const endOf = (subject: Subject): Status | null => {
   }
 }
 
-const failureOf = ({ row, container }: Subject, pod: Pod, atMs: number): Status => {
+const failedStatus = ({ row, container }: Subject, pod: Pod, atMs: number): Status => {
   const common = { name: 'TASK_FAILED', atMs }
   const why = pod.reason ?? ''
-  // On a busy machine it may not even have begun.
+  // Check the deadline first: on a busy machine it may expire before the container starts.
   const { activeDeadlineMs } = row.spec.pod
   if (activeDeadlineMs !== undefined && pod.stateChangedAtMs - pod.createdAtMs >= activeDeadlineMs)
     return {
@@ -143,12 +154,12 @@ const failureOf = ({ row, container }: Subject, pod: Pod, atMs: number): Status 
       source: 'SOURCE_AGENT',
     }
   const code = container?.exitCode
-  if (code != null || why === '') return { ...common, message: exitWords(code) }
-  // No exit of its own: its check has ended it.
+  if (code != null || why === '') return { ...common, message: exitMessage(code) }
+  // There is no exit code, so the task was killed, typically by its health check.
   return { ...common, message: why, ...(pod.health === 'unhealthy' ? { healthy: false } : {}) }
 }
 
-const endWithoutPod = ({ row, document, nowMs }: Subject): Status | null => {
+const statusWithoutPod = ({ row, document, nowMs }: Subject): Status | null => {
   const changedAtMs = row.modifiedAtMs ?? nowMs
   if (row.stopped)
     return {

@@ -1,4 +1,7 @@
-/** What each field of a task and of an executor does, as tables. `review.ts` has the rules that depend on values. */
+/**
+ * Tables that map each field of a task or executor to the workload settings that it controls, or mark it as only
+ * stored, ignored with a warning, or rejected. `review.ts` has the rules that depend on values.
+ */
 import { type Field, fieldTable } from '../../../api/manifests/fields.ts'
 
 type Rows = Readonly<Record<string, Field>>
@@ -18,8 +21,8 @@ const CHECK_COMMAND: Rows = {
   uris: { warned: 'a check downloads nothing' },
 }
 
-/** What `TaskInfo` and `ExecutorInfo` have in common. */
-const PROGRAM: Rows = {
+/** The fields that `TaskInfo` and `ExecutorInfo` share. */
+const SHARED_FIELDS: Rows = {
   resources: [
     'pod.containers[].resources.cpuMillis',
     'pod.containers[].resources.memoryBytes',
@@ -33,7 +36,7 @@ const PROGRAM: Rows = {
   'command.environment': ['pod.containers[].env', 'pod.containers[].envFrom'],
   'command.uris': 'pod.containers[].downloads',
   'command.user': 'pod.containers[].user',
-  // The image decides whether it is a container.
+  // The type is ignored: a task runs in a container if it has an image.
   'container.type': 'stored',
   'container.volumes': 'pod.containers[].mounts',
   'container.volumes[].image': { refused: 'copy the files into the image of the task' },
@@ -75,7 +78,7 @@ export const TASK_FIELDS = fieldTable({
   'framework.id': ['name', 'pod.containers[].env'],
   'framework.user': 'pod.containers[].user',
   'framework.role': 'pod.containers[].env',
-  // These three decide which statuses the framework gets.
+  // These three fields determine which status updates the framework gets.
   'framework.capabilities': 'stored',
   acknowledged: 'stored',
   forgotten: 'stored',
@@ -83,7 +86,7 @@ export const TASK_FIELDS = fieldTable({
     name: 'stored',
     task_id: ['pod.containers[].name', 'pod.containers[].env'],
     agent_id: ['place.constraints', 'pod.containers[].env'],
-    ...PROGRAM,
+    ...SHARED_FIELDS,
     limits: 'pod.containers[].limits',
     'container.hostname': 'pod.hostname',
     health_check: 'pod.containers[].health',
@@ -95,7 +98,7 @@ export const TASK_FIELDS = fieldTable({
     ...below('check.command.command', CHECK_COMMAND),
     kill_policy: 'pod.stopGraceMs',
     max_completion_time: 'pod.activeDeadlineMs',
-    // The default executor of a group. At the launch, its networks become those of the first task.
+    // The default executor of a task group. At launch, its networks are copied to the first task.
     executor: 'stored',
     'executor.command': ON_EACH_TASK,
     'executor.container.linux_info': ON_EACH_TASK,
@@ -109,16 +112,16 @@ export const TASK_FIELDS = fieldTable({
     'executor.container.network_infos[].labels': NO_NETWORK_LABELS,
     'executor.container.network_infos[].port_mappings': { warned: 'only tasks have port mappings' },
     'executor.shutdown_grace_period': { warned: 'the kill_policy of the tasks applies' },
-    // Only a custom executor reads it, as in Mesos.
+    // As in Mesos, only a custom executor reads `data`.
     data: 'stored',
     labels: 'pod.labels',
   }),
 })
 
-/** A custom executor. It interprets its tasks itself. */
+/** The fields of a custom executor. Its tasks have no table, because the executor interprets them itself. */
 export const EXECUTOR_FIELDS = fieldTable(
   below('executor', {
-    ...PROGRAM,
+    ...SHARED_FIELDS,
     ...Object.fromEntries(
       ['type', 'executor_id', 'framework_id', 'name', 'source', 'data', 'labels'].map(
         name => [name, 'stored'] as const,

@@ -1,4 +1,7 @@
-/** Ports of a task: those of its node by `resources`, those of its container by mappings, their names by `discovery`. Pure. */
+/**
+ * Translates a task's ports. Host ports come from `resources`, container ports from port mappings, and port names from
+ * `discovery`. Pure.
+ */
 import type { Port } from '../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitEmpty } from '../../../api/manifests/json.ts'
@@ -18,10 +21,10 @@ const mappingsOf = (task: DocumentReader): readonly DocumentReader[] => {
   ]
 }
 
-const usualName = ({ container, host, protocol }: Omit<Port, 'name'>): string =>
+const defaultName = ({ container, host, protocol }: Omit<Port, 'name'>): string =>
   `port-${host ?? container}${protocol === 'udp' ? '-udp' : ''}`
 
-/** `used`: names of other ports of the pod. */
+/** Returns the task's ports. `used` holds the port names that are already taken in the pod. */
 export const readPorts = (task: DocumentReader, used: ReadonlySet<string>): readonly Port[] => {
   const found = task.map('discovery').map('ports').maps('ports')
   const mappings = mappingsOf(task)
@@ -57,21 +60,24 @@ export const readPorts = (task: DocumentReader, used: ReadonlySet<string>): read
         protocolOf(each) === port.protocol &&
         each.text('name', '') !== '',
     )
-    const wanted = entry?.text('name') ?? ''
-    const name = wanted === '' || taken.has(wanted) ? usualName(port) : wanted
+    const requested = entry?.text('name') ?? ''
+    const name = requested === '' || taken.has(requested) ? defaultName(port) : requested
     taken.add(name)
     return { name, ...port }
   })
 }
 
-/** The port that a check names by its number. */
+/** Finds the TCP port that a check refers to, by its container or host port number. */
 export const portNamed = (ports: readonly Port[], number: number): Port | undefined =>
   ports.find(({ container, host, protocol }) => protocol === 'tcp' && [container, host].includes(number))
 
-/** For a check of a port that the task does not list. A container's is mapped to any port of the node. */
+/**
+ * Builds the port for a check on a number that the task does not list. A container's port is mapped to an arbitrary
+ * host port.
+ */
 export const portOfCheck = (number: number, hasImage: boolean): Port => {
   const port = { container: number, host: hasImage ? null : number, protocol: 'tcp' } as const
-  return { name: usualName(port), ...port }
+  return { name: defaultName(port), ...port }
 }
 
 export const writeMappings = (ports: readonly Port[]): readonly JsonMap[] =>
@@ -89,13 +95,13 @@ export const writeMappings = (ports: readonly Port[]): readonly JsonMap[] =>
 export const writeDiscovery = (ports: readonly Port[]): readonly JsonMap[] =>
   ports
     .filter(
-      port => port.name !== usualName(port) || (port.protocol === 'udp' && port.container === port.host),
+      port => port.name !== defaultName(port) || (port.protocol === 'udp' && port.container === port.host),
     )
     .map(
       port =>
         omitEmpty<Json>({
           number: port.host ?? port.container,
-          name: port.name === usualName(port) ? null : port.name,
+          name: port.name === defaultName(port) ? null : port.name,
           protocol: port.protocol === 'udp' ? port.protocol : null,
         }) as JsonMap,
     )

@@ -1,4 +1,4 @@
-/** `resources` and `limits` of a task. Pure. */
+/** Translates a task's `resources` and `limits`. Pure. */
 import type { Port, Resources } from '../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitEmpty } from '../../../api/manifests/json.ts'
@@ -6,11 +6,11 @@ import { invalid } from '../../../diagnostics/errors.ts'
 
 const MEGABYTE = 1_024 * 1_024
 const MILLIS = 1_000
-/** Of a pod. A wrong range must not make millions of them. */
+/** The limit per task, so that a mistaken range cannot expand to millions of ports. */
 const PORTS_MAX = 100
 const PORT_MAX = 65_535
 
-/** A resource may come in several parts, such as a reserved one. */
+/** Sums all entries with the name, because a resource may be split, such as into a reserved and an unreserved part. */
 const amountOf = (task: DocumentReader, name: string): number =>
   task
     .maps('resources')
@@ -29,7 +29,7 @@ export const readResources = (task: DocumentReader): Resources => {
   }
 }
 
-/** Without a limit, a task may use idle processors. */
+/** The CPU limit defaults to 0 (unlimited), so that a task may use idle CPU. */
 export const readLimits = (task: DocumentReader): Partial<Resources> => {
   const limits = task.map('limits')
   const amount = (name: string, unit: number): number | undefined => {
@@ -69,7 +69,7 @@ const rangesOf = (numbers: readonly number[]): readonly JsonMap[] => {
   return ranges
 }
 
-/** Ports of the node that belong to the task, in their order. */
+/** Expands the task's `ports` resources into host port numbers, in order. */
 export const portNumbersOf = (task: DocumentReader): readonly number[] => {
   const numbers: number[] = []
   for (const resource of task.maps('resources')) {

@@ -1,4 +1,7 @@
-/** Which settings of a launch have no effect, and which protective ones cannot be enforced. Pure. */
+/**
+ * Reviews a launch: warns about settings that have no effect, and rejects security settings that cannot be enforced.
+ * Pure.
+ */
 import { reviewSettings, type SettingsReview, type UnsupportedSetting } from '../../../../scheduler/index.ts'
 import { reviewFields } from '../../../api/manifests/fields.ts'
 import { isMap, type Json, type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
@@ -47,7 +50,7 @@ function* reviewLinux(container: JsonMap, hasImage: boolean, isInGroup: boolean)
     yield ['ipc_mode = SHARE_PARENT', { warned: 'a pod has its own IPC namespace' }]
 }
 
-/** `program`: `TaskInfo` or `ExecutorInfo`. */
+/** Reviews the settings that tasks and executors share. `program` is a `TaskInfo` or an `ExecutorInfo`. */
 function* reviewProgram(program: JsonMap, isInGroup: boolean): Generator<Finding> {
   const container = mapOf(program.container)
   const docker = mapOf(container.docker)
@@ -79,7 +82,7 @@ function* reviewProgram(program: JsonMap, isInGroup: boolean): Generator<Finding
 const parametersOf = ({ container }: JsonMap): readonly JsonMap[] =>
   mapsOf(mapOf(container, 'docker').parameters)
 
-/** For a program whose parameters do not configure its pod. */
+/** Reviews the pod-level Docker parameters of a task or executor that is not allowed to configure its pod. */
 function* reviewPodParameters(program: JsonMap, why: string): Generator<Finding> {
   for (const { key } of parametersOf(program)) {
     const path = `container.docker.parameters ${key}`
@@ -88,7 +91,7 @@ function* reviewPodParameters(program: JsonMap, why: string): Generator<Finding>
   }
 }
 
-/** What only a task that is a container of its own can lack. */
+/** Reviews a task that runs as its own container, not in a custom executor. */
 function* reviewTask(task: JsonMap, at: number, tasks: readonly JsonMap[]): Generator<Finding> {
   yield* reviewProgram(task, tasks.length > 1)
   const container = mapOf(task.container)
@@ -120,7 +123,10 @@ function* reviewTask(task: JsonMap, at: number, tasks: readonly JsonMap[]): Gene
   if (isNamed(task)) yield ['container.network_infos', firstOnly]
 }
 
-/** Secrets in clear text. Those that can be sealed are references by now. */
+/**
+ * Finds plaintext secrets. `extractSecrets` has already replaced the supported ones with references, so any that remain
+ * are rejected.
+ */
 function* findSecrets(value: Json | undefined, path: string): Generator<Finding> {
   if (Array.isArray(value))
     for (const [at, item] of value.entries()) yield* findSecrets(item, `${path}[${at}]`)
@@ -150,11 +156,11 @@ function* reviewExecutor(executor: JsonMap, tasks: readonly JsonMap[]): Generato
     yield ['tasks[].limits', { warned: 'the tasks of an executor share the sum of their resources' }]
 }
 
-/** What the field table cannot tell, for tasks that are a workload of their own. */
+/** Applies the value-dependent rules, which the field table cannot express, to tasks without a custom executor. */
 export const reviewValues = (tasks: readonly JsonMap[]): SettingsReview =>
   reviewSettings(tasks.flatMap((task, at) => within(`tasks[${at}]`, reviewTask(task, at, tasks))))
 
-/** `tasks`: those that start together. Before the launch, call it with their secrets extracted. */
+/** Reviews a task or task group. Before a launch, extract the secrets first. */
 export const reviewLaunch = (tasks: readonly JsonMap[]): SettingsReview => {
   const executor = mapOf(tasks[0]?.executor)
   const reviews = [

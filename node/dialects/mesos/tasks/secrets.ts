@@ -1,4 +1,7 @@
-/** Secrets that a framework sends by value. They become a sealed secret of the cluster, and the stored message has references to it. */
+/**
+ * Moves the secrets that a framework sends inline into an encrypted Tutti secret, so that the stored message holds only
+ * references.
+ */
 import { createHash } from 'node:crypto'
 import { inNamespace, namespaceOf } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
@@ -6,14 +9,17 @@ import { isMap, type Json, type JsonMap, mapOf, mapsOf } from '../../../api/mani
 import { type Call, submit } from '../../../api/operations/operation.ts'
 
 export type Extracted = {
-  /** With references in place of the values. */
+  /** The `TaskInfo` or `ExecutorInfo` messages, with references instead of secret values. */
   readonly programs: readonly JsonMap[]
   /** The name of the secret, without its namespace. */
   readonly name: string
   readonly values: Readonly<Record<string, Uint8Array>>
 }
 
-/** Changes what is below `path`, if it is there. A step into a list changes each item. */
+/**
+ * Returns a copy with `change` applied at the given path, if the path exists. A list on the path is mapped item by
+ * item.
+ */
 const update = (
   value: Json,
   [name, ...rest]: readonly string[],
@@ -29,7 +35,10 @@ const update = (
 
 const SECRET_PATHS = ['command.environment.variables.secret', 'container.volumes.source.secret']
 
-/** `programs`: each `TaskInfo` or `ExecutorInfo`. `identity`: unique among those of the framework that run. Pure. */
+/**
+ * Extracts the inline secrets from `TaskInfo` or `ExecutorInfo` messages. `identity` determines the secret's name, and
+ * must be unique among the framework's running tasks and executors. Pure.
+ */
 export const extractSecrets = (programs: readonly JsonMap[], identity: string): Extracted => {
   const name = `mesos-secrets-${createHash('sha256').update(identity).digest('hex').slice(0, 16)}`
   const values: Record<string, Uint8Array> = {}
@@ -45,7 +54,10 @@ export const extractSecrets = (programs: readonly JsonMap[], identity: string): 
   return { programs: mapsOf(replaced), name, values }
 }
 
-/** The secret is removed with `workload`. Call it in the same group of writes. */
+/**
+ * Stores the secret with `workload` as its owner, so that both are removed together. Call it in the transaction that
+ * creates the workload.
+ */
 export const storeSecrets = async (
   deps: Pick<DialectDeps, 'gateway' | 'vault'>,
   call: Call,

@@ -1,6 +1,6 @@
 /**
- * The statuses of a task, from the rows of its workload and pod. They only grow: what a framework has acknowledged stays, and what went by too
- * quickly to be seen is added. Pure.
+ * Derives a task's status updates from its workload and pod. The list only grows: acknowledged statuses stay, and
+ * states that passed too quickly to be observed are filled in. Pure.
  */
 import { createHash } from 'node:crypto'
 import { isEnded, type State, type Workload } from '../../../../scheduler/index.ts'
@@ -11,13 +11,13 @@ import { endOf, hasRun, hasStarted, podOfTask, type Status, type Subject, silent
 import { containerOfTask } from './names.ts'
 import { reviewLaunch } from './review.ts'
 
-/** A check that changes its mind all the time must not fill the log. */
+/** Caps the status updates per check, so that a flapping check cannot fill the Raft log. */
 const CHECK_CHANGES_MAX = 20
 const WARNINGS_MAX = 10
 const SECOND = 1_000
 const NANOS_PER_MS = 1_000_000
 
-/** Changes of a running task, which may come again and again. */
+/** The transitions of a running task. Unlike task states, they can repeat. */
 const CHANGES: Readonly<Record<string, JsonMap>> = {
   healthy: { state: 'TASK_RUNNING', reason: 'REASON_TASK_HEALTH_CHECK_STATUS_UPDATED' },
   unhealthy: { state: 'TASK_RUNNING', reason: 'REASON_TASK_HEALTH_CHECK_STATUS_UPDATED' },
@@ -27,15 +27,19 @@ const CHANGES: Readonly<Record<string, JsonMap>> = {
   reachable: { state: 'TASK_RUNNING', reason: 'REASON_AGENT_REREGISTERED', source: 'SOURCE_MASTER' },
 }
 const RANKS: Readonly<Record<string, number>> = { TASK_STARTING: 0, TASK_RUNNING: 1, TASK_KILLING: 2 }
-const END_RANK = 3
+const TERMINAL_RANK = 3
 
-const rankOf = (name: string): number => (name in CHANGES ? RANKS.TASK_RUNNING! : (RANKS[name] ?? END_RANK))
+const rankOf = (name: string): number =>
+  name in CHANGES ? RANKS.TASK_RUNNING! : (RANKS[name] ?? TERMINAL_RANK)
 
-export const isEnd = (name: string): boolean => rankOf(name) === END_RANK
+export const isEnd = (name: string): boolean => rankOf(name) === TERMINAL_RANK
 
 const warnings = new WeakMap<TaskDocument, Pick<Status, 'message'>>()
 
-/** Client libraries hide the headers of a response, and frameworks log the message of a status. */
+/**
+ * Returns the launch warnings as a status message, because client libraries hide response headers, while frameworks log
+ * status messages.
+ */
 const warningsIn = (document: TaskDocument): Pick<Status, 'message'> => {
   const known = warnings.get(document)
   if (known !== undefined) return known
@@ -45,8 +49,8 @@ const warningsIn = (document: TaskDocument): Pick<Status, 'message'> => {
   return found
 }
 
-/** What the rows tell now, the oldest first. */
-const seenOf = (subject: Subject): readonly Status[] => {
+/** Returns the task states that the workload and pod currently imply, oldest first. */
+const observedStatuses = (subject: Subject): readonly Status[] => {
   const { row, document, pod, container } = subject
   const end = endOf(subject)
   if (pod === null) return end === null ? [] : [end]
@@ -63,50 +67,50 @@ const seenOf = (subject: Subject): readonly Status[] => {
   ]
 }
 
-/** What the framework does not know yet. Null: nothing has changed. */
-const changeOf = (subject: Subject, acknowledged: readonly string[]): Status | null => {
+/** Returns the next unacknowledged reachability or check transition, or null if there is none. */
+const nextChange = (subject: Subject, acknowledged: readonly string[]): Status | null => {
   const { pod, row, container } = subject
   if (pod === null || isEnded(pod.state)) return null
-  const isAway = lastOf(acknowledged, 'reachable') === false
+  const wasUnreachable = lastOf(acknowledged, 'reachable') === false
   const node = silentNodeOf(subject)
-  if (node !== null) return isAway ? null : { name: 'unreachable', atMs: node.stateChangedAtMs }
-  if (isAway) return { name: 'reachable', atMs: subject.state.nodes.get(pod.node)!.stateChangedAtMs }
+  if (node !== null) return wasUnreachable ? null : { name: 'unreachable', atMs: node.stateChangedAtMs }
+  if (wasUnreachable) return { name: 'reachable', atMs: subject.state.nodes.get(pod.node)!.stateChangedAtMs }
   const spec = row.spec.pod.containers.find(({ name }) => name === container?.name)
   const results = [
     spec?.health && (pod.health === 'healthy' || pod.health === 'unhealthy') ? pod.health : null,
     spec?.readiness && container?.ready !== undefined ? (container.ready ? 'ready' : 'unready') : null,
   ]
-  const news = results.find(name => {
-    const changes = acknowledged.filter(each => name !== null && isOfPair(each, name))
+  const next = results.find(name => {
+    const changes = acknowledged.filter(each => name !== null && isSameKind(each, name))
     return name !== null && changes.at(-1) !== name && changes.length < CHECK_CHANGES_MAX
   })
-  if (pod.state !== 'running' || !news) return null
-  return { name: news, atMs: pod.readyAtMs ?? pod.stateChangedAtMs }
+  if (pod.state !== 'running' || !next) return null
+  return { name: next, atMs: pod.readyAtMs ?? pod.stateChangedAtMs }
 }
 
-/** `healthy` and `unhealthy` are one. */
-const isOfPair = (name: string, other: string): boolean =>
+/** Whether two transitions are of the same kind, as `healthy` and `unhealthy` are. */
+const isSameKind = (name: string, other: string): boolean =>
   name.replace(/^un/, '') === other.replace(/^un/, '')
 
-/** What the last change of this kind was. Null: there was none. */
+/** Returns whether the last transition of this kind was positive, or null if there was none. */
 const lastOf = (names: readonly string[], kind: 'healthy' | 'ready' | 'reachable'): boolean | null => {
-  const last = names.findLast(name => isOfPair(name, kind))
+  const last = names.findLast(name => isSameKind(name, kind))
   return last === undefined ? null : last === kind
 }
 
-const allOf = (subject: Subject, acknowledged: readonly string[]): readonly Status[] => {
-  const seen = seenOf(subject)
+const listStatuses = (subject: Subject, acknowledged: readonly string[]): readonly Status[] => {
+  const seen = observedStatuses(subject)
   const last = acknowledged.at(-1)
   const known = acknowledged.map(
     name => seen.find(each => each.name === name) ?? { name, atMs: subject.pod?.stateChangedAtMs ?? 0 },
   )
   const all = [...known, ...seen.filter(({ name }) => last === undefined || rankOf(name) > rankOf(last))]
   const rank = rankOf(all.at(-1)?.name ?? 'TASK_STARTING')
-  const change = rank > RANKS.TASK_RUNNING! ? null : changeOf(subject, acknowledged)
+  const change = rank > RANKS.TASK_RUNNING! ? null : nextChange(subject, acknowledged)
   return change === null ? all : [...all, change]
 }
 
-/** Always the same for the same status. */
+/** Derives a deterministic UUID, so that a status has the same one on every node and in every retry. */
 const uuidOf = (row: Workload, id: string, at: number, name: string): string =>
   createHash('sha256')
     .update([row.spec.name, row.createdIndex, id, at, name].join('\0'))
@@ -114,7 +118,7 @@ const uuidOf = (row: Workload, id: string, at: number, name: string): string =>
     .subarray(0, 16)
     .toString('base64')
 
-/** `names`: of all statuses up to this one, which also has the last results of the checks. */
+/** Renders a `TaskStatus`. `names` lists all statuses up to this one, and supplies the latest check results. */
 const viewStatus = (subject: Subject, status: Status, names: readonly string[]): JsonMap => {
   const { state, row, info, pod } = subject
   const { name, atMs, message, reason, source = 'SOURCE_EXECUTOR' } = status
@@ -146,7 +150,7 @@ const viewStatus = (subject: Subject, status: Status, names: readonly string[]):
   }
 }
 
-/** By which the document notes that it is acknowledged. */
+/** Returns the name under which the task's document records the acknowledgement of this status. */
 export const nameOfStatus = (status: JsonMap): string => {
   const { state, reason = null, healthy = null, check_status } = status
   const names = Object.keys(CHANGES).filter(
@@ -167,7 +171,7 @@ export const statusesOf = (
   const name = containerOfTask(id)
   const container = pod?.containers.find(each => each.name === name)
   const subject: Subject = { ...found, state, info, pod, container, nowMs }
-  const all = allOf(subject, found.document.acknowledged[id] ?? [])
+  const all = listStatuses(subject, found.document.acknowledged[id] ?? [])
   const names = all.map(status => status.name)
   return all.map((status, at) => viewStatus(subject, status, names.slice(0, at + 1)))
 }

@@ -1,4 +1,6 @@
-/** Tasks of frameworks, and the workload that runs them: a batch with one pod, which is tried once. */
+/**
+ * Translates between a task or task group and the workload that runs it: a batch workload with one pod and no retries.
+ */
 import { LABEL_KEY, namespaceOf, type PodTemplate, type WorkloadSpec } from '../../../../scheduler/index.ts'
 import { readDockerSettings } from '../../../api/manifests/docker-settings.ts'
 import { DocumentReader } from '../../../api/manifests/document-reader.ts'
@@ -22,7 +24,7 @@ import { reviewValues } from './review.ts'
 const NANOS_PER_MS = 1_000_000
 const NODE = 'node.id'
 
-/** Frameworks send whole numbers of 64 bits as texts, too. */
+/** Converts a `DurationInfo` to milliseconds. Frameworks may send 64-bit integers as strings. */
 const msOf = (duration: DocumentReader): number => {
   const value = duration.value('nanoseconds')
   const nanos =
@@ -30,24 +32,24 @@ const msOf = (duration: DocumentReader): number => {
   return Math.ceil(nanos / NANOS_PER_MS)
 }
 
-/** `KillPolicy`. Undefined: it gives none. */
+/** Returns the grace period of a `KillPolicy`, or undefined if it has none. */
 export const graceMsOf = (policy: DocumentReader): number | undefined =>
   policy.has('grace_period') ? msOf(policy.map('grace_period')) : undefined
 
 const durationOf = (ms: number | undefined): JsonMap =>
   ms === undefined ? {} : { nanoseconds: ms * NANOS_PER_MS }
 
-/** Root may not be the user of the node, which then could not become root either. */
+/** Treats `root` as unset, because a node that does not run as root could not switch to that user. */
 const userOf = (framework: DocumentReader): string => framework.text('user', '').replace(/^root$/, '')
 
-/** Frameworks with several roles name that of each offer. */
+/** Returns the role of the task's allocation, which multi-role frameworks copy from the offer. */
 const roleOf = (task: DocumentReader): string =>
   task.maps('resources')[0]?.map('allocation_info').text('role', '') ?? ''
 
 const readTasks = (document: Json): WorkloadSpec => {
-  const whole = new DocumentReader(document)
-  const framework = whole.map('framework')
-  const tasks = whole.maps('tasks')
+  const root = new DocumentReader(document)
+  const framework = root.map('framework')
+  const tasks = root.maps('tasks')
   const [first] = tasks
   if (first === undefined) throw invalid('tasks is empty: there is nothing to run')
   const owner: Owner = {
@@ -74,7 +76,7 @@ const readTasks = (document: Json): WorkloadSpec => {
     )
   const grace = tasks.map(task => graceMsOf(task.map('kill_policy'))).filter(ms => ms !== undefined)
   return {
-    name: whole.text('name', '') || workloadOfTask(owner.framework, idOf(first)),
+    name: root.text('name', '') || workloadOfTask(owner.framework, idOf(first)),
     kind: 'batch',
     count: 1,
     pod: {
@@ -101,13 +103,15 @@ const readTasks = (document: Json): WorkloadSpec => {
     },
     restart: { policy: 'never', backoffMs: 1_000, backoffMsMax: 60_000, attemptsMax: 0 },
     update: { parallelism: 1, order: 'stop-first' },
-    // Its pod may still run on a node without contact, and no other may take its place.
+    // Never replace the pod, because it may still be running on an unreachable node.
     unreachable: { replaceAfterMs: null },
     ...(networks.length === 0 ? {} : { networks }),
   }
 }
 
-/** Mesos takes any text, and those that are no labels here stay in the document. */
+/**
+ * Mesos allows any string as a label key. Labels with keys that Tutti does not allow stay only in the stored document.
+ */
 const readLabels = (task: DocumentReader): PodTemplate['labels'] =>
   Object.fromEntries(
     task
@@ -156,7 +160,7 @@ const writeTasks = ({ name, pod, place, networks = [] }: WorkloadSpec): Json => 
   }
 }
 
-/** As the container is called, by which another client may know it. */
+/** Merges tasks by container name, because a client of another API may know a task only by that name. */
 const byContainer: KeyOf = task =>
   containerOfTask(String(isMap(task) ? (mapOf(task.task_id).value ?? '') : ''))
 

@@ -1,4 +1,4 @@
-/** `container.volumes` of a task: folders of the node or the task, volumes of the cluster, and secrets. Pure. */
+/** Translates a task's volumes: host directories, sandbox directories, Tutti volumes and secrets. Pure. */
 import type { Mount, MountSource } from '../../../../scheduler/index.ts'
 import { DEFAULT_NAMESPACE, DOWNLOADS_FOLDER } from '../../../../scheduler/index.ts'
 import { CONTENT_KEY } from '../../../api/manifests/docker-flags.ts'
@@ -9,7 +9,9 @@ import { invalid } from '../../../diagnostics/errors.ts'
 import { reservedEntries, volumeOf } from '../reservations/entries.ts'
 import { referenceTo } from './command.ts'
 
-/** Tasks of a group share what has the same path in the folder of the group. */
+/**
+ * Derives an emptyDir name from a sandbox path, so that tasks of a group that use the same path share the directory.
+ */
 const folderOf = (path: string): string =>
   path.replace(/^\/+|(?<!\/)\/+$/g, '').replace(/[^A-Za-z0-9_.-]+/g, '-')
 
@@ -43,7 +45,7 @@ export const readVolumes = (task: DocumentReader, hasImage: boolean): readonly M
       return { path, source: sourceOf(volume), ...access }
     })
 
-/** What `resources` names as persistent volumes of the agent. */
+/** Returns the mounts for the persistent volumes in the task's `resources`. */
 export const readPersistentVolumes = (
   task: DocumentReader,
   agent: string,
@@ -68,7 +70,7 @@ export const writeVolumes = (mounts: readonly Mount[] = []): readonly JsonMap[] 
     const container_path = isInSandbox ? path.slice(DOWNLOADS_FOLDER.length + 1) : path
     const common = readOnly ? { container_path, mode: 'RO' } : { container_path }
     if ('hostPath' in source) return [{ ...common, host_path: source.hostPath }]
-    // `resources` has it.
+    // A persistent volume belongs in `resources`, not in `container.volumes`.
     if ('volume' in source && source.namespace !== undefined) return []
     if ('volume' in source) return [{ ...common, source: { docker_volume: { name: source.volume } } }]
     if ('emptyDir' in source) return [{ ...common, host_path: source.emptyDir }]

@@ -1,4 +1,4 @@
-/** Tasks of frameworks that are workloads of their own. */
+/** The task backend for tasks without a custom executor. Each task or task group is one workload. */
 import {
   isEnded,
   type Node,
@@ -34,11 +34,11 @@ import { isEnd, nameOfStatus, statusesOf } from './statuses.ts'
 import type { Task, TaskKeeper } from './task.ts'
 import { graceMsOf, TASKS } from './translation.ts'
 
-/** Ended tasks of a framework whose output people may still want to see. */
-const KEPT_MAX = 50
-/** Of all frameworks. Some programs are another framework at each start. */
-const KEPT_IN_ALL_MAX = 1_000
-/** Writes of others between reading a row and changing it. */
+/** How many terminated workloads are retained per framework, so that users can still read their output. */
+const RETAINED_MAX = 50
+/** The retention limit across all frameworks, because some programs register a new framework on every start. */
+const RETAINED_TOTAL_MAX = 1_000
+/** The maximum number of attempts when optimistic locking detects a concurrent write. */
 const ATTEMPTS_MAX = 8
 
 /** An acknowledgement never changes the spec, even if this version translates the document differently than the one that stored it. */
@@ -64,14 +64,14 @@ const withExecutorNetworks = (task: JsonMap): JsonMap => {
   }
 }
 
-/** With an id of its own for each write of a request. */
+/** Derives a separate request id for each write of a request. */
 const callOf = ({ caller, signal, requestId }: ApiRequest, part: string) => ({
   caller,
   signal,
   requestId: `${requestId}.${part}`,
 })
 
-/** The names of workloads that are only kept for people, the newest first. */
+/** Returns the names of the workloads that are retained only for their output, newest first. */
 const forgottenRows = (state: State, caller: Caller): readonly string[] =>
   [...state.workloads.values()]
     .filter(row => {
@@ -82,17 +82,19 @@ const forgottenRows = (state: State, caller: Caller): readonly string[] =>
     .sort((a, b) => b.modifiedIndex - a.modifiedIndex)
     .map(({ spec }) => spec.name)
 
-/** `node`: its row, on which they depend, too. */
+/**
+ * The cached tasks of a workload. Their statuses also depend on `node`, so the entry is stale once that row changes.
+ */
 type View = { readonly nodeId: NodeId; readonly node: Node | undefined; readonly tasks: readonly Task[] }
 
 export const workloadTasks = (deps: DialectDeps): TaskKeeper => {
   const { gateway, clock } = deps
   const { containers, workloads } = deps.operations
 
-  /** Each change of a pod gives its workload a new row. */
+  /** The workload row is a valid cache key, because every change of a pod replaces that row. */
   const views = new WeakMap<Workload, View>()
 
-  /** Those that have not been forgotten. */
+  /** Returns the workload's tasks that have not been forgotten. */
   const tasksIn = (state: State, found: TaskRow): readonly Task[] => {
     const { row, document } = found
     const known = views.get(row)
@@ -111,7 +113,10 @@ export const workloadTasks = (deps: DialectDeps): TaskKeeper => {
     return tasks
   }
 
-  /** `change` returns null when there is nothing to write. It sees the newest document each time. */
+  /**
+   * Updates the task's document with optimistic locking. `change` gets the latest document on each attempt, and returns
+   * null to skip the write.
+   */
   const rewrite = async (
     request: ApiRequest,
     { framework, id }: Task,
@@ -128,7 +133,7 @@ export const workloadTasks = (deps: DialectDeps): TaskKeeper => {
         translation: STORED_TASKS,
         document: document as unknown as JsonMap,
         lock: row.modifiedIndex,
-        ...(row.stopped || isOver(found, document) ? { stopped: true as const } : {}),
+        ...(row.stopped || mustStop(found, document) ? { stopped: true as const } : {}),
       }
       try {
         await workloads.applyDocument.run(callOf(request, `${part}.${id}.${attempt}`), input)
@@ -139,8 +144,11 @@ export const workloadTasks = (deps: DialectDeps): TaskKeeper => {
     }
   }
 
-  /** The framework knows that it has ended, and no pod has done its work. So none may start later. */
-  const isOver = ({ row }: TaskRow, { tasks, acknowledged, forgotten }: TaskDocument): boolean => {
+  /**
+   * Whether the workload must be stopped: the framework has acknowledged every task as terminal, but no pod ran to
+   * completion. No pod may start later.
+   */
+  const mustStop = ({ row }: TaskRow, { tasks, acknowledged, forgotten }: TaskDocument): boolean => {
     const pod = podOfTask(gateway.state(), row)
     if (pod !== null && isDone(pod)) return false
     return tasks.map(idOfTask).every(id => forgotten.includes(id) || (acknowledged[id] ?? []).some(isEnd))
@@ -161,8 +169,8 @@ export const workloadTasks = (deps: DialectDeps): TaskKeeper => {
       return found === null ? null : (tasksIn(state, found).find(task => task.id === id) ?? null)
     },
 
-    async launch(request, framework, asked) {
-      const [first, ...others] = asked
+    async launch(request, framework, taskInfos) {
+      const [first, ...others] = taskInfos
       const namespace = String(mapOf(framework.id).value ?? '')
       if (first === undefined) throw invalid('a launch needs at least one task')
       const name = workloadOfTask(namespace, idOfTask(first))
@@ -188,7 +196,7 @@ export const workloadTasks = (deps: DialectDeps): TaskKeeper => {
           translation: TASKS,
           document: newDocument(framework, tasks) as unknown as JsonMap,
           lock: 0,
-          // It goes with its framework.
+          // The workload is removed with its framework.
           owner: frameworkKey(namespace),
           hasCommands: true,
           ...(gateway.state().objects.has(owner) ? { owner } : {}),
@@ -213,7 +221,7 @@ export const workloadTasks = (deps: DialectDeps): TaskKeeper => {
       const status = task.statuses[task.acknowledgedCount]
       return rewrite(request, task, `acknowledge${task.acknowledgedCount}`, ({ document }) => {
         const known = document.acknowledged[task.id] ?? []
-        // Another node may have written it meanwhile.
+        // Another node may have recorded the acknowledgement in the meantime.
         if (status === undefined || known.length !== task.acknowledgedCount) return null
         const acknowledged = { ...document.acknowledged, [task.id]: [...known, nameOfStatus(status)] }
         return { ...document, acknowledged }
@@ -235,14 +243,14 @@ export const workloadTasks = (deps: DialectDeps): TaskKeeper => {
         .every(id => id === task.id || document.forgotten.includes(id))
       if (!isLast) return mark()
       const pod = podOfTask(gateway.state(), row)
-      // Nothing is left to see of it, or its framework is gone.
+      // Retain nothing if the task has no pod, or if its pod is still active, as when the framework is gone.
       if (pod === null || !(isEnded(pod.state) || isDone(pod))) {
         await remove(request, row.spec.name)
         return
       }
-      const kept = forgottenRows(gateway.state(), request.caller)
-      const own = kept.filter(name => namespaceOf(name) === task.framework)
-      for (const old of new Set([...own.slice(KEPT_MAX - 1), ...kept.slice(KEPT_IN_ALL_MAX - 1)]))
+      const retained = forgottenRows(gateway.state(), request.caller)
+      const own = retained.filter(name => namespaceOf(name) === task.framework)
+      for (const old of new Set([...own.slice(RETAINED_MAX - 1), ...retained.slice(RETAINED_TOTAL_MAX - 1)]))
         await remove(request, old)
       await mark()
     },

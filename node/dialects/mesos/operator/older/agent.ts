@@ -1,4 +1,4 @@
-/** What the agent of a node answers: its tasks, and what their containers use. */
+/** The legacy agent endpoints: the tasks on this node, and the resource usage of their containers. */
 import { isEnded, type Pod } from '../../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../../api/dialect.ts'
 import { type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
@@ -13,7 +13,7 @@ import { agentDocument, frameworkSummary, taskDocument } from './documents.ts'
 
 const SECOND = 1_000
 
-/** Tasks without an executor of their own have one in Mesos, which is called like the task. */
+/** In Mesos, a task without a custom executor gets a command executor whose id is the task id. */
 const executorNameOf = ({ id, info }: TaskView): string =>
   String(mapOf(mapOf(info.executor).executor_id).value ?? id)
 
@@ -49,7 +49,10 @@ export const agentState = (deps: DialectDeps, view: ClusterView, startedAtMs: nu
   }
 }
 
-/** What an executor is told of its agent: nothing of other frameworks. */
+/**
+ * Returns the agent state for an executor's token. It lists no frameworks, so that an executor learns nothing about
+ * others.
+ */
 export const stateForExecutor = (deps: DialectDeps): JsonMap => {
   const self = ownRow(deps)
   return {
@@ -76,7 +79,7 @@ const statisticsOf = (pod: Pod, use: ContainerUse, nowMs: number): JsonMap => ({
   ...(use.sentBytes === null ? {} : { net_tx_bytes: use.sentBytes }),
 })
 
-/** Of tasks that run on this node. */
+/** Returns the usage statistics of the tasks that run on this node. */
 export const containersOf = async (
   { stats, clock, node }: Pick<DialectDeps, 'stats' | 'clock' | 'node'>,
   { state, frameworks }: ClusterView,

@@ -1,4 +1,4 @@
-/** The older endpoints that change something. Each is a call of the v1 API with another body. */
+/** The legacy (pre-v1) endpoints that change state. Each translates its request into a v1 operator call. */
 
 import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
 import { CLUSTER_OPERATOR } from '../../../../api/operations/operation.ts'
@@ -17,33 +17,33 @@ type Change = {
   readonly type: string
   readonly method: Method
   readonly paths: readonly string[]
-  /** What the call says, from the request. */
+  /** Builds the body of the v1 call from the request. */
   read(request: ApiRequest, params: Params): Promise<JsonMap>
 }
 
-const bodyOf = async (request: ApiRequest): Promise<Json> => ((await request.body()) ?? {}) as Json
+const readJson = async (request: ApiRequest): Promise<Json> => ((await request.body()) ?? {}) as Json
 
-const formOf = async (request: ApiRequest): Promise<URLSearchParams> =>
+const readForm = async (request: ApiRequest): Promise<URLSearchParams> =>
   new URLSearchParams(Buffer.from(await readWhole(request, OPERATOR_BODY_MIB_MAX)).toString())
 
 const both = (path: string): readonly string[] => [path, `/master${path}`]
 
-/** `slaveId=ID&resources=[…]`. `name`: of the list. */
+/** Reads the form `slaveId=ID&resources=[…]`. `name` is the form field that holds the list. */
 const readList =
   (name: string) =>
   async (request: ApiRequest): Promise<JsonMap> => {
-    const form = await formOf(request)
+    const form = await readForm(request)
     const agent = form.get('slaveId')
     if (agent === null)
       throw invalid({ message: 'slaveId is missing', try: `the body slaveId=ID&${name}=[…]` })
-    return { agent_id: { value: agent }, [name]: listOf(name, form.get(name)) }
+    return { agent_id: { value: agent }, [name]: parseList(name, form.get(name)) }
   }
 
-const listOf = (name: string, text: string | null): Json => {
+const parseList = (name: string, text: string | null): Json => {
   try {
     return parseJson(text ?? '')
   } catch (thrown) {
-    throw invalid({ message: `${name} is no list in JSON`, why: messageOf(thrown), cause: thrown })
+    throw invalid({ message: `${name} must be a JSON list`, why: messageOf(thrown), cause: thrown })
   }
 }
 
@@ -53,7 +53,7 @@ const CHANGES: readonly Change[] = [
     method: 'POST',
     paths: ['/master/teardown'],
     async read(request) {
-      const id = (await formOf(request)).get('frameworkId')
+      const id = (await readForm(request)).get('frameworkId')
       if (id === null) throw invalid({ message: 'the framework is missing', try: 'the body frameworkId=ID' })
       return { framework_id: { value: id } }
     },
@@ -66,31 +66,31 @@ const CHANGES: readonly Change[] = [
     type: 'START_MAINTENANCE',
     method: 'POST',
     paths: ['/master/machine/down'],
-    read: async request => ({ machines: await bodyOf(request) }),
+    read: async request => ({ machines: await readJson(request) }),
   },
   {
     type: 'STOP_MAINTENANCE',
     method: 'POST',
     paths: ['/master/machine/up'],
-    read: async request => ({ machines: await bodyOf(request) }),
+    read: async request => ({ machines: await readJson(request) }),
   },
   {
     type: 'UPDATE_MAINTENANCE_SCHEDULE',
     method: 'POST',
     paths: ['/master/maintenance/schedule'],
-    read: async request => ({ schedule: await bodyOf(request) }),
+    read: async request => ({ schedule: await readJson(request) }),
   },
   {
     type: 'UPDATE_WEIGHTS',
     method: 'PUT',
     paths: both('/weights'),
-    read: async request => ({ weight_infos: await bodyOf(request) }),
+    read: async request => ({ weight_infos: await readJson(request) }),
   },
   {
     type: 'SET_QUOTA',
     method: 'POST',
     paths: both('/quota'),
-    read: async request => ({ quota_request: await bodyOf(request) }),
+    read: async request => ({ quota_request: await readJson(request) }),
   },
   {
     type: 'REMOVE_QUOTA',
@@ -115,7 +115,7 @@ export const changeRoutes = (
     }
     return paths.map(path =>
       route(method, path, CLUSTER_OPERATOR, (request, params) =>
-        // The leader keeps the history of frameworks.
+        // TEARDOWN runs on the leader, which holds the history of completed frameworks.
         type === 'TEARDOWN' ? askLeader(request, () => act(request, params)) : act(request, params),
       ),
     )

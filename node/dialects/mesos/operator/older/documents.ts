@@ -1,4 +1,7 @@
-/** Agents, frameworks and tasks as the endpoints from before the v1 API have them: ids are texts, and resources are sums. Pure. */
+/**
+ * Renders agents, frameworks and tasks for the legacy (pre-v1) endpoints, where ids are plain strings and resources are
+ * summed by name. Pure.
+ */
 import { type Node, reservationsOf, type State } from '../../../../../scheduler/index.ts'
 import { type Json, type JsonMap, mapOf, mapsOf, omitEmpty } from '../../../../api/manifests/json.ts'
 import { MESOS_VERSION } from '../../messages/messages.ts'
@@ -23,7 +26,7 @@ const statusOf = ({ state, timestamp, healthy, labels, container_status }: JsonM
   ...omitEmpty<Json>({ labels: labelsOf(labels), container_status: container_status ?? null }),
 })
 
-/** The lists of ports and labels must be there, because known tools read them without a check. */
+/** Always includes the list of ports, because known tools read it without checking that it exists. */
 const discoveryOf = (discovery: Json | undefined): JsonMap =>
   discovery === undefined ? {} : { discovery: { ports: { ports: [] }, ...mapOf(discovery) } }
 
@@ -44,7 +47,7 @@ export const taskDocument = ({ framework, id, info, statuses, state, agent }: Ta
   }
 }
 
-/** With the fields of `/state-summary` only. */
+/** Renders only the fields that `/state-summary` has. */
 export const frameworkSummary = (framework: FrameworkView): JsonMap => {
   const { id, info, isConnected } = framework
   return {
@@ -63,7 +66,7 @@ export const frameworkSummary = (framework: FrameworkView): JsonMap => {
 
 export const frameworkDocument = ({ state }: ClusterView, framework: FrameworkView): JsonMap => {
   const { info, tasks, offers, registeredAtMs } = framework
-  const some = (isMeant: (task: TaskView) => boolean) => tasks.filter(isMeant).map(taskDocument)
+  const some = (matches: (task: TaskView) => boolean) => tasks.filter(matches).map(taskDocument)
   const roles = rolesOf(info)
   return {
     ...frameworkSummary(framework),
@@ -104,7 +107,7 @@ const executorDocument = (info: JsonMap): JsonMap => ({
   resources: summedOf(resourcesOf(info)),
 })
 
-/** By role. */
+/** Returns the node's reserved resources by role. */
 const reservedOf = (state: State, { id }: Node): readonly (readonly [string, readonly JsonMap[]])[] =>
   [...Map.groupBy(entriesOn(state, id), ({ role }) => role)].map(([role, entries]) => [
     role,
@@ -143,7 +146,7 @@ export const agentDocument = ({ state, frameworks }: ClusterView, node: Node): J
   }
 }
 
-/** With whole resources, as `/slaves` has them. */
+/** Adds the unsummed resource lists (`*_full`) that `/slaves` has. */
 export const agentInFull = (view: ClusterView, node: Node): JsonMap => {
   const offers = view.frameworks
     .flatMap(framework => framework.offers)

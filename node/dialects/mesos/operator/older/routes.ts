@@ -1,4 +1,4 @@
-/** The endpoints from before the v1 API, which monitoring tools still read. */
+/** The read-only legacy (pre-v1) endpoints, which monitoring tools still use. */
 import type { DialectDeps } from '../../../../api/dialect.ts'
 import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
 import { CLUSTER_VIEWER, VIEWER } from '../../../../api/operations/operation.ts'
@@ -25,15 +25,18 @@ import {
   summaryDocument,
 } from './state.ts'
 
-/** As Mesos has it. */
+/** The default page size of `/tasks`, as in Mesos. */
 const TASKS_COUNT = 100
 const COUNT_MAX = 1_000_000
 
-/** `state` has the paths `/state`, `/state.json`, `/master/state` and `/master/state.json`. */
+/**
+ * Returns all aliases of an endpoint. For `state`, they are `/state`, `/state.json`, `/master/state` and
+ * `/master/state.json`.
+ */
 export const pathsOf = (name: string): readonly string[] =>
   ['', '/master'].flatMap(folder => [`${folder}/${name}`, `${folder}/${name}.json`])
 
-/** What containers of this node use. */
+/** The endpoints that report the resource usage of this node's containers. */
 const STATISTICS = [
   ...['/containers', '/slave(1)/containers'],
   ...['/monitor/statistics', '/monitor/statistics.json'],
@@ -55,7 +58,7 @@ export const olderRoutes = (deps: DialectDeps, viewer: Viewer, askLeader: AskLea
     const { task_id, framework_id, order } = request.query
     const limits = { min: 0, max: COUNT_MAX }
     const first = queryInteger(request, 'offset', limits) ?? 0
-    // A known client asks for all by -1.
+    // A known client sends -1 to request all tasks.
     const count =
       request.query.limit === '-1' ? COUNT_MAX : (queryInteger(request, 'limit', limits) ?? TASKS_COUNT)
     const direction = order === 'asc' ? 1 : -1
@@ -98,24 +101,27 @@ export const olderRoutes = (deps: DialectDeps, viewer: Viewer, askLeader: AskLea
     ...Object.fromEntries(STATISTICS.map(path => [path, () => containersOf(deps, viewer.cluster())])),
   }
 
-  /** Executors may ask for the state, and get that of their agent. */
-  const answer = (documentOf: (request: ApiRequest) => JsonMap) => async (request: ApiRequest) => {
+  /**
+   * Serves a cluster document from the leader. An executor, whose token is valid for `/state`, gets its agent's state
+   * instead.
+   */
+  const serve = (render: (request: ApiRequest) => JsonMap) => async (request: ApiRequest) => {
     if (executorOfCaller(request.caller) !== null) return json(stateForExecutor(deps))
     checkCaller(request.caller, 'read the state of the cluster', CLUSTER_VIEWER)
-    return askLeader(request, () => json(documentOf(request)))
+    return askLeader(request, () => json(render(request)))
   }
 
   const healthy = () => ({ status: 200, headers: {}, body: '' })
   return [
-    ...Object.entries(documents).flatMap(([name, documentOf]) =>
+    ...Object.entries(documents).flatMap(([name, render]) =>
       pathsOf(name).map(path =>
-        route('GET', path, path === AGENT_STATE_PATH ? VIEWER : CLUSTER_VIEWER, answer(documentOf)),
+        route('GET', path, path === AGENT_STATE_PATH ? VIEWER : CLUSTER_VIEWER, serve(render)),
       ),
     ),
-    ...Object.entries(local).map(([path, documentOf]) =>
-      route('GET', path, CLUSTER_VIEWER, async () => json(await documentOf())),
+    ...Object.entries(local).map(([path, render]) =>
+      route('GET', path, CLUSTER_VIEWER, async () => json(await render())),
     ),
-    // Without a redirect: each node is a master.
+    // No redirect is needed, because every node acts as a master.
     route('GET', '/master/redirect', CLUSTER_VIEWER, healthy),
     ...['/health', '/master/health'].map(path =>
       route('GET', path, { role: 'viewer', scope: 'any' }, healthy),

@@ -1,4 +1,4 @@
-/** The large documents of the older endpoints. Pure. */
+/** Renders the cluster-wide documents of the legacy (pre-v1) endpoints, such as `/state` and `/state-summary`. Pure. */
 import { type Node, tenantsOf } from '../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
 import { rolesOf } from '../../scheduler/frameworks.ts'
@@ -10,7 +10,7 @@ import { type ClusterView, membersOf } from '../view.ts'
 import { agentDocument, agentInFull, frameworkDocument, frameworkSummary } from './documents.ts'
 
 const SECOND = 1_000
-/** Those that the summary counts. */
+/** The task states that `/state-summary` counts. */
 const STATES = [
   ...['TASK_STAGING', 'TASK_STARTING', 'TASK_RUNNING', 'TASK_KILLING', 'TASK_FINISHED', 'TASK_KILLED'],
   ...['TASK_FAILED', 'TASK_LOST', 'TASK_ERROR', 'TASK_UNREACHABLE'],
@@ -18,25 +18,25 @@ const STATES = [
 
 export type Masters = {
   readonly self: Node
-  /** Null: there is none now. */
+  /** Null if no leader is known. */
   readonly leader: Node | null
   readonly startedAtMs: number
 }
 
 export const frameworksDocument = (
   view: ClusterView,
-  isMeant: (framework: FrameworkView) => boolean = () => true,
+  matches: (framework: FrameworkView) => boolean = () => true,
 ): JsonMap => ({
-  frameworks: view.frameworks.filter(isMeant).map(framework => frameworkDocument(view, framework)),
-  completed_frameworks: view.completed.filter(isMeant).map(framework => ({
+  frameworks: view.frameworks.filter(matches).map(framework => frameworkDocument(view, framework)),
+  completed_frameworks: view.completed.filter(matches).map(framework => ({
     ...frameworkDocument(view, framework),
     unregistered_time: framework.unregisteredAtMs / SECOND,
   })),
   unregistered_frameworks: [],
 })
 
-export const agentsDocument = (view: ClusterView, isMeant: (node: Node) => boolean): JsonMap => ({
-  slaves: view.agents.filter(isMeant).map(node => agentInFull(view, node)),
+export const agentsDocument = (view: ClusterView, matches: (node: Node) => boolean): JsonMap => ({
+  slaves: view.agents.filter(matches).map(node => agentInFull(view, node)),
   recovered_slaves: [],
 })
 
