@@ -92,7 +92,7 @@ test('a framework that is torn down is gone', async () => {
 test('a call that makes no sense here is refused with the reason', async () => {
   const { refusal } = await start()
   const more = { set_logging_level: { level: 1, duration: { nanoseconds: 1 } } }
-  assert.match(await refusal('SET_LOGGING_LEVEL', more), /has its level from its start/)
+  assert.match(await refusal('SET_LOGGING_LEVEL', more), /log level of a node is set at startup/)
   assert.match(await refusal('NO_SUCH_CALL'), /no known type/)
 })
 

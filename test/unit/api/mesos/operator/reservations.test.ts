@@ -99,7 +99,7 @@ test('a volume takes reserved disk, and is disk again when it is destroyed', asy
   assert.is(volumes().length, 1)
   assert.match(await refusal(ask('CREATE_VOLUMES', { volumes: [volume] })), 'has a volume data there already')
   assert.match(await refusal(ask('UNRESERVE_RESOURCES', { resources: [disk] })), 'has not reserved 100 disk')
-  assert.match(await refusal(ask('DESTROY_VOLUMES', { volumes: [disk] })), 'is no persistent volume')
+  assert.match(await refusal(ask('DESTROY_VOLUMES', { volumes: [disk] })), 'is not a persistent volume')
   await ask('DESTROY_VOLUMES', { volumes: [volume] })
   assert.is(volumes().length, 0)
   await ask('UNRESERVE_RESOURCES', { resources: [disk] })
