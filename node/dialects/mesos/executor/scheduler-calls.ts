@@ -5,9 +5,7 @@ import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { hasCode } from '../../../diagnostics/errors.ts'
 import { executorMessages } from './messages.ts'
-import { findExecutor, idOf } from './rows.ts'
-
-type Place = { readonly framework: string; readonly executorId: string; readonly agentId: string }
+import { type ExecutorKey, findExecutor, idOf } from './rows.ts'
 
 /**
  * Stops the executor's workload: the executor receives SHUTDOWN, and is killed after its grace period. Does nothing if
@@ -16,7 +14,7 @@ type Place = { readonly framework: string; readonly executorId: string; readonly
 export const shutdownExecutor = async (
   { gateway, operations }: Pick<DialectDeps, 'gateway' | 'operations'>,
   request: ApiRequest,
-  key: Place,
+  key: ExecutorKey,
 ): Promise<void> => {
   const found = findExecutor(gateway.state(), key)
   if (found !== null) await operations.workloads.stop.run(request, { name: found.name })
@@ -26,7 +24,7 @@ type SchedulerCall = (request: ApiRequest, framework: string, call: JsonMap) => 
 
 /** Returns the handlers by call type. */
 export const executorCalls = (deps: DialectDeps): Readonly<Record<'MESSAGE' | 'SHUTDOWN', SchedulerCall>> => {
-  const keyOf = (framework: string, message: JsonMap): Place => ({
+  const keyOf = (framework: string, message: JsonMap): ExecutorKey => ({
     framework,
     executorId: idOf(message, 'executor_id'),
     agentId: idOf(message, 'agent_id'),

@@ -6,8 +6,7 @@ import { createHash } from 'node:crypto'
 import { isEnded, type Pod, type State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { hasCapability } from '../scheduler/frameworks.ts'
-import { isEndStatus } from '../scheduler/statuses.ts'
-import type { Task } from '../tasks/task.ts'
+import { isEndStatus, type Task } from '../tasks/task.ts'
 import { type ExecutorRow, executorNamed, type Found, idOf, podOfExecutor, type TaskRow } from './rows.ts'
 
 export const hasEnded = ({ statuses }: Pick<Task, 'statuses'>): boolean => statuses.some(isEndStatus)

@@ -1,4 +1,5 @@
 /** Builds the workload that runs a custom executor, and computes the resources that the workload reserves. */
+
 import {
   hasHostCommands,
   type Resources,
@@ -11,6 +12,7 @@ import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
+import { sumOf } from '../operator/agents.ts'
 import { rolesOf } from '../scheduler/frameworks.ts'
 import { readTask } from '../tasks/container.ts'
 import { readResources } from '../tasks/resources.ts'
@@ -23,12 +25,7 @@ const RETENTION_MS = 24 * 3_600_000
 
 /** Sums the resources of `ExecutorInfo` and `TaskInfo` messages. */
 export const resourcesOf = (messages: readonly JsonMap[]): Resources =>
-  messages
-    .map(message => readResources(new DocumentReader(message)))
-    .reduce((sum, each) => ({
-      cpuMillis: sum.cpuMillis + each.cpuMillis,
-      memoryBytes: sum.memoryBytes + each.memoryBytes,
-    }))
+  sumOf(messages.map(message => readResources(new DocumentReader(message))))
 
 const graceMsOf = (info: JsonMap): number => {
   const { nanoseconds } = mapOf(info.shutdown_grace_period)

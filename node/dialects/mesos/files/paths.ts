@@ -17,7 +17,7 @@ import { executorsOf, idOf } from '../executor/rows.ts'
 import { rowOfTask } from '../tasks/document.ts'
 import { containerOfTask } from '../tasks/names.ts'
 
-type Place = {
+type SandboxKey = {
   readonly agentId: string
   readonly framework: string
   /** The executor id, or the task id if the task has no custom executor. */
@@ -32,7 +32,7 @@ const PATH =
   /\/frameworks\/([^/]+)\/executors\/([^/]+)\/runs\/([^/]+)(?:\/tasks\/([^/]+)(?=\/|$))?((?:\/[^/]+)*)\/?$/
 
 /** Returns the `directory` that the state endpoint reports for a task or executor. */
-export const sandboxPath = ({ agentId, framework, executorId }: Place): string =>
+export const sandboxPath = ({ agentId, framework, executorId }: SandboxKey): string =>
   `${ROOT}/slaves/${agentId}/frameworks/${framework}/executors/${executorId}/runs/${LATEST}`
 
 export type SandboxFile = {

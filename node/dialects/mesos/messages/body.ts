@@ -22,3 +22,11 @@ export const readWhole = async (
   }
   return Buffer.concat(chunks)
 }
+
+/** Returns the request with a replayable body, so that it can be forwarded to the leader. */
+export const withBody = (request: ApiRequest, body: Uint8Array): ApiRequest => ({
+  ...request,
+  async *bytes() {
+    yield body
+  },
+})

@@ -97,7 +97,7 @@ const checkValue = (type: ValueType, value: Json, path: string, context: Context
       if (type.mayBeInfinite && (value === 'Infinity' || value === Number.POSITIVE_INFINITY))
         return 'Infinity'
       return parseNumber(value, path)
-    case 'whole': {
+    case 'integer': {
       const integer = Math.trunc(parseNumber(value, path))
       if (integer < type.min || integer > type.max)
         throw wrongType(path, `a number from ${type.min} to ${type.max}`, value)

@@ -49,7 +49,7 @@ const encodeValue = (field: number, type: ValueType, value: Json): WrittenPart =
       return { field, value: type.numbers.get(value as string)! }
     case 'double':
       return { field, double: Number(value) }
-    case 'whole': {
+    case 'integer': {
       const isShort = (value as number) >= 0 && Number.isSafeInteger(value)
       return { field, value: isShort ? (value as number) : BigInt(value as number) }
     }
@@ -124,5 +124,5 @@ const decodeValue = (type: ValueType, values: Part['value'][], progress: Progres
   }
   if (type.type === 'bool') return last !== 0
   if (type.type === 'enum') return type.names.get(last)
-  return type.type === 'whole' && type.min === 0 && last < 0 ? last + 2 ** 64 : last
+  return type.type === 'integer' && type.min === 0 && last < 0 ? last + 2 ** 64 : last
 }

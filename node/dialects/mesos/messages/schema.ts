@@ -18,7 +18,7 @@ export type Enum = {
   readonly names: ReadonlyMap<number, string>
 }
 
-export type WholeNumber = { readonly type: 'whole'; readonly min: number; readonly max: number }
+export type WholeNumber = { readonly type: 'integer'; readonly min: number; readonly max: number }
 
 export type ValueType =
   | { readonly type: 'string' | 'bytes' | 'bool' }
@@ -42,10 +42,10 @@ const SCALARS: Readonly<Record<string, ValueType>> = {
   bool: { type: 'bool' },
   double: { type: 'double' },
   limit: { type: 'double', mayBeInfinite: true },
-  int32: { type: 'whole', min: -(2 ** 31), max: 2 ** 31 - 1 },
-  uint32: { type: 'whole', min: 0, max: 2 ** 32 - 1 },
-  int64: { type: 'whole', min: -(2 ** 63), max: 2 ** 63 },
-  uint64: { type: 'whole', min: 0, max: 2 ** 64 },
+  int32: { type: 'integer', min: -(2 ** 31), max: 2 ** 31 - 1 },
+  uint32: { type: 'integer', min: 0, max: 2 ** 32 - 1 },
+  int64: { type: 'integer', min: -(2 ** 63), max: 2 ** 63 },
+  uint64: { type: 'integer', min: 0, max: 2 ** 64 },
 }
 
 const FORMS = { '!': 'required', '[]': 'list', '{}': 'map', '': 'optional' } as const

@@ -13,6 +13,8 @@ import { MESOS_VERSION } from '../messages/messages.ts'
 import { listOf, portsOfAgent } from './resources.ts'
 import type { ClusterView } from './view.ts'
 
+export type AgentsView = Pick<ClusterView, 'state' | 'frameworks'>
+
 const NANOS_PER_MS = 1_000_000
 
 export const timeOf = (atMs: number): JsonMap => ({ nanoseconds: atMs * NANOS_PER_MS })
@@ -49,6 +51,12 @@ export const isActive = ({ state, schedulable, cordoned }: Node): boolean =>
 export const portOf = ({ apiAddress }: Pick<Node, 'apiAddress'>): number =>
   Number(/:(\d+)$/.exec(apiAddress ?? '')?.[1] ?? 0)
 
+export const addressOf = (node: Node): JsonMap => ({
+  hostname: node.address,
+  ip: node.address,
+  port: portOf(node),
+})
+
 export const pidOf = (program: 'master' | 'slave(1)', node: Node): string =>
   `${program}@${node.address.includes(':') ? `[${node.address}]` : node.address}:${portOf(node)}`
 
@@ -57,16 +65,15 @@ export const attributesOf = ({ name, labels }: Node): Readonly<Record<string, st
   ...labels,
 })
 
+export const viewAttributes = (node: Node): readonly JsonMap[] =>
+  Object.entries(attributesOf(node)).map(([name, value]) => ({ name, type: 'TEXT', text: { value } }))
+
 export const agentInfo = (node: Node): JsonMap => ({
   id: { value: node.id },
   hostname: node.address,
   port: portOf(node),
   resources: totalOf(node),
-  attributes: Object.entries(attributesOf(node)).map(([name, value]) => ({
-    name,
-    type: 'TEXT',
-    text: { value },
-  })),
+  attributes: viewAttributes(node),
 })
 
 const drainOf = (node: Node, state: State): JsonMap =>
@@ -79,21 +86,19 @@ const drainOf = (node: Node, state: State): JsonMap =>
         },
       }
 
-export const viewAgent = (
-  { state, frameworks }: Pick<ClusterView, 'state' | 'frameworks'>,
-  node: Node,
-): JsonMap => {
-  const offers = frameworks.flatMap(framework => framework.offers).filter(offer => offer.node === node.id)
-  return {
-    agent_info: agentInfo(node),
-    active: node.state === 'alive',
-    deactivated: !isActive(node),
-    version: MESOS_VERSION,
-    pid: pidOf('slave(1)', node),
-    registered_time: timeOf(node.joinedAtMs ?? 0),
-    total_resources: totalOf(node),
-    allocated_resources: usedOn(state, node),
-    offered_resources: offeredBy(offers),
-    ...drainOf(node, state),
-  }
-}
+/** Returns the resources of the node that are in outstanding offers, by role. */
+export const offeredOn = ({ frameworks }: AgentsView, { id }: Node): readonly JsonMap[] =>
+  offeredBy(frameworks.flatMap(({ offers }) => offers).filter(({ node }) => node === id))
+
+export const viewAgent = (view: AgentsView, node: Node): JsonMap => ({
+  agent_info: agentInfo(node),
+  active: node.state === 'alive',
+  deactivated: !isActive(node),
+  version: MESOS_VERSION,
+  pid: pidOf('slave(1)', node),
+  registered_time: timeOf(node.joinedAtMs ?? 0),
+  total_resources: totalOf(node),
+  allocated_resources: usedOn(view.state, node),
+  offered_resources: offeredOn(view, node),
+  ...drainOf(node, view.state),
+})

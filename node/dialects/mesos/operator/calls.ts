@@ -5,6 +5,7 @@ import type { JsonMap } from '../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Answer } from '../../../api/requests/route.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
+import { withBody } from '../messages/body.ts'
 import { contentTypeOf, readMessage, requireCallBody, writeMessage } from '../messages/messages.ts'
 import type { Action } from './action.ts'
 import type { AskLeader } from './leader.ts'
@@ -25,14 +26,6 @@ const UNSUPPORTED: Readonly<Record<string, { readonly why: string; readonly try:
 const DONE = { status: 200, headers: {}, body: '' } as const
 
 export type Calls = (request: ApiRequest, body: Uint8Array) => Promise<Answer>
-
-/** Returns the request with a replayable body, so that it can be forwarded to the leader. */
-const withBody = (request: ApiRequest, body: Uint8Array): ApiRequest => ({
-  ...request,
-  async *bytes() {
-    yield body
-  },
-})
 
 export const callsOf = (
   deps: DialectDeps,

@@ -1,16 +1,15 @@
 /** The operator calls LIST_FILES and READ_FILE, which read task sandboxes. */
+
 import type { DialectDeps } from '../../../api/dialect.ts'
-import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
-import type { ApiRequest } from '../../../api/requests/request.ts'
+import { mapOf } from '../../../api/manifests/json.ts'
 import { sandboxFiles } from '../files/files.ts'
+import type { Question } from './action.ts'
 import { timeOf } from './agents.ts'
 
 /** The maximum number of bytes in one READ_FILE response. Clients page through larger files. */
 const LENGTH_MAX = 1_024 * 1_024
 
-type FileQuery = (request: ApiRequest, call: JsonMap) => Promise<JsonMap>
-
-export const fileQuestions = (deps: DialectDeps): Readonly<Record<string, FileQuery>> => {
+export const fileQuestions = (deps: DialectDeps): Readonly<Record<string, Question>> => {
   const files = sandboxFiles(deps)
   return {
     async LIST_FILES(request, { list_files }) {

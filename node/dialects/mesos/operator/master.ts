@@ -3,7 +3,7 @@ import type { Node, State } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { MESOS_VERSION } from '../messages/messages.ts'
-import { pidOf, portOf } from './agents.ts'
+import { addressOf, pidOf, portOf } from './agents.ts'
 
 export const versionInfo = (): JsonMap => ({ version: MESOS_VERSION })
 
@@ -21,7 +21,7 @@ export const masterInfo = (node: Node): JsonMap => ({
   pid: pidOf('master', node),
   hostname: node.address,
   version: MESOS_VERSION,
-  address: { hostname: node.address, ip: node.address, port: portOf(node) },
+  address: addressOf(node),
   capabilities: [{ type: 'AGENT_UPDATE' }, { type: 'AGENT_DRAINING' }],
 })
 

@@ -1,10 +1,9 @@
 /** Diffs two views of a framework, or of the agents, into operator API events. Pure. */
 import type { Node, State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import { viewAgent } from './agents.ts'
+import { type AgentsView, viewAgent } from './agents.ts'
 import type { FrameworkView, TaskView } from './framework-view.ts'
 import { viewFramework, viewTask } from './state.ts'
-import type { ClusterView } from './view.ts'
 
 const diffTask = (before: TaskView | undefined, task: TaskView): readonly JsonMap[] => {
   const { framework, statuses } = task
@@ -47,21 +46,22 @@ export const frameworkNews = (
 }
 
 export const agentNews = (
-  view: Pick<ClusterView, 'state' | 'frameworks'>,
+  view: AgentsView,
   before: readonly Node[],
   after: readonly Node[],
-): readonly JsonMap[] => {
-  const isIn = (nodes: readonly Node[]) => {
-    const ids = new Set(nodes.map(({ id }) => id))
-    return ({ id }: Node): boolean => ids.has(id)
-  }
-  const [isKnown, remains] = [isIn(before), isIn(after)]
-  return [
-    ...before
-      .filter(node => !remains(node))
-      .map(({ id }) => ({ type: 'AGENT_REMOVED', agent_removed: { agent_id: { value: id } } })),
-    ...after
-      .filter(node => !isKnown(node))
-      .map(node => ({ type: 'AGENT_ADDED', agent_added: { agent: viewAgent(view, node) } })),
-  ]
+): readonly JsonMap[] => [
+  ...missingFrom(after, before).map(({ id }) => ({
+    type: 'AGENT_REMOVED',
+    agent_removed: { agent_id: { value: id } },
+  })),
+  ...missingFrom(before, after).map(node => ({
+    type: 'AGENT_ADDED',
+    agent_added: { agent: viewAgent(view, node) },
+  })),
+]
+
+/** Returns the `nodes` that are not in `others`. */
+const missingFrom = (others: readonly Node[], nodes: readonly Node[]): readonly Node[] => {
+  const ids = new Set(others.map(({ id }) => id))
+  return nodes.filter(({ id }) => !ids.has(id))
 }

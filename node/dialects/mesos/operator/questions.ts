@@ -1,7 +1,7 @@
 /** The read-only calls of the operator API. */
+
 import type { DialectDeps } from '../../../api/dialect.ts'
-import type { JsonMap } from '../../../api/manifests/json.ts'
-import type { ApiRequest } from '../../../api/requests/request.ts'
+import type { Question } from './action.ts'
 import { fileQuestions } from './files.ts'
 import { scheduleOf, statusOf } from './maintenance.ts'
 import { flagsOf, masterInfo, ownRow, versionInfo } from './master.ts'
@@ -9,9 +9,6 @@ import { metricsOf } from './metrics.ts'
 import { quotasOf, weightsOf } from './shares.ts'
 import { getAgents, getExecutors, getFrameworks, getRoles, getState, getTasks } from './state.ts'
 import type { Viewer } from './view.ts'
-
-/** Handles one call, and returns the response without its `type` field. */
-export type Question = (request: ApiRequest, call: JsonMap) => JsonMap | Promise<JsonMap>
 
 export const questionsOf = (deps: DialectDeps, viewer: Viewer): Readonly<Record<string, Question>> => {
   const { gateway, clock, node } = deps

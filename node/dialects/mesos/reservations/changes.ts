@@ -16,7 +16,7 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import { transaction } from '../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { conflict, notFound } from '../../../diagnostics/errors.ts'
-import { type Entry, minus, partsOf, plus, volumeOf, withoutVolume, withVolume } from './entries.ts'
+import { type Entry, minus, partsOf, plus, totalOf, volumeOf, withoutVolume, withVolume } from './entries.ts'
 import { ENTRIES_KIND, entriesOn, freeDiskOf } from './offered.ts'
 
 const agentOf = ({ nodes }: State, id: string): Node => {
@@ -36,8 +36,6 @@ const checkCapacity = (name: string, requested: number, free: number, node: Node
 }
 
 const MIB = 1024 ** 2
-const sumOf = (entries: readonly Entry[], name: string): number =>
-  entries.reduce((sum, entry) => sum + (entry.name === name ? entry.value : 0), 0)
 
 /**
  * Checks that the entries fit. A framework is limited to `offered`, the unreserved part of its offers. For an operator,
@@ -54,9 +52,9 @@ const checkFree = (
     cpuMillis: node.capacity.cpuMillis - used.cpuMillis - reserved.cpuMillis,
     memoryBytes: node.capacity.memoryBytes - used.memoryBytes - reserved.memoryBytes,
   }
-  checkCapacity('cpus', sumOf(entries, 'cpus'), free.cpuMillis / 1_000, node)
-  checkCapacity('mem', sumOf(entries, 'mem'), free.memoryBytes / MIB, node)
-  checkCapacity('disk', sumOf(entries, 'disk'), freeDiskOf(state, node), node)
+  checkCapacity('cpus', totalOf(entries, 'cpus'), free.cpuMillis / 1_000, node)
+  checkCapacity('mem', totalOf(entries, 'mem'), free.memoryBytes / MIB, node)
+  checkCapacity('disk', totalOf(entries, 'disk'), freeDiskOf(state, node), node)
 }
 
 /** Throws E_CONFLICT if running tasks use the resources to be unreserved. */

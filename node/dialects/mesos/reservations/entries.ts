@@ -174,11 +174,11 @@ export const volumesIn = (resources: unknown): readonly Entry[] =>
 
 /** Sums the reserved CPU and memory by role, for Tutti's scheduler. */
 export const partsOf = (entries: readonly Entry[]): readonly ReservedPart[] =>
-  [...Map.groupBy(entries, ({ role }) => role)].map(([role, own]) => {
-    const sum = (name: string): number =>
-      own.reduce((total, entry) => total + (entry.name === name ? entry.value : 0), 0)
-    return { role, cpuMillis: Math.round(sum('cpus') * 1_000), memoryBytes: Math.round(sum('mem') * MIB) }
-  })
+  [...Map.groupBy(entries, ({ role }) => role)].map(([role, own]) => ({
+    role,
+    cpuMillis: Math.round(totalOf(own, 'cpus') * 1_000),
+    memoryBytes: Math.round(totalOf(own, 'mem') * MIB),
+  }))
 
 /**
  * Renders an entry as a `Resource`. `isRefined` selects the format for frameworks with the capability
@@ -197,3 +197,6 @@ export const resourceOf = (
     ...(disk === undefined ? {} : { disk }),
   }
 }
+
+export const totalOf = (entries: readonly Entry[], name: string): number =>
+  entries.reduce((sum, entry) => sum + (entry.name === name ? entry.value : 0), 0)

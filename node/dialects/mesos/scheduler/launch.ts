@@ -1,4 +1,5 @@
 /** Handles the ACCEPT call: runs its offer operations, then launches its tasks with the offered resources. */
+
 import type { Offer, Resources } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
@@ -6,6 +7,7 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 import { pause } from '../../../async/stream.ts'
 import { failureOf, hasCode } from '../../../diagnostics/errors.ts'
 import { findExecutor, idOf } from '../executor/rows.ts'
+import { sumOf } from '../operator/agents.ts'
 import { historyOf } from '../operator/history.ts'
 import { checkVolumes } from '../reservations/offered.ts'
 import { reviewLaunch } from '../tasks/review.ts'
@@ -51,11 +53,6 @@ const amountOf = (info: JsonMap): Resources => {
   return { cpuMillis: Math.round(sum('cpus') * 1_000), memoryBytes: Math.round(sum('mem') * MIB) }
 }
 
-const together = (amounts: readonly Resources[]): Resources => ({
-  cpuMillis: amounts.reduce((sum, { cpuMillis }) => sum + cpuMillis, 0),
-  memoryBytes: amounts.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0),
-})
-
 type Remaining = { -readonly [Name in keyof Resources]: Resources[Name] }
 
 /** Sums the offered resources per node, because a task can use only the offers of its own agent. */
@@ -63,7 +60,7 @@ const sumByNode = (offers: readonly Offer[]): ReadonlyMap<string, Remaining> =>
   new Map(
     [...Map.groupBy(offers, ({ node }) => node)].map(([node, own]) => [
       node,
-      { ...together(own.map(({ resources }) => resources)) },
+      { ...sumOf(own.map(({ resources }) => resources)) },
     ]),
   )
 
@@ -155,7 +152,7 @@ export const createLauncher = (
       !executors.has(key) &&
       findExecutor(gateway.state(), executorKey) === null
     if (isNew) executors.add(key)
-    return together([...launch, ...(isNew ? [executor] : [])].map(amountOf))
+    return sumOf([...launch, ...(isNew ? [executor] : [])].map(amountOf))
   }
 
   const start = async (

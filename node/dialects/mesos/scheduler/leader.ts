@@ -5,8 +5,9 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Answer } from '../../../api/requests/route.ts'
 import { pause, withDeadline } from '../../../async/stream.ts'
 import { Failure, failureOf } from '../../../diagnostics/errors.ts'
-import { readWhole } from '../messages/body.ts'
+import { readWhole, withBody } from '../messages/body.ts'
 import { FRAMEWORK_BODY_MIB_MAX } from '../messages/limits.ts'
+import { leaderRow } from '../operator/master.ts'
 import { HEARTBEAT_MS } from './session.ts'
 
 export const STREAM_ID = 'mesos-stream-id'
@@ -20,15 +21,6 @@ const LEADER_WAIT_MS = 9_000
 const FORWARDED_WAIT_MS = 1_000
 const RETRY_MS = 100
 const IDLE_MS_MAX = 3 * HEARTBEAT_MS
-
-/** Buffers the body, and returns it with a request whose body can be replayed. */
-const withBody = async (request: ApiRequest): Promise<readonly [ApiRequest, Uint8Array]> => {
-  const body = await readWhole(request, FRAMEWORK_BODY_MIB_MAX)
-  async function* bytes() {
-    yield body
-  }
-  return [{ ...request, bytes }, body]
-}
 
 /**
  * Relays the leader's event stream, and closes it cleanly if the leader fails or stops sending heartbeats. Some clients
@@ -51,16 +43,14 @@ export const byLeader = (
   deps: DialectDeps,
   act: (request: ApiRequest, body: Uint8Array) => Promise<Answer>,
 ): ((request: ApiRequest) => Promise<Answer>) => {
-  const { offers: book, gateway, peers, clock, node } = deps
+  const { offers: book, peers, clock, node } = deps
 
   /** Waits for a leader and returns its node, or null if this node is the leader. Throws E_NO_LEADER at `untilMs`. */
   const awaitLeader = async (request: ApiRequest, untilMs: number) => {
     while (clock.monotonicMs() < untilMs && !request.signal.aborted) {
       if (book.isOpen) return null
-      const { leader } = gateway.status()
-      const row =
-        leader === null ? undefined : [...gateway.state().nodes.values()].find(({ id }) => id === leader)
-      if (row !== undefined && row.id !== node.id && !request.isForwarded) return row
+      const leader = leaderRow(deps)
+      if (leader !== null && leader.id !== node.id && !request.isForwarded) return leader
       await Promise.race([book.opened, pause(clock, RETRY_MS, request.signal)])
     }
     throw new Failure('E_NO_LEADER', { message: 'the cluster has no leader now', try: 'again in a moment' })
@@ -79,7 +69,8 @@ export const byLeader = (
   }
 
   return async incoming => {
-    const [request, body] = await withBody(incoming)
+    const body = await readWhole(incoming, FRAMEWORK_BODY_MIB_MAX)
+    const request = withBody(incoming, body)
     const untilMs = clock.monotonicMs() + (request.isForwarded ? FORWARDED_WAIT_MS : LEADER_WAIT_MS)
     for (;;)
       try {

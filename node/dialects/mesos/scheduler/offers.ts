@@ -1,7 +1,9 @@
 /** Renders Tutti's offers as Mesos `Offer` messages. */
+
 import type { Node, Offer, Pod, State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { executorsOf, idOf, isLive } from '../executor/rows.ts'
+import { addressOf, viewAttributes } from '../operator/agents.ts'
 import { resourceOf } from '../reservations/entries.ts'
 import { freeDiskOf, offeredEntries } from '../reservations/offered.ts'
 import { hasCapability } from './frameworks.ts'
@@ -37,7 +39,8 @@ export const offerOf = (state: State, offer: Offer, info?: JsonMap): JsonMap => 
     framework_id: { value: offer.framework },
     agent_id: { value: node.id },
     hostname: node.address,
-    url: urlOf(node),
+    // Clients take the address of their tasks from this URL.
+    url: { scheme: 'https', address: addressOf(node), path: '/slave(1)' },
     ...allocation,
     resources: [
       ...(cpuMillis > 0 ? [scalar('cpus', cpuMillis / 1_000)] : []),
@@ -46,21 +49,11 @@ export const offerOf = (state: State, offer: Offer, info?: JsonMap): JsonMap => 
       { name: 'ports', type: 'RANGES', ranges: { range: freePorts(state, node) }, ...unreserved },
       ...offeredEntries(state, offer).map(entry => ({ ...resourceOf(entry, isRefined), ...allocation })),
     ],
-    attributes: Object.entries({ name: node.name, ...node.labels }).map(([name, value]) => ({
-      name,
-      type: 'TEXT',
-      text: { value },
-    })),
+    attributes: viewAttributes(node),
     executor_ids: executorsOf(state, offer.framework)
       .filter(({ name, row }) => row.agentId === node.id && isLive(state, name))
       .map(({ row }) => ({ value: idOf(row.info, 'executor_id') })),
   }
-}
-
-/** Builds the agent's URL, from which clients take the address of their tasks. */
-const urlOf = ({ address, apiAddress }: Node): JsonMap => {
-  const port = Number(/:(\d+)$/.exec(apiAddress ?? '')?.[1] ?? 0)
-  return { scheme: 'https', address: { hostname: address, ip: address, port }, path: '/slave(1)' }
 }
 
 const freePorts = (state: State, { id }: Node): readonly JsonMap[] => {

@@ -1,7 +1,7 @@
 /** Sends task status updates to a framework, retries each until it is acknowledged, and serves task reconciliation. */
 import type { State } from '../../../../scheduler/index.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
-import type { Task, TaskKeeper } from '../tasks/task.ts'
+import { isEndStatus, type Task, type TaskKeeper } from '../tasks/task.ts'
 import { hasCapability } from './frameworks.ts'
 import { Repeats } from './repeats.ts'
 import type { Session } from './session.ts'
@@ -58,7 +58,7 @@ export class StatusSender {
       this.#session.send({ update: { status: { ...status, timestamp: atSeconds } } })
     const known = this.#keepers.flatMap(keeper => keeper.tasksOf(state, this.#framework))
     if (tasks.length === 0) {
-      for (const task of known) if (!isEnded(task)) send(reconciled(task))
+      for (const task of known) if (!isEndStatus(task.statuses.at(-1))) send(reconciled(task))
       return
     }
     const byId = new Map(known.map(task => [task.id, task]))
@@ -84,21 +84,6 @@ export class StatusSender {
     }
   }
 }
-
-const ENDS: ReadonlySet<string> = new Set([
-  'TASK_FINISHED',
-  'TASK_FAILED',
-  'TASK_KILLED',
-  'TASK_ERROR',
-  'TASK_LOST',
-  'TASK_DROPPED',
-  'TASK_GONE',
-  'TASK_GONE_BY_OPERATOR',
-])
-
-export const isEndStatus = (status: JsonMap | undefined): boolean => ENDS.has(String(status?.state))
-
-const isEnded = ({ statuses }: Task): boolean => isEndStatus(statuses.at(-1))
 
 const reconciled = ({ info, statuses }: Task): JsonMap => {
   const last = statuses.at(-1) ?? { task_id: info.task_id!, agent_id: info.agent_id!, state: 'TASK_STAGING' }

@@ -45,3 +45,17 @@ export const frameworkOfChange = (change: RowChange): string | null => {
     return namespaceOf((change.after ?? change.before)!.spec.name)
   return null
 }
+
+const TERMINAL_STATES: ReadonlySet<string> = new Set([
+  'TASK_FINISHED',
+  'TASK_FAILED',
+  'TASK_KILLED',
+  'TASK_ERROR',
+  'TASK_LOST',
+  'TASK_DROPPED',
+  'TASK_GONE',
+  'TASK_GONE_BY_OPERATOR',
+])
+
+export const isEndStatus = (status: JsonMap | undefined): boolean =>
+  TERMINAL_STATES.has(String(status?.state))

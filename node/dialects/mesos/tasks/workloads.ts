@@ -174,7 +174,6 @@ export const workloadTasks = (deps: DialectDeps): TaskKeeper => {
       const namespace = String(mapOf(framework.id).value ?? '')
       if (first === undefined) throw invalid('a launch needs at least one task')
       const name = workloadOfTask(namespace, idOfTask(first))
-      const owner = frameworkKey(namespace)
       const { programs: tasks, ...secrets } = extractSecrets(
         [withExecutorNetworks(first), ...others],
         `task ${name}`,
@@ -199,7 +198,6 @@ export const workloadTasks = (deps: DialectDeps): TaskKeeper => {
           // The workload is removed with its framework.
           owner: frameworkKey(namespace),
           hasCommands: true,
-          ...(gateway.state().objects.has(owner) ? { owner } : {}),
         })
         await storeSecrets(deps, callOf(request, `secrets.${name}`), name, secrets)
       })

@@ -112,7 +112,7 @@ const values = (type: ValueType): fc.Arbitrary<Json> => {
   if (type.type === 'bool') return fc.boolean()
   if (type.type === 'double')
     return fc.double({ noNaN: true, noDefaultInfinity: true }).map(value => value + 0)
-  if (type.type !== 'whole') return fc.constant(null)
+  if (type.type !== 'integer') return fc.constant(null)
   return fc.integer({ min: Math.max(type.min, -1e15), max: Math.min(type.max, 1e15) })
 }
 

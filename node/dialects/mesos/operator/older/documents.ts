@@ -9,7 +9,17 @@ import { resourceOf } from '../../reservations/entries.ts'
 import { entriesOn } from '../../reservations/offered.ts'
 import { hasCapability, rolesOf } from '../../scheduler/frameworks.ts'
 import { offerOf } from '../../scheduler/offers.ts'
-import { attributesOf, isActive, offeredBy, pidOf, portOf, sumOf, totalOf, usedOn } from '../agents.ts'
+import {
+  attributesOf,
+  isActive,
+  offeredBy,
+  offeredOn,
+  pidOf,
+  portOf,
+  sumOf,
+  totalOf,
+  usedOn,
+} from '../agents.ts'
 import type { FrameworkView, TaskView } from '../framework-view.ts'
 import { resourcesOf, summedOf } from '../resources.ts'
 import { allocatedTo, executorsOf, isUnreachable } from '../state.ts'
@@ -123,39 +133,31 @@ const unreservedOf = (state: State, node: Node): readonly JsonMap[] => {
   })
 }
 
-export const agentDocument = ({ state, frameworks }: ClusterView, node: Node): JsonMap => {
-  const offers = frameworks.flatMap(framework => framework.offers).filter(offer => offer.node === node.id)
-  return {
-    id: node.id,
-    hostname: node.address,
-    port: portOf(node),
-    attributes: attributesOf(node),
-    pid: pidOf('slave(1)', node),
-    registered_time: (node.joinedAtMs ?? 0) / SECOND,
-    resources: summedOf(totalOf(node)),
-    used_resources: summedOf(usedOn(state, node)),
-    offered_resources: summedOf(offeredBy(offers)),
-    reserved_resources: Object.fromEntries(
-      reservedOf(state, node).map(([role, resources]) => [role, summedOf(resources)]),
-    ),
-    unreserved_resources: summedOf(unreservedOf(state, node)),
-    active: node.state === 'alive',
-    deactivated: !isActive(node),
-    version: MESOS_VERSION,
-    capabilities: [],
-  }
-}
+export const agentDocument = (view: ClusterView, node: Node): JsonMap => ({
+  id: node.id,
+  hostname: node.address,
+  port: portOf(node),
+  attributes: attributesOf(node),
+  pid: pidOf('slave(1)', node),
+  registered_time: (node.joinedAtMs ?? 0) / SECOND,
+  resources: summedOf(totalOf(node)),
+  used_resources: summedOf(usedOn(view.state, node)),
+  offered_resources: summedOf(offeredOn(view, node)),
+  reserved_resources: Object.fromEntries(
+    reservedOf(view.state, node).map(([role, resources]) => [role, summedOf(resources)]),
+  ),
+  unreserved_resources: summedOf(unreservedOf(view.state, node)),
+  active: node.state === 'alive',
+  deactivated: !isActive(node),
+  version: MESOS_VERSION,
+  capabilities: [],
+})
 
 /** Adds the unsummed resource lists (`*_full`) that `/slaves` has. */
-export const agentInFull = (view: ClusterView, node: Node): JsonMap => {
-  const offers = view.frameworks
-    .flatMap(framework => framework.offers)
-    .filter(offer => offer.node === node.id)
-  return {
-    ...agentDocument(view, node),
-    reserved_resources_full: Object.fromEntries(reservedOf(view.state, node)),
-    unreserved_resources_full: unreservedOf(view.state, node),
-    used_resources_full: usedOn(view.state, node),
-    offered_resources_full: offeredBy(offers),
-  }
-}
+export const agentInFull = (view: ClusterView, node: Node): JsonMap => ({
+  ...agentDocument(view, node),
+  reserved_resources_full: Object.fromEntries(reservedOf(view.state, node)),
+  unreserved_resources_full: unreservedOf(view.state, node),
+  used_resources_full: usedOn(view.state, node),
+  offered_resources_full: offeredOn(view, node),
+})
