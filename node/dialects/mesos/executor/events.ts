@@ -6,8 +6,6 @@ import type { RowChange, State } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { createFanIn } from '../../../async/stream.ts'
-import { agentInfo } from '../operator/agents.ts'
-import { executorMessages } from './messages.ts'
 import {
   type ExecutorRow,
   type Found,
@@ -16,11 +14,13 @@ import {
   TASK_KIND,
   type TaskRow,
   tasksOfExecutor,
-} from './rows.ts'
-import { hasEnded } from './statuses.ts'
+} from '../model/executors.ts'
+import { agentInfo } from '../views/agents.ts'
+import { executorMessages } from './messages.ts'
+import { isTerminal } from './statuses.ts'
 
 /** The tasks and status updates that the executor reports in its SUBSCRIBE call. */
-export type Known = {
+export type Unacknowledged = {
   readonly taskIds: ReadonlySet<string>
   /** The UUIDs of the executor's unacknowledged status updates. */
   readonly uuids: ReadonlySet<string>
@@ -64,7 +64,7 @@ class TaskEvents {
   readonly #unacked: Set<string>
   #isStopping = false
 
-  constructor(name: string, { taskIds, uuids }: Known) {
+  constructor(name: string, { taskIds, uuids }: Unacknowledged) {
     this.#name = name
     this.#sent = new Set(taskIds)
     this.#unacked = new Set(uuids)
@@ -80,7 +80,7 @@ class TaskEvents {
     for (const uuid of uuidsOf(row.statuses.slice(row.acknowledgedCount)))
       if (!isGone) this.#unacked.add(uuid)
     const policy = JSON.stringify(row.killPolicy ?? {})
-    if (!row.isKilled || this.#killed.get(id) === policy || isGone || hasEnded(row)) return done
+    if (!row.isKilled || this.#killed.get(id) === policy || isGone || isTerminal(row)) return done
     this.#killed.set(id, policy)
     return [...done, killEvent(row)]
   }
@@ -128,7 +128,7 @@ class TaskEvents {
 export async function* executorEvents(
   deps: DialectDeps,
   { name, row }: Found<ExecutorRow>,
-  known: Known,
+  known: Unacknowledged,
   signal: AbortSignal,
 ): AsyncGenerator<JsonMap> {
   const { gateway } = deps

@@ -11,15 +11,15 @@ import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import { submit, transaction } from '../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { conflict, invalid } from '../../../diagnostics/errors.ts'
-import { reservedEntries } from '../reservations/entries.ts'
-import { frameworkKey } from '../scheduler/frameworks.ts'
-import { isUncertain } from '../scheduler/uncertain.ts'
-import { workloadOfTask } from '../tasks/names.ts'
+import { EXECUTOR_KIND, type ExecutorRow, type Found, findExecutor, idOf } from '../model/executors.ts'
+import { frameworkKey } from '../model/frameworks.ts'
+import { workloadOfTask } from '../model/names.ts'
+import { reservedEntries } from '../model/reservations.ts'
+import type { TaskBackend } from '../model/task.ts'
+import { isUncertain } from '../model/uncertain-writes.ts'
 import { reviewLaunch } from '../tasks/review.ts'
 import { type Extracted, extractSecrets, storeSecrets } from '../tasks/secrets.ts'
-import type { TaskKeeper } from '../tasks/task.ts'
 import { agentEndpoints } from './endpoint.ts'
-import { EXECUTOR_KIND, type ExecutorRow, type Found, findExecutor, idOf } from './rows.ts'
 import { createExecutorToken } from './tokens.ts'
 import { executorSpec, resourcesOf } from './workload.ts'
 import { putTask, resizeExecutor } from './writes.ts'
@@ -59,7 +59,7 @@ const batchSize = (waiting: readonly Launch[]): number => {
   return count < 0 ? waiting.length : Math.max(1, count)
 }
 
-export const executorLauncher = (deps: DialectDeps): TaskKeeper['launch'] => {
+export const executorLauncher = (deps: DialectDeps): TaskBackend['launch'] => {
   const { gateway, operations, vault, randomId } = deps
   const endpointOf = agentEndpoints(deps)
   /** Queued launches by framework and executor id. A queue exists only while one of its launches is being written. */

@@ -8,8 +8,8 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 import { createNotifier } from '../../../async/stream.ts'
 import { notFound } from '../../../diagnostics/errors.ts'
 import { ownRequest } from '../../../peers/forwarding.ts'
-import { WAITING_DATA_LENGTH_MAX } from '../messages/limits.ts'
-import { findExecutor } from './rows.ts'
+import { QUEUED_DATA_LENGTH_MAX } from '../messages/limits.ts'
+import { findExecutor } from '../model/executors.ts'
 import { EXECUTOR_PATH } from './tokens.ts'
 
 /** A framework message. `data` is base64. */
@@ -53,7 +53,7 @@ class Broker {
       take(message) {
         queue.push(message)
         dataLength += message.data.length
-        while (queue.length > QUEUED_MAX || dataLength > WAITING_DATA_LENGTH_MAX) shift()
+        while (queue.length > QUEUED_MAX || dataLength > QUEUED_DATA_LENGTH_MAX) shift()
         notifier.notify()
       },
     }

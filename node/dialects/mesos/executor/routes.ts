@@ -12,16 +12,24 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { withHeartbeats } from '../../../async/stream.ts'
 import { Failure, invalid, notFound } from '../../../diagnostics/errors.ts'
-import { readWhole } from '../messages/body.ts'
+import { readBody } from '../messages/body.ts'
 import { EXECUTOR_BODY_MIB_MAX } from '../messages/limits.ts'
 import { ACCEPTED, contentTypeOf, readMessage, recordOf, writeMessage } from '../messages/messages.ts'
-import { untilCertain } from '../scheduler/uncertain.ts'
-import { isEndStatus } from '../tasks/task.ts'
+import {
+  type ExecutorRow,
+  executorNamed,
+  type Found,
+  findExecutor,
+  findTask,
+  idOf,
+  isLive,
+} from '../model/executors.ts'
+import { isTerminalStatus } from '../model/task.ts'
+import { untilCertain } from '../model/uncertain-writes.ts'
 import { ENDPOINT_PATH, ownEndpoint } from './endpoint.ts'
 import { executorEvents } from './events.ts'
 import { type ExecutorMessage, executorMessages, TO_EXECUTOR_PATH, TO_FRAMEWORK_PATH } from './messages.ts'
-import { type ExecutorRow, executorNamed, type Found, findExecutor, findTask, idOf, isLive } from './rows.ts'
-import { hasEnded } from './statuses.ts'
+import { isTerminal } from './statuses.ts'
 import { EXECUTOR_PATH, executorOfCaller } from './tokens.ts'
 import { putTask, resizeExecutor } from './writes.ts'
 
@@ -88,11 +96,11 @@ export const executorRoutes = (deps: DialectDeps): readonly Route[] => {
       const found = findTask(gateway.state(), idOf(executor.row.framework, 'id'), taskId)
       // Ignore an update for a task that is already terminal, or that was acknowledged and forgotten. The next check
       // drops duplicates.
-      if (found === null || found.row.executor !== executor.name || hasEnded(found.row)) return
+      if (found === null || found.row.executor !== executor.name || isTerminal(found.row)) return
       if (found.row.statuses.some(each => each.uuid === uuid)) return
       const row = { ...found.row, statuses: [...found.row.statuses, status] }
       await putTask(deps, request, found.name, row, found.object)
-      if (isEndStatus(status)) await resizeExecutor(deps, request, executor)
+      if (isTerminalStatus(status)) await resizeExecutor(deps, request, executor)
     }
     // Retry instead of failing, because known executors report the task as failed when an update is rejected.
     await untilCertain(clock, request.signal, () => transaction(deps, request, write))
@@ -133,7 +141,7 @@ export const executorRoutes = (deps: DialectDeps): readonly Route[] => {
   const handleCall = async (request: ApiRequest): Promise<Reply> => {
     const call = readMessage(
       'executor.Call',
-      await readWhole(request, EXECUTOR_BODY_MIB_MAX),
+      await readBody(request, EXECUTOR_BODY_MIB_MAX),
       request.headers['content-type'],
     )
     switch (call.type) {

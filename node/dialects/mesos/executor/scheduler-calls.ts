@@ -4,8 +4,8 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { hasCode } from '../../../diagnostics/errors.ts'
+import { type ExecutorKey, findExecutor, idOf } from '../model/executors.ts'
 import { executorMessages } from './messages.ts'
-import { type ExecutorKey, findExecutor, idOf } from './rows.ts'
 
 /**
  * Stops the executor's workload: the executor receives SHUTDOWN, and is killed after its grace period. Does nothing if

@@ -5,11 +5,18 @@
 import { createHash } from 'node:crypto'
 import { isEnded, type Pod, type State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import { hasCapability } from '../scheduler/frameworks.ts'
-import { isEndStatus, type Task } from '../tasks/task.ts'
-import { type ExecutorRow, executorNamed, type Found, idOf, podOfExecutor, type TaskRow } from './rows.ts'
+import {
+  type ExecutorRow,
+  executorNamed,
+  type Found,
+  idOf,
+  podOfExecutor,
+  type TaskRow,
+} from '../model/executors.ts'
+import { hasCapability } from '../model/frameworks.ts'
+import { isTerminalStatus, type Task } from '../model/task.ts'
 
-export const hasEnded = ({ statuses }: Pick<Task, 'statuses'>): boolean => statuses.some(isEndStatus)
+export const isTerminal = ({ statuses }: Pick<Task, 'statuses'>): boolean => statuses.some(isTerminalStatus)
 
 const terminalStatus = ({ row }: Found<TaskRow>, pod: Pod, executor: Found<ExecutorRow>): JsonMap => {
   const isLost = pod.state === 'lost'
@@ -31,7 +38,7 @@ const terminalStatus = ({ row }: Found<TaskRow>, pod: Pod, executor: Found<Execu
 
 export const statusesOf = (state: State, found: Found<TaskRow>): readonly JsonMap[] => {
   const { statuses, executor: name } = found.row
-  if (hasEnded({ statuses })) return statuses
+  if (isTerminal({ statuses })) return statuses
   const executor = executorNamed(state, name)
   const pod = podOfExecutor(state, name)
   return executor === null || pod === null || !isEnded(pod.state)

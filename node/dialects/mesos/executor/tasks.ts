@@ -7,14 +7,14 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import { mapOf } from '../../../api/manifests/json.ts'
 import { transaction } from '../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
+import { type Found, findTask, TASK_KIND, type TaskRow, tasksOf } from '../model/executors.ts'
+import type { Task, TaskBackend } from '../model/task.ts'
 import { hasOwnExecutor } from '../tasks/review.ts'
-import type { Task, TaskKeeper } from '../tasks/task.ts'
 import { executorLauncher } from './launch.ts'
-import { type Found, findTask, TASK_KIND, type TaskRow, tasksOf } from './rows.ts'
-import { hasEnded, statusesOf, viewTask } from './statuses.ts'
+import { isTerminal, statusesOf, viewTask } from './statuses.ts'
 import { putTask } from './writes.ts'
 
-export const executorTasks = (deps: DialectDeps): TaskKeeper => {
+export const executorTasks = (deps: DialectDeps): TaskBackend => {
   const { gateway, operations } = deps
 
   const change = async (
@@ -31,7 +31,7 @@ export const executorTasks = (deps: DialectDeps): TaskKeeper => {
   }
 
   return {
-    takes: info => hasOwnExecutor(info) && Object.keys(mapOf(info, 'executor', 'command')).length > 0,
+    canRun: info => hasOwnExecutor(info) && Object.keys(mapOf(info, 'executor', 'command')).length > 0,
     tasksOf: (state, framework) => tasksOf(state, framework).map(found => viewTask(state, framework, found)),
     find(state, framework, id) {
       const found = findTask(state, framework, id)
@@ -42,7 +42,7 @@ export const executorTasks = (deps: DialectDeps): TaskKeeper => {
       change(request, task, (state, found) => {
         const killPolicy = Object.keys(policy).length > 0 ? { killPolicy: policy } : {}
         const isKnown = found.row.isKilled && killPolicy.killPolicy === undefined
-        return isKnown || hasEnded({ statuses: statusesOf(state, found) })
+        return isKnown || isTerminal({ statuses: statusesOf(state, found) })
           ? null
           : { ...found.row, isKilled: true, ...killPolicy }
       }),

@@ -8,7 +8,7 @@ import type { Authenticate } from '../../../api/logins/auth.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import { hashSecret } from '../../../membership/token.ts'
 import type { Caller } from '../../../peers/caller.ts'
-import { executorNamed } from './rows.ts'
+import { executorNamed } from '../model/executors.ts'
 
 export const EXECUTOR_PATH = '/api/v1/executor'
 /** Some executors read the agent's state before they subscribe. */

@@ -12,11 +12,11 @@ import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
-import { sumOf } from '../operator/agents.ts'
-import { rolesOf } from '../scheduler/frameworks.ts'
+import { idOf } from '../model/executors.ts'
+import { rolesOf } from '../model/frameworks.ts'
 import { readTask } from '../tasks/container.ts'
 import { readResources } from '../tasks/resources.ts'
-import { idOf } from './rows.ts'
+import { sumOf } from '../views/agents.ts'
 
 const NANOS = 1_000_000
 const GRACE_MS = 5_000
@@ -124,7 +124,7 @@ export const withResources = (spec: WorkloadSpec, resources: Resources): Workloa
  * Returns the request with the permissions that the workload was created with. Resizing needs this: different
  * permissions would change where the workload may run, and so replace its pod.
  */
-export const inItsName = (request: ApiRequest, { spec: { pod } }: Workload): ApiRequest => ({
+export const asCreator = (request: ApiRequest, { spec: { pod } }: Workload): ApiRequest => ({
   ...request,
   caller: {
     ...request.caller,

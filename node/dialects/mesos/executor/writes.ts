@@ -2,9 +2,9 @@
 import type { ClusterObject } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import { type ExecutorRow, type Found, TASK_KIND, type TaskRow, tasksOfExecutor } from './rows.ts'
-import { hasEnded } from './statuses.ts'
-import { inItsName, resourcesOf, withResources } from './workload.ts'
+import { type ExecutorRow, type Found, TASK_KIND, type TaskRow, tasksOfExecutor } from '../model/executors.ts'
+import { isTerminal } from './statuses.ts'
+import { asCreator, resourcesOf, withResources } from './workload.ts'
 
 export const putTask = async (
   { operations }: Pick<DialectDeps, 'operations'>,
@@ -31,10 +31,10 @@ export const resizeExecutor = async (
   const state = gateway.state()
   const workload = state.workloads.get(executor.name)
   if (workload === undefined) return
-  const running = tasksOfExecutor(state, executor).filter(({ row }) => !hasEnded(row))
+  const running = tasksOfExecutor(state, executor).filter(({ row }) => !isTerminal(row))
   const spec = withResources(
     workload.spec,
     resourcesOf([executor.row.info, ...running.map(({ row }) => row.info)]),
   )
-  await workloads.apply.run(inItsName(request, workload), { spec, keepsCount: true, checkIndex: null })
+  await workloads.apply.run(asCreator(request, workload), { spec, keepsCount: true, checkIndex: null })
 }

@@ -13,9 +13,9 @@ import {
 import { isOwn } from '../../../api/requests/access.ts'
 import type { Caller } from '../../../api/requests/request.ts'
 import { invalid, notFound } from '../../../diagnostics/errors.ts'
-import { executorsOf, idOf } from '../executor/rows.ts'
+import { executorsOf, idOf } from '../model/executors.ts'
+import { containerOfTask } from '../model/names.ts'
 import { rowOfTask } from '../tasks/document.ts'
-import { containerOfTask } from '../tasks/names.ts'
 
 type SandboxKey = {
   readonly agentId: string

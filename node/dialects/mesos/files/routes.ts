@@ -16,7 +16,7 @@ const DIRECTORY = 0o040_000
 const SECOND = 1_000
 
 /** Formats a file mode as `ls -l` does, such as `-rw-r--r--`. */
-export const modeText = (mode: number): string => {
+export const formatMode = (mode: number): string => {
   const letters = [...'rwxrwxrwx'].map((letter, at) => (mode & (1 << (8 - at)) ? letter : '-'))
   return `${mode & DIRECTORY ? 'd' : '-'}${letters.join('')}`
 }
@@ -25,7 +25,7 @@ const viewFile = ({ path, size, mtimeMs, mode }: FileInfo): JsonMap => ({
   path,
   size,
   mtime: Math.round(mtimeMs / SECOND),
-  mode: modeText(mode),
+  mode: formatMode(mode),
   nlink: 1,
   uid: 'root',
   gid: 'root',

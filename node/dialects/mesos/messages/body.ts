@@ -4,7 +4,7 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 
 /** Buffers the whole body. Throws E_TOO_LARGE if it exceeds `mibMax`. */
-export const readWhole = async (
+export const readBody = async (
   { bytes, headers }: Pick<ApiRequest, 'bytes' | 'headers'>,
   mibMax: number,
 ): Promise<Uint8Array> => {

@@ -117,8 +117,8 @@ const parseNumber = (value: Json, path: string): number => {
 /** Fills in the default of each unset field, as Mesos does in JSON output. */
 export const withDefaults = (schema: Message, message: JsonMap): JsonMap => {
   const filled: Record<string, Json> = {}
-  for (const { name, value, form, usual } of schema.fields) {
-    const given = message[name] ?? usual
+  for (const { name, value, form, fallback } of schema.fields) {
+    const given = message[name] ?? fallback
     if (given === null) continue
     if (value.type !== 'message') filled[name] = given
     else if (form === 'list')

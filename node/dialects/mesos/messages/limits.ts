@@ -18,7 +18,7 @@ export const ACCEPT_TASKS_MAX = 1_000
  * The maximum base64 length of the framework messages queued for one slow reader. Excess messages are dropped; Mesos
  * does not guarantee their delivery either.
  */
-export const WAITING_DATA_LENGTH_MAX = 32 * 1024 * 1024
+export const QUEUED_DATA_LENGTH_MAX = 32 * 1024 * 1024
 
 const ENTRIES_MAX = 1_000
 /**

@@ -18,12 +18,12 @@ export type Enum = {
   readonly names: ReadonlyMap<number, string>
 }
 
-export type WholeNumber = { readonly type: 'integer'; readonly min: number; readonly max: number }
+export type Integer = { readonly type: 'integer'; readonly min: number; readonly max: number }
 
 export type ValueType =
   | { readonly type: 'string' | 'bytes' | 'bool' }
   | { readonly type: 'double'; readonly mayBeInfinite?: true }
-  | WholeNumber
+  | Integer
   | Enum
   | Message
 
@@ -33,7 +33,7 @@ export type Field = {
   readonly form: 'required' | 'optional' | 'list' | 'map'
   readonly value: ValueType
   /** The default value, or null if the field has none. */
-  readonly usual: Json
+  readonly fallback: Json
 }
 
 const SCALARS: Readonly<Record<string, ValueType>> = {
@@ -100,7 +100,7 @@ const resolveType = (types: ReadonlyMap<string, ValueType>, message: string, typ
 const parseField = (part: string, typeOf: (name: string) => ValueType): Field => {
   const match = /^ ?(\w+) (\d+) ([\w.]+)(!|\[\]|\{\}|)(?:=(.+))?$/.exec(part)
   if (match === null) throw new Error(`no field of a message: ${part}`)
-  const [, name = '', number, type = '', form, usual] = match
+  const [, name = '', number, type = '', form, fallback] = match
   const value = typeOf(type)
   const isString = value.type === 'string' || value.type === 'enum'
   return {
@@ -108,7 +108,7 @@ const parseField = (part: string, typeOf: (name: string) => ValueType): Field =>
     number: Number(number),
     form: FORMS[form as keyof typeof FORMS],
     value,
-    usual: usual === undefined ? null : isString ? usual : (JSON.parse(usual) as Json),
+    fallback: fallback === undefined ? null : isString ? fallback : (JSON.parse(fallback) as Json),
   }
 }
 

@@ -4,20 +4,20 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import { transaction } from '../../../api/operations/operation.ts'
 import { invalid, notFound } from '../../../diagnostics/errors.ts'
+import { FRAMEWORK_KIND, findFramework, frameworkName } from '../model/frameworks.ts'
+import { parseEntries, parseVolumes } from '../model/reservations.ts'
 import { reservationChanges } from '../reservations/changes.ts'
-import { entriesOf, volumesIn } from '../reservations/entries.ts'
-import { FRAMEWORK_KIND, findFramework, frameworkName } from '../scheduler/frameworks.ts'
-import type { Action } from './action.ts'
-import { maintenanceOf } from './maintenance.ts'
+import type { Viewer } from '../views/cluster.ts'
+import type { Action } from './handlers.ts'
+import { createMaintenance } from './maintenance.ts'
 import { shareActions } from './shares.ts'
-import type { Viewer } from './view.ts'
 
 const agentOf = (call: JsonMap): { readonly name: string } => ({ name: String(mapOf(call.agent_id).value) })
 
-export const actionsOf = (deps: DialectDeps, viewer: Viewer): Readonly<Record<string, Action>> => {
+export const createActions = (deps: DialectDeps, viewer: Viewer): Readonly<Record<string, Action>> => {
   const { gateway, operations } = deps
   const { nodes } = operations
-  const maintenance = maintenanceOf(deps)
+  const maintenance = createMaintenance(deps)
   const reservations = reservationChanges(deps)
   return {
     ...shareActions(deps),
@@ -26,15 +26,15 @@ export const actionsOf = (deps: DialectDeps, viewer: Viewer): Readonly<Record<st
     STOP_MAINTENANCE: maintenance.stop,
     RESERVE_RESOURCES: (request, call) =>
       reservations.reserve(request, agentOf(call).name, {
-        entries: entriesOf(call.resources),
+        entries: parseEntries(call.resources),
         offered: null,
       }),
     UNRESERVE_RESOURCES: (request, call) =>
-      reservations.unreserve(request, agentOf(call).name, entriesOf(call.resources)),
+      reservations.unreserve(request, agentOf(call).name, parseEntries(call.resources)),
     CREATE_VOLUMES: (request, call) =>
-      reservations.createVolumes(request, agentOf(call).name, volumesIn(call.volumes)),
+      reservations.createVolumes(request, agentOf(call).name, parseVolumes(call.volumes)),
     DESTROY_VOLUMES: (request, call) =>
-      reservations.destroyVolumes(request, agentOf(call).name, volumesIn(call.volumes)),
+      reservations.destroyVolumes(request, agentOf(call).name, parseVolumes(call.volumes)),
     /** `max_grace_period` is ignored, because each pod has its own stop grace period. */
     DRAIN_AGENT(request, call) {
       if (call.mark_gone === true)

@@ -7,11 +7,11 @@ import type { Answer } from '../../../api/requests/route.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { withBody } from '../messages/body.ts'
 import { contentTypeOf, readMessage, requireCallBody, writeMessage } from '../messages/messages.ts'
-import type { Action } from './action.ts'
-import type { AskLeader } from './leader.ts'
-import { questionsOf } from './questions.ts'
+import type { Viewer } from '../views/cluster.ts'
+import type { Action } from './handlers.ts'
+import type { OnLeader } from './leader.ts'
+import { createQueries } from './queries.ts'
 import { subscribe } from './subscription.ts'
-import type { Viewer } from './view.ts'
 
 /** Unsupported calls, each with the reason and hint for its error. */
 const UNSUPPORTED: Readonly<Record<string, { readonly why: string; readonly try: string }>> = {
@@ -27,13 +27,13 @@ const DONE = { status: 200, headers: {}, body: '' } as const
 
 export type Calls = (request: ApiRequest, body: Uint8Array) => Promise<Answer>
 
-export const callsOf = (
+export const createCalls = (
   deps: DialectDeps,
   viewer: Viewer,
-  askLeader: AskLeader,
+  onLeader: OnLeader,
   actions: Readonly<Record<string, Action>>,
 ): Calls => {
-  const queries = questionsOf(deps, viewer)
+  const queries = createQueries(deps, viewer)
   return async (request, body) => {
     const call: JsonMap = readMessage('master.Call', body, request.headers['content-type'])
     const type = String(call.type ?? '')
@@ -43,18 +43,18 @@ export const callsOf = (
     if (action !== undefined) {
       const act = (): Promise<Answer> => action(request, requireCallBody(call)).then(() => DONE)
       // TEARDOWN runs on the leader, which holds the history of completed frameworks.
-      return type === 'TEARDOWN' ? askLeader(replayable, act) : act()
+      return type === 'TEARDOWN' ? onLeader(replayable, act) : act()
     }
     const headers = { 'content-type': contentTypeOf(accept) }
     if (type === 'SUBSCRIBE')
-      return askLeader(replayable, async () => ({
+      return onLeader(replayable, async () => ({
         status: 200,
         headers,
         body: await subscribe(deps, viewer, request),
       }))
     const query = queries[type]
     if (query !== undefined)
-      return askLeader(replayable, async () => ({
+      return onLeader(replayable, async () => ({
         status: 200,
         headers,
         body: writeMessage('master.Response', { type, ...(await query(request, call)) }, accept),

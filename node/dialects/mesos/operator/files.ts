@@ -3,13 +3,13 @@
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { mapOf } from '../../../api/manifests/json.ts'
 import { sandboxFiles } from '../files/files.ts'
-import type { Question } from './action.ts'
-import { timeOf } from './agents.ts'
+import { timeOf } from '../views/agents.ts'
+import type { Query } from './handlers.ts'
 
 /** The maximum number of bytes in one READ_FILE response. Clients page through larger files. */
 const LENGTH_MAX = 1_024 * 1_024
 
-export const fileQuestions = (deps: DialectDeps): Readonly<Record<string, Question>> => {
+export const fileQueries = (deps: DialectDeps): Readonly<Record<string, Query>> => {
   const files = sandboxFiles(deps)
   return {
     async LIST_FILES(request, { list_files }) {

@@ -6,16 +6,16 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Answer } from '../../../api/requests/route.ts'
 import { hasCode } from '../../../diagnostics/errors.ts'
-import { leaderRow } from './master.ts'
+import { leaderRow } from '../views/master.ts'
 
 /**
  * Forwards a request to the leader. Runs `handle` locally if this node is the leader, the request was already
  * forwarded, or no leader is reachable.
  */
-export type AskLeader = (request: ApiRequest, handle: () => Answer | Promise<Answer>) => Promise<Answer>
+export type OnLeader = (request: ApiRequest, handle: () => Answer | Promise<Answer>) => Promise<Answer>
 
-export const createAskLeader =
-  (deps: Pick<DialectDeps, 'gateway' | 'node' | 'peers'>): AskLeader =>
+export const createOnLeader =
+  (deps: Pick<DialectDeps, 'gateway' | 'node' | 'peers'>): OnLeader =>
   async (request, handle) => {
     const leader = leaderRow(deps)
     if (leader === null || leader.id === deps.node.id || request.isForwarded) return handle()

@@ -9,7 +9,7 @@ import { mapOf, mapsOf } from '../../../api/manifests/json.ts'
 import { transaction } from '../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
-import { membersOf } from './view.ts'
+import { membersOf } from '../views/cluster.ts'
 
 const MAINTENANCE_KIND = defineKind<JsonMap>('maintenance', 'mesos')
 const NAME = 'schedule'
@@ -84,7 +84,7 @@ const without = (schedule: JsonMap, machines: readonly JsonMap[]): JsonMap => ({
     .filter(({ machine_ids }) => machine_ids.length > 0),
 })
 
-export const maintenanceOf = (deps: DialectDeps) => {
+export const createMaintenance = (deps: DialectDeps) => {
   const { gateway, operations } = deps
 
   const put = (request: ApiRequest, schedule: JsonMap) =>

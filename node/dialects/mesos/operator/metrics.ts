@@ -2,12 +2,12 @@
 import { loadavg } from 'node:os'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import { isActive, totalOf, usedOn } from './agents.ts'
-import type { FrameworkView, TaskView } from './framework-view.ts'
-import { historyOf } from './history.ts'
-import { leaderRow, ownRow } from './master.ts'
-import { summedOf } from './resources.ts'
-import { membersOf, type Viewer } from './view.ts'
+import { isActive, totalOf, usedOn } from '../views/agents.ts'
+import { membersOf, type Viewer } from '../views/cluster.ts'
+import type { FrameworkView, TaskView } from '../views/framework.ts'
+import { historyOf } from '../views/history.ts'
+import { leaderRow, ownRow } from '../views/master.ts'
+import { sumByName } from '../views/resources.ts'
 
 const RESOURCES = ['cpus', 'gpus', 'mem', 'disk']
 const GAUGES = ['staging', 'starting', 'running', 'killing', 'unreachable']
@@ -20,7 +20,7 @@ const resourceMetrics = (
   total: readonly JsonMap[],
   used: readonly JsonMap[],
 ): Metrics => {
-  const [all, taken] = [summedOf(total), summedOf(used)]
+  const [all, taken] = [sumByName(total), sumByName(used)]
   return Object.fromEntries(
     RESOURCES.flatMap(name => {
       const [sum, part] = [Number(all[name]), Number(taken[name])]
@@ -71,7 +71,7 @@ const systemMetrics = async ({ stats }: Pick<DialectDeps, 'stats'>): Promise<Met
   }
 }
 
-export const metricsOf = async (deps: DialectDeps, viewer: Viewer): Promise<Metrics> => {
+export const readMetrics = async (deps: DialectDeps, viewer: Viewer): Promise<Metrics> => {
   const { clock, node } = deps
   const { state, agents, frameworks } = viewer.cluster()
   const history = historyOf(deps.gateway)
@@ -89,7 +89,7 @@ export const metricsOf = async (deps: DialectDeps, viewer: Viewer): Promise<Metr
     'master/slaves_disconnected': 0,
     'master/slaves_unreachable': membersOf(state).length - agents.length,
     ...frameworkMetrics(frameworks),
-    ...taskMetrics('master', tasks, name => history.endedCount(name)),
+    ...taskMetrics('master', tasks, name => history.countEnded(name)),
     ...resourceMetrics(
       'master',
       agents.flatMap(totalOf),
@@ -97,9 +97,10 @@ export const metricsOf = async (deps: DialectDeps, viewer: Viewer): Promise<Metr
     ),
     'slave/registered': 1,
     'slave/uptime_secs': uptimeSeconds,
-    'slave/frameworks_active': new Set(own.filter(({ hasEnded }) => !hasEnded).map(task => task.framework))
-      .size,
-    ...taskMetrics('slave', own, name => history.endedCount(name, self.id)),
+    'slave/frameworks_active': new Set(
+      own.filter(({ isTerminal }) => !isTerminal).map(task => task.framework),
+    ).size,
+    ...taskMetrics('slave', own, name => history.countEnded(name, self.id)),
     ...resourceMetrics('slave', totalOf(self), usedOn(state, self)),
     ...(await systemMetrics(deps)),
   }

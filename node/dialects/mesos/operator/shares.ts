@@ -11,9 +11,9 @@ import { type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
 import { transaction } from '../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
-import type { Action } from './action.ts'
-import { roleOfTenant } from './agents.ts'
-import { amountsOf, listOf, scalarsOf } from './resources.ts'
+import { roleOfTenant } from '../views/agents.ts'
+import { amountsOf, listOf, scalarsOf } from '../views/resources.ts'
+import type { Action } from './handlers.ts'
 
 type RoleSettings = { readonly role: string; readonly settings: ShareSettings }
 

@@ -1,12 +1,12 @@
 /** Renders the v1 operator responses that list tasks, frameworks, executors, agents and roles. Pure. */
 import { tenantsOf } from '../../../../scheduler/index.ts'
 import { type Json, type JsonMap, mapOf, omitEmpty } from '../../../api/manifests/json.ts'
-import { rolesOf } from '../scheduler/frameworks.ts'
-import { offerOf } from '../scheduler/offers.ts'
-import { offeredBy, roleOfTenant, timeOf, viewAgent } from './agents.ts'
-import type { FrameworkView, TaskView } from './framework-view.ts'
-import { listOf, resourcesOf } from './resources.ts'
-import type { ClusterView } from './view.ts'
+import { rolesOf } from '../model/frameworks.ts'
+import { offeredBy, roleOfTenant, timeOf, viewAgent } from '../views/agents.ts'
+import type { ClusterView } from '../views/cluster.ts'
+import type { FrameworkView, TaskView } from '../views/framework.ts'
+import { viewOffer } from '../views/offers.ts'
+import { listOf, resourcesOf } from '../views/resources.ts'
 
 /** The fields that are copied unchanged from `TaskInfo` to `Task`. */
 const COPIED_FIELDS = ['labels', 'discovery', 'container', 'health_check', 'kill_policy', 'limits'] as const
@@ -41,9 +41,9 @@ export const getTasks = ({ frameworks, completed }: ClusterView): JsonMap => {
   const tasks = tasksIn([...frameworks, ...completed])
   const some = (matches: (task: TaskView) => boolean) => tasks.filter(matches).map(viewTask)
   return {
-    tasks: some(task => !task.hasEnded && !isUnreachable(task)),
+    tasks: some(task => !task.isTerminal && !isUnreachable(task)),
     unreachable_tasks: some(isUnreachable),
-    completed_tasks: some(({ hasEnded }) => hasEnded),
+    completed_tasks: some(({ isTerminal }) => isTerminal),
   }
 }
 
@@ -52,7 +52,7 @@ const roleOf = ({ info }: FrameworkView): string => rolesOf(info)[0] ?? '*'
 /** Returns the resources of the framework's non-terminal tasks. */
 export const allocatedTo = (framework: FrameworkView): readonly JsonMap[] =>
   framework.tasks
-    .filter(({ hasEnded }) => !hasEnded)
+    .filter(({ isTerminal }) => !isTerminal)
     .flatMap(({ info }) => resourcesOf(info))
     .map(resource => ({ allocation_info: { role: roleOf(framework) }, ...resource }))
 
@@ -65,7 +65,7 @@ export const viewFramework = (view: Pick<ClusterView, 'state'>, framework: Frame
   reregistered_time: timeOf(framework.registeredAtMs),
   offers: framework.offers
     .filter(({ node }) => view.state.nodes.has(node))
-    .map(each => offerOf(view.state, each)),
+    .map(each => viewOffer(view.state, each)),
   allocated_resources: allocatedTo(framework),
   offered_resources: offeredBy(framework.offers),
 })
@@ -81,9 +81,9 @@ export const getFrameworks = (view: ClusterView): JsonMap => ({
 /** Returns the framework's custom executors that have a non-terminal task. */
 export const executorsOf = ({ id, tasks }: FrameworkView): readonly JsonMap[] => {
   const found = new Map<string, JsonMap>()
-  for (const { info, agent, hasEnded } of tasks) {
+  for (const { info, agent, isTerminal } of tasks) {
     const { executor } = info
-    if (hasEnded || executor === undefined) continue
+    if (isTerminal || executor === undefined) continue
     const name = String(mapOf(mapOf(executor).executor_id).value ?? '')
     found.set(`${agent} ${name}`, {
       executor_info: { ...mapOf(executor), framework_id: { value: id } },

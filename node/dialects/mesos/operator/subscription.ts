@@ -9,11 +9,11 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 import { createNotifier, pause } from '../../../async/stream.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import { recordOf, writeMessage } from '../messages/messages.ts'
-import { frameworkOfChange } from '../tasks/task.ts'
-import type { FrameworkView } from './framework-view.ts'
-import { agentNews, frameworkNews } from './news.ts'
+import { frameworkOfChange } from '../model/task.ts'
+import type { Viewer } from '../views/cluster.ts'
+import type { FrameworkView } from '../views/framework.ts'
+import { diffAgents, diffFramework } from './events.ts'
 import { getState } from './state.ts'
-import type { Viewer } from './view.ts'
 
 /** The same interval as in Mesos. */
 const HEARTBEAT_MS = 15_000
@@ -101,14 +101,14 @@ async function* streamEvents(
       await changes.next()
       const changed = changes.take()
       const members = viewer.agents()
-      const events = [...agentNews({ state: deps.gateway.state(), frameworks: [] }, agents, members)]
+      const events = [...diffAgents({ state: deps.gateway.state(), frameworks: [] }, agents, members)]
       agents = members
       for (const id of new Set([...viewer.frameworkIds(), ...known.keys()])) {
         const before = known.get(id) ?? null
         const isSame = before !== null && before.isConnected === book.isSeeking(id)
         if (changed !== null && isSame && !changed.has(id)) continue
         const after = viewer.framework(id)
-        events.push(...frameworkNews(deps.gateway.state(), before, after))
+        events.push(...diffFramework(deps.gateway.state(), before, after))
         if (after === null) known.delete(id)
         else known.set(id, after)
       }

@@ -16,7 +16,16 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import { transaction } from '../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { conflict, notFound } from '../../../diagnostics/errors.ts'
-import { type Entry, minus, partsOf, plus, totalOf, volumeOf, withoutVolume, withVolume } from './entries.ts'
+import {
+  type Entry,
+  minus,
+  partsOf,
+  plus,
+  totalOf,
+  volumeOf,
+  withoutVolume,
+  withVolume,
+} from '../model/reservations.ts'
 import { ENTRIES_KIND, entriesOn, freeDiskOf } from './offered.ts'
 
 const agentOf = ({ nodes }: State, id: string): Node => {

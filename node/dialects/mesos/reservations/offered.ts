@@ -10,9 +10,9 @@ import {
 } from '../../../../scheduler/index.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
+import { type Entry, reservedEntries, volumeOf, without } from '../model/reservations.ts'
 import { documentOf } from '../tasks/document.ts'
-import { isDone } from '../tasks/ends.ts'
-import { type Entry, reservedEntries, volumeOf, without } from './entries.ts'
+import { isDone } from '../tasks/terminal.ts'
 
 /**
  * One object per node. Tutti's scheduler reads only the object's `reserved` amounts; its document holds the resources
@@ -36,7 +36,7 @@ export const freeDiskOf = (state: Pick<State, 'objects'>, { id, attributes }: No
 }
 
 /** Returns the node's reservation entries minus what the tasks in `pods` use. */
-export const unnamedEntries = (
+export const unusedEntries = (
   state: State,
   node: NodeId,
   pods = podsOfNode(state, node),
@@ -60,7 +60,7 @@ export const offeredEntries = (state: State, { node, role, reserved }: Offer): r
     ['cpus', reserved.cpuMillis / 1_000],
     ['mem', Math.floor((1_000 * reserved.memoryBytes) / MIB) / 1_000],
   ])
-  return unnamedEntries(state, node).flatMap(entry => {
+  return unusedEntries(state, node).flatMap(entry => {
     if (entry.role !== role) return []
     const value = Math.min(entry.value, remaining.get(entry.name) ?? entry.value)
     if (remaining.has(entry.name)) remaining.set(entry.name, remaining.get(entry.name)! - value)
@@ -89,7 +89,7 @@ export const checkVolumes = (
   // Ignore pods whose containers have exited: a framework gets TASK_FINISHED before the pod terminates, and may launch
   // the next task at once.
   const running = podsOfNode(state, node).filter(pod => !isDone(pod))
-  let free = unnamedEntries(state, node, running)
+  let free = unusedEntries(state, node, running)
   for (const entry of tasks.flatMap(({ resources }) => reservedEntries(resources))) {
     if (entry.disk === undefined) continue
     const left = without(free, entry)

@@ -6,9 +6,9 @@ import { compilePattern, type Node } from '../../../../scheduler/index.ts'
 import { type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { exceedsLimit } from '../messages/limits.ts'
-import { attributesOf } from '../operator/agents.ts'
+import { attributesOf } from '../views/agents.ts'
 
-export type Admits = (role: string, node: Node) => boolean
+export type NodeFilter = (role: string, node: Node) => boolean
 
 /** Tests an attribute value, which is undefined if the node lacks the attribute. */
 type Predicate = (value: string | undefined) => boolean
@@ -101,7 +101,10 @@ const parseSelector = ({ attribute_name: name, pseudoattribute_type: type }: Jso
  * Compiles an `OfferConstraints` message into a node filter. Returns undefined if there are no constraints. Throws
  * E_INVALID.
  */
-export const parseOfferConstraints = (constraints: JsonMap, roles: readonly string[]): Admits | undefined => {
+export const parseOfferConstraints = (
+  constraints: JsonMap,
+  roles: readonly string[],
+): NodeFilter | undefined => {
   const matcherFor = createMatchers()
   let count = 0
   const parseConstraint = ({ selector, predicate }: JsonMap) => {

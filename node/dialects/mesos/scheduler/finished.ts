@@ -6,9 +6,9 @@ import { defineKind, type State } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import type { Call } from '../../../api/operations/operation.ts'
-import { idOf } from '../executor/rows.ts'
-import { workloadOfTask } from '../tasks/names.ts'
-import { frameworkKey } from './frameworks.ts'
+import { idOf } from '../model/executors.ts'
+import { frameworkKey } from '../model/frameworks.ts'
+import { workloadOfTask } from '../model/names.ts'
 
 const OPERATION_KIND = defineKind<JsonMap>('mesos-operation', 'mesos')
 /** The limit on unacknowledged statuses per framework. The oldest is dropped first. */
@@ -29,7 +29,7 @@ export const findFinished = (state: State, framework: string, id: string): JsonM
 
 type Deps = Pick<DialectDeps, 'gateway' | 'operations'>
 
-export const keepFinished = async (
+export const storeFinished = async (
   { gateway, operations }: Deps,
   call: Call,
   framework: string,

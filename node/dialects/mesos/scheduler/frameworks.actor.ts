@@ -8,7 +8,7 @@ import { type ObjectRow, type OfferBook, objectKey } from '../../../../scheduler
 import type { ActorContext, Behavior } from '../../../actor/actor.ts'
 import { pipeEnd } from '../../../actor/pipe-end.ts'
 import type { Consensus } from '../../../consensus/consensus.ts'
-import { FRAMEWORK_KIND } from './frameworks.ts'
+import { FRAMEWORK_KIND } from '../model/frameworks.ts'
 
 export type FrameworksDeps = {
   readonly consensus: Pick<Consensus, 'state' | 'status' | 'submit'>

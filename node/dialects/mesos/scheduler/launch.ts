@@ -6,16 +6,16 @@ import { type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { pause } from '../../../async/stream.ts'
 import { failureOf, hasCode } from '../../../diagnostics/errors.ts'
-import { findExecutor, idOf } from '../executor/rows.ts'
-import { sumOf } from '../operator/agents.ts'
-import { historyOf } from '../operator/history.ts'
+import { findExecutor, idOf } from '../model/executors.ts'
+import { hasCapability, rolesOf } from '../model/frameworks.ts'
+import type { TaskBackend } from '../model/task.ts'
+import { isUncertain, RETRY_MS } from '../model/uncertain-writes.ts'
 import { checkVolumes } from '../reservations/offered.ts'
 import { reviewLaunch } from '../tasks/review.ts'
-import type { TaskKeeper } from '../tasks/task.ts'
-import { hasCapability, rolesOf } from './frameworks.ts'
+import { sumOf } from '../views/agents.ts'
+import { historyOf } from '../views/history.ts'
 import { isChange, type Operations } from './operations.ts'
 import type { Session } from './session.ts'
-import { isUncertain, RETRY_MS } from './uncertain.ts'
 
 /** Mesos' default for `Filters.refuse_seconds`. */
 const REFUSE_SECONDS = 5
@@ -76,7 +76,7 @@ export type Launcher = (
 
 export const createLauncher = (
   deps: DialectDeps,
-  keepers: readonly TaskKeeper[],
+  backends: readonly TaskBackend[],
   operations: Operations,
 ): Launcher => {
   const { offers: book, gateway, clock, log } = deps
@@ -86,7 +86,7 @@ export const createLauncher = (
     hasCapability(info, 'PARTITION_AWARE') ? 'TASK_DROPPED' : 'TASK_LOST'
 
   const reject = (session: Session, launch: Launch, status: JsonMap): void => {
-    historyOf(gateway).countRefused(String(status.state), launch.length)
+    historyOf(gateway).countRejected(String(status.state), launch.length)
     for (const { task_id, agent_id } of launch)
       session.send({
         update: {
@@ -107,7 +107,7 @@ export const createLauncher = (
 
   const isKnown = (framework: string, launch: Launch): boolean =>
     launch.every(task =>
-      keepers.some(keeper => keeper.find(gateway.state(), framework, String(mapOf(task.task_id).value))),
+      backends.some(backend => backend.find(gateway.state(), framework, String(mapOf(task.task_id).value))),
     )
 
   const isStarted = (framework: string, launch: Launch): boolean =>
@@ -120,12 +120,12 @@ export const createLauncher = (
   const launchOnce = async (
     request: ApiRequest,
     session: Session,
-    keeper: TaskKeeper,
+    backend: TaskBackend,
     launch: Launch,
   ): Promise<readonly string[]> => {
     for (let isRetry = false; ; isRetry = true)
       try {
-        return await keeper.launch(request, session.info, launch)
+        return await backend.launch(request, session.info, launch)
       } catch (thrown) {
         // An earlier attempt may have been committed in the meantime.
         if ((isRetry || isUncertain(thrown)) && isKnown(idOf(session.info, 'id'), launch)) return []
@@ -161,15 +161,15 @@ export const createLauncher = (
     launch: Launch,
     { offer, needed }: { readonly offer: Offer; readonly needed: Resources },
   ): Promise<void> => {
-    const keeper = keepers.find(each => launch.every(task => each.takes(task)))
+    const backend = backends.find(each => launch.every(task => each.canRun(task)))
     const releaseOffer = book.accept(offer, needed)
     const keys = launch.map(task => keyOf(offer.framework, task))
     for (const key of keys) starting.add(key)
     let workloads: readonly string[] = []
     try {
-      if (keeper === undefined) throw new Error('a task needs a command, a container or an executor')
+      if (backend === undefined) throw new Error('a task needs a command, a container or an executor')
       checkVolumes(gateway.state(), offer.node, launch, rolesOf(session.info))
-      workloads = await launchOnce(request, session, keeper, launch)
+      workloads = await launchOnce(request, session, backend, launch)
     } catch (thrown) {
       if (isUncertain(thrown)) return
       const { message, why, hint } = failureOf(thrown)

@@ -5,9 +5,9 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Answer } from '../../../api/requests/route.ts'
 import { pause, withDeadline } from '../../../async/stream.ts'
 import { Failure, failureOf } from '../../../diagnostics/errors.ts'
-import { readWhole, withBody } from '../messages/body.ts'
+import { readBody, withBody } from '../messages/body.ts'
 import { FRAMEWORK_BODY_MIB_MAX } from '../messages/limits.ts'
-import { leaderRow } from '../operator/master.ts'
+import { leaderRow } from '../views/master.ts'
 import { HEARTBEAT_MS } from './session.ts'
 
 export const STREAM_ID = 'mesos-stream-id'
@@ -69,7 +69,7 @@ export const byLeader = (
   }
 
   return async incoming => {
-    const body = await readWhole(incoming, FRAMEWORK_BODY_MIB_MAX)
+    const body = await readBody(incoming, FRAMEWORK_BODY_MIB_MAX)
     const request = withBody(incoming, body)
     const untilMs = clock.monotonicMs() + (request.isForwarded ? FORWARDED_WAIT_MS : LEADER_WAIT_MS)
     for (;;)

@@ -4,7 +4,7 @@
  */
 import type { State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import { frameworkKey } from './frameworks.ts'
+import { frameworkKey } from '../model/frameworks.ts'
 
 /** The buffer limit per framework, in characters of JSON. A scheduler has few calls in flight. */
 const BUFFER_LENGTH_MAX = 8 * 1024 * 1024

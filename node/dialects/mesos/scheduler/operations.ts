@@ -9,13 +9,13 @@ import type { Call } from '../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { pause } from '../../../async/stream.ts'
 import { failureOf, invalid } from '../../../diagnostics/errors.ts'
-import { idOf } from '../executor/rows.ts'
+import { idOf } from '../model/executors.ts'
+import { type Entry, parseEntries, parseVolumes, partsOf } from '../model/reservations.ts'
+import { isUncertain, RETRY_MS } from '../model/uncertain-writes.ts'
 import { reservationChanges } from '../reservations/changes.ts'
-import { type Entry, entriesOf, partsOf, volumesIn } from '../reservations/entries.ts'
-import { findFinished, finishedOperations, forgetFinished, keepFinished } from './finished.ts'
-import { Repeats } from './repeats.ts'
+import { findFinished, finishedOperations, forgetFinished, storeFinished } from './finished.ts'
+import { Retries } from './retries.ts'
 import type { Session } from './session.ts'
-import { isUncertain, RETRY_MS } from './uncertain.ts'
 
 /** Whether the operation converts resources, as every type but a launch does. */
 export const isChange = ({ type }: JsonMap): boolean => type !== 'LAUNCH' && type !== 'LAUNCH_GROUP'
@@ -60,7 +60,7 @@ export class Operations {
   readonly #deps: DialectDeps
   /** The statuses of operations in progress, by framework and operation id. */
   readonly #pending = new Map<string, JsonMap>()
-  readonly #retries = new WeakMap<Session, Repeats>()
+  readonly #retries = new WeakMap<Session, Retries>()
 
   constructor(deps: DialectDeps) {
     this.#deps = deps
@@ -83,7 +83,7 @@ export class Operations {
         thrown => failureOf(thrown),
       )
       this.#pending.delete(keyOf(session, change.operation))
-      if (error === null) this.sendNews(session)
+      if (error === null) this.sendUpdates(session)
       else this.#reject(session, change.operation, [error.message, error.why, error.hint])
     }
     return () => {
@@ -131,9 +131,9 @@ export class Operations {
    * Sends the statuses of finished operations, and retries each until it is acknowledged. Called at least once a
    * second.
    */
-  sendNews(session: Session): void {
+  sendUpdates(session: Session): void {
     const { gateway, clock } = this.#deps
-    const retries = this.#retries.get(session) ?? new Repeats()
+    const retries = this.#retries.get(session) ?? new Retries()
     this.#retries.set(session, retries)
     const finished = finishedOperations(gateway.state(), frameworkOf(session))
     const waiting = new Map(finished.map(status => [idOf(status, 'uuid'), status]))
@@ -160,7 +160,7 @@ export class Operations {
     { operation, status }: Operation,
   ): Promise<void> {
     const changes = reservationChanges(this.#deps, async call => {
-      if (status !== null) await keepFinished(this.#deps, call, frameworkOf(session), status)
+      if (status !== null) await storeFinished(this.#deps, call, frameworkOf(session), status)
     })
     const type = String(operation.type)
     const agent = offers[0]!.node
@@ -168,26 +168,26 @@ export class Operations {
     switch (type) {
       case 'RESERVE':
         await changes.reserve(request, agent, {
-          entries: checkRole(entriesOf(resources), offers),
+          entries: checkRole(parseEntries(resources), offers),
           offered: free,
         })
-        for (const { cpuMillis, memoryBytes } of partsOf(entriesOf(resources))) {
+        for (const { cpuMillis, memoryBytes } of partsOf(parseEntries(resources))) {
           free.cpuMillis -= cpuMillis
           free.memoryBytes -= memoryBytes
         }
         return
       case 'UNRESERVE':
-        await changes.unreserve(request, agent, checkRole(entriesOf(resources), offers))
-        for (const { cpuMillis, memoryBytes } of partsOf(entriesOf(resources))) {
+        await changes.unreserve(request, agent, checkRole(parseEntries(resources), offers))
+        for (const { cpuMillis, memoryBytes } of partsOf(parseEntries(resources))) {
           free.cpuMillis += cpuMillis
           free.memoryBytes += memoryBytes
         }
         return
       case 'CREATE':
-        await changes.createVolumes(request, agent, checkRole(volumesIn(volumes), offers))
+        await changes.createVolumes(request, agent, checkRole(parseVolumes(volumes), offers))
         return
       case 'DESTROY':
-        await changes.destroyVolumes(request, agent, checkRole(volumesIn(volumes), offers))
+        await changes.destroyVolumes(request, agent, checkRole(parseVolumes(volumes), offers))
         return
       default:
         throw invalid({

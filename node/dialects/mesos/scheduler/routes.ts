@@ -7,15 +7,15 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 import { type Answer, type Route, route } from '../../../api/requests/route.ts'
 import { warningHeader } from '../../../api/requests/warnings.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
-import { idOf } from '../executor/rows.ts'
 import { executorCalls } from '../executor/scheduler-calls.ts'
 import { executorTasks } from '../executor/tasks.ts'
 import { ACCEPT_TASKS_MAX, exceedsLimit } from '../messages/limits.ts'
 import { ACCEPTED, readSchedulerCall, requireCallBody } from '../messages/messages.ts'
-import { createViewer } from '../operator/view.ts'
-import { isEndStatus } from '../tasks/task.ts'
+import { idOf } from '../model/executors.ts'
+import { FRAMEWORK_KIND, findFramework, frameworkName } from '../model/frameworks.ts'
+import { isTerminalStatus } from '../model/task.ts'
 import { workloadTasks } from '../tasks/workloads.ts'
-import { FRAMEWORK_KIND, findFramework, frameworkName } from './frameworks.ts'
+import { createViewer } from '../views/cluster.ts'
 import { countTasks, createLauncher, idsOf, refusedUntilMs } from './launch.ts'
 import { byLeader, STREAM_ID } from './leader.ts'
 import { MissedAccepts } from './missed-accepts.ts'
@@ -40,18 +40,18 @@ const accepted = (status: number, warnings: readonly string[]): Answer => ({
 
 export const schedulerRoutes = (deps: DialectDeps): readonly Route[] => {
   const { offers: book, gateway, clock, operations } = deps
-  const keepers = [workloadTasks(deps), executorTasks(deps)]
-  const viewer = createViewer(deps, keepers)
+  const backends = [workloadTasks(deps), executorTasks(deps)]
+  const viewer = createViewer(deps, backends)
   const changes = new Operations(deps)
-  const sessions = new Sessions(deps, keepers, changes, viewer)
+  const sessions = new Sessions(deps, backends, changes, viewer)
   const subscriber = createSubscriber(deps, sessions, viewer)
-  const launch = createLauncher(deps, keepers, changes)
+  const launch = createLauncher(deps, backends, changes)
   const missed = new MissedAccepts()
 
   const findTask = (framework: string, id: string) => {
-    for (const keeper of keepers) {
-      const task = keeper.find(gateway.state(), framework, id)
-      if (task !== null) return { keeper, task }
+    for (const backend of backends) {
+      const task = backend.find(gateway.state(), framework, id)
+      if (task !== null) return { backend, task }
     }
     return null
   }
@@ -63,20 +63,20 @@ export const schedulerRoutes = (deps: DialectDeps): readonly Route[] => {
       const { task_id, uuid } = mapOf(acknowledge)
       const found = findTask(framework, String(mapOf(task_id).value))
       if (found === null) return
-      const { keeper, task } = found
+      const { backend, task } = found
       const status = task.statuses[task.acknowledgedCount]
       if (status === undefined || status.uuid !== uuid) return
-      await keeper.acknowledge(request, task)
-      if (!isEndStatus(status)) return
-      viewer.recordEnd(task)
-      await keeper.forget(request, task)
+      await backend.acknowledge(request, task)
+      if (!isTerminalStatus(status)) return
+      viewer.recordTerminal(task)
+      await backend.forget(request, task)
     },
     ACKNOWLEDGE_OPERATION_STATUS: (request, framework, { acknowledge_operation_status }) =>
       changes.acknowledge(request, framework, mapOf(acknowledge_operation_status)),
     async KILL(request, framework, { kill }, connected) {
       const { task_id, kill_policy } = mapOf(kill)
       const found = findTask(framework, String(mapOf(task_id).value))
-      if (found !== null) await found.keeper.kill(request, found.task, mapOf(kill_policy))
+      if (found !== null) await found.backend.kill(request, found.task, mapOf(kill_policy))
       else connected?.statuses.reconcile(gateway.state(), [mapOf(kill)], clock.wallMs() / 1_000)
     },
     async TEARDOWN(request, framework, _call, connected) {

@@ -3,7 +3,7 @@
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import type { Clock } from '../../../async/clock.ts'
 import { createNotifier, pause } from '../../../async/stream.ts'
-import { WAITING_DATA_LENGTH_MAX } from '../messages/limits.ts'
+import { QUEUED_DATA_LENGTH_MAX } from '../messages/limits.ts'
 import { recordOf, writeMessage } from '../messages/messages.ts'
 
 /** Known clients disconnect after 10 s without an event. */
@@ -53,7 +53,7 @@ export class Session {
   send(event: JsonMap): void {
     if (this.#queue.length >= QUEUED_MAX) return this.end()
     const length = dataLengthOf(event)
-    if (length > 0 && this.#queuedDataLength + length > WAITING_DATA_LENGTH_MAX) return
+    if (length > 0 && this.#queuedDataLength + length > QUEUED_DATA_LENGTH_MAX) return
     this.#queuedDataLength += length
     this.#queue.push(event)
     this.#notifier.notify()

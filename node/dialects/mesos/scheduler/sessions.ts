@@ -6,13 +6,13 @@ import type { NodeId } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import { idOf } from '../executor/rows.ts'
-import type { Viewer } from '../operator/view.ts'
-import { frameworkOfChange, type TaskKeeper } from '../tasks/task.ts'
-import type { Admits } from './constraints.ts'
-import { frameworkKey, lastStreamOf, REMOVED, rolesOf } from './frameworks.ts'
+import { idOf } from '../model/executors.ts'
+import { frameworkKey, lastStreamOf, REMOVED, rolesOf } from '../model/frameworks.ts'
+import { frameworkOfChange, type TaskBackend } from '../model/task.ts'
+import type { Viewer } from '../views/cluster.ts'
+import { viewOffer } from '../views/offers.ts'
+import type { NodeFilter } from './constraints.ts'
 import { InverseOffers } from './inverse-offers.ts'
-import { offerOf } from './offers.ts'
 import type { Operations } from './operations.ts'
 import { Session } from './session.ts'
 import { StatusSender } from './statuses.ts'
@@ -27,7 +27,7 @@ const PROBE_TIMEOUT_MS = 3_000
 export type Settings = {
   readonly info: JsonMap
   readonly suppressed: readonly string[]
-  readonly admits: Admits | undefined
+  readonly admits: NodeFilter | undefined
 }
 
 export type Connected = {
@@ -40,7 +40,7 @@ export type Connected = {
 
 export class Sessions {
   readonly #deps: DialectDeps
-  readonly #keepers: readonly TaskKeeper[]
+  readonly #keepers: readonly TaskBackend[]
   readonly #operations: Operations
   readonly #byFramework = new Map<string, Connected>()
   readonly #viewer: Viewer
@@ -51,9 +51,9 @@ export class Sessions {
   readonly #closed = new Map<string, { readonly streamId: string; readonly isByClient: Promise<boolean> }>()
   #watch: AbortController | null = null
 
-  constructor(deps: DialectDeps, keepers: readonly TaskKeeper[], operations: Operations, viewer: Viewer) {
+  constructor(deps: DialectDeps, backends: readonly TaskBackend[], operations: Operations, viewer: Viewer) {
     this.#deps = deps
-    this.#keepers = keepers
+    this.#keepers = backends
     this.#operations = operations
     this.#viewer = viewer
   }
@@ -108,7 +108,7 @@ export class Sessions {
         if (event.type === 'rescind')
           return session.send({ rescind: { offer_id: { value: event.offer.id } } })
         const state = gateway.state()
-        session.send({ offers: { offers: event.offers.map(offer => offerOf(state, offer, session.info)) } })
+        session.send({ offers: { offers: event.offers.map(offer => viewOffer(state, offer, session.info)) } })
       },
     })
     const connected: Connected = {
@@ -188,8 +188,8 @@ export class Sessions {
       // If the framework's object is gone, an operator has torn the framework down.
       if (!state.objects.has(frameworkKey(framework))) connected?.close(REMOVED)
       else if (connected !== undefined) {
-        connected.statuses.sendNews(state, clock.monotonicMs())
-        this.#operations.sendNews(connected.session)
+        connected.statuses.sendUpdates(state, clock.monotonicMs())
+        this.#operations.sendUpdates(connected.session)
       }
     }
   }

@@ -1,9 +1,9 @@
 /** Sends task status updates to a framework, retries each until it is acknowledged, and serves task reconciliation. */
 import type { State } from '../../../../scheduler/index.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
-import { isEndStatus, type Task, type TaskKeeper } from '../tasks/task.ts'
-import { hasCapability } from './frameworks.ts'
-import { Repeats } from './repeats.ts'
+import { hasCapability } from '../model/frameworks.ts'
+import { isTerminalStatus, type Task, type TaskBackend } from '../model/task.ts'
+import { Retries } from './retries.ts'
 import type { Session } from './session.ts'
 
 /**
@@ -15,28 +15,28 @@ const SETTLE_MS = 1_000
 export class StatusSender {
   readonly #session: Session
   readonly #framework: string
-  readonly #keepers: readonly TaskKeeper[]
-  readonly #retries = new Repeats()
+  readonly #keepers: readonly TaskBackend[]
+  readonly #retries = new Retries()
   /** Reconciliation requests that are deferred until `SETTLE_MS` has passed. */
   readonly #deferred: ((state: State) => void)[] = []
   /** When the settling period ends. Null before the first call of `sendUpdates`. */
   #settledMs: number | null = null
   #isSettled = false
 
-  constructor(session: Session, framework: string, keepers: readonly TaskKeeper[]) {
+  constructor(session: Session, framework: string, backends: readonly TaskBackend[]) {
     this.#session = session
     this.#framework = framework
-    this.#keepers = keepers
+    this.#keepers = backends
   }
 
   /** Sends the oldest unacknowledged status of each task, if it is due. Called at least once a second. */
-  sendNews(state: State, nowMs: number): void {
+  sendUpdates(state: State, nowMs: number): void {
     this.#settledMs ??= nowMs + SETTLE_MS
     this.#isSettled ||= nowMs >= this.#settledMs
     if (this.#isSettled) for (const run of this.#deferred.splice(0)) run(state)
     const unacked = new Map<string, JsonMap>()
-    for (const keeper of this.#keepers)
-      for (const { id, statuses, acknowledgedCount } of keeper.tasksOf(state, this.#framework)) {
+    for (const backend of this.#keepers)
+      for (const { id, statuses, acknowledgedCount } of backend.tasksOf(state, this.#framework)) {
         const status = statuses[acknowledgedCount]
         if (status !== undefined) unacked.set(`${id} ${status.uuid}`, status)
       }
@@ -56,9 +56,9 @@ export class StatusSender {
   reconcile(state: State, tasks: readonly JsonMap[], atSeconds: number): void {
     const send = (status: JsonMap): void =>
       this.#session.send({ update: { status: { ...status, timestamp: atSeconds } } })
-    const known = this.#keepers.flatMap(keeper => keeper.tasksOf(state, this.#framework))
+    const known = this.#keepers.flatMap(backend => backend.tasksOf(state, this.#framework))
     if (tasks.length === 0) {
-      for (const task of known) if (!isEndStatus(task.statuses.at(-1))) send(reconciled(task))
+      for (const task of known) if (!isTerminalStatus(task.statuses.at(-1))) send(reconciled(task))
       return
     }
     const byId = new Map(known.map(task => [task.id, task]))

@@ -5,7 +5,7 @@ import { type HealthCheck, isSame, type Port } from '../../../../scheduler/index
 import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, mapOf, omitDefault, omitEmpty } from '../../../api/manifests/json.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
-import { readWords, writeWords } from './command.ts'
+import { readArgv, writeArgv } from './command.ts'
 import { portNamed } from './ports.ts'
 
 const SECOND = 1_000
@@ -62,7 +62,7 @@ const readCheck = (
       return { ...common, type: 'tcp', port: port() }
     case 'command': {
       const command = name === 'check' ? check.map('command').map('command') : check.map('command')
-      return { ...common, type: 'exec', command: readWords(command, `${name}.command`) }
+      return { ...common, type: 'exec', command: readArgv(command, `${name}.command`) }
     }
     default:
       throw invalid(`${name} needs one of http, tcp and command`)
@@ -85,7 +85,7 @@ export const writeHealth = (health: HealthCheck | null, ports: readonly Port[]):
     grace_period_seconds: seconds(health.startPeriodMs, DEFAULTS.grace),
     consecutive_failures: omitDefault(health.threshold, DEFAULTS.failures),
   })
-  if (health.type === 'exec') return { command: writeWords(health.command), ...times }
+  if (health.type === 'exec') return { command: writeArgv(health.command), ...times }
   const port = ports.find(({ name }) => name === health.port)
   const number = port?.host ?? port?.container ?? 0
   if (health.type === 'tcp') return { tcp: { port: number }, ...times }

@@ -21,14 +21,14 @@ type Invocation = Pick<ContainerSpec, 'command' | 'entrypoint'>
  * Returns the argv of a host command or a check. As with `execvp`, `arguments[0]` is the program's own name, so it is
  * skipped.
  */
-export const readWords = (command: DocumentReader, path: string): readonly string[] => {
+export const readArgv = (command: DocumentReader, path: string): readonly string[] => {
   const value = command.textOrNull('value')
   if (value === null) throw invalid(`${path}.value is missing: it is the command`)
   if (command.value('shell') !== false) return [...SHELL, value]
   return [value, ...command.texts('arguments').slice(1)]
 }
 
-export const writeWords = (argv: readonly string[]): JsonMap => {
+export const writeArgv = (argv: readonly string[]): JsonMap => {
   const [program = '', flag, line] = argv
   if (program === SHELL[0] && flag === SHELL[1] && argv.length === 3) return { value: line! }
   return { shell: false, value: program, ...(argv.length > 1 ? { arguments: argv } : {}) }
@@ -40,7 +40,7 @@ export const readCommand = (
   container: { readonly hasImage: boolean; readonly isDocker: boolean },
   entrypoint: readonly string[],
 ): Invocation => {
-  if (!container.hasImage) return { entrypoint: IN_SANDBOX, command: readWords(command, 'command') }
+  if (!container.hasImage) return { entrypoint: IN_SANDBOX, command: readArgv(command, 'command') }
   const value = command.textOrNull('value')
   const argv = command.texts('arguments')
   const own = entrypoint.length === 0 ? {} : { entrypoint }
@@ -56,8 +56,7 @@ export const readCommand = (
 
 export const writeCommand = (container: ContainerSpec): JsonMap => {
   const { image, command, entrypoint = [] } = container
-  if (image === null)
-    return writeWords(isSame(entrypoint, IN_SANDBOX) ? command : [...entrypoint, ...command])
+  if (image === null) return writeArgv(isSame(entrypoint, IN_SANDBOX) ? command : [...entrypoint, ...command])
   if (isShellForm(container)) return { value: command[0]! }
   return command.length === 0 ? {} : { shell: false, arguments: command }
 }

@@ -4,6 +4,7 @@ import { isSame } from '../../../../scheduler/index.ts'
 import { readDockerSettings, writeDockerSettings } from '../../../api/manifests/docker-settings.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitEmpty, omitUnset } from '../../../api/manifests/json.ts'
+import { containerOfTask } from '../model/names.ts'
 import { checkedPortsOf, readHealth, readReadiness, writeHealth, writeReadiness } from './checks.ts'
 import {
   readCommand,
@@ -15,7 +16,6 @@ import {
   writeUris,
   writeVariables,
 } from './command.ts'
-import { containerOfTask } from './names.ts'
 import { portNamed, portOfCheck, readPorts, writeDiscovery, writeMappings } from './ports.ts'
 import { readLimits, readResources, writeLimits, writeResources } from './resources.ts'
 import { readPersistentVolumes, readVolumes, writeVolumes } from './volumes.ts'

@@ -4,7 +4,7 @@
  */
 import { namespaceOf, type State, type Workload } from '../../../../scheduler/index.ts'
 import { isMap, type Json, type JsonMap, mapOf } from '../../../api/manifests/json.ts'
-import { workloadOfTask } from './names.ts'
+import { workloadOfTask } from '../model/names.ts'
 import { TASKS } from './translation.ts'
 
 export type TaskDocument = {

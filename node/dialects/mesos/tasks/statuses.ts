@@ -5,11 +5,19 @@
 import { createHash } from 'node:crypto'
 import { isEnded, type State, type Workload } from '../../../../scheduler/index.ts'
 import { isMap, type Json, type JsonMap, omitEmpty } from '../../../api/manifests/json.ts'
+import { containerOfTask } from '../model/names.ts'
 import { checkStatusOf, hasPassed } from './checks.ts'
 import { hasCapability, idOfTask, type TaskDocument, type TaskRow } from './document.ts'
-import { endOf, hasRun, hasStarted, podOfTask, type Status, type Subject, silentNodeOf } from './ends.ts'
-import { containerOfTask } from './names.ts'
 import { reviewLaunch } from './review.ts'
+import {
+  deadNodeOf,
+  hasRun,
+  hasStarted,
+  podOfTask,
+  type Status,
+  type Subject,
+  terminalStatus,
+} from './terminal.ts'
 
 /** Caps the status updates per check, so that a flapping check cannot fill the Raft log. */
 const CHECK_CHANGES_MAX = 20
@@ -32,7 +40,7 @@ const TERMINAL_RANK = 3
 const rankOf = (name: string): number =>
   name in CHANGES ? RANKS.TASK_RUNNING! : (RANKS[name] ?? TERMINAL_RANK)
 
-export const isEnd = (name: string): boolean => rankOf(name) === TERMINAL_RANK
+export const isTerminalName = (name: string): boolean => rankOf(name) === TERMINAL_RANK
 
 const warnings = new WeakMap<TaskDocument, Pick<Status, 'message'>>()
 
@@ -52,7 +60,7 @@ const warningsIn = (document: TaskDocument): Pick<Status, 'message'> => {
 /** Returns the task states that the workload and pod currently imply, oldest first. */
 const observedStatuses = (subject: Subject): readonly Status[] => {
   const { row, document, pod, container } = subject
-  const end = endOf(subject)
+  const end = terminalStatus(subject)
   if (pod === null) return end === null ? [] : [end]
   const isKilled = row.stopped && (pod.state === 'stopped' || !isEnded(pod.state))
   return [
@@ -72,7 +80,7 @@ const nextChange = (subject: Subject, acknowledged: readonly string[]): Status |
   const { pod, row, container } = subject
   if (pod === null || isEnded(pod.state)) return null
   const wasUnreachable = lastOf(acknowledged, 'reachable') === false
-  const node = silentNodeOf(subject)
+  const node = deadNodeOf(subject)
   if (node !== null) return wasUnreachable ? null : { name: 'unreachable', atMs: node.stateChangedAtMs }
   if (wasUnreachable) return { name: 'reachable', atMs: subject.state.nodes.get(pod.node)!.stateChangedAtMs }
   const spec = row.spec.pod.containers.find(({ name }) => name === container?.name)
@@ -122,7 +130,7 @@ const uuidOf = (row: Workload, id: string, at: number, name: string): string =>
 const viewStatus = (subject: Subject, status: Status, names: readonly string[]): JsonMap => {
   const { state, row, info, pod } = subject
   const { name, atMs, message, reason, source = 'SOURCE_EXECUTOR' } = status
-  const node = silentNodeOf(subject)
+  const node = deadNodeOf(subject)
   const address = pod?.address ?? (pod === null ? undefined : state.nodes.get(pod.node)?.address)
   return {
     task_id: info.task_id ?? {},

@@ -16,9 +16,9 @@ import {
 import { byFields, type KeyOf, mergeRules } from '../../../api/manifests/merge.ts'
 import type { Translation } from '../../../api/manifests/shared-workload.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
+import { containerOfTask, workloadOfTask } from '../model/names.ts'
 import { idOf, type Owner, readTask, writeTask } from './container.ts'
 import { TASK_FIELDS } from './fields.ts'
-import { containerOfTask, workloadOfTask } from './names.ts'
 import { reviewValues } from './review.ts'
 
 const NANOS_PER_MS = 1_000_000

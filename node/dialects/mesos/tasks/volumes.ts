@@ -6,7 +6,7 @@ import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { sandboxPath } from '../../../api/manifests/sandbox.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
-import { reservedEntries, volumeOf } from '../reservations/entries.ts'
+import { reservedEntries, volumeOf } from '../model/reservations.ts'
 import { referenceTo } from './command.ts'
 
 /**

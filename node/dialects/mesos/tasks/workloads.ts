@@ -16,7 +16,9 @@ import { transaction } from '../../../api/operations/operation.ts'
 import { isOwn } from '../../../api/requests/access.ts'
 import type { ApiRequest, Caller } from '../../../api/requests/request.ts'
 import { Failure, hasCode, invalid } from '../../../diagnostics/errors.ts'
-import { frameworkKey } from '../scheduler/frameworks.ts'
+import { frameworkKey } from '../model/frameworks.ts'
+import { workloadOfTask } from '../model/names.ts'
+import type { Task, TaskBackend } from '../model/task.ts'
 import {
   documentOf,
   idOfTask,
@@ -26,12 +28,10 @@ import {
   type TaskDocument,
   type TaskRow,
 } from './document.ts'
-import { isDone, podOfTask } from './ends.ts'
-import { workloadOfTask } from './names.ts'
 import { hasOwnExecutor, reviewLaunch } from './review.ts'
 import { extractSecrets, storeSecrets } from './secrets.ts'
-import { isEnd, nameOfStatus, statusesOf } from './statuses.ts'
-import type { Task, TaskKeeper } from './task.ts'
+import { isTerminalName, nameOfStatus, statusesOf } from './statuses.ts'
+import { isDone, podOfTask } from './terminal.ts'
 import { graceMsOf, TASKS } from './translation.ts'
 
 /** How many terminated workloads are retained per framework, so that users can still read their output. */
@@ -87,7 +87,7 @@ const forgottenRows = (state: State, caller: Caller): readonly string[] =>
  */
 type View = { readonly nodeId: NodeId; readonly node: Node | undefined; readonly tasks: readonly Task[] }
 
-export const workloadTasks = (deps: DialectDeps): TaskKeeper => {
+export const workloadTasks = (deps: DialectDeps): TaskBackend => {
   const { gateway, clock } = deps
   const { containers, workloads } = deps.operations
 
@@ -151,14 +151,16 @@ export const workloadTasks = (deps: DialectDeps): TaskKeeper => {
   const mustStop = ({ row }: TaskRow, { tasks, acknowledged, forgotten }: TaskDocument): boolean => {
     const pod = podOfTask(gateway.state(), row)
     if (pod !== null && isDone(pod)) return false
-    return tasks.map(idOfTask).every(id => forgotten.includes(id) || (acknowledged[id] ?? []).some(isEnd))
+    return tasks
+      .map(idOfTask)
+      .every(id => forgotten.includes(id) || (acknowledged[id] ?? []).some(isTerminalName))
   }
 
   const remove = (request: ApiRequest, name: string) =>
     workloads.remove.run(callOf(request, `remove.${name}`), { name })
 
   return {
-    takes: info =>
+    canRun: info =>
       !hasOwnExecutor(info) &&
       [info.command, info.container].some(each => Object.keys(mapOf(each)).length > 0),
 

@@ -73,9 +73,9 @@ const status = (id: string, state: string, uuid: string) => ({
 })
 
 test('an executor without credentials runs a task', async () => {
-  const { world, deps, keeper, request, launch, task } = await start()
-  assert.ok(keeper.takes(taskNamed('one')), 'it has an executor with a command')
-  assert.not(keeper.takes({ command: { value: 'true' } }), 'it is a workload')
+  const { world, deps, backend, request, launch, task } = await start()
+  assert.ok(backend.canRun(taskNamed('one')), 'it has an executor with a command')
+  assert.not(backend.canRun({ command: { value: 'true' } }), 'it is a workload')
   await launch(taskNamed('one'))
   world.settle()
   const program = run(await environmentOf(deps))
@@ -94,22 +94,22 @@ test('an executor without credentials runs a task', async () => {
     task('one').statuses.map(({ state }) => state),
     ['TASK_RUNNING'],
   )
-  await keeper.acknowledge(request(), task('one'))
+  await backend.acknowledge(request(), task('one'))
   assert.equal(await program.next(), {
     type: 'ACKNOWLEDGED',
     acknowledged: { task_id: { value: 'one' }, uuid: 'AAAA' },
   })
-  await keeper.kill(request(), task('one'), {})
+  await backend.kill(request(), task('one'), {})
   assert.equal(await program.next(), { type: 'KILL', kill: { task_id: { value: 'one' } } })
   const kill_policy = { grace_period: { nanoseconds: 0 } }
-  await keeper.kill(request(), task('one'), kill_policy)
+  await backend.kill(request(), task('one'), kill_policy)
   assert.equal(await program.next(), { type: 'KILL', kill: { task_id: { value: 'one' }, kill_policy } })
   program.call(status('one', 'TASK_KILLED', 'BBBB'))
   assert.is((await program.next()).status, 202)
-  await keeper.acknowledge(request(), task('one'))
-  await keeper.forget(request(), task('one'))
+  await backend.acknowledge(request(), task('one'))
+  await backend.forget(request(), task('one'))
   assert.equal((await program.next()).type, 'ACKNOWLEDGED')
-  assert.is(keeper.find(world.log.state, 'fw-1', 'one'), null)
+  assert.is(backend.find(world.log.state, 'fw-1', 'one'), null)
 })
 
 test('another process of the machine is refused, and so is a token on other paths', async () => {
@@ -131,7 +131,7 @@ test('another process of the machine is refused, and so is a token on other path
 })
 
 test('tasks reserve their resources in the pod that runs', async () => {
-  const { world, deps, keeper, request, launch, task } = await start()
+  const { world, deps, backend, request, launch, task } = await start()
   const reserved = () => [...world.log.state.pods.values()].map(({ resources }) => resources.cpuMillis)
   await launch(taskNamed('one'))
   world.settle()
@@ -149,8 +149,8 @@ test('tasks reserve their resources in the pod that runs', async () => {
   const large = { ...taskNamed('large'), resources: [scalar('cpus', 100)] }
   const refused = await launch(large).catch(thrown => thrown)
   assert.match(refused.message, 'runs on node ash, which has')
-  assert.is(keeper.find(world.log.state, 'fw-1', 'large'), null)
-  await keeper.acknowledge(request(), task('one'))
+  assert.is(backend.find(world.log.state, 'fw-1', 'large'), null)
+  await backend.acknowledge(request(), task('one'))
   assert.is(task('one').acknowledgedCount, 1)
 })
 
@@ -180,7 +180,7 @@ test('a status waits for the next leader', async () => {
 })
 
 test('an acknowledgement is no conflict with the next status', async () => {
-  const { deps, keeper, launch, request, task } = await start()
+  const { deps, backend, launch, request, task } = await start()
   await launch(taskNamed('one'))
   const program = run(await environmentOf(deps))
   const send = async (state: string, uuid: string) => {
@@ -205,11 +205,11 @@ test('an acknowledgement is no conflict with the next status', async () => {
   written.resolve()
   await acknowledged
   assert.equal([task('one').acknowledgedCount, task('one').statuses.length], [1, 2])
-  await keeper.acknowledge(request(), task('one'))
+  await backend.acknowledge(request(), task('one'))
 })
 
 test('tasks end with their executor, and with its node', async () => {
-  const { world, request, keeper, launch, task } = await start()
+  const { world, request, backend, launch, task } = await start()
   const last = (id: string) => task(id).statuses.at(-1)!
   await launch(taskNamed('one'))
   world.settle()
@@ -217,7 +217,7 @@ test('tasks end with their executor, and with its node', async () => {
   world.report({ id: pod!.id, state: 'failed', reason: 'exited with 1' })
   assert.equal([last('one').state, last('one').reason], ['TASK_FAILED', 'REASON_EXECUTOR_TERMINATED'])
   const { uuid } = last('one')
-  await keeper.acknowledge(request(), task('one'))
+  await backend.acknowledge(request(), task('one'))
   assert.equal([task('one').acknowledgedCount, last('one').uuid], [1, uuid])
   assert.equal(await launch(taskNamed('two')), ['fw-1/minimal-2'], 'another executor has the same id')
   assert.is(task('two').statuses.length, 0)
@@ -225,7 +225,7 @@ test('tasks end with their executor, and with its node', async () => {
   const second = [...world.log.state.pods.values()].at(-1)!
   const lost = { ...second, state: 'lost', reason: 'node ash is dead' } as const
   const state = { ...world.log.state, pods: new Map([[second.id, lost]]) }
-  const [ended] = keeper.tasksOf(state, 'fw-1').filter(({ id }) => id === 'two')
+  const [ended] = backend.tasksOf(state, 'fw-1').filter(({ id }) => id === 'two')
   assert.equal(
     ended?.statuses.map(each => each.state),
     ['TASK_LOST'],

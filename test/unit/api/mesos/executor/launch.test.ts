@@ -22,11 +22,11 @@ test('the tasks of one call ask their agent once', async () => {
     count++
     return deps.peers.forward(...call)
   }
-  const keeper = executorTasks({ ...deps, peers: { ...deps.peers, forward } })
+  const backend = executorTasks({ ...deps, peers: { ...deps.peers, forward } })
   const call = request()
   await Promise.all(
     ['one', 'two', 'three'].map(id =>
-      keeper.launch({ ...call, requestId: id }, FRAMEWORK, [taskNamed(id, 'peer-birch')]),
+      backend.launch({ ...call, requestId: id }, FRAMEWORK, [taskNamed(id, 'peer-birch')]),
     ),
   )
   assert.is(count, 1)

@@ -9,7 +9,7 @@ import type { ApiRequest } from '../../../../../node/api/requests/request.ts'
 import { DIALECTS } from '../../../../../node/dialects/dialects.ts'
 import { executorMessages } from '../../../../../node/dialects/mesos/executor/messages.ts'
 import { executorTasks } from '../../../../../node/dialects/mesos/executor/tasks.ts'
-import type { Task } from '../../../../../node/dialects/mesos/tasks/task.ts'
+import type { Task } from '../../../../../node/dialects/mesos/model/task.ts'
 import { closeAll, house } from '../../../../harness/api/house.ts'
 
 const folders: string[] = []
@@ -61,9 +61,9 @@ export const start = async (names: readonly string[] = ['ash']) => {
       signal: new AbortController().signal,
     }) as never
   const [deps] = seen as [DialectDeps]
-  const keeper = executorTasks(deps)
+  const backend = executorTasks(deps)
   const messages = executorMessages(deps)
-  const launch = (...tasks: readonly JsonMap[]) => keeper.launch(request(), FRAMEWORK, tasks)
-  const task = (id: string): Task => keeper.find(world.log.state, 'fw-1', id)!
-  return { world, apis, remote, tokenFor, seen, deps, keeper, messages, request, launch, task }
+  const launch = (...tasks: readonly JsonMap[]) => backend.launch(request(), FRAMEWORK, tasks)
+  const task = (id: string): Task => backend.find(world.log.state, 'fw-1', id)!
+  return { world, apis, remote, tokenFor, seen, deps, backend, messages, request, launch, task }
 }

@@ -43,9 +43,9 @@ test('GET_STATE has agents, frameworks and tasks', async () => {
 })
 
 test('a task that its framework has forgotten stays among the completed ones', async () => {
-  const { call, acknowledge, keeper, request, task } = await withTasks()
+  const { call, acknowledge, backend, request, task } = await withTasks()
   await acknowledge('t2')
-  await keeper.forget(request(), task('t2'))
+  await backend.forget(request(), task('t2'))
   const { completed_tasks } = mapOf((await call('GET_TASKS')).get_tasks)
   assert.equal(
     listOf(completed_tasks).map(({ name }) => name),

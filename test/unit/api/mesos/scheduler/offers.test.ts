@@ -3,7 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
 import { executorTasks } from '../../../../../node/dialects/mesos/executor/tasks.ts'
-import { offerOf } from '../../../../../node/dialects/mesos/scheduler/offers.ts'
+import { viewOffer } from '../../../../../node/dialects/mesos/views/offers.ts'
 import type { NodeId, Offer } from '../../../../../scheduler/index.ts'
 import { operatorWorld } from '../operator/world.ts'
 import { command } from '../tasks/world.ts'
@@ -25,7 +25,7 @@ const withCapabilities = (...types: readonly string[]): JsonMap => ({
 test('only frameworks that know several roles are told for which one an offer is', async () => {
   const { world } = await operatorWorld()
   const offerFor = (info: JsonMap) => {
-    const { allocation_info, resources } = offerOf(world.log.state, OFFER, info)
+    const { allocation_info, resources } = viewOffer(world.log.state, OFFER, info)
     return [allocation_info, (resources as readonly JsonMap[])[0]]
   }
   const cpus = { name: 'cpus', type: 'SCALAR', scalar: { value: 1 } }
@@ -41,12 +41,12 @@ test('only frameworks that know several roles are told for which one an offer is
 test('an offer names the executors of the framework that run on its agent', async () => {
   const { world, deps, request } = await operatorWorld()
   const executorsOn = (node: string) =>
-    offerOf(world.log.state, { ...OFFER, node: node as NodeId }, withCapabilities()).executor_ids
+    viewOffer(world.log.state, { ...OFFER, node: node as NodeId }, withCapabilities()).executor_ids
   assert.equal(executorsOn('peer-ash'), [])
   const executor = { executor_id: { value: 'mine' }, command: { value: 'run-tasks' } }
-  const keeper = executorTasks({ ...deps, processAddress: async () => '127.0.0.1:1' } as never)
+  const backend = executorTasks({ ...deps, processAddress: async () => '127.0.0.1:1' } as never)
   const framework = { id: { value: 'f1' }, user: 'root', name: 'test' }
-  await keeper.launch(request(), framework, [{ ...command('t1'), executor }])
+  await backend.launch(request(), framework, [{ ...command('t1'), executor }])
   assert.equal(executorsOn('peer-ash'), [{ value: 'mine' }])
   assert.equal(executorsOn('peer-birch'), [])
 })

@@ -6,11 +6,11 @@ import { type JsonMap, mapOf } from '../../../../../node/api/manifests/json.ts'
 import { transaction } from '../../../../../node/api/operations/operation.ts'
 import { systemClock } from '../../../../../node/async/clock.ts'
 import { Failure } from '../../../../../node/diagnostics/errors.ts'
-import { finishedOperations, keepFinished } from '../../../../../node/dialects/mesos/scheduler/finished.ts'
+import type { TaskBackend } from '../../../../../node/dialects/mesos/model/task.ts'
+import { finishedOperations, storeFinished } from '../../../../../node/dialects/mesos/scheduler/finished.ts'
 import { createLauncher } from '../../../../../node/dialects/mesos/scheduler/launch.ts'
 import { Operations } from '../../../../../node/dialects/mesos/scheduler/operations.ts'
 import type { Session } from '../../../../../node/dialects/mesos/scheduler/session.ts'
-import type { TaskKeeper } from '../../../../../node/dialects/mesos/tasks/task.ts'
 import { type NodeId, type Offer, OfferBook } from '../../../../../scheduler/index.ts'
 import { operatorWorld } from '../operator/world.ts'
 
@@ -98,7 +98,7 @@ test('a new leader knows the operations of its predecessor', async () => {
   assert.equal(states(), ['a OPERATION_FINISHED', 'b OPERATION_UNKNOWN'])
   next.refuse(session, [reserve('a', 0.5)])
   assert.equal(states(), ['a OPERATION_FINISHED'], 'the call has come again')
-  next.sendNews(session)
+  next.sendUpdates(session)
   assert.equal(statuses[0], status)
   await acknowledge(next, status)
   next.reconcile(session, asked)
@@ -112,7 +112,7 @@ test('the status of an operation is repeated until it is acknowledged', async ()
   const next = (ms: number): readonly string[] => {
     states()
     pass(ms)
-    operations.sendNews(session)
+    operations.sendUpdates(session)
     return states()
   }
   assert.equal(next(9_000), [])
@@ -127,7 +127,7 @@ test('a framework that acknowledges nothing has a limited number of statuses', a
   const { deps, request, world } = await operatorWorld()
   for (let number = 0; number <= 1_000; number++)
     await transaction(deps, request(), () =>
-      keepFinished(deps, request(), 'f1', { operation_id: { value: `o${number}` } }),
+      storeFinished(deps, request(), 'f1', { operation_id: { value: `o${number}` } }),
     )
   const kept = finishedOperations(world.log.state, 'f1')
   assert.equal([kept.length, kept[0]], [1_000, { operation_id: { value: 'o1' } }])
@@ -137,7 +137,7 @@ const TASK: JsonMap = { task_id: { value: 't' }, agent_id: { value: OFFER.node }
 
 /** An ACCEPT call. */
 const launchBy = async (
-  keeper: object,
+  backend: object,
   book: object,
   send: (event: JsonMap) => void = () => undefined,
   task_infos: readonly JsonMap[] = [TASK],
@@ -147,8 +147,8 @@ const launchBy = async (
   const offers = { take: () => [OFFER], accept: () => () => undefined, refuse: () => undefined, ...book }
   const clock = { ...deps.clock, after: (_ms: number, act: () => void) => systemClock().after(0, act) }
   const own = { ...deps, clock, offers: offers as unknown as OfferBook }
-  const all = { takes: () => true, find: () => null, launch: async () => [], ...keeper }
-  const launch = createLauncher(own, [all as unknown as TaskKeeper], new Operations(own))
+  const all = { canRun: () => true, find: () => null, launch: async () => [], ...backend }
+  const launch = createLauncher(own, [all as unknown as TaskBackend], new Operations(own))
   const operations = [{ type: 'LAUNCH', launch: { task_infos } }]
   return () => launch(request(), session, 'f1', { offer_ids: [{ value: 'o1' }], operations })
 }
@@ -181,12 +181,12 @@ test('the first task of an executor takes room for both', async () => {
 
 test('a task for an agent that does not answer is lost, not wrong', async () => {
   const statuses: JsonMap[] = []
-  const keeper = {
+  const backend = {
     async launch() {
       throw new Failure('E_UNREACHABLE', 'node ash does not answer')
     },
   }
-  const launch = await launchBy(keeper, {}, event => statuses.push(mapOf(event.update, 'status')))
+  const launch = await launchBy(backend, {}, event => statuses.push(mapOf(event.update, 'status')))
   await launch()
   assert.equal(
     statuses.map(({ state, reason }) => [state, reason]),
@@ -197,7 +197,7 @@ test('a task for an agent that does not answer is lost, not wrong', async () => 
 test('a task whose first attempt reaches the log late is not refused', async () => {
   const events: JsonMap[] = []
   let attempts = 0
-  const keeper = {
+  const backend = {
     find: () => (attempts > 1 ? {} : null),
     async launch() {
       throw ++attempts === 1
@@ -205,7 +205,7 @@ test('a task whose first attempt reaches the log late is not refused', async () 
         : new Failure('E_CONFLICT', 'it exists already')
     },
   }
-  const launch = await launchBy(keeper, {}, event => events.push(event))
+  const launch = await launchBy(backend, {}, event => events.push(event))
   await launch()
   assert.equal([attempts, events], [2, []])
 })

@@ -2,9 +2,9 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
+import type { Task, TaskBackend } from '../../../../../node/dialects/mesos/model/task.ts'
 import type { Session } from '../../../../../node/dialects/mesos/scheduler/session.ts'
 import { StatusSender } from '../../../../../node/dialects/mesos/scheduler/statuses.ts'
-import type { Task, TaskKeeper } from '../../../../../node/dialects/mesos/tasks/task.ts'
 import type { State } from '../../../../../scheduler/index.ts'
 
 const STATE = {} as State
@@ -16,8 +16,8 @@ const start = () => {
     info: {},
     send: ({ update }: { update: { status: JsonMap } }) => sent.push(String(update.status.state)),
   }
-  const keeper = { tasksOf: () => tasks }
-  const statuses = new StatusSender(session as unknown as Session, 'one', [keeper as unknown as TaskKeeper])
+  const backend = { tasksOf: () => tasks }
+  const statuses = new StatusSender(session as unknown as Session, 'one', [backend as unknown as TaskBackend])
   return { sent, tasks, statuses }
 }
 
@@ -26,18 +26,18 @@ const info = { task_id: { value: 'late' }, agent_id: { value: 'ash' } }
 test('a task whose launch arrives after the new leader is not lost', () => {
   const { sent, tasks, statuses } = start()
   statuses.reconcile(STATE, [info], 1)
-  statuses.sendNews(STATE, 0)
+  statuses.sendUpdates(STATE, 0)
   assert.equal(sent, [])
   tasks.push({ framework: 'one', id: 'late', info, statuses: [], acknowledgedCount: 0 })
-  statuses.sendNews(STATE, 1_000)
+  statuses.sendUpdates(STATE, 1_000)
   assert.equal(sent, ['TASK_STAGING'])
 })
 
 test('a task that nobody knows is lost', () => {
   const { sent, statuses } = start()
   statuses.reconcile(STATE, [info], 1)
-  statuses.sendNews(STATE, 0)
-  statuses.sendNews(STATE, 1_000)
+  statuses.sendUpdates(STATE, 0)
+  statuses.sendUpdates(STATE, 1_000)
   assert.equal(sent, ['TASK_LOST'])
   statuses.reconcile(STATE, [info], 2)
   assert.equal(sent, ['TASK_LOST', 'TASK_LOST'])
@@ -47,9 +47,9 @@ test('a question about operations waits for what the former leader has handed ov
   const { sent, statuses } = start()
   const ask = () => statuses.whenSettled(() => sent.push('answered'))
   ask()
-  statuses.sendNews(STATE, 0)
+  statuses.sendUpdates(STATE, 0)
   assert.equal(sent, [])
-  statuses.sendNews(STATE, 1_000)
+  statuses.sendUpdates(STATE, 1_000)
   ask()
   assert.equal(sent, ['answered', 'answered'])
 })

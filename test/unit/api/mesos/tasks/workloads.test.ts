@@ -34,55 +34,55 @@ test('what went by too quickly to be seen is there, in order', async () => {
 })
 
 test('a killed task ends, also before it has a pod', async () => {
-  const { world, keeper, launch, statesOf, request, task, report } = start()
+  const { world, backend, launch, statesOf, request, task, report } = start()
   await launch(command('a'))
   await launch(command('b'))
-  await keeper.kill(request(), task('b'), {})
+  await backend.kill(request(), task('b'), {})
   assert.equal(statesOf('b'), ['TASK_KILLED'])
   world.settle()
   report('a', 'running', STARTED)
-  await keeper.kill(request(), task('a'), {})
+  await backend.kill(request(), task('a'), {})
   assert.equal(statesOf('a'), ['TASK_STARTING', 'TASK_RUNNING'])
   world.settle()
   assert.equal(statesOf('a'), ['TASK_STARTING', 'TASK_RUNNING', 'TASK_KILLED'])
 })
 
 test('KILL gives a task its own time to end', async () => {
-  const { world, keeper, launch, request, task, report, podOf } = start()
+  const { world, backend, launch, request, task, report, podOf } = start()
   await launch(command('a', { kill_policy: { grace_period: { nanoseconds: 60_000_000_000 } } }))
   world.settle()
   report('a', 'running', STARTED)
-  await keeper.kill(request(), task('a'), { grace_period: { nanoseconds: '1500000000' } })
+  await backend.kill(request(), task('a'), { grace_period: { nanoseconds: '1500000000' } })
   assert.equal([podOf('a').desired, podOf('a').stopGraceMs], ['stopped', 1_500])
 })
 
 test('acknowledged statuses stay, and a forgotten task is kept for its logs only', async () => {
-  const { world, keeper, launch, request, task, report, acknowledge } = start()
+  const { world, backend, launch, request, task, report, acknowledge } = start()
   await launch(command('a'))
   world.settle()
   report('a', 'running', STARTED)
   const stale = task('a')
   await acknowledge('a')
   assert.is(task('a').acknowledgedCount, 2)
-  await keeper.acknowledge(request(), stale)
+  await backend.acknowledge(request(), stale)
   assert.is(task('a').acknowledgedCount, 2, 'a repeated acknowledgement changes nothing')
   report('a', 'succeeded', { state: 'exited', exitCode: 0, ...STARTED })
   world.settle()
   await acknowledge('a')
-  await keeper.forget(request(), task('a'))
-  assert.is(keeper.find(world.log.state, 'f1', 'a'), null)
-  assert.equal(keeper.tasksOf(world.log.state, 'f1'), [])
+  await backend.forget(request(), task('a'))
+  assert.is(backend.find(world.log.state, 'f1', 'a'), null)
+  assert.equal(backend.tasksOf(world.log.state, 'f1'), [])
   assert.is(world.log.state.workloads.get('f1/a')?.batch?.end?.as, 'succeeded')
 })
 
 test('of the forgotten tasks of a framework, the last 50 are kept', async () => {
-  const { world, keeper, launch, request, task, report } = start()
+  const { world, backend, launch, request, task, report } = start()
   for (let number = 1; number <= 52; number++) {
     const id = `t${number}`
     await launch(command(id))
     world.settle()
     report(id, 'succeeded', { state: 'exited', exitCode: 0, ...STARTED })
-    await keeper.forget(request(), task(id))
+    await backend.forget(request(), task(id))
   }
   const names = [...world.log.state.workloads.keys()]
   assert.is(names.length, 50)
@@ -90,7 +90,7 @@ test('of the forgotten tasks of a framework, the last 50 are kept', async () => 
 })
 
 test('a task id may be used again once its task is forgotten', async () => {
-  const { world, keeper, launch, request, task, report, statesOf } = start()
+  const { world, backend, launch, request, task, report, statesOf } = start()
   await launch(command('a'))
   world.settle()
   report('a', 'succeeded', { state: 'exited', exitCode: 0, ...STARTED })
@@ -98,7 +98,7 @@ test('a task id may be used again once its task is forgotten', async () => {
     () => assert.unreachable('the task exists'),
     thrown => assert.match(thrown.message, 'exists already'),
   )
-  await keeper.forget(request(), task('a'))
+  await backend.forget(request(), task('a'))
   await launch(command('a'))
   assert.equal(statesOf('a'), [])
   world.settle()
@@ -191,7 +191,7 @@ test('a task whose time is over before it has begun has reached its limit', asyn
 })
 
 test('a group is one pod, and runs on when one of its tasks has ended', async () => {
-  const { world, keeper, launch, report, statesOf, podOf, acknowledge, request, task } = start()
+  const { world, backend, launch, report, statesOf, podOf, acknowledge, request, task } = start()
   await launch(command('a'), command('b'))
   world.settle()
   assert.is(world.log.state.workloads.size, 1)
@@ -202,16 +202,16 @@ test('a group is one pod, and runs on when one of its tasks has ended', async ()
   world.report({ id: podOf('a').id, containers: [ended, second!] })
   assert.equal(statesOf('a').at(-1), 'TASK_FINISHED')
   await acknowledge('a')
-  await keeper.forget(request(), task('a'))
+  await backend.forget(request(), task('a'))
   world.settle()
   assert.equal(statesOf('b'), ['TASK_STARTING', 'TASK_RUNNING'])
   assert.is(podOf('a').desired, 'running')
   world.report({ id: podOf('a').id, containers: [ended, { ...ended, name: 'b' }] })
   await acknowledge('b')
-  await keeper.forget(request(), task('b'))
+  await backend.forget(request(), task('b'))
   world.settle()
   assert.is(podOf('a').desired, 'running', 'its node says how it has ended')
-  assert.equal(keeper.tasksOf(world.log.state, 'f1'), [])
+  assert.equal(backend.tasksOf(world.log.state, 'f1'), [])
 })
 
 test('the tasks of a framework end with it', async () => {
@@ -225,14 +225,14 @@ test('the tasks of a framework end with it', async () => {
 })
 
 test('several launches together are one entry of the log', async () => {
-  const { world, keeper, deps, request, subscribe } = start()
+  const { world, backend, deps, request, subscribe } = start()
   await subscribe()
   const before = world.log.state.index
   const whole = request()
   await deps.gateway.transaction(
     { requestId: 'all', timeoutMs: 1_000, by: { who: 'local', from: null } },
     async () => {
-      for (const id of ['a', 'b', 'c']) await keeper.launch(whole, { id: { value: 'f1' } }, [command(id)])
+      for (const id of ['a', 'b', 'c']) await backend.launch(whole, { id: { value: 'f1' } }, [command(id)])
     },
   )
   assert.is(world.log.state.index, before + 1)
@@ -299,11 +299,13 @@ test('a command of the host finds its folder and its words', async () => {
 })
 
 test('an executor of the framework is not for workloads', () => {
-  const { keeper } = start()
-  assert.ok(keeper.takes(command('a')))
-  assert.ok(keeper.takes({ container: { type: 'DOCKER', docker: { image: 'a' } } }))
-  assert.ok(keeper.takes(command('a', { executor: { type: 'DEFAULT', executor_id: { value: 'e' } } })))
-  assert.not.ok(keeper.takes({ executor: { executor_id: { value: 'e' }, command: { value: './executor' } } }))
+  const { backend } = start()
+  assert.ok(backend.canRun(command('a')))
+  assert.ok(backend.canRun({ container: { type: 'DOCKER', docker: { image: 'a' } } }))
+  assert.ok(backend.canRun(command('a', { executor: { type: 'DEFAULT', executor_id: { value: 'e' } } })))
+  assert.not.ok(
+    backend.canRun({ executor: { executor_id: { value: 'e' }, command: { value: './executor' } } }),
+  )
 })
 
 test.run()

@@ -4,12 +4,8 @@ import { createLogins } from '../../../../../node/api/logins/logins.ts'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
 import { createOperations } from '../../../../../node/api/operations/operations.ts'
 import type { ApiRequest } from '../../../../../node/api/requests/request.ts'
-import {
-  FRAMEWORK_KIND,
-  frameworkName,
-  rowOf,
-} from '../../../../../node/dialects/mesos/scheduler/frameworks.ts'
-import type { Task } from '../../../../../node/dialects/mesos/tasks/task.ts'
+import { FRAMEWORK_KIND, frameworkName, rowOf } from '../../../../../node/dialects/mesos/model/frameworks.ts'
+import type { Task } from '../../../../../node/dialects/mesos/model/task.ts'
 import { workloadTasks } from '../../../../../node/dialects/mesos/tasks/workloads.ts'
 import type { Caller } from '../../../../../node/peers/caller.ts'
 import { createPeerApi } from '../../../../../node/peers/peer-api.ts'
@@ -51,20 +47,20 @@ export const start = (framework = FRAMEWORK) => {
     requestCounts: () => ({}) as never,
   }
   const operations = createOperations(operationDeps)
-  const keeper = workloadTasks({ ...operationDeps, operations })
+  const backend = workloadTasks({ ...operationDeps, operations })
   let requestCount = 0
   const request = (): ApiRequest =>
     ({ caller, requestId: `r${++requestCount}`, signal: new AbortController().signal }) as ApiRequest
   const subscribe = () => operations.store(FRAMEWORK_KIND).put(request(), rowOf('f1', framework))
   const task = (id: string): Task => {
-    const found = keeper.find(log.state, 'f1', id)
+    const found = backend.find(log.state, 'f1', id)
     if (found === null) throw new Error(`there is no task ${id}`)
     return found
   }
   const podOf = (id: string): Pod => podsOfWorkload(log.state, `f1/${id}`).at(-1)!
   return {
     world,
-    keeper,
+    backend,
     deps: operationDeps,
     request,
     task,
@@ -72,7 +68,7 @@ export const start = (framework = FRAMEWORK) => {
     subscribe,
     async launch(...tasks: readonly JsonMap[]): Promise<void> {
       await subscribe()
-      await keeper.launch(request(), framework, tasks)
+      await backend.launch(request(), framework, tasks)
     },
     leave: () => operations.store(FRAMEWORK_KIND).remove(request(), frameworkName('f1')),
     pass(ms: number): void {
@@ -105,7 +101,7 @@ export const start = (framework = FRAMEWORK) => {
     /** All statuses that wait for it. */
     async acknowledge(id: string): Promise<void> {
       for (let next = task(id); next.acknowledgedCount < next.statuses.length; next = task(id))
-        await keeper.acknowledge(request(), next)
+        await backend.acknowledge(request(), next)
     },
   }
 }

@@ -5,11 +5,11 @@ import { CLUSTER_OPERATOR } from '../../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { type Method, type Params, type Route, route } from '../../../../api/requests/route.ts'
 import { invalid, messageOf } from '../../../../diagnostics/errors.ts'
-import { readWhole } from '../../messages/body.ts'
+import { readBody } from '../../messages/body.ts'
 import { OPERATOR_BODY_MIB_MAX } from '../../messages/limits.ts'
 import { parseJson, readMessage, requireCallBody } from '../../messages/messages.ts'
-import type { Action } from '../action.ts'
-import type { AskLeader } from '../leader.ts'
+import type { Action } from '../handlers.ts'
+import type { OnLeader } from '../leader.ts'
 
 const DONE = { status: 200, headers: {}, body: '' } as const
 
@@ -24,7 +24,7 @@ type Change = {
 const readJson = async (request: ApiRequest): Promise<Json> => ((await request.body()) ?? {}) as Json
 
 const readForm = async (request: ApiRequest): Promise<URLSearchParams> =>
-  new URLSearchParams(Buffer.from(await readWhole(request, OPERATOR_BODY_MIB_MAX)).toString())
+  new URLSearchParams(Buffer.from(await readBody(request, OPERATOR_BODY_MIB_MAX)).toString())
 
 const both = (path: string): readonly string[] => [path, `/master${path}`]
 
@@ -102,7 +102,7 @@ const CHANGES: readonly Change[] = [
 
 export const changeRoutes = (
   actions: Readonly<Record<string, Action>>,
-  askLeader: AskLeader,
+  onLeader: OnLeader,
 ): readonly Route[] =>
   CHANGES.flatMap(({ type, method, paths, read }) => {
     const action = actions[type]
@@ -116,7 +116,7 @@ export const changeRoutes = (
     return paths.map(path =>
       route(method, path, CLUSTER_OPERATOR, (request, params) =>
         // TEARDOWN runs on the leader, which holds the history of completed frameworks.
-        type === 'TEARDOWN' ? askLeader(request, () => act(request, params)) : act(request, params),
+        type === 'TEARDOWN' ? onLeader(request, () => act(request, params)) : act(request, params),
       ),
     )
   })

@@ -1,12 +1,12 @@
 /** Renders the cluster-wide documents of the legacy (pre-v1) endpoints, such as `/state` and `/state-summary`. Pure. */
 import { type Node, tenantsOf } from '../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
-import { rolesOf } from '../../scheduler/frameworks.ts'
-import { isActive, pidOf, roleOfTenant } from '../agents.ts'
-import type { FrameworkView, TaskView } from '../framework-view.ts'
-import { flagsOf, masterInfo, versionInfo } from '../master.ts'
-import { listOf, summedOf } from '../resources.ts'
-import { type ClusterView, membersOf } from '../view.ts'
+import { rolesOf } from '../../model/frameworks.ts'
+import { isActive, pidOf, roleOfTenant } from '../../views/agents.ts'
+import { type ClusterView, membersOf } from '../../views/cluster.ts'
+import type { FrameworkView, TaskView } from '../../views/framework.ts'
+import { flagsOf, masterInfo, versionInfo } from '../../views/master.ts'
+import { listOf, sumByName } from '../../views/resources.ts'
 import { agentDocument, agentInFull, frameworkDocument, frameworkSummary } from './documents.ts'
 
 const SECOND = 1_000
@@ -94,14 +94,14 @@ export const rolesDocument = ({ state, frameworks }: ClusterView): JsonMap => ({
     const name = roleOfTenant(tenant)
     const quota = {
       role: name,
-      guarantee: guarantee === undefined ? {} : summedOf(listOf(guarantee)),
-      limit: limit === undefined ? {} : summedOf(listOf(limit)),
+      guarantee: guarantee === undefined ? {} : sumByName(listOf(guarantee)),
+      limit: limit === undefined ? {} : sumByName(listOf(limit)),
     }
     return {
       name,
       weight,
       ...(guarantee === undefined && limit === undefined ? {} : { quota }),
-      resources: summedOf(listOf(used)),
+      resources: sumByName(listOf(used)),
       frameworks: frameworks.filter(({ info }) => rolesOf(info).includes(name)).map(({ id }) => id),
     }
   }),

@@ -40,7 +40,7 @@ const formatRange = ({ begin, end }: JsonMap): string => `${begin}-${end}`
  * Sums resources by name: `{ cpus: 1, mem: 128, disk: 0, gpus: 0, ports: "[31000-31001]" }`. Known tools require the
  * first four keys.
  */
-export const summedOf = (resources: readonly JsonMap[]): JsonMap => {
+export const sumByName = (resources: readonly JsonMap[]): JsonMap => {
   // The maps have no prototype, because a resource may be named `constructor`.
   const sums: Record<string, number> = Object.assign(Object.create(null), {
     cpus: 0,

@@ -84,7 +84,7 @@ const checkResource = (resource: JsonMap, { name, value }: Entry): void => {
 /**
  * Parses a `Resource` list. Throws E_INVALID if it is empty, or if a resource has no reservation or cannot be reserved.
  */
-export const entriesOf = (resources: unknown): readonly Entry[] => {
+export const parseEntries = (resources: unknown): readonly Entry[] => {
   const list = mapsOf(resources)
   if (list.length === 0)
     throw invalid({ message: 'there are no resources', try: 'a list with cpus, mem or disk' })
@@ -161,8 +161,8 @@ export const withoutVolume = (entries: readonly Entry[], volume: Entry): readonl
 }
 
 /** Parses a list of persistent volumes. Throws E_INVALID. */
-export const volumesIn = (resources: unknown): readonly Entry[] =>
-  entriesOf(resources).map(entry => {
+export const parseVolumes = (resources: unknown): readonly Entry[] =>
+  parseEntries(resources).map(entry => {
     const path = mapOf(entry.disk, 'volume').container_path
     if (entry.name === 'disk' && entry.disk !== undefined && typeof path === 'string' && path !== '')
       return entry

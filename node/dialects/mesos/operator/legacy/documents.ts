@@ -5,10 +5,9 @@
 import { type Node, reservationsOf, type State } from '../../../../../scheduler/index.ts'
 import { type Json, type JsonMap, mapOf, mapsOf, omitEmpty } from '../../../../api/manifests/json.ts'
 import { MESOS_VERSION } from '../../messages/messages.ts'
-import { resourceOf } from '../../reservations/entries.ts'
+import { hasCapability, rolesOf } from '../../model/frameworks.ts'
+import { resourceOf } from '../../model/reservations.ts'
 import { entriesOn } from '../../reservations/offered.ts'
-import { hasCapability, rolesOf } from '../../scheduler/frameworks.ts'
-import { offerOf } from '../../scheduler/offers.ts'
 import {
   attributesOf,
   isActive,
@@ -19,11 +18,12 @@ import {
   sumOf,
   totalOf,
   usedOn,
-} from '../agents.ts'
-import type { FrameworkView, TaskView } from '../framework-view.ts'
-import { resourcesOf, summedOf } from '../resources.ts'
+} from '../../views/agents.ts'
+import type { ClusterView } from '../../views/cluster.ts'
+import type { FrameworkView, TaskView } from '../../views/framework.ts'
+import { viewOffer } from '../../views/offers.ts'
+import { resourcesOf, sumByName } from '../../views/resources.ts'
 import { allocatedTo, executorsOf, isUnreachable } from '../state.ts'
-import type { ClusterView } from '../view.ts'
 
 const SECOND = 1_000
 
@@ -49,7 +49,7 @@ export const taskDocument = ({ framework, id, info, statuses, state, agent }: Ta
     executor_id: String(mapOf(mapOf(info.executor).executor_id).value ?? ''),
     slave_id: agent,
     state,
-    resources: summedOf(resourcesOf(info)),
+    resources: sumByName(resourcesOf(info)),
     role: String(mapOf(first?.allocation_info).role ?? '*'),
     statuses: statuses.map(statusOf),
     ...omitEmpty<Json>({ labels: labelsOf(info.labels), container: info.container ?? null }),
@@ -63,8 +63,8 @@ export const frameworkSummary = (framework: FrameworkView): JsonMap => {
   return {
     id,
     name: String(info.name ?? id),
-    used_resources: summedOf(allocatedTo(framework)),
-    offered_resources: summedOf(offeredBy(framework.offers)),
+    used_resources: sumByName(allocatedTo(framework)),
+    offered_resources: sumByName(offeredBy(framework.offers)),
     capabilities: mapsOf(info.capabilities).map(({ type }) => type ?? ''),
     hostname: String(info.hostname ?? ''),
     webui_url: String(info.webui_url ?? ''),
@@ -86,14 +86,14 @@ export const frameworkDocument = ({ state }: ClusterView, framework: FrameworkVi
     registered_time: registeredAtMs / SECOND,
     unregistered_time: 0,
     ...(info.principal === undefined ? {} : { principal: info.principal }),
-    resources: summedOf([...allocatedTo(framework), ...offeredBy(offers)]),
+    resources: sumByName([...allocatedTo(framework), ...offeredBy(offers)]),
     ...(hasCapability(info, 'MULTI_ROLE') ? { roles } : { role: roles[0]! }),
-    tasks: some(task => !task.hasEnded && !isUnreachable(task)),
+    tasks: some(task => !task.isTerminal && !isUnreachable(task)),
     unreachable_tasks: some(isUnreachable),
-    completed_tasks: some(({ hasEnded }) => hasEnded),
+    completed_tasks: some(({ isTerminal }) => isTerminal),
     offers: offers
       .filter(({ node }) => state.nodes.has(node))
-      .map(offer => offerDocument(offerOf(state, offer))),
+      .map(offer => offerDocument(viewOffer(state, offer))),
     executors: executorsOf(framework).map(({ executor_info, agent_id }) => ({
       ...executorDocument(mapOf(executor_info)),
       slave_id: String(mapOf(agent_id).value),
@@ -106,7 +106,7 @@ const offerDocument = ({ id, framework_id, agent_id, resources }: JsonMap): Json
   id: String(mapOf(id).value),
   framework_id: String(mapOf(framework_id).value),
   slave_id: String(mapOf(agent_id).value),
-  resources: summedOf(mapsOf(resources)),
+  resources: sumByName(mapsOf(resources)),
 })
 
 const executorDocument = (info: JsonMap): JsonMap => ({
@@ -114,7 +114,7 @@ const executorDocument = (info: JsonMap): JsonMap => ({
   name: String(info.name ?? ''),
   framework_id: String(mapOf(info.framework_id).value ?? ''),
   command: mapOf(info.command),
-  resources: summedOf(resourcesOf(info)),
+  resources: sumByName(resourcesOf(info)),
 })
 
 /** Returns the node's reserved resources by role. */
@@ -140,13 +140,13 @@ export const agentDocument = (view: ClusterView, node: Node): JsonMap => ({
   attributes: attributesOf(node),
   pid: pidOf('slave(1)', node),
   registered_time: (node.joinedAtMs ?? 0) / SECOND,
-  resources: summedOf(totalOf(node)),
-  used_resources: summedOf(usedOn(view.state, node)),
-  offered_resources: summedOf(offeredOn(view, node)),
+  resources: sumByName(totalOf(node)),
+  used_resources: sumByName(usedOn(view.state, node)),
+  offered_resources: sumByName(offeredOn(view, node)),
   reserved_resources: Object.fromEntries(
-    reservedOf(view.state, node).map(([role, resources]) => [role, summedOf(resources)]),
+    reservedOf(view.state, node).map(([role, resources]) => [role, sumByName(resources)]),
   ),
-  unreserved_resources: summedOf(unreservedOf(view.state, node)),
+  unreserved_resources: sumByName(unreservedOf(view.state, node)),
   active: node.state === 'alive',
   deactivated: !isActive(node),
   version: MESOS_VERSION,

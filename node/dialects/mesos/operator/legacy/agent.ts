@@ -4,11 +4,11 @@ import type { DialectDeps } from '../../../../api/dialect.ts'
 import { type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
 import type { ContainerUse } from '../../../../peers/stats-message.ts'
 import { sandboxPath } from '../../files/paths.ts'
-import { containerOfTask, workloadOfTask } from '../../tasks/names.ts'
-import { pidOf } from '../agents.ts'
-import type { TaskView } from '../framework-view.ts'
-import { flagsOf, leaderRow, ownRow, versionInfo } from '../master.ts'
-import type { ClusterView } from '../view.ts'
+import { containerOfTask, workloadOfTask } from '../../model/names.ts'
+import { pidOf } from '../../views/agents.ts'
+import type { ClusterView } from '../../views/cluster.ts'
+import type { TaskView } from '../../views/framework.ts'
+import { flagsOf, leaderRow, ownRow, versionInfo } from '../../views/master.ts'
 import { agentDocument, frameworkSummary, taskDocument } from './documents.ts'
 
 const SECOND = 1_000
@@ -25,9 +25,9 @@ const executorsOf = (agentId: string, framework: string, tasks: readonly TaskVie
     container: '',
     directory: sandboxPath({ agentId, framework, executorId: id }),
     framework_id: framework,
-    tasks: own.filter(({ hasEnded }) => !hasEnded).map(taskDocument),
+    tasks: own.filter(({ isTerminal }) => !isTerminal).map(taskDocument),
     queued_tasks: [],
-    completed_tasks: own.filter(({ hasEnded }) => hasEnded).map(taskDocument),
+    completed_tasks: own.filter(({ isTerminal }) => isTerminal).map(taskDocument),
   }))
 
 export const agentState = (deps: DialectDeps, view: ClusterView, startedAtMs: number): JsonMap => {
@@ -80,14 +80,14 @@ const statisticsOf = (pod: Pod, use: ContainerUse, nowMs: number): JsonMap => ({
 })
 
 /** Returns the usage statistics of the tasks that run on this node. */
-export const containersOf = async (
+export const readContainers = async (
   { stats, clock, node }: Pick<DialectDeps, 'stats' | 'clock' | 'node'>,
   { state, frameworks }: ClusterView,
 ): Promise<readonly JsonMap[]> => {
   const { containers } = await stats()
   const running = frameworks
     .flatMap(({ tasks }) => tasks)
-    .filter(({ agent, hasEnded }) => agent === node.id && !hasEnded)
+    .filter(({ agent, isTerminal }) => agent === node.id && !isTerminal)
   return running.flatMap(task => {
     const ids = state.podsByWorkload.get(workloadOfTask(task.framework, task.id)) ?? []
     const pod = [...ids].map(id => state.pods.get(id)!).find(each => !isEnded(each.state))

@@ -2,11 +2,11 @@
 import { compareText, type Node, namespaceOf, type State } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { mapOf } from '../../../api/manifests/json.ts'
-import { FRAMEWORK_KIND, frameworkKey } from '../scheduler/frameworks.ts'
+import { FRAMEWORK_KIND, frameworkKey } from '../model/frameworks.ts'
+import { isTerminalStatus, type Task, type TaskBackend } from '../model/task.ts'
 import { idOfTask, rowsOf } from '../tasks/document.ts'
 import { statusesOf } from '../tasks/statuses.ts'
-import { isEndStatus, type Task, type TaskKeeper } from '../tasks/task.ts'
-import type { FrameworkView, TaskView } from './framework-view.ts'
+import type { FrameworkView, TaskView } from './framework.ts'
 import { type CompletedFramework, historyOf } from './history.ts'
 import { viewMarathon } from './marathon.ts'
 
@@ -27,7 +27,7 @@ const viewTask = ({ framework, id, info, statuses }: Omit<Task, 'acknowledgedCou
     statuses,
     state: String(last?.state ?? 'TASK_STAGING'),
     agent: String(mapOf(info.agent_id).value ?? ''),
-    hasEnded: isEndStatus(last),
+    isTerminal: isTerminalStatus(last),
   }
 }
 
@@ -50,7 +50,7 @@ export type Viewer = {
   /** Records the framework in the history. Call it both before and after removing a framework. */
   record(id: string): void
   /** Records a terminal task in the history. Call it before the task is forgotten. */
-  recordEnd(task: Task): void
+  recordTerminal(task: Task): void
   agents(): readonly Node[]
   frameworkIds(): readonly string[]
   /** Returns null if the framework does not exist. */
@@ -59,7 +59,7 @@ export type Viewer = {
 
 export const createViewer = (
   { gateway, offers: book, clock, node, appNames }: DialectDeps,
-  keepers: readonly TaskKeeper[],
+  backends: readonly TaskBackend[],
 ): Viewer => {
   const history = historyOf(gateway)
   const read = (id: string): FrameworkView | null => {
@@ -74,7 +74,7 @@ export const createViewer = (
       modifiedIndex: row.modifiedIndex,
       isConnected: book.isSeeking(id),
       tasks: [
-        ...keepers.flatMap(keeper => keeper.tasksOf(state, id)).map(viewTask),
+        ...backends.flatMap(backend => backend.tasksOf(state, id)).map(viewTask),
         ...forgottenTasks(state, id, clock.wallMs()),
       ],
       offers: book.offersOf(id),
@@ -113,8 +113,8 @@ export const createViewer = (
       for (const known of history.knownIds)
         if (!gateway.state().objects.has(frameworkKey(known))) history.complete(known, clock.wallMs())
     },
-    recordEnd(task) {
-      if (!history.observeEnd(viewTask(task))) framework(task.framework)
+    recordTerminal(task) {
+      if (!history.observeTerminal(viewTask(task))) framework(task.framework)
     },
   }
 }

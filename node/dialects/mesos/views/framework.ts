@@ -1,13 +1,13 @@
 /** The read models of a framework and its tasks, from which operator responses are rendered. */
 import type { Offer } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import type { Task } from '../tasks/task.ts'
+import type { Task } from '../model/task.ts'
 
 export type TaskView = Pick<Task, 'framework' | 'id' | 'info' | 'statuses'> & {
   /** The latest `TaskState`, such as `TASK_RUNNING`. */
   readonly state: string
   readonly agent: string
-  readonly hasEnded: boolean
+  readonly isTerminal: boolean
 }
 
 export type FrameworkView = {

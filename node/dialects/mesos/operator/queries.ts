@@ -1,20 +1,20 @@
 /** The read-only calls of the operator API. */
 
 import type { DialectDeps } from '../../../api/dialect.ts'
-import type { Question } from './action.ts'
-import { fileQuestions } from './files.ts'
+import type { Viewer } from '../views/cluster.ts'
+import { flagsOf, masterInfo, ownRow, versionInfo } from '../views/master.ts'
+import { fileQueries } from './files.ts'
+import type { Query } from './handlers.ts'
 import { scheduleOf, statusOf } from './maintenance.ts'
-import { flagsOf, masterInfo, ownRow, versionInfo } from './master.ts'
-import { metricsOf } from './metrics.ts'
+import { readMetrics } from './metrics.ts'
 import { quotasOf, weightsOf } from './shares.ts'
 import { getAgents, getExecutors, getFrameworks, getRoles, getState, getTasks } from './state.ts'
-import type { Viewer } from './view.ts'
 
-export const questionsOf = (deps: DialectDeps, viewer: Viewer): Readonly<Record<string, Question>> => {
+export const createQueries = (deps: DialectDeps, viewer: Viewer): Readonly<Record<string, Query>> => {
   const { gateway, clock, node } = deps
   const startedAtSeconds = (): number => (clock.wallMs() - (clock.monotonicMs() - node.startedAtMs)) / 1_000
   return {
-    ...fileQuestions(deps),
+    ...fileQueries(deps),
     GET_HEALTH: () => ({ get_health: { healthy: true } }),
     GET_VERSION: () => ({ get_version: { version_info: versionInfo() } }),
     GET_FLAGS: () => {
@@ -23,7 +23,7 @@ export const questionsOf = (deps: DialectDeps, viewer: Viewer): Readonly<Record<
     },
     GET_LOGGING_LEVEL: () => ({ get_logging_level: { level: 0 } }),
     async GET_METRICS() {
-      const metrics = Object.entries(await metricsOf(deps, viewer))
+      const metrics = Object.entries(await readMetrics(deps, viewer))
       return { get_metrics: { metrics: metrics.map(([name, value]) => ({ name, value })) } }
     },
     GET_MASTER: () => ({

@@ -3,7 +3,7 @@
  * the history is in memory. Only the leader's is complete: other nodes record only what they see while serving
  * requests.
  */
-import type { FrameworkView, TaskView } from './framework-view.ts'
+import type { FrameworkView, TaskView } from './framework.ts'
 
 export type CompletedFramework = FrameworkView & { readonly unregisteredAtMs: number }
 
@@ -24,7 +24,7 @@ const keyOf = ({ id, statuses }: TaskView): string => `${id} ${statuses.at(-1)?.
 const killed = (task: TaskView, nowMs: number): TaskView => {
   const [task_id, state, reason] = [{ value: task.id }, 'TASK_KILLED', 'REASON_FRAMEWORK_REMOVED']
   const status = { task_id, state, reason, source: 'SOURCE_MASTER', timestamp: nowMs / 1_000 }
-  return { ...task, state, hasEnded: true, statuses: [...task.statuses, status] }
+  return { ...task, state, isTerminal: true, statuses: [...task.statuses, status] }
 }
 
 class History {
@@ -42,23 +42,23 @@ class History {
   }
 
   /** Returns the monotonic count of tasks that terminated in `state`, on one agent if `agent` is given. */
-  endedCount(state: string, agent?: string): number {
+  countEnded(state: string, agent?: string): number {
     return this.#counters.get(agent === undefined ? state : `${state} ${agent}`) ?? 0
   }
 
   /** Counts tasks that were rejected at launch. */
-  countRefused(state: string, count: number): void {
-    this.#counters.set(state, this.endedCount(state) + count)
+  countRejected(state: string, count: number): void {
+    this.#counters.set(state, this.countEnded(state) + count)
   }
 
   #count({ state, agent }: TaskView): void {
-    this.#counters.set(state, this.endedCount(state) + 1)
-    this.#counters.set(`${state} ${agent}`, this.endedCount(state, agent) + 1)
+    this.#counters.set(state, this.countEnded(state) + 1)
+    this.#counters.set(`${state} ${agent}`, this.countEnded(state, agent) + 1)
   }
 
   observe(view: FrameworkView): void {
     const before = this.#known.get(view.id)?.counted
-    const ended = view.tasks.filter(({ hasEnded }) => hasEnded)
+    const ended = view.tasks.filter(({ isTerminal }) => isTerminal)
     for (const task of ended) if (!before?.has(keyOf(task))) this.#count(task)
     this.#known.set(view.id, { view, counted: new Set(ended.map(keyOf)) })
     this.#completed.delete(view.id)
@@ -68,7 +68,7 @@ class History {
    * The fast path of `observe` for one terminal task. Returns false if the caller must `observe` the whole framework
    * instead.
    */
-  observeEnd(task: TaskView): boolean {
+  observeTerminal(task: TaskView): boolean {
     const known = this.#known.get(task.framework)
     if (known === undefined || known.counted.size > known.view.tasks.length + UNPRUNED_MAX) return false
     if (!known.counted.has(keyOf(task))) this.#count(task)
@@ -81,9 +81,11 @@ class History {
     const view = this.#known.get(id)?.view
     if (view === undefined) return
     this.#known.delete(id)
-    const stopped = view.tasks.filter(({ hasEnded }) => !hasEnded).map(task => killed(task, nowMs))
+    const stopped = view.tasks.filter(({ isTerminal }) => !isTerminal).map(task => killed(task, nowMs))
     for (const task of stopped) this.#count(task)
-    const tasks = [...view.tasks.filter(({ hasEnded }) => hasEnded), ...stopped].slice(-COMPLETED_TASKS_MAX)
+    const tasks = [...view.tasks.filter(({ isTerminal }) => isTerminal), ...stopped].slice(
+      -COMPLETED_TASKS_MAX,
+    )
     this.#completed.set(id, { ...view, tasks, offers: [], isConnected: false, unregisteredAtMs: nowMs })
     if (this.#completed.size > COMPLETED_FRAMEWORKS_MAX)
       this.#completed.delete(this.#completed.keys().next().value!)

@@ -19,9 +19,9 @@ export type Task = {
 }
 
 /** Runs and tracks one kind of task. */
-export type TaskKeeper = {
+export type TaskBackend = {
   /** Whether this backend can run the given `TaskInfo`. */
-  takes(info: JsonMap): boolean
+  canRun(info: JsonMap): boolean
   /** Lists the framework's tasks, except for those passed to `forget`. */
   tasksOf(state: State, framework: string): readonly Task[]
   find(state: State, framework: string, id: string): Task | null
@@ -57,5 +57,5 @@ const TERMINAL_STATES: ReadonlySet<string> = new Set([
   'TASK_GONE_BY_OPERATOR',
 ])
 
-export const isEndStatus = (status: JsonMap | undefined): boolean =>
+export const isTerminalStatus = (status: JsonMap | undefined): boolean =>
   TERMINAL_STATES.has(String(status?.state))

@@ -7,7 +7,7 @@ const [RETRY_MS_MIN, RETRY_MS_MAX] = [10_000, 600_000]
 type Sent = { readonly nextMs: number; readonly retries: number }
 
 /** The retry state of one scheduler connection. */
-export class Repeats {
+export class Retries {
   #sent: ReadonlyMap<string, Sent> = new Map()
 
   /** Returns the statuses to send now. `unacked` must hold all unacknowledged statuses, under unique keys. */

@@ -12,7 +12,7 @@ import type { JsonMap } from '../../../api/manifests/json.ts'
 import { hasCapability, type TaskDocument, type TaskRow } from './document.ts'
 
 /** A task that cannot be scheduled on its agent within this time is dropped. */
-export const PLACE_WITHIN_MS = 20_000
+export const PLACE_TIMEOUT_MS = 20_000
 
 /**
  * A status before it is rendered as `TaskStatus`. `name` is a task state, or a transition of a running task such as
@@ -69,7 +69,7 @@ const lostAs = (document: TaskDocument, name: 'TASK_GONE' | 'TASK_DROPPED'): str
  * Returns the pod's node if it is unreachable, in which case the pod may still be running. Null if the node is
  * reachable or the pod has terminated.
  */
-export const silentNodeOf = ({ state, pod }: Subject): Node | null => {
+export const deadNodeOf = ({ state, pod }: Subject): Node | null => {
   const node = pod === null || isEnded(pod.state) ? undefined : state.nodes.get(pod.node)
   return node?.state === 'dead' ? node : null
 }
@@ -87,7 +87,7 @@ const lostWith = ({ name, stateChangedAtMs }: Node): Status => ({
 })
 
 /** Returns the task's terminal status, or null if the task has not terminated. */
-export const endOf = (subject: Subject): Status | null => {
+export const terminalStatus = (subject: Subject): Status | null => {
   const { row, document, pod, container } = subject
   if (pod === null) return statusWithoutPod(subject)
   const { reason: why } = pod
@@ -96,7 +96,7 @@ export const endOf = (subject: Subject): Status | null => {
   // A task in a group can finish while the pod still runs.
   if (!isEnded(pod.state)) {
     if (container?.state === 'exited' && container.exitCode === 0 && pod.state === 'running') return finished
-    const node = silentNodeOf(subject)
+    const node = deadNodeOf(subject)
     return node === null || hasCapability(document, 'PARTITION_AWARE') ? null : lostWith(node)
   }
   switch (pod.state) {
@@ -170,10 +170,10 @@ const statusWithoutPod = ({ row, document, nowMs }: Subject): Status | null => {
       source: 'SOURCE_MASTER',
     }
   const [waiting] = row.pending
-  if (waiting === undefined || nowMs - waiting.sinceMs < PLACE_WITHIN_MS) return null
+  if (waiting === undefined || nowMs - waiting.sinceMs < PLACE_TIMEOUT_MS) return null
   return {
     name: lostAs(document, 'TASK_DROPPED'),
-    atMs: waiting.sinceMs + PLACE_WITHIN_MS,
+    atMs: waiting.sinceMs + PLACE_TIMEOUT_MS,
     message: waiting.reason,
     reason: 'REASON_INVALID_OFFERS',
     source: 'SOURCE_MASTER',

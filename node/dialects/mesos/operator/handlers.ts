@@ -6,4 +6,4 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 export type Action = (request: ApiRequest, call: JsonMap) => Promise<unknown>
 
 /** Handles a read-only call, and returns the response without its `type` field. */
-export type Question = (request: ApiRequest, call: JsonMap) => JsonMap | Promise<JsonMap>
+export type Query = (request: ApiRequest, call: JsonMap) => JsonMap | Promise<JsonMap>

@@ -10,8 +10,8 @@ import {
 } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { MESOS_VERSION } from '../messages/messages.ts'
+import type { ClusterView } from './cluster.ts'
 import { listOf, portsOfAgent } from './resources.ts'
-import type { ClusterView } from './view.ts'
 
 export type AgentsView = Pick<ClusterView, 'state' | 'frameworks'>
 

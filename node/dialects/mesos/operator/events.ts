@@ -1,8 +1,8 @@
 /** Diffs two views of a framework, or of the agents, into operator API events. Pure. */
 import type { Node, State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import { type AgentsView, viewAgent } from './agents.ts'
-import type { FrameworkView, TaskView } from './framework-view.ts'
+import { type AgentsView, viewAgent } from '../views/agents.ts'
+import type { FrameworkView, TaskView } from '../views/framework.ts'
 import { viewFramework, viewTask } from './state.ts'
 
 const diffTask = (before: TaskView | undefined, task: TaskView): readonly JsonMap[] => {
@@ -21,7 +21,7 @@ const diffTask = (before: TaskView | undefined, task: TaskView): readonly JsonMa
 }
 
 /** `before` is null for a new framework, and `after` is null for a removed one. */
-export const frameworkNews = (
+export const diffFramework = (
   state: State,
   before: FrameworkView | null,
   after: FrameworkView | null,
@@ -45,7 +45,7 @@ export const frameworkNews = (
   ]
 }
 
-export const agentNews = (
+export const diffAgents = (
   view: AgentsView,
   before: readonly Node[],
   after: readonly Node[],

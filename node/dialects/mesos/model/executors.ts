@@ -12,7 +12,7 @@ import {
   type State,
 } from '../../../../scheduler/index.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
-import { workloadOfTask } from '../tasks/names.ts'
+import { workloadOfTask } from './names.ts'
 
 export const TASK_KIND = defineKind<TaskRow>('mesos-task', 'mesos')
 export const EXECUTOR_KIND = defineKind<ExecutorRow>('mesos-executor', 'mesos')

@@ -7,14 +7,14 @@ import { json } from '../../../../api/requests/reply.ts'
 import { type ApiRequest, queryInteger } from '../../../../api/requests/request.ts'
 import { type Route, route } from '../../../../api/requests/route.ts'
 import { AGENT_STATE_PATH, executorOfCaller } from '../../executor/tokens.ts'
-import type { TaskView } from '../framework-view.ts'
-import type { AskLeader } from '../leader.ts'
+import type { Viewer } from '../../views/cluster.ts'
+import type { TaskView } from '../../views/framework.ts'
+import { leaderRow, ownRow, versionInfo } from '../../views/master.ts'
+import type { OnLeader } from '../leader.ts'
 import { scheduleOf, statusOf } from '../maintenance.ts'
-import { leaderRow, ownRow, versionInfo } from '../master.ts'
-import { metricsOf } from '../metrics.ts'
+import { readMetrics } from '../metrics.ts'
 import { quotasOf, weightsOf } from '../shares.ts'
-import type { Viewer } from '../view.ts'
-import { agentState, containersOf, stateForExecutor } from './agent.ts'
+import { agentState, readContainers, stateForExecutor } from './agent.ts'
 import { taskDocument } from './documents.ts'
 import {
   agentsDocument,
@@ -45,7 +45,7 @@ const STATISTICS = [
 
 const firstAtOf = ({ statuses }: TaskView): number => Number(statuses[0]?.timestamp ?? 0)
 
-export const olderRoutes = (deps: DialectDeps, viewer: Viewer, askLeader: AskLeader): readonly Route[] => {
+export const legacyRoutes = (deps: DialectDeps, viewer: Viewer, onLeader: OnLeader): readonly Route[] => {
   const { clock, node } = deps
 
   const masters = (): Masters => ({
@@ -87,7 +87,7 @@ export const olderRoutes = (deps: DialectDeps, viewer: Viewer, askLeader: AskLea
 
   const local: Readonly<Record<string, () => Json | Promise<Json>>> = {
     '/version': versionInfo,
-    '/metrics/snapshot': () => metricsOf(deps, viewer),
+    '/metrics/snapshot': () => readMetrics(deps, viewer),
     ...Object.fromEntries(
       ['', '/master'].flatMap(folder => [
         [`${folder}/weights`, () => weightsOf(deps.gateway.state())],
@@ -98,7 +98,7 @@ export const olderRoutes = (deps: DialectDeps, viewer: Viewer, askLeader: AskLea
     '/master/maintenance/status': () => statusOf(deps.gateway.state()),
     '/slave(1)/state': () => agentState(deps, viewer.cluster(), masters().startedAtMs),
     '/slave(1)/state.json': () => agentState(deps, viewer.cluster(), masters().startedAtMs),
-    ...Object.fromEntries(STATISTICS.map(path => [path, () => containersOf(deps, viewer.cluster())])),
+    ...Object.fromEntries(STATISTICS.map(path => [path, () => readContainers(deps, viewer.cluster())])),
   }
 
   /**
@@ -108,7 +108,7 @@ export const olderRoutes = (deps: DialectDeps, viewer: Viewer, askLeader: AskLea
   const serve = (render: (request: ApiRequest) => JsonMap) => async (request: ApiRequest) => {
     if (executorOfCaller(request.caller) !== null) return json(stateForExecutor(deps))
     checkCaller(request.caller, 'read the state of the cluster', CLUSTER_VIEWER)
-    return askLeader(request, () => json(render(request)))
+    return onLeader(request, () => json(render(request)))
   }
 
   const healthy = () => ({ status: 200, headers: {}, body: '' })

@@ -2,11 +2,11 @@
 
 import type { Node, Offer, Pod, State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import { executorsOf, idOf, isLive } from '../executor/rows.ts'
-import { addressOf, viewAttributes } from '../operator/agents.ts'
-import { resourceOf } from '../reservations/entries.ts'
+import { executorsOf, idOf, isLive } from '../model/executors.ts'
+import { hasCapability } from '../model/frameworks.ts'
+import { resourceOf } from '../model/reservations.ts'
 import { freeDiskOf, offeredEntries } from '../reservations/offered.ts'
-import { hasCapability } from './frameworks.ts'
+import { addressOf, viewAttributes } from './agents.ts'
 
 const MIB = 1024 ** 2
 /** Mesos' default port range. */
@@ -19,7 +19,7 @@ const [PORT_MIN, PORT_MAX] = [31_000, 32_000]
 const isMultiRole = (info: JsonMap): boolean => hasCapability(info, 'MULTI_ROLE') || Array.isArray(info.roles)
 
 /** `info` is the `FrameworkInfo` of the recipient. It is absent when the offer is rendered for an operator. */
-export const offerOf = (state: State, offer: Offer, info?: JsonMap): JsonMap => {
+export const viewOffer = (state: State, offer: Offer, info?: JsonMap): JsonMap => {
   const node = state.nodes.get(offer.node) as Node
   const { reserved = { cpuMillis: 0, memoryBytes: 0 } } = offer
   const cpuMillis = offer.resources.cpuMillis - reserved.cpuMillis

@@ -11,7 +11,7 @@ import {
   type Workload,
 } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
-import type { FrameworkView, TaskView } from './framework-view.ts'
+import type { FrameworkView, TaskView } from './framework.ts'
 import { listOf } from './resources.ts'
 
 const DIALECTS = ['marathon', 'marathon-pod']
@@ -46,7 +46,15 @@ const viewPod = (
       ...(range.length === 0 ? [] : [{ name: 'ports', ranges: { range } }]),
     ],
   }
-  return { framework, id, info, statuses: isRunning ? [status] : [], state, agent: pod.node, hasEnded: false }
+  return {
+    framework,
+    id,
+    info,
+    statuses: isRunning ? [status] : [],
+    state,
+    agent: pod.node,
+    isTerminal: false,
+  }
 }
 
 /** Returns null if there are no Marathon workloads. The framework id is the one that Marathon's `/v2/info` reports. */
