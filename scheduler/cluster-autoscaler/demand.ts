@@ -17,6 +17,7 @@ import { startsOf } from '../reconcile/reconcile.ts'
 import { resourceRequestsOf } from '../rules/nodes/capacity.ts'
 import { ELASTIC } from '../rules/nodes/machine-settings.ts'
 import { regionOf } from '../rules/nodes/region.ts'
+import { add } from '../share/amount.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode, slotKey } from '../state/tables.ts'
 
@@ -212,11 +213,7 @@ export const isEmpty = (state: State, node: NodeId): boolean =>
 
 const needsOf = ({ workloads }: State, starts: readonly StartAction[]): Demand['needs'] => {
   const needs = { pods: starts.length, cpuMillis: 0, memoryBytes: 0 }
-  for (const { workload } of starts) {
-    const { cpuMillis, memoryBytes } = resourceRequestsOf(workloads.get(workload)!.spec.pod)
-    needs.cpuMillis += cpuMillis
-    needs.memoryBytes += memoryBytes
-  }
+  for (const { workload } of starts) add(needs, resourceRequestsOf(workloads.get(workload)!.spec.pod))
   return needs
 }
 

@@ -8,6 +8,7 @@ import { isNeededForStandby } from '../place/standby.ts'
 import { whyNotDrainable } from '../plan/drain-check.ts'
 import { compareText } from '../primitives/canonical.ts'
 import { reservedOn, takesNewPods } from '../rules/nodes/capacity.ts'
+import { add, NOTHING } from '../share/amount.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode } from '../state/tables.ts'
 import { isElastic, isEmpty, withoutSpareWork } from './demand.ts'
@@ -62,13 +63,8 @@ const buildPrecheck = (state: State): ((node: Node) => boolean) => {
       memoryBytes: Math.max(0, node.capacity.memoryBytes - memoryBytes),
     }
   }
-  const total = { cpuMillis: 0, memoryBytes: 0 }
-  for (const node of state.nodes.values()) {
-    if (!takesNewPods(node)) continue
-    const free = freeOf(node)
-    total.cpuMillis += free.cpuMillis
-    total.memoryBytes += free.memoryBytes
-  }
+  const total = { ...NOTHING }
+  for (const node of state.nodes.values()) if (takesNewPods(node)) add(total, freeOf(node))
   return node => {
     const [reserved, free] = [reservedBy(node), takesNewPods(node) ? freeOf(node) : NOTHING]
     return (
@@ -77,8 +73,6 @@ const buildPrecheck = (state: State): ((node: Node) => boolean) => {
     )
   }
 }
-
-const NOTHING: Resources = { cpuMillis: 0, memoryBytes: 0 }
 
 /** The load of a node: the requested fraction of its CPU plus the requested fraction of its memory. */
 const loadOf = (state: State, { id, capacity }: Node): number =>

@@ -11,6 +11,7 @@ import { SHARE_KIND } from '../objects/kinds.ts'
 import { memoized } from '../objects/memoized.ts'
 import { compareText } from '../primitives/canonical.ts'
 import type { State } from '../state/state.ts'
+import { type Amount, add, NOTHING } from './amount.ts'
 import { lastStarts, useByNamespace } from './namespace-use.ts'
 import type { Tenant } from './tenant.ts'
 
@@ -104,13 +105,11 @@ export const startsByTenant = (state: State): ReadonlyMap<string, number> => {
 /** Returns the tenants sorted by name, with their settings and the total requests of their unfinished pods. */
 export const tenantsOf = (state: State): readonly Tenant[] => {
   const known = ownersOf(state)
-  const used = new Map<string, { cpuMillis: number; memoryBytes: number }>()
-  for (const name of [DEFAULT_TENANT, ...known.tenants]) used.set(name, { cpuMillis: 0, memoryBytes: 0 })
-  for (const [namespace, { cpuMillis, memoryBytes }] of useByNamespace(state)) {
+  const used = new Map<string, Amount>()
+  for (const name of [DEFAULT_TENANT, ...known.tenants]) used.set(name, { ...NOTHING })
+  for (const [namespace, requests] of useByNamespace(state)) {
     const sum = used.get(tenantOfNamespace(known, namespace))
-    if (!sum) continue
-    sum.cpuMillis += cpuMillis
-    sum.memoryBytes += memoryBytes
+    if (sum) add(sum, requests)
   }
   return [...used]
     .sort(([a], [b]) => compareText(a, b))

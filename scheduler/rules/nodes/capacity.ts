@@ -86,15 +86,8 @@ export const fitsResources = (capacity: Resources, reserved: Resources, demand: 
   (demand.memoryBytes === 0 || reserved.memoryBytes + demand.memoryBytes <= capacity.memoryBytes)
 
 /** Groups the nodes by address. Nodes with the same address share its host ports. */
-export const nodesByAddress = (state: State): ReadonlyMap<string, readonly Node[]> => {
-  const sharing = new Map<string, Node[]>()
-  for (const node of state.nodes.values()) {
-    const others = sharing.get(node.address)
-    if (others) others.push(node)
-    else sharing.set(node.address, [node])
-  }
-  return sharing
-}
+export const nodesByAddress = (state: State): ReadonlyMap<string, readonly Node[]> =>
+  Map.groupBy(state.nodes.values(), ({ address }) => address)
 
 /** Whether new pods can be scheduled on the node without needing a toleration. */
 export const takesNewPods = (node: Node | undefined): boolean =>

@@ -7,6 +7,7 @@ import { classifyUnknown, reviewSettings, type UnsupportedSetting } from '../../
 import { SITE_RULES_MAX } from '../../validate/site-rules.ts'
 import { type Block, nameOf, type PathMatcher, type Step, translateBlock } from './caddy-directives.ts'
 import {
+  coversPath,
   type LabelReading,
   type LabelSite,
   normalizeHost,
@@ -110,11 +111,6 @@ const readBlock = (name: string, block: Block, port: string, unenforced: Unenfor
   }
 }
 
-const matches = (outer: PathMatcher, inner: PathMatcher): boolean =>
-  outer.isExact
-    ? inner.isExact === true && outer.path === inner.path
-    : (inner.path ?? '').startsWith(outer.path ?? '')
-
 /**
  * Returns one entry for the whole site and one for each path that a directive names, each with the rules of all
  * matching directives.
@@ -124,7 +120,7 @@ const pathsOf = (steps: readonly Step[]): readonly (PathMatcher & Pick<LabelSite
   const distinct = new Map(matchers.map(matcher => [placeKeyOf({ host: '', ...matcher }), matcher]))
   return [...distinct.values()].map(path => ({
     ...path,
-    ...withRules(steps.filter(({ matcher }) => matches(matcher, path)).flatMap(({ rules }) => rules)),
+    ...withRules(steps.filter(({ matcher }) => coversPath(matcher, path)).flatMap(({ rules }) => rules)),
   }))
 }
 

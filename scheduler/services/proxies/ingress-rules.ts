@@ -171,13 +171,8 @@ const readRewrite: Read = settings => {
   const target = settings.text('rewrite-target') ?? ''
   if (/\$(?!\d)|^https?:/.test(target))
     throw new SettingError('the target must be a path, in which only $1 to $9 are variables')
-  return [
-    {
-      type: 'rewrite',
-      pattern: '^.+$',
-      to: target.replace(/\$(\d)/g, (_, group: string) => groupReference(group)),
-    },
-  ]
+  const to = target.replace(/\$(\d)/g, (_, group: string) => groupReference(group))
+  return [{ type: 'rewrite', pattern: '^.+$', to }]
 }
 
 /** The translators, in the order of nginx's request phases. If a protective one fails, the Ingress is rejected. */

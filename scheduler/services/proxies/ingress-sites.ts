@@ -95,13 +95,8 @@ export const readIngress = (
 const adaptRule = (rule: SiteRule, site: ServedSite, written: string | undefined): readonly SiteRule[] => {
   if (rule.type === 'forward-auth' && site.host !== '' && !site.host.startsWith('*')) {
     const fill = (url: string): string => url.replaceAll(HOST_VARIABLE, site.host)
-    return [
-      {
-        ...rule,
-        url: fill(rule.url),
-        ...(rule.signInUrl === undefined ? {} : { signInUrl: fill(rule.signInUrl) }),
-      },
-    ]
+    const signIn = rule.signInUrl === undefined ? {} : { signInUrl: fill(rule.signInUrl) }
+    return [{ ...rule, url: fill(rule.url), ...signIn }]
   }
   if (rule.type !== 'rewrite') return [rule]
   if (site.pathPattern !== undefined) return [{ ...rule, pattern: `${site.pathPattern}.*` }]

@@ -3,7 +3,7 @@
  * matchers. Takes linear time in the rule's length.
  */
 import type { Site } from '../../model/site.ts'
-import { literalPrefixOf, normalizeHost } from './places.ts'
+import { coversPath, literalPrefixOf, normalizeHost } from './places.ts'
 import { stringPrefixOf } from './site-rules.ts'
 
 /** A host and path matcher. An absent field matches everything. */
@@ -145,7 +145,7 @@ class RuleParser {
     if (a.host !== undefined && b.host !== undefined && a.host !== b.host) return []
     if (a.pathPattern !== undefined && b.pathPattern !== undefined)
       this.#noteUnsupported('two patterns for one path')
-    const narrow = contains(a, b) ? b : contains(b, a) ? a : null
+    const narrow = coversPath(a, b) ? b : coversPath(b, a) ? a : null
     if (narrow === null) return []
     const { path: _path, isExact: _isExact, isStringPrefix: _isStringPrefix, ...wide } = narrow === a ? b : a
     return [{ ...wide, ...narrow }]
@@ -171,8 +171,3 @@ const limited = (places: readonly Place[]): readonly Place[] => {
     throw new RuleError(`the rule has more than ${MATCHERS_MAX} hosts and paths`)
   return places
 }
-
-const contains = (outer: Place, inner: Place): boolean =>
-  outer.isExact
-    ? inner.isExact === true && outer.path === inner.path
-    : (inner.path ?? '').startsWith(outer.path ?? '')

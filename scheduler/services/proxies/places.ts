@@ -47,6 +47,14 @@ export const placeKeyOf = ({
 }: Pick<Site, 'host' | 'path' | 'isExact' | 'pathPattern'>): string =>
   `${host} ${path} ${isExact === true} ${pathPattern}`
 
+type PathMatcher = Pick<Site, 'path' | 'isExact'>
+
+/** Whether `outer` matches every path that `inner` matches. */
+export const coversPath = (outer: PathMatcher, inner: PathMatcher): boolean =>
+  outer.isExact
+    ? inner.isExact === true && outer.path === inner.path
+    : (inner.path ?? '').startsWith(outer.path ?? '')
+
 /** Returns the literal prefix with which every match of an anchored regular expression begins. */
 export const literalPrefixOf = (pattern: string): string => {
   if (hasTopLevelAlternative(pattern)) return ''

@@ -58,17 +58,10 @@ const readAllowList =
 
 const readRedirect: Read = settings => {
   const status = settings.flag('redirectregex.permanent') ? 301 : 302
-  const to = settings.text('redirectregex.replacement')
+  const replacement = settings.text('redirectregex.replacement')
   const pattern = required(settings, 'redirectregex.regex')
-  return [
-    {
-      type: 'redirect',
-      pattern,
-      to: to ?? required(settings, 'redirectregex.replacement'),
-      status,
-      keepsMethod: true,
-    },
-  ]
+  const to = replacement ?? required(settings, 'redirectregex.replacement')
+  return [{ type: 'redirect', pattern, to, status, keepsMethod: true }]
 }
 
 const DURATION = /^(?:(\d{1,9})h)?(?:(\d{1,9})m)?(?:(\d{1,9}(?:\.\d{1,3})?)s?)?(?:(\d{1,9})ms)?$/
@@ -106,6 +99,16 @@ const readStripPrefix: Read = settings => {
   const prefixes = settings.list('stripprefix.prefixes') ?? []
   return [stripRuleOf(prefixes.map(escapePattern))]
 }
+
+const readStripPrefixRegex: Read = settings => [stripRuleOf(settings.list('stripprefixregex.regex') ?? [])]
+
+const readAddPrefix: Read = settings => [
+  { type: 'rewrite', pattern: '^/', to: `${escapeReplacement(required(settings, 'addprefix.prefix'))}/` },
+]
+
+const readReplacePath: Read = settings => [
+  { type: 'rewrite', pattern: '^.+$', to: escapeReplacement(required(settings, 'replacepath.path')) },
+]
 
 const readReplacePathRegex: Read = settings => {
   const to = settings.text('replacepathregex.replacement') ?? ''
@@ -208,30 +211,9 @@ const TRANSLATORS: ReadonlyMap<string, readonly Translator[]> = new Map([
   ['ratelimit', [protective(readRateLimit)]],
   ['buffering', [harmless(readBuffering)]],
   ['stripprefix', [protective(readStripPrefix)]],
-  [
-    'stripprefixregex',
-    [protective(settings => [stripRuleOf(settings.list('stripprefixregex.regex') ?? [])])],
-  ],
-  [
-    'addprefix',
-    [
-      protective(settings => [
-        {
-          type: 'rewrite',
-          pattern: '^/',
-          to: `${escapeReplacement(required(settings, 'addprefix.prefix'))}/`,
-        },
-      ]),
-    ],
-  ],
-  [
-    'replacepath',
-    [
-      protective(settings => [
-        { type: 'rewrite', pattern: '^.+$', to: escapeReplacement(required(settings, 'replacepath.path')) },
-      ]),
-    ],
-  ],
+  ['stripprefixregex', [protective(readStripPrefixRegex)]],
+  ['addprefix', [protective(readAddPrefix)]],
+  ['replacepath', [protective(readReplacePath)]],
   ['replacepathregex', [protective(readReplacePathRegex)]],
   [
     'headers',

@@ -6,7 +6,7 @@
 
 import type { SiteRule } from '../../model/site.ts'
 import { isSame } from '../../primitives/canonical.ts'
-import { type LabelSite, placeKeyOf } from './places.ts'
+import { coversPath, type LabelSite, placeKeyOf } from './places.ts'
 import { escapePattern, restrictsAccess, withRules } from './site-rules.ts'
 import { stripRuleOf } from './traefik-middlewares.ts'
 
@@ -44,11 +44,6 @@ const isProtective = (rule: SiteRule): boolean =>
 
 const coversHost = (outer: string, inner: string): boolean =>
   outer === '' || outer === inner || (outer.startsWith('*.') && inner.endsWith(outer.slice(1)))
-
-const coversPath = (outer: LabelSite, inner: LabelSite): boolean =>
-  outer.isExact
-    ? inner.isExact === true && outer.path === inner.path
-    : (inner.path ?? '').startsWith(outer.path ?? '')
 
 /** Whether `outer` matches every request that `inner` matches, ignoring path patterns. */
 const covers = ({ site: outer }: Route, { site: inner }: Route): boolean =>

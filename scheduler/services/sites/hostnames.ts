@@ -25,14 +25,7 @@ const holdsHost = ({ host, yields, isForeign }: Placed): boolean => !isForeign &
 
 /** Groups the sites that occupy a hostname by host, oldest first. No other site is in the routing table. */
 export const sitesByHost = (sites: readonly SiteView[]): ReadonlyMap<string, readonly SiteView[]> => {
-  const known = indexes.get(sites)
-  if (known !== undefined) return known
-  const index = new Map<string, SiteView[]>()
-  for (const site of sites.filter(holdsHost)) {
-    const same = index.get(site.host) ?? []
-    index.set(site.host, same)
-    same.push(site)
-  }
+  const index = indexes.get(sites) ?? Map.groupBy(sites.filter(holdsHost), ({ host }) => host)
   indexes.set(sites, index)
   return index
 }

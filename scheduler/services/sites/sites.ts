@@ -16,10 +16,10 @@ import { compareText, isSame } from '../../primitives/canonical.ts'
 import { versionOfRows, writtenSince } from '../../state/changes.ts'
 import { objectsWrittenSince } from '../../state/object-table.ts'
 import type { State } from '../../state/state.ts'
-import { listeningPortOf } from '../image-port.ts'
+import { listeningPortOf, SITE_PORT_DEFAULT } from '../image-port.ts'
 import { type IngressSite, readIngress } from '../proxies/ingress-sites.ts'
 import type { LabelSite } from '../proxies/places.ts'
-import type { Endpoint, ServiceView } from '../service-view.ts'
+import type { Endpoint, ServedPort, ServiceView } from '../service-view.ts'
 import { claimantOf, HOST_CLAIM, HOST_SHARE, isHostSharedWith } from './host-claims.ts'
 import { hasSiteLabels, sitesInLabels } from './label-sites.ts'
 
@@ -123,8 +123,6 @@ const markForeign = (state: State, sites: readonly SiteView[]): SiteView[] => {
   )
 }
 
-type ServedPort = ServiceView['ports'][number]
-
 /**
  * Resolves a site's port to endpoints. It is a port of the service, or else a container port, because Traefik and Caddy
  * labels name ports that no service declares. `addressOf` returns a node's address. Null if no such port exists.
@@ -151,8 +149,6 @@ export const portOfSite = (
   return { name: port, port: number, targetPort: number, protocol: 'tcp', nodePort: null, endpoints }
 }
 
-const PORT_DEFAULT = 80
-
 /**
  * Parse results are cached by row and not by state, because rows are immutable, and each draft of a write is a new
  * state.
@@ -165,7 +161,7 @@ export const sitesOfSpec = (spec: WorkloadSpec): readonly LabelSite[] => {
   const { sites = [], labels = {}, pod, service } = spec
   if (!hasSiteLabels(labels) && !hasSiteLabels(pod.labels)) return sites
   const open = pod.containers.flatMap(({ ports }) => ports).filter(({ protocol }) => protocol === 'tcp')
-  const port = open[0]?.container || service?.ports?.[0]?.port || PORT_DEFAULT
+  const port = open[0]?.container || service?.ports?.[0]?.port || SITE_PORT_DEFAULT
   const all = labelSites.get(spec) ?? [...sites, ...sitesInLabels({ ...pod.labels, ...labels }, port)]
   labelSites.set(spec, all)
   return all
