@@ -61,7 +61,7 @@ story('a load that triples is met by more pods within 30 s, and given back after
   await healthy(9, MORE_WITHIN_MS)
   assert.match(
     await tutti('explain', 'worker'),
-    /It autoscales between 2 and 12 pods: \d+ s ago from 3 to 9, because the query: 90, and 10 for each pod\./,
+    /It autoscales between 2 and 12 pods: \d+ s ago from 3 to 9, because the query: 90, target 10 per pod\./,
   )
   assert.match(await tutti('events'), /workload\/worker .*scaled +from 3 to 9: the query/)
   load = 30

@@ -47,7 +47,7 @@ test('of several measures, the one that asks for most pods decides', () => {
   const byConnections = desiredCount(limits, TEMPLATE, { pods, query: 5 })
   assert.equal(
     [byConnections?.count, byConnections?.reason],
-    [4, 'new connections each second: 40, and 10 for each pod'],
+    [4, 'new connections per second: 40, target 10 per pod'],
   )
   assert.is(desiredCount(limits, TEMPLATE, { pods, query: 60 })?.count, 12)
   assert.is(desiredCount(limits, TEMPLATE, { pods: [], query: 60 })?.count, 12, 'a query needs no pod')
@@ -103,7 +103,7 @@ test('pods that an update starts beside others do not raise the count', () => {
   assert.is(next(11, 5_000, TICK_MS), null, 'ten are still enough')
   assert.equal(next(11, 6_600, 2 * TICK_MS), {
     count: 14,
-    reason: 'processor use is 60 % and should be 50 %',
+    reason: 'CPU usage is 60 %, target 50 %',
   })
 })
 

@@ -43,7 +43,7 @@ test('the expected load is met within the limits of the workload', () => {
   assert.is(needLater({ min: 1, max: 10 }, need, 3.6), need)
   const later = needLater({ min: 1, max: 10 }, need, 20)
   assert.equal([later.count, later.isMet], [10, false])
-  assert.match(later.reason, /it grows/)
+  assert.match(later.reason, /the load is rising/)
 })
 
 test.run()

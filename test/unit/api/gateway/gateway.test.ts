@@ -181,7 +181,7 @@ test('events are the row changes in words', async () => {
   for await (const item of gateway.events({ fromIndex, follow: false, signal: never }))
     if (!('type' in item)) events.push(item)
   assert.equal(events, [
-    { index: fromIndex, atMs: AT_MS, subject: 'workload/web', verb: 'created', text: 'service, 1 wanted' },
+    { index: fromIndex, atMs: AT_MS, subject: 'workload/web', verb: 'created', text: 'service, 1 desired' },
   ])
 })
 

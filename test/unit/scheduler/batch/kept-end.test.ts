@@ -35,7 +35,7 @@ for (const state of ['succeeded', 'failed'] as const satisfies readonly PodState
     world.settle()
     assert.is(isThere(world), false)
     assert.equal(world.pods('job'), [])
-    assert.is(world.events.at(-1)?.text, 'it has ended, and was not to be kept')
+    assert.is(world.events.at(-1)?.text, 'it has finished, and is removed automatically')
   })
 
 test('a container that was never started stays, and one that is stopped goes', () => {

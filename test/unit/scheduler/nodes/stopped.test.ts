@@ -24,7 +24,7 @@ test('a stopped node keeps its pods and gets no new ones until it returns', () =
   )
   world.ok({ type: 'node/Update', node: nodeFacts('birch') })
   assert.is(world.node('birch').stopped, undefined)
-  assert.is(world.events.at(-1)?.text, 'it runs again')
+  assert.is(world.events.at(-1)?.text, 'it is running again')
   world.apply({ count: 12 }).settle()
   assert.equal(world.spread(), { ash: 6, birch: 6 })
 })

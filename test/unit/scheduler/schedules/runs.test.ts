@@ -51,7 +51,10 @@ test('older runs are removed with their pods, and their results stay', () => {
   assert.equal([succeeded, failed, recent.length], [4, 2, 6])
   assert.equal(
     world.events.filter(({ verb }) => verb === 'removed').map(({ subject, text }) => [subject, text]),
-    ['backup-2', 'backup-1', 'backup-3'].map(name => [`workload/${name}`, 'newer runs are kept']),
+    ['backup-2', 'backup-1', 'backup-3'].map(name => [
+      `workload/${name}`,
+      'the run history limit was reached',
+    ]),
   )
 })
 

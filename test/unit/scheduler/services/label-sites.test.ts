@@ -34,11 +34,11 @@ test('rules become hosts and paths', () => {
   assert.equal(ruled('PathPrefix(`/`)'), [' 80'.trim()])
   for (const [rule, problem] of [
     ['Host(`a.org`) && Host(`b.org`)', 'two parts of the rule exclude each other'],
-    ['Host(`a.org`) && Headers(`X`, `1`)', 'the rule has Headers, which only Traefik itself knows'],
-    ['HostRegexp(`.+`)', 'the rule has HostRegexp, which only Traefik itself knows'],
-    ['Host(`a.org`', 'the rule Host(`a.org` is not understood'],
-    ['!Host(`a.org`)', 'the rule has !, which only Traefik itself knows'],
-    ['(Host(`a.org`)', 'a bracket of the rule is not closed'],
+    ['Host(`a.org`) && Headers(`X`, `1`)', 'the rule has Headers, which Tutti does not support'],
+    ['HostRegexp(`.+`)', 'the rule has HostRegexp, which Tutti does not support'],
+    ['Host(`a.org`', 'the rule Host(`a.org` is malformed'],
+    ['!Host(`a.org`)', 'the rule has !, which Tutti does not support'],
+    ['(Host(`a.org`)', 'the rule has an unclosed parenthesis'],
   ] as const)
     assert.match(ruled(rule)[0]!, problem, rule)
 })

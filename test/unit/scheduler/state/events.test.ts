@@ -25,25 +25,25 @@ test('each command tells what it changed', () => {
       () => world.init('ash', 'birch'),
       'cluster initialised: demo by node ash',
       'node/ash joined: as the first node',
-      'token/t1 created: admits nodes',
+      'token/t1 created: join token',
       'node/birch joined: at 10.0.0.20 with token t1',
     ],
     [() => world.ok({ type: 'cluster/SetVoters', votersMax: 3 }), 'cluster changed: at most 3 nodes vote'],
     [
       () => world.ok({ type: 'cluster/SetZoneLoss', waitMs: 60_000 }),
-      'cluster changed: the work of a zone that is lost as a whole moves after 60 s',
+      'cluster changed: the pods of a lost zone are rescheduled after 60 s',
     ],
     [
       () => world.ok({ type: 'cluster/SetZoneLoss', waitMs: null }),
-      'cluster changed: the work of a zone that is lost as a whole waits until it is back',
+      'cluster changed: the pods of a lost zone are not rescheduled',
     ],
     [
       () => world.ok({ type: 'cluster/SetRegionLoss', waitMs: 0 }),
-      'cluster changed: the work of a region that is lost as a whole moves after 0 s',
+      'cluster changed: the pods of a lost region are rescheduled after 0 s',
     ],
     [
       () => world.apply({ count: 2 }).step(),
-      'workload/web created: service, 2 wanted',
+      'workload/web created: service, 2 desired',
       'pod/web.1 assigned: to birch (scale)',
       'pod/web.2 assigned: to ash (scale)',
     ],
@@ -58,7 +58,7 @@ test('each command tells what it changed', () => {
       'pod/web.1 unhealthy: exit code 1',
     ],
     [() => world.ok({ type: 'workload/Scale', name: 'web', count: 1 }), 'workload/web scaled: from 2 to 1'],
-    [() => world.apply({ count: 3 }), 'workload/web changed: its pods run on'],
+    [() => world.apply({ count: 3 }), 'workload/web changed: its pods keep running'],
     [() => world.apply({ count: 1 }, { image: 'nginx:2' }), 'workload/web changed: its pods are replaced'],
     [() => world.ok({ type: 'workload/Stop', name: 'web' }), 'workload/web stopped'],
     [
@@ -81,7 +81,7 @@ test('each command tells what it changed', () => {
         world
           .apply({ name: 'stuck', place: { ...spec().place, constraints: [constraint('disk', 'exists')] } })
           .step(),
-      'workload/stuck created: service, 3 wanted',
+      'workload/stuck created: service, 3 desired',
       'pod/stuck.1 pending: no node fits: 2 nodes lack label disk',
       'pod/stuck.2 pending: no node fits: 2 nodes lack label disk',
       'pod/stuck.3 pending: no node fits: 2 nodes lack label disk',
@@ -101,7 +101,7 @@ test('each command tells what it changed', () => {
           .ok({ type: 'node/SetDisk', id: id('birch'), problem: 'full' })
           .ok({ type: 'node/SetDisk', id: id('birch'), problem: null }),
       'node/birch disk: its disk is full: it gets no new pods',
-      'node/birch disk: it has room again, and gets new pods',
+      'node/birch disk: its disk has recovered, and it accepts new pods',
     ],
     [
       () =>
@@ -109,11 +109,11 @@ test('each command tells what it changed', () => {
           .ok({ type: 'node/Stop', id: id('birch'), keepPodsMs: 60_000 })
           .ok({ type: 'node/Update', node: nodeFacts('birch') }),
       'node/birch stopped: it is expected back: its pods are kept for 60 s',
-      'node/birch alive: it runs again',
+      'node/birch alive: it is running again',
     ],
     [
       () => world.ok({ type: 'node/Stop', id: id('birch'), keepPodsMs: 0 }).verdict('birch', 'dead'),
-      'node/birch stopped: its pods end with it, and move',
+      'node/birch stopped: its pods stop too, and are rescheduled',
       'node/birch dead: no answer',
     ],
     [
@@ -121,7 +121,7 @@ test('each command tells what it changed', () => {
         world
           .ok({ type: 'node/Update', node: nodeFacts('birch') })
           .ok({ type: 'node/Update', node: nodeFacts('birch', { address: '10.1.1.1' }) }),
-      'node/birch alive: it came back',
+      'node/birch alive: it is reachable again',
       'node/birch changed: now at 10.1.1.1',
     ],
     [() => world.ok({ type: 'node/Leave', id: id('birch') }), 'node/birch left'],
