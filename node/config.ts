@@ -1,7 +1,7 @@
 /** Validates the flags of `tutti start`, applies defaults and the environment, and builds the node's configuration. */
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
-import { type ClusterNetwork, isLoopback, NETWORK_DEFAULT, whyNoNetwork } from '../scheduler/index.ts'
+import { type ClusterNetwork, isLoopback, NETWORK_DEFAULT, validateCidrs } from '../scheduler/index.ts'
 import { Failure } from './diagnostics/errors.ts'
 import type { LogLevel } from './diagnostics/log.ts'
 import { defaultDataDirectory } from './files/paths.ts'
@@ -164,7 +164,7 @@ const parseRanges = ({ podRange, serviceRange, encryptsPods }: StartOptions): Cl
     services: serviceRange ?? NETWORK_DEFAULT.services,
     ...(encryptsPods ? { isEncrypted: true as const } : {}),
   }
-  const problem = whyNoNetwork(ranges)
+  const problem = validateCidrs(ranges)
   if (problem === null) return ranges
   throw new Failure('E_INVALID', {
     message: `invalid pod or service CIDR: ${problem}`,

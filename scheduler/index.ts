@@ -26,9 +26,9 @@ export {
 } from './autoscale/desired.ts'
 export { Growth, machineAheadMs } from './autoscale/growth.ts'
 export { DOWN_AFTER_MS_DEFAULT, SteadyCount } from './autoscale/steady.ts'
-export { isOpen as isOpenRequest, withAnswer } from './cluster-autoscaler/requests.ts'
+export { isOpen as isOpenRequest, withResult } from './cluster-autoscaler/requests.ts'
 export { type MachineStatus, machineStatusOf } from './cluster-autoscaler/status.ts'
-export { type HookCall, MachineKeeper, type MachineStep } from './cluster-autoscaler/steps.ts'
+export { ClusterAutoscaler, type HookCall, type MachineStep } from './cluster-autoscaler/steps.ts'
 export { eventsOf } from './events/events.ts'
 export { explain } from './explain/explain.ts'
 export type * from './explain/explanation.ts'
@@ -111,16 +111,16 @@ export {
   otherDnsOf,
   parseRange,
   subnetOf,
-  whyNoNetwork,
+  validateCidrs,
 } from './rules/network/ranges.ts'
 export { freeOn, reservedOn, resourceRequestsOf } from './rules/nodes/capacity.ts'
-export { diskWords } from './rules/nodes/disk.ts'
+export { diskMessage } from './rules/nodes/disk.ts'
 export { isDrainOverridden } from './rules/nodes/drain-override.ts'
 export {
   COOL_DOWN_MS_DEFAULT,
   IDLE_MS_DEFAULT,
   START_MS_DEFAULT,
-  whyNoMachines,
+  validateMachines,
 } from './rules/nodes/machine-settings.ts'
 export { hasHostCommands } from './rules/nodes/match.ts'
 export { lossesOf, probationLeftMs } from './rules/nodes/probation.ts'
@@ -136,8 +136,8 @@ export {
 export { reusablePodOf } from './rules/pods/container-reuse.ts'
 export { nextSilenceMs, STOP_GRACE_MS, silenceOfEndMs } from './rules/pods/lease.ts'
 export { isMisplaced, isOutdated, revisionOf } from './rules/pods/replacement.ts'
-export { KEEP_PODS_MS, podsKeptMsOf, stoppedWords } from './rules/pods/stopped-node.ts'
-export { hasVanished, VANISH_MS_MAX } from './rules/pods/termination-notice.ts'
+export { formatStopped, KEEP_PODS_MS, podsKeptMsOf } from './rules/pods/stopped-node.ts'
+export { isPastNotice, NOTICE_MS_MAX } from './rules/pods/termination-notice.ts'
 export { isSuspended, type NextTime, nextRunMs } from './rules/schedule/steps.ts'
 export { progressOf as progressOfBatch } from './rules/workloads/batch-progress.ts'
 export { hasLiveConfigs, usersOfConfig } from './rules/workloads/config-users.ts'
@@ -164,7 +164,7 @@ export {
 export { isOverdue, versionBefore } from './rules/workloads/rollout.ts'
 export {
   hasSlotVolumes,
-  isUnnamedVolume,
+  isAnonymousVolume,
   volumeKey,
   volumeNameOf,
   volumesOfNode,
@@ -194,7 +194,7 @@ export {
   ORIGIN_PATTERN,
 } from './services/proxies/site-rules.ts'
 export { isServing, selectedPods } from './services/selected.ts'
-export { type Endpoint, placesOf, type ServiceMember, type ServiceView } from './services/service-view.ts'
+export { type Endpoint, resolvePorts, type ServiceMember, type ServiceView } from './services/service-view.ts'
 export { servicesOf } from './services/services.ts'
 export { HOST_CLAIM, HOST_SHARE, hostObjectName, isHostSharedWith } from './services/sites/host-claims.ts'
 export {
@@ -208,7 +208,7 @@ export {
 } from './services/sites/hostnames.ts'
 export { reviewSiteLabels, sitesInLabels } from './services/sites/label-sites.ts'
 export { hasOwnController, portOfSite, type SiteView, sitesOf, sitesOfSpec } from './services/sites/sites.ts'
-export { type Part, partsOf } from './share/parts.ts'
+export { type Part, partsOf } from './share/entitlements.ts'
 export {
   reservationKey,
   reservationsOf,

@@ -3,14 +3,14 @@
  * lack of capacity, and to remove idle machines.
  */
 import {
+  ClusterAutoscaler,
   type Command,
   type HookCall,
   type MachineHook,
-  MachineKeeper,
   type MachineStep,
   type NodeId,
   type Outcome,
-  withAnswer,
+  withResult,
 } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
 import type { Consensus } from '../consensus/consensus.ts'
@@ -43,7 +43,7 @@ const CHECK_OFF_MS = 5_000
 const SUBMIT_TIMEOUT_MS = 5_000
 
 export const machinesActor = ({ id: self, consensus, callHook }: MachinesDeps): Behavior<MachinesMessage> => {
-  const autoscaler = new MachineKeeper()
+  const autoscaler = new ClusterAutoscaler()
   /** Hook results that are not committed yet, by request id: an error message, or null for success. */
   const results = new Map<string, string | null>()
 
@@ -73,7 +73,7 @@ export const machinesActor = ({ id: self, consensus, callHook }: MachinesDeps): 
     const nowMs = ctx.wallMs()
     if (results.size > 0) {
       const requests = [...results].reduce(
-        (all, [id, problem]) => withAnswer(all, id, { problem, nowMs }),
+        (all, [id, problem]) => withResult(all, id, { problem, nowMs }),
         machines.requests,
       )
       results.clear()

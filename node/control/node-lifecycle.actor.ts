@@ -4,14 +4,14 @@
  */
 import type { Member, MemberState, SuspicionStatus } from '../../gossip/index.ts'
 import {
-  hasVanished,
+  formatStopped,
+  isPastNotice,
   type Node,
   type NodeId,
   podsKeptMsOf,
   regionLossMsOf,
   regionOf,
   type State,
-  stoppedWords,
   zoneLossMsOf,
 } from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
@@ -146,7 +146,9 @@ export const nodeLifecycleActor = (deps: NodeLifecycleDeps): Behavior<NodeLifecy
       changes: nodeStateChanges(nodes, { self: id, leadingMs, hasQuorum, unknownGraceMs: UNKNOWN_GRACE_MS })
         // A node past its termination time (a spot interruption) may run for a few more seconds, and must not be
         // revived.
-        .filter(({ id: other }) => !hasVanished(consensus.state().nodes.get(other as NodeId)!, ctx.wallMs())),
+        .filter(
+          ({ id: other }) => !isPastNotice(consensus.state().nodes.get(other as NodeId)!, ctx.wallMs()),
+        ),
       isSound: hasQuorum && status.unfit !== 'loop',
       zoneLossMs: zoneLossMsOf(consensus.state().cluster),
       regionLossMs: regionLossMsOf(consensus.state().cluster),
@@ -226,4 +228,4 @@ export class StoppedNodes {
 
 /** Explains why each stopped node is not declared dead, by node id. */
 const delayReasonsOf = (leftMs: ReadonlyMap<string, number>): ReadonlyMap<string, string> =>
-  new Map([...leftMs].map(([id, ms]) => [id, stoppedWords(ms)]))
+  new Map([...leftMs].map(([id, ms]) => [id, formatStopped(ms)]))

@@ -2,7 +2,7 @@
  * Handles termination notices, such as spot interruptions. Runs on the leader, and declares a node dead at its
  * announced termination time (`vanishes`), without waiting for failure detection.
  */
-import { hasVanished, type Node, type State, versionOfRows } from '../../scheduler/index.ts'
+import { isPastNotice, type Node, type State, versionOfRows } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
 import { pipeEnd } from '../actor/pipe-end.ts'
 import type { Consensus } from '../consensus/consensus.ts'
@@ -33,7 +33,7 @@ export const terminationActor = ({ consensus }: TerminationDeps): Behavior<Termi
     if (isChecking) ctx.after(CHECK_MS, { type: 'termination/Check' })
     for (const node of terminating) {
       const { id } = node
-      if (!hasVanished(node, atMs) || submitting.has(id)) continue
+      if (!isPastNotice(node, atMs) || submitting.has(id)) continue
       submitting.add(id)
       const reason = 'its termination time has passed'
       const work = consensus.submit(

@@ -5,7 +5,13 @@
  */
 
 import { createHash } from 'node:crypto'
-import { type Command, isUnnamedVolume, type NodeId, VOLUME_KIND, volumeKey } from '../../scheduler/index.ts'
+import {
+  type Command,
+  isAnonymousVolume,
+  type NodeId,
+  VOLUME_KIND,
+  volumeKey,
+} from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import { Failure, messageOf } from '../diagnostics/errors.ts'
@@ -129,7 +135,7 @@ export const startVolumeMover = (deps: MoverDeps): (() => void) => {
     const { objects } = consensus.state()
     localVolumes ??= new Set((await store.list({ isQuick: true })).map(({ name }) => name))
     for (const name of localVolumes)
-      if (isUnnamedVolume(name) && !objects.has(volumeKey(name)))
+      if (isAnonymousVolume(name) && !objects.has(volumeKey(name)))
         void attempt(name, 'removed', () => forget(name))
     for (const { spec } of VOLUME_KIND.list({ objects })) {
       if (spec.shared === true || stopped.signal.aborted) continue

@@ -1,7 +1,7 @@
 /** Chooses the next pods to move for rebalancing: a few at a time, and only while the cluster is otherwise idle. */
 import type { Pod } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
-import { wishersFor } from '../rules/pods/pod-places.ts'
+import { hardAffinities } from '../rules/pods/pod-topology.ts'
 import { isSelected } from '../rules/pods/selector.ts'
 import type { PlanChange } from '../state/plan-changes.ts'
 import type { State } from '../state/state.ts'
@@ -30,7 +30,7 @@ export const newMoves = (
     Math.min(MOVES_MAX, Math.max(MOVES_MIN, Math.ceil(loads.podCount / PODS_PER_MOVE))) - loads.movingCount
   if (free <= 0) return []
   const targets = new Targets(state, nowMs, nodes)
-  const rules = wishersFor(state)
+  const rules = hardAffinities(state)
   // A workload that a pod affinity or anti-affinity rule selects is not moved, because other pods were placed relative
   // to it.
   const isAffinityTarget = ({ spec }: Workload): boolean =>

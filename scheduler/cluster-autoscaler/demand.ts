@@ -154,7 +154,7 @@ const packed = (state: State, names: ReadonlySet<string>): State => {
  * Returns the machines to request, or null if another machine would help no pending pod. `countMax` is how many more
  * machines are allowed. If it is 0, the result is computed for one machine.
  */
-export const demandOf = (
+export const findDemand = (
   state: State,
   expected: readonly Expected[],
   { nowMs, countMax }: { readonly nowMs: number; readonly countMax: number },

@@ -1,10 +1,10 @@
 /** Tracks the requests to add or remove machines: which are still open, which have timed out, and when to retry. */
 
-import { countText } from '../events/machine-phrases.ts'
+import { formatCount } from '../events/machine-phrases.ts'
 import type { MachineRequest, MachineSettings } from '../model/machines.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import { backoffMs } from '../primitives/backoff.ts'
-import { cutText, REQUESTS_MAX, START_MS_DEFAULT } from '../rules/nodes/machine-settings.ts'
+import { REQUESTS_MAX, START_MS_DEFAULT, truncate } from '../rules/nodes/machine-settings.ts'
 import type { State } from '../state/state.ts'
 import { type Expected, isElastic } from './demand.ts'
 
@@ -72,7 +72,7 @@ export const settled = (
     if (missing === undefined) return request
     if (missing.count === 0) return { ...request, endedAtMs: nowMs }
     if (nowMs - request.atMs < startMs) return request
-    const problem = `${countText(missing.count)} of ${request.count} did not join within ${Math.round(startMs / 1_000)} s`
+    const problem = `${formatCount(missing.count)} of ${request.count} did not join within ${Math.round(startMs / 1_000)} s`
     return { ...request, endedAtMs: nowMs, problem }
   })
 
@@ -93,7 +93,7 @@ type HookResult = {
  * Records the result of a hook call. A failed removal stays open and is retried. A failed scale-up is finished, and its
  * retry is a new request.
  */
-export const withAnswer = (
+export const withResult = (
   requests: readonly MachineRequest[],
   id: string,
   { problem, nowMs }: HookResult,
@@ -103,5 +103,5 @@ export const withAnswer = (
     if (problem === null) return { ...request, answeredAtMs: nowMs }
     const { action, failures = 0 } = request
     const ended = action === 'add' ? { endedAtMs: nowMs } : {}
-    return { ...request, ...ended, failures: failures + 1, problem: cutText(problem) }
+    return { ...request, ...ended, failures: failures + 1, problem: truncate(problem) }
   })

@@ -1,7 +1,7 @@
 /** The status of the cluster autoscaler, as displayed to users. */
 import type { NodeId } from '../model/node.ts'
 import type { State } from '../state/state.ts'
-import { demandOf } from './demand.ts'
+import { findDemand } from './demand.ts'
 import { idleNodes } from './idle.ts'
 import { expectedOf } from './requests.ts'
 
@@ -24,6 +24,6 @@ export const machineStatusOf = (state: State, nowMs: number): MachineStatus | nu
   const comingCount = coming.reduce((sum, { count }) => sum + count, 0)
   const aliveCount = [...state.nodes.values()].filter(node => node.state === 'alive').length
   const countMax = settings.max - aliveCount - comingCount
-  const waiting = demandOf(state, coming, { nowMs, countMax })?.reason ?? null
+  const waiting = findDemand(state, coming, { nowMs, countMax })?.reason ?? null
   return { comingCount, waiting, isFull: countMax <= 0, idle: idleNodes(state, nowMs) }
 }

@@ -5,7 +5,7 @@
  * Raft log before the hook is called, so a new leader continues where the previous one stopped.
  */
 
-import { countText } from '../events/machine-phrases.ts'
+import { formatCount } from '../events/machine-phrases.ts'
 import type { Resources } from '../model/container.ts'
 import type { MachineRequest, Machines } from '../model/machines.ts'
 import type { Labels } from '../model/meta.ts'
@@ -13,13 +13,13 @@ import type { Node, NodeId } from '../model/node.ts'
 import { isSame } from '../primitives/canonical.ts'
 import {
   COOL_DOWN_MS_DEFAULT,
-  cutText,
   IDLE_MS_DEFAULT,
   START_MS_DEFAULT,
+  truncate,
 } from '../rules/nodes/machine-settings.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode } from '../state/tables.ts'
-import { type Demand, demandOf, isElastic } from './demand.ts'
+import { type Demand, findDemand, isElastic } from './demand.ts'
 import { idleNodes } from './idle.ts'
 import { added, changed, expectedOf, isOpen, nextRequestMs, pauseMs, settled } from './requests.ts'
 
@@ -77,7 +77,7 @@ const SCAN_MS = 5_000
 const isMember = ({ state }: Node): boolean => state !== 'left'
 
 /** Only the time since which each node is idle is held in the leader's memory. A new leader restarts those timers. */
-export class MachineKeeper {
+export class ClusterAutoscaler {
   #idleSinceMs: ReadonlyMap<NodeId, number> = new Map()
   #scannedAtMs = Number.NEGATIVE_INFINITY
 
@@ -94,7 +94,7 @@ export class MachineKeeper {
     const comingCount = coming.reduce((sum, { count }) => sum + count, 0)
     const aliveCount = [...state.nodes.values()].filter(node => node.state === 'alive').length
     const countMax = settings.max - aliveCount - comingCount
-    const demand = demandOf(state, coming, { nowMs, countMax })
+    const demand = findDemand(state, coming, { nowMs, countMax })
     const removal = requests.find(request => request.action === 'remove' && isOpen(request))
     const removed = removal && removalStep(state, removal, { ...moment, machines, isNeeded: demand !== null })
     if (removed) return removed
@@ -102,7 +102,7 @@ export class MachineKeeper {
       if (demand !== null && countMax > 0) return add(state, requests, demand, moment)
       const missing = settings.min - [...state.nodes.values()].filter(isMember).length - comingCount
       if (missing > 0) {
-        const reason = `the cluster has fewer than ${countText(settings.min)}`
+        const reason = `the cluster has fewer than ${formatCount(settings.min)}`
         return add(state, requests, { count: missing, region: null, reason }, moment)
       }
     }
@@ -163,7 +163,7 @@ const add = (
   { id, nowMs }: MachineMoment,
 ): MachineStep => {
   const place = region === null ? {} : { region }
-  const common = { id, action: 'add', count, reason: cutText(reason), ...place } as const
+  const common = { id, action: 'add', count, reason: truncate(reason), ...place } as const
   const request = { ...common, atMs: nowMs, calledAtMs: nowMs, afterIndex: state.index }
   return {
     requests: added(requests, request),

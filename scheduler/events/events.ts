@@ -13,7 +13,7 @@ import { objectKey } from '../model/object-key.ts'
 import type { Pod } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
 import { isSame } from '../primitives/canonical.ts'
-import { diskWords } from '../rules/nodes/disk.ts'
+import { diskMessage } from '../rules/nodes/disk.ts'
 import { durationOf } from '../rules/nodes/zone-loss.ts'
 import { batchPhrase, whyRemoved } from '../rules/workloads/batch-phrases.ts'
 import type { EntryChanges, RowChange } from '../state/changes.ts'
@@ -196,7 +196,7 @@ const nodePhrases = (
       const text =
         problem === null
           ? 'its disk has recovered, and it accepts new pods'
-          : `${diskWords(problem)}: it gets no new pods`
+          : `${diskMessage(problem)}: it gets no new pods`
       return [{ subject, verb: 'disk', text }]
     }
     case 'node/Verdict':

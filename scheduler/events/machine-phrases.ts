@@ -7,7 +7,7 @@ type Phrase = { readonly subject: string; readonly verb: string; readonly text: 
 
 const SUBJECT = 'machines'
 
-export const countText = (count: number): string => (count === 1 ? '1 machine' : `${count} machines`)
+export const formatCount = (count: number): string => (count === 1 ? '1 machine' : `${count} machines`)
 
 export const machinePhrases = (
   before: Machines | undefined,
@@ -27,6 +27,6 @@ const requestPhrases = (before: MachineRequest | undefined, after: MachineReques
     return [{ subject: SUBJECT, verb: 'failed', text: problem }]
   if (before !== undefined) return []
   return action === 'add'
-    ? [{ subject: SUBJECT, verb: 'requested', text: `${countText(count)}: ${reason}` }]
+    ? [{ subject: SUBJECT, verb: 'requested', text: `${formatCount(count)}: ${reason}` }]
     : [{ subject: SUBJECT, verb: 'returned', text: reason }]
 }

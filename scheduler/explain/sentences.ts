@@ -5,10 +5,10 @@ import type { Node } from '../model/node.ts'
 import type { Pod, PodState } from '../model/pod.ts'
 import { isWantedSlot } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
-import { diskWords } from '../rules/nodes/disk.ts'
+import { diskMessage } from '../rules/nodes/disk.ts'
 import { lossesOf, probationLeftMs } from '../rules/nodes/probation.ts'
-import { taintText } from '../rules/nodes/taints.ts'
-import { podsKeptMsOf, stoppedWords } from '../rules/pods/stopped-node.ts'
+import { formatTaint } from '../rules/nodes/taints.ts'
+import { formatStopped, podsKeptMsOf } from '../rules/pods/stopped-node.ts'
 import { endText } from '../rules/workloads/batch-phrases.ts'
 import type { State } from '../state/state.ts'
 import { slotKey } from '../state/tables.ts'
@@ -46,7 +46,7 @@ export const nodeSentence = (node: Node, nowMs: number): string => {
   if (state === 'dead')
     return `${name} ${stopped === undefined ? 'is dead' : 'was stopped and is not back'}${schedulable ? '' : ', and was drained'}`
   const leftMs = podsKeptMsOf(node, nowMs)
-  if (leftMs !== null) return `${name} is ${stoppedWords(leftMs)}${schedulable ? '' : ', and it is drained'}`
+  if (leftMs !== null) return `${name} is ${formatStopped(leftMs)}${schedulable ? '' : ', and it is drained'}`
   const by = ailing === undefined ? '' : ` automatically because it is unhealthy (${ailing})`
   return `${name} is alive${schedulable ? '' : ` and drained${by}: it gets no new pods`}`
 }
@@ -58,9 +58,9 @@ export const nodeSentence = (node: Node, nowMs: number): string => {
 export const nodeWarnings = (node: Node, nowMs: number): readonly string[] => {
   if (node.state === 'left') return []
   const disk =
-    node.diskProblem === undefined ? [] : [`It gets no new pods for now: ${diskWords(node.diskProblem)}.`]
+    node.diskProblem === undefined ? [] : [`It gets no new pods for now: ${diskMessage(node.diskProblem)}.`]
   const cordon = node.cordoned ? ['It is cordoned: it keeps its pods and gets no new ones.'] : []
-  const taints = (node.taints ?? []).map(taint => `It has the taint ${taintText(taint)}.`)
+  const taints = (node.taints ?? []).map(taint => `It has the taint ${formatTaint(taint)}.`)
   return [...cordon, ...taints, ...disk, ...lossWarnings(node, nowMs)]
 }
 

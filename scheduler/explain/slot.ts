@@ -8,8 +8,8 @@ import { checkFeasibility } from '../place/place.ts'
 import type { Feasibility } from '../place/placement.ts'
 import { desiredNodes } from '../reconcile/desired.ts'
 import { whyQueued } from '../reconcile/parallelism.ts'
-import { diskWords, isStranded } from '../rules/nodes/disk.ts'
-import { silenceSentence, waitsForSilence } from '../rules/pods/lease.ts'
+import { diskMessage, isStranded } from '../rules/nodes/disk.ts'
+import { explainFencing, waitsForSilence } from '../rules/pods/lease.ts'
 import { mayRunOn } from '../rules/pods/stopped-node.ts'
 import { nextStartOf } from '../rules/slots/next-start.ts'
 import { viewSlot } from '../rules/slots/slot-view.ts'
@@ -168,9 +168,9 @@ const podSentences = ({ state, nowMs }: Moment, pod: Pod): readonly string[] => 
         ]
       : []),
     ...(!isHeld && !isEnded(pod.state) && waitsForSilence(state, pod)
-      ? [silenceSentence(state, pod, nowMs)]
+      ? [explainFencing(state, pod, nowMs)]
       : []),
-    ...(isStranded(pod, node) ? [`${node.name} can't start it now: ${diskWords(node.diskProblem!)}.`] : []),
+    ...(isStranded(pod, node) ? [`${node.name} can't start it now: ${diskMessage(node.diskProblem!)}.`] : []),
     ...(mustWait
       ? [
           `${key} may still run there, and must not run twice (restart: never): it waits until ${node.name} is back, or until: tutti node rm ${node.name}.`,

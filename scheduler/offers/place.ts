@@ -5,7 +5,7 @@ import { type PlaceOptions, place } from '../place/place.ts'
 import type { Placed, Placements, Unplaced } from '../place/placement.ts'
 import type { StartAction } from '../reconcile/action.ts'
 import { resourceRequestsOf } from '../rules/nodes/capacity.ts'
-import { hasReservedRoom, reservationsOf } from '../share/reservations.ts'
+import { hasReservation, reservationsOf } from '../share/reservations.ts'
 import { tenantOf } from '../share/tenants.ts'
 import type { State } from '../state/state.ts'
 import { type HeldCapacity, heldFromTenant, sumOf } from './held-capacity.ts'
@@ -30,7 +30,7 @@ export const waitsForOffers = (
   offered !== undefined &&
   offered.held.size > 0 &&
   !offered.isOwn(workload) &&
-  !hasReservedRoom(state, workload) &&
+  !hasReservation(state, workload) &&
   (state.workloads.get(workload)?.spec.priority ?? 0) <= 0
 
 export const placeBesideOffers = (
@@ -41,7 +41,7 @@ export const placeBesideOffers = (
 ): Placements => {
   if (reservationsOf(state).size === 0 && !offered?.held.size) return place(state, starts, options)
   const { own = [], others = [] } = Object.groupBy(starts, ({ workload }) =>
-    hasReservedRoom(state, workload) ? 'own' : 'others',
+    hasReservation(state, workload) ? 'own' : 'others',
   )
   if (own.length > 0) {
     const first = place(state, own, { ...options, held: new Map() })

@@ -6,7 +6,7 @@ import type { PodAffinity } from '../model/placement.ts'
 import type { Workload } from '../model/workload.ts'
 import type { Phrase } from '../primitives/phrases.ts'
 import { nodeMatcher } from '../rules/nodes/match.ts'
-import type { Census } from '../rules/pods/pod-places.ts'
+import type { Census } from '../rules/pods/pod-topology.ts'
 import { isSelected, workloadIn } from '../rules/pods/selector.ts'
 import type { Check, Filter } from './check.ts'
 import type { NodeColumns } from './columns.ts'
@@ -68,7 +68,7 @@ export const affinityChecks: Filter = ({ workload }, columns) => {
 
 /** Enforces other workloads' anti-affinity against this workload. Anti-affinity is symmetric, as in Kubernetes. */
 const symmetryChecks = (workload: Workload, columns: NodeColumns): readonly Check[] =>
-  columns.places.separatists
+  columns.places.antiAffinities
     .filter(
       ({ workload: other, affinity }) =>
         other.spec.name !== workload.spec.name &&

@@ -6,7 +6,7 @@ import type { Resources } from '../model/container.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import type { PodPort } from '../model/pod.ts'
 import { publishedPorts } from '../rules/network/node-ports.ts'
-import { PodPlaces } from '../rules/pods/pod-places.ts'
+import { PodTopology } from '../rules/pods/pod-topology.ts'
 import { unusedReservations } from '../share/reservations.ts'
 import type { State } from '../state/state.ts'
 import { Ports } from './rows/address-ports.ts'
@@ -29,7 +29,7 @@ export class NodeColumns {
   /** The node table's cache of static filter results. */
   readonly staticRows: StaticRows
   readonly ports: Ports
-  readonly places: PodPlaces
+  readonly places: PodTopology
   /** The row of each newly placed pod, in placement order. */
   readonly taken: number[] = []
   readonly hasTaints: boolean
@@ -48,7 +48,7 @@ export class NodeColumns {
     this.staticRows = table.staticRows
     this.hasTaints = table.nodes.some(({ taints }) => taints !== undefined && taints.length > 0)
     this.ports = new Ports(table, nowMs)
-    this.places = new PodPlaces(state, this.nodes, this.rowOf)
+    this.places = new PodTopology(state, this.nodes, this.rowOf)
     for (const [node, { cpuMillis, memoryBytes }] of held ?? unusedReservations(state)) {
       const row = this.rowOf.get(node)
       if (row === undefined) continue

@@ -5,7 +5,7 @@
 import type { Node, Taint } from '../model/node.ts'
 import type { Phrase } from '../primitives/phrases.ts'
 import { canRun, lacksPermission, runtimeNeeds } from '../rules/nodes/match.ts'
-import { repellingTaint, taintText } from '../rules/nodes/taints.ts'
+import { formatTaint, repellingTaint } from '../rules/nodes/taints.ts'
 import { enforcesInternal, isInternalOnly, podNetworks } from '../rules/workloads/pod-networks.ts'
 import { affinityChecks } from './affinity.ts'
 import type { Check, Filter } from './check.ts'
@@ -61,7 +61,7 @@ const taintFilter: Filter = ({ workload, resumes }, columns) => {
       isStatic: true,
       fits: row => taintOf(row) === undefined,
       phrase: rows => {
-        const text = taintText(taintOf(rows[0]!)!)
+        const text = formatTaint(taintOf(rows[0]!)!)
         return [`has the taint ${text}`, `have taints such as ${text}`]
       },
       remedy: 'tolerate the taint in place.tolerations, or remove it from a node',

@@ -13,7 +13,7 @@ import { compareText } from '../primitives/canonical.ts'
 import type { StartAction } from '../reconcile/action.ts'
 import { reusablePodOf } from '../rules/pods/container-reuse.ts'
 import { versionOfSlot } from '../rules/slots/slot-version.ts'
-import { hasReservedRoom } from '../share/reservations.ts'
+import { hasReservation } from '../share/reservations.ts'
 import type { State } from '../state/state.ts'
 import { podsOfSlot } from '../state/tables.ts'
 import { mayOpen } from './affinity.ts'
@@ -276,7 +276,7 @@ const whyRefused = ({ ruledOut, checks }: Group, row: number): string | null => 
 
 /** Returns the placement options that let a task use the resources reserved for its framework. */
 export const besideReserved = (state: State, workload: string): Pick<ContextOptions, 'held'> =>
-  hasReservedRoom(state, workload) ? { held: new Map() } : {}
+  hasReservation(state, workload) ? { held: new Map() } : {}
 
 /** Returns the nodes that would be feasible for the pod if all pods that match `isGone` had stopped. */
 export const fittingNodes = (

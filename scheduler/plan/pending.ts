@@ -4,7 +4,7 @@ import { isEnded, isOwner } from '../model/lifecycle.ts'
 import { isResting, isWantedSlot } from '../model/slots.ts'
 import type { PendingSlot, Workload } from '../model/workload.ts'
 import { isSame } from '../primitives/canonical.ts'
-import { silenceWords, waitsForSilence } from '../rules/pods/lease.ts'
+import { fencingReason, waitsForSilence } from '../rules/pods/lease.ts'
 import { isMisplaced, isOutdated } from '../rules/pods/replacement.ts'
 import { movedVolume, waitsForNode } from '../rules/workloads/volumes.ts'
 import type { PlanChange } from '../state/plan-changes.ts'
@@ -101,7 +101,7 @@ export const heldSlots = (state: State): readonly WaitingSlot[] => {
         slot: pod.slot,
         reason: isStored
           ? whyHeld(node.name, movedVolume(state, pod), pod.volumes![0]!)
-          : silenceWords(state, pod),
+          : fencingReason(state, pod),
       })
     }
   }

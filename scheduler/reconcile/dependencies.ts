@@ -8,7 +8,7 @@ import { isEnded, isOwner, isReady } from '../model/lifecycle.ts'
 import { wantedSlots } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { inNamespace, namespaceOf } from '../names/namespace.ts'
-import { dependenciesOf, dependencyCircle } from '../rules/workloads/dependencies.ts'
+import { dependenciesOf, dependencyCycle } from '../rules/workloads/dependencies.ts'
 import type { State } from '../state/state.ts'
 import { podsOfWorkload } from '../state/tables.ts'
 import { IMAGE_HEALTH_LABEL, isHealthRequired } from '../validate/image-health.ts'
@@ -27,7 +27,7 @@ export const whyDependent = (state: State, workload: Workload): string | null =>
   if (unbound !== null) return unbound
   if (dependsOn === undefined || (workload.hasStarted && stopsWith === undefined)) return null
   if (podsOfWorkload(state, name).some(isOwner)) return null
-  const cycle = dependencyCircle(state, workload)
+  const cycle = dependencyCycle(state, workload)
   if (cycle !== null) return `it has a dependency cycle: ${cycle.join(' needs ')}`
   const mustSucceed = new Set(prerequisitesOf(workload))
   const optional = new Set(dependsOnOptional.map(other => inNamespace(namespaceOf(name), other)))
@@ -73,7 +73,7 @@ const hasEnded = (state: State, workload: Workload): boolean => {
 
 /** Whether a stopped workload must keep its pods for now, because a stopped dependent still has live pods. */
 export const isStillNeeded = (state: State, workload: Workload): boolean => {
-  if (!workload.stopped || dependencyCircle(state, workload) !== null) return false
+  if (!workload.stopped || dependencyCycle(state, workload) !== null) return false
   const { name } = workload.spec
   return [...state.workloads.values()].some(
     other =>

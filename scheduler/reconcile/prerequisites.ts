@@ -8,7 +8,7 @@ import { isTemplate } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { inNamespace, namespaceOf } from '../names/namespace.ts'
 import { isOutdated } from '../rules/pods/replacement.ts'
-import { dependencyCircle } from '../rules/workloads/dependencies.ts'
+import { dependencyCycle } from '../rules/workloads/dependencies.ts'
 import type { State } from '../state/state.ts'
 import { countDesired, slotEndsOf } from './desired.ts'
 
@@ -53,7 +53,7 @@ export const whyUpdateWaits = (state: State, workload: Workload): Unfinished | n
   const { rollout, spec } = workload
   if (spec.dependsOnSuccess === undefined || rollout === undefined) return null
   if (rollout.endedAtMs !== undefined || rollout.undoes || rollout.isRestart) return null
-  if (dependencyCircle(state, workload) !== null) return null
+  if (dependencyCycle(state, workload) !== null) return null
   for (const name of prerequisitesOf(workload)) {
     const other = state.workloads.get(name)
     if (other === undefined || other.stopped || isTemplate(other.spec)) continue

@@ -8,7 +8,7 @@
 import { isResting } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { compareText } from '../primitives/canonical.ts'
-import { mayHaveLost, whyGivenUp } from '../rules/pods/lost-pods.ts'
+import { lossReason, mayHaveLost } from '../rules/pods/lost-pods.ts'
 import { isPresent } from '../rules/slots/slot-view.ts'
 import { hasVolumes } from '../rules/workloads/volumes.ts'
 import { PLAN_CHANGES_MAX } from '../state/plan-changes.ts'
@@ -163,7 +163,7 @@ const losses = (state: State): ReconcileAction[] => {
     .sort((a, b) => compareText(a.id, b.id))
     .flatMap(node => podsOfNode(state, node.id))
     .flatMap(pod => {
-      const reason = whyGivenUp(state, pod)
+      const reason = lossReason(state, pod)
       return reason === null ? [] : [{ type: 'lose', pod: pod.id, reason } as const]
     })
 }

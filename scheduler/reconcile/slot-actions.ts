@@ -4,7 +4,7 @@ import { isReady } from '../model/lifecycle.ts'
 import type { Node } from '../model/node.ts'
 import type { Pod } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
-import { blockedText, isBlocked } from '../rules/network/blocked-ports.ts'
+import { formatBlocked, isBlocked } from '../rules/network/blocked-ports.ts'
 import { losesFiles, nodeOfReused } from '../rules/pods/container-reuse.ts'
 import {
   canRunAlongside,
@@ -66,7 +66,7 @@ const needOfOccupied = (
   surplus: readonly ReconcileAction[],
 ): SlotNeed => {
   if (isBlocked(current)) {
-    const reason = blockedText(current, review.state.nodes.get(current.node)!.name)
+    const reason = formatBlocked(current, review.state.nodes.get(current.node)!.name)
     return { view, phase: 'moving', actions: [...surplus, stopAction(current, reason)], dueMs: null }
   }
   const serves = workload.spec.kind === 'batch' ? current.state === 'running' : isReady(current)

@@ -118,7 +118,7 @@ export const viewOf = (state: State, name: string, source: Source): ServiceView 
 }
 
 /** Resolves the endpoints of a service for the given pods, whether they are ready or not. */
-export const placesOf = (
+export const resolvePorts = (
   state: State,
   service: ServiceSpec & Partial<Service> & { readonly name: string },
   pods: readonly Pod[],

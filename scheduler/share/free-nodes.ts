@@ -61,7 +61,7 @@ export class FreeNodes {
     return { cpuMillis: this.#cpuMillis[at]!, memoryBytes: this.#memoryBytes[at]! }
   }
 
-  hasRoom(at: number, { cpuMillis, memoryBytes }: Resources): boolean {
+  fits(at: number, { cpuMillis, memoryBytes }: Resources): boolean {
     return cpuMillis <= this.#cpuMillis[at]! && memoryBytes <= this.#memoryBytes[at]!
   }
 

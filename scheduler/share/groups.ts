@@ -64,7 +64,7 @@ export const groupsOf = ({
 }
 
 /** Returns how much more a tenant may use under its own limit and the limits of its ancestors. */
-export const roomOf = (group: Group): Amount => {
+export const headroomOf = (group: Group): Amount => {
   const headroom = { cpuMillis: Number.POSITIVE_INFINITY, memoryBytes: Number.POSITIVE_INFINITY }
   for (let at: Group | null = group; at; at = at.parent)
     if (at.limit)
@@ -76,12 +76,12 @@ export const roomOf = (group: Group): Amount => {
  * Returns the unused part of the tenant's guarantee, or else that of the nearest ancestor with one. Null if no
  * guarantee is left. A resource without a guarantee is bounded only by the limits.
  */
-export const guaranteedRoomOf = (group: Group): Amount | null => {
+export const guaranteeLeft = (group: Group): Amount | null => {
   for (let at: Group | null = group; at; at = at.parent) {
     const { guarantee, used } = at
     if (!guarantee || BOTH.every(key => guarantee[key] === 0)) continue
     if (BOTH.some(key => guarantee[key] > 0 && used[key] >= guarantee[key])) continue
-    const headroom = roomOf(group)
+    const headroom = headroomOf(group)
     for (const key of BOTH)
       if (guarantee[key] > 0) headroom[key] = Math.min(headroom[key], guarantee[key] - used[key])
     return headroom

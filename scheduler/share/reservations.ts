@@ -91,7 +91,7 @@ export const unusedReservations = (state: State): ReadonlyMap<NodeId, Resources>
  * Whether the workload belongs to a framework with a role that has a reservation. Such a workload's resources came from
  * an offer, so placement withholds no reservation from it.
  */
-export const hasReservedRoom = (state: State, workload: string): boolean => {
+export const hasReservation = (state: State, workload: string): boolean => {
   const reservations = reservationsOf(state)
   if (reservations.size === 0) return false
   const roles = frameworkRolesOf(state, workload)

@@ -5,7 +5,7 @@
  * second pass allocates the rest up to each tenant's limit. Pods and offers share one allocator, so that neither
  * starves the other.
  */
-import { type Asker, Sharing } from './sharing.ts'
+import { Allocator, type Claimant } from './allocator.ts'
 import type { Share, ShareInput } from './tenant.ts'
 import { Turns } from './turns.ts'
 
@@ -25,14 +25,14 @@ export const shareOut = (input: ShareInput): readonly Share[] => {
 
 /** `shareOut` as a generator that yields every few milliseconds, so that its caller can do other work in between. */
 export function* shareSteps(input: ShareInput): Generator<void, readonly Share[]> {
-  const sharing = new Sharing(input)
+  const sharing = new Allocator(input)
   yield
   let nextStep = CHECKS_PER_STEP
   for (const isGuaranteed of [true, false]) {
     let claimants = sharing.begin(isGuaranteed)
     while (claimants.length > 0 && !sharing.isOver) {
       const turns = new Turns(claimants, input.total)
-      const later: Asker[] = []
+      const later: Claimant[] = []
       for (let claimant = turns.next; claimant && !sharing.isOver; claimant = turns.next) {
         const result = sharing.serve(claimant)
         if (result === 'later') later.push(claimant)

@@ -1,7 +1,7 @@
 /** Where pods may run: constraints, spreading and tolerations. */
 import type { Constraint, ConstraintOperator, PlacePolicy, PodAffinity } from '../model/placement.ts'
 import { compilePattern } from '../primitives/pattern.ts'
-import { isWhole } from '../rules/nodes/match.ts'
+import { isInteger } from '../rules/nodes/match.ts'
 import { ATTRIBUTE, LABEL_KEY } from './names.ts'
 import { checkNumber, type Report, Seen } from './report.ts'
 
@@ -83,7 +83,7 @@ const checkConstraint = (report: Report, path: string, constraint: Constraint, k
   if ((operator === 'in' || operator === 'notin') && values.length === 0)
     report(`${path}.values`, `${operator} needs at least one value`)
   if (ONE_VALUE.has(operator) && values.length !== 1) report(`${path}.values`, `${operator} takes one value`)
-  if ((operator === '>' || operator === '<') && !isWhole(values[0]))
+  if ((operator === '>' || operator === '<') && !isInteger(values[0]))
     report(`${path}.values`, `${operator} takes a whole number`)
   if (values.length > VALUES_MAX || values.some(value => value.length > VALUE_LENGTH_MAX))
     report(`${path}.values`, `at most ${VALUES_MAX} values of up to ${VALUE_LENGTH_MAX} characters`)

@@ -2,10 +2,10 @@
 import {
   compareText,
   freeOn,
+  NOTICE_MS_MAX,
   type Node,
   type Resources,
   type Taint,
-  VANISH_MS_MAX,
 } from '../../../scheduler/index.ts'
 import { invalid } from '../../diagnostics/errors.ts'
 import { requireNode } from '../requests/names.ts'
@@ -46,7 +46,7 @@ type Removal = Named & { readonly isForced: boolean }
 
 export type FreeCapacity = { readonly node: Node; readonly free: Resources }
 
-const isValidDeadline = (ms: number): boolean => Number.isInteger(ms) && ms >= 0 && ms <= VANISH_MS_MAX
+const isValidDeadline = (ms: number): boolean => Number.isInteger(ms) && ms >= 0 && ms <= NOTICE_MS_MAX
 
 const NOTHING: Resources = { cpuMillis: 0, memoryBytes: 0 }
 

@@ -1,6 +1,6 @@
 /** Commands about the cluster as a whole and its tokens. */
 
-import { whyNoNetwork } from '../../rules/network/ranges.ts'
+import { validateCidrs } from '../../rules/network/ranges.ts'
 import { VOTERS_MAX_CHOICES, VOTERS_MAX_DEFAULT } from '../../rules/nodes/voters.ts'
 import { regionLossMsOf, ZONE_LOSS_MS_MAX, zoneLossMsOf } from '../../rules/nodes/zone-loss.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
@@ -23,7 +23,7 @@ export const initCluster = (tables: Tables, { cluster, node }: Init, step: Apply
     })
   const refusal = checkRegistration(tables, node)
   if (refusal) return refusal
-  const problem = cluster.network === undefined ? null : whyNoNetwork(cluster.network)
+  const problem = cluster.network === undefined ? null : validateCidrs(cluster.network)
   if (problem !== null) return refuse('E_INVALID', problem)
   setCluster(tables, cluster)
   tables.nodes.set(node.id, withNumber(tables, { ...nodeOf(node, {}, step), hasLog: true }))

@@ -2,7 +2,7 @@
 
 import type { Node } from '../../model/node.ts'
 import { isDrainOverridden } from '../../rules/nodes/drain-override.ts'
-import { VANISH_MS_MAX } from '../../rules/pods/termination-notice.ts'
+import { NOTICE_MS_MAX } from '../../rules/pods/termination-notice.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
 import type { Tables } from '../../state/tables.ts'
 import { isOldEntry } from '../protocol.ts'
@@ -37,8 +37,8 @@ const vanishNode = (
   withinMs: number,
   step: ApplyContext,
 ): Refusal | null => {
-  if (!(Number.isInteger(withinMs) && withinMs >= 0 && withinMs <= VANISH_MS_MAX))
-    return refuse('E_INVALID', `a machine vanishes within 0 to ${VANISH_MS_MAX} ms, not ${withinMs}`, {
+  if (!(Number.isInteger(withinMs) && withinMs >= 0 && withinMs <= NOTICE_MS_MAX))
+    return refuse('E_INVALID', `a machine vanishes within 0 to ${NOTICE_MS_MAX} ms, not ${withinMs}`, {
       withinMs,
     })
   const vanishes = { sinceMs: step.atMs, atMs: step.atMs + withinMs }

@@ -1,6 +1,6 @@
 /** What the cluster may ask of its operator's hook, and what it has asked for. */
 import { isSame } from '../../primitives/canonical.ts'
-import { whyNoMachines, whyNoRequests } from '../../rules/nodes/machine-settings.ts'
+import { validateMachines, validateRequests } from '../../rules/nodes/machine-settings.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
 import { setCluster, type Tables } from '../../state/tables.ts'
 import { refuse } from '../step.ts'
@@ -11,7 +11,7 @@ type TrackMachines = Extract<Command, { type: 'cluster/TrackMachines' }>
 /** Without settings, nothing is tracked any longer. */
 export const setMachines = (tables: Tables, { settings }: SetMachines): Refusal | null => {
   const { cluster } = tables
-  const problem = settings === null ? null : whyNoMachines(settings)
+  const problem = settings === null ? null : validateMachines(settings)
   if (problem !== null) return refuse('E_INVALID', problem)
   if (!cluster) return refuse('E_NOT_FOUND', 'there is no cluster yet')
   const { machines, ...rest } = cluster
@@ -25,7 +25,7 @@ export const setMachines = (tables: Tables, { settings }: SetMachines): Refusal 
 
 export const trackMachines = (tables: Tables, { requests }: TrackMachines): Refusal | null => {
   const { cluster } = tables
-  const problem = whyNoRequests({ requests })
+  const problem = validateRequests({ requests })
   if (problem !== null) return refuse('E_INVALID', problem)
   if (!cluster?.machines) return refuse('E_NOT_FOUND', 'the cluster asks for no machines')
   if (isSame(cluster.machines.requests, requests)) return null

@@ -6,7 +6,7 @@ import type { Node, NodeId, NodeState } from '../../model/node.ts'
 import { isSame } from '../../primitives/canonical.ts'
 import { lossesAfter } from '../../rules/nodes/probation.ts'
 import { KEEP_PODS_MS_MAX } from '../../rules/pods/stopped-node.ts'
-import { hasVanished } from '../../rules/pods/termination-notice.ts'
+import { isPastNotice } from '../../rules/pods/termination-notice.ts'
 import { reservationKey } from '../../share/reservations.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
 import { departedOf } from '../../state/departed.ts'
@@ -126,7 +126,7 @@ const running = ({ stopped: _stopped, silentMs: _silentMs, ...node }: Node): Nod
 
 /** A program that starts after the end of its machine proves that there is one. */
 const withoutPastEnd = (node: Node, atMs: number): Node => {
-  if (!hasVanished(node, atMs)) return node
+  if (!isPastNotice(node, atMs)) return node
   const { vanishes: _, ...rest } = node
   return rest
 }

@@ -6,7 +6,7 @@ import type { Workload, WorkloadSpec } from '../../model/workload.ts'
 import { SERVICE_KIND } from '../../objects/kinds.ts'
 import { hashText } from '../../primitives/hash.ts'
 import { servedRows } from '../../rules/network/node-ports.ts'
-import { freeServiceAddress, isLoopback, whyNoServiceAddress } from '../../rules/network/ranges.ts'
+import { freeServiceAddress, isLoopback, validateServiceIp } from '../../rules/network/ranges.ts'
 import type { Refusal } from '../../state/commands.ts'
 import type { Tables } from '../../state/tables.ts'
 import { refuse } from '../step.ts'
@@ -100,7 +100,7 @@ const chooseAddress = (tables: Tables, { key, name, spec, before }: Wanted): str
     network === undefined
       ? 'the cluster has no addresses for services yet'
       : owner === undefined
-        ? whyNoServiceAddress(network, asked!)
+        ? validateServiceIp(network, asked!)
         : `${asked} is the address of service ${owner}`
   return problem === null ? asked : refuse('E_INVALID', `${path}: ${problem}`, { path })
 }

@@ -1,6 +1,6 @@
 /** The cluster's ranges, and the number that gives each node its part of them. */
 import type { Node } from '../../model/node.ts'
-import { nodeNumberMax, whyNoNetwork } from '../../rules/network/ranges.ts'
+import { nodeNumberMax, validateCidrs } from '../../rules/network/ranges.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
 import { setCluster, type Tables } from '../../state/tables.ts'
 import { refuse } from '../step.ts'
@@ -13,7 +13,7 @@ export const setNetwork = (tables: Tables, { network }: SetNetwork): Refusal | n
   const { cluster } = tables
   if (!cluster) return refuse('E_NOT_FOUND', 'there is no cluster yet')
   if (cluster.network) return null
-  const problem = whyNoNetwork(network)
+  const problem = validateCidrs(network)
   if (problem !== null) return refuse('E_INVALID', problem)
   setCluster(tables, { ...cluster, network })
   for (const node of [...tables.nodes.values()])

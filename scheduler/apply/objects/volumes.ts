@@ -1,7 +1,7 @@
 /** The objects of volumes: `apply` makes them for pods, and notes the node that has the files. */
 import type { ClusterObject, ObjectSpec } from '../../model/object.ts'
 import type { Pod, PodId } from '../../model/pod.ts'
-import { isUnnamedVolume, volumeKey } from '../../rules/workloads/volumes.ts'
+import { isAnonymousVolume, volumeKey } from '../../rules/workloads/volumes.ts'
 import type { Refusal } from '../../state/commands.ts'
 import type { Tables } from '../../state/tables.ts'
 import { createdMeta } from '../meta.ts'
@@ -20,7 +20,7 @@ export const bindVolumes = (tables: Tables, pods: readonly PodId[], step: ApplyC
 /** A volume without a name goes with a container that is removed after its end, as in Docker. */
 const ownerOf = (tables: Tables, name: string, { workload }: Pod): Pick<ClusterObject, 'owner'> => {
   const spec = tables.workloads.get(workload)?.spec
-  const isOwned = isUnnamedVolume(name) && spec?.pod.keepContainers === true && spec.ttlAfterEndMs === 0
+  const isOwned = isAnonymousVolume(name) && spec?.pod.keepContainers === true && spec.ttlAfterEndMs === 0
   return isOwned ? { owner: `workload/${workload}` } : {}
 }
 

@@ -22,7 +22,7 @@ import {
 } from '../../rules/nodes/capacity.ts'
 import { isStranded } from '../../rules/nodes/disk.ts'
 import { mayHoldLease } from '../../rules/pods/lease.ts'
-import { PodPlaces } from '../../rules/pods/pod-places.ts'
+import { PodTopology } from '../../rules/pods/pod-topology.ts'
 import { canRunAlongside, inGeneration } from '../../rules/pods/replacement.ts'
 import { nodesOfVolume, ownVolumes } from '../../rules/workloads/volumes.ts'
 import type { Refusal } from '../../state/commands.ts'
@@ -52,7 +52,7 @@ export class PlanCheck {
   #volumeNodes: Map<string, Set<NodeId>> | null = null
   #sharing: ReadonlyMap<string, readonly Node[]> | null = null
   /** Where pods are, for workloads that keep apart. Null: none has asked. */
-  #places: PodPlaces | null = null
+  #places: PodTopology | null = null
   readonly #taken: (readonly [Workload, NodeId])[] = []
 
   constructor(tables: Tables, plan: Plan) {
@@ -276,9 +276,9 @@ export class PlanCheck {
   }
 
   /** With the new pods that are checked already. */
-  #findPlaces(): PodPlaces {
+  #findPlaces(): PodTopology {
     const nodes = [...this.#tables.nodes.values()]
-    const places = new PodPlaces(this.#tables, nodes, new Map(nodes.map(({ id }, row) => [id, row])))
+    const places = new PodTopology(this.#tables, nodes, new Map(nodes.map(({ id }, row) => [id, row])))
     for (const [workload, id] of this.#taken) places.take(workload, places.rowOf.get(id)!)
     return places
   }

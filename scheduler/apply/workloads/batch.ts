@@ -3,7 +3,7 @@
 import type { Workload } from '../../model/workload.ts'
 import type { BatchStep } from '../../model/workload-parts/batch.ts'
 import { isSame } from '../../primitives/canonical.ts'
-import { endOfKeptMs } from '../../rules/slots/kept-end.ts'
+import { endOfKeptMs } from '../../rules/slots/service-completion.ts'
 import { progressOf } from '../../rules/workloads/batch-progress.ts'
 import type { Tables } from '../../state/tables.ts'
 import type { ApplyContext } from '../step.ts'

@@ -4,7 +4,7 @@ import { isEnded, isReady } from '../../model/lifecycle.ts'
 import type { Version, Workload, WorkloadSpec } from '../../model/workload.ts'
 import { isSame } from '../../primitives/canonical.ts'
 import { sameLease } from '../../rules/pods/lease.ts'
-import { hasStayedUp } from '../../rules/workloads/rollout.ts'
+import { wasAvailable } from '../../rules/workloads/rollout.ts'
 import { hasLivePod, podsOfWorkload, type Tables } from '../../state/tables.ts'
 import { sameTemplate } from '../../validate/spec.ts'
 import { isOldEntry } from '../protocol.ts'
@@ -87,5 +87,5 @@ const hasFailed = (tables: Tables, { spec, generation }: Workload): boolean => {
 /** Whether pods of this template have stayed up in an earlier version. */
 export const isProven = ({ versions = [] }: Pick<Workload, 'versions'>, { pod }: WorkloadSpec): boolean =>
   versions.some(
-    version => version.hasFailed !== true && hasStayedUp(version) && sameTemplate(version.spec.pod, pod),
+    version => version.hasFailed !== true && wasAvailable(version) && sameTemplate(version.spec.pod, pod),
   )

@@ -3,7 +3,7 @@
 import { isTemplate } from '../../model/slots.ts'
 import type { Workload, WorkloadSpec } from '../../model/workload.ts'
 import type { DueRun, Runs } from '../../model/workload-parts/schedule.ts'
-import { checkGiven, specOfRun } from '../../rules/schedule/parameters.ts'
+import { specOfRun, validateParameters } from '../../rules/schedule/parameters.ts'
 import { runningOf } from '../../rules/schedule/running.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
 import type { Tables } from '../../state/tables.ts'
@@ -31,7 +31,7 @@ export const runWorkload = (
   if (!workload) return refuse('E_NOT_FOUND', `there is no workload ${name}`, facts)
   if (!isTemplate(workload.spec))
     return refuse('E_INVALID', `${name} has neither a schedule nor parameters, so it has no runs`, facts)
-  const problem = checkGiven(workload.spec, parameters)
+  const problem = validateParameters(workload.spec, parameters)
   if (problem) return refuse('E_INVALID', problem, facts)
   const runningCount = runningOf(workload.runs ?? NO_RUNS).length
   if (runningCount >= RUNNING_MAX)

@@ -5,8 +5,8 @@ import type { Pod } from '../../model/pod.ts'
 import type { Origin, Version, Workload } from '../../model/workload.ts'
 import { isSame } from '../../primitives/canonical.ts'
 import { sameLease } from '../../rules/pods/lease.ts'
-import { dependencyCircle, startsAfter } from '../../rules/workloads/dependencies.ts'
-import { hasStayedUp, versionBefore } from '../../rules/workloads/rollout.ts'
+import { dependencyCycle, startsAfter } from '../../rules/workloads/dependencies.ts'
+import { versionBefore, wasAvailable } from '../../rules/workloads/rollout.ts'
 import { ownVolumes } from '../../rules/workloads/volumes.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
 import { hasLivePod, podsOfWorkload, type Tables } from '../../state/tables.ts'
@@ -58,9 +58,9 @@ export const applyWorkload = (tables: Tables, command: Apply, step: ApplyContext
     return refuse('E_INVALID', `update.blueGreen: two pods would write to volume ${volume}`, {
       path: 'update.blueGreen',
     })
-  const circle = dependencyCircle(tables, { spec })
+  const circle = dependencyCycle(tables, { spec })
   if (circle) return refuse('E_INVALID', `dependsOn: ${circle.join(' needs ')}`, { path: 'dependsOn' })
-  const schedule = dependencyCircle(tables, { spec }, startsAfter)
+  const schedule = dependencyCycle(tables, { spec }, startsAfter)
   if (schedule)
     return refuse('E_INVALID', `schedule.after: ${schedule.join(' waits for ')}`, { path: 'schedule.after' })
   const wanted = { spec, stopped: command.stopped ?? false, ...documentsAfter(before ?? {}, command) }
@@ -315,5 +315,5 @@ export const replacePods = (tables: Tables, workload: Workload, step: ApplyConte
   const { generation, keepsFrom = generation } = workload
   const kept = workload.spec.pod.keepContainers ? { keepsFrom } : {}
   // A version that has never stayed up may go back to the one before.
-  put(tables, { ...next, ...kept }, step, hasStayedUp(workload) ? { isRestart: true } : {})
+  put(tables, { ...next, ...kept }, step, wasAvailable(workload) ? { isRestart: true } : {})
 }

@@ -17,7 +17,7 @@ export const isBlocked = ({ blockedPorts = [] }: Pod): boolean => blockedPorts.l
 const NAMED_MAX = 3
 
 /** Formats a reason such as `port 8094/tcp of ash is held by another program`. */
-export const blockedText = ({ blockedPorts = [] }: Pod, node: string): string => {
+export const formatBlocked = ({ blockedPorts = [] }: Pod, node: string): string => {
   if (blockedPorts.length === 1) return `port ${blockedPorts[0]} of ${node} is held by another program`
   const more = blockedPorts.length - NAMED_MAX
   const named = blockedPorts.slice(0, NAMED_MAX).join(', ')

@@ -62,7 +62,7 @@ export const doOverlap = (a: Range, b: Range): boolean =>
   a.first < b.first + b.size && b.first < a.first + a.size
 
 /** Returns the first error, or null if the pod and service CIDRs are valid. */
-export const whyNoNetwork = ({ pods, services }: ClusterNetwork): string | null => {
+export const validateCidrs = ({ pods, services }: ClusterNetwork): string | null => {
   const [podRange, serviceRange] = [parseRange(pods), parseRange(services)]
   for (const [text, range] of [
     [pods, podRange],
@@ -130,7 +130,7 @@ export const freeServiceAddress = (
 }
 
 /** Returns an error if the address is outside the assignable service range, or else null. */
-export const whyNoServiceAddress = (network: ClusterNetwork, address: string): string | null => {
+export const validateServiceIp = (network: ClusterNetwork, address: string): string | null => {
   const { first, size } = serviceRange(network)
   const number = numberOfAddress(address)
   if (number >= first && number < first + size) return null

@@ -8,7 +8,7 @@ const MESSAGES: Readonly<Record<DiskProblem, string>> = {
   images: 'its disk for images is full',
 }
 
-export const diskWords = (problem: DiskProblem): string => MESSAGES[problem]
+export const diskMessage = (problem: DiskProblem): string => MESSAGES[problem]
 
 /**
  * Whether a pod is assigned to a node that may never learn of the assignment, because its disk cannot store new log

@@ -22,7 +22,7 @@ const isIntegerIn = (value: unknown, min: number, max: number): boolean =>
   typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max
 
 /** Returns the first error, or null if the settings are valid. */
-export const whyNoMachines = (settings: MachineSettings): string | null => {
+export const validateMachines = (settings: MachineSettings): string | null => {
   const { min, max, hook } = settings
   if (!isIntegerIn(min, 1, MACHINES_MAX)) return `min must be a whole number from 1 to ${MACHINES_MAX}`
   if (!isIntegerIn(max, 1, MACHINES_MAX)) return `max must be a whole number from 1 to ${MACHINES_MAX}`
@@ -42,11 +42,11 @@ export const whyNoMachines = (settings: MachineSettings): string | null => {
 }
 
 /** Returns an error if the list of machine requests exceeds its size limits, or else null. */
-export const whyNoRequests = ({ requests }: Pick<Machines, 'requests'>): string | null =>
+export const validateRequests = ({ requests }: Pick<Machines, 'requests'>): string | null =>
   requests.length > REQUESTS_MAX ||
   requests.some(({ reason, problem = '' }) => Math.max(reason.length, problem.length) > TEXT_LENGTH_MAX)
     ? 'the list of requests for machines is too long'
     : null
 
-export const cutText = (text: string): string =>
+export const truncate = (text: string): string =>
   text.length <= TEXT_LENGTH_MAX ? text : `${text.slice(0, TEXT_LENGTH_MAX - 1)}…`

@@ -53,7 +53,7 @@ const plainTestOf = ({ operator, values }: Constraint): ((value: string | undefi
       return value => value !== undefined
     case '>':
     case '<':
-      return value => isWhole(value) && isWhole(values[0]) && compares(operator, value, values[0])
+      return value => isInteger(value) && isInteger(values[0]) && compares(operator, value, values[0])
     case 'regex': {
       const compiled = compilePattern(values[0] ?? '')
       return value => compiled.ok && value !== undefined && compiled.matches(value)
@@ -62,7 +62,7 @@ const plainTestOf = ({ operator, values }: Constraint): ((value: string | undefi
 }
 
 /** Whether a string is an integer. The operators `>` and `<` compare only integers. */
-export const isWhole = (text: string | undefined): text is string =>
+export const isInteger = (text: string | undefined): text is string =>
   text !== undefined && /^-?\d{1,19}$/.test(text)
 
 const compares = (operator: '>' | '<', value: string, limit: string): boolean =>

@@ -18,5 +18,5 @@ export const repellingTaint = (
   )
 
 /** Formats a taint in the syntax of `kubectl taint`, such as `gpu=yes:no-schedule`. */
-export const taintText = ({ key, value, effect }: Taint): string =>
+export const formatTaint = ({ key, value, effect }: Taint): string =>
   `${key}${value === '' ? '' : `=${value}`}:${effect}`

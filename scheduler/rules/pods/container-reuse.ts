@@ -7,7 +7,7 @@ import type { Pod } from '../../model/pod.ts'
 import type { Workload } from '../../model/workload.ts'
 import type { State } from '../../state/state.ts'
 import { podsOfSlot } from '../../state/tables.ts'
-import { whyGivenUp } from './lost-pods.ts'
+import { lossReason } from './lost-pods.ts'
 import { isMisplaced } from './replacement.ts'
 
 /** Returns the slot's last pod if its containers were created from the current template, or else null. */
@@ -25,7 +25,7 @@ const lastOf = (state: State, workload: Workload, slot: number): Pod | null => {
 export const reusablePodOf = (state: State, workload: Workload, slot: number): Pod | null => {
   const last = lastOf(state, workload, slot)
   // The containers of a lost pod cannot be reused, because its node removes them when it returns.
-  return last === null || last.state === 'lost' || whyGivenUp(state, last) !== null ? null : last
+  return last === null || last.state === 'lost' || lossReason(state, last) !== null ? null : last
 }
 
 /** Returns the node that has the reusable containers. Null if the next pod gets new containers, on any node. */

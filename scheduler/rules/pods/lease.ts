@@ -60,7 +60,7 @@ export const waitsForSilence = (state: Pick<State, 'nodes' | 'workloads'>, pod: 
 }
 
 /** Formats the pending reason of a slot that waits for fencing. The reason is stored, so it contains no countdown. */
-export const silenceWords = (state: Pick<State, 'nodes' | 'workloads'>, pod: Pod): string => {
+export const fencingReason = (state: Pick<State, 'nodes' | 'workloads'>, pod: Pod): string => {
   const node = state.nodes.get(pod.node)!
   const neededMs = silenceNeededMs(state, pod, node)
   const until = Number.isFinite(neededMs)
@@ -73,7 +73,7 @@ export const silenceWords = (state: Pick<State, 'nodes' | 'workloads'>, pod: Pod
  * Formats a countdown such as `Node ash has no contact: db.1 may start elsewhere in 23 s.` It is approximate, because
  * the leader counts by its own clock.
  */
-export const silenceSentence = (
+export const explainFencing = (
   state: Pick<State, 'nodes' | 'workloads'>,
   pod: Pod,
   nowMs: number,

@@ -6,13 +6,13 @@
 import type { Node } from '../../model/node.ts'
 import type { Pod } from '../../model/pod.ts'
 import type { State } from '../../state/state.ts'
-import { diskWords, isStranded } from '../nodes/disk.ts'
+import { diskMessage, isStranded } from '../nodes/disk.ts'
 import { waitsForNode } from '../workloads/volumes.ts'
 import { waitsForSilence } from './lease.ts'
 import { mayRunOn, mustRunOnce } from './stopped-node.ts'
 
 /** Returns why the pod should be marked as lost, or null if it should not. */
-export const whyGivenUp = (state: State, pod: Pod): string | null => {
+export const lossReason = (state: State, pod: Pod): string | null => {
   const node = state.nodes.get(pod.node)!
   if (node.state === 'alive') return isStranded(pod, node) && !mustStay(state, pod) ? whyStranded(node) : null
   if (waitsForNode(state, pod) || waitsForSilence(state, pod)) return null
@@ -28,7 +28,7 @@ const mustStay = (state: State, pod: Pod): boolean =>
   pod.volumes !== undefined || pod.resumes !== undefined || pod.lease !== undefined || mustRunOnce(state, pod)
 
 const whyStranded = ({ name, diskProblem }: Node): string =>
-  `node ${name} could not start it: ${diskWords(diskProblem!)}`
+  `node ${name} could not start it: ${diskMessage(diskProblem!)}`
 
 /** Whether the node can have pods that should be marked as lost. */
 export const mayHaveLost = ({ state, diskProblem }: Node): boolean =>

@@ -29,7 +29,7 @@ export const podsKeptMsOf = (
     : Math.max(0, Math.min(stopped.keepPodsMs, stopped.atMs + stopped.keepPodsMs - nowMs))
 
 /** Formats a status such as `stopped: its pods are kept for 42 s more`. */
-export const stoppedWords = (leftMs: number): string =>
+export const formatStopped = (leftMs: number): string =>
   `stopped: its pods are kept for ${Math.ceil(leftMs / 1_000)} s more`
 
 /**

@@ -9,14 +9,14 @@ import type { PodTemplate } from '../../model/pod.ts'
 import { STOP_GRACE_MS } from './lease.ts'
 
 /** The longest notice that is accepted. Clouds give only minutes. */
-export const VANISH_MS_MAX = 24 * 3_600_000
+export const NOTICE_MS_MAX = 24 * 3_600_000
 
 /** The time reserved for the node to report that a pod has stopped. */
 const REPORT_MS = 2_000
 
 type Notice = Pick<Node, 'vanishes'>
 
-export const hasVanished = ({ vanishes }: Notice, nowMs: number): boolean =>
+export const isPastNotice = ({ vanishes }: Notice, nowMs: number): boolean =>
   vanishes !== undefined && nowMs >= vanishes.atMs
 
 /** In the second half of the notice period, disruption budgets no longer delay evictions from the node. */

@@ -4,7 +4,10 @@ import type { WorkloadSpec } from '../../model/workload.ts'
 type Parameters = Readonly<Record<string, string>>
 
 /** Returns an error if a parameter is unknown or a required one is missing, or else null. */
-export const checkGiven = ({ name, parameters = {} }: WorkloadSpec, given: Parameters): string | null => {
+export const validateParameters = (
+  { name, parameters = {} }: WorkloadSpec,
+  given: Parameters,
+): string | null => {
   const known = Object.keys(parameters)
   const unknown = Object.keys(given).find(key => !Object.hasOwn(parameters, key))
   if (unknown !== undefined)

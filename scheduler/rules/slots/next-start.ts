@@ -9,7 +9,7 @@ import type { Workload } from '../../model/workload.ts'
 import { backoffMs } from '../../primitives/backoff.ts'
 import type { State } from '../../state/state.ts'
 import { ENDED_KEPT_PER_SLOT } from '../../state/tables.ts'
-import { blockedText, isBlocked } from '../network/blocked-ports.ts'
+import { formatBlocked, isBlocked } from '../network/blocked-ports.ts'
 import { isOutdated } from '../pods/replacement.ts'
 import { resultOfSlot } from '../workloads/batch-progress.ts'
 import { isOneOff } from '../workloads/one-off.ts'
@@ -88,7 +88,7 @@ const backoff = (workload: Workload, tried: readonly Pod[]): { sinceMs: number; 
 const causeOf = (state: State, workload: Workload, last: Pod): string => {
   const node = state.nodes.get(last.node)!
   if (last.state === 'stopped' && isBlocked(last) && !isOutdated(last, workload))
-    return blockedText(last, node.name)
+    return formatBlocked(last, node.name)
   switch (last.state) {
     case 'lost':
       return node.state === 'alive' ? 'replace lost pod' : `replace ${node.state} node ${node.name}`

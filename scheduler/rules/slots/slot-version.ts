@@ -9,7 +9,7 @@ import type { Pod } from '../../model/pod.ts'
 import type { Workload } from '../../model/workload.ts'
 import type { State } from '../../state/state.ts'
 import { isBlocked } from '../network/blocked-ports.ts'
-import { whyGivenUp } from '../pods/lost-pods.ts'
+import { lossReason } from '../pods/lost-pods.ts'
 import { inGeneration, isDrained, isMisplaced, isOutdated } from '../pods/replacement.ts'
 import { isBesideOld, isHalted, versionBefore } from '../workloads/rollout.ts'
 import { movedVolume } from '../workloads/volumes.ts'
@@ -22,7 +22,7 @@ export const versionOfSlot = (
   pods: readonly Pod[],
 ): Workload => {
   if (!isOutOfReach(workload, slot)) return workload
-  const owners = pods.filter(pod => isOwner(pod) && whyGivenUp(state, pod) === null)
+  const owners = pods.filter(pod => isOwner(pod) && lossReason(state, pod) === null)
   const old = owners.filter(pod => isOutdated(pod, workload))
   // An old pod that can stay on its node needs no override here, because the update logic does not replace it
   // (reconcile/rollout.ts).

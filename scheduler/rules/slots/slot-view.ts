@@ -9,7 +9,7 @@ import type { Pod } from '../../model/pod.ts'
 import type { Workload } from '../../model/workload.ts'
 import type { State } from '../../state/state.ts'
 import { waitsForSilence } from '../pods/lease.ts'
-import { whyGivenUp } from '../pods/lost-pods.ts'
+import { lossReason } from '../pods/lost-pods.ts'
 import { isDrained, isMisplaced, isOutdated } from '../pods/replacement.ts'
 import { isBesideOld } from '../workloads/rollout.ts'
 import { movedVolume, waitsForNode } from '../workloads/volumes.ts'
@@ -62,7 +62,7 @@ export const viewSlot = (
   let isHeld = false
   for (const pod of place.pods) {
     const node = state.nodes.get(pod.node)!
-    if (isEnded(pod.state) || whyGivenUp(state, pod) !== null)
+    if (isEnded(pod.state) || lossReason(state, pod) !== null)
       past.push(isEnded(pod.state) ? pod : { ...pod, state: 'lost' })
     else if (waitsForNode(state, pod) || waitsForSilence(state, pod)) isHeld = true
     else if (pod.desired === 'stopped') isEnding = true

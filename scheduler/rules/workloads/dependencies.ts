@@ -18,7 +18,7 @@ export const startsAfter = (workload: Pick<Workload, 'spec'>): readonly string[]
 }
 
 /** Finds a dependency cycle through the workload, such as `['web', 'db', 'web']`. Returns null if there is none. */
-export const dependencyCircle = (
+export const dependencyCycle = (
   state: Known,
   workload: Pick<Workload, 'spec'>,
   waitsFor = dependenciesOf,

@@ -68,14 +68,14 @@ export const isOver = ({ endedAtMs }: Rollout): boolean => endedAtMs !== undefin
 
 /** Returns the rollback target: the newest earlier version whose pods became available. Null if there is none. */
 export const versionBefore = ({ versions = [] }: Pick<Workload, 'versions'>): Version | null =>
-  versions.findLast(version => version.hasFailed !== true && hasStayedUp(version)) ?? null
+  versions.findLast(version => version.hasFailed !== true && wasAvailable(version)) ?? null
 
 /**
  * Whether a version's pods became available: it has no recorded update, or its update completed. An update that the
  * next one interrupted counts only if it was a restart, a rollback or marked `isProven`, because its version was then
  * already known to be good.
  */
-export const hasStayedUp = ({ rollout }: Pick<Version, 'rollout'>): boolean =>
+export const wasAvailable = ({ rollout }: Pick<Version, 'rollout'>): boolean =>
   rollout === undefined ||
   rollout.state === 'done' ||
   (rollout.state !== 'failed' &&

@@ -28,7 +28,7 @@ export const volumeNameOf = (
 }
 
 /** Whether this is an anonymous volume, which has a random name as in Docker. */
-export const isUnnamedVolume = (name: string): boolean => /^(?:[^/]+\/)?[0-9a-f]{64}$/.test(name)
+export const isAnonymousVolume = (name: string): boolean => /^(?:[^/]+\/)?[0-9a-f]{64}$/.test(name)
 
 export const volumeKey = (name: string): string => VOLUME_KIND.key(name)
 

@@ -9,8 +9,8 @@ import type { State } from '../../state/state.ts'
 import { namedPodsOf } from '../named-pods.ts'
 import { WORKLOAD_LABEL } from '../selected.ts'
 import { containsNumber, type Interval, mergeIntervals } from './intervals.ts'
-import { NAMESPACE_LABEL } from './known.ts'
 import type { ParsedRule, Ports, Protocol } from './parse.ts'
+import { NAMESPACE_LABEL } from './policy-cache.ts'
 
 /** A resolved rule: it allows connections with any of these peers, to any of these ports. */
 export type Allowed = {

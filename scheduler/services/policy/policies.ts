@@ -21,10 +21,10 @@ import {
   revisionKey,
   traitsOf,
 } from './allowed.ts'
-import { type KnownPolicy, knownPolicies } from './known.ts'
 import { isolatedWorkloads, isolateNetworks } from './networks.ts'
 import type { ParsedRules } from './parse.ts'
 import type { PodPolicy } from './pod-policy.ts'
+import { type KnownPolicy, knownPolicies } from './policy-cache.ts'
 
 export type { Allowed, PodPolicy }
 

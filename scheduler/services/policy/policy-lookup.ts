@@ -18,9 +18,9 @@ import {
   traitsOf,
 } from './allowed.ts'
 import { containsNumber } from './intervals.ts'
-import { knownPolicies } from './known.ts'
 import type { Protocol } from './parse.ts'
 import { resolveAlone } from './policies.ts'
+import { knownPolicies } from './policy-cache.ts'
 
 /** Null allows everything. */
 type Rules = readonly Allowed[] | null

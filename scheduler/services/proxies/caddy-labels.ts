@@ -11,10 +11,10 @@ import {
   type LabelReading,
   type LabelSite,
   normalizeHost,
-  placeKeyOf,
+  routeKeyOf,
   splitList,
   trimSlashes,
-} from './places.ts'
+} from './matchers.ts'
 import {
   exceedsRulesLength,
   findRedirectTarget,
@@ -54,9 +54,9 @@ export const readCaddyLabels = (labels: Labels, port: number, unenforced: Unenfo
   if (sites.length > ADDRESSES_MAX || exceedsRulesLength(sites)) return overLimit(port)
   // Drop a redirect-only site if the same host and path are also served. An `http://` block often just redirects to its
   // HTTPS counterpart.
-  const served = new Set(sites.filter(site => site.port !== NO_PORT).map(placeKeyOf))
+  const served = new Set(sites.filter(site => site.port !== NO_PORT).map(routeKeyOf))
   return {
-    sites: sites.filter(site => site.port !== NO_PORT || !served.has(placeKeyOf(site))),
+    sites: sites.filter(site => site.port !== NO_PORT || !served.has(routeKeyOf(site))),
     warnings: readings.flatMap(({ warnings }) => warnings),
     rejections: readings.flatMap(({ rejections }) => rejections),
   }
@@ -117,7 +117,7 @@ const readBlock = (name: string, block: Block, port: string, unenforced: Unenfor
  */
 const pathsOf = (steps: readonly Step[]): readonly (PathMatcher & Pick<LabelSite, 'rules'>)[] => {
   const matchers = [{}, ...steps.map(({ matcher }) => matcher)]
-  const distinct = new Map(matchers.map(matcher => [placeKeyOf({ host: '', ...matcher }), matcher]))
+  const distinct = new Map(matchers.map(matcher => [routeKeyOf({ host: '', ...matcher }), matcher]))
   return [...distinct.values()].map(path => ({
     ...path,
     ...withRules(steps.filter(({ matcher }) => coversPath(matcher, path)).flatMap(({ rules }) => rules)),

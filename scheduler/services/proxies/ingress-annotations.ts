@@ -7,7 +7,7 @@
 import type { Labels } from '../../model/meta.ts'
 import { classifyUnknown, type UnsupportedSetting } from '../../validate/settings.ts'
 import { NGINX } from './ingress-rules.ts'
-import { isFalse, splitList } from './places.ts'
+import { isFalse, splitList } from './matchers.ts'
 import {
   classifyRouterOption,
   hasOnlySecureEntryPoints,

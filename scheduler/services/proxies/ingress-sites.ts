@@ -10,7 +10,7 @@ import { reviewSettings, type SettingsReview, type UnsupportedSetting } from '..
 import { SITE_PATTERN_LENGTH_MAX } from '../../validate/site-rules.ts'
 import { classifyIngress, requiresHttps } from './ingress-annotations.ts'
 import { HOST_VARIABLE, NGINX, translateAnnotations } from './ingress-rules.ts'
-import { type LabelSite, literalPrefixOf, trimSlashes } from './places.ts'
+import { type LabelSite, literalPrefixOf, trimSlashes } from './matchers.ts'
 import { exceedsRulesLength, ingressPatternOf, restrictsAccess, withRules } from './site-rules.ts'
 import { OLDER_NODES } from './translation.ts'
 

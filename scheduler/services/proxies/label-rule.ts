@@ -3,18 +3,18 @@
  * matchers. Takes linear time in the rule's length.
  */
 import type { Site } from '../../model/site.ts'
-import { coversPath, literalPrefixOf, normalizeHost } from './places.ts'
+import { coversPath, literalPrefixOf, normalizeHost } from './matchers.ts'
 import { stringPrefixOf } from './site-rules.ts'
 
 /** A host and path matcher. An absent field matches everything. */
-export type Place = Partial<Pick<Site, 'host' | 'path' | 'isExact' | 'isStringPrefix' | 'pathPattern'>>
+export type Matcher = Partial<Pick<Site, 'host' | 'path' | 'isExact' | 'isStringPrefix' | 'pathPattern'>>
 
 export type Rule = {
   /**
    * A request matches the rule if it matches any of these matchers. If `problem` is set, they match a superset of the
    * rule's requests.
    */
-  readonly places: readonly Place[]
+  readonly places: readonly Matcher[]
   /** Why Tutti cannot evaluate the rule. Null if the matchers are exact. */
   readonly problem: string | null
 }
@@ -32,7 +32,7 @@ const QUOTED_LENGTH_MAX = 80
  */
 const TOKEN = /\s*(\w+|`[^`]*`|"[^"]*"|'[^']*'|&&|\|\||[(),!])/y
 const QUOTES = '`"\''
-const ANYWHERE: readonly Place[] = [{}]
+const ANYWHERE: readonly Matcher[] = [{}]
 
 class RuleError extends Error {}
 
@@ -48,7 +48,7 @@ export const parseRule = (text: string): Rule => {
 }
 
 /** Extracts the hosts from a malformed rule. Adds a matcher for all hosts if the rule names none or too many. */
-const findHosts = (text: string): readonly Place[] => {
+const findHosts = (text: string): readonly Matcher[] => {
   const calls = text.matchAll(/\bHost\s{0,8}\(([^()]*)/gi)
   const names = [...calls].flatMap(([, values = '']) => values.split(/[\s,`"']+/))
   const hosts = [...new Set(names.map(normalizeHost))].filter(host => host !== '')
@@ -79,13 +79,13 @@ class RuleParser {
     return { places, problem: this.#problem }
   }
 
-  #parseOr(depth: number): readonly Place[] {
+  #parseOr(depth: number): readonly Matcher[] {
     let places = this.#parseAnd(depth)
     while (this.#take('||')) places = limited([...places, ...this.#parseAnd(depth)])
     return places
   }
 
-  #parseAnd(depth: number): readonly Place[] {
+  #parseAnd(depth: number): readonly Matcher[] {
     let places = this.#parseTerm(depth)
     while (this.#take('&&')) {
       const others = this.#parseTerm(depth)
@@ -95,7 +95,7 @@ class RuleParser {
     return places
   }
 
-  #parseTerm(depth: number): readonly Place[] {
+  #parseTerm(depth: number): readonly Matcher[] {
     if (depth > DEPTH_MAX) throw new RuleError(`the rule is nested deeper than ${DEPTH_MAX} levels`)
     if (this.#take('!')) {
       this.#noteUnsupported('!')
@@ -124,7 +124,7 @@ class RuleParser {
     return values
   }
 
-  #match(name: string, value: string): Place {
+  #match(name: string, value: string): Matcher {
     const matcher = name.toLowerCase()
     if (matcher === 'host') return { host: normalizeHost(value) }
     if (matcher === 'pathregexp')
@@ -141,7 +141,7 @@ class RuleParser {
   }
 
   /** Returns a matcher for the requests that match both arguments, or an empty list if no request does. */
-  #intersect(a: Place, b: Place): readonly Place[] {
+  #intersect(a: Matcher, b: Matcher): readonly Matcher[] {
     if (a.host !== undefined && b.host !== undefined && a.host !== b.host) return []
     if (a.pathPattern !== undefined && b.pathPattern !== undefined)
       this.#noteUnsupported('two patterns for one path')
@@ -166,7 +166,7 @@ class RuleParser {
   }
 }
 
-const limited = (places: readonly Place[]): readonly Place[] => {
+const limited = (places: readonly Matcher[]): readonly Matcher[] => {
   if (places.length > MATCHERS_MAX)
     throw new RuleError(`the rule has more than ${MATCHERS_MAX} hosts and paths`)
   return places

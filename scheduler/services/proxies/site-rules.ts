@@ -3,7 +3,7 @@
  * rules use.
  */
 import type { Site, SiteRule } from '../../model/site.ts'
-import { literalPrefixOf } from './places.ts'
+import { literalPrefixOf } from './matchers.ts'
 
 type Ruled = Pick<Site, 'rules'>
 

@@ -6,8 +6,8 @@ import type { Labels } from '../../model/meta.ts'
 import type { SiteRule } from '../../model/site.ts'
 import { reviewSettings, type UnsupportedSetting } from '../../validate/settings.ts'
 import { SITE_RULES_MAX } from '../../validate/site-rules.ts'
-import { type Place, parseRule } from './label-rule.ts'
-import { isFalse, type LabelReading, type LabelSite, splitList, trimSlashes } from './places.ts'
+import { type Matcher, parseRule } from './label-rule.ts'
+import { isFalse, type LabelReading, type LabelSite, splitList, trimSlashes } from './matchers.ts'
 import { exceedsRulesLength, restrictsAccess, SITE_RULES_LENGTH_MAX, withRules } from './site-rules.ts'
 import { translateMiddleware } from './traefik-middlewares.ts'
 import { mergeRoutes, ROUTES_MAX, type Route, redirectsAllHttp } from './traefik-routes.ts'
@@ -266,7 +266,7 @@ class RouterReader {
   }
 
   /** Rejects `stripprefix` if older nodes could not apply it. They can strip only a route's own path. */
-  #checkStrips(prefix: string, strips: readonly string[], { path = '' }: Place): Entry | undefined {
+  #checkStrips(prefix: string, strips: readonly string[], { path = '' }: Matcher): Entry | undefined {
     if (this.#unenforced === null) return undefined
     const stripsOwnPath = (list: string): boolean =>
       this.#split(list).some(one => trimSlashes(one) === trimSlashes(path))
@@ -281,7 +281,7 @@ const hasTls = (options: Section['options']): boolean =>
  * Widens the matcher of a denied route, so that the denial covers the whole literal prefix, with or without its
  * trailing slash.
  */
-const widen = ({ path = '', isExact }: Place): Place => {
+const widen = ({ path = '', isExact }: Matcher): Matcher => {
   if (isExact) return { path, isExact }
   return trimSlashes(path) === '' ? {} : { path: trimSlashes(path) }
 }

@@ -4,7 +4,7 @@
  */
 import type { SiteRule } from '../../model/site.ts'
 import { findSyntaxProblem } from '../../validate/site-rules.ts'
-import { isFalse } from './places.ts'
+import { isFalse } from './matchers.ts'
 import { escapePattern, escapeReplacement } from './site-rules.ts'
 import { isProxyHeader, OWN_HEADER } from './traefik-settings.ts'
 import {

@@ -6,7 +6,7 @@
 
 import type { SiteRule } from '../../model/site.ts'
 import { isSame } from '../../primitives/canonical.ts'
-import { coversPath, type LabelSite, placeKeyOf } from './places.ts'
+import { coversPath, type LabelSite, routeKeyOf } from './matchers.ts'
 import { escapePattern, restrictsAccess, withRules } from './site-rules.ts'
 import { stripRuleOf } from './traefik-middlewares.ts'
 
@@ -74,7 +74,7 @@ const findOverlap = (winner: Route, loser: Route): Route | null => {
 const withOverlaps = (routes: readonly Route[]): readonly Route[] | null => {
   const open = routes.filter(isOpen)
   const winners = open.filter(({ site }) => site.pathPattern !== undefined || site.rules?.some(isProtective))
-  const places = new Map(winners.map(winner => [winner, new Set([placeKeyOf(winner.site)])]))
+  const places = new Map(winners.map(winner => [winner, new Set([routeKeyOf(winner.site)])]))
   const added: Route[] = []
   // The loop also visits the routes that it appends.
   for (const loser of open)
@@ -82,8 +82,8 @@ const withOverlaps = (routes: readonly Route[]): readonly Route[] | null => {
       if (winner.priority < loser.priority) continue
       if (winner.isSecure !== loser.isSecure && !restrictsAccess(winner.site)) continue
       const overlap = findOverlap(winner, loser)
-      if (overlap === null || known.has(placeKeyOf(overlap.site))) continue
-      known.add(placeKeyOf(overlap.site))
+      if (overlap === null || known.has(routeKeyOf(overlap.site))) continue
+      known.add(routeKeyOf(overlap.site))
       open.push(overlap)
       if (routes.length + added.push(overlap) > ROUTES_MAX) return null
     }
@@ -143,7 +143,7 @@ export const mergeRoutes = (routes: readonly Route[]): readonly LabelSite[] | nu
     routes.filter(route => !isRedirectOnly(route) || !secureHosts.has(route.site.host)),
   )
   if (serving === null) return null
-  const places = [...Map.groupBy(serving, ({ site }) => placeKeyOf(site)).values()].map(same =>
+  const places = [...Map.groupBy(serving, ({ site }) => routeKeyOf(site)).values()].map(same =>
     same.toSorted(compareRoutes),
   )
   // Sort patterns by priority, because among the patterns for one path the first match wins.

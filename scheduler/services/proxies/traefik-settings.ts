@@ -3,7 +3,7 @@
  * ignored with a warning (`warned`), or rejected (`refused`). Names are in lower case.
  */
 import { classifyUnknown, type UnsupportedSetting } from '../../validate/settings.ts'
-import { isFalse, splitList } from './places.ts'
+import { isFalse, splitList } from './matchers.ts'
 
 type Setting = UnsupportedSetting | null
 type Table = ReadonlyMap<string, Setting>

@@ -5,7 +5,7 @@
  */
 import { namespaceOf } from '../../names/namespace.ts'
 import type { State } from '../../state/state.ts'
-import { placeKeyOf } from '../proxies/places.ts'
+import { routeKeyOf } from '../proxies/matchers.ts'
 import { restrictsAccess } from '../proxies/site-rules.ts'
 import { claimantOf, isHostSharedWith } from './host-claims.ts'
 import { type SiteView, sitesOf } from './sites.ts'
@@ -88,8 +88,8 @@ export const findHostOverlaps = (state: State): readonly HostOverlap[] =>
 
 /** Lists the hostnames of the sites in `after` whose host and path are not in `before`. */
 export const findAddedHosts = (before: readonly Placed[], after: readonly Placed[]): readonly string[] => {
-  const known = new Set(before.filter(holdsHost).map(placeKeyOf))
-  const added = after.filter(site => holdsHost(site) && !known.has(placeKeyOf(site)))
+  const known = new Set(before.filter(holdsHost).map(routeKeyOf))
+  const added = after.filter(site => holdsHost(site) && !known.has(routeKeyOf(site)))
   return [...new Set(added.map(({ host }) => host))]
 }
 
@@ -98,12 +98,12 @@ export const findShadowingSites = (sites: readonly SiteView[]): ReadonlyMap<Site
   const winners = new Map<string, SiteView>()
   const holders = sites.filter(holdsHost)
   for (const site of holders) {
-    const known = winners.get(placeKeyOf(site))
-    if (known === undefined || takesPrecedence(site, known)) winners.set(placeKeyOf(site), site)
+    const known = winners.get(routeKeyOf(site))
+    if (known === undefined || takesPrecedence(site, known)) winners.set(routeKeyOf(site), site)
   }
   return new Map(
     holders.flatMap(site => {
-      const winner = winners.get(placeKeyOf(site))!
+      const winner = winners.get(routeKeyOf(site))!
       return winner === site ? [] : [[site, winner] as const]
     }),
   )

@@ -12,7 +12,7 @@ import {
   normalizeHost,
   splitList,
   trimSlashes,
-} from '../proxies/places.ts'
+} from '../proxies/matchers.ts'
 import { readTraefikLabels } from '../proxies/traefik-labels.ts'
 import { OLDER_NODES } from '../proxies/translation.ts'
 

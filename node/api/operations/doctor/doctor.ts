@@ -3,7 +3,7 @@
  * them into one diagnosis: ok, warning or failure, with a suggested fix. The checks are pure, so they can be tested
  * without a cluster.
  */
-import { type DiskProblem, diskWords, type NodeNetwork } from '../../../../scheduler/index.ts'
+import { type DiskProblem, diskMessage, type NodeNetwork } from '../../../../scheduler/index.ts'
 import { listed } from '../../requests/names.ts'
 import type { CriticalRegion } from '../quorum.ts'
 import { abridge, checkMtu, checkReach, type NodeConnectivity } from './connectivity.ts'
@@ -221,7 +221,7 @@ const checkNodeDisks: Check = ({ diskProblems, lowDisks }) => {
     )
   }
   if (diskProblems.length === 0) return ok('disks', 'every node has disk space for more pods')
-  const each = diskProblems.map(({ node, problem }) => `${node}: ${diskWords(problem)}`)
+  const each = diskProblems.map(({ node, problem }) => `${node}: ${diskMessage(problem)}`)
   return failure(
     'disks',
     `${abridge(each)}; new pods go elsewhere`,

@@ -10,7 +10,7 @@ import {
   type Machines,
   machineStatusOf,
   type State,
-  whyNoMachines,
+  validateMachines,
 } from '../../../../scheduler/index.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import {
@@ -48,7 +48,7 @@ export const machineOperations = (deps: OperationDeps) => {
     if (max === undefined)
       throw invalid({ message: 'max is missing', why: 'each machine costs money', try: TRY })
     const settings = { hook, min, max, ...times }
-    const problem = whyNoMachines(settings)
+    const problem = validateMachines(settings)
     if (problem !== null)
       throw invalid({
         message: problem,

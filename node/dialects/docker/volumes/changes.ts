@@ -1,6 +1,6 @@
 /** Creates and removes volumes. */
 import { createHash } from 'node:crypto'
-import { isUnnamedVolume, type State, volumeKey, type WorkloadSpec } from '../../../../scheduler/index.ts'
+import { isAnonymousVolume, type State, volumeKey, type WorkloadSpec } from '../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { checkFields, fieldTable } from '../../../api/manifests/fields.ts'
 import type { Json } from '../../../api/manifests/json.ts'
@@ -101,7 +101,7 @@ export const removeAnonymous = async (
   const state = deps.gateway.state()
   const users = usersOfVolumes(state)
   const unused = volumesOf(spec).filter(
-    name => isUnnamedVolume(name) && !users.has(name) && state.objects.has(volumeKey(name)),
+    name => isAnonymousVolume(name) && !users.has(name) && state.objects.has(volumeKey(name)),
   )
   await removeAll(deps, request, unused)
 }

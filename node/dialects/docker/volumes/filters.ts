@@ -1,5 +1,5 @@
 /** The filters of `docker volume ls` and `docker volume prune`. */
-import { isUnnamedVolume, type State } from '../../../../scheduler/index.ts'
+import { isAnonymousVolume, type State } from '../../../../scheduler/index.ts'
 import { requireNode } from '../../../api/requests/names.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import {
@@ -43,5 +43,5 @@ export const pruneFilter = (request: Pick<ApiRequest, 'query'>, state: State, is
   const matches = ageAndLabels(filters, 0)
   const withNamed = isAll || flagIn(filters, 'all') === true
   return ({ name, labels, isMade, createdAtMs }) =>
-    isMade && !users.has(name) && (withNamed || isUnnamedVolume(name)) && matches(labels, createdAtMs)
+    isMade && !users.has(name) && (withNamed || isAnonymousVolume(name)) && matches(labels, createdAtMs)
 }

@@ -1,12 +1,12 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
+  ClusterAutoscaler,
   type HookCall,
-  MachineKeeper,
   type MachineRequest,
   type MachineSettings,
   machineStatusOf,
-  withAnswer,
+  withResult,
 } from '../../../../scheduler/index.ts'
 import { constraint, id, SECRET, World } from '../fixtures.ts'
 
@@ -14,7 +14,7 @@ const CPU = { resources: { cpuMillis: 2_000, memoryBytes: 0 } }
 
 /** A cluster whose leader acts on machines as the actor does. Each node has room for two of the pods. */
 class MachineWorld extends World {
-  keeper = new MachineKeeper()
+  keeper = new ClusterAutoscaler()
   readonly calls: HookCall[] = []
   voters: readonly string[] = [id('ash'), id('birch'), id('cedar')]
   /** What the hook answers. */
@@ -56,7 +56,7 @@ class MachineWorld extends World {
       if (!call) continue
       this.calls.push(call)
       const answer = { problem: this.problem, nowMs: this.nowMs }
-      this.ok({ type: 'cluster/TrackMachines', requests: withAnswer(this.requests, call.id, answer) })
+      this.ok({ type: 'cluster/TrackMachines', requests: withResult(this.requests, call.id, answer) })
     }
     throw new Error('the leader does not come to rest')
   }
@@ -97,7 +97,7 @@ test('pods that wait for room are told of once, with the machines that they need
 test('a new leader asks for nothing twice, and more load asks for the difference', () => {
   const world = new MachineWorld().begin()
   world.apply({ count: 8 }, CPU).settle().check()
-  world.keeper = new MachineKeeper()
+  world.keeper = new ClusterAutoscaler()
   world.pass(30_000)
   assert.equal(world.actions, ['add 1'])
   world.apply({ count: 12 }, CPU).settle().check()

@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { hasVanished } from '../../../../scheduler/index.ts'
+import { isPastNotice } from '../../../../scheduler/index.ts'
 import { id, nodeFacts, World } from '../fixtures.ts'
 
 const WITHIN_MS = 120_000
@@ -77,15 +77,15 @@ test('work that ends goes on until shortly before the end', () => {
 
 test('the time ends when the node gets work again, or starts after it', () => {
   const world = vanish(new World().init('ash', 'birch'), 'ash')
-  assert.not.ok(hasVanished(world.node('ash'), world.nowMs))
+  assert.not.ok(isPastNotice(world.node('ash'), world.nowMs))
   assert.match(world.events.at(-1)!.text, /gone in 120 s/)
   world.wait(WITHIN_MS)
-  assert.ok(hasVanished(world.node('ash'), world.nowMs))
+  assert.ok(isPastNotice(world.node('ash'), world.nowMs))
   world.verdict('ash', 'dead').ok({ type: 'node/Update', node: nodeFacts('ash') })
-  assert.not.ok(hasVanished(world.node('ash'), world.nowMs))
+  assert.not.ok(isPastNotice(world.node('ash'), world.nowMs))
   assert.not.ok(world.node('ash').schedulable, 'it stays drained')
   vanish(world, 'ash', 0).ok({ type: 'node/Activate', id: id('ash') })
-  assert.not.ok(hasVanished(world.node('ash'), world.nowMs))
+  assert.not.ok(isPastNotice(world.node('ash'), world.nowMs))
   world.refused({ type: 'node/Drain', id: id('ash'), withinMs: -1 }, 'E_INVALID')
 })
 

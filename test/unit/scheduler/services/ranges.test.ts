@@ -12,7 +12,7 @@ import {
   otherDnsOf,
   parseRange,
   subnetOf,
-  whyNoNetwork,
+  validateCidrs,
 } from '../../../../scheduler/rules/network/ranges.ts'
 
 test('each node has a subnet of the pods’ range, and is its first address', () => {
@@ -67,7 +67,7 @@ test('ranges overlap when they share an address', () => {
 })
 
 test('a cluster needs two ranges apart, with room for nodes and services', () => {
-  const ask = (facts: object) => whyNoNetwork({ ...NETWORK_DEFAULT, ...facts })
+  const ask = (facts: object) => validateCidrs({ ...NETWORK_DEFAULT, ...facts })
   assert.is(ask({}), null)
   assert.is(ask({ pods: '10.80.0.0' }), '"10.80.0.0" is no range such as 10.80.0.0/14')
   assert.is(ask({ services: '10.80.0.0/16' }), '10.80.0.0/14 and 10.80.0.0/16 overlap')

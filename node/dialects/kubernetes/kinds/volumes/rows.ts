@@ -3,7 +3,7 @@ import {
   bareName,
   type ClusterObject,
   inNamespace,
-  isUnnamedVolume,
+  isAnonymousVolume,
   type ObjectRow,
   type State,
   VOLUME_KIND,
@@ -17,7 +17,7 @@ export type VolumeRow = ObjectRow<Volume>
 
 /** Excludes the anonymous volumes of containers, which are not served as claims. */
 export const isVolume = (row: ClusterObject): row is VolumeRow =>
-  row.spec.type === 'volume' && !isUnnamedVolume(row.spec.name)
+  row.spec.type === 'volume' && !isAnonymousVolume(row.spec.name)
 
 /**
  * StatefulSet ordinals start at 0 and Tutti's replica slots at 1, so the volume `data-db.1` is the claim `data-db-0`.

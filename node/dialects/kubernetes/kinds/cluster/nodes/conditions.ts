@@ -1,5 +1,5 @@
 /** The conditions of a Node: readiness, and memory, disk and PID pressure. Pure. */
-import { diskWords, type Node } from '../../../../../../scheduler/index.ts'
+import { diskMessage, type Node } from '../../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../../api/manifests/json.ts'
 import type { Pressure } from '../../../../../membership/metadata/pressure.ts'
 import { timeOf } from '../../../core/row-metadata.ts'
@@ -25,7 +25,7 @@ export const conditionsOf = (node: Node, pressures: readonly Pressure[]): readon
       : ['MemoryPressure', 'False', 'HasSufficientMemory', 'the node has sufficient memory'],
     diskProblem === undefined
       ? ['DiskPressure', 'False', 'HasNoDiskPressure', 'the node has no disk pressure']
-      : ['DiskPressure', 'True', 'HasDiskPressure', diskWords(diskProblem)],
+      : ['DiskPressure', 'True', 'HasDiskPressure', diskMessage(diskProblem)],
     pressures.includes('pids')
       ? ['PIDPressure', 'True', 'HasInsufficientPID', 'the node has insufficient PIDs']
       : ['PIDPressure', 'False', 'HasSufficientPID', 'the node has sufficient PIDs'],

@@ -3,8 +3,8 @@ import {
   isEnded,
   isServing,
   type Pod,
-  placesOf,
   podsOfWorkload,
+  resolvePorts,
   type ServiceView,
   type State,
   selectedPods,
@@ -34,7 +34,7 @@ export const backendGroups = (
   row: ServiceRow,
   pods: readonly Pod[] = podsOf(state, row),
 ): readonly BackendGroup[] => {
-  const { ports, members } = placesOf(state, { ...row.spec, name: row.name }, pods)
+  const { ports, members } = resolvePorts(state, { ...row.spec, name: row.name }, pods)
   const serves = isServing(state, row.spec)
   const groups = new Map<string, { ports: readonly BackendPort[]; backends: Backend[] }>()
   const add = (found: readonly BackendPort[], backend: Backend): void => {

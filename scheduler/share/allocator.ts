@@ -8,7 +8,7 @@ import type { NodeId } from '../model/node.ts'
 import { hashText } from '../primitives/hash.ts'
 import { type Amount, add, fits, NOTHING } from './amount.ts'
 import { FreeNodes, isWorthOffering } from './free-nodes.ts'
-import { count, groupsOf, guaranteedRoomOf, roomOf } from './groups.ts'
+import { count, groupsOf, guaranteeLeft, headroomOf } from './groups.ts'
 import { pieceOf, piecesOf, usableOf } from './offer-size.ts'
 import type { Share, ShareInput, Taker, WaitingPod } from './tenant.ts'
 import type { Claim } from './turns.ts'
@@ -29,7 +29,7 @@ const MISSES_MAX = 100
 
 type Offer = { readonly taker: string; readonly node: NodeId; readonly resources: Amount }
 
-export type Asker = Claim & {
+export type Claimant = Claim & {
   readonly taker: Taker
   readonly counted: Amount
   /** The search cursor. All nodes before this position are full, declined, or too small for `sought`. */
@@ -51,13 +51,13 @@ export type Asker = Claim & {
 /** The result of a turn. `later` means that the consumer has declined so many nodes that it is deferred. */
 type Result = 'served' | 'later' | 'done'
 
-export class Sharing {
+export class Allocator {
   readonly shares: Share[] = []
   /** The number of node checks so far, as a measure of work. */
   checks = 0
   readonly #total: Resources
   readonly #nodes: FreeNodes
-  readonly #claimants: readonly Asker[]
+  readonly #claimants: readonly Claimant[]
   /** The nodes that an earlier allocation held for a consumer. */
   readonly #awaited: ReadonlySet<NodeId | undefined>
   /** Requests that fit on no node. No larger request can fit either. */
@@ -90,9 +90,9 @@ export class Sharing {
    * Starts a pass, and returns the consumers that take part. The first pass satisfies guarantees, and the second
    * allocates the rest.
    */
-  begin(isGuaranteed: boolean): readonly Asker[] {
+  begin(isGuaranteed: boolean): readonly Claimant[] {
     this.#isGuaranteed = isGuaranteed
-    if (isGuaranteed) return this.#claimants.filter(({ group }) => guaranteedRoomOf(group))
+    if (isGuaranteed) return this.#claimants.filter(({ group }) => guaranteeLeft(group))
     for (const claimant of this.#claimants) {
       claimant.pod = 0
       claimant.misses = 0
@@ -104,16 +104,16 @@ export class Sharing {
     return this.#refusals >= REFUSALS_MAX
   }
 
-  serve(claimant: Asker): Result {
+  serve(claimant: Claimant): Result {
     const { group, taker } = claimant
-    const quota = this.#isGuaranteed ? guaranteedRoomOf(group) : roomOf(group)
+    const quota = this.#isGuaranteed ? guaranteeLeft(group) : headroomOf(group)
     if (!quota) return 'done'
     return taker.waiting
       ? this.#servePod(claimant, taker.waiting, quota)
       : this.#serveFramework(claimant, quota)
   }
 
-  #servePod(claimant: Asker, waiting: readonly WaitingPod[], quota: Resources): Result {
+  #servePod(claimant: Claimant, waiting: readonly WaitingPod[], quota: Resources): Result {
     while (claimant.placed.has(claimant.pod)) claimant.pod++
     const pod = waiting[claimant.pod]
     if (!pod) return 'done'
@@ -125,7 +125,7 @@ export class Sharing {
     return result === 'served' || ++claimant.misses < MISSES_MAX ? 'served' : 'done'
   }
 
-  #serveFramework(claimant: Asker, quota: Resources): Result {
+  #serveFramework(claimant: Claimant, quota: Resources): Result {
     const { part, taker } = claimant
     const { needs } = taker
     if (!fits(needs ?? NOTHING, quota) || !isWorthOffering(quota)) return 'done'
@@ -138,7 +138,11 @@ export class Sharing {
   }
 
   /** First fit: allocates from the first node that has `needs` free and that the consumer does not decline. */
-  #search(claimant: Asker, needs: Resources, amountOf: (free: Resources, node: NodeId) => Resources): Result {
+  #search(
+    claimant: Claimant,
+    needs: Resources,
+    amountOf: (free: Resources, node: NodeId) => Resources,
+  ): Result {
     const nodes = this.#nodes
     const { taker } = claimant
     if (!fits(claimant.sought, needs)) claimant.at = 0
@@ -172,7 +176,7 @@ export class Sharing {
     return 'done'
   }
 
-  #give(claimant: Asker, node: NodeId, resources: Resources): void {
+  #give(claimant: Claimant, node: NodeId, resources: Resources): void {
     const { taker, last, pod } = claimant
     this.#nodes.take(claimant.at, resources)
     const counted = taker.waiting ? resources : usableOf(resources, taker.needs ?? taker.used, this.#total)
@@ -191,7 +195,7 @@ export class Sharing {
    * Prevents starvation by holding one node's free resources for a request that fits nowhere. Otherwise small tasks
    * would take resources as they become free, and a large task would never start.
    */
-  #holdNode(claimant: Asker, needs: Resources): void {
+  #holdNode(claimant: Claimant, needs: Resources): void {
     if (claimant.isAwaited || claimant.taker.waiting?.[claimant.pod]?.isBound) return
     const nodes = this.#nodes
     const { taker } = claimant

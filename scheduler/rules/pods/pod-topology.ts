@@ -21,7 +21,7 @@ type OwnedAffinity = { readonly workload: Workload; readonly affinity: PodAffini
  * Lists the required affinities and anti-affinities that select pods by a selector other than `self`, each with its
  * workload.
  */
-export const wishersFor = ({ workloads }: Pick<State, 'workloads'>): readonly OwnedAffinity[] => {
+export const hardAffinities = ({ workloads }: Pick<State, 'workloads'>): readonly OwnedAffinity[] => {
   const found: OwnedAffinity[] = []
   for (const workload of workloads.values())
     for (const affinity of workload.spec.place.podAffinity ?? [])
@@ -29,7 +29,7 @@ export const wishersFor = ({ workloads }: Pick<State, 'workloads'>): readonly Ow
   return found
 }
 
-export class PodPlaces {
+export class PodTopology {
   readonly #state: State
   readonly #nodes: readonly Node[]
   readonly rowOf: ReadonlyMap<NodeId, number>
@@ -44,8 +44,8 @@ export class PodPlaces {
   }
 
   /** The required anti-affinities: those that limit the number of selected pods near a workload's own pods. */
-  get separatists(): readonly OwnedAffinity[] {
-    this.#separatists ??= wishersFor(this.#state).filter(({ affinity }) => affinity.atMost !== undefined)
+  get antiAffinities(): readonly OwnedAffinity[] {
+    this.#separatists ??= hardAffinities(this.#state).filter(({ affinity }) => affinity.atMost !== undefined)
     return this.#separatists
   }
 
@@ -81,7 +81,7 @@ export class PodPlaces {
       if (!matches.has(generation)) {
         // The retained containers of a finished pod count with the current template if the pod's own template is gone.
         const template = revisionOf(workload, generation)?.pod ?? (isLive ? undefined : workload?.spec.pod)
-        matches.set(generation, template !== undefined && census.isMeant({ name, pod: template }))
+        matches.set(generation, template !== undefined && census.matches({ name, pod: template }))
       }
       if (matches.get(generation)) census.add(row, { isLive, isNear })
     }
@@ -95,7 +95,7 @@ export class PodPlaces {
 }
 
 const addNew = (census: Census, spec: WorkloadSpec, row: number): void => {
-  if (census.isMeant(spec)) census.add(row, { isLive: true, isNear: true })
+  if (census.matches(spec)) census.add(row, { isLive: true, isNear: true })
 }
 
 /** Whether the containers of a finished pod are retained on its node for reuse. */
@@ -108,16 +108,16 @@ const isRetained = (state: State, workload: Workload | undefined, pod: Pod): boo
 export class Census {
   /** The topology domain of each row. Undefined if the row's node lacks the topology label. */
   readonly domains: readonly (string | undefined)[]
-  readonly isMeant: (spec: Pick<WorkloadSpec, 'name' | 'pod'>) => boolean
+  readonly matches: (spec: Pick<WorkloadSpec, 'name' | 'pod'>) => boolean
   readonly #live = new Map<string, number>()
   readonly #near = new Map<string, number>()
   #total = 0
   /** Caches the last result of `lowest`. */
   #lowest: { readonly domains: readonly string[]; readonly count: number } | null = null
 
-  constructor(domains: Census['domains'], isMeant: Census['isMeant']) {
+  constructor(domains: Census['domains'], matches: Census['matches']) {
     this.domains = domains
-    this.isMeant = isMeant
+    this.matches = matches
   }
 
   add(row: number, { isLive, isNear }: { readonly isLive: boolean; readonly isNear: boolean }): void {

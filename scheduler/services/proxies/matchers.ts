@@ -39,7 +39,7 @@ export const splitList = (text = ''): readonly string[] => text.split(/[\s,]+/).
  * Returns a key for a site's host and path. If two sites have the same key, one shadows the other. A string prefix and
  * a path segment prefix get the same key.
  */
-export const placeKeyOf = ({
+export const routeKeyOf = ({
   host,
   path = '/',
   isExact,
