@@ -148,11 +148,11 @@ export const groupFor = (context: Context, { workload: name, generation, resumes
 
 export const buildGroup = ({ columns }: Context, request: PlacementRequest): Group => {
   const checks = buildChecks(request, columns)
-  const lasting = checks.filter(({ isStatic }) => isStatic)
-  const { fitting, refused } = columns.lasting.of(cacheKeyOf(request), lasting, () =>
+  const staticChecks = checks.filter(({ isStatic }) => isStatic)
+  const { fitting, refused } = columns.staticRows.of(cacheKeyOf(request), staticChecks, () =>
     sift(
       columns.nodes.map((_node, row) => row),
-      lasting,
+      staticChecks,
     ),
   )
   return {

@@ -1,6 +1,6 @@
 /**
  * Start and stop order between workloads. A workload's first pods wait until each dependency is ready, or has succeeded
- * (prior-work.ts). When several workloads are stopped, dependents stop before their dependencies. A workload with
+ * (prerequisites.ts). When several workloads are stopped, dependents stop before their dependencies. A workload with
  * `stopsWith` has pods only while the named workloads are up.
  */
 

@@ -93,7 +93,7 @@ const budgetOf = (review: Review, workload: Workload, needs: readonly SlotNeed[]
 
 /**
  * Starts updating one slot. The old pod stops first if the two pods must not run together, or do not fit together
- * (place/make-room.ts).
+ * (place/stop-first.ts).
  */
 const begin = (review: Review, workload: Workload, need: SlotNeed, isBeside: boolean): SlotNeed => {
   const { state } = review
