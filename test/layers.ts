@@ -159,6 +159,18 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   'node/dialects/docker/containers/': ['documents/', '*', 'lifecycle/'],
   'node/dialects/docker/images/': ['*', 'build/', 'routes.ts'],
   'node/dialects/docker/swarm/': ['files/', 'cluster/', 'services/', 'routes.ts'],
+  'node/dialects/mesos/': [
+    'messages/',
+    'model/',
+    'tasks/',
+    'reservations/',
+    'views/',
+    'executor/',
+    'files/',
+    'operator/',
+    'scheduler/',
+    '*',
+  ],
   'node/dialects/kubernetes/': [
     'core/',
     'schema/',

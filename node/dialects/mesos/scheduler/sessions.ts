@@ -40,7 +40,7 @@ export type Connected = {
 
 export class Sessions {
   readonly #deps: DialectDeps
-  readonly #keepers: readonly TaskBackend[]
+  readonly #backends: readonly TaskBackend[]
   readonly #operations: Operations
   readonly #byFramework = new Map<string, Connected>()
   readonly #viewer: Viewer
@@ -53,7 +53,7 @@ export class Sessions {
 
   constructor(deps: DialectDeps, backends: readonly TaskBackend[], operations: Operations, viewer: Viewer) {
     this.#deps = deps
-    this.#keepers = backends
+    this.#backends = backends
     this.#operations = operations
     this.#viewer = viewer
   }
@@ -113,7 +113,7 @@ export class Sessions {
     })
     const connected: Connected = {
       session,
-      statuses: new StatusSender(session, framework, this.#keepers),
+      statuses: new StatusSender(session, framework, this.#backends),
       inverseOffers: new InverseOffers(session, framework),
       close: event => {
         if (this.#byFramework.get(framework) !== connected) return

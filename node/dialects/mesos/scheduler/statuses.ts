@@ -15,7 +15,7 @@ const SETTLE_MS = 1_000
 export class StatusSender {
   readonly #session: Session
   readonly #framework: string
-  readonly #keepers: readonly TaskBackend[]
+  readonly #backends: readonly TaskBackend[]
   readonly #retries = new Retries()
   /** Reconciliation requests that are deferred until `SETTLE_MS` has passed. */
   readonly #deferred: ((state: State) => void)[] = []
@@ -26,7 +26,7 @@ export class StatusSender {
   constructor(session: Session, framework: string, backends: readonly TaskBackend[]) {
     this.#session = session
     this.#framework = framework
-    this.#keepers = backends
+    this.#backends = backends
   }
 
   /** Sends the oldest unacknowledged status of each task, if it is due. Called at least once a second. */
@@ -35,7 +35,7 @@ export class StatusSender {
     this.#isSettled ||= nowMs >= this.#settledMs
     if (this.#isSettled) for (const run of this.#deferred.splice(0)) run(state)
     const unacked = new Map<string, JsonMap>()
-    for (const backend of this.#keepers)
+    for (const backend of this.#backends)
       for (const { id, statuses, acknowledgedCount } of backend.tasksOf(state, this.#framework)) {
         const status = statuses[acknowledgedCount]
         if (status !== undefined) unacked.set(`${id} ${status.uuid}`, status)
@@ -56,7 +56,7 @@ export class StatusSender {
   reconcile(state: State, tasks: readonly JsonMap[], atSeconds: number): void {
     const send = (status: JsonMap): void =>
       this.#session.send({ update: { status: { ...status, timestamp: atSeconds } } })
-    const known = this.#keepers.flatMap(backend => backend.tasksOf(state, this.#framework))
+    const known = this.#backends.flatMap(backend => backend.tasksOf(state, this.#framework))
     if (tasks.length === 0) {
       for (const task of known) if (!isTerminalStatus(task.statuses.at(-1))) send(reconciled(task))
       return
