@@ -157,7 +157,7 @@ export class Allocator {
       this.checks++
       const { at } = claimant
       if (at >= nodes.count) break
-      if (!nodes.hasRoom(at, needs)) continue
+      if (!nodes.fits(at, needs)) continue
       isFullScan = false
       const { id } = nodes.nodeAt(at)
       const resources = amountOf(nodes.freeAt(at), id)

@@ -35,7 +35,7 @@ export class PodTopology {
   readonly rowOf: ReadonlyMap<NodeId, number>
   readonly #known = new Map<string, Census>()
   readonly #taken: { readonly spec: WorkloadSpec; readonly row: number }[] = []
-  #separatists: readonly OwnedAffinity[] | null = null
+  #antiAffinities: readonly OwnedAffinity[] | null = null
 
   constructor(state: State, nodes: readonly Node[], rowOf: ReadonlyMap<NodeId, number>) {
     this.#state = state
@@ -45,8 +45,10 @@ export class PodTopology {
 
   /** The required anti-affinities: those that limit the number of selected pods near a workload's own pods. */
   get antiAffinities(): readonly OwnedAffinity[] {
-    this.#separatists ??= hardAffinities(this.#state).filter(({ affinity }) => affinity.atMost !== undefined)
-    return this.#separatists
+    this.#antiAffinities ??= hardAffinities(this.#state).filter(
+      ({ affinity }) => affinity.atMost !== undefined,
+    )
+    return this.#antiAffinities
   }
 
   /** Whether the workload should have pods now. */
