@@ -67,7 +67,7 @@ export const desiredScalingOf = (
   pod: PodTemplate | null,
 ): DesiredScaling => {
   const reads = metrics.map(metric => ({ name: metric.resource?.name, read: targetPercent(metric, pod) }))
-  /** Of several targets for one resource, the lowest wins, because it requires the most replicas. */
+  /** The lowest target for a resource takes precedence, because it requires the most replicas. */
   const lowest = (name: string): number | undefined => {
     const known = reads.flatMap(({ name: own, read }) =>
       own === name && 'percent' in read ? read.percent : [],
