@@ -48,7 +48,7 @@ test('a pod that was placed with many others is explained with the scores of now
   const { decision, sentences } = slotOf(world, pod.id)
   assert.equal(decision?.candidates.map(({ name }) => name).sort(), ['ash', 'birch'])
   assert.ok(decision?.candidates.every(({ score }) => score !== null))
-  assert.ok(sentences.some(sentence => sentence.includes('those shown are for another pod now')))
+  assert.ok(sentences.some(sentence => sentence.includes('the scores shown are for a pod placed now')))
 })
 
 test('a slot without a pod is explained with the reason and a remedy', () => {
