@@ -1,4 +1,7 @@
-/** Flags of `tutti run` that have the names and forms of `docker run`, as fields of a workload file. */
+/**
+ * The flags of `tutti run` that have the same names and syntax as in `docker run`, and their conversion to the fields
+ * of a workload file.
+ */
 
 import { CONTENT_KEY, parsePropagation, splitPair } from '../../node/api/manifests/docker-flags.ts'
 import { omitEmpty } from '../../node/api/manifests/json.ts'
@@ -6,51 +9,48 @@ import { splitWords } from '../../node/api/manifests/shell-words.ts'
 import { parseTmpfsOptions } from '../../node/api/manifests/tmpfs-options.ts'
 import { type Flags, type OptionSpec, option, usage } from '../command.ts'
 
-const repeatable = (flags: string, description: string): OptionSpec => ({
-  flags,
-  description,
-  isRepeatable: true,
-})
+const repeatable = (flags: string, description: string): OptionSpec =>
+  option(flags, description, { isRepeatable: true })
 
 export const DOCKER_OPTIONS: readonly OptionSpec[] = [
-  repeatable('-v, --volume <mount>', 'VOLUME:PATH, /HOST:PATH or PATH, perhaps with :ro'),
-  repeatable('--mount <fields>', 'type=bind,source=/srv,target=/srv'),
-  repeatable('--tmpfs <path>', 'a directory in memory: /run:size=64m'),
-  repeatable('--secret <name>', 'as the file /run/secrets/NAME; or source=NAME,target=PATH'),
-  repeatable('--config <name>', 'as the file /NAME; or source=NAME,target=PATH'),
-  option('--entrypoint <command>', "in place of the image's"),
-  option('-w, --workdir <path>', 'where the command runs'),
-  option('-u, --user <user>', 'as whom: app, 1000:1000'),
-  repeatable('--group-add <group>', 'a further group of its processes'),
-  option('--hostname <name>', 'its host name'),
-  repeatable('--add-host <host>', 'HOST:ADDRESS for /etc/hosts'),
-  repeatable('--dns <address>', 'a name server'),
-  repeatable('--dns-search <domain>', 'a domain to search'),
-  repeatable('--dns-option <option>', 'such as ndots:2'),
-  option('--network <name>', 'in which pods find each other by name; or host'),
-  option('--pid <mode>', 'host: sees the processes of the node', { choices: ['host'] }),
-  option('--ipc <mode>', 'host: shares the memory of the node', { choices: ['host'] }),
-  option('--read-only', 'only mounts can be written'),
-  option('--privileged', 'all rights on the node'),
-  repeatable('--cap-add <capability>', 'such as NET_ADMIN'),
-  repeatable('--cap-drop <capability>', 'such as ALL'),
-  repeatable('--security-opt <profile>', 'such as seccomp=unconfined'),
-  repeatable('--device <device>', '/dev/fuse, or HOST:PATH:rwm'),
-  repeatable('--ulimit <limit>', 'nofile=1024 or nofile=1024:2048'),
-  repeatable('--sysctl <setting>', 'net.core.somaxconn=1024'),
-  option('--cpus <cores>', 'use at most so many cores'),
+  repeatable('-v, --volume <mount>', 'mount a volume: [VOLUME:|/HOST:]PATH[:ro]'),
+  repeatable('--mount <fields>', 'add a mount: type=bind,source=/srv,target=/srv'),
+  repeatable('--tmpfs <path>', 'mount a tmpfs directory: /run:size=64m'),
+  repeatable('--secret <name>', 'mount as /run/secrets/NAME; or source=NAME,target=PATH'),
+  repeatable('--config <name>', 'mount as /NAME; or source=NAME,target=PATH'),
+  option('--entrypoint <command>', "override the image's ENTRYPOINT"),
+  option('-w, --workdir <path>', 'working directory inside the container'),
+  option('-u, --user <user>', 'user name or UID: app, 1000:1000'),
+  repeatable('--group-add <group>', 'add a supplementary group'),
+  option('--hostname <name>', 'hostname of the pod'),
+  repeatable('--add-host <host>', 'add an entry to /etc/hosts: HOST:ADDRESS'),
+  repeatable('--dns <address>', 'set a custom DNS server'),
+  repeatable('--dns-search <domain>', 'set a DNS search domain'),
+  repeatable('--dns-option <option>', 'set a DNS option: ndots:2'),
+  option('--network <name>', 'connect to a named network, or to the host network'),
+  option('--pid <mode>', 'PID namespace to use', { choices: ['host'] }),
+  option('--ipc <mode>', 'IPC namespace to use', { choices: ['host'] }),
+  option('--read-only', 'mount the root filesystem as read-only'),
+  option('--privileged', 'give extended privileges to the container'),
+  repeatable('--cap-add <capability>', 'add a Linux capability: NET_ADMIN'),
+  repeatable('--cap-drop <capability>', 'drop a Linux capability: ALL'),
+  repeatable('--security-opt <profile>', 'set a security option: seccomp=unconfined'),
+  repeatable('--device <device>', 'add a host device: /dev/fuse, HOST:PATH:rwm'),
+  repeatable('--ulimit <limit>', 'set a ulimit: nofile=1024, nofile=1024:2048'),
+  repeatable('--sysctl <setting>', 'set a sysctl: net.core.somaxconn=1024'),
+  option('--cpus <cores>', 'CPU limit, in cores'),
   option('--shm-size <bytes>', 'size of /dev/shm'),
-  option('--pids-limit <number>', 'most processes'),
-  option('--init', 'run a program that ends orphaned processes'),
-  option('--stop-signal <signal>', 'such as SIGINT'),
-  option('--stop-timeout <duration>', 'between the stop signal and the kill'),
-  option('--pull <policy>', 'when to pull', { choices: ['missing', 'always', 'never'] }),
-  option('-i, --interactive', 'keep its input open; with --rm and --like, connect standard input'),
-  option('-t, --tty', 'give it a terminal'),
+  option('--pids-limit <number>', 'maximum number of processes'),
+  option('--init', 'run an init process that reaps zombie processes'),
+  option('--stop-signal <signal>', 'signal to stop the container: SIGINT'),
+  option('--stop-timeout <duration>', 'grace period between the stop signal and SIGKILL'),
+  option('--pull <policy>', 'image pull policy', { choices: ['missing', 'always', 'never'] }),
+  option('-i, --interactive', 'keep stdin open; with --rm or --like, attach it'),
+  option('-t, --tty', 'allocate a pseudo-TTY'),
 ]
 
-/** True or null: a flag that was not given says nothing. */
-const set = (flags: Flags, name: string): true | null => (flags.is(name) ? true : null)
+/** Returns true if the flag is set, and otherwise null, so that the field is omitted. */
+const trueOrNull = (flags: Flags, name: string): true | null => (flags.is(name) ? true : null)
 
 export const containerFieldsOf = (flags: Flags): Record<string, unknown> => {
   const entrypoint = flags.text('entrypoint')
@@ -61,23 +61,23 @@ export const containerFieldsOf = (flags: Flags): Record<string, unknown> => {
     workingDir: flags.text('workdir'),
     user: flags.text('user'),
     groups: flags.list('groupAdd'),
-    mounts: mountsOf(flags),
+    mounts: parseMounts(flags),
     ulimits: flags.pairs('ulimit'),
     limits: omitEmpty({ cpu: flags.text('cpus') }),
     stopSignal: flags.text('stopSignal'),
     pullPolicy: flags.text('pull'),
-    tty: set(flags, 'tty'),
+    tty: trueOrNull(flags, 'tty'),
     stdin: flags.is('interactive') ? 'open' : null,
     security: omitEmpty({
-      privileged: set(flags, 'privileged'),
-      readOnlyRootFilesystem: set(flags, 'readOnly'),
+      privileged: trueOrNull(flags, 'privileged'),
+      readOnlyRootFilesystem: trueOrNull(flags, 'readOnly'),
       capAdd: flags.list('capAdd'),
       capDrop: flags.list('capDrop'),
       devices: flags.list('device'),
       profiles: flags.list('securityOpt'),
     }),
     dockerOptions: omitEmpty({
-      Init: set(flags, 'init'),
+      Init: trueOrNull(flags, 'init'),
       PidsLimit: pids,
       ShmSize: shared === null ? null : flags.bytes('shmSize'),
     }),
@@ -92,7 +92,7 @@ export const podFieldsOf = (flags: Flags): Record<string, unknown> => {
   ]
   return omitEmpty({
     hostname: flags.text('hostname'),
-    hostAliases: hostsOf(flags.list('addHost')),
+    hostAliases: parseHosts(flags.list('addHost')),
     dns: omitEmpty({
       servers: flags.list('dns'),
       search: flags.list('dnsSearch'),
@@ -111,8 +111,8 @@ export const wordsOf = (text: string): readonly string[] => {
   throw usage(`--entrypoint ${split.message}`)
 }
 
-/** The address may hold colons itself. */
-const hostsOf = (hosts: readonly string[]): Record<string, unknown> =>
+/** Parses the values of `--add-host`. An IPv6 address contains colons itself. */
+const parseHosts = (hosts: readonly string[]): Record<string, unknown> =>
   Object.fromEntries(
     hosts.map(text => {
       const [host, address] = splitPair(text, /[=:]/)
@@ -121,16 +121,16 @@ const hostsOf = (hosts: readonly string[]): Record<string, unknown> =>
     }),
   )
 
-const mountsOf = (flags: Flags): readonly unknown[] => [
+const parseMounts = (flags: Flags): readonly unknown[] => [
   ...flags.list('volume'),
-  ...flags.list('mount').map(mountOf),
-  ...flags.list('tmpfs').map(tmpfsOf),
-  ...flags.list('secret').map(text => configOf('secret', text)),
-  ...flags.list('config').map(text => configOf('config', text)),
+  ...flags.list('mount').map(parseMount),
+  ...flags.list('tmpfs').map(parseTmpfs),
+  ...flags.list('secret').map(text => parseConfigMount('secret', text)),
+  ...flags.list('config').map(text => parseConfigMount('config', text)),
 ]
 
-/** `a=1,b`: a word without a value is true. */
-const fieldsOf = (text: string): Readonly<Record<string, string>> =>
+/** Parses `a=1,b`. A key without a value is "true". */
+const parseFields = (text: string): Readonly<Record<string, string>> =>
   Object.fromEntries(
     text.split(',').map(field => {
       const [name, value = 'true'] = splitPair(field, '=')
@@ -138,20 +138,33 @@ const fieldsOf = (text: string): Readonly<Record<string, string>> =>
     }),
   )
 
-const tmpfsOf = (text: string): Record<string, unknown> => {
+const parseTmpfs = (text: string): Record<string, unknown> => {
   const [path = '', options = ''] = text.split(':')
   const { unknown, size = 0, restrictions, access } = parseTmpfsOptions(options)
   if (unknown !== undefined)
-    throw usage(`--tmpfs knows size, mode, uid, gid, noexec, nosuid, nodev and ro, not "${unknown}"`)
+    throw usage(`--tmpfs supports size, mode, uid, gid, noexec, nosuid, nodev and ro, not "${unknown}"`)
   return { path, emptyDir: directoryName(path), memory: size, ...restrictions, ...access }
 }
 
-/** Unlike `emptyDirName`, this keeps upper case and the full length. Another name would replace running pods. */
+/**
+ * Derives the name of an emptyDir from its path. Unlike `emptyDirName`, keeps upper case and the full length: a
+ * different name would replace running pods.
+ */
 const directoryName = (path: string): string =>
   path.replace(/[^A-Za-z0-9]+/g, '-').replace(/^-|-$/g, '') || 'root'
 
-const mountOf = (text: string): Record<string, unknown> => {
-  const { type = 'volume', source, src, target, destination, dst, readonly, ro, ...others } = fieldsOf(text)
+const parseMount = (text: string): Record<string, unknown> => {
+  const {
+    type = 'volume',
+    source,
+    src,
+    target,
+    destination,
+    dst,
+    readonly,
+    ro,
+    ...others
+  } = parseFields(text)
   const {
     'bind-propagation': propagation,
     'volume-subpath': subPath,
@@ -160,9 +173,9 @@ const mountOf = (text: string): Record<string, unknown> => {
   } = others
   const path = target ?? destination ?? dst
   const from = source ?? src
-  const [stray] = Object.keys(unknown)
-  if (stray !== undefined)
-    throw usage(`--mount does not know "${stray}"`, {
+  const [unknownKey] = Object.keys(unknown)
+  if (unknownKey !== undefined)
+    throw usage(`--mount does not support "${unknownKey}"`, {
       try: '--mount type=bind,source=/srv,target=/srv,readonly',
     })
   if (path === undefined) throw usage(`--mount needs a target, got "${text}"`)
@@ -171,7 +184,7 @@ const mountOf = (text: string): Record<string, unknown> => {
   const more = omitEmpty({
     subPath,
     readOnly: [readonly, ro].some(value => value === 'true' || value === '1') ? true : null,
-    ...(propagation === undefined ? {} : propagated(propagation)),
+    ...(propagation === undefined ? {} : readPropagation(propagation)),
   })
   switch (type) {
     case 'bind':
@@ -180,29 +193,32 @@ const mountOf = (text: string): Record<string, unknown> => {
       return from === undefined
         ? { path, emptyDir: directoryName(path), ...more }
         : { path, volume: from, ...more }
-    // A directory with a file for each key.
+    // Mounts a directory with one file for each key of the config.
     case 'config':
       return { path, config: from, ...more }
     case 'tmpfs':
       return { path, emptyDir: directoryName(path), memory: size ?? 0, ...more }
     default:
-      throw usage(`--mount takes the types bind, volume, config and tmpfs, got "${type}"`)
+      throw usage(`--mount supports the types bind, volume, config and tmpfs, got "${type}"`)
   }
 }
 
-const propagated = (word: string): Record<string, unknown> => {
+const readPropagation = (word: string): Record<string, unknown> => {
   const parsed = parsePropagation(word)
   if (parsed.ok) return parsed.value
   throw usage(`bind-propagation of --mount ${parsed.message}`)
 }
 
-/** `db`, `source=db,target=/etc/db,mode=0400`: one file. `key`: of a config that has several. */
-const configOf = (kind: 'secret' | 'config', text: string): Record<string, unknown> => {
-  const fields = text.includes('=') ? fieldsOf(text) : { source: text }
+/**
+ * Parses `--secret` or `--config`, which mounts one file: `db`, or `source=db,target=/etc/db,mode=0400`. The option
+ * `key` selects one key of a config that has several.
+ */
+const parseConfigMount = (kind: 'secret' | 'config', text: string): Record<string, unknown> => {
+  const fields = text.includes('=') ? parseFields(text) : { source: text }
   const { source, src, target, mode, uid, gid, key, ...unknown } = fields as Readonly<Record<string, string>>
   const config = source ?? src
-  const [stray] = Object.keys(unknown)
-  if (config === undefined || stray !== undefined)
+  const [unknownKey] = Object.keys(unknown)
+  if (config === undefined || unknownKey !== undefined)
     throw usage(`--${kind} must be a name, or source=NAME,target=PATH, got "${text}"`)
   const parent = kind === 'secret' ? '/run/secrets/' : '/'
   return omitEmpty({

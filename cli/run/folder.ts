@@ -1,4 +1,4 @@
-/** `tutti run .`: the image is built from a folder. */
+/** `tutti run .`: the flags and build settings for an image that is built from a local folder. */
 import { basename, resolve } from 'node:path'
 import { type Call, option, usage } from '../command.ts'
 import { projectNameOf } from '../compose/reader/project.ts'
@@ -6,23 +6,22 @@ import type { ImageBuild } from '../images/build.ts'
 import type { SecretSource } from '../images/secrets.ts'
 
 export const FOLDER_OPTIONS = [
-  option('--build-arg <pair>', 'KEY=VALUE for the Dockerfile of a folder', { isRepeatable: true }),
-  option(
-    '--build-secret <source>',
-    'id=npm,src=.npmrc or id=npm,env=NPM_TOKEN, for RUN --mount=type=secret',
-    {
-      isRepeatable: true,
-    },
-  ),
-  option('--dockerfile <path>', 'seen from the folder; default: Dockerfile', { completes: 'file' }),
-  option('--push <image>', 'also send it to a registry, such as ghcr.io/team/shop:2'),
-  option('--target <stage>', 'the stage of the Dockerfile that is run'),
+  option('--build-arg <pair>', 'set a build-time variable: KEY=VALUE', { isRepeatable: true }),
+  option('--build-secret <source>', 'build secret: id=npm,src=.npmrc or id=npm,env=NPM_TOKEN', {
+    isRepeatable: true,
+  }),
+  option('--dockerfile <path>', 'path relative to the folder; default: Dockerfile', { completes: 'file' }),
+  option('--push <image>', 'also push the image to a registry: ghcr.io/team/shop:2'),
+  option('--target <stage>', 'target build stage of the Dockerfile'),
 ]
 
-/** No image begins like this. */
+/** Matches a path. No image reference begins with a dot or a slash. */
 const PATH = /^[./]/
 
-/** The folder that the command names, and a name for its workload. Null: it names an image, or none. */
+/**
+ * Returns the build settings and the workload name for the folder argument. Null if the argument is an image or is
+ * missing.
+ */
 export const folderOf = ({
   args,
   flags,
@@ -50,7 +49,7 @@ export const folderOf = ({
     dockerfile: flags.text('dockerfile'),
     inline: null,
     args: flags.pairs('buildArg'),
-    secrets: new Map(flags.list('buildSecret').map(secretOf)),
+    secrets: new Map(flags.list('buildSecret').map(parseBuildSecret)),
     target: flags.text('target'),
     labels: {},
     network: null,
@@ -65,15 +64,18 @@ export const folderOf = ({
   return { name, build }
 }
 
-/** As `docker build --secret` takes it. Without a source, it is the variable of that name if there is one, and else the file. */
-const secretOf = (text: string): readonly [id: string, SecretSource] => {
+/**
+ * Parses a secret in the syntax of `docker build --secret`. Without a source, uses the environment variable named like
+ * the id if it is set, and otherwise the file of that name.
+ */
+const parseBuildSecret = (text: string): readonly [id: string, SecretSource] => {
   const { id, type, ...source } = Object.fromEntries(
     text.split(',').map(pair => /^([^=]*)=?([\s\S]*)$/.exec(pair)!.slice(1) as [string, string]),
   )
   const { src, source: file = src, env, ...others } = source
   const isKnown = Object.keys(others).length === 0 && ['file', 'env', undefined].includes(type)
   if (id === undefined || id === '' || !isKnown)
-    throw usage(`"${text}" is no secret for a build`, { try: '--build-secret id=npm,src=.npmrc' })
+    throw usage(`"${text}" is not a valid build secret`, { try: '--build-secret id=npm,src=.npmrc' })
   const variable = env ?? (type === 'env' ? (file ?? id) : file === undefined ? id : null)
   const value = variable === null ? undefined : process.env[variable]
   if (value !== undefined) return [id, { content: value }]

@@ -1,11 +1,11 @@
-/** `tutti run` runs the HEALTHCHECK of the image unless its flags give another check, as `docker run` does. */
+/** Like `docker run`, `tutti run` uses the image's HEALTHCHECK unless its flags define another check. */
 import { isMap, mapOf } from '../../node/api/manifests/json.ts'
 import { IMAGE_HEALTH_LABEL } from '../../scheduler/index.ts'
 import { type Flags, option, usage } from '../command.ts'
 
-export const NO_HEALTHCHECK_OPTION = option('--no-healthcheck', "do not run the image's HEALTHCHECK")
+export const NO_HEALTHCHECK_OPTION = option('--no-healthcheck', "disable the image's HEALTHCHECK")
 
-/** The labels for the fields of `health` that are times. */
+/** The label suffix for each timing field of `health`. */
 const LABELS: Readonly<Record<string, string>> = {
   interval: 'interval',
   timeout: 'timeout',
@@ -13,7 +13,10 @@ const LABELS: Readonly<Record<string, string>> = {
   threshold: 'retries',
 }
 
-/** Times without a check become those of the image's check. Throws E_USAGE. */
+/**
+ * Adds the labels that enable the image's check. Timing flags without a check of their own override the timing of the
+ * image's check. Throws E_USAGE.
+ */
 export const withImageHealth = <Workload extends Record<string, unknown>>(
   workload: Workload,
   flags: Flags,

@@ -1,4 +1,7 @@
-/** `tutti run --like` and `tutti run --rm`: a command that runs once, connected to this terminal, and leaves nothing behind. */
+/**
+ * `tutti run --like` and `tutti run --rm`: runs a one-off command attached to this terminal, and removes its workload
+ * afterwards.
+ */
 import { randomBytes } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { omitEmpty } from '../../node/api/manifests/json.ts'
@@ -13,32 +16,32 @@ import { wordsOf } from './docker-flags.ts'
 import { openOnEveryNode } from './publish.ts'
 import { SITE_OPTIONS } from './site-flags.ts'
 
-/** What `tutti run` reads for every workload. */
+/** The options and parsers that `tutti run` uses for every workload. */
 export type RunReaders = {
   readonly options: readonly OptionSpec[]
   readEnv(): Readonly<Record<string, string>>
-  /** May build an image. `name`: unless --name gives one. */
+  /** May build an image. `name` is the default if --name is absent. */
   readSpec(call: Call, name: string): Promise<Record<string, unknown> & { readonly name: string }>
 }
 
-/** As Docker waits between the stop signal and SIGKILL. */
+/** Docker's default grace period between the stop signal and SIGKILL. */
 const INTERRUPT_GRACE_MS = 10_000
 const CLEANUP_MS = 5_000
 const EXIT_INTERRUPTED = 130
-/** With the suffix, the name still fits into a host name. */
+/** Short enough that the name with its random suffix is still a valid hostname. */
 const PREFIX_LENGTH_MAX = 48
 
 const longName = ({ flags }: OptionSpec): string => /--([\w-]+)/.exec(flags)?.[1] ?? ''
 
-const WITH_LIKE: ReadonlySet<string> = new Set(
+const ALLOWED_WITH_LIKE: ReadonlySet<string> = new Set(
   'like rm name container env env-file entrypoint user workdir interactive tty'.split(' '),
 )
-const WITHOUT_RM: ReadonlySet<string> = new Set([
+const DENIED_WITH_RM: ReadonlySet<string> = new Set([
   ...'count kind restart sleep-after check-index dry-run detach container'.split(' '),
   ...[...BATCH_OPTIONS, ...SCHEDULE_OPTIONS, ...SITE_OPTIONS].map(longName),
 ])
 
-/** Resolves with the exit code of the command. */
+/** Resolves to the exit code of the command. */
 export const runOneOff = async (
   call: Call,
   session: CommandContext,
@@ -48,18 +51,19 @@ export const runOneOff = async (
   checkFlags(flags, readers.options)
   const isTerminal = flags.is('tty')
   if (isTerminal && flags.is('interactive') && !session.terminal.isInputTTY)
-    throw usage('-t needs a terminal, and standard input is none', { try: 'leave out -t' })
+    throw usage('-t requires a terminal, but standard input is not a TTY', { try: 'leave out -t' })
   const { name, source } = await readSource(call, readers)
   const input = await decideInput(flags, session)
   const hasInput = input === 'passed'
   const connection = await session.client.oneOff({ ...source, stdin: hasInput, tty: isTerminal })
-  const stopWatching = input === 'forbidden' ? warnOfInput(session) : () => {}
+  const stopWatching = input === 'forbidden' ? warnOnInput(session) : () => {}
   const stopForwarding = forwardInterrupt(name, connection, session)
   try {
     const code = await runSession(connection, session.terminal.streams, { hasInput, isTerminal })
     return code ?? EXIT_INTERRUPTED
   } catch (thrown) {
-    // The node that would remove it may have died. A name that the user chose may be that of another workload.
+    // Clean up from here, because the node responsible for that may have died. Skip a name that the user chose: it may
+    // belong to another workload.
     if (!flags.has('name')) await removeQuietly(name, session)
     throw session.signal.aborted ? session.signal.reason : thrown
   } finally {
@@ -68,15 +72,15 @@ export const runOneOff = async (
   }
 }
 
-/** A flag without effect is an error. */
+/** Rejects flags that would have no effect. */
 const checkFlags = (flags: Flags, options: readonly OptionSpec[]): void => {
   const isLike = flags.has('like')
-  const stray = options
+  const unsupported = options
     .map(longName)
     .filter(name => flags.has(name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase())))
-    .find(name => (isLike ? !WITH_LIKE.has(name) : WITHOUT_RM.has(name)))
-  if (stray === undefined) return
-  throw usage(`--${stray} cannot be combined with ${isLike ? '--like' : '--rm'}`, {
+    .find(name => (isLike ? !ALLOWED_WITH_LIKE.has(name) : DENIED_WITH_RM.has(name)))
+  if (unsupported === undefined) return
+  throw usage(`--${unsupported} cannot be combined with ${isLike ? '--like' : '--rm'}`, {
     why: isLike
       ? 'the command takes its settings from the workload, apart from -e, -u, -w and --entrypoint'
       : 'the command runs once, and ends with this terminal',
@@ -117,7 +121,10 @@ const readSource = async (call: Call, readers: RunReaders): Promise<Source> => {
   return { name, source: entrypoint === null ? source : { ...source, entrypoint: wordsOf(entrypoint) } }
 }
 
-/** As `docker compose run`, --like reads a pipe without -i. A script's token may lack the permission for that, and have no input to give. */
+/**
+ * Like `docker compose run`, --like forwards piped input even without -i. A script's token may lack the permission for
+ * that while the script has no input to send, so this is not an error.
+ */
 const decideInput = async (
   flags: Flags,
   { terminal, client }: CommandContext,
@@ -128,8 +135,8 @@ const decideInput = async (
   return role === 'admin' || grants.includes('exec') ? 'passed' : 'forbidden'
 }
 
-/** Returns what ends the watch. */
-const warnOfInput = ({ terminal }: CommandContext): (() => void) => {
+/** Prints a warning if input arrives that cannot be forwarded. Returns a function that stops watching. */
+const warnOnInput = ({ terminal }: CommandContext): (() => void) => {
   const { source, release } = borrowInput(terminal.streams.input, { isRaw: false })
   source.once('data', () =>
     terminal.note('warning: standard input is not passed on, because this token lacks the permission exec\n'),
@@ -138,8 +145,9 @@ const warnOfInput = ({ terminal }: CommandContext): (() => void) => {
 }
 
 /**
- * Ctrl-C sends SIGINT, and the command's output goes on until it ends. Closing the connection makes the node stop and remove it: after the
- * grace period, at `--timeout`, or when it has not started yet. Returns what ends the forwarding.
+ * Forwards Ctrl-C as SIGINT, and keeps streaming output until the command exits. Closing the connection makes the node
+ * stop and remove the workload. That happens after the grace period, at `--timeout`, or if the command has not started
+ * yet. Returns a function that stops forwarding.
  */
 const forwardInterrupt = (
   name: string,

@@ -179,7 +179,7 @@ test('flags of docker run mean the same', () => {
 test('wrong values of these flags are refused with what to write', () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ['--mount type=bind,target=/x', /needs a source/],
-    ['--mount src=a,target=/x,mood=1', /does not know "mood"/],
+    ['--mount src=a,target=/x,mood=1', /does not support "mood"/],
     ['--restart sometimes', /always, on-failure or never, got "sometimes"/],
     ['--add-host db', /HOST:ADDRESS/],
     ['--shm-size big', /--shm-size must be a number of bytes/],
