@@ -1,4 +1,4 @@
-/** What `/fleet/v1/discovery` tells programs that make their client from it. */
+/** The Google API discovery document at `/fleet/v1/discovery`, from which programs generate their clients. */
 const method = (httpMethod: string, path: string) => ({ httpMethod, path })
 
 export const DISCOVERY = {

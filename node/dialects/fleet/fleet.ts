@@ -1,4 +1,11 @@
-/** The API of fleet: units of systemd are workloads. */
+/**
+ * The fleet API, which runs systemd units on a cluster.
+ *
+ * A service unit is stored as a document on a workload, and units/ translates the document into the workload's spec. A
+ * plain `docker run` becomes a container. Any other command runs on the node, inside a generated shell script that does
+ * systemd's part, so nodes need no systemd. Templates, timers and sockets run nothing themselves and are stored as
+ * objects (passive-units.ts). Routes load on the first request.
+ */
 import type { Dialect, DialectDeps } from '../../api/dialect.ts'
 import { json } from '../../api/requests/reply.ts'
 import type { Route } from '../../api/requests/route.ts'
@@ -12,8 +19,11 @@ export const fleetDialect = (deps: DialectDeps): Dialect => ({
     yield* fleetRoutes(deps)
   },
   errorReply({ message, why, hint, code }, _request, status) {
-    // Clients know no other status for a wrong unit.
-    const shown = code === 'E_INVALID' ? 400 : status
-    return json({ error: { code: shown, message: [message, why, hint].filter(Boolean).join(': ') } }, shown)
+    // fleet clients expect status 400 for an invalid unit.
+    const httpStatus = code === 'E_INVALID' ? 400 : status
+    return json(
+      { error: { code: httpStatus, message: [message, why, hint].filter(Boolean).join(': ') } },
+      httpStatus,
+    )
   },
 })

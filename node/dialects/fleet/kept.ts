@@ -1,4 +1,7 @@
-/** Units that run nothing themselves: templates, and the timers and sockets of services. */
+/**
+ * Passive units, which run nothing themselves and are stored as objects instead of workloads: templates, and the timers
+ * and sockets (triggers) that activate services.
+ */
 import { type ClusterObject, defineKind, type Workload } from '../../../scheduler/index.ts'
 import type { DialectDeps } from '../../api/dialect.ts'
 import { checkFields } from '../../api/manifests/fields.ts'
@@ -30,16 +33,19 @@ export type Kept = { readonly row: ClusterObject; readonly document: JsonMap }
 
 export const isKept = ({ type, isTemplate }: UnitName): boolean => isTemplate || isTrigger(type)
 
-/** Stays as it is when only the lines of the service change. */
+/**
+ * The timer and socket directives in a service's document. They are preserved when a client replaces only the service
+ * unit.
+ */
 export const triggersOf = (workload: Workload | undefined): JsonMap => {
   const { timer, socket } = (workload === undefined ? {} : renderDocument(UNITS, workload)) as JsonMap
   return { ...(timer ? { timer } : {}), ...(socket ? { socket } : {}) }
 }
 
-/** Returns the warnings. Throws E_INVALID. */
-const checkKept = (name: UnitName, document: JsonMap): readonly string[] => {
+/** Validates a passive unit, and returns its warnings. Throws E_INVALID. */
+const checkPassive = (name: UnitName, document: JsonMap): readonly string[] => {
   if (name.type === 'service') {
-    // A template must be right for its instances.
+    // Validate a template through a sample instance.
     const instance = { ...document, name: name.whole.replace('@', '@1') }
     UNITS.read(instance, null)
     return [...checkFields(UNITS.fields, instance).warnings, ...listWarnings(instance)]
@@ -48,7 +54,7 @@ const checkKept = (name: UnitName, document: JsonMap): readonly string[] => {
   return [...checkTrigger(document), ...checkFields(UNITS.fields, lines).warnings]
 }
 
-/** False: an earlier version stored the unit, and today's limits reject it. */
+/** False if an earlier version stored the unit, and the current limits reject it. */
 const isReadable = (document: JsonMap): boolean => {
   try {
     UNITS.read(document, null)
@@ -63,16 +69,19 @@ export const keptUnits = (deps: DialectDeps) => {
   const { gateway, operations } = deps
   const { workloads } = operations
   const units = operations.store(UNIT_KIND)
-  const keptOf = (row: ClusterObject): Kept => ({ row, document: UNIT_KIND.documentOf(row) ?? {} })
+  const toPassive = (row: ClusterObject): Kept => ({ row, document: UNIT_KIND.documentOf(row) ?? {} })
 
   const find = ({ whole }: UnitName, request: ApiRequest): Kept | null => {
     const row = units.get(request, whole)
-    return row === undefined ? null : keptOf(row)
+    return row === undefined ? null : toPassive(row)
   }
 
-  const list = (request: ApiRequest): readonly Kept[] => units.list(request).map(keptOf)
+  const list = (request: ApiRequest): readonly Kept[] => units.list(request).map(toPassive)
 
-  /** For a socket with Accept=yes: the workload that takes its connections comes and goes with it. */
+  /**
+   * Handles a socket with Accept=yes. The workload that serves its connections is created when the socket starts, and
+   * removed when it stops.
+   */
   const triggerTemplate = async (
     request: ApiRequest,
     template: UnitName,
@@ -108,19 +117,22 @@ export const keptUnits = (deps: DialectDeps) => {
     return warnings
   }
 
-  /** Starts or ends the work of a timer or socket: the service has its lines, or loses them and stops. Returns the warnings. */
-  const trigger = async (
+  /**
+   * Starts or stops a timer or socket. Starting adds its directives to the service's document. Stopping removes them,
+   * and stops the service if no trigger of this type remains. Returns the warnings.
+   */
+  const setTrigger = async (
     request: ApiRequest,
     name: UnitName,
-    kept: JsonMap,
+    stored: JsonMap,
     isOn: boolean,
   ): Promise<readonly string[]> => {
     if (name.isTemplate || !isTrigger(name.type)) return []
     const { type } = name
-    const started = startedBy(name, type, kept)
+    const started = startedBy(name, type, stored)
     if (isOn) checkStarted(name, started)
     const service = parseUnitName(started)
-    if (service.isTemplate) return triggerTemplate(request, service, { name, document: kept }, isOn)
+    if (service.isTemplate) return triggerTemplate(request, service, { name, document: stored }, isOn)
     const state = gateway.state()
     const workloadOf = (unit: string): string => ownName(parseUnitName(unit).workload, request.caller)
     const workload = state.workloads.get(workloadOf(started))
@@ -140,19 +152,23 @@ export const keptUnits = (deps: DialectDeps) => {
           other.name.whole !== name.whole &&
           workloadOf(startedBy(other.name, type, other.document)) === workload.spec.name,
       )
-    const triggers = isOn ? [...others, { name, document: kept }] : others
+    const triggers = isOn ? [...others, { name, document: stored }] : others
     const isTriggered = triggers.length > 0
-    const { [type]: _former, ...document } = withPresentRules(renderDocument(UNITS, workload) as JsonMap)
+    const { [type]: _previous, ...document } = withPresentRules(renderDocument(UNITS, workload) as JsonMap)
     const next = { ...document, ...(isTriggered ? { [type]: linesOfTriggers(type, triggers) } : {}) }
     if (!isOn && !isReadable(next)) {
       await stopUnit(deps, request, workload)
       return []
     }
     const { kind } = UNITS.read(next, null)
-    // Only what does not run can become a batch, or a service again.
+    // A workload cannot change between batch and service, so it is recreated. Starting a trigger must not do that to a
+    // running service.
     if (kind !== workload.spec.kind) {
       if (!workload.stopped && isOn)
-        throw conflict({ message: `${service.whole} runs already`, try: `fleetctl stop ${service.whole}` })
+        throw conflict({
+          message: `${service.whole} is already running`,
+          try: `fleetctl stop ${service.whole}`,
+        })
       await workloads.remove.run(request, { name: service.workload })
     }
     const { warnings } = await workloads.applyDocument.run(request, {
@@ -178,27 +194,28 @@ export const keptUnits = (deps: DialectDeps) => {
         try: `start an instance of it: ${name.prefix}@1.${name.type}`,
       })
     if (options === null && before === null) throw conflict('unit does not exist and options field empty')
-    const wanted = state ?? (before?.document.desiredState as UnitState | undefined) ?? 'inactive'
+    const desired = state ?? (before?.document.desiredState as UnitState | undefined) ?? 'inactive'
     const document =
       options === null
-        ? { ...before!.document, desiredState: wanted }
-        : documentOf(name.whole, wanted, options)
-    // A stop checks nothing: the unit may be from a version that accepted more.
-    const own = options === null && wanted !== 'launched' ? [] : checkKept(name, document)
+        ? { ...before!.document, desiredState: desired }
+        : documentOf(name.whole, desired, options)
+    // Stopping skips validation, because the unit may come from a version that accepted more.
+    const own = options === null && desired !== 'launched' ? [] : checkPassive(name, document)
     const wasOn = before?.document.desiredState === 'launched'
-    const { result: ofService } = await transaction(deps, request, async () => {
-      const isOn = wanted === 'launched'
-      const warnings = isOn || wasOn ? await trigger(request, name, document, isOn) : []
+    const { result: serviceWarnings } = await transaction(deps, request, async () => {
+      const isOn = desired === 'launched'
+      const warnings = isOn || wasOn ? await setTrigger(request, name, document, isOn) : []
       await units.put(request, { name: name.whole, document })
       return warnings
     })
-    return { isNew: before === null, warnings: [...own, ...ofService] }
+    return { isNew: before === null, warnings: [...own, ...serviceWarnings] }
   }
 
   const remove = async (request: ApiRequest, name: UnitName): Promise<void> => {
-    const kept = find(name, request)
+    const stored = find(name, request)
     await transaction(deps, request, async () => {
-      if (kept?.document.desiredState === 'launched') await trigger(request, name, kept.document, false)
+      if (stored?.document.desiredState === 'launched')
+        await setTrigger(request, name, stored.document, false)
       await units.remove(request, name.whole)
     })
   }
@@ -213,7 +230,7 @@ export const viewKept = ({ row, document }: Kept): JsonMap => ({
   options: optionsOf(document) as unknown as Json,
 })
 
-/** None before it is loaded. A template never is. */
+/** Empty until the unit is loaded. A template is never loaded. */
 export const viewKeptState = ({ row, document }: Kept): readonly JsonMap[] => {
   const { desiredState } = document
   if (desiredState !== 'launched' && desiredState !== 'loaded') return []

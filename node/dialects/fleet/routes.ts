@@ -1,4 +1,4 @@
-/** `/fleet/v1`: units, their states, and machines. */
+/** The routes under `/fleet/v1`: units, unit states and machines. */
 import { inNamespace, namespaceOf, type Workload } from '../../../scheduler/index.ts'
 import type { DialectDeps } from '../../api/dialect.ts'
 import { isMap, type JsonMap, mapOf } from '../../api/manifests/json.ts'
@@ -20,18 +20,18 @@ import { machineOf, nodeOf, parseUnitName, type UnitName } from './units/names.t
 import { UNITS } from './units/translation.ts'
 import { optionsOfWorkload, viewStates, viewUnit, wantedState } from './view.ts'
 
-const PAGE = 100
-const MISSING_TOLD_MAX = 5
-/** Each change is a log entry. */
+const PAGE_SIZE = 100
+const MISSING_WARNINGS_MAX = 5
+/** Limits one PATCH request, because each change is a separate Raft log entry. */
 const MACHINE_CHANGES_MAX = 1_000
 
 const page = (request: ApiRequest, name: string, all: readonly JsonMap[]): Reply => {
   const from = queryInteger(request, 'nextPageToken', { min: 0, max: 1e9 }) ?? 0
-  const rest = from + PAGE < all.length ? { nextPageToken: String(from + PAGE) } : {}
-  return json({ [name]: all.slice(from, from + PAGE), ...rest })
+  const rest = from + PAGE_SIZE < all.length ? { nextPageToken: String(from + PAGE_SIZE) } : {}
+  return json({ [name]: all.slice(from, from + PAGE_SIZE), ...rest })
 }
 
-const written = (isNew: boolean, warnings: readonly string[]): Reply => ({
+const writeReply = (isNew: boolean, warnings: readonly string[]): Reply => ({
   status: isNew ? 201 : 204,
   headers: warningHeader(warnings),
   body: '',
@@ -53,11 +53,11 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
   const workloadOf = ({ workload }: UnitName, { caller }: ApiRequest): Workload | undefined =>
     gateway.state().workloads.get(ownName(workload, caller))
 
-  const kept = keptUnits(deps)
+  const passive = keptUnits(deps)
 
-  const unit = (request: ApiRequest, text: string): JsonMap => {
+  const getUnit = (request: ApiRequest, text: string): JsonMap => {
     const name = parseUnitName(text)
-    const own = isKept(name) ? kept.find(name, request) : null
+    const own = isKept(name) ? passive.find(name, request) : null
     if (own !== null) return viewKept(own)
     const workload = workloadOf(name, request)
     if (!isKept(name) && name.type === 'service' && workload !== undefined)
@@ -65,7 +65,7 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
     throw notFound(`unit ${text} does not exist`)
   }
 
-  /** Returns the warnings. */
+  /** Writes a service unit as a workload, and returns the warnings. */
   const apply = async (
     request: ApiRequest,
     name: UnitName,
@@ -81,7 +81,8 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
         hasCommands: true,
         ...(document.desiredState === 'launched' ? {} : { stopped: true }),
       })
-    // A oneshot that remains after its exit was a batch under the earlier rules, and a workload cannot change its kind.
+    // Earlier versions translated a oneshot with RemainAfterExit into a batch. A workload cannot change its kind, so it
+    // is recreated.
     const replace = async () => {
       await workloads.remove.run(request, { name: name.workload })
       return write(request)
@@ -100,8 +101,8 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
     return [
       ...warnings,
       ...missing
-        .slice(0, MISSING_TOLD_MAX)
-        .map(other => `the unit waits for ${other}.service, which is no unit of the cluster yet`),
+        .slice(0, MISSING_WARNINGS_MAX)
+        .map(other => `the unit waits for ${other}.service, which does not exist in the cluster yet`),
     ]
   }
 
@@ -118,50 +119,50 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
       throw invalid(`the path has the unit ${text}, and the body ${formatValue(body.name)}`)
     if (name.type !== 'service' && !isKept(name))
       throw invalid({
-        message: `${text} is not supported: there are services, timers and sockets`,
-        try: 'for a mount, a volume (tutti help volumes)',
+        message: `${text} is not supported: the unit types are service, timer and socket`,
+        try: 'instead of a mount unit, use a volume (tutti help volumes)',
       })
     const state = body.desiredState ?? undefined
     if (state !== undefined && !isState(state))
       throw invalid(`desiredState must be one of ${STATES.join(', ')}, got ${formatValue(state)}`)
     const given = Array.isArray(body.options) && body.options.length > 0 ? readOptions(body.options) : null
     if (isKept(name)) {
-      const { isNew, warnings } = await kept.put(request, name, { options: given, state: state ?? null })
-      return written(isNew, warnings)
+      const { isNew, warnings } = await passive.put(request, name, { options: given, state: state ?? null })
+      return writeReply(isNew, warnings)
     }
     const before = workloadOf(name, request)
     if (before === undefined && given === null) throw conflict('unit does not exist and options field empty')
-    const present = before === undefined ? null : optionsOfWorkload(before)
-    const options = given === null || (present && isSameUnit(present, given)) ? present! : given
-    if (options === present && state === undefined)
+    const current = before === undefined ? null : optionsOfWorkload(before)
+    const options = given === null || (current && isSameUnit(current, given)) ? current! : given
+    if (options === current && state === undefined)
       throw conflict('unit exists, and neither desiredState nor its options would change')
-    const wanted = state ?? (before === undefined ? 'inactive' : wantedState(before))
-    // Its timer stays, so this is one more run.
+    const desired = state ?? (before === undefined ? 'inactive' : wantedState(before))
+    // Starting a service that has an active timer triggers one extra run, and keeps the timer.
     if (
       before?.spec.schedule !== undefined &&
       !before.stopped &&
-      wanted === 'launched' &&
-      options === present
+      desired === 'launched' &&
+      options === current
     ) {
       await schedules.run.run(request, { name: before.spec.name, parameters: {} })
       return empty(204)
     }
-    if (before === undefined || options !== present) {
-      const document = { ...documentOf(text, wanted, options), ...triggersOf(before) }
-      return written(before === undefined, await apply(request, name, document))
+    if (before === undefined || options !== current) {
+      const document = { ...documentOf(text, desired, options), ...triggersOf(before) }
+      return writeReply(before === undefined, await apply(request, name, document))
     }
-    if (wanted === 'launched') {
-      const document = { ...withPresentRules(mapOf(renderDocument(UNITS, before))), desiredState: wanted }
-      return written(false, await apply(request, name, document))
+    if (desired === 'launched') {
+      const document = { ...withPresentRules(mapOf(renderDocument(UNITS, before))), desiredState: desired }
+      return writeReply(false, await apply(request, name, document))
     }
-    await stopUnit(deps, request, before, { desiredState: wanted })
+    await stopUnit(deps, request, before, { desiredState: desired })
     return empty(204)
   }
 
   const remove = async (request: ApiRequest, text: string): Promise<Reply> => {
     const name = parseUnitName(text)
-    unit(request, text)
-    if (isKept(name)) await kept.remove(request, name)
+    getUnit(request, text)
+    if (isKept(name)) await passive.remove(request, name)
     else await workloads.remove.run(request, { name: name.workload })
     return empty(204)
   }
@@ -170,10 +171,12 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
     route('GET', '/units', workloads.list.access, async request =>
       page(request, 'units', [
         ...(await all(request)).map(workload => viewUnit(gateway.state(), workload, clock.wallMs())),
-        ...kept.list(request).map(viewKept),
+        ...passive.list(request).map(viewKept),
       ]),
     ),
-    route('GET', '/units/:name', workloads.get.access, (request, { name = '' }) => json(unit(request, name))),
+    route('GET', '/units/:name', workloads.get.access, (request, { name = '' }) =>
+      json(getUnit(request, name)),
+    ),
     route('PUT', '/units/:name', workloads.applyDocument.access, (request, { name = '' }) =>
       put(request, name),
     ),
@@ -184,16 +187,16 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
       const { machineID, unitName } = request.query
       const states = [
         ...(await all(request)).flatMap(workload => viewStates(gateway.state(), workload)),
-        ...kept.list(request).flatMap(viewKeptState),
+        ...passive.list(request).flatMap(viewKeptState),
       ]
         .filter(each => !machineID || each.machineID === machineID)
         .filter(each => !unitName || each.name === unitName)
       return page(request, 'states', states)
     }),
-    // Clients ask for it after a start.
+    // Clients poll this route after they start a unit.
     route('GET', '/state/:name', workloads.get.access, (request, { name = '' }) => {
       const parsed = parseUnitName(name)
-      const own = isKept(parsed) ? kept.find(parsed, request) : null
+      const own = isKept(parsed) ? passive.find(parsed, request) : null
       const workload = own === null ? workloadOf(parsed, request) : undefined
       const [first] =
         own !== null
@@ -221,7 +224,9 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
         const [, id, key] = /^\/([^/]+)\/metadata\/([^/]+)$/.exec(typeof path === 'string' ? path : '') ?? []
         const isKnown = op === 'remove' || ((op === 'add' || op === 'replace') && typeof value !== 'object')
         if (id === undefined || key === undefined || !isKnown)
-          throw invalid('a change is as in {"op": "add", "path": "/MACHINE/metadata/KEY", "value": "…"}')
+          throw invalid(
+            'a change must have the form {"op": "add", "path": "/MACHINE/metadata/KEY", "value": "…"}',
+          )
         return { name: nodeOf(id), labels: { [key]: op === 'remove' ? null : String(value) } }
       })
       for (const [at, change] of changes.entries())

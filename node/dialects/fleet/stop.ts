@@ -1,4 +1,7 @@
-/** Stops a unit without translating it again, so that a stored unit can be stopped even if its directives are rejected today. */
+/**
+ * Stops a unit without translating it again, so that a stored unit can be stopped even if this version rejects its
+ * directives.
+ */
 import type { Workload } from '../../../scheduler/index.ts'
 import type { DialectDeps } from '../../api/dialect.ts'
 import { type JsonMap, mapOf } from '../../api/manifests/json.ts'
@@ -6,7 +9,7 @@ import { renderDocument } from '../../api/manifests/shared-workload.ts'
 import type { ApiRequest } from '../../api/requests/request.ts'
 import { UNCHANGED_UNITS, UNITS } from './units/translation.ts'
 
-/** `changes`: further fields of the stored document. */
+/** `changes` has fields to set in the stored document. */
 export const stopUnit = async (
   { operations }: DialectDeps,
   request: ApiRequest,

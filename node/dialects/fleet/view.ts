@@ -1,4 +1,4 @@
-/** Workloads as units, and how they are as systemd would say it. Pure. */
+/** Renders workloads as fleet units, and pod states as systemd states. Pure. */
 import { createHash } from 'node:crypto'
 import { isReady, type Pod, podsOfWorkload, type State, type Workload } from '../../../scheduler/index.ts'
 import type { Json, JsonMap } from '../../api/manifests/json.ts'
@@ -9,16 +9,16 @@ import { UNITS } from './units/translation.ts'
 
 export const unitNameOf = ({ spec }: Workload): string => `${spec.name}.service`
 
-const isOver = ({ state }: Pod): boolean => /^(?:succeeded|failed|stopped|lost)$/.test(state)
+const isTerminated = ({ state }: Pod): boolean => /^(?:succeeded|failed|stopped|lost)$/.test(state)
 
-/** Those that are there, else the last one. */
-const shownPods = (state: State, { spec: { name } }: Workload): readonly Pod[] => {
+/** The pods to report: the active ones, or the last one if all have terminated. */
+const reportedPods = (state: State, { spec: { name } }: Workload): readonly Pod[] => {
   const all = podsOfWorkload(state, name).filter(pod => pod.state !== 'lost')
-  const live = all.filter(pod => !isOver(pod))
+  const live = all.filter(pod => !isTerminated(pod))
   return live.length > 0 ? live : all.slice(-1)
 }
 
-/** As the bytes of a file have it, by which clients compare units. */
+/** The SHA-1 of the unit as a serialized unit file. Clients compare units by this hash. */
 export const hashOf = (options: readonly UnitOption[]): string => {
   const sections = Map.groupBy(options, ({ section }) => section)
   const text = [...sections]
@@ -38,15 +38,18 @@ export const wantedState = (workload: Workload): UnitState => {
 export const optionsOfWorkload = (workload: Workload): readonly UnitOption[] =>
   optionsOf(renderDocument(UNITS, workload))
 
-/** `fleetctl restart` stops a unit, and then waits until it sees it launched. So a stop must not be seen at once. */
-const STOP_SHOWN_MS = 1_500
+/**
+ * How long a stopped unit is still reported as launched. `fleetctl restart` stops a unit and then waits to see it
+ * launched, so a stop must not be visible at once.
+ */
+const STOP_DELAY_MS = 1_500
 
 export const viewUnit = (state: State, workload: Workload, nowMs: number): JsonMap => {
-  const pods = shownPods(state, workload)
+  const pods = reportedPods(state, workload)
   const desiredState = wantedState(workload)
   const runs =
-    pods.some(pod => !isOver(pod)) ||
-    (pods.length > 0 && nowMs - (workload.modifiedAtMs ?? 0) < STOP_SHOWN_MS)
+    pods.some(pod => !isTerminated(pod)) ||
+    (pods.length > 0 && nowMs - (workload.modifiedAtMs ?? 0) < STOP_DELAY_MS)
   const currentState =
     desiredState === 'launched'
       ? pods.length > 0 || workload.spec.schedule !== undefined
@@ -65,8 +68,15 @@ export const viewUnit = (state: State, workload: Workload, nowMs: number): JsonM
   }
 }
 
-/** `isHeld`: a oneshot whose pod runs on after its commands, so that a stop can run ExecStop. */
-const activeOf = (pod: Pod, remains: boolean, isHeld: boolean): readonly [active: string, sub: string] => {
+/**
+ * Maps a pod to systemd's active state and substate. `isHeld` marks a oneshot whose pod keeps running after its
+ * commands, so that a stop can run ExecStop.
+ */
+const systemdStateOf = (
+  pod: Pod,
+  remains: boolean,
+  isHeld: boolean,
+): readonly [active: string, sub: string] => {
   switch (pod.state) {
     case 'assigned':
     case 'preparing':
@@ -86,11 +96,11 @@ const activeOf = (pod: Pod, remains: boolean, isHeld: boolean): readonly [active
   }
 }
 
-/** One for each machine that has the unit. */
+/** Returns one state for each machine that has the unit. */
 export const viewStates = (state: State, workload: Workload): readonly JsonMap[] => {
-  const wanted = wantedState(workload)
-  const pods = shownPods(state, workload)
-  if (wanted === 'inactive' && pods.every(isOver)) return []
+  const desired = wantedState(workload)
+  const pods = reportedPods(state, workload)
+  if (desired === 'inactive' && pods.every(isTerminated)) return []
   const options = optionsOfWorkload(workload)
   const common = {
     name: unitNameOf(workload),
@@ -107,7 +117,7 @@ export const viewStates = (state: State, workload: Workload): readonly JsonMap[]
     !options.some(({ name }) => name === 'ExecStart')
   const isHeld = remains && isOneshot && workload.spec.pod.containers[0]?.hooks?.postStart !== undefined
   return pods.map(pod => {
-    const [systemdActiveState, systemdSubState] = activeOf(pod, remains, isHeld)
+    const [systemdActiveState, systemdSubState] = systemdStateOf(pod, remains, isHeld)
     return { ...common, machineID: machineOf(pod.node), systemdActiveState, systemdSubState }
   })
 }

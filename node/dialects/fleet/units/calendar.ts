@@ -1,9 +1,9 @@
-/** `OnCalendar=Mon..Fri 10:00`, as the cron expression that means the same. Pure. */
+/** Converts between systemd calendar events (`OnCalendar=Mon..Fri 10:00`) and cron expressions. Pure. */
 import { invalid } from '../../../diagnostics/errors.ts'
 import { joinCron, splitCron } from '../../../schedules/expressions.ts'
 
 const TWICE_A_YEAR = '0 0 1 1,7 *'
-const WORDS: Readonly<Record<string, string>> = {
+const SHORTHANDS: Readonly<Record<string, string>> = {
   minutely: '* * * * *',
   hourly: '0 * * * *',
   daily: '0 0 * * *',
@@ -19,15 +19,15 @@ const WORDS: Readonly<Record<string, string>> = {
 }
 
 const LENGTH_MAX = 200
-/** In the order of systemd's ranges. */
+/** Starts with Monday, as systemd's weekday ranges do. */
 const DAYS = ['monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday', 'sunday'] as const
 const DATE = /^(?:([\d*,./]+)-)?([\d*,./]+)([-~])([\d*,./]+)$/
 const TIME = /^([\d*,./]+):([\d*,./]+)(?::([\d*,./]+))?$/
 const ZONE = /^[A-Za-z][\w+-]*(?:\/[\w+-]+)*$/
-/** The last seven days of a month have each day of the week once. */
+/** Matches the last seven days of a month, which contain each weekday once. */
 const LAST_WEEK = /^0?(?:7\/1|1\.\.0?7)$/
 
-type Refuse = (why: string, way?: string) => never
+type Reject = (why: string, hint?: string) => never
 export type Calendar = { readonly cron: string; readonly timeZone?: string }
 
 type Field = readonly [name: string, first: number, last: number]
@@ -36,26 +36,26 @@ const MINUTE: Field = ['minute', 0, 59]
 const HOUR: Field = ['hour', 0, 23]
 const DAY: Field = ['day', 1, 31]
 const MONTH: Field = ['month', 1, 12]
-/** Those of systemd. */
+/** The range of years that systemd accepts. */
 const YEAR: Field = ['year', 1970, 2199]
-/** From the end of a month. */
+/** A day that is counted from the end of the month. */
 const DAY_FROM_END: Field = ['day', 1, 28]
 
-/** `27` is 2027. */
+/** Expands a two-digit year: `27` is 2027. */
 const fullYear = (digits: string): string =>
   digits.length > 2 ? digits : String(Number(digits) + (Number(digits) < 70 ? 2_000 : 1_900))
 
-/** `0/15`, `1..5`, `08`, as cron has them. */
-const numbers = (text: string, [name, first, last]: Field, refuse: Refuse): string =>
+/** Converts a numeric field (`0/15`, `1..5`, `08`) to cron syntax. */
+const toCronField = (text: string, [name, first, last]: Field, reject: Reject): string =>
   text
     .split(',')
     .map(part => {
       if (part === '*') return part
       const [, from, to, step] = /^(\d{1,4})(?:\.\.(\d{1,4}))?(?:\/(\d{1,4}))?$/.exec(part) ?? []
       const [start, end] = [Number(from), Number(to ?? (step === undefined ? from : last))]
-      const isRight = start >= first && start <= end && end <= last
-      if (!isRight || (step !== undefined && (Number(step) === 0 || Number(step) > last)))
-        return refuse(
+      const isValid = start >= first && start <= end && end <= last
+      if (!isValid || (step !== undefined && (Number(step) === 0 || Number(step) > last)))
+        return reject(
           `has the ${name} ${part}`,
           `a ${name} from ${first} to ${last}, or a range such as 2..4`,
         )
@@ -63,30 +63,33 @@ const numbers = (text: string, [name, first, last]: Field, refuse: Refuse): stri
     })
     .join(',')
 
-/** `Mon..Wed,Sat`, as numbers of first and last days. */
-const dayRanges = (text: string, refuse: Refuse): readonly (readonly [number, number])[] =>
+/** Parses `Mon..Wed,Sat` into ranges of indexes into DAYS. */
+const dayRanges = (text: string, reject: Reject): readonly (readonly [number, number])[] =>
   text
     .replace(/,$/, '')
     .split(',')
     .map(part => {
       const [from = 0, to = from, ...more] = part.split(/\.\.|-/).map(name => {
         const at = DAYS.findIndex(day => day === name.toLowerCase() || day.slice(0, 3) === name.toLowerCase())
-        return at < 0 ? refuse(`has the day ${name}`, 'Mon, Tue, Wed, Thu, Fri, Sat or Sun') : at
+        return at < 0 ? reject(`has the day ${name}`, 'Mon, Tue, Wed, Thu, Fri, Sat or Sun') : at
       })
       if (to < from || more.length > 0)
-        refuse(`has the days ${part}`, 'ranges from Monday to Sunday, such as Sat..Sun,Mon')
+        reject(`has the days ${part}`, 'ranges from Monday to Sunday, such as Sat..Sun,Mon')
       return [from, to]
     })
 
 const dayName = (at: number): string => DAYS[at]!.slice(0, 3).toUpperCase()
 
-/** `7/1` and `1..7` are the last seven days of a month. */
-const daysFromEnd = (text: string, refuse: Refuse): string => {
-  numbers(text, DAY_FROM_END, refuse)
+/**
+ * Converts days that are counted from the end of the month to cron's `L` syntax. Both `7/1` and `1..7` mean the last
+ * seven days.
+ */
+const daysFromEnd = (text: string, reject: Reject): string => {
+  toCronField(text, DAY_FROM_END, reject)
   const days = text.split(',').flatMap(part => {
     const [range = '', repetition] = part.split('/')
     const [from = 0, to = repetition === undefined ? from : 1] = range.split('..').map(Number)
-    // Without an end, a repetition goes on to the last day.
+    // A repetition without an upper bound continues to the last day of the month.
     const step = Number(repetition ?? 1)
     return Array.from({ length: 1 + Math.floor(Math.abs(to - from) / step) }, (_, at) =>
       from < to ? from + at * step : from - at * step,
@@ -98,25 +101,28 @@ const daysFromEnd = (text: string, refuse: Refuse): string => {
     .join(',')
 }
 
-/** The day of the month and the day of the week. With a plus, both must fit. */
+/**
+ * Returns the cron fields for the day of the month and the weekday. A leading plus on the weekday means that both must
+ * match.
+ */
 const readDays = (
   week: ReturnType<typeof dayRanges>,
   day: string,
   isFromEnd: boolean,
-  refuse: Refuse,
+  reject: Reject,
 ): readonly [day: string, week: string] => {
   const names = week.map(([from, to]) => (from === to ? dayName(from) : `${dayName(from)}-${dayName(to)}`))
   if (isFromEnd && week.length > 0 && LAST_WEEK.test(day)) {
     const each = DAYS.flatMap((_, at) => (week.some(([from, to]) => from <= at && at <= to) ? [at] : []))
     return ['*', each.map(at => `${dayName(at)}#L`).join(',')]
   }
-  const ofMonth = isFromEnd && day !== '*' ? daysFromEnd(day, refuse) : numbers(day, DAY, refuse)
+  const ofMonth = isFromEnd && day !== '*' ? daysFromEnd(day, reject) : toCronField(day, DAY, reject)
   if (names.length === 0) return [ofMonth, '*']
   return [ofMonth, `${ofMonth === '*' ? '' : '+'}${names.join(',')}`]
 }
 
-/** `@1893456000`, in seconds since 1970. */
-const asDate = (text: string): string => {
+/** Converts a Unix timestamp such as `@1893456000` to a UTC date. Returns other input unchanged. */
+const expandTimestamp = (text: string): string => {
   const [, seconds] = /^\s*@(\d{1,10})\s*$/.exec(text) ?? []
   if (seconds === undefined) return text
   return `${new Date(Number(seconds) * 1_000).toISOString().slice(0, 19).replace('T', ' ')} UTC`
@@ -124,46 +130,45 @@ const asDate = (text: string): string => {
 
 /** Throws E_INVALID. */
 export const readCalendar = (text: string): Calendar => {
-  const refuse: Refuse = (why, way = 'a form such as "Mon..Fri 10:00", "*-*-1 03:00" or daily') => {
-    throw invalid({ message: `OnCalendar=${text} ${why}`, try: way })
+  const reject: Reject = (why, hint = 'a form such as "Mon..Fri 10:00", "*-*-1 03:00" or daily') => {
+    throw invalid({ message: `OnCalendar=${text} ${why}`, try: hint })
   }
-  if (text.length > LENGTH_MAX) refuse('is too long')
-  const parts = asDate(text).trim().split(/\s+/)
+  if (text.length > LENGTH_MAX) reject('is too long')
+  const parts = expandTimestamp(text).trim().split(/\s+/)
   const take = (shape: RegExp): RegExpExecArray | null => {
     const found = shape.exec(parts[0] ?? '')
     if (found !== null) parts.shift()
     return found
   }
   const word = parts[0]?.toLowerCase() ?? ''
-  const known = Object.hasOwn(WORDS, word) ? WORDS[word] : undefined
+  const known = Object.hasOwn(SHORTHANDS, word) ? SHORTHANDS[word] : undefined
   const [days] = take(/^[A-Za-z].*$/) ?? []
   const date = known === undefined ? take(DATE) : null
   const time = known === undefined ? take(TIME) : null
   const [zone] = take(ZONE) ?? []
-  if (parts.length > 0 || (days ?? date ?? time) === undefined || (days ?? date ?? time) === null)
-    refuse('cannot be read')
+  if (parts.length > 0 || (days ?? date ?? time) === null) reject('cannot be read')
   const timeZone = zone === undefined ? {} : { timeZone: zone.toLowerCase() === 'utc' ? 'UTC' : zone }
   if (known !== undefined) return { cron: known, ...timeZone }
   const [, year = '*', month = '*', sign, day = '*'] = date ?? []
   const [, hour = '0', minute = '0', second = '0'] = time ?? []
-  if (/(?<!\.)\.(?!\.)/.test(second)) refuse('has a part of a second', 'whole seconds')
-  const week = days === undefined ? [] : dayRanges(days, refuse)
-  const [ofMonth, ofWeek] = readDays(week, day, sign === '~', refuse)
-  const years = numbers(year.replace(/(?<![\d/])\d{1,2}(?!\d)/g, fullYear), YEAR, refuse)
-  const seconds = numbers(second, SECOND, refuse)
+  if (/(?<!\.)\.(?!\.)/.test(second)) reject('has a part of a second', 'whole seconds')
+  const week = days === undefined ? [] : dayRanges(days, reject)
+  const [ofMonth, ofWeek] = readDays(week, day, sign === '~', reject)
+  const years = toCronField(year.replace(/(?<![\d/])\d{1,2}(?!\d)/g, fullYear), YEAR, reject)
+  const seconds = toCronField(second, SECOND, reject)
   const fields = [
     ...(seconds === '0' && years === '*' ? [] : [seconds]),
-    numbers(minute, MINUTE, refuse),
-    numbers(hour, HOUR, refuse),
+    toCronField(minute, MINUTE, reject),
+    toCronField(hour, HOUR, reject),
     ofMonth,
-    numbers(month, MONTH, refuse),
+    toCronField(month, MONTH, reject),
     ofWeek,
     ...(years === '*' ? [] : [years]),
   ]
   return { cron: fields.join(' '), ...timeZone }
 }
 
-/** Both, if they differ in one field. Null: they need two expressions. */
+/** Merges two expressions that differ in at most one field. Null if they cannot be merged. */
 const mergeCron = (one: string, other: string): string | null => {
   const [fields, more] = [one.split(' '), other.split(' ')]
   if (fields.length !== more.length) return null
@@ -175,7 +180,9 @@ const mergeCron = (one: string, other: string): string | null => {
   return fields.with(only, both.includes('*') ? '*' : both.join(',').replace(',+', ',')).join(' ')
 }
 
-/** All times of several lines. Null: a schedule has one time zone. */
+/**
+ * Returns the union of several `OnCalendar` lines. Null if their time zones differ, because a schedule has only one.
+ */
 export const joinCalendars = ([first, ...others]: readonly [Calendar, ...Calendar[]]): Calendar | null => {
   if (others.some(({ timeZone }) => timeZone !== first.timeZone)) return null
   const expressions = [first.cron]
@@ -187,7 +194,7 @@ export const joinCalendars = ([first, ...others]: readonly [Calendar, ...Calenda
   return { ...first, cron: joinCron(expressions) }
 }
 
-/** `MON-FRI` or `1-5`, as systemd has them. Null: it has no words for them. */
+/** Converts the weekdays `MON-FRI` or `1-5` to systemd syntax. Null if systemd cannot express them. */
 const writeWeek = (week: string): string | null => {
   const names = week.split(',').map(part => {
     const [from = -1, to = from, ...more] = part.split('-').map(name => {
@@ -195,15 +202,15 @@ const writeWeek = (week: string): string | null => {
       return /^[0-7]$/.test(name) ? (Number(name) + 6) % 7 : at
     })
     if (from < 0 || to < 0 || more.length > 0) return null
-    const shown = (at: number): string => dayName(at).charAt(0) + dayName(at).slice(1).toLowerCase()
-    if (from <= to) return from === to ? shown(from) : `${shown(from)}..${shown(to)}`
-    // Cron's weeks may begin on Sunday.
-    return Array.from({ length: to + 8 - from }, (_, at) => shown((from + at) % 7)).join(',')
+    const label = (at: number): string => dayName(at).charAt(0) + dayName(at).slice(1).toLowerCase()
+    if (from <= to) return from === to ? label(from) : `${label(from)}..${label(to)}`
+    // A cron range may start on Sunday, so it wraps around systemd's week.
+    return Array.from({ length: to + 8 - from }, (_, at) => label((from + at) % 7)).join(',')
   })
   return names.includes(null) ? null : names.join(',')
 }
 
-/** The lines that ask for the same. Null: systemd has no words for it. */
+/** Returns the equivalent `OnCalendar` values. Null if systemd cannot express the schedule. */
 export const writeCalendar = ({ cron, timeZone }: Calendar): readonly string[] | null => {
   const lines = splitCron(cron).map(writeExpression)
   return lines.includes(null)
@@ -223,7 +230,7 @@ const writeExpression = (cron: string): string | null => {
   const isLastWeek = /^[A-Z]{3}#L(?:,[A-Z]{3}#L)*$/.test(week)
   const isFromEnd = FROM_END.test(day)
   if ((isLastWeek && day !== '*') || (!isFromEnd && !IN_MONTH.test(day))) return null
-  // Cron takes one of the two days without a plus, and systemd wants both.
+  // Without a plus, cron matches the day of the month or the weekday. systemd always requires both.
   if (!isLastWeek && week !== '*' && week.startsWith('+') !== (day !== '*')) return null
   const days = week === '*' ? '' : writeWeek(week.replace(/^\+/, '').replaceAll('#L', ''))
   if (days === null) return null

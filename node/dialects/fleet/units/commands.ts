@@ -1,15 +1,21 @@
-/** The `Exec…` lines of a service: their commands, prefixes, and the commands that Tutti performs itself. Pure. */
+/**
+ * Parses the `Exec…` directives of a service into commands, and recognizes the commands whose work Tutti does itself.
+ * Pure.
+ */
 import { assertAtMost, UNIT_LIMITS } from './limits.ts'
 import type { Section } from './section.ts'
 import { plainText, readWords, type Variables, type Word } from './words.ts'
 
-/** `-` takes any exit code, and a colon leaves dollar signs alone. The others are about privileges and names. */
+/**
+ * Command prefixes. `-` ignores the exit code, `:` disables variable expansion, `@` sets argv[0], and `+` and `!` raise
+ * privileges.
+ */
 export const PREFIX = /^[-@:+!]*/
 
 export type Command = {
   readonly words: readonly Word[]
   readonly mayFail: boolean
-  /** The command only sends this signal to `$MAINPID`: `TERM`, `10`. */
+  /** Set if the command only sends a signal to `$MAINPID`: `TERM`, `10`. */
   readonly mainSignal: string | null
 }
 
@@ -32,7 +38,7 @@ const readCommand = (line: string, variables: Variables): Command => {
   const words = readWords(text, variables, prefix.includes(':'))
   const kill = KILL_MAIN.exec(text.split(/\s+/).join(' '))
   return {
-    // `@` names the program twice.
+    // With `@`, the second word is argv[0], which is dropped.
     words: prefix.includes('@') ? words.toSpliced(1, 1) : words,
     mayFail: prefix.includes('-'),
     mainSignal: kill === null ? null : (kill[1]?.toUpperCase() ?? 'TERM'),
@@ -41,7 +47,7 @@ const readCommand = (line: string, variables: Variables): Command => {
 
 const isBoundary = (character: string | undefined): boolean => character === undefined || /\s/.test(character)
 
-/** A semicolon by itself ends a command. */
+/** Splits a line into commands at each standalone semicolon. */
 const splitCommands = (text: string): readonly string[] => {
   const commands: string[] = []
   let start = 0
@@ -68,17 +74,17 @@ export const readCommands = (service: Section, variables: Variables): Commands =
   }
   const commands = Object.fromEntries(EXEC_DIRECTIVES.map(name => [name, read(name)])) as Commands
   const [only, ...others] = commands.ExecStop
-  // The node sends SIGTERM anyway.
+  // Drop an ExecStop that only sends SIGTERM, because the node sends that anyway.
   const isDefaultStop =
     others.length === 0 && /^(?:TERM|15)$/.test(only?.mainSignal ?? '') && service.text('KillSignal') === null
   return isDefaultStop ? { ...commands, ExecStop: [] } : commands
 }
 
-/** The words after `docker`; null: the command is another program. */
+/** The arguments after `docker`. Null if the command runs another program. */
 export const dockerWordsOf = ({ words }: Command): readonly string[] | null =>
   /(?:^|\/)docker$/.test(plainText(words[0] ?? [])) ? words.slice(1).map(plainText) : null
 
-/** Tutti pulls the image of a container, and stops and removes the container. */
+/** Whether the command is `docker pull`, `stop`, `kill` or `rm`. Tutti does these steps itself for a container. */
 export const isDockerHousekeeping = (command: Command): boolean => {
   const [first = '', second = ''] = dockerWordsOf(command) ?? []
   return /^(?:(?:image )?pull|(?:container )?(?:stop|kill|rm))$/.test(

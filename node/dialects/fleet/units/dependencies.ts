@@ -1,14 +1,18 @@
-/** `[Unit]`: the units that a service waits for, and those that it stops with. Pure. */
+/**
+ * Translates the dependencies in `[Unit]`: the units that a service waits for, and the units that it stops with. Pure.
+ */
 import type { WorkloadSpec } from '../../../../scheduler/index.ts'
 import { type Json, omitEmpty, omitUnset } from '../../../api/manifests/json.ts'
 import { parseUnitName } from './names.ts'
 import type { Service } from './service.ts'
 
-/** Units of the machine itself, such as docker.service. All other services are those of the cluster. */
+/**
+ * Matches system units of the host, such as docker.service. Every other service is taken to be a unit of the cluster.
+ */
 const MACHINE_UNITS =
   /^(?:docker|containerd|etcd2?|flanneld?|fleet|systemd-.*|dbus|network.*|time-sync|local-fs|remote-fs|multi-user|basic|sysinit|early-docker|cloud-.*|user-.*)\.[a-z]+$/
 
-/** The services of the cluster that a directive names, without doubles. */
+/** The cluster services that a directive lists, without duplicates. */
 export const servicesNamedBy = ({ unit, name }: Service, directive: string): readonly string[] =>
   [...new Set(unit.words(directive))].filter(
     other => other.endsWith('.service') && other !== name.whole && !MACHINE_UNITS.test(other),
@@ -21,8 +25,8 @@ export const readDependencies = (service: Service): Dependencies => {
   const named = (directive: string): readonly string[] => servicesNamedBy(service, directive)
   const bound = named('BindsTo')
   const required = new Set([...named('Requires'), ...named('Requisite'), ...bound])
-  const wanted = new Set(named('Wants'))
-  const awaited = named('After').filter(other => required.has(other) || wanted.has(other))
+  const optional = new Set(named('Wants'))
+  const awaited = named('After').filter(other => required.has(other) || optional.has(other))
   const workloads = (units: readonly string[]): readonly string[] =>
     units.map(other => parseUnitName(other).workload)
   return omitUnset({

@@ -1,13 +1,14 @@
 /**
- * The directives that Tutti does not implement, from systemd.unit, .service, .exec, .kill, .resource-control and .socket. A harmless one gets
- * a warning. A protective one is rejected, unless its value turns the protection off.
+ * The directives from systemd.unit, .service, .exec, .kill, .resource-control and .socket that Tutti does not
+ * implement. A directive that is harmless to ignore gets a warning. A directive that protects something is rejected,
+ * unless its value turns the protection off.
  */
 import type { Field } from '../../../api/manifests/fields.ts'
 import type { Json } from '../../../api/manifests/json.ts'
 
 type Rows = Readonly<Record<string, Field>>
 
-/** The last line counts, and an empty line resets the directive. */
+/** Tests a directive's effective value. The last line takes precedence, and an empty value resets the directive. */
 const isOneOf =
   (values: readonly string[]) =>
   (lines: Json): boolean => {
@@ -20,14 +21,16 @@ const rows = (names: string, field: Field): Rows =>
   Object.fromEntries(names.split(/\s+/).map(name => [name, field]))
 export const warned = (why: string, names: string, unless: readonly string[] = ['']): Rows =>
   rows(names, { warned: why, unless: isOneOf(unless) })
-/** `unless`: the values that ask for no protection. */
+/**
+ * Rows that reject the directives in `names`. `unless` lists the values that request no protection, and are accepted.
+ */
 export const refused = (advice: string, names: string, unless: readonly string[]): Rows =>
   rows(names, { refused: advice, unless: isOneOf(unless) })
 
 const NO_SANDBOX = 'commands on a node have no sandbox; run a container with docker run, or remove the line'
 const NO_FIREWALL = 'Tutti does not filter the network of a unit; use a firewall, or remove the line'
 
-/** systemd.resource-control. Sockets have these, too. */
+/** The directives of systemd.resource-control. Socket units have them too. */
 const RESOURCE_CONTROL: Rows = {
   ...refused(
     NO_FIREWALL,
@@ -38,7 +41,7 @@ const RESOURCE_CONTROL: Rows = {
   ...refused(NO_SANDBOX, 'DeviceAllow', ['']),
   ...refused(NO_SANDBOX, 'DevicePolicy', ['auto']),
   ...warned(
-    'a unit has no control group of its own',
+    'a unit has no cgroup of its own',
     `Slice Delegate DelegateSubgroup DisableControllers CPUAccounting CPUWeight StartupCPUWeight CPUShares StartupCPUShares CPUQuotaPeriodSec
     AllowedCPUs StartupAllowedCPUs AllowedMemoryNodes StartupAllowedMemoryNodes MemoryAccounting MemoryMin MemoryLow MemoryHigh MemorySwapMax
     MemoryZSwapMax MemoryZSwapWriteback DefaultMemoryMin DefaultMemoryLow DefaultStartupMemoryLow StartupMemoryLow StartupMemoryHigh
@@ -50,7 +53,7 @@ const RESOURCE_CONTROL: Rows = {
   ),
 }
 
-/** systemd.exec */
+/** The directives of systemd.exec. */
 const EXEC: Rows = {
   ...refused('create a user on the nodes, and name it in User', 'DynamicUser', FALSE),
   ...refused(
@@ -110,7 +113,7 @@ const EXEC: Rows = {
   ),
 }
 
-/** systemd.kill */
+/** Explains the directives of systemd.kill. */
 const STOP_ORDER = 'a stop sends KillSignal to all processes, and SIGKILL after TimeoutStopSec'
 const KILL: Rows = {
   ...warned(STOP_ORDER, 'KillMode', ['', 'control-group']),
@@ -125,22 +128,22 @@ const KILL: Rows = {
 
 const NO_ACTIONS = 'a unit neither reboots nor powers off its node'
 
-/** In the section Service. */
+/** The unsupported directives of `[Service]`. */
 export const UNSUPPORTED_IN_SERVICE: Rows = {
   ...RESOURCE_CONTROL,
   ...EXEC,
   ...KILL,
-  ...warned('a changed unit is started again', 'ExecReload ReloadSignal'),
+  ...warned('a changed unit is restarted', 'ExecReload ReloadSignal'),
   ...warned('all commands run as the same user', 'PermissionsStartOnly RootDirectoryStartOnly', [
     '',
     ...FALSE,
   ]),
   ...warned(
-    'Tutti watches only the main process, and takes no notifications',
+    'Tutti watches only the main process, and does not support sd_notify',
     'WatchdogSec NotifyAccess BusName ExitType GuessMainPID OOMPolicy FileDescriptorStoreMax FileDescriptorStorePreserve',
   ),
   ...warned(
-    'only Restart, RestartSec and StartLimitBurst decide about restarts',
+    'only Restart, RestartSec and StartLimitBurst control restarts',
     'RestartPreventExitStatus RestartForceExitStatus RestartMode RestartSteps RestartMaxDelaySec StartLimitInterval StartLimitIntervalSec',
   ),
   ...warned(
@@ -152,15 +155,17 @@ export const UNSUPPORTED_IN_SERVICE: Rows = {
   ...refused('let the service open it itself', 'OpenFile USBFunctionDescriptors USBFunctionStrings', ['']),
 }
 
-/** They keep a unit from running at the wrong time or place, which may destroy data. */
+/**
+ * Conditions that keep a unit from running at the wrong time or on the wrong host. Ignoring them could destroy data.
+ */
 const GUARDS =
   'PathIsReadWrite PathIsEncrypted NeedsUpdate FirstBoot Host KernelCommandLine Credential Security Environment User Group'
-/** They skip a unit that would be useless. */
+/** Conditions that only skip a unit on a host where it would be useless. */
 const HARDWARE = `Architecture Firmware Virtualization KernelVersion Version KernelModuleLoaded Capability ACPower Memory CPUFeature CPUs
   ControlGroupController OSRelease MemoryPressure CPUPressure IOPressure`
 const prefixed = (prefix: string, names: string): string => names.replace(/\w+/g, `${prefix}$&`)
 
-/** In the section Unit. */
+/** The unsupported directives of `[Unit]`. */
 export const UNSUPPORTED_IN_UNIT: Rows = {
   ...refused(
     'test it with ExecCondition, or choose nodes with MachineMetadata',
@@ -200,7 +205,10 @@ export const UNSUPPORTED_IN_UNIT: Rows = {
   ),
 }
 
-/** In the section Socket. The directives of systemd.exec only concern its commands, which are rejected. */
+/**
+ * The unsupported directives of `[Socket]`. The directives of systemd.exec apply only to a socket's own commands, which
+ * are rejected.
+ */
 export const UNSUPPORTED_IN_SOCKET: Rows = {
   ...RESOURCE_CONTROL,
   ...refused('name the address in ListenStream', 'BindToDevice', ['']),

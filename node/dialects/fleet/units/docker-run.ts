@@ -1,4 +1,4 @@
-/** `docker run …` in a unit, and the container that it asks for. Pure. */
+/** Converts between the `docker run …` command of a unit and a container spec. Pure. */
 import type { ContainerSpec, PodTemplate, Port } from '../../../../scheduler/index.ts'
 import {
   BASIC_FLAGS,
@@ -10,7 +10,7 @@ import { omitUnset } from '../../../api/manifests/json.ts'
 import { parseMemory, parsePort } from '../../../api/manifests/quantities.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 
-/** Short flags, and what they are called at length. */
+/** The long name of each short flag. */
 const SHORT: Readonly<Record<string, string>> = {
   a: 'attach',
   c: 'cpu-shares',
@@ -27,18 +27,10 @@ const SHORT: Readonly<Record<string, string>> = {
   w: 'workdir',
 }
 
-/** Without a value. */
+/** Flags that take no value. */
 const SWITCHES = new Set(['detach', 'interactive', 'tty', 'rm', 'privileged', 'sig-proxy', 'read-only'])
-/** Tutti does this itself, or has no equal for it. */
-const WITHOUT_EFFECT = new Set([
-  'detach',
-  'rm',
-  'sig-proxy',
-  'attach',
-  'cpu-shares',
-  'restart',
-  'interactive',
-])
+/** Flags that are ignored, because Tutti does their work itself or has no equivalent. */
+const IGNORED = new Set(['detach', 'rm', 'sig-proxy', 'attach', 'cpu-shares', 'restart', 'interactive'])
 
 type Run = {
   /** The flags that `parseDockerFlags` reads. */
@@ -47,7 +39,7 @@ type Run = {
   readonly switches: Set<string>
   memoryBytes: number
   network: string
-  /** The value of a variable of the unit, for `-e NAME`; null: the flag sets nothing. */
+  /** Looks up a variable of the unit for `-e NAME`. Null if it is not set, so that the flag has no effect. */
   readonly lookUp: (name: string) => string | null
 }
 
@@ -61,8 +53,8 @@ const readPort = (text: string, at: number): Port => {
   return { ...parsed.value, name: at === 0 ? 'http' : `port-${at + 1}` }
 }
 
-const takeFlag = (run: Run, name: string, value: string): void => {
-  if (WITHOUT_EFFECT.has(name)) return
+const applyFlag = (run: Run, name: string, value: string): void => {
+  if (IGNORED.has(name)) return
   switch (name) {
     case 'publish':
       run.ports.push(readPort(value, run.ports.length))
@@ -98,11 +90,14 @@ const takeFlag = (run: Run, name: string, value: string): void => {
   }
 }
 
-/** Old versions of Docker took these after a single dash. Today's rules would read `-link` as `-l ink`. */
+/**
+ * Long flags that old Docker versions accepted after a single dash. They are rejected, because `-link` would now parse
+ * as `-l ink`.
+ */
 const SINGLE_DASH =
   /^-(?:attach|cidfile|cpu-shares|cpuset|detach|dns|dns-search|entrypoint|env|env-file|expose|hostname|interactive|link|lxc-conf|memory|name|net|networking|privileged|publish|publish-all|rm|sig-proxy|tty|user|volume|volumes-from|workdir)(?:=|$)/
 
-/** What stands behind `docker run`. Throws E_INVALID. */
+/** Parses the arguments after `docker run`. Throws E_INVALID. */
 export const readDockerRun = (words: readonly string[], lookUp: Run['lookUp']): DockerRun => {
   const run: Run = { flags: [], ports: [], switches: new Set(), memoryBytes: 0, network: '', lookUp }
   let at = 0
@@ -110,7 +105,7 @@ export const readDockerRun = (words: readonly string[], lookUp: Run['lookUp']): 
     const word = words[at++]!
     const [, long, value] = /^--([^=]+)(?:=([\s\S]*))?$/.exec(word) ?? []
     if (long !== undefined) {
-      takeFlag(run, long, value ?? (SWITCHES.has(long) ? 'true' : (words[at++] ?? '')))
+      applyFlag(run, long, value ?? (SWITCHES.has(long) ? 'true' : (words[at++] ?? '')))
       continue
     }
     if (SINGLE_DASH.test(word))
@@ -118,15 +113,15 @@ export const readDockerRun = (words: readonly string[], lookUp: Run['lookUp']): 
         message: `docker run has no flag ${word.split('=', 1)[0]}`,
         try: 'two dashes before a long flag',
       })
-    // `-dit`, `-p80:80`, `-e A=1`
+    // Short flags may be combined, and a value may be attached or separate: `-dit`, `-p80:80`, `-e A=1`.
     for (let letter = 1; letter < word.length; letter++) {
       const name = SHORT[word[letter]!]
       if (name === undefined) throw invalid(`docker run has no flag -${word[letter]}`)
       if (SWITCHES.has(name)) {
-        takeFlag(run, name, 'true')
+        applyFlag(run, name, 'true')
         continue
       }
-      takeFlag(run, name, word.slice(letter + 1).replace(/^=/, '') || (words[at++] ?? ''))
+      applyFlag(run, name, word.slice(letter + 1).replace(/^=/, '') || (words[at++] ?? ''))
       break
     }
   }
@@ -152,10 +147,10 @@ export const readDockerRun = (words: readonly string[], lookUp: Run['lookUp']): 
   }
 }
 
-const portText = ({ container, host, protocol, hostAddress }: Port): string =>
+const formatPort = ({ container, host, protocol, hostAddress }: Port): string =>
   `${hostAddress === undefined ? '' : `${hostAddress}:`}${host ?? ''}${host === null && hostAddress === undefined ? '' : ':'}${container}${protocol === 'tcp' ? '' : `/${protocol}`}`
 
-/** The shortest words that ask for it. */
+/** Returns the shortest `docker run` command for the container. */
 export const writeDockerRun = (container: ContainerSpec, pod: PodTemplate): readonly string[] => {
   const {
     image,
@@ -176,7 +171,7 @@ export const writeDockerRun = (container: ContainerSpec, pod: PodTemplate): read
     '/usr/bin/docker',
     'run',
     ...Object.entries(env).flatMap(([name, value]) => ['-e', `${name}=${value}`]),
-    ...ports.flatMap(port => (port.internal ? [] : ['-p', portText(port)])),
+    ...ports.flatMap(port => (port.internal ? [] : ['-p', formatPort(port)])),
     ...mounts.flatMap(({ path, source, readOnly }) => {
       const end = readOnly ? ':ro' : ''
       if ('hostPath' in source) return ['-v', `${source.hostPath}:${path}${end}`]

@@ -1,4 +1,7 @@
-/** A unit as its client sends it, a list of lines, and as a document with a list for each name. Pure. */
+/**
+ * Converts between the two forms of a unit: fleet's flat list of options, and the stored document, which has a list of
+ * values for each section and directive. Pure.
+ */
 
 import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
@@ -9,10 +12,15 @@ export type UnitOption = { readonly section: string; readonly name: string; read
 export const STATES = ['inactive', 'loaded', 'launched'] as const
 export type UnitState = (typeof STATES)[number]
 
-/** Documents without it were translated by the rules of an earlier version (earlier-rules.ts). */
+/**
+ * The revision of the translation rules. A document without a revision was translated by an earlier version
+ * (earlier-rules.ts).
+ */
 export const REVISION = 2
 
-/** Throws E_INVALID. A specifier grows to the length of the unit's name at most. */
+/**
+ * Throws E_INVALID. Counts each specifier with the length of the unit's name, which is the most that it can expand to.
+ */
 const assertWithinLimits = (unit: string, options: readonly UnitOption[]): void => {
   assertAtMost(options.length, UNIT_LIMITS.lines, 'lines')
   let length = 0
@@ -29,14 +37,18 @@ const assertWithinLimits = (unit: string, options: readonly UnitOption[]): void 
   }
 }
 
-/** `order` has the name of each line, so that the unit comes back as it was sent. Throws E_INVALID. */
+/**
+ * Builds the stored document. `order` lists the directive of each line, so that clients read the unit back as they sent
+ * it. Throws E_INVALID.
+ */
 export const documentOf = (
   name: string,
   desiredState: UnitState,
   options: readonly UnitOption[],
 ): JsonMap => {
   assertWithinLimits(name, options)
-  // Names come from clients, so they are never assigned as properties: one may be `__proto__`.
+  // Avoid prototype pollution: names come from clients and may be `__proto__`, so they are never assigned as
+  // properties.
   const valuesByName = (lines: readonly UnitOption[]): JsonMap =>
     Object.fromEntries(
       [...Map.groupBy(lines, line => line.name)].map(([key, same]) => [key, same.map(({ value }) => value)]),
@@ -51,25 +63,28 @@ export const documentOf = (
   }
 }
 
-/** What other clients have added stands at the end of its section. */
+/**
+ * Lists a document's options in their original order. Options that other APIs have added go to the end of their
+ * section.
+ */
 export const optionsOf = (document: Json): readonly UnitOption[] => {
   const { order, sections } = document as JsonMap
-  const left = new Map<string, string[]>()
+  const remaining = new Map<string, string[]>()
   for (const [section, names] of Object.entries(isMap(sections) ? sections : {}))
     for (const [name, values] of Object.entries(isMap(names) ? names : {}))
-      left.set(`${section}/${name}`, [...(values as readonly string[])])
+      remaining.set(`${section}/${name}`, [...(values as readonly string[])])
   const options: UnitOption[] = []
-  const take = (key: string, value: string): UnitOption => {
+  const toOption = (key: string, value: string): UnitOption => {
     const at = key.indexOf('/')
     return { section: key.slice(0, at), name: key.slice(at + 1), value }
   }
   for (const key of Array.isArray(order) ? (order as readonly string[]) : []) {
-    const value = left.get(key)?.shift()
-    if (value !== undefined) options.push(take(key, value))
+    const value = remaining.get(key)?.shift()
+    if (value !== undefined) options.push(toOption(key, value))
   }
-  for (const [key, values] of left)
+  for (const [key, values] of remaining)
     for (const value of values) {
-      const option = take(key, value)
+      const option = toOption(key, value)
       const last = options.findLastIndex(({ section }) => section === option.section)
       options.splice(last < 0 ? options.length : last + 1, 0, option)
     }

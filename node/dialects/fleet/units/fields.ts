@@ -1,4 +1,7 @@
-/** What each line of a unit does, as a table. */
+/**
+ * The field table of units. Maps each directive to the spec fields that it sets, or marks it as only stored, ignored
+ * with a warning, or rejected.
+ */
 import { type Field, fieldTable } from '../../../api/manifests/fields.ts'
 import {
   refused,
@@ -12,8 +15,8 @@ import { DIRECTORY_KINDS } from './script/setup.ts'
 
 type Rows = Readonly<Record<string, Field>>
 
-const OF_COMMANDS = 'pod.containers[].command'
-const OPENED_ITSELF = { refused: 'let the service open it itself' } as const
+const COMMAND = 'pod.containers[].command'
+const UNSUPPORTED_LISTENER = { refused: 'let the service open it itself' } as const
 
 const DESCRIPTIONS: Rows = {
   Description: 'stored',
@@ -22,19 +25,18 @@ const DESCRIPTIONS: Rows = {
   DefaultDependencies: 'stored',
 }
 
-const below = (path: string, rows: Rows): Rows =>
+const withPrefix = (path: string, rows: Rows): Rows =>
   Object.fromEntries(Object.entries(rows).map(([name, field]) => [`${path}.${name}`, field]))
 
-const ofCommands = (names: readonly string[]): Rows =>
-  Object.fromEntries(names.map(name => [name, OF_COMMANDS]))
+const commandRows = (names: readonly string[]): Rows => Object.fromEntries(names.map(name => [name, COMMAND]))
 
-/** The section Unit of a timer or socket. */
+/** The field table for the `[Unit]` section of a timer or socket. */
 export const TRIGGER_FIELDS = fieldTable(
-  below('Unit', {
+  withPrefix('Unit', {
     ...UNSUPPORTED_IN_UNIT,
     ...DESCRIPTIONS,
     ...refused('move the line to the service', PATH_CONDITIONS.join(' '), ['']),
-    ...warned('only the dependencies of the service count', 'Requires Requisite Wants BindsTo After'),
+    ...warned('only the dependencies of the service apply', 'Requires Requisite Wants BindsTo After'),
   }),
 )
 
@@ -42,20 +44,24 @@ export const UNIT_FIELDS = fieldTable({
   name: 'name',
   desiredState: 'stored',
   revision: 'stored',
-  order: OF_COMMANDS,
-  ...below('sections.Unit', { ...UNSUPPORTED_IN_UNIT, ...DESCRIPTIONS, ...ofCommands(PATH_CONDITIONS) }),
-  ...below('sections.Service', {
+  order: COMMAND,
+  ...withPrefix('sections.Unit', {
+    ...UNSUPPORTED_IN_UNIT,
+    ...DESCRIPTIONS,
+    ...commandRows(PATH_CONDITIONS),
+  }),
+  ...withPrefix('sections.Service', {
     ...UNSUPPORTED_IN_SERVICE,
-    ...ofCommands([
+    ...commandRows([
       'ExecCondition',
       'SuccessExitStatus',
       'UMask',
       'NoNewPrivileges',
       'RuntimeDirectoryPreserve',
     ]),
-    ...ofCommands(DIRECTORY_KINDS.flatMap(kind => [`${kind}Directory`, `${kind}DirectoryMode`])),
+    ...commandRows(DIRECTORY_KINDS.flatMap(kind => [`${kind}Directory`, `${kind}DirectoryMode`])),
   }),
-  ...below('socket', UNSUPPORTED_IN_SOCKET),
+  ...withPrefix('socket', UNSUPPORTED_IN_SOCKET),
   'timer.OnCalendar': 'schedule',
   'timer.OnUnitActiveSec': 'schedule',
   'timer.Persistent': 'schedule.startWithinMs',
@@ -91,10 +97,10 @@ export const UNIT_FIELDS = fieldTable({
   'socket.MaxConnectionsPerSource': 'pod.containers[].connectionsMaxPerSource',
   'socket.BindIPv6Only': { warned: 'ListenStream=[::1]:8080 is for one address', unless: ['both'] },
   'socket.FileDescriptorName': { warned: 'the sockets are named http, port-2 and so on, or as their files' },
-  'socket.ListenSpecial': OPENED_ITSELF,
-  'socket.ListenNetlink': OPENED_ITSELF,
-  'socket.ListenMessageQueue': OPENED_ITSELF,
-  'socket.ListenUSBFunction': OPENED_ITSELF,
+  'socket.ListenSpecial': UNSUPPORTED_LISTENER,
+  'socket.ListenNetlink': UNSUPPORTED_LISTENER,
+  'socket.ListenMessageQueue': UNSUPPORTED_LISTENER,
+  'socket.ListenUSBFunction': UNSUPPORTED_LISTENER,
   'socket.SocketProtocol': { refused: 'let the service open its port itself' },
   'sections.Unit.Requires': 'dependsOn',
   'sections.Unit.Wants': 'dependsOnOptional',
@@ -105,16 +111,16 @@ export const UNIT_FIELDS = fieldTable({
   'sections.Service.Type': 'kind',
   'sections.Service.ExecStart': [
     'pod.containers[].image',
-    OF_COMMANDS,
+    COMMAND,
     'pod.containers[].ports',
     'pod.containers[].mounts',
   ],
-  'sections.Service.ExecStartPre': OF_COMMANDS,
+  'sections.Service.ExecStartPre': COMMAND,
   'sections.Service.ExecStartPost': 'pod.containers[].hooks.postStart',
   'sections.Service.ExecStop': 'pod.containers[].hooks.preStop',
-  'sections.Service.ExecStopPost': OF_COMMANDS,
+  'sections.Service.ExecStopPost': COMMAND,
   'sections.Service.Environment': ['pod.containers[].env', 'pod.containers[].envFrom'],
-  'sections.Service.EnvironmentFile': OF_COMMANDS,
+  'sections.Service.EnvironmentFile': COMMAND,
   'sections.Service.User': 'pod.containers[].user',
   'sections.Service.Group': 'pod.containers[].user',
   'sections.Service.SupplementaryGroups': 'pod.containers[].groups',
@@ -123,10 +129,10 @@ export const UNIT_FIELDS = fieldTable({
   'sections.Service.RestartSec': 'restart.backoffMs',
   'sections.Service.StartLimitBurst': 'restart.attemptsMax',
   'sections.Service.TimeoutStopSec': 'pod.stopGraceMs',
-  'sections.Service.TimeoutStartSec': OF_COMMANDS,
+  'sections.Service.TimeoutStartSec': COMMAND,
   'sections.Service.TimeoutSec': 'pod.stopGraceMs',
   'sections.Service.KillSignal': 'pod.containers[].stopSignal',
-  'sections.Service.RemainAfterExit': OF_COMMANDS,
+  'sections.Service.RemainAfterExit': COMMAND,
   'sections.Service.PIDFile': 'stored',
   'sections.Service.NonBlocking': 'pod.containers[].blockingSockets',
   'sections.Service.StandardInput': 'pod.containers[].socketStreams',

@@ -1,18 +1,18 @@
-/** Unit files as people write them. Pure. */
+/** Parses the INI syntax of unit files. Pure. */
 import { invalid } from '../../../diagnostics/errors.ts'
 import type { UnitOption } from './document.ts'
 import { assertAtMost, UNIT_LIMITS } from './limits.ts'
 
 const isComment = (line: string): boolean => line.startsWith('#') || line.startsWith(';')
 
-/** A line continues after an odd number of backslashes: two are one escaped backslash. */
+/** A line continues if it ends in an odd number of backslashes. A pair is one escaped backslash. */
 const isContinued = (line: string): boolean => {
   let count = 0
   while (line[line.length - 1 - count] === '\\') count++
   return count % 2 === 1
 }
 
-/** Throws E_INVALID with the number of the line. */
+/** Throws E_INVALID with the line number. */
 export const readUnitFile = (text: string): readonly UnitOption[] => {
   assertAtMost(text.length, UNIT_LIMITS.characters, 'characters')
   const options: UnitOption[] = []
@@ -23,7 +23,7 @@ export const readUnitFile = (text: string): readonly UnitOption[] => {
     let last = lines[at]!.trim()
     if (last === '' || isComment(last)) continue
     const parts: string[] = []
-    // Comments between the parts of a long line are left out.
+    // Comments between continuation lines are skipped.
     while (isContinued(last) && at + 1 < lines.length) {
       const next = lines[++at]!.trim()
       if (isComment(next)) continue

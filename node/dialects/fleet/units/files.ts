@@ -1,4 +1,4 @@
-/** Unit files, and the workload that those of one service ask for together. Pure. */
+/** Combines a service unit with its timers and sockets into one workload. Pure. */
 import type { WorkloadSpec } from '../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { checkFields } from '../../../api/manifests/fields.ts'
@@ -14,7 +14,10 @@ import { checkTimer } from './timers.ts'
 import { UNITS } from './translation.ts'
 import { listWarnings } from './warnings.ts'
 
-/** Units that start a service: their section, and the field in it that names the service. */
+/**
+ * Triggers are units that activate a service. Each type has its section, and the directive in that section that names
+ * the service.
+ */
 const TRIGGERS = { timer: ['Timer', 'Unit'], socket: ['Socket', 'Service'] } as const
 type TriggerType = keyof typeof TRIGGERS
 export const isTrigger = (type: string): type is TriggerType => Object.hasOwn(TRIGGERS, type)
@@ -22,11 +25,11 @@ export const isTrigger = (type: string): type is TriggerType => Object.hasOwn(TR
 export type Unit = {
   readonly name: UnitName
   readonly document: JsonMap
-  /** The service that a timer or socket starts. Null: it is one itself. */
+  /** The service that a timer or socket activates. Null if this unit is a service. */
   readonly starts: string | null
 }
 
-/** `document`: of a timer or socket. A socket with Accept=yes starts a template. */
+/** Returns the name of the service that a timer or socket activates. A socket with Accept=yes activates a template. */
 export const startedBy = (name: UnitName, type: TriggerType, { sections }: JsonMap): string => {
   const [section, field] = TRIGGERS[type]
   const lines = new Section(new DocumentReader(mapOf(sections, section)), name)
@@ -35,7 +38,10 @@ export const startedBy = (name: UnitName, type: TriggerType, { sections }: JsonM
   return type === 'socket' && startsTemplate(lines) ? `${name.prefix}@.service` : `${name.workload}.service`
 }
 
-/** The service that takes the connections for a template: `echo@.service` becomes `echo.service`. Throws E_INVALID. */
+/**
+ * Derives the service that serves the connections of a template: `echo@.service` becomes `echo.service`. Throws
+ * E_INVALID.
+ */
 export const serviceOfTemplate = (
   template: JsonMap,
 ): { readonly name: UnitName; readonly document: JsonMap } => {
@@ -43,7 +49,7 @@ export const serviceOfTemplate = (
   const lines = Object.values(mapOf(template.sections, 'Service')).flat()
   if (lines.some(line => /%[iI]/.test(String(line).replaceAll('%%', ''))))
     throw invalid({
-      message: `${whole} has %i, which is another one for each connection`,
+      message: `${whole} uses %i, which differs for each connection`,
       try: 'the variables REMOTE_ADDR and REMOTE_PORT',
     })
   const name = parseUnitName(`${prefix}.service`)
@@ -66,12 +72,12 @@ export const unitOf = (name: UnitName, text: string): Unit => {
     return { name, document, starts }
   }
   throw invalid({
-    message: `${name.whole} is not supported: there are services, timers and sockets`,
-    try: 'for a mount, a volume (tutti help volumes)',
+    message: `${name.whole} is not supported: the unit types are service, timer and socket`,
+    try: 'instead of a mount unit, use a volume (tutti help volumes)',
   })
 }
 
-/** What the timers or the sockets of a service say together. Throws E_INVALID. */
+/** Merges the directives of all timers, or of all sockets, of one service. Throws E_INVALID. */
 export const linesOfTriggers = (type: TriggerType, units: readonly Omit<Unit, 'starts'>[]): JsonMap => {
   if (type === 'socket') return linesOfSockets(units)
   const lines = new Map<string, readonly string[]>()
@@ -84,11 +90,14 @@ export const linesOfTriggers = (type: TriggerType, units: readonly Omit<Unit, 's
   return Object.fromEntries(lines)
 }
 
-/** The warnings about the section Unit of a timer or socket. Throws E_INVALID. */
+/** Validates the `[Unit]` section of a timer or socket, and returns its warnings. Throws E_INVALID. */
 export const checkTrigger = ({ sections }: JsonMap): readonly string[] =>
   checkFields(TRIGGER_FIELDS, { Unit: mapOf(sections, 'Unit') }).warnings
 
-/** The workload of a service with its timers and sockets, and what has no effect in them. Throws E_INVALID. */
+/**
+ * Translates a service with its timers and sockets into a workload, with warnings about directives that have no effect.
+ * Throws E_INVALID.
+ */
 export const translateUnits = (
   service: Unit,
   triggers: readonly Unit[],

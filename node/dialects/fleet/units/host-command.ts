@@ -1,4 +1,7 @@
-/** Units whose commands run on the node itself. What systemd does around a command, a shell script does here (script/). Pure. */
+/**
+ * Translates a unit whose commands run directly on the node. A generated shell script (script/) does the work that
+ * systemd would do around the commands. Pure.
+ */
 import { constants } from 'node:os'
 import type { ContainerSpec } from '../../../../scheduler/index.ts'
 import { omitUnset } from '../../../api/manifests/json.ts'
@@ -14,18 +17,18 @@ import type { Section } from './section.ts'
 import { type Service, startTimeoutMsOf } from './service.ts'
 import { hasVariable, plainText, type Variables } from './words.ts'
 
-/** Set by the node or by the script, so only known when a command runs. */
+/** Variables that the node or the script sets, so their values are known only at run time. */
 const RUNTIME_VARIABLES: ReadonlySet<string> = new Set(
   'MAINPID SERVICE_RESULT EXIT_CODE EXIT_STATUS HOME USER LOGNAME PATH'.split(' '),
 )
 
-/** sysexits.h, from exit code 64 on. */
+/** The exit code names of sysexits.h, starting at 64. */
 const SYSEXITS = `USAGE DATAERR NOINPUT NOUSER NOHOST UNAVAILABLE SOFTWARE OSERR OSFILE CANTCREAT IOERR TEMPFAIL PROTOCOL NOPERM CONFIG`
-/** LSB, from exit code 0 on. */
+/** The exit code names of the LSB, starting at 0. */
 const LSB_EXITS =
   'SUCCESS FAILURE INVALIDARGUMENT NOTIMPLEMENTED NOPERMISSION NOTINSTALLED NOTCONFIGURED NOTRUNNING'
 const SIGNALS: ReadonlyMap<string, number> = new Map(Object.entries(constants.signals))
-/** A shell reports death by a signal as 128 and its number. */
+/** Exit codes by name. A shell reports termination by a signal as 128 plus the signal number. */
 const EXIT_CODES: ReadonlyMap<string, number> = new Map([
   ...LSB_EXITS.split(' ').map((name, at) => [name, at] as const),
   ...SYSEXITS.split(' ').map((name, at) => [name, 64 + at] as const),
@@ -41,7 +44,10 @@ const readSuccessCodes = (service: Section): readonly number[] =>
     throw invalid(`SuccessExitStatus must be exit codes or signals such as 75 or SIGUSR1, got "${word}"`)
   })
 
-/** As a shell names it. The shell cannot trap SIGKILL, and the node refuses a signal that does not exist. */
+/**
+ * Returns the stop signal as `trap` names it. Falls back to TERM for SIGKILL, which cannot be trapped, and for an
+ * unknown signal, which the node rejects.
+ */
 const readStopSignal = (service: Section): string => {
   const text = (service.text('KillSignal') ?? '').toUpperCase().replace(/^SIG/, '')
   const [name = ''] =
@@ -52,22 +58,22 @@ const readStopSignal = (service: Section): string => {
 
 const readCleanup = (service: Section): Lifecycle['cleanup'] => {
   const onlyAtStop = service.text('RuntimeDirectoryPreserve') === 'restart'
-  const isKept = !onlyAtStop && service.flag('RuntimeDirectoryPreserve')
-  return { paths: isKept ? [] : directoryPathsOf(service, 'Runtime'), onlyAtStop }
+  const isPreserved = !onlyAtStop && service.flag('RuntimeDirectoryPreserve')
+  return { paths: isPreserved ? [] : directoryPathsOf(service, 'Runtime'), onlyAtStop }
 }
 
-/** A service that crashes at once must not keep its node busy. */
+/** The minimum restart delay, so that a crash-looping service does not keep its node busy. */
 const CRASH_DELAY_MS_MIN = 1_000
 
 const readLifecycle = (unit: Service, commands: Commands): Lifecycle => {
   const { service, restart, activation, isScheduled } = unit
   const cleanup = readCleanup(service)
-  const hasEnd = commands.ExecStop.length + commands.ExecStopPost.length + cleanup.paths.length > 0
+  const hasTeardown = commands.ExecStop.length + commands.ExecStopPost.length + cleanup.paths.length > 0
   return {
     commands,
     isOneshot: unit.type === 'oneshot',
-    // Where a stop has nothing to undo, the pod may end. The run of a timer or connection must end.
-    remains: service.flag('RemainAfterExit') && hasEnd && !isScheduled && activation !== 'each',
+    // The pod may exit if a stop has nothing to clean up. A run for a timer or a connection must exit.
+    remains: service.flag('RemainAfterExit') && hasTeardown && !isScheduled && activation !== 'each',
     hasEnvironmentFiles: service.list('EnvironmentFile').length > 0,
     activation,
     successCodes: readSuccessCodes(service),
@@ -105,13 +111,13 @@ const readIdentity = (service: Section): Pick<ContainerSpec, 'user' | 'groups'> 
 
 const isPlain = ({ words, mayFail }: Command): boolean => !mayFail && !hasVariable(words)
 
-/** The hooks of a workload that another client wrote, which `write` shows as ExecStartPost and ExecStop. */
+/** Recovers the hook of a workload from another API, which `write` renders as ExecStartPost or ExecStop. */
 const plainHook = ([only, ...others]: readonly Command[]): { readonly command: readonly string[] } | null =>
   only !== undefined && others.length === 0 && isPlain(only) ? { command: only.words.map(plainText) } : null
 
 type HostCommand = {
   readonly container: Pick<ContainerSpec, 'command'> & Partial<ContainerSpec>
-  /** The pod runs until it is stopped, although its commands have ended. */
+  /** Whether the pod keeps running after its commands have exited, until it is stopped. */
   readonly remains: boolean
 }
 
@@ -132,12 +138,13 @@ export const readHostCommand = (unit: Service, given: Variables): HostCommand =>
   const { head, body, hooks } = formatLifecycle(lifecycle)
   const setup = formatSetup(service, { ...given.known, ...given.ofNode })
   const { path, isOptional } = readWorkingDirectory(service)
-  // Hooks begin in `workingDir`, and the node refuses one that does not exist.
-  const entersItself = head.length > 0 || isOptional || setup.makesDirectories || setup.switchesUser
+  // The script must `cd` itself in these cases: hooks start in `workingDir`, and the node rejects a `workingDir` that
+  // does not exist.
+  const needsCd = head.length > 0 || isOptional || setup.makesDirectories || setup.switchesUser
   const directory = quote(path === null ? '/' : path.startsWith('/') ? path : `./${path}`)
   const before = [...head, ...formatConditions(unit.unit), ...setup.lines]
   const after = [
-    ...(entersItself ? [`cd ${directory} ${isOptional ? '2>/dev/null || cd /' : '|| exit'}`] : []),
+    ...(needsCd ? [`cd ${directory} ${isOptional ? '2>/dev/null || cd /' : '|| exit'}`] : []),
     ...formatEnvironment(service, Object.values(commands).flat()),
     ...body,
   ]
@@ -155,7 +162,7 @@ export const readHostCommand = (unit: Service, given: Variables): HostCommand =>
       command: service.flag('NoNewPrivileges') ? ['setpriv', '--no-new-privs', '--', ...command] : command,
       ...(setup.switchesUser ? {} : readIdentity(service)),
       ...omitUnset({
-        workingDir: entersItself ? null : (path ?? (isWritten ? null : '/')),
+        workingDir: needsCd ? null : (path ?? (isWritten ? null : '/')),
         hooks: { ...hooks, ...omitUnset({ postStart, preStop }) },
       }),
     },

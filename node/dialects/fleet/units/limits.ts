@@ -1,24 +1,24 @@
-/** Limits of a unit. Each is far above real use, and is checked before the work that it bounds. Pure. */
+/** Size limits of a unit. Each is far above real use, and is checked before the work that it bounds. Pure. */
 import { invalid } from '../../../diagnostics/errors.ts'
 
 export const UNIT_LIMITS = {
   lines: 1_000,
-  /** Of the unit's text, also after its specifiers are replaced. */
+  /** The length of the whole unit, both before and after specifier expansion. */
   characters: 256 * 1024,
-  /** Of the name of a section or directive. */
+  /** The length of a section name or directive name. */
   nameCharacters: 100,
-  /** As in workload files. */
+  /** The same limit as in workload files. */
   variables: 256,
-  /** Of all commands together, after variables are replaced. */
+  /** The total length of all commands after variable expansion. */
   expandedCharacters: 256 * 1024,
   words: 4_096,
-  /** Of the commands of one directive, and of a list such as `After`. */
+  /** The number of commands in one directive, and of items in a list such as `After`. */
   items: 100,
-  /** Linux passes no longer argument to a program (MAX_ARG_STRLEN). */
+  /** Linux's limit for one argument of a program (MAX_ARG_STRLEN). */
   argumentBytes: 128 * 1024 - 1,
 } as const
 
-/** `what`: a plural, such as `lines`. Throws E_INVALID. */
+/** `what` is a plural noun such as `lines`. Throws E_INVALID. */
 export const assertAtMost = (count: number, max: number, what: string): void => {
   if (count <= max) return
   throw invalid({
@@ -27,7 +27,7 @@ export const assertAtMost = (count: number, max: number, what: string): void => 
   })
 }
 
-/** What the commands of one unit may still expand to. */
+/** Limits the total expansion of one unit's commands. */
 export class ExpansionBudget {
   #characters = 0
   #words = 0

@@ -1,16 +1,19 @@
-/** Names of units: `web.service`, `shop/web.service` of another namespace, `web@1.service`, and its template `web@.service`. Pure. */
+/**
+ * Unit names, machine ids and specifiers. A unit name is `web.service`, `shop/web.service` in another namespace, the
+ * instance `web@1.service`, or its template `web@.service`. Pure.
+ */
 import { invalid } from '../../../diagnostics/errors.ts'
 
-const SHAPE = /^((?:[a-z0-9-]+\/)?[a-zA-Z0-9][a-zA-Z0-9:_.-]*)(?:@([a-zA-Z0-9:_.@-]*))?\.([a-z]+)$/
+const UNIT_NAME = /^((?:[a-z0-9-]+\/)?[a-zA-Z0-9][a-zA-Z0-9:_.-]*)(?:@([a-zA-Z0-9:_.@-]*))?\.([a-z]+)$/
 const LENGTH_MAX = 200
 
 export type UnitName = {
   readonly whole: string
-  /** Of the workload, and `%N`. */
+  /** The name without its type suffix. It is the workload name, and the specifier `%N`. */
   readonly workload: string
-  /** `%p` */
+  /** The part before `@`, and the specifier `%p`. */
   readonly prefix: string
-  /** `%i`; null: it has none, or is a template. */
+  /** The specifier `%i`. Null if the unit is a template or has no instance. */
   readonly instance: string | null
   readonly isTemplate: boolean
   readonly type: string
@@ -18,7 +21,7 @@ export type UnitName = {
 
 /** Throws E_INVALID. */
 export const parseUnitName = (whole: string): UnitName => {
-  const [, prefix, instance, type] = whole.length > LENGTH_MAX ? [] : (SHAPE.exec(whole) ?? [])
+  const [, prefix, instance, type] = whole.length > LENGTH_MAX ? [] : (UNIT_NAME.exec(whole) ?? [])
   if (prefix === undefined || type === undefined)
     throw invalid(
       `a unit has a name such as web.service or web@1.service, with letters, digits and : _ . - only, got "${whole}"`,
@@ -33,13 +36,14 @@ export const parseUnitName = (whole: string): UnitName => {
   }
 }
 
-/** Ids of nodes begin all the same, and clients show only the first letters of a machine's id. */
-const HEAD = '12D3KooW'
-export const machineOf = (node: string): string => (node.startsWith(HEAD) ? node.slice(HEAD.length) : node)
+/** The prefix of every node id. Machine ids omit it, because clients display only the first characters of an id. */
+const ID_PREFIX = '12D3KooW'
+export const machineOf = (node: string): string =>
+  node.startsWith(ID_PREFIX) ? node.slice(ID_PREFIX.length) : node
 export const nodeOf = (machine: string): string =>
-  machine.length === 44 && !machine.startsWith(HEAD) ? HEAD + machine : machine
+  machine.length === 44 && !machine.startsWith(ID_PREFIX) ? ID_PREFIX + machine : machine
 
-/** As for the system manager of systemd: `User=` does not change them. */
+/** Specifiers with fixed values, as in systemd's system manager: `User=` does not change them. */
 const CONSTANTS: Readonly<Record<string, string>> = {
   t: '/run',
   S: '/var/lib',
@@ -57,10 +61,13 @@ const CONSTANTS: Readonly<Record<string, string>> = {
   G: '0',
 }
 
-/** In names, a hyphen stands for the slash of a path. */
+/** In a unit name, a hyphen encodes the slash of a path. */
 const asPath = (text: string): string => text.replaceAll('-', '/')
 
-/** Specifiers of systemd, such as `%i`. Those that only the node knows stay. `percent`: what `%%` becomes. */
+/**
+ * Expands systemd specifiers such as `%i`, except those that only the node can resolve. `percent` is the replacement
+ * for `%%`.
+ */
 export const withSpecifiers = (text: string, unit: UnitName, percent: '%' | '%%' = '%'): string =>
   text.replace(/%([%nNpPiIjJftSCLETVDhsuUgG])/g, (_, letter: string) => {
     const { whole, workload, prefix, instance } = unit

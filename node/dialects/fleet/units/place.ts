@@ -1,4 +1,4 @@
-/** `[X-Fleet]`: on which machines a unit runs. Pure. */
+/** Translates between the `[X-Fleet]` section and placement constraints. Pure. */
 import type { Constraint, PlacePolicy, PodAffinity } from '../../../../scheduler/index.ts'
 import { omitEmpty } from '../../../api/manifests/json.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
@@ -7,27 +7,27 @@ import { machineOf, nodeOf, parseUnitName, type UnitName } from './names.ts'
 import type { Section } from './section.ts'
 
 const HARD = { hard: true, weight: 1 } as const
-/** The words of systemd's older units. */
-const OLD = {
+/** The deprecated name of each directive, as older units have it. */
+const DEPRECATED = {
   MachineID: 'X-ConditionMachineID',
   MachineMetadata: 'X-ConditionMachineMetadata',
   MachineOf: 'X-ConditionMachineOf',
   Conflicts: 'X-Conflicts',
 } as const
 
-const valuesOf = (fleet: Section, name: keyof typeof OLD): readonly string[] => [
+const valuesOf = (fleet: Section, name: keyof typeof DEPRECATED): readonly string[] => [
   ...fleet.list(name),
-  ...fleet.list(OLD[name]),
+  ...fleet.list(DEPRECATED[name]),
 ]
 
-/** As in fleet, a line may name several units. */
-const unitsOf = (fleet: Section, name: keyof typeof OLD): readonly string[] => [
+/** As in fleet, one line may list several units. */
+const unitsOf = (fleet: Section, name: keyof typeof DEPRECATED): readonly string[] => [
   ...fleet.words(name),
-  ...fleet.words(OLD[name]),
+  ...fleet.words(DEPRECATED[name]),
 ]
 
-/** `web@*.service`, as a pattern for the names of workloads. */
-const patternOf = (glob: string): string => {
+/** Converts a glob such as `web@*.service` to a regular expression for workload names. */
+const globToPattern = (glob: string): string => {
   const text = glob
     .replace(/\.(?:service|socket|timer)$/, '')
     .replace(/[.+^$(){}|\\]/g, '\\$&')
@@ -36,14 +36,14 @@ const patternOf = (glob: string): string => {
   return `^${text}$`
 }
 
-const globOf = (pattern: string): string =>
+const patternToGlob = (pattern: string): string =>
   `${pattern
     .replace(/^\^|\$$/g, '')
     .replaceAll('.*', '*')
     .replace(/(?<!\\)\./g, '?')
     .replace(/\\(.)/g, '$1')}.service`
 
-const near = (operator: '==' | 'regex', value: string, more: object): PodAffinity => ({
+const affinityTo = (operator: '==' | 'regex', value: string, more: object): PodAffinity => ({
   selector: [{ attribute: 'pod.workload', operator, values: [value], ...HARD }],
   topologyKey: 'node.name',
   ...more,
@@ -65,7 +65,7 @@ export const readPlace = (
     metadata.set(key, [...(metadata.get(key) ?? []), value])
   }
   const ids = [...valuesOf(fleet, 'MachineID'), ...fleet.list('MachineBootID')]
-  // A service is always where its own socket is.
+  // Ignore the unit's own socket or timer, which is part of the same workload.
   const targets = unitsOf(fleet, 'MachineOf')
     .map(target => parseUnitName(target).workload)
     .filter(target => target !== unit.workload)
@@ -83,23 +83,23 @@ export const readPlace = (
     ),
   ]
   const podAffinity = [
-    ...targets.map(target => near('==', target, { atLeast: 1 })),
-    ...unitsOf(fleet, 'Conflicts').map(glob => near('regex', patternOf(glob), { atMost: 0 })),
+    ...targets.map(target => affinityTo('==', target, { atLeast: 1 })),
+    ...unitsOf(fleet, 'Conflicts').map(glob => affinityTo('regex', globToPattern(glob), { atMost: 0 })),
   ]
   return { constraints, ...(podAffinity.length === 0 ? {} : { podAffinity }) }
 }
 
-/** Conditions that fleet has no words for are left out. */
+/** Omits the constraints that fleet cannot express. */
 export const writePlace = ({
   constraints,
   podAffinity = [],
 }: PlacePolicy): Readonly<Record<string, readonly string[]>> => {
-  const named = (wanted: 'atLeast' | 'atMost'): readonly string[] =>
+  const named = (bound: 'atLeast' | 'atMost'): readonly string[] =>
     podAffinity.flatMap(({ selector, hard, topologyKey, ...numbers }) => {
       const [only, ...others] = selector === 'self' ? [] : selector
       const isOne = only?.attribute === 'pod.workload' && others.length === 0 && !only.negated
-      if (!isOne || !hard || topologyKey !== 'node.name' || numbers[wanted] === undefined) return []
-      return [only.operator === 'regex' ? globOf(only.values[0]!) : `${only.values[0]}.service`]
+      if (!isOne || !hard || topologyKey !== 'node.name' || numbers[bound] === undefined) return []
+      return [only.operator === 'regex' ? patternToGlob(only.values[0]!) : `${only.values[0]}.service`]
     })
   const hard = constraints.filter(each => each.hard && !each.negated && /^(?:==|in)$/.test(each.operator))
   const isId = ({ attribute }: Constraint): boolean => attribute === 'node.id'

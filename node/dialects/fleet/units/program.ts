@@ -1,4 +1,6 @@
-/** What a service runs: a container for a plain `docker run`, and otherwise commands of the node. Pure. */
+/**
+ * Decides what a service runs: a container for a plain `docker run`, and otherwise commands directly on the node. Pure.
+ */
 import type { ContainerSpec, EnvSource, PodTemplate } from '../../../../scheduler/index.ts'
 import { parseEnv } from '../../../api/manifests/docker-flags.ts'
 import { omitUnset } from '../../../api/manifests/json.ts'
@@ -23,7 +25,7 @@ import {
   type Variables,
 } from './words.ts'
 
-/** What units may rely on, as on machines of CoreOS. */
+/** The environment variables that every unit gets, as on CoreOS machines. */
 export const GIVEN: readonly (EnvSource & { readonly name: string })[] = [
   { name: 'COREOS_PRIVATE_IPV4', podInfo: 'node.address' },
   { name: 'COREOS_PUBLIC_IPV4', podInfo: 'node.address' },
@@ -42,7 +44,7 @@ export const ULIMITS: Readonly<Record<string, string>> = {
   LimitCPU: 'cpu',
 }
 
-/** `A=1 "B=two words" C=%H` */
+/** Parses `Environment` lines such as `A=1 "B=two words" C=%H`. */
 const readEnvironment = ({ service, name: unit }: Service): Required<Pick<Variables, 'known' | 'ofNode'>> => {
   const texts = service.commands('Environment').flatMap(line => {
     const split = splitLine(withSpecifiers(line, unit, '%%'))
@@ -66,7 +68,7 @@ const readEnvironment = ({ service, name: unit }: Service): Required<Pick<Variab
   return { known, ofNode }
 }
 
-/** Whether the unit does nothing that a container cannot do. */
+/** Whether the unit only runs `docker run` with its housekeeping commands, so that it can become a container. */
 const isPlainDockerRun = ({ unit, service }: Service, commands: Commands): boolean => {
   const { ExecCondition, ExecStartPre, ExecStart, ExecStartPost, ExecStop, ExecStopPost } = commands
   const [main, ...others] = ExecStart
@@ -85,11 +87,11 @@ type Program = {
   readonly container: Pick<ContainerSpec, 'image' | 'command' | 'env' | 'ports' | 'resources'> &
     Partial<ContainerSpec>
   readonly pod: Partial<PodTemplate>
-  /** The pod runs until it is stopped, although its commands have ended. */
+  /** Whether the pod keeps running after its commands have exited, until it is stopped. */
   readonly remains: boolean
 }
 
-const unknownToContainer = (name: string): Error =>
+const unknownVariableError = (name: string): Error =>
   invalid({
     message: `the variable ${name} is not known before the container runs`,
     why: 'files of EnvironmentFile are on the nodes, and the cluster reads docker run',
@@ -99,7 +101,7 @@ const unknownToContainer = (name: string): Error =>
 const readContainer = ({ ExecStart, ExecStop }: Commands, variables: Variables): Program => {
   const { words } = ExecStart[0]!
   const unknown = unknownVariable(words)
-  if (unknown !== null) throw unknownToContainer(unknown)
+  if (unknown !== null) throw unknownVariableError(unknown)
   const isExpanded = hasVariable(words)
   const toText = isExpanded ? expandedText : plainText
   const { known, ofNode = {}, fromFile, budget } = variables
@@ -108,13 +110,13 @@ const readContainer = ({ ExecStart, ExecStop }: Commands, variables: Variables):
       budget.spendCharacters(known[name]!.length)
       return toText([known[name]!])
     }
-    // The container gets these through `envFrom`.
-    const isGiven = Object.hasOwn(ofNode, name) || GIVEN.some(given => given.name === name)
-    if (fromFile && !isGiven) throw unknownToContainer(name)
+    // The container gets these variables through `envFrom`.
+    const isProvided = Object.hasOwn(ofNode, name) || GIVEN.some(given => given.name === name)
+    if (fromFile && !isProvided) throw unknownVariableError(name)
     return null
   }
   const { container, pod } = readDockerRun(words.slice(2).map(toText), lookUp)
-  // `docker run` forwards signals to its container.
+  // `docker run` forwards signals to its container, so a signal for `$MAINPID` becomes the stop signal.
   const signal = ExecStop.find(({ mainSignal }) => mainSignal !== null)?.mainSignal
   const stopSignal = signal && (/^\d/.test(signal) ? signal : `SIG${signal}`)
   return {
@@ -129,14 +131,14 @@ const readUlimits = (service: Section): NonNullable<ContainerSpec['ulimits']> =>
     Object.entries(ULIMITS).flatMap(([field, limit]) => {
       const text = service.text(field)
       if (text === null) return []
-      const [soft, hard = soft] = text.split(':', 2).map(part => (part === 'infinity' ? -1 : sizeOf(part)))
+      const [soft, hard = soft] = text.split(':', 2).map(part => (part === 'infinity' ? -1 : parseSize(part)))
       if (!Number.isInteger(soft) || !Number.isInteger(hard))
         throw invalid(`${field} must be a number or infinity, got "${text}"`)
       return [[limit, [soft!, hard!] as const]]
     }),
   )
 
-const sizeOf = (text: string): number => {
+const parseSize = (text: string): number => {
   const parsed = parseMemory(text)
   return parsed.ok ? parsed.value : Number.NaN
 }
@@ -148,7 +150,7 @@ const readResources = (service: Section): Pick<ContainerSpec, 'resources' | 'lim
   if (parsed?.ok === false) throw invalid(`${name} ${parsed.message}`)
   const quota = service.text('CPUQuota')
   if (quota !== null && !/^\d{1,6}(?:\.\d{1,2})?%$/.test(quota))
-    throw invalid(`CPUQuota must be as in 50%, got "${quota}"`)
+    throw invalid(`CPUQuota must be a percentage such as 50%, got "${quota}"`)
   return {
     resources: { cpuMillis: 0, memoryBytes: parsed?.value ?? 0 },
     ...(quota === null ? {} : { limits: { cpuMillis: Math.round(Number.parseFloat(quota) * 10) } }),
@@ -158,7 +160,8 @@ const readResources = (service: Section): Pick<ContainerSpec, 'resources' | 'lim
 const readNodeCommands = (unit: Service, variables: Variables): Program => {
   if (unit.type === 'forking')
     throw invalid({
-      message: 'Type=forking is not supported: a node ends what a program leaves behind',
+      message:
+        'Type=forking is not supported: the node kills remaining processes when the main process exits',
       try: 'Type=simple, and the flag that keeps the program in the foreground',
     })
   const { container, remains } = readHostCommand(unit, variables)
@@ -183,7 +186,7 @@ export const readProgram = (unit: Service): Program => {
   const variables: Variables = {
     unit: unit.name,
     ...environment,
-    // Each connection has variables of its own.
+    // With Accept=yes, each connection sets additional variables.
     fromFile: unit.activation === 'each' || service.list('EnvironmentFile').length > 0,
     budget: new ExpansionBudget(),
   }

@@ -1,4 +1,6 @@
-/** The lines of one section of a unit. As with systemd, a line without a value removes those before it. Pure. */
+/**
+ * Typed access to the directives in one section of a unit. As in systemd, an empty value resets the directive. Pure.
+ */
 
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
@@ -20,8 +22,11 @@ const SPANS: readonly (readonly [ms: number, ...names: string[]])[] = [
 const SPAN_LENGTH_MAX = 100
 const MS = new Map(SPANS.flatMap(([ms, ...names]) => names.map(name => [name, ms] as const)))
 
-/** `5min 20s`, `90`, `1.5h`; null: it is none. `M` is a month, and `m` a minute. */
-export const readSpan = (text: string): number | null => {
+/**
+ * Parses a time span such as `5min 20s`, `90` or `1.5h` into milliseconds. Null if it is invalid. `M` is a month, and
+ * `m` a minute.
+ */
+const readSpan = (text: string): number | null => {
   if (text.length > SPAN_LENGTH_MAX) return null
   const parts = [...text.matchAll(/(\d+(?:\.\d+)?)\s*([a-z]*)\s*/gi)]
   if (text === '' || parts.map(([part]) => part).join('') !== text) return null
@@ -33,17 +38,27 @@ export const readSpan = (text: string): number | null => {
   return Number.isNaN(sum) ? null : sum
 }
 
+/** Parses one value of the directive `name` as a time span. Throws E_INVALID. */
+export const parseSpanMs = (name: string, text: string): number => {
+  const ms = readSpan(text)
+  if (ms === null) throw invalid(`${name} must be a time such as 10s or "5min 20s", got "${text}"`)
+  return Math.round(ms)
+}
+
 export class Section {
   readonly #lines: DocumentReader
   readonly #unit: UnitName | null
 
-  /** `unit`: whose specifiers the lines have; null: they have none. */
+  /** `unit` is the name for expanding specifiers. Null disables the expansion. */
   constructor(lines: DocumentReader, unit: UnitName | null) {
     this.#lines = lines
     this.#unit = unit
   }
 
-  /** As they are written, for commands: those have specifiers of the node, too. */
+  /**
+   * The values with their specifiers unexpanded. Commands need these, because they may also have specifiers that only
+   * the node can resolve.
+   */
   commands(name: string): readonly string[] {
     const values = this.#lines.texts(name)
     return values.slice(values.lastIndexOf('') + 1)
@@ -54,7 +69,7 @@ export class Section {
     return this.commands(name).map(text => (unit === null ? text : withSpecifiers(text, unit)))
   }
 
-  /** Of a list whose lines may have several items. */
+  /** The items of a list directive, which may have several items on each line. */
   words(name: string): readonly string[] {
     const words = this.list(name).flatMap(line => {
       const split = splitLine(line)
@@ -65,7 +80,7 @@ export class Section {
     return words
   }
 
-  /** The last one counts. */
+  /** The last value, which takes precedence. Null if the directive is not set. */
   text(name: string): string | null {
     return this.list(name).at(-1) ?? null
   }
@@ -77,19 +92,16 @@ export class Section {
     throw invalid(`${name} must be yes or no, got "${text}"`)
   }
 
-  /** Null: there is none. */
+  /** A time span in milliseconds. Null if the directive is not set. */
   ms(name: string): number | null {
     const text = this.text(name)
-    if (text === null) return null
-    const ms = readSpan(text)
-    if (ms === null) throw invalid(`${name} must be a time such as 10s or "5min 20s", got "${text}"`)
-    return Math.round(ms)
+    return text === null ? null : parseSpanMs(name, text)
   }
 
-  whole(name: string): number | null {
+  integer(name: string): number | null {
     const text = this.text(name)
     if (text === null) return null
-    if (!/^\d{1,9}$/.test(text)) throw invalid(`${name} must be a whole number, got "${text}"`)
+    if (!/^\d{1,9}$/.test(text)) throw invalid(`${name} must be an integer, got "${text}"`)
     return Number(text)
   }
 }

@@ -1,4 +1,4 @@
-/** The settings of a service that hold whether it runs as a container or on the node. Pure. */
+/** Parses the settings of a service that apply both to containers and to commands on the node. Pure. */
 
 import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import type { Json } from '../../../api/manifests/json.ts'
@@ -9,7 +9,7 @@ import { startsTemplate } from './sockets.ts'
 
 /** systemd's defaults. */
 export const DEFAULTS = { restartMs: 100, stopMs: 90_000 } as const
-/** The longest that a pod may have. */
+/** The longest grace period that a pod may have. */
 const STOP_MS_MAX = 86_400_000
 
 const TYPES = ['simple', 'exec', 'oneshot', 'notify', 'notify-reload', 'dbus', 'idle', 'forking'] as const
@@ -30,9 +30,14 @@ export type Service = {
   }
   readonly stopMs: number
   readonly isScheduled: boolean
-  /** The first connection to its socket starts it, or each connection does. */
+  /**
+   * Socket activation: the service starts on the first connection, or once for each connection. Null without a socket.
+   */
   readonly activation: 'first' | 'each' | null
-  /** Tutti wrote the document, for a workload of another client. systemd's defaults must not change that workload. */
+  /**
+   * Whether Tutti generated the document for a workload from another API. systemd's defaults must not change such a
+   * workload.
+   */
   readonly isWritten: boolean
 }
 
@@ -40,9 +45,9 @@ const readChoice = <Choice extends string>(
   service: Section,
   name: string,
   choices: readonly Choice[],
-  absent: Choice,
+  fallback: Choice,
 ): Choice => {
-  const text = service.text(name) ?? absent
+  const text = service.text(name) ?? fallback
   const found = choices.find(choice => choice === text)
   if (found === undefined) throw invalid(`${name} must be one of ${choices.join(', ')}, got "${text}"`)
   return found
@@ -55,7 +60,7 @@ const readTimeout = (service: Section, own: string): number | null => {
   return ms === 0 ? Number.POSITIVE_INFINITY : ms
 }
 
-/** Null: no limit. Unlike systemd, Tutti has none by default. */
+/** Null if there is no timeout. Unlike systemd, Tutti has none by default. */
 export const startTimeoutMsOf = (service: Section): number | null => {
   const ms = readTimeout(service, 'TimeoutStartSec')
   return ms !== null && ms <= Number.MAX_SAFE_INTEGER ? ms : null
@@ -80,7 +85,7 @@ export const readService = (document: Json): Service => {
     restart: {
       mode: readChoice(service, 'Restart', RESTART_MODES, 'no'),
       delayMs: service.ms('RestartSec') ?? DEFAULTS.restartMs,
-      attemptsMax: service.whole('StartLimitBurst'),
+      attemptsMax: service.integer('StartLimitBurst'),
     },
     stopMs: Math.min(readTimeout(service, 'TimeoutStopSec') ?? DEFAULTS.stopMs, STOP_MS_MAX),
     isScheduled: reader.map('timer').names().length > 0,

@@ -1,4 +1,4 @@
-/** `.socket` units: the ports and socket files of their service. Pure. */
+/** Translates between `.socket` units and the ports and socket files of their service. Pure. */
 import { isIP } from 'node:net'
 import type {
   ContainerSpec,
@@ -14,7 +14,7 @@ import { type UnitName, withSpecifiers } from './names.ts'
 import { Section } from './section.ts'
 
 const PORT_MAX = 65_535
-/** Without MaxConnections. */
+/** The default of MaxConnections. */
 const CONNECTIONS_MAX = 64
 
 const TYPES = {
@@ -29,14 +29,14 @@ const LISTEN_FIELDS = Object.keys(TYPES).filter(isListenField)
 
 const OTHER_SOCKETS = ['ListenSpecial', 'ListenNetlink', 'ListenMessageQueue', 'ListenUSBFunction'] as const
 
-/** They hold for all files of a service. */
+/** Directives that apply to all socket files of a service. */
 const FILE_FIELDS = ['SocketMode', 'DirectoryMode', 'SocketUser', 'SocketGroup', 'RemoveOnStop'] as const
 
 type Address = { readonly field: ListenField; readonly text: string }
 const isFile = ({ field, text }: Address): boolean => field === 'ListenFIFO' || /^[/@]/.test(text)
 
-/** `document`: of a socket. An empty line takes back those before it, of every type. */
-const addressesOf = (name: UnitName, { order, sections }: JsonMap): readonly Address[] => {
+/** Lists the addresses of a socket unit in order. An empty value resets the earlier addresses of every type. */
+const listAddresses = (name: UnitName, { order, sections }: JsonMap): readonly Address[] => {
   const socket = mapOf(sections, 'Socket')
   const counts = new Map<string, number>()
   let addresses: readonly Address[] = []
@@ -51,11 +51,13 @@ const addressesOf = (name: UnitName, { order, sections }: JsonMap): readonly Add
   return addresses
 }
 
-/** Whether a socket with Accept=yes has connections. Others ignore that line. */
+/**
+ * Whether the socket starts a template instance for each connection (Accept=yes). Connectionless sockets ignore Accept.
+ */
 export const startsTemplate = (lines: Section): boolean =>
   lines.flag('Accept') && [...lines.list('ListenStream'), ...lines.list('ListenSequentialPacket')].length > 0
 
-/** What the sockets of a service say together. `order` has the type of each. Throws E_INVALID. */
+/** Merges the directives of all sockets of one service. `order` lists the type of each address. Throws E_INVALID. */
 export const linesOfSockets = (
   units: readonly { readonly name: UnitName; readonly document: JsonMap }[],
 ): JsonMap => {
@@ -65,8 +67,8 @@ export const linesOfSockets = (
   for (const { name, document } of units) {
     const own = new DocumentReader(mapOf(document.sections, 'Socket'))
     const section = new Section(own, name)
-    const found = addressesOf(name, document)
-    if (found.length === 0) throw withoutAddress(section)
+    const found = listAddresses(name, document)
+    if (found.length === 0) throw noAddressError(section)
     addresses.push(...found)
     for (const field of own.names())
       if (!isListenField(field)) lines.set(field, [...(lines.get(field) ?? []), ...section.list(field)])
@@ -85,8 +87,8 @@ export const linesOfSockets = (
   return { ...Object.fromEntries(lines), ...(new Set(order).size > 1 ? { order } : {}) }
 }
 
-/** Without an address, a socket would start its service at once. */
-const withoutAddress = (lines: Section): Error => {
+/** The error for a socket without an address, which would start its service immediately. */
+const noAddressError = (lines: Section): Error => {
   const other = OTHER_SOCKETS.find(name => lines.list(name).length > 0)
   return other === undefined
     ? invalid({ message: 'a socket needs ListenStream or ListenDatagram', try: 'ListenStream=8080' })
@@ -96,23 +98,26 @@ const withoutAddress = (lines: Section): Error => {
       })
 }
 
-/** What its container has of its sockets. Null: the service has none. The node listens, and hands the sockets over. */
+/**
+ * Returns the container fields for socket activation: the node listens, and passes the sockets to the process. Null if
+ * the service has no socket.
+ */
 export const readSockets = (socket: Section, service: Section): Partial<ContainerSpec> | null => {
-  const left = new Map(LISTEN_FIELDS.map(field => [field, [...socket.list(field)]]))
+  const remaining = new Map(LISTEN_FIELDS.map(field => [field, [...socket.list(field)]]))
   const order = [
     ...socket.list('order').filter(isListenField),
-    ...LISTEN_FIELDS.flatMap(field => left.get(field)!.map(() => field)),
+    ...LISTEN_FIELDS.flatMap(field => remaining.get(field)!.map(() => field)),
   ]
   const addresses = order.flatMap((field): readonly Address[] => {
-    const text = left.get(field)!.shift()
+    const text = remaining.get(field)!.shift()
     return text === undefined ? [] : [{ field, text }]
   })
   if (addresses.length === 0) return null
   const ports = addresses.filter(address => !isFile(address)).map(readPort)
   const files = readFiles(socket, addresses)
   const streams = readStreams(service)
-  const most = socket.whole('MaxConnections')
-  const mostPerSource = socket.whole('MaxConnectionsPerSource')
+  const max = socket.integer('MaxConnections')
+  const maxPerSource = socket.integer('MaxConnectionsPerSource')
   return {
     ports,
     socketActivation: ports.some(({ protocol }) => protocol === 'udp') ? 'all' : true,
@@ -120,8 +125,8 @@ export const readSockets = (socket: Section, service: Section): Partial<Containe
     ...(startsTemplate(socket)
       ? {
           startsForEachConnection: true,
-          ...(most === null || most === CONNECTIONS_MAX ? {} : { connectionsMax: most }),
-          ...(mostPerSource ? { connectionsMaxPerSource: mostPerSource } : {}),
+          ...(max === null || max === CONNECTIONS_MAX ? {} : { connectionsMax: max }),
+          ...(maxPerSource ? { connectionsMaxPerSource: maxPerSource } : {}),
         }
       : { startsOnConnection: true, ...(service.flag('NonBlocking') ? {} : { blockingSockets: true }) }),
     ...(streams.length === 0 ? {} : { socketStreams: streams }),
@@ -159,11 +164,11 @@ const readMode = (socket: Section, name: string): number | null => {
   return Number.parseInt(text, 8)
 }
 
-/** Output goes where input comes from, and errors go where output goes, unless the unit has another place for them. */
+/** As in systemd, stdout inherits from stdin and stderr from stdout, unless the unit redirects them. */
 const readStreams = (service: Section): readonly SocketStream[] => {
-  const isSocket = (name: string, usual: boolean): boolean => {
+  const isSocket = (name: string, inherited: boolean): boolean => {
     const text = service.text(name)
-    return text === null || text === 'inherit' ? usual : text === 'socket'
+    return text === null || text === 'inherit' ? inherited : text === 'socket'
   }
   const stdin = isSocket('StandardInput', false)
   const stdout = isSocket('StandardOutput', stdin)
@@ -199,7 +204,7 @@ const readListenAddress = (
   const address = host?.replace(/[[\]]/g, '')
   if (digits === undefined || (address !== undefined && isIP(address) === 0))
     throw invalid({
-      message: `${field}=${text} is neither a file nor a port nor an address with one`,
+      message: `${field}=${text} must be a path, a port or ADDRESS:PORT`,
       try: 'a form such as 8080, 127.0.0.1:8080, [::1]:8080 or /run/web.sock',
     })
   const port = Number(digits)
@@ -242,7 +247,7 @@ export const writeSockets = ({ pod }: WorkloadSpec): Json => {
   })
 }
 
-/** Lines of the service. */
+/** Returns the `[Service]` directives for sockets and standard streams. */
 export const writeStreams = ({
   socketStreams = [],
   socketActivation,
@@ -250,14 +255,14 @@ export const writeStreams = ({
   blockingSockets,
 }: ContainerSpec): Readonly<Record<string, readonly string[]>> => {
   const isNonBlocking = socketActivation && !startsForEachConnection && !blockingSockets
-  const of = (stream: SocketStream, usual: boolean): readonly string[] => {
+  const valuesFor = (stream: SocketStream, inherited: boolean): readonly string[] => {
     const isSocket = socketStreams.includes(stream)
-    return isSocket === usual ? [] : [isSocket ? 'socket' : stream === 'stdin' ? 'null' : 'journal']
+    return isSocket === inherited ? [] : [isSocket ? 'socket' : stream === 'stdin' ? 'null' : 'journal']
   }
   return {
     NonBlocking: isNonBlocking ? ['yes'] : [],
-    StandardInput: of('stdin', false),
-    StandardOutput: of('stdout', socketStreams.includes('stdin')),
-    StandardError: of('stderr', socketStreams.includes('stdout')),
+    StandardInput: valuesFor('stdin', false),
+    StandardOutput: valuesFor('stdout', socketStreams.includes('stdin')),
+    StandardError: valuesFor('stderr', socketStreams.includes('stdout')),
   }
 }

@@ -1,7 +1,10 @@
-/** Lines of units with several words: blanks separate them, quotes hold them together, and a backslash begins an escape as in C. Pure. */
+/**
+ * Splits a line of a unit into words, with systemd's quoting: whitespace separates words, quotes group them, and a
+ * backslash starts a C-style escape. Pure.
+ */
 import type { Words } from '../../../api/manifests/shell-words.ts'
 
-const SIGNS: Readonly<Record<string, string>> = {
+const ESCAPES: Readonly<Record<string, string>> = {
   a: '\x07',
   b: '\b',
   f: '\f',
@@ -13,7 +16,7 @@ const SIGNS: Readonly<Record<string, string>> = {
   '\\': '\\',
   '"': '"',
   "'": "'",
-  // Two lines become one.
+  // A line continuation.
   '\n': '',
 }
 const BYTES = /(?:\\x[\da-f]{2}|\\[0-3][0-7]{2})+/iy
@@ -21,11 +24,11 @@ const CODE_POINT = /\\(?:u([\da-f]{4})|U([\da-f]{8}))/y
 const LAST_CODE_POINT = 0x10ffff
 const UTF8 = new TextDecoder()
 
-/** What stands at a backslash. An escape that systemd does not know stays as it is. */
+/** Decodes the escape at a backslash. An escape that systemd does not know is kept unchanged. */
 const readEscape = (text: string, at: number): { readonly value: string; readonly length: number } => {
   BYTES.lastIndex = at
   const [bytes] = BYTES.exec(text) ?? []
-  // Several may be one letter in UTF-8.
+  // Decode consecutive byte escapes together, because they may form one UTF-8 character.
   if (bytes !== undefined) {
     const codes = bytes
       .match(/\\x..|\\.../g)!
@@ -37,7 +40,7 @@ const readEscape = (text: string, at: number): { readonly value: string; readonl
   const code = Number.parseInt(short ?? long ?? '', 16)
   if (code <= LAST_CODE_POINT) return { value: String.fromCodePoint(code), length: found.length }
   const next = text.charAt(at + 1)
-  return { value: SIGNS[next] ?? `\\${next}`, length: 2 }
+  return { value: ESCAPES[next] ?? `\\${next}`, length: 2 }
 }
 
 export const splitLine = (text: string): Words => {
@@ -47,7 +50,7 @@ export const splitLine = (text: string): Words => {
   for (let at = 0; at < text.length; at++) {
     const character = text.charAt(at)
     if (word === null && /^\\;\s?$/.test(text.slice(at, at + 3))) {
-      // Without the backslash, it would end the command.
+      // An escaped semicolon is a literal argument instead of a command separator.
       word = ';'
       at++
     } else if (character === '\\') {
@@ -73,7 +76,7 @@ export const splitLine = (text: string): Words => {
   return { ok: true, words }
 }
 
-/** So that `splitLine` reads the word. */
+/** Quotes a word so that `splitLine` reads it back unchanged. */
 export const quoteWord = (word: string): string => {
   if (/^[^\s'"\\;]+$/.test(word)) return word
   const escaped = word

@@ -1,22 +1,22 @@
-/** `.timer` units: the schedule of their service. Pure. */
+/** Translates between `.timer` units and the schedule of their service. Pure. */
 import type { Delays, Schedule } from '../../../../scheduler/index.ts'
 import { type Json, omitEmpty, omitUndefined } from '../../../api/manifests/json.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { type Calendar, joinCalendars, readCalendar, writeCalendar } from './calendar.ts'
 import { assertAtMost, UNIT_LIMITS } from './limits.ts'
-import { readSpan, type Section } from './section.ts'
+import { parseSpanMs, type Section } from './section.ts'
 
-/** Without `Persistent`, a time of the calendar that comes later than this is missed. */
+/** Without `Persistent`, a run that would start later than this after its time is skipped. */
 const ACCURACY_MS = 60_000
-/** Of a time that comes again and again. */
-const SHORTEST_MS = 1_000
+/** The shortest interval of a repeating timer. */
+const INTERVAL_MS_MIN = 1_000
 
-/** The cluster starts no timer before it has the unit, so all three mean the same. */
+/** These three directives are equivalent here, because the cluster starts a timer only when it gets the unit. */
 const STARTS = ['OnActiveSec', 'OnBootSec', 'OnStartupSec'] as const
 const TIMES = ['OnCalendar', 'OnUnitActiveSec', 'OnUnitInactiveSec', ...STARTS] as const
 const EVENTS = ['OnClockChange', 'OnTimezoneChange'] as const
 
-/** Without a time, a timer would start its service at once. Throws E_INVALID. */
+/** Rejects a timer without a time, which would start its service immediately. Throws E_INVALID. */
 export const checkTimer = (lines: Section): void => {
   const has = (name: string): boolean => lines.list(name).length > 0
   if (TIMES.some(has)) return
@@ -30,28 +30,23 @@ export const checkTimer = (lines: Section): void => {
   })
 }
 
-/** In milliseconds, without doubles. */
-const spansOf = (timer: Section, name: string): readonly number[] => {
-  const spans = timer.list(name).map(text => {
-    const ms = readSpan(text)
-    if (ms === null) throw invalid(`${name} must be a time such as 10s or "5min 20s", got "${text}"`)
-    return Math.round(ms)
-  })
-  return [...new Set(spans)]
-}
+/** The time spans of a directive in milliseconds, without duplicates. */
+const readSpans = (timer: Section, name: string): readonly number[] => [
+  ...new Set(timer.list(name).map(text => parseSpanMs(name, text))),
+]
 
-/** Of several, the shortest one always comes first. Null: there is none. */
-const repeatedMs = (timer: Section, name: string): number | undefined => {
-  const spans = spansOf(timer, name)
+/** The shortest interval of a directive, since it always elapses first. Undefined if the directive is not set. */
+const readIntervalMs = (timer: Section, name: string): number | undefined => {
+  const spans = readSpans(timer, name)
   if (spans.length === 0) return undefined
   const ms = Math.min(...spans)
-  if (ms < SHORTEST_MS)
+  if (ms < INTERVAL_MS_MIN)
     throw invalid(`${name} must be a second or more, got "${timer.list(name).join('", "')}"`)
   return ms
 }
 
-const firstMs = (timer: Section): number | undefined => {
-  const spans = [...new Set(STARTS.flatMap(name => spansOf(timer, name)))]
+const readInitialDelayMs = (timer: Section): number | undefined => {
+  const spans = [...new Set(STARTS.flatMap(name => readSpans(timer, name)))]
   if (spans.length > 1)
     throw invalid({
       message: `a timer may have one time after its start, got ${spans.map(ms => `${ms / 1_000}s`).join(' and ')}`,
@@ -72,13 +67,13 @@ const readCalendars = (timer: Section): Calendar | null => {
   })
 }
 
-/** Null: the service has no timer. */
+/** Null if the service has no timer. */
 export const readTimer = (timer: Section): Schedule | null => {
   const calendar = readCalendars(timer)
-  const intervalMs = repeatedMs(timer, 'OnUnitActiveSec')
+  const intervalMs = readIntervalMs(timer, 'OnUnitActiveSec')
   const delays: Delays = omitUndefined({
-    initialDelayMs: firstMs(timer),
-    delayMs: repeatedMs(timer, 'OnUnitInactiveSec'),
+    initialDelayMs: readInitialDelayMs(timer),
+    delayMs: readIntervalMs(timer, 'OnUnitInactiveSec'),
   })
   const late = timer.flag('Persistent') ? {} : { startWithinMs: ACCURACY_MS }
   const hasDelays = Object.keys(delays).length > 0

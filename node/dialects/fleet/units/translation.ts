@@ -1,4 +1,4 @@
-/** Units of fleet, and the workload that each asks for. */
+/** Translates between the document of a fleet unit and a workload spec. */
 import type { ContainerSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
 import { fieldTable } from '../../../api/manifests/fields.ts'
 import { type Json, omitEmpty } from '../../../api/manifests/json.ts'
@@ -17,17 +17,21 @@ import { readTimer, writeTimer } from './timers.ts'
 import { listWarnings } from './warnings.ts'
 import { writeWords } from './words.ts'
 
-/** The delay of systemd stays the same. A service that fails at once must not keep its node busy, though. */
+/**
+ * systemd restarts after a constant delay. Tutti backs off up to this delay, so that a crash-looping service does not
+ * keep its node busy.
+ */
 const RESTART_MS_MAX = 1_000
 
 const policyOf = (
   { restart: { mode }, activation }: Service,
   image: string | null,
 ): WorkloadSpec['restart']['policy'] => {
-  // The next connection starts it again.
+  // A socket-activated service starts again on the next connection.
   if (mode === 'always' || activation !== null) return 'always'
   if (mode === 'no' || mode === 'on-watchdog') return 'never'
-  // After a crash, the script of a command restarts it. A container has no script.
+  // For on-abort and on-abnormal, the generated script restarts a command after a crash. A container has no script, so
+  // it uses on-failure.
   return mode === 'on-failure' || image !== null ? 'on-failure' : 'never'
 }
 
@@ -37,10 +41,10 @@ const readUnit = (document: Json, current: WorkloadSpec | null): WorkloadSpec =>
   const schedule = readTimer(unit.timer)
   const sockets = readSockets(unit.socket, unit.service)
   const { container, pod, remains } = readProgram(unit)
-  const ends = (unit.type === 'oneshot' || schedule !== null) && unit.activation !== 'each' && !remains
+  const isBatch = (unit.type === 'oneshot' || schedule !== null) && unit.activation !== 'each' && !remains
   return {
     name: name.workload,
-    kind: isGlobal(fleet) ? 'global' : ends ? 'batch' : 'service',
+    kind: isGlobal(fleet) ? 'global' : isBatch ? 'batch' : 'service',
     count: 1,
     pod: {
       labels: {},
@@ -55,7 +59,7 @@ const readUnit = (document: Json, current: WorkloadSpec | null): WorkloadSpec =>
       stopGraceMs: unit.stopMs,
       ...pod,
     },
-    // Units use files of their machine, so they stay on it.
+    // Units depend on files of their machine, so they are never rebalanced.
     place: { strategy: 'spread', spread: [], maxPerNode: null, rebalance: false, ...readPlace(fleet, name) },
     restart: {
       policy: policyOf(unit, container.image),
@@ -71,10 +75,13 @@ const readUnit = (document: Json, current: WorkloadSpec | null): WorkloadSpec =>
 
 const withSockets = (image: string | null, sockets: Partial<ContainerSpec>): Partial<ContainerSpec> => {
   if (image === null) return sockets
-  throw invalid({ message: 'docker run takes no sockets of systemd', try: 'its flag -p, without the socket' })
+  throw invalid({
+    message: 'docker run does not support socket activation',
+    try: 'use docker run -p, and remove the socket unit',
+  })
 }
 
-/** `WHERE=%H` */
+/** The `Environment` values that come from the node, such as `WHERE=%H`. */
 const nodeVariablesOf = ({ envFrom = [] }: ContainerSpec): readonly string[] =>
   envFrom.flatMap(source => {
     if (!('podInfo' in source) || GIVEN.some(given => given.name === source.name)) return []
@@ -88,8 +95,8 @@ const writeUnit = (spec: WorkloadSpec): Json => {
   const whole = `${name}.service`
   if (container === undefined) return { name: whole }
   const { image, env, resources, limits = {}, stopSignal, hooks } = container
-  const seconds = (ms: number | undefined, usual: number): readonly string[] =>
-    ms === undefined || ms === usual ? [] : [`${ms / 1_000}s`]
+  const seconds = (ms: number | undefined, fallback: number): readonly string[] =>
+    ms === undefined || ms === fallback ? [] : [`${ms / 1_000}s`]
   const lines = (value: string | null | undefined): readonly string[] =>
     value ? [value.replaceAll('%', '%%')] : []
   const [user = '', group] = (container.user ?? '').split(':')
@@ -154,14 +161,17 @@ export const UNITS: Translation = {
   write: writeUnit,
 }
 
-/** For a write that only takes something away. It must succeed for a stored unit whose directives are rejected today. */
+/**
+ * Skips the field checks, for a write that only removes something. Such a write must succeed even if this version
+ * rejects the stored directives.
+ */
 export const UNCHECKED_UNITS: Translation = {
   ...UNITS,
   fields: fieldTable({ '*': 'stored' }),
   warningsOf: () => [],
 }
 
-/** Stores the document, and leaves the spec as it is. */
+/** Stores the document, and leaves the spec unchanged. */
 export const UNCHANGED_UNITS: Translation = {
   ...UNCHECKED_UNITS,
   read: (document, current) => current ?? readUnit(document, null),

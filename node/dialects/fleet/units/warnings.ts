@@ -1,4 +1,6 @@
-/** What has no effect because of its value, or because the unit runs as a container. Pure. */
+/**
+ * Warnings about directives that have no effect because of their value, or because the unit runs as a container. Pure.
+ */
 import { reviewSettings } from '../../../../scheduler/index.ts'
 import { type Json, mapOf } from '../../../api/manifests/json.ts'
 import { EXEC_DIRECTIVES, PREFIX } from './commands.ts'
@@ -10,22 +12,23 @@ import { readService, type Service, startTimeoutMsOf } from './service.ts'
 
 type Note = readonly [what: string, why: string]
 
-/** Warnings travel in a response header. */
+/** Limited because warnings are sent in a response header. */
 const WARNINGS_MAX = 20
-const SHOWN_LENGTH_MAX = 100
+const SUBJECT_LENGTH_MAX = 100
 
-/** With systemd, these concern the program `docker` and not its container. */
-const OF_DOCKER_CLIENT = [
+/** Under systemd, these directives affect the `docker` client process and not its container. */
+const CLIENT_DIRECTIVES = [
   ...'User Group SupplementaryGroups WorkingDirectory UMask MemoryMax MemoryLimit CPUQuota'.split(' '),
   ...Object.keys(ULIMITS),
 ]
 
-const noteIf = (isSo: boolean, what: string, why: string): readonly Note[] => (isSo ? [[what, why]] : [])
+const noteIf = (condition: boolean, what: string, why: string): readonly Note[] =>
+  condition ? [[what, why]] : []
 
 const containerNotes = ({ service, restart }: Service): readonly Note[] => {
   const has = (name: string): boolean => service.text(name) !== null
   return [
-    ...OF_DOCKER_CLIENT.flatMap(name =>
+    ...CLIENT_DIRECTIVES.flatMap(name =>
       noteIf(has(name), name, 'a container takes this from the flags of docker run'),
     ),
     ...noteIf(
@@ -54,11 +57,7 @@ const containerNotes = ({ service, restart }: Service): readonly Note[] => {
 
 const commandNotes = ({ service }: Service): readonly Note[] => [
   ...['MemoryMax', 'MemoryLimit', 'CPUQuota'].flatMap(name =>
-    noteIf(
-      service.text(name) !== null,
-      `${name} as a limit`,
-      'a command on a node has no control group of its own',
-    ),
+    noteIf(service.text(name) !== null, `${name} as a limit`, 'a command on a node has no cgroup of its own'),
   ),
   ...EXEC_DIRECTIVES.flatMap(name =>
     noteIf(
@@ -73,9 +72,13 @@ const commandNotes = ({ service }: Service): readonly Note[] => [
 const streamNotes = ({ service }: Service): readonly Note[] =>
   ['StandardInput', 'StandardOutput', 'StandardError'].flatMap(name => {
     const text = service.text(name) ?? ''
-    const isLacking =
+    const isUnsupported =
       name === 'StandardInput' ? /^(?:tty|data|file:|fd)/.test(text) : /^(?:tty|fd)/.test(text)
-    return noteIf(isLacking, `${name}=${text}`, 'a command has no terminal, and its only input is a socket')
+    return noteIf(
+      isUnsupported,
+      `${name}=${text}`,
+      'a command has no terminal, and its only input is a socket',
+    )
   })
 
 const orderNotes = (unit: Service): readonly Note[] => {
@@ -95,7 +98,10 @@ const orderNotes = (unit: Service): readonly Note[] => {
   ]
 }
 
-/** Specifiers that stay as text. Commands have those of the node, and Environment has two of them. */
+/**
+ * Warns about specifiers that are not expanded. Commands support the specifiers of the node, and Environment supports
+ * only `%H` and `%m` of these.
+ */
 const specifierNotes = ({ name, unit, service }: Service, document: Json): readonly Note[] =>
   Object.entries({ Unit: unit, Service: service }).flatMap(([title, section]) =>
     Object.keys(mapOf(document, 'sections', title))
@@ -129,6 +135,6 @@ export const listWarnings = (document: Json): readonly string[] => {
     ...specifierNotes(unit, document),
   ]
   return reviewSettings(
-    notes.slice(0, WARNINGS_MAX).map(([what, why]) => [what.slice(0, SHOWN_LENGTH_MAX), { warned: why }]),
+    notes.slice(0, WARNINGS_MAX).map(([what, why]) => [what.slice(0, SUBJECT_LENGTH_MAX), { warned: why }]),
   ).warnings
 }

@@ -31,7 +31,7 @@ test('a template has no name for each connection, but its commands have variable
   const accept = 'ListenStream=7001\nAccept=yes'
   assert.throws(
     () => containerOf(accept, 'ExecStart=/usr/bin/greet 100%% %i', 'greet@.service'),
-    /greet@\.service has %i/,
+    /greet@\.service uses %i/,
   )
   const { command } = containerOf(accept, `ExecStart=/usr/bin/greet %%i \${REMOTE_ADDR}`, 'greet@.service')
   assert.equal(command, ['/bin/sh', '-c', `exec /usr/bin/greet %i "\${REMOTE_ADDR}"`])
@@ -115,7 +115,7 @@ test('datagram sockets ignore Accept', () => {
 
 const WRONG = [
   [['ListenSequentialPacket=7001'], /must be a file/],
-  [['ListenStream=run/greet'], /neither a file nor a port/],
+  [['ListenStream=run/greet'], /must be a path, a port or ADDRESS:PORT/],
   [['ListenStream=/run/a\nSocketMode=rw'], /SocketMode must be octal/],
   [['ListenStream=/run/a\nListenDatagram=/run/a'], /same file, \/run\/a/],
   [['ListenStream=/run/a\nSocketMode=0600', 'ListenStream=/run/b'], /the same SocketMode/],

@@ -1,4 +1,7 @@
-/** `Condition…` and `Assert…` about paths (systemd.unit(5)). A failed condition skips the unit, and a failed assertion fails it. Pure. */
+/**
+ * Generates shell tests for the `Condition…` and `Assert…` directives about paths (systemd.unit(5)). A failed condition
+ * skips the unit, and a failed assertion fails it. Pure.
+ */
 import { invalid } from '../../../../diagnostics/errors.ts'
 import type { Section } from '../section.ts'
 import { quote, quoteGlob } from './shell.ts'
@@ -20,7 +23,7 @@ export const PATH_CONDITIONS: readonly string[] = Object.keys(EXIT_CODES).flatMa
   Object.keys(TESTS).map(name => kind + name),
 )
 
-/** All tests must hold, and one of those that begin with `|`. Throws E_INVALID. */
+/** All regular conditions must hold, and at least one of the triggering conditions (prefix `|`). Throws E_INVALID. */
 export const formatConditions = (unit: Section): readonly string[] =>
   Object.entries(EXIT_CODES).flatMap(([kind, exitCode]) => {
     const tests = Object.entries(TESTS).flatMap(([name, test]) =>

@@ -1,6 +1,7 @@
 /**
- * Variables that only the node knows: those of `EnvironmentFile` (systemd.exec(5)), and specifiers. Nothing in a file is expanded or run, so
- * the shell must not source it: awk parses the file and prints quoted assignments. Pure.
+ * Generates the shell code for values that only the node knows: the variables of `EnvironmentFile` (systemd.exec(5)),
+ * and some specifiers. systemd never expands or executes anything in such a file, so the shell must not source it.
+ * Instead, awk parses the file and prints quoted assignments. Pure.
  */
 import type { Command } from '../commands.ts'
 import type { Section } from '../section.ts'
@@ -10,7 +11,10 @@ import { hasSplitVariable, quoteGlob, shellFunction } from './shell.ts'
 const AWK_QUOTE = String.raw`BEGIN { Q = "\047" }
 function quote(text) { gsub(Q, Q "\"" Q "\"" Q, text); return Q text Q }`
 
-/** `state` is empty between assignments, `name`, `gap` before a value or after a closing quote, `value`, or the open quote. */
+/**
+ * A shell function that loads one environment file. The parser's `state` is empty between assignments, `name` in a
+ * name, `gap` before a value or after a closing quote, `value` in an unquoted value, or the open quote character.
+ */
 const READ_FILE = String.raw`tutti__read() {
   [ -e "$1" ] && [ ! -r "$1" ] && echo "EnvironmentFile: this user cannot read $1" >&2
   [ -r "$1" ] && tutti__text=$(LC_ALL=C command -p awk '${AWK_QUOTE}
@@ -45,7 +49,10 @@ function assign() {
 END { if (state != "" && state != "name") assign() }' <"$1") && eval "$tutti__text"
 }`
 
-/** Prints the words of a value, each quoted. Quotes and backslashes in the value hold a word together. */
+/**
+ * A shell function that splits a value into words and prints each one quoted. It honors quotes and backslashes in the
+ * value.
+ */
 const SPLIT_VALUE = String.raw`tutti__split() {
   printf '%s\n' "$1" | LC_ALL=C command -p awk '${AWK_QUOTE}
 { text = text (NR > 1 ? "\n" : "") $0 }
@@ -71,10 +78,13 @@ const SPECIFIER_VALUES: Readonly<Record<keyof typeof SCRIPT_SPECIFIERS, string>>
   v: '$(command -p uname -r)',
 }
 
-/** Reads the files. As in systemd, each command reads them again: an earlier command may have written them. */
+/**
+ * The name of the shell function that loads all environment files. As in systemd, each command reloads them, because an
+ * earlier command may have written them.
+ */
 export const LOAD_ENVIRONMENT = 'tutti__environment'
 
-/** The definitions that the commands need. */
+/** Returns the shell functions and variables that the commands need. */
 export const formatEnvironment = (service: Section, commands: readonly Command[]): readonly string[] => {
   const reads = service.list('EnvironmentFile').map(file => {
     const otherwise = file.startsWith('-')

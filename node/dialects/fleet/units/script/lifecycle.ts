@@ -1,7 +1,8 @@
 /**
- * The commands of a service in the order of systemd.service(5), as a shell script. Where nothing follows the main program, the program
- * replaces the shell. Otherwise the shell supervises it. The shell and the pod's hooks then talk through two files in the pod's working
- * folder: `unit.pid` has the shell's process id, and the last line of `unit.state` is `started` or `stopped`. Pure.
+ * Generates a shell script that runs the commands of a service in the order of systemd.service(5). If nothing follows
+ * the main process, the script `exec`s it. Otherwise the shell stays as a supervisor, and communicates with the pod's
+ * hooks through two files in the pod's working directory: `unit.pid` has the shell's PID, and the last line of
+ * `unit.state` is `started` or `stopped`. Pure.
  */
 import type { ContainerSpec } from '../../../../../scheduler/index.ts'
 import type { Command, Commands } from '../commands.ts'
@@ -11,21 +12,26 @@ import { formatExec, formatPlain, quote, shellFunction } from './shell.ts'
 export type Lifecycle = {
   readonly commands: Commands
   readonly isOneshot: boolean
-  /** `RemainAfterExit`: the shell stays until the unit is stopped. */
+  /** `RemainAfterExit`: the shell keeps running until the unit is stopped. */
   readonly remains: boolean
   readonly hasEnvironmentFiles: boolean
-  /** The first connection starts the script, or each connection does. */
+  /**
+   * Socket activation: the script starts on the first connection, or once for each connection. Null without a socket.
+   */
   readonly activation: 'first' | 'each' | null
-  /** Further exit codes of the main program that count as success. */
+  /** Additional exit codes of the main process that count as success. */
   readonly successCodes: readonly number[]
-  /** For each command that must end before the unit has started; null: no limit. */
+  /** The timeout for each command that must exit before the unit counts as started. Null if there is none. */
   readonly startTimeoutMs: number | null
   readonly stopTimeoutMs: number
-  /** Without `SIG`. */
+  /** The signal name without the `SIG` prefix. */
   readonly stopSignal: string
-  /** Removed at the end. `onlyAtStop`: not when the program ends by itself. */
+  /** Paths to remove when the unit exits. With `onlyAtStop`, they are removed only if the unit was stopped. */
   readonly cleanup: { readonly paths: readonly string[]; readonly onlyAtStop: boolean }
-  /** A restart policy cannot tell a crash from an exit code, so the shell restarts the program after a crash. */
+  /**
+   * Set if the shell itself restarts the process after a crash. A restart policy cannot distinguish a signal from a
+   * non-zero exit code.
+   */
   readonly crashRestart: {
     readonly delayMs: number
     readonly attemptsMax: number | null
@@ -34,7 +40,7 @@ export type Lifecycle = {
 }
 
 type Script = {
-  /** Run first, in the pod's working folder. */
+  /** Lines that run first, in the pod's working directory. */
   readonly head: readonly string[]
   readonly body: readonly string[]
   readonly hooks: NonNullable<ContainerSpec['hooks']>
@@ -43,8 +49,9 @@ type Script = {
 const READ_STATE =
   'state() { last=; [ ! -f unit.state ] || while read -r line; do last=$line; done <unit.state; }'
 /**
- * When the script ends first, its exit code must decide, and the node then ignores the hook. So the hook holds its own failure back, and drops
- * the variable by which the node finds and kills a pod's remaining processes.
+ * The postStart hook, which waits until the unit has started. If the script exits first, its exit code must decide the
+ * outcome, and the node then ignores the hook. So the hook delays its own failure, and unsets the variable by which the
+ * node finds and kills a pod's remaining processes.
  */
 const AWAIT_START = [
   ...['/usr/bin/env', '-u', 'TUTTI_RUN', '/bin/sh', '-c'],
@@ -58,10 +65,13 @@ const REQUEST_STOP = `${READ_STATE}
 state; [ "$last" = started ] && read -r pid <unit.pid && kill -s ALRM "$pid" || exit 0
 while state; [ "$last" = started ] && kill -0 "$pid" 2>/dev/null; do command -p sleep 0.1; done`
 
-/** After `kill -SIGNAL $MAINPID`, the program has this many tenths of a second before SIGTERM follows. */
+/** How long the process has to exit after `kill -SIGNAL $MAINPID` before it gets SIGTERM, in tenths of a second. */
 const SIGNAL_TENTHS_MAX = 50
 
-/** A trap interrupts `wait`. 127 means that the exit status has been collected before. */
+/**
+ * A shell function that waits for the main process. It loops because a trap interrupts `wait`. Code 127 means that the
+ * exit status was already collected.
+ */
 const WAIT = `tutti__wait() {
   wait "$tutti__pid"; tutti__status=$?
   while [ -n "$tutti__woken" ]; do
@@ -71,19 +81,25 @@ const WAIT = `tutti__wait() {
   tutti__pid=; unset MAINPID
 }`
 
-/** A stop ends the sleep. */
+/** A shell function that sleeps until the time is up or the unit is stopped. */
 const SLEEP = `tutti__sleep() {
   "$(command -pv sleep)" "$1" & tutti__sleeper=$!
   [ -n "$tutti__stopping" ] || wait $tutti__sleeper 2>/dev/null
   kill -s KILL $tutti__sleeper 2>/dev/null; tutti__sleeper=
 }`
 
-/** A shell lets its background jobs ignore SIGINT and SIGQUIT, and LISTEN_PID must be the id of the program. */
+/**
+ * Launches the main process. Restores SIGINT and SIGQUIT, which a shell ignores in background jobs, and sets LISTEN_PID
+ * to the PID of the process.
+ */
 const LAUNCHER = `\${tutti__env:+"$tutti__env" --default-signal=INT,QUIT} /bin/sh -c '[ -z "$LISTEN_PID" ] || LISTEN_PID=$$; exec "$@"' sh`
 const FIND_ENV =
   'tutti__env=$(command -pv env) && "$tutti__env" --default-signal=INT /bin/sh -c : 2>/dev/null || tutti__env='
 
-/** What ExecStop and ExecStopPost learn about the end. A shell cannot tell a signal from an exit code above 128. */
+/**
+ * Sets the result variables for ExecStop and ExecStopPost. A shell cannot distinguish a signal from an exit code above
+ * 128.
+ */
 const REPORT_RESULT = `export SERVICE_RESULT=exit-code EXIT_CODE=exited EXIT_STATUS=$tutti__status
   [ $tutti__status != 0 ] || SERVICE_RESULT=success
   if [ $tutti__status -gt 128 ] && [ $tutti__status -le 192 ]; then
@@ -93,7 +109,7 @@ const REPORT_RESULT = `export SERVICE_RESULT=exit-code EXIT_CODE=exited EXIT_STA
 
 const seconds = (ms: number): string => (ms / 1_000).toFixed(3).replace(/\.?0{1,3}$/, '')
 
-/** A command that the shell waits for. */
+/** Formats a command that runs in the foreground. */
 const formatStep = (unit: Lifecycle, command: Command, launcher = ''): string => {
   if (command.mainSignal !== null) return `{ [ -z "$MAINPID" ] || kill -${command.mainSignal} "$MAINPID"; }`
   const plain = unit.hasEnvironmentFiles || launcher !== '' ? null : formatPlain(command)
@@ -107,24 +123,27 @@ const formatTimeout = ({ startTimeoutMs, stopTimeoutMs }: Lifecycle): string =>
     ? ''
     : `"$(command -pv timeout)" -k ${seconds(stopTimeoutMs)} ${seconds(startTimeoutMs)}`
 
-/** `failure`: what follows when a command without `-` fails. */
+/** `failure` is the shell code to run if a command without the `-` prefix fails. */
 const formatSteps = (unit: Lifecycle, commands: readonly Command[], failure: string, launcher = '') =>
   commands.map(command => `${formatStep(unit, command, launcher)} || ${command.mayFail ? ':' : failure}`)
 
-const formatJudge = ({ successCodes }: Lifecycle): readonly string[] =>
+const formatExitCheck = ({ successCodes }: Lifecycle): readonly string[] =>
   successCodes.length === 0
     ? []
     : [`tutti__judge() { case $1 in ${successCodes.join('|')}) return 0;; esac; return "$1"; }`]
 
-/** All that must succeed before the main program. For a oneshot, its own commands and ExecStartPost as well. */
+/**
+ * Formats the commands that must succeed before the main process starts. For a oneshot, these include ExecStart and
+ * ExecStartPost.
+ */
 const formatStart = (unit: Lifecycle, leave: 'exit' | 'return'): readonly string[] => {
   const { ExecCondition, ExecStartPre, ExecStart, ExecStartPost } = unit.commands
   const timeout = formatTimeout(unit)
-  const judged = unit.successCodes.length === 0 ? leave : `tutti__judge $? || ${leave}`
+  const onFailure = unit.successCodes.length === 0 ? leave : `tutti__judge $? || ${leave}`
   return [
     ...formatSteps(unit, ExecCondition, `{ [ $? = 255 ] && ${leave} 255; ${leave} 0; }`, timeout),
     ...formatSteps(unit, ExecStartPre, leave, timeout),
-    ...formatSteps(unit, unit.isOneshot ? ExecStart : ExecStart.slice(0, -1), judged, timeout),
+    ...formatSteps(unit, unit.isOneshot ? ExecStart : ExecStart.slice(0, -1), onFailure, timeout),
     ...formatSteps(unit, unit.isOneshot ? ExecStartPost : [], leave, timeout),
   ]
 }
@@ -141,7 +160,7 @@ const needsSupervisor = (unit: Lifecycle): boolean => {
 const formatUnsupervised = (unit: Lifecycle): readonly string[] => {
   const { ExecStart, ExecStartPost } = unit.commands
   const last = ExecStart.at(-1)
-  const start = [...formatJudge(unit), ...formatStart(unit, 'exit')]
+  const start = [...formatExitCheck(unit), ...formatStart(unit, 'exit')]
   if (last === undefined) return [...start, ':']
   const exec = formatLoad(unit) + formatExec(last)
   if (!unit.isOneshot) return [...start, last.mayFail ? `${formatStep(unit, last)} || :` : exec]
@@ -149,7 +168,10 @@ const formatUnsupervised = (unit: Lifecycle): readonly string[] => {
   return isFinal && !last.mayFail ? [...start.slice(0, -1), exec] : start
 }
 
-/** The node signals all processes of a pod. Signals that reach only the shell, as from `docker kill`, are forwarded. */
+/**
+ * The node signals all processes of a pod. The traps forward signals that reach only the shell, such as those from
+ * `docker kill`.
+ */
 const formatTraps = ({ stopSignal }: Lifecycle): readonly string[] =>
   [...new Set(['HUP', 'INT', 'QUIT', 'USR1', 'USR2', 'TERM', stopSignal])].map(signal => {
     const isStop = signal === 'TERM' || signal === stopSignal
@@ -180,7 +202,10 @@ const formatRun = (unit: Lifecycle, announce: readonly string[]): readonly strin
   ]
 }
 
-/** ExecStop runs once, and only after a successful start: before the stop signal, or after the program has ended by itself. */
+/**
+ * ExecStop runs once, and only after a successful start: either before the stop signal, or after the process has exited
+ * on its own.
+ */
 const formatStop = (unit: Lifecycle): readonly string[] => {
   const { ExecStop } = unit.commands
   const awaitExit = `tutti__count=0; while [ $((tutti__count += 1)) -le ${SIGNAL_TENTHS_MAX} ] && kill -0 "$MAINPID" 2>/dev/null; do command -p sleep 0.1; done`
@@ -219,7 +244,7 @@ const formatSupervised = (unit: Lifecycle): Script => {
     'tutti__pid= tutti__sleeper= tutti__started= tutti__stopping= tutti__woken=',
     ...(isOneshot ? [] : ['exec 9<&0', FIND_ENV, WAIT]),
     ...(unit.remains || unit.crashRestart !== null ? [SLEEP] : []),
-    ...formatJudge(unit),
+    ...formatExitCheck(unit),
     shellFunction('tutti__run', formatRun(unit, announce('started'))),
     shellFunction('tutti__stop', formatStop(unit)),
     shellFunction('tutti__cycle', [
@@ -227,7 +252,7 @@ const formatSupervised = (unit: Lifecycle): Script => {
       REPORT_RESULT,
       'tutti__stop',
       ...announce('stopped'),
-      // The stop signal may arrive only now, when ExecStop has ended the program.
+      // Ignore the stop signal, which may arrive only now if ExecStop has terminated the process.
       ...(after.length === 0 ? [] : [`(trap '' ${unit.stopSignal}; ${after.join('; ')})`]),
     ]),
     ...formatTraps(unit),

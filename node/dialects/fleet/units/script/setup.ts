@@ -1,4 +1,7 @@
-/** What systemd prepares before the commands of a service run: directories, umask, output files and the user (systemd.exec(5)). Pure. */
+/**
+ * Generates the shell code for what systemd sets up before a service's commands run: directories, umask, output files
+ * and the user (systemd.exec(5)). Pure.
+ */
 import { invalid } from '../../../../diagnostics/errors.ts'
 import type { Section } from '../section.ts'
 import { quote } from './shell.ts'
@@ -13,7 +16,7 @@ const BASES = {
 type DirectoryKind = keyof typeof BASES
 export const DIRECTORY_KINDS = Object.keys(BASES) as readonly DirectoryKind[]
 
-/** Each as the names below its base. Throws E_INVALID. */
+/** Returns each directory as its path segments below the base directory. Throws E_INVALID. */
 const readDirectories = (service: Section, kind: DirectoryKind): readonly (readonly string[])[] =>
   service.words(`${kind}Directory`).map(path => {
     const names = path.split('/').filter(Boolean)
@@ -30,7 +33,7 @@ const readDirectories = (service: Section, kind: DirectoryKind): readonly (reado
 export const directoryPathsOf = (service: Section, kind: DirectoryKind): readonly string[] =>
   readDirectories(service, kind).map(names => [BASES[kind], ...names].join('/'))
 
-/** `RUNTIME_DIRECTORY` and its like. */
+/** `RUNTIME_DIRECTORY`, `STATE_DIRECTORY` and the other directory variables. */
 export const directoryVariablesOf = (service: Section): Readonly<Record<string, string>> =>
   Object.fromEntries(
     DIRECTORY_KINDS.map(kind => [
@@ -40,8 +43,9 @@ export const directoryVariablesOf = (service: Section): Readonly<Record<string, 
   )
 
 /**
- * Arguments: mode, owner, base, and the names below the base. The service's user may own the first directory, so links below it are not
- * followed. An empty owner leaves an existing directory as it is.
+ * A shell function that creates a directory. Its arguments are the mode, the owner, the base, and the path segments.
+ * The service's user may own the first directory, so symlinks below it are not followed. With an empty owner, an
+ * existing directory is left unchanged.
  */
 const MAKE_DIRECTORY = `tutti__directory() (
   mode=$1 owner=$2 isNew=
@@ -81,7 +85,7 @@ const FILE_STREAM = /^(file|append|truncate):(\/.*)$/s
 export const hasOutputFile = (service: Section): boolean =>
   ['StandardOutput', 'StandardError'].some(name => FILE_STREAM.test(service.text(name) ?? ''))
 
-/** Errors follow the output, unless the unit has another place for them. */
+/** As in systemd, stderr goes where stdout goes, unless the unit redirects it. */
 const formatRedirections = (service: Section): readonly string[] => {
   const redirect = (descriptor: number, text: string | null): readonly string[] => {
     if (text === 'null') return [`${descriptor}>/dev/null`]
@@ -97,14 +101,17 @@ const formatRedirections = (service: Section): readonly string[] => {
   return output.length + errors.length === 0 ? [] : [['exec', ...output, ...errors].join(' ')]
 }
 
-/** Sets `tutti__uid`, `tutti__gid` and `tutti__groups`. A named group replaces the user's own groups, as for other commands of the node. */
+/**
+ * Sets `tutti__uid`, `tutti__gid` and `tutti__groups`. An explicit group replaces the user's own groups, as for other
+ * commands that run on a node.
+ */
 const formatUserLookup = (
   service: Section,
   environment: Readonly<Record<string, string>>,
 ): readonly string[] => {
   const user = quote(service.text('User') ?? '0')
   const group = service.text('Group')
-  const further = service.words('SupplementaryGroups').map(name => quote(`,${name}`))
+  const supplementary = service.words('SupplementaryGroups').map(name => quote(`,${name}`))
   const gid = /^\d+$/.test(group ?? '') ? group : `$(getent group -- ${quote(group ?? '')} | cut -d: -f3)`
   const account = Object.entries({ USER: 1, LOGNAME: 1, HOME: 6 })
     .filter(([name]) => !Object.hasOwn(environment, name))
@@ -113,17 +120,19 @@ const formatUserLookup = (
     /^\d+$/.test(user) ? `tutti__uid=${user}` : `tutti__uid=$(id -u -- ${user}) || exit`,
     `tutti__gid=${group === null ? `$(id -g -- ${user})` : gid}`,
     `[ -n "$tutti__gid" ] || { echo 'the group of this unit does not exist' >&2; exit 1; }`,
-    `tutti__groups=${group === null ? `$(id -G -- ${user} | tr ' ' ,)` : '$tutti__gid'}${further.join('')}`,
+    `tutti__groups=${group === null ? `$(id -G -- ${user} | tr ' ' ,)` : '$tutti__gid'}${supplementary.join('')}`,
     ...account,
-    // So that the user can open /dev/stdout.
+    // The user must own the output files to open /dev/stdout.
     'for tutti__file in /proc/self/fd/1 /proc/self/fd/2; do [ ! -f $tutti__file ] || chown "$tutti__uid" $tutti__file; done',
   ]
 }
 
-/** The unit's own PATH may have folders that its user can write to. */
+/** Setup uses a fixed PATH, because the unit's own PATH may include directories that its user can write to. */
 const SYSTEM_PATH = 'tutti__path=$PATH PATH=/usr/sbin:/usr/bin:/sbin:/bin'
 
-/** Runs the script in `$1` as the unit's user. A node that is not root can only stay what it is. */
+/**
+ * Runs the script in `$1` as the unit's user. If the daemon is not root, this succeeds only for the daemon's own user.
+ */
 const SWITCH_USER = `[ "$tutti__uid" != 0 ] && [ "$(id -u):$(id -g)" = "$tutti__uid:$tutti__gid" ] && PATH=$tutti__path && exec /bin/sh -c "$1"
 tutti__setpriv=$(command -v setpriv) || { echo 'User= needs setpriv on the node' >&2; exit 127; }
 PATH=$tutti__path
@@ -131,12 +140,12 @@ exec "$tutti__setpriv" --reuid="$tutti__uid" --regid="$tutti__gid" --groups="$tu
 
 type Setup = {
   readonly lines: readonly string[]
-  /** The lines begin as the node's user, and end by running the script in `$1` as the unit's user. */
+  /** Whether the lines start as the daemon's user, and finish by running the script in `$1` as the unit's user. */
   readonly switchesUser: boolean
   readonly makesDirectories: boolean
 }
 
-/** `environment`: the variables that the unit sets itself. Throws E_INVALID. */
+/** `environment` has the variables that the unit sets itself. Throws E_INVALID. */
 export const formatSetup = (service: Section, environment: Readonly<Record<string, string>>): Setup => {
   const variables = Object.entries(directoryVariablesOf(service))
   const makesDirectories = variables.length > 0

@@ -1,11 +1,14 @@
-/** Commands of a unit as shell text. Text of the unit is always quoted, and is never a builtin, keyword or assignment. Pure. */
+/**
+ * Formats a unit's commands as shell code. To prevent injection, text from the unit is always quoted, and is never run
+ * as a builtin, keyword or assignment. Pure.
+ */
 import type { Command } from '../commands.ts'
 import type { Part, Word } from '../words.ts'
 
 export const quote = (text: string): string =>
   /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
 
-/** A path in which only `*` and `?` keep their meaning. */
+/** Quotes a path so that only `*` and `?` remain special. */
 export const quoteGlob = (path: string): string =>
   path
     .split(/([*?])/)
@@ -19,14 +22,14 @@ const formatPart = (part: Part): string => (typeof part === 'string' ? quote(par
 
 const formatWord = (word: Word): string => (word.length === 0 ? "''" : word.map(formatPart).join(''))
 
-/** The variable of a word such as `$OPTIONS`, whose value is split into words. */
+/** The variable of a standalone `$OPTIONS`, whose value is split into words. Null for any other word. */
 const splitVariableOf = ([part]: Word): string | null =>
   typeof part === 'object' && part.isSplit ? part.variable : null
 
 export const hasSplitVariable = ({ words }: Command): boolean =>
   words.some(word => splitVariableOf(word) !== null)
 
-/** Replaces the shell with the command. `launcher`: shell text that comes before the program. */
+/** Formats an `exec` of the command. `launcher` is shell code to insert before the program. */
 export const formatExec = (command: Command, launcher = ''): string => {
   const head = `exec ${launcher}`.trimEnd()
   if (!hasSplitVariable(command)) return [head, ...command.words.map(formatWord)].join(' ')
@@ -38,7 +41,10 @@ export const formatExec = (command: Command, launcher = ''): string => {
   return ['eval', quote(head), ...words].join(' ')
 }
 
-/** Null: the shell might take the first word for something other than a program. */
+/**
+ * Formats the command without `exec`. Null if it needs word splitting, or if the shell might not treat the first word
+ * as a program.
+ */
 export const formatPlain = (command: Command): string | null => {
   const [start] = command.words[0] ?? []
   const isPath = typeof start === 'string' && start.startsWith('/')
