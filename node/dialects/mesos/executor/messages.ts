@@ -9,17 +9,11 @@ import { createNotifier } from '../../../async/stream.ts'
 import { notFound } from '../../../diagnostics/errors.ts'
 import { ownRequest } from '../../../peers/forwarding.ts'
 import { QUEUED_DATA_LENGTH_MAX } from '../messages/limits.ts'
-import { findExecutor } from '../model/executors.ts'
+import { type ExecutorKey, findExecutor } from '../model/executors.ts'
 import { EXECUTOR_PATH } from './tokens.ts'
 
 /** A framework message. `data` is base64. */
-export type ExecutorMessage = {
-  /** The framework id, which is also its namespace. */
-  readonly framework: string
-  readonly executorId: string
-  readonly agentId: string
-  readonly data: string
-}
+export type ExecutorMessage = ExecutorKey & { readonly data: string }
 
 /** The maximum queue length per slow listener. The oldest messages are dropped first. */
 const QUEUED_MAX = 1_000

@@ -16,7 +16,7 @@ import { idOf } from '../model/executors.ts'
 import { rolesOf } from '../model/frameworks.ts'
 import { readTask } from '../tasks/container.ts'
 import { readResources } from '../tasks/resources.ts'
-import { sumOf } from '../views/agents.ts'
+import { sumOf } from '../views/resources.ts'
 
 const NANOS = 1_000_000
 const GRACE_MS = 5_000

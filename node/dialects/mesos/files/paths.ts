@@ -13,16 +13,9 @@ import {
 import { isOwn } from '../../../api/requests/access.ts'
 import type { Caller } from '../../../api/requests/request.ts'
 import { invalid, notFound } from '../../../diagnostics/errors.ts'
-import { executorsOf, idOf } from '../model/executors.ts'
+import { type ExecutorKey, executorsOf, idOf } from '../model/executors.ts'
 import { containerOfTask } from '../model/names.ts'
 import { rowOfTask } from '../tasks/document.ts'
-
-type SandboxKey = {
-  readonly agentId: string
-  readonly framework: string
-  /** The executor id, or the task id if the task has no custom executor. */
-  readonly executorId: string
-}
 
 const ROOT = '/var/lib/mesos'
 const LATEST = 'latest'
@@ -31,8 +24,8 @@ const PATH_LENGTH_MAX = 4_096
 const PATH =
   /\/frameworks\/([^/]+)\/executors\/([^/]+)\/runs\/([^/]+)(?:\/tasks\/([^/]+)(?=\/|$))?((?:\/[^/]+)*)\/?$/
 
-/** Returns the `directory` that the state endpoint reports for a task or executor. */
-export const sandboxPath = ({ agentId, framework, executorId }: SandboxKey): string =>
+/** Returns the `directory` that the state endpoint reports. A task without a custom executor uses its task id as `executorId`. */
+export const sandboxPath = ({ agentId, framework, executorId }: ExecutorKey): string =>
   `${ROOT}/slaves/${agentId}/frameworks/${framework}/executors/${executorId}/runs/${LATEST}`
 
 export type SandboxFile = {
@@ -44,14 +37,9 @@ export type SandboxFile = {
   readonly file: string
 }
 
-type SandboxOwner = { readonly workload: Workload; readonly container: string }
+type Owner = { readonly workload: Workload; readonly container: string }
 
-const findOwner = (
-  state: State,
-  framework: string,
-  executorId: string,
-  taskId: string,
-): SandboxOwner | null => {
+const findOwner = (state: State, framework: string, executorId: string, taskId: string): Owner | null => {
   const named = executorsOf(state, framework).findLast(
     ({ row }) => idOf(row.info, 'executor_id') === executorId,
   )

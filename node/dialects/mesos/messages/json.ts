@@ -73,11 +73,7 @@ const checkValue = (type: ValueType, value: Json, path: string, context: Context
   switch (type.type) {
     case 'message':
       if (!isMap(value)) throw wrongType(path, 'a map', value)
-      return checkMessage(type, value, {
-        path,
-        depth: context.depth + 1,
-        onUnknown: context.onUnknown,
-      })
+      return checkMessage(type, value, { ...context, path, depth: context.depth + 1 })
     case 'string':
       if (typeof value !== 'string') throw wrongType(path, 'a string', value)
       return value

@@ -92,11 +92,7 @@ const tryParse = <Value>(type: MessageType, form: string, parse: () => Value): V
     return parse()
   } catch (thrown) {
     if (hasCode(thrown, 'E_INVALID')) throw thrown
-    throw invalid({
-      message: `the body is not a valid ${type} in ${form}`,
-      why: messageOf(thrown),
-      cause: thrown,
-    })
+    throw invalid({ message: `the body is not a ${type} in ${form}`, why: messageOf(thrown), cause: thrown })
   }
 }
 

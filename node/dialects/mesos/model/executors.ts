@@ -97,6 +97,7 @@ export const isLive = (state: State, name: string): boolean => {
   return pod === null || !(isEnded(pod.state) || pod.desired === 'stopped')
 }
 
+/** Identifies an executor. `framework` is the framework id, which is also its namespace. */
 export type ExecutorKey = {
   readonly framework: string
   readonly executorId: string

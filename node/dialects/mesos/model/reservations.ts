@@ -112,10 +112,10 @@ const keyOf = (entry: Entry): string => {
 
 export const plus = (entries: readonly Entry[], added: Entry): readonly Entry[] => {
   const at = entries.findIndex(entry => keyOf(entry) === keyOf(added))
-  const existing = entries[at]
-  return existing === undefined
+  const found = entries[at]
+  return found === undefined
     ? [...entries, added]
-    : entries.with(at, { ...existing, value: rounded(existing.value + added.value) })
+    : entries.with(at, { ...found, value: rounded(found.value + added.value) })
 }
 
 /** Subtracts `taken`, clamping at zero. */
@@ -128,36 +128,13 @@ export const without = (entries: readonly Entry[], taken: Entry): readonly Entry
 
 /** Subtracts `taken`. Throws E_CONFLICT if less than that is reserved. */
 export const minus = (entries: readonly Entry[], taken: Entry): readonly Entry[] => {
-  const existing = entries.find(entry => keyOf(entry) === keyOf(taken))
-  if (existing !== undefined && existing.value >= taken.value) return without(entries, taken)
+  const found = entries.find(entry => keyOf(entry) === keyOf(taken))
+  if (found !== undefined && found.value >= taken.value) return without(entries, taken)
   throw conflict({
     message: `the node has not reserved ${taken.value} ${taken.name} like this for the role ${taken.role}`,
-    why:
-      existing === undefined
-        ? 'role, principal, labels and disk must be the same'
-        : `it has ${existing.value}`,
+    why: found === undefined ? 'role, principal, labels and disk must be the same' : `it has ${found.value}`,
     try: 'the resource as offers have it',
   })
-}
-
-const isSameVolume = (a: Entry, b: Entry): boolean =>
-  a.role === b.role && mapOf(a.disk, 'persistence').id === mapOf(b.disk, 'persistence').id
-
-/** Converts reserved disk into a persistent volume. Throws E_CONFLICT. */
-export const withVolume = (entries: readonly Entry[], volume: Entry): readonly Entry[] => {
-  const { disk: _, ...space } = volume
-  if (entries.some(entry => entry.disk !== undefined && isSameVolume(entry, volume)))
-    throw conflict({
-      message: `the role ${volume.role} has a volume ${mapOf(volume.disk, 'persistence').id} there already`,
-      try: 'another id',
-    })
-  return [...minus(entries, space), volume]
-}
-
-/** Converts a persistent volume back into reserved disk. Throws E_CONFLICT. */
-export const withoutVolume = (entries: readonly Entry[], volume: Entry): readonly Entry[] => {
-  const { disk: _, ...space } = volume
-  return plus(minus(entries, volume), space)
 }
 
 /** Parses a list of persistent volumes. Throws E_INVALID. */

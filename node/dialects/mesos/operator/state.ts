@@ -2,11 +2,11 @@
 import { tenantsOf } from '../../../../scheduler/index.ts'
 import { type Json, type JsonMap, mapOf, omitEmpty } from '../../../api/manifests/json.ts'
 import { rolesOf } from '../model/frameworks.ts'
-import { offeredBy, roleOfTenant, timeOf, viewAgent } from '../views/agents.ts'
+import { roleOfTenant, timeOf, viewAgent } from '../views/agents.ts'
 import type { ClusterView } from '../views/cluster.ts'
 import type { FrameworkView, TaskView } from '../views/framework.ts'
 import { viewOffer } from '../views/offers.ts'
-import { listOf, resourcesOf } from '../views/resources.ts'
+import { listOf, offeredBy, resourcesOf } from '../views/resources.ts'
 
 /** The fields that are copied unchanged from `TaskInfo` to `Task`. */
 const COPIED_FIELDS = ['labels', 'discovery', 'container', 'health_check', 'kill_policy', 'limits'] as const
@@ -32,20 +32,20 @@ export const viewTask = ({ framework, id, info, statuses, state, agent }: TaskVi
   }
 }
 
-const tasksIn = (frameworks: readonly FrameworkView[]): readonly TaskView[] =>
-  frameworks.flatMap(({ tasks }) => tasks)
+const isUnreachable = ({ state }: TaskView): boolean => state === 'TASK_UNREACHABLE'
 
-export const isUnreachable = ({ state }: TaskView): boolean => state === 'TASK_UNREACHABLE'
+/** Splits tasks into the active, unreachable and completed lists that both API versions have. */
+export const groupTasks = (tasks: readonly TaskView[], render: (task: TaskView) => JsonMap): JsonMap => ({
+  tasks: tasks.filter(task => !task.isTerminal && !isUnreachable(task)).map(render),
+  unreachable_tasks: tasks.filter(isUnreachable).map(render),
+  completed_tasks: tasks.filter(task => task.isTerminal).map(render),
+})
 
-export const getTasks = ({ frameworks, completed }: ClusterView): JsonMap => {
-  const tasks = tasksIn([...frameworks, ...completed])
-  const some = (matches: (task: TaskView) => boolean) => tasks.filter(matches).map(viewTask)
-  return {
-    tasks: some(task => !task.isTerminal && !isUnreachable(task)),
-    unreachable_tasks: some(isUnreachable),
-    completed_tasks: some(({ isTerminal }) => isTerminal),
-  }
-}
+export const getTasks = ({ frameworks, completed }: ClusterView): JsonMap =>
+  groupTasks(
+    [...frameworks, ...completed].flatMap(({ tasks }) => tasks),
+    viewTask,
+  )
 
 const roleOf = ({ info }: FrameworkView): string => rolesOf(info)[0] ?? '*'
 

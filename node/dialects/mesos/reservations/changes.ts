@@ -2,6 +2,7 @@
  * Dynamic reservations and persistent volumes: the operations RESERVE, UNRESERVE, CREATE and DESTROY, for frameworks
  * and operators.
  */
+
 import {
   type Node,
   type NodeId,
@@ -13,19 +14,11 @@ import {
   volumeKey,
 } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
+import { mapOf } from '../../../api/manifests/json.ts'
 import { transaction } from '../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { conflict, notFound } from '../../../diagnostics/errors.ts'
-import {
-  type Entry,
-  minus,
-  partsOf,
-  plus,
-  totalOf,
-  volumeOf,
-  withoutVolume,
-  withVolume,
-} from '../model/reservations.ts'
+import { type Entry, minus, partsOf, plus, totalOf, volumeOf } from '../model/reservations.ts'
 import { ENTRIES_KIND, entriesOn, freeDiskOf } from './offered.ts'
 
 const agentOf = ({ nodes }: State, id: string): Node => {
@@ -146,4 +139,24 @@ export const reservationChanges = (
       await change(request, agent, state => volumes.reduce(withoutVolume, entriesOn(state, node.id)))
     },
   }
+}
+
+const isSameVolume = (a: Entry, b: Entry): boolean =>
+  a.role === b.role && mapOf(a.disk, 'persistence').id === mapOf(b.disk, 'persistence').id
+
+/** Converts reserved disk into a persistent volume. Throws E_CONFLICT. */
+const withVolume = (entries: readonly Entry[], volume: Entry): readonly Entry[] => {
+  const { disk: _, ...space } = volume
+  if (entries.some(entry => entry.disk !== undefined && isSameVolume(entry, volume)))
+    throw conflict({
+      message: `the role ${volume.role} has a volume ${mapOf(volume.disk, 'persistence').id} there already`,
+      try: 'another id',
+    })
+  return [...minus(entries, space), volume]
+}
+
+/** Converts a persistent volume back into reserved disk. Throws E_CONFLICT. */
+const withoutVolume = (entries: readonly Entry[], volume: Entry): readonly Entry[] => {
+  const { disk: _, ...space } = volume
+  return plus(minus(entries, volume), space)
 }

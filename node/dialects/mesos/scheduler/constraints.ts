@@ -101,10 +101,7 @@ const parseSelector = ({ attribute_name: name, pseudoattribute_type: type }: Jso
  * Compiles an `OfferConstraints` message into a node filter. Returns undefined if there are no constraints. Throws
  * E_INVALID.
  */
-export const parseOfferConstraints = (
-  constraints: JsonMap,
-  roles: readonly string[],
-): NodeFilter | undefined => {
+export const parseOfferConstraints = (message: JsonMap, roles: readonly string[]): NodeFilter | undefined => {
   const matcherFor = createMatchers()
   let count = 0
   const parseConstraint = ({ selector, predicate }: JsonMap) => {
@@ -114,7 +111,7 @@ export const parseOfferConstraints = (
     return (node: Node): boolean => test(select(node))
   }
   const byRole = new Map(
-    Object.entries(mapOf(constraints.role_constraints)).map(([role, own]) => {
+    Object.entries(mapOf(message.role_constraints)).map(([role, own]) => {
       if (!roles.includes(role))
         throw invalid(`offer_constraints names the role ${role}, which the framework lacks`)
       const groups = mapsOf(mapOf(own).groups).map(group =>

@@ -12,8 +12,8 @@ import type { TaskBackend } from '../model/task.ts'
 import { isUncertain, RETRY_MS } from '../model/uncertain-writes.ts'
 import { checkVolumes } from '../reservations/offered.ts'
 import { reviewLaunch } from '../tasks/review.ts'
-import { sumOf } from '../views/agents.ts'
 import { historyOf } from '../views/history.ts'
+import { sumOf } from '../views/resources.ts'
 import { isChange, type Operations } from './operations.ts'
 import type { Session } from './session.ts'
 
@@ -141,16 +141,12 @@ export const createLauncher = (
   const neededBy = (framework: string, launch: Launch, executors: Set<string>): Resources => {
     const [task = {}] = launch
     const executor = mapOf(task.executor)
-    const executorKey = {
-      framework,
-      executorId: idOf(executor, 'executor_id'),
-      agentId: idOf(task, 'agent_id'),
-    }
-    const key = `${executorKey.agentId} ${executorKey.executorId}`
+    const ids = { framework, executorId: idOf(executor, 'executor_id'), agentId: idOf(task, 'agent_id') }
+    const key = `${ids.agentId} ${ids.executorId}`
     const isNew =
       Object.keys(mapOf(executor.command)).length > 0 &&
       !executors.has(key) &&
-      findExecutor(gateway.state(), executorKey) === null
+      findExecutor(gateway.state(), ids) === null
     if (isNew) executors.add(key)
     return sumOf([...launch, ...(isNew ? [executor] : [])].map(amountOf))
   }

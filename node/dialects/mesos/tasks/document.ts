@@ -3,7 +3,7 @@
  * updates. Pure.
  */
 import { namespaceOf, type State, type Workload } from '../../../../scheduler/index.ts'
-import { isMap, type Json, type JsonMap, mapOf } from '../../../api/manifests/json.ts'
+import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import { workloadOfTask } from '../model/names.ts'
 import { TASKS } from './translation.ts'
 
@@ -40,10 +40,6 @@ export const documentOf = ({ manifests }: Pick<Workload, 'manifests'>): TaskDocu
 }
 
 export const idOfTask = (info: JsonMap): string => String(mapOf(info.task_id).value ?? '')
-
-export const hasCapability = ({ framework }: Pick<TaskDocument, 'framework'>, name: string): boolean =>
-  Array.isArray(framework.capabilities) &&
-  framework.capabilities.some((each: Json) => isMap(each) && each.type === name)
 
 export type TaskRow = { readonly row: Workload; readonly document: TaskDocument }
 

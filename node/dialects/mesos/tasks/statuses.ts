@@ -2,22 +2,16 @@
  * Derives a task's status updates from its workload and pod. The list only grows: acknowledged statuses stay, and
  * states that passed too quickly to be observed are filled in. Pure.
  */
+
 import { createHash } from 'node:crypto'
-import { isEnded, type State, type Workload } from '../../../../scheduler/index.ts'
+import { isEnded, type Pod, type State, type Workload } from '../../../../scheduler/index.ts'
 import { isMap, type Json, type JsonMap, omitEmpty } from '../../../api/manifests/json.ts'
+import { hasCapability } from '../model/frameworks.ts'
 import { containerOfTask } from '../model/names.ts'
 import { checkStatusOf, hasPassed } from './checks.ts'
-import { hasCapability, idOfTask, type TaskDocument, type TaskRow } from './document.ts'
+import { idOfTask, type TaskDocument, type TaskRow } from './document.ts'
 import { reviewLaunch } from './review.ts'
-import {
-  deadNodeOf,
-  hasRun,
-  hasStarted,
-  podOfTask,
-  type Status,
-  type Subject,
-  terminalStatus,
-} from './terminal.ts'
+import { deadNodeOf, hasRun, podOfTask, type Status, type Subject, terminalStatus } from './terminal.ts'
 
 /** Caps the status updates per check, so that a flapping check cannot fill the Raft log. */
 const CHECK_CHANGES_MAX = 20
@@ -40,7 +34,10 @@ const TERMINAL_RANK = 3
 const rankOf = (name: string): number =>
   name in CHANGES ? RANKS.TASK_RUNNING! : (RANKS[name] ?? TERMINAL_RANK)
 
-export const isTerminalName = (name: string): boolean => rankOf(name) === TERMINAL_RANK
+export const isTerminal = (name: string): boolean => rankOf(name) === TERMINAL_RANK
+
+const hasStarted = ({ state, containers }: Pod): boolean =>
+  state === 'lost' ? containers.length > 0 : state !== 'assigned' && state !== 'preparing'
 
 const warnings = new WeakMap<TaskDocument, Pick<Status, 'message'>>()
 
@@ -68,7 +65,7 @@ const observedStatuses = (subject: Subject): readonly Status[] => {
     ...(hasRun(pod, container)
       ? [{ name: 'TASK_RUNNING', atMs: container?.startedAtMs ?? pod.createdAtMs }]
       : []),
-    ...(isKilled && hasCapability(document, 'TASK_KILLING_STATE')
+    ...(isKilled && hasCapability(document.framework, 'TASK_KILLING_STATE')
       ? [{ name: 'TASK_KILLING', atMs: Math.max(pod.createdAtMs, row.modifiedAtMs ?? 0) }]
       : []),
     ...(end === null ? [] : [end]),

@@ -1,4 +1,5 @@
 /** Derives a task's terminal status from its workload and pod. Pure. */
+
 import {
   type ContainerStatus,
   isEnded,
@@ -9,7 +10,8 @@ import {
   type Workload,
 } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import { hasCapability, type TaskDocument, type TaskRow } from './document.ts'
+import { hasCapability } from '../model/frameworks.ts'
+import type { TaskDocument, TaskRow } from './document.ts'
 
 /** A task that cannot be scheduled on its agent within this time is dropped. */
 export const PLACE_TIMEOUT_MS = 20_000
@@ -50,9 +52,6 @@ export const isDone = ({ state, containers }: Pod): boolean =>
   state === 'failed' ||
   (state === 'running' && containers.length > 0 && containers.every(each => each.state === 'exited'))
 
-export const hasStarted = ({ state, containers }: Pod): boolean =>
-  state === 'lost' ? containers.length > 0 : state !== 'assigned' && state !== 'preparing'
-
 export const hasRun = ({ state, containers }: Pod, container: ContainerStatus | undefined): boolean => {
   if (state === 'running' && containers.length <= 1) return true
   if (container === undefined) return state === 'running' || state === 'succeeded'
@@ -63,7 +62,7 @@ const exitMessage = (code: number | null | undefined): string =>
   code == null ? 'Command terminated with an unknown status' : `Command exited with status ${code}`
 
 const lostAs = (document: TaskDocument, name: 'TASK_GONE' | 'TASK_DROPPED'): string =>
-  hasCapability(document, 'PARTITION_AWARE') ? name : 'TASK_LOST'
+  hasCapability(document.framework, 'PARTITION_AWARE') ? name : 'TASK_LOST'
 
 /**
  * Returns the pod's node if it is unreachable, in which case the pod may still be running. Null if the node is
@@ -97,7 +96,7 @@ export const terminalStatus = (subject: Subject): Status | null => {
   if (!isEnded(pod.state)) {
     if (container?.state === 'exited' && container.exitCode === 0 && pod.state === 'running') return finished
     const node = deadNodeOf(subject)
-    return node === null || hasCapability(document, 'PARTITION_AWARE') ? null : lostWith(node)
+    return node === null || hasCapability(document.framework, 'PARTITION_AWARE') ? null : lostWith(node)
   }
   switch (pod.state) {
     case 'succeeded':

@@ -30,7 +30,7 @@ import {
 } from './document.ts'
 import { hasOwnExecutor, reviewLaunch } from './review.ts'
 import { extractSecrets, storeSecrets } from './secrets.ts'
-import { isTerminalName, nameOfStatus, statusesOf } from './statuses.ts'
+import { isTerminal, nameOfStatus, statusesOf } from './statuses.ts'
 import { isDone, podOfTask } from './terminal.ts'
 import { graceMsOf, TASKS } from './translation.ts'
 
@@ -153,7 +153,7 @@ export const workloadTasks = (deps: DialectDeps): TaskBackend => {
     if (pod !== null && isDone(pod)) return false
     return tasks
       .map(idOfTask)
-      .every(id => forgotten.includes(id) || (acknowledged[id] ?? []).some(isTerminalName))
+      .every(id => forgotten.includes(id) || (acknowledged[id] ?? []).some(isTerminal))
   }
 
   const remove = (request: ApiRequest, name: string) =>

@@ -1,17 +1,9 @@
 /** Renders Tutti's nodes as Mesos agents. Pure. */
-import {
-  DEFAULT_TENANT,
-  type Node,
-  type Offer,
-  podsOfNode,
-  type Resources,
-  type State,
-  tenantOf,
-} from '../../../../scheduler/index.ts'
+import { DEFAULT_TENANT, type Node, podsOfNode, type State, tenantOf } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { MESOS_VERSION } from '../messages/messages.ts'
 import type { ClusterView } from './cluster.ts'
-import { listOf, portsOfAgent } from './resources.ts'
+import { listOf, offeredBy, portsOfAgent, sumOf } from './resources.ts'
 
 export type AgentsView = Pick<ClusterView, 'state' | 'frameworks'>
 
@@ -21,11 +13,6 @@ export const timeOf = (atMs: number): JsonMap => ({ nanoseconds: atMs * NANOS_PE
 
 /** Returns the Mesos role of a fair-sharing tenant. The default tenant is Mesos' default role, `*`. */
 export const roleOfTenant = (tenant: string): string => (tenant === DEFAULT_TENANT ? '*' : tenant)
-
-export const sumOf = (amounts: readonly Resources[]): Resources => ({
-  cpuMillis: amounts.reduce((sum, { cpuMillis }) => sum + cpuMillis, 0),
-  memoryBytes: amounts.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0),
-})
 
 /**
  * Returns the resources that all pods on the node use, by role. Pods that no framework launched have the role of their
@@ -37,11 +24,6 @@ export const usedOn = (state: State, { id }: Node): readonly JsonMap[] => {
 }
 
 export const totalOf = ({ capacity }: Node): readonly JsonMap[] => [...listOf(capacity), portsOfAgent()]
-
-export const offeredBy = (offers: readonly Offer[]): readonly JsonMap[] =>
-  [...Map.groupBy(offers, ({ role }) => role)].flatMap(([role, some]) =>
-    listOf(sumOf(some.map(({ resources }) => resources)), role),
-  )
 
 /** Whether the node's resources are offered to frameworks. */
 export const isActive = ({ state, schedulable, cordoned }: Node): boolean =>

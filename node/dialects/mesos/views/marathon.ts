@@ -46,15 +46,8 @@ const viewPod = (
       ...(range.length === 0 ? [] : [{ name: 'ports', ranges: { range } }]),
     ],
   }
-  return {
-    framework,
-    id,
-    info,
-    statuses: isRunning ? [status] : [],
-    state,
-    agent: pod.node,
-    isTerminal: false,
-  }
+  const statuses = isRunning ? [status] : []
+  return { framework, id, info, statuses, state, agent: pod.node, isTerminal: false }
 }
 
 /** Returns null if there are no Marathon workloads. The framework id is the one that Marathon's `/v2/info` reports. */

@@ -2,7 +2,7 @@
  * Converts resources to and from Mesos' two formats: `Resource` lists in v1 messages, and sums by name in legacy
  * documents. Pure.
  */
-import type { Resources } from '../../../../scheduler/index.ts'
+import type { Offer, Resources } from '../../../../scheduler/index.ts'
 import { type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
 
 const MIB = 1024 ** 2
@@ -78,3 +78,14 @@ export const scalarsOf = ({
     ? {}
     : { mem: memoryBytes / MIB }),
 })
+
+export const sumOf = (amounts: readonly Resources[]): Resources => ({
+  cpuMillis: amounts.reduce((sum, { cpuMillis }) => sum + cpuMillis, 0),
+  memoryBytes: amounts.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0),
+})
+
+/** Sums the resources of offers by role. */
+export const offeredBy = (offers: readonly Offer[]): readonly JsonMap[] =>
+  [...Map.groupBy(offers, ({ role }) => role)].flatMap(([role, some]) =>
+    listOf(sumOf(some.map(({ resources }) => resources)), role),
+  )

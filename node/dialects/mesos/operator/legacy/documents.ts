@@ -8,22 +8,12 @@ import { MESOS_VERSION } from '../../messages/messages.ts'
 import { hasCapability, rolesOf } from '../../model/frameworks.ts'
 import { resourceOf } from '../../model/reservations.ts'
 import { entriesOn } from '../../reservations/offered.ts'
-import {
-  attributesOf,
-  isActive,
-  offeredBy,
-  offeredOn,
-  pidOf,
-  portOf,
-  sumOf,
-  totalOf,
-  usedOn,
-} from '../../views/agents.ts'
+import { attributesOf, isActive, offeredOn, pidOf, portOf, totalOf, usedOn } from '../../views/agents.ts'
 import type { ClusterView } from '../../views/cluster.ts'
 import type { FrameworkView, TaskView } from '../../views/framework.ts'
 import { viewOffer } from '../../views/offers.ts'
-import { resourcesOf, sumByName } from '../../views/resources.ts'
-import { allocatedTo, executorsOf, isUnreachable } from '../state.ts'
+import { offeredBy, resourcesOf, sumByName, sumOf } from '../../views/resources.ts'
+import { allocatedTo, executorsOf, groupTasks } from '../state.ts'
 
 const SECOND = 1_000
 
@@ -76,7 +66,6 @@ export const frameworkSummary = (framework: FrameworkView): JsonMap => {
 
 export const frameworkDocument = ({ state }: ClusterView, framework: FrameworkView): JsonMap => {
   const { info, tasks, offers, registeredAtMs } = framework
-  const some = (matches: (task: TaskView) => boolean) => tasks.filter(matches).map(taskDocument)
   const roles = rolesOf(info)
   return {
     ...frameworkSummary(framework),
@@ -88,9 +77,7 @@ export const frameworkDocument = ({ state }: ClusterView, framework: FrameworkVi
     ...(info.principal === undefined ? {} : { principal: info.principal }),
     resources: sumByName([...allocatedTo(framework), ...offeredBy(offers)]),
     ...(hasCapability(info, 'MULTI_ROLE') ? { roles } : { role: roles[0]! }),
-    tasks: some(task => !task.isTerminal && !isUnreachable(task)),
-    unreachable_tasks: some(isUnreachable),
-    completed_tasks: some(({ isTerminal }) => isTerminal),
+    ...groupTasks(tasks, taskDocument),
     offers: offers
       .filter(({ node }) => state.nodes.has(node))
       .map(offer => offerDocument(viewOffer(state, offer))),
