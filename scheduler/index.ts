@@ -1,4 +1,15 @@
-/** All that other folders may import: the replicated state, its commands, and the functions that plan changes. */
+/**
+ * The scheduler: the replicated state, the state machine that changes it, and the planner. Other folders import only
+ * this file.
+ *
+ * Every write is a command in the Raft log. `apply` runs each committed command on every node, so all replicas hold the
+ * same state. On the leader, `plan` compares the desired state with the actual one: `reconcile` decides which pods
+ * start and stop, and `place` chooses their nodes. The plan enters the log as another command, and `apply` checks it
+ * against the current state (optimistic concurrency).
+ *
+ * All code here is pure: time, seeds and ids are arguments. That keeps replicas identical, and lets tests replay any
+ * decision.
+ */
 
 export { apply, skipEntry } from './apply/apply.ts'
 export { NOTES_MAX } from './apply/audit/notes.ts'

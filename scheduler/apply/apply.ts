@@ -1,6 +1,7 @@
 /**
- * The state machine: applies the entries of the log to the state. It is deterministic, so equal logs give equal states on all nodes. It
- * checks the leader's plans and makes none.
+ * The replicated state machine: applies committed Raft log entries to the state. It is deterministic, so equal logs
+ * give equal states on all nodes. Each command is validated before it changes any row, and its outcome is stored so
+ * that retries are idempotent. Scheduling happens elsewhere: this code only checks and applies the leader's plans.
  */
 import assert from 'node:assert'
 import type { Command, Outcome, Refusal, Request } from '../state/commands.ts'
@@ -32,6 +33,7 @@ import {
 import { shareKeys } from './cluster/share-keys.ts'
 import { deleteExpiredRows } from './expiry.ts'
 import { applyGroup, commandsOf } from './group.ts'
+import { storedMessage } from './legacy-messages.ts'
 import { setNetwork } from './network/ranges.ts'
 import { useWorkload } from './network/use.ts'
 import { putObject } from './objects/objects.ts'
@@ -54,14 +56,17 @@ import {
   stopWorkload,
 } from './workloads/workloads.ts'
 
-/** For a fork of the state (fork.ts), which has neither requests nor an audit trail. */
+/** Dry-runs a command on a fork of the state (fork.ts), without request deduplication or audit records. */
 export const tryCommand = (tables: Tables, command: Command): Refusal | null =>
-  runWhole(tables, { requestId: '', command }, { index: tables.index, atMs: command.atMs })
+  execute(tables, { requestId: '', command }, { index: tables.index, atMs: command.atMs })
 
-/** Where in the log an entry stands. */
+/** The position of an entry in the Raft log. */
 export type EntryId = { readonly index: number; readonly term: number }
 
-/** For entries without a command, such as configuration changes. Entries come in order, each once. */
+/**
+ * Advances the applied index for an entry without a command, such as a Raft configuration change. Entries must arrive
+ * in order, exactly once.
+ */
 export const skipEntry = (state: State, { index, term }: EntryId): void => {
   const tables = tablesOf(state)
   assert(index > tables.index, 'entries are applied in order, each once')
@@ -71,8 +76,8 @@ export const skipEntry = (state: State, { index, term }: EntryId): void => {
 }
 
 /**
- * Applies one command in place. A refused command changes only the table of requests and the audit trail. A repeated request gets the first
- * outcome and changes nothing.
+ * Applies one command in place. A rejected command changes only the deduplication table and the audit trail. A repeated
+ * request gets its first outcome, and changes nothing.
  */
 export const apply = (state: State, request: Request, at: EntryId): Outcome => {
   skipEntry(state, at)
@@ -80,13 +85,13 @@ export const apply = (state: State, request: Request, at: EntryId): Outcome => {
   tables.recorder.begin(at.index, request.command.atMs)
   const first = tables.requests.get(request.requestId)
   if (first) return first
-  if (mayBeForgotten(tables, request)) return tooLate(at.index)
+  if (mayBeEvicted(tables, request)) return tooLate(at.index)
   const { command, by } = request
   const step = { index: at.index, atMs: command.atMs, ...(by === undefined ? {} : { by: by.who }) }
   const refusal =
     command.type === 'group/Apply'
-      ? applyGroup(tables, command, step, (each, at) => runWhole(tables, { ...request, command: each }, at))
-      : runWhole(tables, request, step)
+      ? applyGroup(tables, command, step, (each, at) => execute(tables, { ...request, command: each }, at))
+      : execute(tables, request, step)
   if (!refusal && isRare(request.command)) deleteExpiredRows(tables, step.atMs)
   const outcome: Outcome = refusal ? { ok: false, index: at.index, refusal } : { ok: true, index: at.index }
   for (const each of commandsOf(command)) recordCommand(tables, { ...request, command: each }, outcome)
@@ -95,10 +100,11 @@ export const apply = (state: State, request: Request, at: EntryId): Outcome => {
 }
 
 /**
- * Whether this may be a retry whose first outcome is no longer stored. It must not be applied again. It looks like a late request, so both
- * are refused. The refusal is not stored, so a new request may succeed.
+ * Whether the request may be a retry whose first outcome was evicted, and which must not be applied again. Such a retry
+ * cannot be distinguished from a delayed first attempt, so both are rejected. The rejection is not stored, so a new
+ * request may succeed.
  */
-const mayBeForgotten = ({ forgottenIndex }: Tables, { afterIndex }: Request): boolean =>
+const mayBeEvicted = ({ forgottenIndex }: Tables, { afterIndex }: Request): boolean =>
   afterIndex !== undefined && afterIndex < forgottenIndex
 
 const tooLate = (index: number): Outcome => ({
@@ -109,16 +115,16 @@ const tooLate = (index: number): Outcome => ({
 
 const isRare = ({ type }: Command): boolean => type !== 'plan/Apply' && type !== 'pod/Report'
 
-const runWhole = (tables: Tables, request: Request, step: ApplyContext): Refusal | null => {
-  const refusal = run(tables, request, step)
+const execute = (tables: Tables, request: Request, step: ApplyContext): Refusal | null => {
+  const refusal = dispatch(tables, request, step)
   assert(!refusal || tables.recorder.recorded.length === 0, 'a refused command changes no row')
-  if (refusal) return refusal
+  if (refusal) return { ...refusal, message: storedMessage(tables, refusal.message) }
   followRuns(tables, step)
   markStatus(tables)
   return null
 }
 
-const run = (tables: Tables, { command, requestId }: Request, step: ApplyContext): Refusal | null => {
+const dispatch = (tables: Tables, { command, requestId }: Request, step: ApplyContext): Refusal | null => {
   switch (command.type) {
     case 'cluster/Init':
       return initCluster(tables, command, step)

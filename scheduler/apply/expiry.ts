@@ -1,4 +1,7 @@
-/** Deletes expired tokens and nodes, and removed configs that nobody uses any more. It uses the command's time, so all nodes delete at the same index. */
+/**
+ * Garbage collection of expired tokens, departed nodes, and deleted configs that are no longer in use. It uses the
+ * command's timestamp, so all replicas delete at the same log index.
+ */
 
 import type { Token } from '../model/access.ts'
 import type { Node } from '../model/node.ts'
@@ -8,14 +11,14 @@ import { usersOfConfig } from '../rules/workloads/config-users.ts'
 import { DEPARTED_KEPT_MAX, type Tables } from '../state/tables.ts'
 
 const DAY_MS = 24 * 3_600_000
-/** For this time, an expired or revoked token still gives the reason of a refusal. */
+/** How long an expired or revoked token is retained, so that a rejection can still name the exact reason. */
 const ENDED_TOKEN_KEPT_MS = 7 * DAY_MS
-/** A node that has left stays listed for this time, and longer while the state has pods of it. */
+/** How long a departed node stays listed. It stays longer while any pod's row refers to it. */
 const LEFT_NODE_KEPT_MS = DAY_MS
 
 const listRemoved = defineFilter(({ isRemoved }) => isRemoved === true)
 
-/** Reads all nodes and tokens, so it runs only after rare commands. */
+/** Scans all nodes and tokens, so `apply` skips it after the frequent commands (plans and pod reports). */
 export const deleteExpiredRows = (tables: Tables, atMs: number): void => {
   for (const token of tables.tokens.values())
     if (atMs - endOf(token) >= ENDED_TOKEN_KEPT_MS) tables.tokens.delete(token.id)

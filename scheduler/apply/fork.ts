@@ -1,5 +1,6 @@
 /**
- * Tries commands on top of a state and leaves it as it is. Only rows that the commands write are copied, so this is cheap in a large cluster.
+ * Dry runs: tries commands on a copy-on-write fork of the state. Only the rows that the commands write are copied, so a
+ * fork is cheap even in a large cluster.
  */
 
 import type { ClusterObject } from '../model/object.ts'
@@ -12,13 +13,16 @@ import type { IndexFunction, ObjectReader, State } from '../state/state.ts'
 import { emptyState, type Tables, tablesOf } from '../state/tables.ts'
 import { tryCommand } from './apply.ts'
 
-/** The index of rows that a tried command has written. It is later than any entry. */
+/** The log index given to rows that a dry run writes. It is higher than any real index. */
 export const TRIED_INDEX = Number.MAX_SAFE_INTEGER
 
 export type Fork = {
-  /** With the effects of all tried commands; another object after each. Other rows follow the original state. */
+  /**
+   * Returns the state after all commands tried so far, as a new object after each command. Unwritten rows are read from
+   * the live original.
+   */
   state(): State
-  /** Null: it was done. A refused command changes nothing. */
+  /** Returns the rejection, or null on success. A rejected command changes nothing. */
   try(command: Command): Refusal | null
 }
 
@@ -44,37 +48,40 @@ export const forkOf = (state: State): Fork => {
     podsByNode: indexOf(base.podsByNode),
   }
   recorder.begin(TRIED_INDEX, 0)
-  let seen: State = { ...tables }
+  let current: State = { ...tables }
   let count = 0
   return {
-    state: () => seen,
+    state: () => current,
     try(command) {
       recorder.beginPart(count++, command.atMs)
       const refusal = tryCommand(tables, command)
-      // What is computed from a state is kept by its identity.
-      seen = { ...tables }
+      // Creates a new object, because derived values are cached by the state's identity.
+      current = { ...tables }
       return refusal
     },
   }
 }
 
-/** A state for `apply` and plans that leaves the original unchanged. Objects are forked, because there may be many. Other tables are copied. */
+/**
+ * Returns an independent state for `apply` and planning. The objects table is forked, because it may be large. The
+ * other tables are copied.
+ */
 export const copyState = (state: State): State => {
   const tables = tablesOf(restoreState(snapshotOf({ ...state, objects: emptyState().objects })))
   return { ...tables, objects: new ForkedObjects(state, tables.recorder) }
 }
 
 type Hooks<Row> = {
-  /** For rows that are changed in place. */
+  /** Copies a value on first read. Needed for values that are mutated in place. */
   readonly copy?: (row: Row) => Row
   readonly record?: (before: Row | null, after: Row | null) => void
 }
 
-/** Its own entries replace those of the base. */
+/** A copy-on-write overlay: its own entries shadow the entries of the base map. */
 class ForkedMap<Key, Row> extends Map<Key, Row> {
   readonly #base: ReadonlyMap<Key, Row>
   readonly #hooks: Hooks<Row>
-  /** Deleted, or moved to the end since. */
+  /** Keys that are hidden in the base map, because they were deleted. A key that was then reinserted is listed last. */
   readonly #hidden = new Set<Key>()
 
   constructor(base: ReadonlyMap<Key, Row>, hooks: Hooks<Row>) {
@@ -150,7 +157,7 @@ class ForkedMap<Key, Row> extends Map<Key, Row> {
     return new Set([...super.keys(), ...this.#hidden])
   }
 
-  /** Nothing that tries commands needs the order of a snapshot. */
+  /** Sorting is a no-op, because dry runs do not depend on snapshot order. */
   isSorted(): boolean {
     return true
   }
@@ -158,7 +165,7 @@ class ForkedMap<Key, Row> extends Map<Key, Row> {
   sort(): void {}
 }
 
-/** Reads the indexes of the base, and corrects the result by its own few rows. */
+/** Queries the base table's indexes, and adjusts the results for the few rows that the fork has written. */
 class ForkedObjects extends ForkedMap<string, ClusterObject> implements WritableObjects {
   readonly #base: ObjectReader
 
@@ -172,9 +179,9 @@ class ForkedObjects extends ForkedMap<string, ClusterObject> implements Writable
     const matches = (row?: ClusterObject): row is ClusterObject => row !== undefined && index(row) === value
     const own = [...this.ownKeys()].filter(key => matches(this.get(key)) || matches(this.#base.get(key)))
     if (own.length === 0) return rows
-    // A row that was deleted and written again has moved to the end.
-    const kept = rows.map(({ spec }) => objectKey(spec)).filter(key => !this.isHidden(key))
-    const keys = new Set([...kept, ...own])
+    // A row that was deleted and reinserted moves to the end.
+    const visible = rows.map(({ spec }) => objectKey(spec)).filter(key => !this.isHidden(key))
+    const keys = new Set([...visible, ...own])
     return [...keys].map(key => this.get(key)).filter(matches)
   }
 

@@ -1,4 +1,4 @@
-/** Applies the commands of a group as one: all of them, or none. Each sees what the ones before it did. */
+/** Transactions: applies a group of commands atomically. Each command sees the effects of the earlier ones. */
 
 import { objectKey } from '../model/object-key.ts'
 import type { RowChange } from '../state/changes.ts'
@@ -9,7 +9,7 @@ import { type ApplyContext, refuse } from './step.ts'
 
 type Group = Extract<Command, { type: 'group/Apply' }>
 
-/** A command takes up to 0.1 ms, and an entry must not block the event loop for longer than 10 ms. */
+/** One command takes up to 0.1 ms, and a log entry must not block the event loop for more than 10 ms. */
 export const GROUP_COMMANDS_MAX = 100
 
 const GROUPABLE: Readonly<Record<GroupableType, true>> = {
@@ -35,13 +35,16 @@ const GROUPABLE: Readonly<Record<GroupableType, true>> = {
   'object/Remove': true,
 }
 
-/** The commands with their times. Each has a time of its own, so that the rows that they create have different identities. */
+/**
+ * Expands a group into its commands. Each gets a distinct timestamp, because a row is identified by its creation index
+ * and time.
+ */
 export const commandsOf = (command: Command): readonly Command[] =>
   command.type === 'group/Apply'
     ? command.commands.map((each, part) => ({ ...each, atMs: command.atMs + part }))
     : [command]
 
-/** `run`: applies one command. It changes no row when it refuses. */
+/** `run` applies one command, and must change no row if it rejects the command. */
 export const applyGroup = (
   tables: Tables,
   group: Group,
@@ -55,7 +58,8 @@ export const applyGroup = (
     const refused = runOrUndo(tables, () => run(command, { ...step, atMs: command.atMs }))
     if (refused !== null) return { ...refused, facts: { ...refused.facts, part } }
   }
-  // They have one index, and stand in the order of the commands.
+  // The new rows share one creation index and were inserted in command order, so they must be sorted into snapshot
+  // order.
   const { workloads, objects } = tables
   if (!workloads.isSorted(compareWorkloads)) workloads.sort(compareWorkloads)
   objects.sort()
@@ -69,7 +73,7 @@ const runOrUndo = (tables: Tables, run: () => Refusal | null): Refusal | null =>
     isDone = refusal === null
     return refusal
   } finally {
-    // Also after a malformed command, for which `run` throws.
+    // Also rolls back when `run` throws on a malformed command.
     if (!isDone) undoChanges(tables)
   }
 }
@@ -85,10 +89,10 @@ const checkGroup = (commands: readonly GroupedCommand[]): Refusal | null => {
     : refuse('E_INVALID', `a group cannot have the command ${commands[other]?.type}`, { part: other })
 }
 
-/** Takes back all that the entry has changed so far. Rows, their order and the indexes are as before. */
+/** Rolls back all changes that the entry has made so far, and restores the row order and the indexes. */
 const undoChanges = (tables: Tables): void => {
   const { workloads, pods, objects } = tables
-  // From here on, nothing is recorded.
+  // `take` stops recording, so the undo writes are not recorded as changes.
   const changes = tables.recorder.take()
   for (const change of changes.toReversed()) undo(tables, change)
   const hasMoved = (table: RowChange['table']): boolean =>

@@ -1,4 +1,7 @@
-/** What workloads and cluster objects have in common: versions, locks, documents and owners. */
+/**
+ * Maintains the metadata that workloads and cluster objects share: versions, optimistic locks, manifests and owner
+ * references.
+ */
 
 import type { Meta } from '../model/meta.ts'
 import type { ClusterObject } from '../model/object.ts'
@@ -9,20 +12,20 @@ import type { Tables } from '../state/tables.ts'
 import { isOldEntry } from './protocol.ts'
 import { type ApplyContext, refuse } from './step.ts'
 
-/** Kubernetes takes objects of about this size. */
+/** Kubernetes accepts objects of about this size. */
 const MANIFEST_LENGTH_MAX = 1024 * 1024
 const DIALECT = /^[a-z][a-z0-9-]{0,31}$/
 
 type Written = Pick<Meta, 'createdIndex' | 'modifiedIndex' | 'createdAtMs' | 'modifiedAtMs'>
 
-/** Of a new row. */
+/** Returns the metadata of a new row. */
 export const createdMeta = (tables: Tables, { index, atMs }: ApplyContext): Written => ({
   createdIndex: index,
   modifiedIndex: index,
   ...(isOldEntry(tables) ? {} : { createdAtMs: atMs, modifiedAtMs: atMs }),
 })
 
-/** Of a row that a client changes. */
+/** Returns the updated metadata of a row that a client changes. */
 export const modifiedMeta = (
   tables: Tables,
   { modifiedAtMs = 0 }: Meta,
@@ -32,7 +35,7 @@ export const modifiedMeta = (
   ...(isOldEntry(tables) ? {} : { modifiedAtMs: Math.max(atMs, modifiedAtMs + 1) }),
 })
 
-/** `subject`: `workload/web` or the key of an object. */
+/** Validates an owner reference. `subject` is the owned row: `workload/web` or an object's key. */
 export const checkOwner = (tables: Tables, subject: string, owner: string | undefined): Refusal | null => {
   if (owner === undefined) return null
   if (owner === subject) return refuse('E_INVALID', `${subject} cannot own itself`, { owner })
@@ -41,7 +44,10 @@ export const checkOwner = (tables: Tables, subject: string, owner: string | unde
   return isKnown ? null : refuse('E_NOT_FOUND', `there is no ${owner} to own ${subject}`, { owner })
 }
 
-/** `checkIndex`: the newest version that the client knows; 0: the row must be new; null: it does not matter. */
+/**
+ * Optimistic locking. `checkIndex` is the newest version that the client has seen. 0 requires that the row does not
+ * exist, and null skips the check.
+ */
 export const checkLock = (
   tables: Tables,
   key: string,
@@ -69,7 +75,7 @@ export const checkManifest = (manifest: Manifest | undefined): Refusal | null =>
   return null
 }
 
-/** What a write leaves of the documents and the owner of a row; both stay when it gives none. */
+/** Returns a row's manifests and owner after a write. Each is unchanged if the write omits it. */
 export const documentsAfter = (
   before: Pick<Meta, 'manifests' | 'owner'>,
   { manifest, owner = before.owner }: { readonly manifest?: Manifest; readonly owner?: string },
@@ -79,8 +85,8 @@ export const documentsAfter = (
 }
 
 /**
- * The version of a workload or object that clients know. An earlier command of the same group may have changed the row since, which is no
- * conflict.
+ * Returns the row's version before the current log entry. A change by an earlier command of the same group
+ * (transaction) must not count as a conflict.
  */
 export const knownVersion = ({ index, recorder }: Tables, row: Workload | ClusterObject): number => {
   if (row.modifiedIndex < index) return row.modifiedIndex
@@ -90,7 +96,7 @@ export const knownVersion = ({ index, recorder }: Tables, row: Workload | Cluste
       (table === 'workload' || table === 'object') &&
       subjectOf((after ?? before) as Workload | ClusterObject) === subject,
   )
-  // A new row is no conflict either.
+  // A row that this group created has version 0, so it never conflicts.
   return (first?.before as Workload | ClusterObject | null | undefined)?.modifiedIndex ?? 0
 }
 

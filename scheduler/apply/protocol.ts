@@ -1,6 +1,6 @@
 /**
- * The protocols of the log. Members may speak two neighbouring ones, so a cluster can be upgraded node by node. What is new is used once all
- * members understand it: `protocolLevel(state) >= 5`. Pure.
+ * Protocol versions of the log. Members may differ by one version, which allows rolling upgrades. A new feature is used
+ * only once all members support it: `protocolLevel(state) >= 5`. Pure.
  */
 import type { Node } from '../model/node.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
@@ -10,20 +10,26 @@ import { Table } from '../state/changes.ts'
 import type { CommandType, Refusal } from '../state/commands.ts'
 import type { State } from '../state/state.ts'
 
-/** The protocol of this program. Raise it with the first change after a release that older programs would not understand. */
+/**
+ * The protocol of this version. Increment it with the first change after a release that older versions would not
+ * understand.
+ */
 export const PROTOCOL = 5
 
-/** The first programs did not name their protocol. */
+/** The first versions did not report a protocol, and count as protocol 1. */
 export const protocolOf = ({ protocol }: { readonly protocol?: number }): number => protocol ?? 1
 
 type Roster = Pick<State, 'nodes'>
 
-/** The lowest protocol of all members, dead ones included. It never falls, because nodes with a lower one are not admitted. */
+/**
+ * Returns the lowest protocol among all members, including dead ones. It never decreases, because nodes with a lower
+ * protocol cannot join.
+ */
 export const protocolLevel = ({ nodes }: Roster): number => {
-  // Each entry of the log asks for it, and large clusters have thousands of nodes.
+  // Cached by table version, because it is read for every log entry, and large clusters have thousands of nodes.
   if (!(nodes instanceof Table)) return levelOf(nodes)
-  const known = levels.get(nodes)
-  if (known?.version === nodes.version) return known.level
+  const cached = levels.get(nodes)
+  if (cached?.version === nodes.version) return cached.level
   const level = levelOf(nodes)
   levels.set(nodes, { version: nodes.version, level })
   return level
@@ -38,8 +44,8 @@ const levelOf = (nodes: Roster['nodes']): number => {
 }
 
 /**
- * Whether a member spoke protocol 2 when the entry was written. Nodes replay such entries after an upgrade, and must reach the same state as
- * nodes that have a snapshot of the older program.
+ * Whether any member had protocol 2 or lower when the entry was written. Nodes replay such entries after an upgrade,
+ * and must reach the same state as nodes that restored a snapshot from the older version.
  */
 export const isOldEntry = (state: Roster): boolean => protocolLevel(state) < 3
 
@@ -50,10 +56,13 @@ type Proposal = {
   readonly commands?: readonly Proposal[]
 }
 
-/** `what` is a noun phrase for the error message. */
+/** A feature and the protocol that introduced it. `what` is a noun phrase for the error message. */
 type NewPart = { readonly what: string; readonly protocol: number }
 
-/** The part of a command that needs the newest protocol. Null: every supported protocol has the whole command. */
+/**
+ * Returns the feature of the command that requires the newest protocol, or null if every supported protocol understands
+ * the whole command.
+ */
 export const newPartOf = (command: Proposal): NewPart | null => {
   const newest = partOfProtocol5(command)
   if (newest !== null) return { what: newest, protocol: 5 }
@@ -85,22 +94,22 @@ const partOfProtocol5 = ({ spec, commands = [] }: Proposal): string | null => {
 }
 
 const partOfProtocol4 = (command: Proposal): string | null => {
-  if (command.type === 'group/Apply') return 'several changes at once'
-  if (command.type === 'cluster/SetRegionLoss') return 'a time to wait for lost regions'
-  if (command.type === 'cluster/SetMachines') return 'requests for machines'
-  if (command.withinMs !== undefined) return 'the time of a drain'
+  if (command.type === 'group/Apply') return 'transactions'
+  if (command.type === 'cluster/SetRegionLoss') return 'the region loss timeout'
+  if (command.type === 'cluster/SetMachines') return 'cluster autoscaling'
+  if (command.withinMs !== undefined) return 'drain deadlines'
   const { spec } = command
   if (spec === undefined) return null
   if ('sites' in spec) return 'sites'
   if ('deployment' in spec) return 'deployments'
   if (hasInContainer(spec, 'downloads')) return 'downloads'
   if (hasVolumeOfOthers(spec)) return 'volumes of other namespaces'
-  if (hasInContainer(spec, 'socketActivation')) return 'sockets of the node'
+  if (hasInContainer(spec, 'socketActivation')) return 'socket activation'
   if (hasRegions(spec)) return 'regions of workloads'
-  if ('share' in spec) return 'shares of the cluster'
+  if ('share' in spec) return 'fair-share settings'
   if ('role' in spec || 'reserved' in spec) return 'frameworks of Mesos'
   if (hasNewTimes(spec)) return 'such times in a schedule'
-  return 'allowFrom' in spec || 'policy' in spec ? 'rules about who may reach whom' : null
+  return 'allowFrom' in spec || 'policy' in spec ? 'network policies' : null
 }
 
 const hasInContainer = (spec: object, field: string): boolean => {
@@ -121,13 +130,13 @@ const hasNewTimes = (spec: object): boolean => {
   return hasDelays(schedule) || /;|L-|(?:\S+\s+){5}\S/.test(cron)
 }
 
-/** The members that do not speak this protocol yet. */
+/** Returns the members that do not support this protocol yet. */
 export const olderMembers = ({ nodes }: Roster, protocol: number): readonly Node[] =>
   [...nodes.values()].filter(node => node.state !== 'left' && protocolOf(node) < protocol)
 
 type Claim = { readonly id: string; readonly protocol?: number }
 
-/** Why a node with this protocol cannot be a member now; null when it can. */
+/** Returns why a node with this protocol cannot be a member now, or null if it can. */
 export const checkProtocol = (state: Roster, claim: Claim): Refusal | null => {
   const own = protocolOf(claim)
   const level = protocolLevel(state)

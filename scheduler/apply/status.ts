@@ -1,9 +1,12 @@
-/** `statusIndex` of workloads: the last entry that changed one of their pods, pending slots or updates, let it sleep, or ended the batch. */
+/**
+ * Maintains each workload's `statusIndex`: the last log entry that changed one of its pods, its pending slots, its
+ * rollout, its sleep state or its batch status.
+ */
 import type { RowChange } from '../state/changes.ts'
 import type { Tables } from '../state/tables.ts'
 import { isOldEntry } from './protocol.ts'
 
-/** Reads the changes that the entry has made so far. */
+/** Updates the workloads that the current command's recorded changes affect. */
 export const markStatus = (tables: Tables): void => {
   const names = new Set(tables.recorder.recorded.flatMap(affectedWorkload))
   if (names.size === 0 || isOldEntry(tables)) return

@@ -1,63 +1,85 @@
-/** Tokens and the cluster's own identity, as replicated state. */
+/** The rows for tokens and for the cluster itself: its identity, keys and settings. */
 import type { Machines } from './machines.ts'
 import type { Labels } from './meta.ts'
 import type { ClusterNetwork } from './network.ts'
 
-/** `join` admits a node; `api` opens the HTTP API off the unix socket. */
+/** A `join` token admits a node. An `api` token authenticates HTTP API requests that do not use the unix socket. */
 export type TokenKind = 'join' | 'api'
 export type Role = 'viewer' | 'operator' | 'admin'
 
-/** Permissions that only admins have by their role. Each would let its holder exceed the role, so each is granted by name. */
+/**
+ * Permissions that only the admin role includes. Each allows privilege escalation, so other roles get them only by
+ * explicit grant.
+ */
 export type Grant = 'exec' | 'copy' | 'secrets' | 'chaos' | 'host-mounts'
 
 export type Token = {
-  /** Public part, shown in lists. */
+  /** The public part of the token, shown in lists. */
   readonly id: string
   readonly kind: TokenKind
-  /** SHA-256 of the secret, hex. The secret itself is never stored. */
+  /** The SHA-256 hash of the secret, in hex. The secret itself is never stored. */
   readonly secretHash: string
-  /** For `api` tokens. */
+  /** The RBAC role. Used only for `api` tokens. */
   readonly role: Role
-  /** Labels that a node joining with it receives. */
+  /** The labels that a node receives when it joins with this token. */
   readonly labels: Labels
-  /** Uses left; null: unlimited (api tokens). 0: spent. */
+  /** The remaining uses. Null if unlimited, as for `api` tokens. 0 if the token is used up. */
   readonly usesLeft: number | null
-  /** Milliseconds since the epoch; compared with the time inside the command, never a local clock. */
+  /**
+   * The expiry time in epoch milliseconds. `apply` compares it with the command's timestamp, never with a local clock.
+   */
   readonly expiresAtMs: number
   readonly createdAtMs: number
   readonly revoked: boolean
-  /** When it was revoked or used for the last time. Null: neither has happened. */
+  /** When the token was revoked or used up. Null if neither has happened. */
   readonly endedAtMs: number | null
-  /** For people; not unique. */
+  /** A display name. It need not be unique. */
   readonly name?: string
-  /** For `api` tokens: it can read and change only this namespace. Absent: the whole cluster. */
+  /** The only namespace that an `api` token may read and change. Absent if the token is cluster-wide. */
   readonly namespace?: string
-  /** For `api` tokens: permissions beyond the role. */
+  /** The permissions that an `api` token has in addition to its role. */
   readonly grants?: readonly Grant[]
 }
 
 export type Cluster = {
   readonly id: string
   readonly name: string
-  /** Raw Ed25519 public key, base64; its hash is pinned in join tokens. */
+  /** The cluster's raw Ed25519 public key, in base64. Join tokens pin its hash. */
   readonly publicKey: string
-  /** How many nodes vote at most: one of VOTERS_MAX_CHOICES; absent: VOTERS_MAX_DEFAULT. */
+  /** The maximum number of Raft voters, one of VOTERS_MAX_CHOICES. Defaults to VOTERS_MAX_DEFAULT. */
   readonly votersMax?: number
-  /** How long the pods of a lost zone wait for it; null: forever; absent: ZONE_LOSS_MS_DEFAULT. */
+  /**
+   * How long to wait before rescheduling the pods of a lost zone. Null means forever. Defaults to ZONE_LOSS_MS_DEFAULT.
+   */
   readonly zoneLossMs?: number | null
-  /** The same for a lost region; absent: REGION_LOSS_MS_DEFAULT. */
+  /**
+   * How long to wait before rescheduling the pods of a lost region. Null means forever. Defaults to
+   * REGION_LOSS_MS_DEFAULT.
+   */
   readonly regionLossMs?: number | null
-  /** Absent: the cluster asks for no machines. */
+  /** The cluster autoscaler's settings and requests. Absent if cluster autoscaling is off. */
   readonly machines?: Machines
-  /** PKCS#8, base64. Every member holds it and can prove membership to a joiner; views never show it. */
+  /**
+   * The cluster's private key (PKCS#8, base64). Members use it to prove their membership to a joining node. API views
+   * never include it.
+   */
   readonly privateKey: string
-  /** The id of the key that encrypts secrets; each node's row has the key itself. Absent: there was no secret yet. */
+  /**
+   * The id of the current key for encrypting secrets. The key itself is in each node's `sealedKeys`. Absent until the
+   * first secret is written.
+   */
   readonly secretKey?: string
-  /** A node that had this key has left: the next secret gets a new one. */
+  /** Set when a node that held the encryption key has left. The next write of a secret rotates the key. */
   readonly isSecretKeyOld?: true
-  /** The keys of secrets for the holder of the recovery key. `id`: its public part. Absent: none was made. */
+  /**
+   * The encryption keys for secrets, sealed to the recovery key (`text`), and the recovery key's public part (`id`).
+   * Absent if no recovery key was created.
+   */
   readonly recoveryKey?: { readonly id: string; readonly text: string }
-  /** Absent: the cluster is from before protocol 3, and its leader has chosen none yet. */
+  /**
+   * The pod and service CIDR ranges. Absent if the cluster predates protocol 3 and its leader has not chosen ranges
+   * yet.
+   */
   readonly network?: ClusterNetwork
   readonly createdAtMs: number
 }

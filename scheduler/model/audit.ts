@@ -1,55 +1,61 @@
-/** The audit trail in the replicated state: two chains of records. The hash of each record covers all records before it. */
+/**
+ * The audit log in the replicated state. It has two hash chains ("trails"), in which each record's hash covers all
+ * earlier records.
+ */
 
-/** Who sent a write. The node that received it has checked this, and the others trust that node. */
+/**
+ * The authenticated sender of a write. The receiving node authenticates the sender, and the other nodes trust that
+ * node.
+ */
 export type Actor = {
-  /** `local`: the unix socket of the node; `token/b7k`: the bearer of that token. */
+  /** The identity: `local` for the node's unix socket, or `token/b7k` for the bearer of that token. */
   readonly who: string
-  /** The address of the client; null: it used the unix socket. */
+  /** The client's address. Null if the client used the unix socket. */
   readonly from: string | null
   /** The id of the node that received the request. */
   readonly node: string
 }
 
-/** An actor without the node, which adds its own id. */
+/** An `Actor` before the receiving node has added its own id. */
 export type Author = Omit<Actor, 'node'>
 
 /**
- * `done`: requests of authenticated callers, with their results. `tried`: refused logins. Each has its own limit, so repeated logins cannot
- * push records out of `done`.
+ * `done` records authenticated requests and their results. `tried` records failed logins. Each trail has its own size
+ * limit, so a flood of logins cannot evict records from `done`.
  */
 export type TrailName = 'done' | 'tried'
 
-/** An event without a command of its own: the read of a secret, a session, a refused login. */
+/** An audit event that has no log command of its own, such as a secret read, an exec session or a failed login. */
 export type Note = {
   readonly trail: TrailName
-  /** By the clock of the node that reports it. */
+  /** When the event happened, by the reporting node's clock. */
   readonly seenAtMs: number
   readonly who: string
   readonly from: string | null
-  /** `backup`, `login`, … */
+  /** What was done, such as `backup` or `login`. */
   readonly action: string
-  /** `cluster`, `node/ash`, …; empty when there is none. */
+  /** What the action applied to, such as `cluster` or `node/ash`. Empty if there is no target. */
   readonly target: string
-  /** A phrase or empty. */
+  /** A short description. May be empty. */
   readonly detail: string
-  /** `ok`, or the code of the refusal. */
+  /** `ok`, or the error code of the rejection. */
   readonly outcome: string
 }
 
-/** The fields of a record. Its text in the chain is their JSON, in this order. */
+/** One audit record. The hash chain contains it as JSON, with the fields in this order. */
 export type AuditRecord = {
-  /** Counts the records of its trail from 1. */
+  /** The record's sequence number in its trail, starting at 1. */
   readonly number: number
-  /** The log entry that recorded it. */
+  /** The index of the Raft log entry that added the record. */
   readonly index: number
   readonly atMs: number
   readonly who: string
-  /** The name of the token, if it has one. */
+  /** The display name of the sender's token. Null if there is none. */
   readonly name: string | null
   readonly from: string | null
-  /** The name of the node that received the request, or its id after it has left. */
+  /** The name of the node that received the request, or its id if the node's row was already deleted. */
   readonly node: string
-  /** `workload/Apply`: the type of the command. */
+  /** The command type, such as `workload/Apply`. */
   readonly action: string
   readonly target: string
   readonly detail: string
@@ -57,15 +63,15 @@ export type AuditRecord = {
   readonly requestId: string
 }
 
-/** A record with its place in the chain: `sha256(hash of the record before + "\n" + text)`, a space, and the text. */
+/** A record as it is stored in the chain: `sha256(previous hash + newline + JSON)`, a space, and the record's JSON. */
 export type AuditRow = string
 
 export type Trail = {
-  /** The hash of the last deleted record; CHAIN_START before the first deletion. */
+  /** The hash of the most recently deleted record, or CHAIN_START if none was deleted yet. */
   readonly anchor: string
-  /** The number of the next record. */
+  /** The sequence number of the next record. */
   readonly next: number
-  /** By number, oldest first, without a gap; at most AUDIT_KEPT_MAX. */
+  /** The retained records by sequence number, oldest first and contiguous. At most AUDIT_KEPT_MAX. */
   readonly rows: ReadonlyMap<number, AuditRow>
 }
 

@@ -1,23 +1,23 @@
-/** Files and values for containers, kept apart from workloads. */
+/** Configs and secrets: files and values for containers, stored separately from workloads. */
 
 export type Config = {
   readonly type: 'config'
-  /** By file name, in base64: rows are plain data. */
+  /** The contents by file name. They are in base64, because rows must be plain JSON data. */
   readonly data: Readonly<Record<string, string>>
-  /** The values are encrypted with the cluster's key. */
+  /** Set for a secret. Its values are encrypted with the cluster's key. */
   readonly secret?: true
-  /** `data` never changes. */
+  /** If set, `data` cannot be changed. */
   readonly immutable?: true
 }
 
-/** They share one space of names. */
+/** Configs and secrets share their names: a config and a secret cannot have the same name. */
 export type ConfigKind = 'config' | 'secret'
 
-/** The data before a change. */
+/** A previous version of a config's data. */
 export type ConfigVersion = {
-  /** From 1. The present data has the number after the last one. */
+  /** The version number, starting at 1. The current data has the number that follows the last stored version. */
   readonly number: number
-  /** When it was replaced. */
+  /** When this version was replaced. */
   readonly endedAtMs: number
   readonly data: Config['data']
 }

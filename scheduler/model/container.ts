@@ -1,36 +1,41 @@
-/** A container of a pod: what it runs, what it needs, how it is checked. */
+/** The spec and status of one container in a pod: its command, resources, ports and health checks. */
 import type { ConfigKind } from './config.ts'
 import type { EnvSource, Mount } from './mount.ts'
 import type { Security } from './security.ts'
 
 export type Port = {
-  /** Unique within the pod; `http` for the first unnamed one, `port-2`, … after it. */
+  /**
+   * The port's name, unique within the pod. The first unnamed port is called `http`, and later ones `port-2` and so on.
+   */
   readonly name: string
-  /** Port inside the container. 0: the process reads its port from the variable PORT. */
+  /** The port inside the container. If 0, the process reads its port from the environment variable PORT. */
   readonly container: number
-  /** Host port on the node's address; null: the scheduler chooses a free one from the node's range. */
+  /** The host port on the node's address. If null, the scheduler allocates a free port from the node's range. */
   readonly host: number | null
   readonly protocol: 'tcp' | 'udp'
-  /** On the pod's own address only: it takes no host port. */
+  /** If set, the port is reachable only on the pod's IP address, and uses no host port. */
   readonly internal?: true
-  /** Absent: the node's address. */
+  /** The address that the host port binds to. Defaults to the node's address. */
   readonly hostAddress?: string
 }
 
 export type HealthCheck = {
   readonly intervalMs: number
   readonly timeoutMs: number
-  /** Failures within this time after the start do not count; a success ends the period early. */
+  /** A grace period after the start, during which failures are ignored. The first success ends it early. */
   readonly startPeriodMs: number
-  /** Consecutive failures that make the pod unhealthy, and thereby restart the container. */
+  /** The number of consecutive failures that make the pod unhealthy and restart the container. */
   readonly threshold: number
-  /** Before the first check. Absent: 0. */
+  /** The delay before the first check. Defaults to 0. */
   readonly initialDelayMs?: number
-  /** Successes in a row until it counts as healthy again. Absent: 1. */
+  /** The number of consecutive successes needed to become healthy again. Defaults to 1. */
   readonly successThreshold?: number
-  /** The container isn't restarted for it. Absent: it is. */
+  /** With `report`, a failed check is only reported. By default, it restarts the container. */
   readonly onFailure?: 'report'
-  /** Of `health` only. False: the container counts as ready before the check has passed. Absent: it does not. */
+  /**
+   * Applies only to the liveness check (`health`). If false, the container is ready even before the check has passed.
+   * Defaults to true.
+   */
   readonly delaysReadiness?: false
 } & (
   | {
@@ -42,140 +47,181 @@ export type HealthCheck = {
     }
   | { readonly type: 'tcp'; readonly port: string }
   | { readonly type: 'exec'; readonly command: readonly string[] }
-  /** The standard health service of gRPC; `service` may be empty. */
+  /** Uses the standard gRPC health checking protocol. `service` may be empty. */
   | { readonly type: 'grpc'; readonly port: string; readonly service: string }
 )
 
-/** Runs in the container, asks one of its ports by HTTP, or only waits. */
+/** A lifecycle hook: runs a command in the container, sends an HTTP request to one of its ports, or sleeps. */
 export type Hook =
   | { readonly command: readonly string[] }
   | { readonly port: string; readonly path: string }
   | { readonly sleepMs: number }
 
 export type Resources = {
-  /** Reserved thousandths of a core; 0 reserves nothing. */
+  /** The CPU request in millicores. 0 reserves nothing. */
   readonly cpuMillis: number
-  /** Reserved, and also the limit if the runtime can enforce one. 0: neither. */
+  /** The memory request, which is also the limit if the runtime can enforce one. 0 means no request and no limit. */
   readonly memoryBytes: number
 }
 
-/** A file from elsewhere. */
+/** A file that is fetched before the container starts. */
 export type Download = {
-  /** `https://files.example.com/app.tgz`. `file:///srv/app.tgz` is a file of the node, and takes the permission `host-mounts`. */
+  /**
+   * The source, such as `https://files.example.com/app.tgz`. A `file:///` URL reads a file on the node, and requires
+   * the `host-mounts` permission.
+   */
   readonly url: string
-  /** `bin/app`. Absent: the last part of the address. */
+  /** The destination path in the download folder, such as `bin/app`. Defaults to the URL's last path segment. */
   readonly name?: string
   readonly isExecutable?: true
-  /** An archive is not unpacked. */
+  /** If set, an archive is not extracted. */
   readonly isKept?: true
 }
 
-/** Where a container with an image finds its downloads. Stored specs and users' programs depend on this path. */
+/** The download folder in containers that have an image. Stored specs and users' programs depend on this path. */
 export const DOWNLOADS_FOLDER = '/mnt/mesos/sandbox'
 
-/** In a container with downloads, the `emptyDir` with this name is the download folder. Stored specs contain the name. */
+/**
+ * In a container with downloads, the `emptyDir` with this name is the download folder. The name is in stored specs, so
+ * it cannot change.
+ */
 export const DOWNLOADS_EMPTY_DIR = 'mesos.sandbox'
 
-/** A socket or pipe in the file system of the node. */
+/** A unix socket or FIFO in the node's file system, for socket activation. */
 export type SocketFile = {
-  /** Absent: stream. */
+  /** Defaults to a stream socket. */
   readonly type?: 'datagram' | 'packet' | 'fifo'
-  /** Absent: 0666. */
+  /** The file mode. Defaults to 0666. */
   readonly mode?: number
-  /** Of directories that are missing. Absent: 0755. */
+  /** The mode of parent directories that have to be created. Defaults to 0755. */
   readonly directoryMode?: number
-  /** Absent: the node's. */
+  /** The file's owner. Defaults to the daemon's user. */
   readonly user?: string
-  /** Absent: that of `user`. */
+  /** The file's group. Defaults to the primary group of `user`. */
   readonly group?: string
-  /** Absent: the file stays, and nobody answers. */
+  /** If set, the file is deleted when the pod stops. By default it remains, with no listener. */
   readonly removeOnStop?: true
-  /** Among the sockets of the command, from 0. Absent: after the others. */
+  /** The socket's zero-based position among those passed to the process. By default it follows the other sockets. */
   readonly position?: number
 }
 
 export type SocketStream = 'stdin' | 'stdout' | 'stderr'
 
+/** The desired state of a container. Clients write it as part of a pod template. */
 export type ContainerSpec = {
-  /** Unique within the pod. */
+  /** The container's name, unique within the pod. */
   readonly name: string
-  /** Null: `command` runs directly in the process runtime. */
+  /** The image. If null, `command` runs directly on the host, in the process runtime. */
   readonly image: string | null
-  /** Empty: the image's own command. */
+  /** The command and its arguments. If empty, the image's default command runs. */
   readonly command: readonly string[]
   readonly env: Readonly<Record<string, string>>
   readonly ports: readonly Port[]
   readonly resources: Resources
-  /** Liveness: a failure restarts the container. */
+  /** The liveness check. A failure restarts the container. */
   readonly health: HealthCheck | null
-  /** Further liveness checks by name, each with its own times. The container is healthy when all of them and `health` pass. */
+  /**
+   * Additional liveness checks by name, each with its own timing. The container is healthy when `health` and all of
+   * these pass.
+   */
   readonly extraHealth?: Readonly<Record<string, HealthCheck>>
-  /** A failure only takes the pod out of its services. Absent: `health` decides. */
+  /**
+   * The readiness check. A failure only removes the pod from its services' endpoints. If absent, `health` decides
+   * readiness.
+   */
   readonly readiness?: HealthCheck
-  /** The other two checks wait until it passes. */
+  /** The startup check. Liveness and readiness checks begin only after it has passed. */
   readonly startup?: HealthCheck
-  /** `init`: it ends before the next one starts. `sidecar`: it starts before the others, stops after them, and does not keep the pod from ending. */
+  /**
+   * An `init` container runs to completion before the next container starts. A `sidecar` starts before the main
+   * containers, stops after them, and does not keep the pod from completing. Absent for a main container.
+   */
   readonly role?: 'init' | 'sidecar'
-  /** Comes before `command`. Absent: the image's. */
+  /** The arguments that precede `command`. Defaults to the image's entrypoint. */
   readonly entrypoint?: readonly string[]
   readonly workingDir?: string
-  /** `app`, `1000:1000`. */
+  /** The user to run as, with an optional group: `app` or `1000:1000`. */
   readonly user?: string
-  /** Further groups of its processes. */
+  /** The supplementary groups of the container's processes. */
   readonly groups?: readonly string[]
-  /** `env` takes precedence. */
+  /** Environment variables from configs, secrets and pod metadata. `env` takes precedence. */
   readonly envFrom?: readonly EnvSource[]
-  /** `$(NAME)` in `command`, `entrypoint` and `env` is replaced by the value of the variable. */
+  /** If set, `$(NAME)` in `command`, `entrypoint` and `env` expands to the value of that environment variable. */
   readonly expandVariables?: true
   readonly mounts?: readonly Mount[]
-  /** They are there when it starts: in DOWNLOADS_FOLDER, and in the working folder of a command. */
+  /**
+   * Files fetched before the start: into DOWNLOADS_FOLDER for an image, or into the working directory for a host
+   * command.
+   */
   readonly downloads?: readonly Download[]
-  /** Most that it may use; 0: unlimited. Absent: what `resources` reserves. */
+  /** The resource limits, where 0 means unlimited. Each defaults to the request in `resources`. */
   readonly limits?: Partial<Resources>
   readonly hooks?: { readonly postStart?: Hook; readonly preStop?: Hook }
-  /** Absent: the image's, else SIGTERM. */
+  /** The signal that stops the container. Defaults to the image's stop signal, or else SIGTERM. */
   readonly stopSignal?: string
   /**
-   * The node listens on its TCP ports and hands the sockets over (sd_listen_fds), so that a restart refuses no connection. `all`: on its
-   * UDP ports, too.
+   * Socket activation: the node listens on the container's TCP ports and passes the sockets to the process
+   * (sd_listen_fds), so no connection is refused during a restart. `all` includes the UDP ports.
    */
   readonly socketActivation?: true | 'all'
-  /** Further sockets that the node opens, by path: `/run/shop.sock`. `@shop` has no file (unix(7)). Only with `socketActivation`. */
+  /**
+   * Unix sockets that the node also opens, by path (`/run/shop.sock`), or by abstract name (`@shop`, see unix(7)).
+   * Requires `socketActivation`.
+   */
   readonly socketFiles?: Readonly<Record<string, SocketFile>>
-  /** `accept` waits for the next connection. Absent: it fails with EAGAIN. Only with `socketActivation`. */
+  /**
+   * If set, `accept` blocks until a connection arrives. By default it fails with EAGAIN. Requires `socketActivation`.
+   */
   readonly blockingSockets?: true
-  /** Its program starts with the first connection. Only with `socketActivation`. */
+  /** If set, the process starts on demand, at the first connection. Requires `socketActivation`. */
   readonly startsOnConnection?: true
-  /** A process for each TCP connection, which is its only socket. Only with `socketActivation`. */
+  /**
+   * If set, each TCP connection starts its own process, which gets only that connection (inetd style). Requires
+   * `socketActivation`.
+   */
   readonly startsForEachConnection?: true
-  /** At once; more are closed. Absent: 64. Only with `startsForEachConnection`. */
+  /**
+   * The maximum number of concurrent connections. Further ones are closed. Defaults to 64. Requires
+   * `startsForEachConnection`.
+   */
   readonly connectionsMax?: number
-  /** From one address. Absent: any number. */
+  /** The maximum number of concurrent connections from one source address. Unlimited by default. */
   readonly connectionsMaxPerSource?: number
-  /** Which of its streams are its only socket. Absent: none, and sockets are the files from 3 on. Only with `socketActivation`. */
+  /**
+   * The standard streams to connect to the process's single socket. By default, sockets are passed as file descriptors
+   * from 3 up. Requires `socketActivation`.
+   */
   readonly socketStreams?: readonly SocketStream[]
   readonly tty?: true
-  /** `open`: for any number of attaches, `once`: for one. Absent: closed. */
+  /**
+   * `open` keeps stdin open across any number of attach sessions, and `once` for only one. By default, stdin is closed.
+   */
   readonly stdin?: 'open' | 'once'
-  /** Absent: when the image is missing. */
+  /** When to pull the image. By default, it is pulled only if the node lacks it. */
   readonly pullPolicy?: 'always' | 'never'
-  /** `sha256:…` of `image`, so that every node runs the same. Absent: unknown when it was applied. */
+  /**
+   * The digest (`sha256:…`) that pins `image`, so every node runs the same image. Absent if it could not be resolved
+   * when the spec was applied.
+   */
   readonly imageDigest?: string
-  /** Configs that hold the credentials of registries. */
+  /** The names of configs that hold registry credentials. */
   readonly registryCredentials?: readonly string[]
-  /** `nofile`: soft and hard limit. -1: unlimited. */
+  /** The soft and hard limit for each ulimit name, such as `nofile`. -1 means unlimited. */
   readonly ulimits?: Readonly<Record<string, readonly [soft: number, hard: number]>>
   readonly security?: Security
   /** `HostConfig` fields that only Docker Engine supports. DOCKER_OPTIONS lists them. */
   readonly dockerOptions?: Readonly<Record<string, unknown>>
 }
 
-/** What keeps a container from running, or which of its checks fails. `text`: a sentence about it. */
+/**
+ * Why a container is not running (its waiting reason), or which of its checks is failing. `text` is a message for
+ * users.
+ */
 export type Trouble =
-  /** `creation`: the runtime cannot make or start it for another reason. */
+  /** The container cannot start. `creation` covers every runtime error that is not about the image or the command. */
   | { readonly type: 'image-name' | 'image-never' | 'image' | 'command' | 'creation'; readonly text: string }
   | { readonly type: 'startup' | 'health' | 'readiness'; readonly text: string }
-  /** A config or secret is missing, or a key of it. `isFile`: it is to be mounted. */
+  /** A config, a secret or one of its keys is missing. `isFile` is set if a mount needs it. */
   | {
       readonly type: 'config'
       readonly config: string
@@ -184,29 +230,39 @@ export type Trouble =
       readonly isFile?: true
     }
 
+/** The observed state of a container. The pod's node reports it. */
 export type ContainerStatus = {
   readonly name: string
   readonly image: string | null
-  /** The runtime's own id (container id, process id), null before it exists. */
+  /** The runtime's id for the container: a container id or a process id. Null until the container is created. */
   readonly runtimeId: string | null
   readonly state: 'waiting' | 'running' | 'exited'
   readonly exitCode: number | null
   readonly startedAtMs?: number
   readonly endedAtMs?: number
-  /** Absent: 0. */
+  /** The restart count. Defaults to 0. */
   readonly restarts?: number
-  /** A check had found the last run ready before it failed, so it fails for no lack of something that comes late. Absent: it runs well, or none had. */
+  /**
+   * Set when the last run passed a health or readiness check and then failed. Such a failure is not caused by a
+   * dependency that starts late.
+   */
   readonly wasProven?: true
-  /** Absent: as its pod. */
+  /** The container's own readiness. If absent, the pod's state and health decide. */
   readonly ready?: boolean
-  /** It was killed for using too much memory. */
+  /** Set if the container was OOM-killed. */
   readonly outOfMemory?: true
-  /** What kept the last start from giving a run: the image cannot be had, or the command not be run. Absent: nothing did. */
+  /**
+   * Why the last start failed: the image could not be pulled, or the command could not be executed. Absent if neither
+   * happened.
+   */
   readonly refusedFor?: 'image' | 'command'
-  /** Absent: there is none, or the node runs an earlier version. */
+  /** The waiting reason or failing check. Absent if there is none, or if the node runs an older version. */
   readonly trouble?: Trouble
-  /** A client has frozen its processes. */
+  /** Set while a client has paused (frozen) the container's processes. */
   readonly isPaused?: true
-  /** The TCP ports of its image. Only in a pod that asks for the image's port (services/image-port.ts). */
+  /**
+   * The TCP ports that the image exposes. Reported only for pods whose port is taken from the image
+   * (services/image-port.ts).
+   */
   readonly exposedPorts?: readonly number[]
 }

@@ -1,8 +1,8 @@
 /** The fields of Docker Engine's `HostConfig` that `dockerOptions` accepts. The model has dedicated fields for the others. */
 
-type Kind = 'number' | 'text' | 'switch' | 'list' | 'record'
+type Kind = 'number' | 'string' | 'boolean' | 'list' | 'record'
 
-/** With the kind of their values. */
+/** The value type of each accepted field. */
 export const DOCKER_OPTIONS = {
   BlkioWeight: 'number',
   BlkioWeightDevice: 'list',
@@ -11,26 +11,26 @@ export const DOCKER_OPTIONS = {
   BlkioDeviceReadIOps: 'list',
   BlkioDeviceWriteIOps: 'list',
   CpuShares: 'number',
-  CpusetCpus: 'text',
-  CpusetMems: 'text',
+  CpusetCpus: 'string',
+  CpusetMems: 'string',
   CpuRealtimePeriod: 'number',
   CpuRealtimeRuntime: 'number',
-  CgroupParent: 'text',
-  Cgroup: 'text',
-  CgroupnsMode: 'text',
+  CgroupParent: 'string',
+  Cgroup: 'string',
+  CgroupnsMode: 'string',
   DeviceCgroupRules: 'list',
   DeviceRequests: 'list',
   KernelMemory: 'number',
   KernelMemoryTCP: 'number',
   MemorySwap: 'number',
   MemorySwappiness: 'number',
-  OomKillDisable: 'switch',
+  OomKillDisable: 'boolean',
   OomScoreAdj: 'number',
   PidsLimit: 'number',
   ShmSize: 'number',
   StorageOpt: 'record',
-  Runtime: 'text',
-  Init: 'switch',
+  Runtime: 'string',
+  Init: 'boolean',
   LogConfig: 'record',
   MaskedPaths: 'list',
   ReadonlyPaths: 'list',

@@ -1,7 +1,7 @@
-/** The states of a pod: which transitions are allowed, and who may make them. States only go forward. */
+/** The pod state machine: which transitions are allowed, and who may make them. States only move forward. */
 import type { Pod, PodState } from './pod.ts'
 
-/** `node`: the pod's own node by a report. `leader`: a plan in the log. */
+/** Who changes a pod's state: the pod's own `node` through a status report, or the `leader` through a plan. */
 export type Writer = 'node' | 'leader'
 
 const RANK: Readonly<Record<PodState, number>> = {
@@ -16,12 +16,12 @@ const RANK: Readonly<Record<PodState, number>> = {
   lost: 5,
 }
 
-/** An ended pod holds no port, no resources and no slot, and never changes again. */
+/** Whether the state is terminal. A terminal pod holds no ports, resources or slot, and never changes again. */
 export const isEnded = (state: PodState): boolean => RANK[state] === RANK.stopped
 
 /**
- * Whether `writer` may move a pod from one state to a later one. States may be skipped. A node may also report an unfinished pod in
- * the same state again, with new health or restarts.
+ * Whether `writer` may move a pod from one state to a later one. States may be skipped. A node may also repeat a
+ * non-terminal state, to report new health or restart counts.
  */
 export const canTransition = (from: PodState, to: PodState, writer: Writer): boolean => {
   if (isEnded(from)) return false
@@ -30,17 +30,23 @@ export const canTransition = (from: PodState, to: PodState, writer: Writer): boo
   return from === to || RANK[to] > RANK[from]
 }
 
-/** Running, healthy if it has a health check, and ready for traffic. A pod that is only not ready runs on. */
+/**
+ * Whether the pod is running, healthy if it has a health check, and ready for traffic. A pod that only fails readiness
+ * keeps running.
+ */
 export const isReady = (pod: Pod): boolean =>
   pod.state === 'running' &&
   (pod.health === 'healthy' || pod.health === 'none') &&
   pod.containers.every(({ ready }) => ready !== false)
 
-/** The pod waits for a restart: none of its containers runs. */
+/** Whether the pod is waiting to restart: its state is `running`, but none of its containers is running. */
 export const isRestarting = (pod: Pick<Pod, 'state' | 'containers'>): boolean =>
   pod.state === 'running' &&
   pod.containers.length > 0 &&
   pod.containers.every(container => container.state !== 'running')
 
-/** Owns its slot: the pod has not ended and is wanted. A slot has two owners only during a move or a start-first update. */
+/**
+ * Whether the pod owns its slot (its replica number): it is not terminal, and its desired state is `running`. A slot
+ * has two owners only during a move or a start-first update.
+ */
 export const isOwner = (pod: Pod): boolean => !isEnded(pod.state) && pod.desired === 'running'

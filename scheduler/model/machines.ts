@@ -1,53 +1,61 @@
-/** Machines that the cluster asks for, and gives back. Its operator has a program that adds and removes them. */
+/**
+ * Cluster autoscaler settings and requests. The cluster calls a hook, supplied by the operator, that adds and removes
+ * machines.
+ */
 import type { NodeId } from './node.ts'
 
-/** Both get the same JSON. The command runs on the leader. */
+/** A webhook or a command. Both receive the same JSON request. A command runs on the leader. */
 export type MachineHook =
   | { readonly type: 'webhook'; readonly url: string }
-  /** An absolute path. */
+  /** `program` is an absolute path. */
   | { readonly type: 'command'; readonly program: string }
 
 export type MachineSettings = {
   readonly hook: MachineHook
-  /** Limits for the number of nodes that are alive. */
+  /** The minimum and maximum number of live nodes. */
   readonly min: number
   readonly max: number
-  /** How long a machine must have been unnecessary before it is given back. Absent: IDLE_MS_DEFAULT. */
+  /** How long a machine must be unneeded before it is removed. Defaults to IDLE_MS_DEFAULT. */
   readonly idleMs?: number
-  /** After a request for machines, none is given back for this time. Absent: COOL_DOWN_MS_DEFAULT. */
+  /** How long scale-down is suspended after a scale-up request. Defaults to COOL_DOWN_MS_DEFAULT. */
   readonly coolDownMs?: number
-  /** A machine that has not joined by then is asked for again. Absent: START_MS_DEFAULT. */
+  /** How long a requested machine may take to join before it is requested again. Defaults to START_MS_DEFAULT. */
   readonly startMs?: number
 }
 
-/** One call of the hook, or several for a machine that goes on running. */
+/**
+ * One scale-up or scale-down request, written by the leader. The hook is called once, or again if a machine to be
+ * removed keeps running.
+ */
 export type MachineRequest = {
   readonly id: string
   readonly action: 'add' | 'remove'
   readonly count: number
-  /** A sentence. */
+  /** Why the request was made, as a message for users. */
   readonly reason: string
   readonly atMs: number
-  /** To add: the last entry before it. Nodes that join later may be those machines. */
+  /** For `add`: the log index before the request. Nodes that join after this index may be the requested machines. */
   readonly afterIndex?: number
-  /** The node label `region` that the pods want. Absent: any. */
+  /** The `region` node label that the pending pods require. Absent if any region will do. */
   readonly region?: string
-  /** The one to remove. */
+  /** For `remove`: the node to remove. */
   readonly node?: NodeId
-  /** When the hook was called last. Absent: not yet, because the node still has pods. */
+  /** When the hook was last called. Absent before the first call, while the node still has pods. */
   readonly calledAtMs?: number
-  /** When the hook has done what that call asked for. Absent: it has not, or its leader has ended. */
+  /**
+   * When the last call of the hook succeeded. Absent if it has not, or if the leader that made the call stopped first.
+   */
   readonly answeredAtMs?: number
-  /** Calls that have failed, or had no effect. Absent: 0. */
+  /** The number of calls that failed or had no effect. Defaults to 0. */
   readonly failures?: number
-  /** Absent: machines are still to come or go. */
+  /** When the request was closed. Absent while machines have yet to join or leave. */
   readonly endedAtMs?: number
-  /** Why the last call had no effect. Absent: it had, or there is no answer yet. */
+  /** Why the last call had no effect. Absent if the call worked or has not returned yet. */
   readonly problem?: string
 }
 
 export type Machines = {
   readonly settings: MachineSettings
-  /** Oldest first, at most REQUESTS_MAX. */
+  /** The recent requests, oldest first. At most REQUESTS_MAX. */
   readonly requests: readonly MachineRequest[]
 }

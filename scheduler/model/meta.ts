@@ -1,21 +1,27 @@
-/** What workloads and cluster objects have in common. */
+/** The metadata that workloads and cluster objects have in common. */
 
 export type Labels = Readonly<Record<string, string>>
 
-/** The documents that clients sent, as JSON text, by dialect. The scheduler stores them and never reads them. */
+/**
+ * The original documents that clients sent, as JSON strings, keyed by dialect (compatibility API). The scheduler stores
+ * them without interpreting them.
+ */
 export type Manifests = Readonly<Record<string, string>>
 
-/** Of every workload and cluster object. */
+/** Row metadata. `apply` maintains the log indexes and timestamps. */
 export type Meta = {
-  /** The row with which it is removed: `workload/web` or the key of an object. Absent: none. */
+  /** The owner reference, for cascading deletion: `workload/web` or an object's key. Absent if the row has no owner. */
   readonly owner?: string
-  /** Absent: no client of another dialect has written it. */
+  /** Absent if the row was never written through a compatibility API. */
   readonly manifests?: Manifests
   readonly createdIndex: number
-  /** The last change by a client. Locks compare it. */
+  /** The log index of the last change by a client. Optimistic locking compares it. */
   readonly modifiedIndex: number
-  /** Milliseconds since the epoch. Absent: the row is from before protocol 3. */
+  /** The creation time in epoch milliseconds. Absent if the row predates protocol 3. */
   readonly createdAtMs?: number
-  /** Of `modifiedIndex`; later than all before it, so that it can name a version. Absent: as `createdAtMs`. */
+  /**
+   * The time of the change at `modifiedIndex`. It is strictly increasing, so it can identify a version. Absent if the
+   * row was last changed before protocol 3.
+   */
   readonly modifiedAtMs?: number
 }

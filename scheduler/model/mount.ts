@@ -1,70 +1,87 @@
-/** Files and variables that containers get from outside their image. */
+/** Mounts and environment sources: the files and variables that a container gets from outside its image. */
 import type { ConfigKind } from './config.ts'
 
-/** `pod.name`, `node.address` and the like: POD_INFO names them. */
+/** The name of a pod metadata field, such as `pod.name` or `node.address`. POD_INFO lists them. */
 export type PodInfo = string
 
 export type EnvSource =
   | { readonly name: string; readonly podInfo: PodInfo }
-  /** Without `name`: every key of the config, with `prefix` before it. `key`: absent: the name of the variable. */
+  /**
+   * Reads one variable from a config: `name` is the variable, and `key` defaults to `name`. Without `name`, every key
+   * of the config becomes a variable, with `prefix` prepended.
+   */
   | {
       readonly name?: string
       readonly prefix?: string
       readonly config: string
-      /** Matches only a config of this kind. Absent: any kind. */
+      /** Restricts the match to configs or to secrets. By default, either matches. */
       readonly kind?: ConfigKind
       readonly key?: string
-      /** A missing config or key is left out. Absent: the container waits for it. */
+      /** If set, a missing config or key is skipped. By default, the container waits until it exists. */
       readonly optional?: true
     }
 
 export type MountSource =
   /**
-   * Outlives the pods. `perSlot`: each slot has its own, named `volume-workload.slot`. `namespace`: that of the volume. Absent: that of the
-   * workload.
+   * A persistent volume, which outlives pods. With `perSlot`, each slot (replica) gets its own volume, named
+   * `volume-workload.slot`. `namespace` is the volume's namespace, and defaults to the workload's.
    */
   | { readonly volume: string; readonly perSlot?: true; readonly namespace?: string }
-  /** Shared by the containers of a pod, and removed with it. `memoryBytes`: in memory, up to this size; absent: on disk. */
+  /**
+   * A scratch directory, shared by the pod's containers and deleted with the pod. With `memoryBytes`, it is a tmpfs of
+   * that size. By default it is on disk.
+   */
   | {
       readonly emptyDir: string
       readonly memoryBytes?: number
-      /** Mount options of a directory in memory: `noexec`, `mode=700`. Absent: everyone may write to it, and run its files. */
+      /**
+       * The tmpfs mount options, such as `noexec` or `mode=700`. By default, the directory is world-writable and allows
+       * execution.
+       */
       readonly options?: readonly string[]
     }
-  /** `create`: what is made there when nothing exists; absent: it must exist. */
+  /**
+   * A path on the node. `create` says what to create if the path does not exist. Without `create`, the path must exist.
+   */
   | { readonly hostPath: string; readonly create?: 'file' | 'directory' }
   | FileSource
-  /** The files of all of them. Of two with one name, the later one counts. */
+  /** Merges the files of several sources into one directory. If two files have the same name, the later source wins. */
   | { readonly projected: readonly FileSource[] }
 
 export type FileSource =
-  /** Files in memory. `keys`: file names by the key of the config; absent: all keys, as they are called. */
+  /**
+   * Mounts a config's data as in-memory files. `keys` maps config keys to file names. By default, every key becomes a
+   * file of the same name.
+   */
   | {
       readonly config: string
-      /** Matches only a config of this kind. Absent: any kind. */
+      /** Restricts the match to configs or to secrets. By default, either matches. */
       readonly kind?: ConfigKind
       readonly keys?: Readonly<Record<string, string>>
-      /** Absent: 0o444, and 0o400 for a secret. */
+      /** The file mode. Defaults to 0o444 for a config, and 0o400 for a secret. */
       readonly mode?: number
-      /** `1000:1000`. Absent: the container's. */
+      /** The files' owner, such as `1000:1000`. Defaults to the container's user. */
       readonly user?: string
-      /** A missing config or key is left out. Absent: the container waits for it. */
+      /** If set, a missing config or key is skipped. By default, the container waits until it exists. */
       readonly optional?: true
     }
-  /** Pod info by file name. */
+  /** Mounts pod metadata as files. `podInfo` maps file names to metadata fields. */
   | {
       readonly podInfo: Readonly<Record<string, PodInfo>>
-      /** Further files with these texts. They may have references, as variables with `expandVariables`. */
+      /**
+       * Additional files with literal contents, by name. The contents may use `$(NAME)` references, as with
+       * `expandVariables`.
+       */
       readonly texts?: Readonly<Record<string, string>>
     }
 
 export type Mount = {
-  /** In the container. A single file where `subPath` names one. */
+  /** The mount point in the container. It is a single file if `subPath` names a file. */
   readonly path: string
   readonly source: MountSource
-  /** Only this path of the source. */
+  /** Mounts only this path within the source. */
   readonly subPath?: string
   readonly readOnly?: true
-  /** Of mounts that are made later below the path. Absent: none. */
+  /** The mount propagation mode, for mounts created later below this path. By default, nothing propagates. */
   readonly propagation?: 'host-to-container' | 'bidirectional'
 }

@@ -1,35 +1,44 @@
-/** The network of pods and services, as the replicated state has it. */
+/** The pod and service network, as recorded in the replicated state. */
 
-/** Ranges that no machine of the cluster may use for anything else. They never change. */
+/** The cluster's CIDR ranges. They never change, and no machine in the cluster may use them for anything else. */
 export type ClusterNetwork = {
-  /** `10.80.0.0/14`. Each node has a /24 of it for its pods. */
+  /** The pod CIDR, such as `10.80.0.0/14`. Each node gets a /24 from it. */
   readonly pods: string
-  /** `10.84.0.0/16`: the virtual addresses of services. */
+  /** The service CIDR for virtual IP addresses, such as `10.84.0.0/16`. */
   readonly services: string
-  /** What nodes send each other for pods goes through WireGuard. */
+  /** If set, pod traffic between nodes is encrypted with WireGuard. */
   readonly isEncrypted?: true
 }
 
-/** What a node can do in the network. It finds out at each start. */
+/** A node's networking capabilities. The node detects them at each start, and reports them when it registers. */
 export type NodeNetwork = {
-  /** `addresses`: a pod has an address that all such nodes and their pods reach. `host-ports`: it has only ports of its node. */
+  /**
+   * With `addresses`, each pod has an IP address that all such nodes and their pods can reach. With `host-ports`, pods
+   * are reachable only through host ports.
+   */
   readonly pods: 'addresses' | 'host-ports'
-  /** `kernel`: rules forward connections to services, while the node's program restarts too. `proxy`: the program forwards them. */
+  /**
+   * With `kernel`, packet filter rules forward service traffic, even while the daemon restarts. With `proxy`, the
+   * daemon forwards it in user space.
+   */
   readonly services: 'kernel' | 'proxy'
-  /** What it would take to do better, as a sentence. Absent: nothing is missing. */
+  /** What the node lacks for a better mode, as a message for users. Absent if nothing is missing. */
   readonly reason?: string
-  /** Of WireGuard, in base64. Absent: its kernel has none. */
+  /** The node's WireGuard public key, in base64. Absent if its kernel lacks WireGuard. */
   readonly encryptionKey?: string
-  /** The node registers again whenever these change. Older programs store the field without reading it. Absent: none. */
+  /**
+   * The node registers again whenever its failures change. Older versions store this field without reading it. Absent
+   * if nothing has failed.
+   */
   readonly failures?: NetworkFailures
 }
 
-/** Configuration that a node could not put into effect, with the reasons. */
+/** The network configuration that a node failed to apply. Each value is an error message. */
 export type NetworkFailures = {
   /** The last reload of the packet filter failed. */
   readonly nftables?: string
-  /** HAProxy did not start, or refused its configuration. */
+  /** HAProxy did not start, or rejected its configuration. */
   readonly haproxy?: string
-  /** Policies exceed the limits of their namespace, and allow nothing. */
+  /** Network policies exceed their namespace's limits, and therefore deny all traffic. */
   readonly policies?: string
 }

@@ -1,33 +1,33 @@
-/** A machine that runs Tutti, as the replicated state knows it. Gossip has its own view. */
+/** A node: a machine that runs Tutti, as recorded in the replicated state. Gossip keeps a separate membership view. */
 import type { Labels } from './meta.ts'
 import type { NodeNetwork } from './network.ts'
 
 export type NodeId = string & { readonly NodeId: unique symbol }
 
-/** What a node can run: `docker` runs images, `process` runs commands of the host, `fake` (simulation) runs both. */
+/** A node's runtime. `docker` runs images, `process` runs host commands, and `fake` simulates both. */
 export type RuntimeKind = 'docker' | 'process' | 'fake'
 
 export type Capacity = {
-  /** Thousandths of a core. */
+  /** The CPU capacity in millicores. */
   readonly cpuMillis: number
   readonly memoryBytes: number
 }
 
 /**
- * The leader declares nodes `alive` or `dead`. A node has `left` by itself, or an operator has removed it. The state never contains
- * `suspect`: APIs take that from gossip.
+ * The leader declares a node `alive` or `dead`. `left` means that the node left voluntarily or an operator removed it.
+ * `suspect` is never stored: APIs take that state from gossip.
  */
 export type NodeState = 'alive' | 'dead' | 'left'
 
 /**
- * `full`: the disk with its data has too little space. `failed`: its log can't be written. `images`: the disk with the engine's images has
- * too little space.
+ * `full`: the data disk is low on space. `failed`: the node cannot write its Raft log. `images`: the container engine's
+ * image disk is low on space.
  */
 export type DiskProblem = 'full' | 'failed' | 'images'
 
 /**
- * Keeps pods off a node whose workloads do not tolerate it. `no-execute` also moves those away that run there, but for batches;
- * `prefer-no-schedule` only ranks the node behind the others.
+ * Keeps pods off a node unless their workload tolerates the taint. `no-execute` also evicts running pods, except batch
+ * pods. `prefer-no-schedule` only ranks the node last.
  */
 export type Taint = {
   readonly key: string
@@ -35,71 +35,112 @@ export type Taint = {
   readonly effect: 'no-schedule' | 'prefer-no-schedule' | 'no-execute'
 }
 
-/** Written by `node/Join`, `node/Update` (the node itself) and `node/Verdict`, `node/Drain`, `node/Activate` (leader, operator). */
+/**
+ * A node's row. The node itself writes it with `node/Join` and `node/Update`. The leader and operators write it with
+ * commands such as `node/Verdict`, `node/Drain` and `node/Set`.
+ */
 export type Node = {
   readonly id: NodeId
-  /** Unique among the nodes that have not left. */
+  /** The node's name, unique among the nodes that have not left. */
   readonly name: string
-  /** Where its pods' ports are published: an IP address without a port. */
+  /** The IP address on which the host ports of the node's pods are published. */
   readonly address: string
-  /** `host:port` of the peer transport. */
+  /** The `host:port` of the node-to-node transport. */
   readonly peerAddress: string
-  /** `host:port` of the HTTP API, or null when it listens on the unix socket only. */
+  /** The `host:port` of the HTTP API. Null if the API listens only on the unix socket. */
   readonly apiAddress: string | null
   readonly labels: Labels
-  /** The labels that the join token gave. The node cannot change them. */
+  /** The labels that came from the join token. The node cannot change them. */
   readonly grantedLabels: Labels
-  /** What an operator has set (text) or removed (null) in `labels`; it wins. Absent: nothing. */
+  /**
+   * The labels that an operator has set (a string) or removed (null). They take precedence over all other labels.
+   * Absent if there are none.
+   */
   readonly labelOverrides?: Readonly<Record<string, string | null>>
   /**
-   * What it tells of its machine and engine, for constraints: `node.os`, `node.arch`, `node.kernel`, `node.system`, `node.storage`,
-   * `node.disk`, `node.runtime-version`. Absent: nothing.
+   * Facts that the node reports about its machine and engine, for use in constraints: `node.os`, `node.arch`,
+   * `node.kernel`, `node.system`, `node.storage`, `node.disk` and `node.runtime-version`. Absent if it reported none.
    */
   readonly attributes?: Labels
   readonly capacity: Capacity
   readonly runtime: RuntimeKind
-  /** Beside the images of its engine, it also runs commands of the host. Absent: it runs what `runtime` says. */
+  /** True if the node runs host commands in addition to images. If absent, `runtime` alone decides what it runs. */
   readonly runsCommands?: boolean
   readonly state: NodeState
-  /** False: the node is drained. It gets no new pods, and the old ones move away. */
+  /** False if the node is drained: it gets no new pods, and its pods are evicted. */
   readonly schedulable: boolean
-  /** It keeps the pods that it has, and gets new ones only of global workloads. */
+  /** Set by an operator. A cordoned node keeps its pods, and gets new pods only from global workloads. */
   readonly cordoned?: true
-  /** Absent: none. */
+  /** Set by an operator. Absent if the node has no taints. */
   readonly taints?: readonly Taint[]
-  /** Why the leader has drained it. Absent: an operator has, or it is not drained. */
+  /**
+   * Why the leader drained the node automatically, as unhealthy. Absent if the node is not drained, or if an operator
+   * drained it.
+   */
   readonly ailing?: string
-  /** When the leader last drained it. The time stays when an operator ends the drain. Absent: never. */
+  /**
+   * When the leader last drained the node automatically. It is retained after the drain is cancelled. Absent if that
+   * never happened.
+   */
   readonly ailedAtMs?: number
-  /** When an operator last ended such a drain. For a while, the leader does not repeat it. */
+  /**
+   * When an operator last cancelled an automatic drain. For a while afterwards, the leader does not drain the node
+   * again.
+   */
   readonly trustedAtMs?: number
-  /** Its machine will be gone at this time, as an operator has said at `sinceMs` (rules/pods/termination-notice.ts). Absent: it stays. */
+  /**
+   * A termination notice, as for a spot instance: at `sinceMs`, an operator announced that the machine terminates at
+   * `atMs` (rules/pods/termination-notice.ts). Absent if there is no notice.
+   */
   readonly vanishes?: { readonly sinceMs: number; readonly atMs: number }
-  /** Its program was stopped, and its pods stay for this time (stopped-node.ts). Absent: it runs, or ended without an announcement. */
+  /**
+   * Set when the daemon announces a graceful shutdown. Its pods stay assigned for `keepPodsMs`
+   * (rules/pods/stopped-node.ts). Absent if the daemon is running, or exited without announcing it.
+   */
   readonly stopped?: { readonly atMs: number; readonly keepPodsMs: number }
-  /** How long it has had no contact, at least. The leader writes it as far as pods wait for it (lease.ts). Absent: 0, or it is alive. */
+  /**
+   * A lower bound for how long the node has been unreachable, used for fencing. The leader records it only when a pod
+   * lease depends on it (rules/pods/lease.ts). Absent means 0, as for a live node.
+   */
   readonly silentMs?: number
-  /** Why it gets no new pods for now. The node reports it by gossip. Absent: its disks work and have space. */
+  /**
+   * Disk pressure or failure, which keeps new pods off the node. The node reports it through gossip, and the leader
+   * writes it. Absent if the disks are fine.
+   */
   readonly diskProblem?: DiskProblem
-  /** The number of losses at the last one, without the cancelled ones (probation.ts). Absent: none. */
+  /**
+   * How often the node has been declared dead, as of the last time, for flap detection. The count decays
+   * (rules/nodes/probation.ts). Defaults to 0.
+   */
   readonly losses?: number
-  /** Inclusive range of dynamic host ports. */
+  /** The inclusive range from which dynamic host ports are allocated. */
   readonly portRange: readonly [first: number, last: number]
   readonly version: string
-  /** The protocol that its program speaks (protocol.ts). Absent: 1. */
+  /** The log protocol version that the node's daemon supports (apply/protocol.ts). Defaults to 1. */
   readonly protocol?: number
-  /** Absent: its pods have ports of the node, and it serves no services. */
+  /**
+   * The node's networking capabilities. If absent, its pods have only host ports, and it forwards no service traffic.
+   */
   readonly network?: NodeNetwork
-  /** From 1, unique among the nodes that have not left: it gives the node its part of the pods' addresses. */
+  /**
+   * Selects the node's subnet of the pod CIDR. `apply` assigns it, starting at 1. It is unique among the nodes that
+   * have not left.
+   */
   readonly number?: number
-  /** It has written as a member, so it has a Raft log. Without that log it is not admitted again. Absent: not yet. */
+  /**
+   * Set once the node has written as a member, which proves that it has a Raft log. If it loses that log, it cannot
+   * rejoin.
+   */
   readonly hasLog?: true
-  /** The keys of secrets, which only this node can read; `key`: the id of the newest. Views never show them. Absent: it has none yet. */
+  /**
+   * The encryption keys for secrets, sealed so that only this node can read them (`text`), and the id of the newest
+   * (`key`). API views never include them. Absent until the node receives them.
+   */
   readonly sealedKeys?: { readonly key: string; readonly text: string }
   readonly joinedIndex: number
-  /** Absent: it founded the cluster, or joined before protocol 3. */
+  /** When the node joined. Absent if it created the cluster, or joined before protocol 3. */
   readonly joinedAtMs?: number
   readonly modifiedIndex: number
-  /** Milliseconds since the epoch, put into the command by its proposer. */
+  /** When `state` last changed, in epoch milliseconds by the clock of the command's proposer. */
   readonly stateChangedAtMs: number
 }

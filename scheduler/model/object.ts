@@ -1,4 +1,4 @@
-/** Cluster objects: what clients store apart from workloads. */
+/** Cluster objects: everything other than workloads that clients store, such as services, volumes and configs. */
 import type { Config, ConfigVersion } from './config.ts'
 import type { Resources } from './container.ts'
 import type { Deployment } from './deployment.ts'
@@ -8,63 +8,81 @@ import type { AssignedService, Service } from './service.ts'
 import type { ServedSite } from './site.ts'
 import type { Volume } from './volume.ts'
 
-/** Kept for its clients only, as its manifest: a network, a role, a disruption budget. */
+/**
+ * A generic object, such as a network, an RBAC role or a disruption budget. Its content is in its manifest. The
+ * optional fields hold the parts that the core acts on.
+ */
 export type Stored = {
   readonly type: 'stored'
-  /** `network`, `role`: a name is unique among the objects of one kind. */
+  /** The object's kind, such as `network` or `role`. Names are unique within a kind. */
   readonly kind: string
-  /** The limits of a quota. Released versions stored them only in the manifest. */
+  /** For a quota: its limits. Released versions stored the limits only in the manifest. */
   readonly quota?: Quota
-  /** Of an ingress. */
+  /** For an ingress: its HTTP routes. */
   readonly sites?: readonly ServedSite[]
-  /** The ingress class that `sites` are for. They count unless the cluster has a controller for it. Absent: they always count. */
+  /**
+   * The ingress class of `sites`. Tutti serves the sites unless the cluster runs its own controller for this class. If
+   * absent, Tutti always serves them.
+   */
   readonly siteClass?: string
-  /** Of a network policy. */
+  /** For a network policy: its rules. */
   readonly policy?: Policy
   readonly deployment?: Deployment
-  /** Of a tenant: what it may have of the cluster. */
+  /** For a tenant: its fair-share settings. */
   readonly share?: ShareSettings
-  /** The tenant for which a framework (an external scheduler) accepts offers. */
+  /** For a framework (an external scheduler): the role, or tenant, for which it accepts resource offers. */
   readonly role?: string
-  /** Of a framework with several: all of them. It may use what is reserved for any. */
+  /** For a multi-role framework: all its roles. It may use resources that are reserved for any of them. */
   readonly roles?: readonly string[]
-  /** Of a framework: so long its scheduler may be away. Then all that it runs ends with it. Absent: 0. */
+  /**
+   * For a framework: its failover timeout. If its scheduler is disconnected for longer, the framework and all its tasks
+   * are removed. Defaults to 0.
+   */
   readonly failoverMs?: number
-  /** Of a reservation, which has the id of a node as name: room there that only frameworks of these roles get. */
+  /**
+   * For a reservation, which is named by a node's id: the resources on that node that are offered only to frameworks
+   * with these roles.
+   */
   readonly reserved?: readonly ReservedPart[]
 }
 
 export type ReservedPart = Resources & { readonly role: string }
 
-/** Amounts that are absent: nothing is guaranteed, and nothing is limited. */
+/** A tenant's fair-share settings. An absent amount means no guarantee or no limit. */
 export type ShareSettings = {
-  /** Absent: 1. */
+  /** The tenant's weight in dominant resource fairness. Defaults to 1. */
   readonly weight?: number
   readonly guarantee?: Partial<Resources>
   readonly limit?: Partial<Resources>
 }
 
-/** What the pods of a namespace may take together. */
+/** A resource quota: the total that the pods of a namespace may use. */
 export type Quota = {
-  /** `500m`, `1Gi` and `3`, by the name of a resource. */
+  /** The limits by resource name, as quantities such as `500m`, `1Gi` or `3`. */
   readonly hard: Readonly<Record<string, string>>
-  /** Only workloads count for which all of these hold, such as `BestEffort`. Empty: all do. */
+  /**
+   * The quota applies only to workloads that match all of these scopes, such as `BestEffort`. If empty, it applies to
+   * all workloads.
+   */
   readonly scopes: readonly string[]
 }
 
-/** What a client asks for. */
+/** The part of an object that a client writes. */
 export type ObjectSpec = {
-  /** As that of a workload, with its namespace. */
+  /** The object's name, including its namespace, in the same format as a workload's name. */
   readonly name: string
   readonly labels?: Labels
 } & (Service | Volume | Config | Stored)
 
 export type ClusterObject = Meta & {
   readonly spec: ObjectSpec
-  /** Of a config: its earlier data, oldest first. Absent: none. */
+  /** For a config: its previous versions, oldest first. Absent if there are none. */
   readonly versions?: readonly ConfigVersion[]
-  /** Of a config that a client has removed: it stays for the workloads that use it, and goes with the last of them. */
+  /**
+   * For a config: set if a client has deleted it while workloads still use it. The row is deleted after the last of
+   * them is gone.
+   */
   readonly isRemoved?: true
-  /** Of a service. Absent: it has neither ports nor an address. */
+  /** For a service: the virtual IP address and node ports that `apply` allocated. Absent if it allocated neither. */
   readonly assigned?: AssignedService
 }

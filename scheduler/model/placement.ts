@@ -1,49 +1,59 @@
-/** Where the pods of a workload may and should run. */
+/** Placement policy: hard constraints and soft preferences for where a workload's pods run. */
 import type { Taint } from './node.ts'
 
-/** `>` and `<` compare whole numbers. */
+/** The operators `>` and `<` compare integers. */
 export type ConstraintOperator = '==' | '!=' | 'in' | 'notin' | 'exists' | 'regex' | '>' | '<'
 
 /**
- * One condition on a node's attribute. `attribute` is a label key, or one of the built-in `node.name`,
- * `node.id`, `node.address`, `node.runtime`, or one of the node's `attributes`. `values` has one element for `== != regex > <`, any number for
- * `in notin`, none for `exists`. A hard constraint rules nodes out; a soft one only lowers their score by `weight`.
+ * One condition on a node attribute. `attribute` is a label key, a key of the node's `attributes`, or one of
+ * `node.name`, `node.id`, `node.address` and `node.runtime`. `values` has one element for `== != regex > <`, one or
+ * more for `in` and `notin`, and none for `exists`. A hard constraint filters nodes out. A soft one only lowers their
+ * score by `weight`.
  */
 export type Constraint = {
   readonly attribute: string
   readonly operator: ConstraintOperator
   readonly values: readonly string[]
   readonly hard: boolean
-  /** 1 to 100; only used when soft. */
+  /** From 1 to 100. Used only by soft constraints. */
   readonly weight: number
-  /** Holds where it otherwise does not. */
+  /** If set, the result of the condition is inverted. */
   readonly negated?: true
 }
 
 /**
- * Where pods go by what runs there: near others, apart from them, or evenly spread. It matters only when a pod is placed, and has at least
- * one of the three numbers.
+ * Pod affinity (`atLeast`), anti-affinity (`atMost`) and topology spread (`maxSkew`). At least one of the three is set.
+ * The rule is evaluated only when a pod is scheduled.
  */
 export type PodAffinity = {
   /**
-   * By the labels of pods, `pod.workload`, `pod.namespace` and `pod.image`; absent namespace: that of the workload. `self`: the pods of the
-   * workload.
+   * Selects the pods to count, by their labels and by `pod.workload`, `pod.namespace` and `pod.image`. The namespace
+   * defaults to the workload's own. `self` selects the workload's own pods.
    */
   readonly selector: readonly Constraint[] | 'self'
-  /** Nodes with the same value form a domain: `node.name`, `zone`. */
+  /**
+   * The node attribute that defines topology domains, such as `node.name` or `zone`. Nodes with the same value form one
+   * domain.
+   */
   readonly topologyKey: string
-  /** Such pods in the domain. The first pod of a workload that means itself is exempt. A wish for a workload that neither has nor wants pods is void. */
+  /**
+   * The minimum number of matching pods in the domain. The first pod of a workload that selects itself is exempt. A
+   * soft rule is ignored if the workload that it selects neither has nor desires any pods.
+   */
   readonly atLeast?: number
-  /** Other such pods in the domain. They keep apart from this workload, too. */
+  /**
+   * The maximum number of other matching pods in the domain. The rule is symmetric: the matching pods also avoid this
+   * workload.
+   */
   readonly atMost?: number
-  /** How many more than in the emptiest domain that it may use. */
+  /** How many more matching pods a domain may have than the emptiest eligible domain. */
   readonly maxSkew?: number
-  /** As in a constraint. */
+  /** `hard` and `weight` have the same meaning as in `Constraint`. */
   readonly hard: boolean
   readonly weight: number
 }
 
-/** Tolerates all taints that have the given parts; without any, every taint. */
+/** Tolerates every taint that matches the given fields. An empty toleration tolerates all taints. */
 export type Toleration = Partial<Taint>
 
 export type PlaceStrategy = 'spread' | 'binpack' | 'random'
@@ -51,23 +61,30 @@ export type PlaceStrategy = 'spread' | 'binpack' | 'random'
 export type PlacePolicy = {
   readonly strategy: PlaceStrategy
   readonly constraints: readonly Constraint[]
-  /** At least one of these lists must hold as a whole. Absent: any node will do. */
+  /**
+   * Alternative constraint lists. A node must satisfy all constraints of at least one list. If absent, every node
+   * qualifies.
+   */
   readonly anyOf?: readonly (readonly Constraint[])[]
-  /** Pods are spread evenly over the values of these label keys, the most important first, and then over nodes. */
+  /** Pods are spread evenly over the values of these label keys, the most important key first, and then over nodes. */
   readonly spread: readonly string[]
-  /** At most this many pods of the workload on one node; null: no limit. */
+  /** The maximum number of the workload's pods on one node. Null means no limit. */
   readonly maxPerNode: number | null
-  /** Absent: none. */
   readonly tolerations?: readonly Toleration[]
-  /** Absent: none. */
   readonly podAffinity?: readonly PodAffinity[]
   /**
-   * The regions that may take its pods, by the label `region`. The first with room comes first, and pods return to it. Absent: the label
-   * doesn't matter.
+   * The allowed values of the `region` node label, in order of preference. Pods go to the first region with free
+   * capacity, and fail back to it. If absent, the label is ignored.
    */
   readonly regions?: readonly string[]
-  /** In regions after the first, room for this share of the pods stays free, 1 to 100. Only of services with `regions`. Absent: none. */
+  /**
+   * Standby capacity: the percentage of the pods, from 1 to 100, for which capacity is reserved in the regions after
+   * the first. Only for services with `regions`. By default, nothing is reserved.
+   */
   readonly standbyPercent?: number
-  /** Running pods never move for a more even load. Absent: those of services without volumes may. */
+  /**
+   * If false, running pods are never moved to balance load. By default, the pods of services without volumes may be
+   * moved.
+   */
   readonly rebalance?: false
 }

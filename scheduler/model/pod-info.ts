@@ -1,15 +1,18 @@
-/** What containers may learn about their pod and its node, as variables or files. */
+/** The downward API: metadata about its pod and node that a container can read from environment variables or files. */
 
-/** All of it. `pod.labels` and `node.labels` are lines such as `app="web"`; with a key, as in `pod.labels.app`, they are one value. */
+/**
+ * All metadata fields. `pod.labels` and `node.labels` yield one line per label, such as `app="web"`. With a key, as in
+ * `pod.labels.app`, they yield a single value.
+ */
 export const POD_INFO = [
   'pod.id',
-  /** `web.2`, without its namespace, or the `name` of the template. */
+  /** The slot name without the namespace, such as `web.2`, unless the pod template sets `name`. */
   'pod.name',
   'pod.namespace',
   'pod.workload',
-  /** Counts from 1. */
+  /** The one-based replica number. */
   'pod.slot',
-  /** Counts from 0. */
+  /** The zero-based replica number. */
   'pod.index',
   'pod.hostname',
   'pod.labels',
@@ -22,9 +25,12 @@ export const POD_INFO = [
   'container.memoryBytes',
 ] as const
 
-/** `$(TUTTI_POD_ADDRESS)` is the IP address that a container has, where `expandVariables` is set. It is known only at the start. */
+/**
+ * With `expandVariables`, `$(TUTTI_POD_ADDRESS)` expands to the container's IP address, which is known only when the
+ * container starts.
+ */
 export const ADDRESS_VARIABLE = 'TUTTI_POD_ADDRESS'
 
-/** With a key of its labels, or whole. */
+/** Whether the string names a field of POD_INFO, or a single label such as `pod.labels.app`. */
 export const isPodInfo = (text: string): boolean =>
   POD_INFO.some(known => known === text) || /^(?:pod|node)\.labels\../.test(text)

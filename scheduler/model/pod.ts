@@ -1,4 +1,7 @@
-/** One placed instance of a workload. It never moves to another node, and its state only goes forward (lifecycle.ts). */
+/**
+ * A pod: one scheduled instance of a workload. A pod never moves to another node, and its state only moves forward
+ * (lifecycle.ts). Each pod fills a slot, which is a stable replica number that its replacement inherits.
+ */
 import type { ContainerSpec, ContainerStatus, Resources } from './container.ts'
 import type { Labels } from './meta.ts'
 import type { NodeId } from './node.ts'
@@ -6,8 +9,9 @@ import type { NodeId } from './node.ts'
 export type PodId = string & { readonly PodId: unique symbol }
 
 /**
- * assigned → preparing → starting → running → stopping → (succeeded | failed | stopped | lost); any state may skip
- * forward. Written by the pod's node, except `assigned` (leader, at creation) and `lost` (leader, when the node died).
+ * assigned → preparing → starting → running → stopping → (succeeded | failed | stopped | lost). States may be skipped.
+ * The pod's node writes the state, except that the leader writes `assigned` at creation, and `lost` when the node has
+ * died.
  */
 export type PodState =
   | 'assigned'
@@ -20,68 +24,87 @@ export type PodState =
   | 'stopped'
   | 'lost'
 
-/** `none`: the pod has no health check. An unhealthy pod may recover. */
+/** `none` means that the pod has no health check. An unhealthy pod may recover. */
 export type Health = 'unknown' | 'none' | 'starting' | 'healthy' | 'unhealthy'
 
 export type PodTemplate = {
   readonly labels: Labels
-  /** At least one. */
+  /** The pod's containers. There is at least one. */
   readonly containers: readonly ContainerSpec[]
-  /** `$(SLOT)` counts from 1, `$(INDEX)` from 0, and `$(NODE)` is the name of the node. Absent: `name`. */
+  /**
+   * The hostname, with the placeholders `$(SLOT)` (one-based), `$(INDEX)` (zero-based) and `$(NODE)` (the node's name).
+   * Defaults to `name`.
+   */
   readonly hostname?: string
-  /** The whole name of the host is `HOSTNAME.SUBDOMAIN.NAMESPACE.svc.cluster.local`. Absent: it has no other. */
+  /**
+   * Gives the pod the FQDN `HOSTNAME.SUBDOMAIN.NAMESPACE.svc.cluster.local`. If absent, the pod has only its short
+   * hostname.
+   */
   readonly subdomain?: string
-  /** The host name is the whole one. Only with `subdomain`. */
+  /** If set, the pod's hostname is its FQDN. Requires `subdomain`. */
   readonly fullHostname?: true
   /**
-   * What programs learn as the name of their pod. Beside those of `hostname`, `$(ID)` is the beginning of the pod's id, and `$(WORKLOAD)` the
-   * name of the workload. It is the host name, too, where there is no other. Absent: `web.2`.
+   * The pod name that the containers see, and the default hostname. It accepts the placeholders of `hostname`, and also
+   * `$(ID)` (a prefix of the pod's id) and `$(WORKLOAD)`. Defaults to the slot name, such as `web.2`.
    */
   readonly name?: string
-  /** By host name: an address, for /etc/hosts, or the name of a workload in the same namespace, which the node's DNS leads to. */
+  /**
+   * Maps each hostname to an IP address for /etc/hosts, or to a workload in the same namespace, which the node's DNS
+   * server resolves.
+   */
   readonly hostAliases?: Readonly<Record<string, string>>
-  /** Absent: the node's. */
+  /** The resolver settings. Defaults to the node's settings. */
   readonly dns?: Dns
-  /** In which pods find each other by name. Absent: none. */
+  /** The named networks that the pod joins. Pods in the same network resolve each other by name. */
   readonly networks?: readonly PodNetwork[]
-  /** Shared with the node. Absent: none. */
+  /** The Linux namespaces that the pod shares with the host. By default it shares none. */
   readonly hostNamespaces?: readonly ('network' | 'pid' | 'ipc' | 'uts' | 'user')[]
-  /** The containers see each other's processes. */
+  /** If set, the containers share a PID namespace and see each other's processes. */
   readonly sharedPidNamespace?: true
-  /** Between the stop signal and SIGKILL. Absent: the node's setting. */
+  /** The grace period between the stop signal and SIGKILL. Defaults to the node's setting. */
   readonly stopGraceMs?: number
-  /** The pod is stopped and has failed after running this long. Absent: never. */
+  /** After running this long, the pod is stopped and marked as failed. By default there is no deadline. */
   readonly activeDeadlineMs?: number
-  /** Kernel settings of the pod's own namespaces. */
+  /** Sysctls for the pod's own Linux namespaces. */
   readonly sysctls?: Readonly<Record<string, string>>
-  /** Has no meaning, but a change replaces the pods. */
+  /** An opaque value. Changing it changes the template, and so forces the pods to be replaced. */
   readonly templateMark?: string
   /**
-   * The containers outlive the pod, with all that they have written. The next pod of the slot with the same template goes on with them
-   * when it runs on the same node. Absent: each pod has new ones.
+   * If set, the containers and their writable layers outlive the pod. The slot's next pod reuses them if it has the
+   * same template and node. By default, each pod gets new containers.
    */
   readonly keepContainers?: true
-  /** Of the workload's namespace. The containers get a token of it, to call the API of their node. Absent: none. */
+  /**
+   * A service account in the workload's namespace. The containers get its token, to call their node's API. Absent if
+   * there is none.
+   */
   readonly serviceAccount?: string
-  /** Also when the account says that pods get no token by themselves. Only with `serviceAccount`. */
+  /**
+   * If set, the pod gets the token even if the service account disables automatic token mounting. Requires
+   * `serviceAccount`.
+   */
   readonly serviceAccountToken?: true
   /** The workload's app id in a hierarchy of groups, such as `/prod/db`. Its containers get environment variables that describe the app. */
   readonly marathonId?: string
-  /** The containers get variables with the addresses of the services in their namespace. */
+  /** If set, the containers get environment variables with the addresses of the services in their namespace. */
   readonly serviceVariables?: true
   /**
-   * Its commands of the host may run on nodes with an engine, and its downloads may reach the node's loopback: who wrote them has the
-   * permission `host-mounts`. Only the API sets it, once all members speak protocol 4. Absent: the commands run on nodes that run nothing else.
+   * Records that the template's author had the `host-mounts` permission. Its host commands may then run on nodes with a
+   * container engine, and its downloads may reach the node's loopback address. Only the API sets it, from protocol 4
+   * on. If absent, host commands run only on process-runtime nodes.
    */
   readonly mayReachNode?: true
 }
 
 export type PodNetwork = {
-  /** In the namespace of the workload. */
+  /** The network's name within the workload's namespace. */
   readonly name: string
-  /** What the others call the pod. Several pods may have one name. */
+  /** The pod's DNS names in this network. Several pods may share an alias. */
   readonly aliases: readonly string[]
-  /** A pod with only such networks reaches only their pods, and runs only on nodes that enforce that. */
+  /**
+   * An internal network has no outside access. A pod that has only internal networks can reach only the pods in them,
+   * and is scheduled only on nodes that enforce this.
+   */
   readonly internal?: true
 }
 
@@ -93,84 +116,113 @@ export type Dns = {
 
 export type PodPort = {
   readonly name: string
-  /** Name of the container that declares the port. */
+  /** The name of the container that declares the port. */
   readonly owner: string
   readonly container: number
-  /** The host port that placement reserved on the node's address. */
+  /** The host port that the scheduler reserved on the node's address. */
   readonly host: number
   readonly protocol: 'tcp' | 'udp'
 }
 
-/** The score of a node, or why it was ruled out, when the decision was made. */
+/** A node that was considered for a pod, with its score or the reason why it was filtered out. */
 export type Candidate = {
   readonly node: NodeId
   readonly name: string
-  /** 0 to 1, higher is better; null when refused. */
+  /** From 0 to 1, where higher is better. Null if the node was filtered out. */
   readonly score: number | null
-  /** Each score's part, such as `{ spread: 0.4, fit: 0.2 }`. */
+  /** The components of the score, such as `{ spread: 0.4, fit: 0.2 }`. */
   readonly parts: Readonly<Record<string, number>>
-  /** A sentence when ruled out, null otherwise. */
+  /** Why the node was filtered out. Null if it was eligible. */
   readonly refusal: string | null
 }
 
-/** The record behind `tutti explain`: bounded by CANDIDATES_KEPT_MAX of scheduler/place. */
+/**
+ * The leader's scheduling decision for a pod, which `tutti explain` shows. It lists at most CANDIDATES_KEPT_MAX
+ * candidates (place/decision.ts).
+ */
 export type Decision = {
   readonly strategy: string
-  /** Index of the state that the decision was made on. */
+  /** The log index of the state on which the decision was based. */
   readonly index: number
   readonly atMs: number
-  /** Why the pod was started: `scale`, `replace dead node ash`, `drain`, `update`, `failed`, … */
+  /** Why the pod was created, such as `scale`, `replace dead node ash`, `drain`, `update` or `failed`. */
   readonly cause: string
-  /** Best first; the chosen node is the first. Empty for most of many pods that were placed at once. */
+  /**
+   * The candidates, best first, so the first is the chosen node. When many pods are scheduled at once, the list is
+   * empty for most of them.
+   */
   readonly candidates: readonly Candidate[]
-  /** How many nodes were considered in all. */
+  /** The total number of nodes that were considered. */
   readonly consideredCount: number
 }
 
-/** How long a pod may run without contact of its node with the cluster (lease.ts). */
+/**
+ * A fencing lease: how long a pod may keep running while its node is cut off from the cluster (rules/pods/lease.ts).
+ */
 export type PodLease = {
   readonly stopAfterMs: number
-  /** Between the stop signal and SIGKILL. */
+  /** The grace period between the stop signal and SIGKILL. */
   readonly graceMs: number
 }
 
 export type Pod = {
   readonly id: PodId
   readonly workload: string
-  /** 1-based; `web.2` is slot 2 of `web`. */
+  /** The one-based replica number: `web.2` is slot 2 of `web`. */
   readonly slot: number
   readonly generation: number
   readonly node: NodeId
-  /** Written by the leader. `stopped`: the node ends the pod. */
+  /**
+   * The desired state, written by the leader's plans and by client commands. `stopped` makes the node terminate the
+   * pod.
+   */
   readonly desired: 'running' | 'stopped'
-  /** How long its containers may take to stop, as a client or a plan has asked; absent: as long as the node gives them. */
+  /** The grace period that a client or a plan requested for this stop. If absent, the node applies the default. */
   readonly stopGraceMs?: number
   readonly state: PodState
   readonly health: Health
-  /** Container restarts inside this pod. */
+  /** The number of container restarts in this pod. */
   readonly restarts: number
-  /** Failed starts and early exits in a row since it last ran well; absent: 0. */
+  /**
+   * The number of consecutive failed starts and early exits since the pod last ran stably. Reported by the node.
+   * Defaults to 0.
+   */
   readonly failures?: number
-  /** When it became ready, with no restart since, by its node's clock; absent: `stateChangedAtMs`. */
+  /** When the pod last became ready, by its node's clock. A restart resets it. Defaults to `stateChangedAtMs`. */
   readonly readyAtMs?: number
-  /** A sentence for people: why it is not running, or how it ended. */
+  /** Why the pod is not running, or how it terminated, as a message for users. */
   readonly reason: string | null
   readonly ports: readonly PodPort[]
-  /** Its own IP address, which its node gave it. Absent: it has only ports of its node. */
+  /** The pod's IP address, allocated by its node. Absent if the pod has only host ports. */
   readonly address?: string
-  /** `8094/tcp`: ports that another program had in use when a container was to start. Absent: none. */
+  /**
+   * Host ports, such as `8094/tcp`, that another process was using when a container tried to start. Reported by the
+   * node.
+   */
   readonly blockedPorts?: readonly string[]
-  /** It gives way to another pod of its slot on this node, for a more even load. Absent: it stays. */
+  /** Set while the pod is being rebalanced: the node on which its replacement will start. */
   readonly movesTo?: NodeId
-  /** `db.1`: it was stopped to make room for that pod, which has a higher priority. Absent: it was not. */
+  /** Set if the pod was preempted: the slot name of the higher-priority pod that preempted it, such as `db.1`. */
   readonly gaveWayTo?: string
-  /** What it reserves until it ends. `apply` copies it from the spec, which may change earlier. */
+  /**
+   * The resources that the pod reserves until it terminates. `apply` copies them from the spec, because the spec may
+   * change before then.
+   */
   readonly resources: Resources
-  /** Volumes that only its node has, by their whole names (volumes.ts). `apply` copies them from the spec, too. Absent: none. */
+  /**
+   * The full names of the pod's node-local volumes (rules/workloads/volumes.ts), which `apply` derives from the spec.
+   * Absent if there are none.
+   */
   readonly volumes?: readonly string[]
-  /** The first pod that had its containers. Only with `keepContainers`. Absent: they are its own. */
+  /**
+   * With `keepContainers`: the pod that first created the containers that this pod reuses. Absent if this pod created
+   * them.
+   */
   readonly resumes?: PodId
-  /** Its node ends it when the lease runs out. `apply` copies it from the spec, too. Absent: it runs on. */
+  /**
+   * The node stops the pod when this lease expires. `apply` derives it from the spec. If absent, the pod keeps running
+   * during a network partition.
+   */
   readonly lease?: PodLease
   readonly containers: readonly ContainerStatus[]
   readonly decision: Decision

@@ -1,36 +1,36 @@
-/** Who may reach whom. Pods that no policy names are open to all, and reach all. */
+/** Network policies. A pod that no policy selects accepts all incoming traffic and may connect anywhere. */
 import type { Constraint } from './placement.ts'
 
-/** By labels of pods, and of their namespaces; or by addresses. */
+/** Selects peers by pod labels and namespace labels, or by CIDR range. */
 export type PolicyPeer =
   | {
-      /** Absent: all. */
+      /** The pod selector. If absent, all pods match. */
       readonly pods?: readonly Constraint[]
-      /** Absent: only the namespace of the policy. */
+      /** The namespace selector. If absent, only the policy's own namespace matches. */
       readonly namespaces?: readonly Constraint[]
     }
   | { readonly range: string; readonly except: readonly string[] }
 
 export type PolicyPort = {
   readonly protocol: 'tcp' | 'udp'
-  /** By number or name. Absent: all. */
+  /** A port number or name. If absent, all ports match. */
   readonly port?: number | string
-  /** The last one of several. Absent: only `port`. */
+  /** The inclusive end of a port range that starts at `port`. If absent, only `port` matches. */
   readonly endPort?: number
 }
 
 export type PolicyRule = {
-  /** Absent: all. */
+  /** If absent, all peers match. */
   readonly peers?: readonly PolicyPeer[]
-  /** Absent: all. */
+  /** If absent, all ports match. */
   readonly ports?: readonly PolicyPort[]
 }
 
 export type Policy = {
-  /** The pods of its namespace that it is for. Empty: all. */
+  /** Selects the pods in the policy's namespace to which the policy applies. If empty, it applies to all of them. */
   readonly selector: readonly Constraint[]
-  /** Who may connect to them. Absent: it says nothing of that. */
+  /** The ingress rules. If absent, the policy does not restrict incoming traffic. */
   readonly from?: readonly PolicyRule[]
-  /** Where they may connect to. Absent: it says nothing of that. */
+  /** The egress rules. If absent, the policy does not restrict outgoing traffic. */
   readonly to?: readonly PolicyRule[]
 }

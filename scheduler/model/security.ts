@@ -1,22 +1,22 @@
-/** What a container may do beyond the safe defaults, and what it may not. What weakens them needs the permission `host-mounts`. */
+/** A container's security context. Settings that weaken the safe defaults require the `host-mounts` permission. */
 
 export type Device = {
   readonly hostPath: string
   readonly path: string
-  /** Of `rwm`: read, write, make. */
+  /** The cgroup device permissions: any of `r` (read), `w` (write) and `m` (mknod). */
   readonly permissions: string
 }
 
 export type Security = {
   readonly privileged?: true
-  /** Programs may gain rights, as by setuid. */
+  /** If set, processes may gain privileges, for example through setuid binaries. */
   readonly allowPrivilegeEscalation?: true
   readonly readOnlyRootFilesystem?: true
-  /** The container does not start unless its user is known to differ from root. */
+  /** If set, the container starts only if its user is known not to be root. */
   readonly runAsNonRoot?: true
   readonly capAdd?: readonly string[]
   readonly capDrop?: readonly string[]
   readonly devices?: readonly Device[]
-  /** For seccomp, AppArmor and SELinux, in the format of Docker Engine's `SecurityOpt`. */
+  /** The seccomp, AppArmor and SELinux options, in the format of Docker Engine's `SecurityOpt`. */
   readonly profiles?: readonly string[]
 }

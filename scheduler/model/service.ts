@@ -1,53 +1,56 @@
-/** How clients reach pods, or addresses outside the cluster, under one stable name. */
+/** Services: a stable name and virtual IP address in front of pods or external endpoints. */
 import type { Constraint } from './placement.ts'
 
 export type ServicePort = {
-  /** Unique within the service. */
+  /** The port's name, unique within the service. */
   readonly name: string
   readonly port: number
-  /** Of the pod, by number or by name. */
+  /** The pod's port, by number or by name. */
   readonly targetPort: number | string
   readonly protocol: 'tcp' | 'udp'
-  /** Open on every node; null: one is assigned. Absent: none. */
+  /** A port that is open on every node. If null, the cluster allocates one. If absent, there is no node port. */
   readonly nodePort?: number | null
 }
 
 export type ServiceSpec = {
   readonly ports?: readonly ServicePort[]
-  /** Virtual IP address; `none`: DNS returns the addresses of the pods. Absent: one is assigned. */
+  /**
+   * The virtual IP address. `none` makes the service headless, so DNS returns the pods' addresses. If absent, the
+   * cluster allocates an address.
+   */
   readonly address?: string
-  /** A client stays with its pod for this time. Absent: 0. */
+  /** Session affinity: how long a client's connections keep going to the same pod. Defaults to 0 (off). */
   readonly sessionAffinityMs?: number
-  /** Includes pods that are not ready. */
+  /** If set, the endpoints include pods that are not ready. */
   readonly publishNotReady?: true
-  /** A node forwards to its own pods only. */
+  /** If set, each node forwards traffic only to its local pods. */
   readonly localOnly?: true
-  /** Absent: each ready pod in turn, or a random one. */
+  /** The load-balancing algorithm. Defaults to round-robin or random choice among the ready pods. */
   readonly balance?: 'least-connections'
-  /** Each connection begins with the client's address in the PROXY protocol, version 2. */
+  /** If set, each connection begins with a PROXY protocol v2 header that carries the client's address. */
   readonly sendsProxyHeader?: true
 }
 
 export type ExternalEndpoint = {
   readonly address: string
   readonly port: number
-  /** Of the port of the service that leads there. Absent: each does. */
+  /** The name of the service port that routes to this endpoint. If absent, all of the service's ports do. */
   readonly name?: string
 }
 
 export type Service = ServiceSpec & {
   readonly type: 'service'
-  /** Pods of the same namespace, by their labels. */
+  /** The label selector for pods in the service's namespace. */
   readonly selector?: readonly Constraint[]
   readonly externalEndpoints?: readonly ExternalEndpoint[]
-  /** The service is only an alias of this host. */
+  /** Makes the service a DNS alias for this hostname. */
   readonly externalName?: string
 }
 
-/** What `apply` has chosen where the spec leaves a choice. It stays as long as the service does. */
+/** The address and ports that `apply` allocated for a service. They remain stable for the service's lifetime. */
 export type AssignedService = {
-  /** The virtual IP address. Absent: it has none. */
+  /** The virtual IP address. Absent if the service has none. */
   readonly address?: string
-  /** By the name of the port. Absent: none was to be chosen. */
+  /** The allocated node ports, by port name. Absent if no port needed allocation. */
   readonly nodePorts?: Readonly<Record<string, number>>
 }

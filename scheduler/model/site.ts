@@ -1,46 +1,59 @@
-/** Web sites: which requests from outside a service answers, by host name and path. Every node takes them. */
+/** Sites: HTTP routes from a hostname and path to a service. The reverse proxy on every node serves them. */
 
 export type Site = {
-  /** `shop.example.com`; `*.example.com`: all names one level below; empty: all names that have no site of their own. */
+  /**
+   * An exact hostname (`shop.example.com`), a one-level wildcard (`*.example.com`), or empty for all hostnames that
+   * have no other site.
+   */
   readonly host: string
-  /** Only requests for this path and all below it, such as `/api`. Absent: all. */
+  /** A path prefix such as `/api`, matched by whole segments. If absent, all paths match. */
   readonly path?: string
-  /** Nothing below the path. */
+  /** If set, only `path` itself matches, not the paths below it. */
   readonly isExact?: true
-  /** `path` is a prefix of characters, not of segments: `/products` also matches `/products-for-sale`, as in Traefik. */
+  /** If set, `path` is a plain string prefix: `/products` also matches `/products-for-sale`, as in Traefik. */
   readonly isStringPrefix?: true
-  /** An RE2 expression that the path must also match. It is not anchored unless it says so. Among equal `path`s, sites with a pattern come first, in their order. */
+  /**
+   * An RE2 pattern that the path must also match. It is not implicitly anchored. Among sites with the same `path`,
+   * those with a pattern are tried first, in order.
+   */
   readonly pathPattern?: string
-  /** The name of the service's port. */
+  /** The name of the service port that receives the requests. */
   readonly port: string
-  /** The pods get `/users` for `/api/users`. */
+  /** If set, the proxy strips the `path` prefix, so the pods get `/users` for `/api/users`. */
   readonly stripsPath?: true
-  /** A client stays with its pod, by a cookie. */
+  /** If set, a cookie keeps each client on the same pod (sticky sessions). */
   readonly isSticky?: true
   /**
-   * `optional`: plain HTTP is answered, too. `off`: nothing else is, and no certificate is ordered. Absent: plain HTTP is sent to HTTPS as soon
-   * as there is a certificate.
+   * `optional` serves plain HTTP as well as HTTPS. `off` serves only plain HTTP, and orders no certificate. By default,
+   * HTTP is redirected to HTTPS once a certificate exists.
    */
   readonly https?: 'optional' | 'off'
-  /** A secret of the same namespace with `tls.crt` and `tls.key`. Absent: the cluster orders a certificate. */
+  /**
+   * The name of a secret in the same namespace that holds `tls.crt` and `tls.key`. If absent, the cluster orders a
+   * certificate through ACME.
+   */
   readonly certificate?: string
   /**
-   * IP addresses or CIDR ranges of proxies in front of the cluster. Their `X-Forwarded-For` and `X-Forwarded-Proto` decide the client's
-   * address and scheme. Absent: those that the node trusts for all sites.
+   * The IP addresses or CIDR ranges of proxies in front of the cluster. Their `X-Forwarded-For` and `X-Forwarded-Proto`
+   * headers determine the client's address and scheme. Defaults to the node's global list of trusted proxies.
    */
   readonly trustedProxies?: readonly string[]
-  /** Applied to a request in this order, and to its response in reverse. Absent: none. */
+  /** Middleware, applied to a request in this order, and to its response in reverse order. */
   readonly rules?: readonly SiteRule[]
 }
 
 /**
- * A step between the client and the pods. A site whose rule cannot be evaluated denies requests. Patterns have RE2 syntax. Replacements refer
- * to groups as Go's `regexp.Expand` does: `$1`, `${1}`, `${name}`, and `$$` for a dollar sign.
+ * A middleware step in the reverse proxy. If a rule cannot be evaluated, the site denies requests (fails closed).
+ * Patterns use RE2 syntax. Replacements refer to groups as Go's `regexp.Expand` does: `$1`, `${1}`, `${name}`, and `$$`
+ * for a dollar sign.
  */
 export type SiteRule =
   | BasicAuth
   | ForwardAuth
-  /** IP addresses or CIDR ranges. `deny` takes precedence. Without `allow`, all other clients are admitted. */
+  /**
+   * Filters clients by IP address or CIDR range. `deny` takes precedence. Without `allow`, every client that is not
+   * denied is allowed.
+   */
   | { readonly type: 'ip-filter'; readonly allow?: readonly string[]; readonly deny?: readonly string[] }
   /**
    * `pattern` is matched against the whole URL, and each match is replaced by `to`. A request whose URL stays the same is not redirected.
@@ -51,21 +64,24 @@ export type SiteRule =
       readonly pattern?: string
       readonly to: string
       readonly status: number
-      /** Methods other than GET get 308 for 301 and 307 for 302, as in Traefik. */
+      /** If set, methods other than GET get 308 instead of 301, and 307 instead of 302, as in Traefik. */
       readonly keepsMethod?: true
     }
-  /** Replaces each match in the path that pods get. A result without a leading slash gets one. The query stays. */
+  /**
+   * Rewrites each match of `pattern` in the path before forwarding. A missing leading slash is added. The query string
+   * is unchanged.
+   */
   | {
       readonly type: 'rewrite'
       readonly pattern: string
       readonly to: string
-      /** The match is a prefix, which pods get in `X-Forwarded-Prefix`. */
+      /** If set, the match is a prefix, which is passed to the pods in `X-Forwarded-Prefix`. */
       readonly forwardsPrefix?: true
     }
   | Cors
   /** Sets headers by name. An empty value removes the header. */
   | { readonly type: 'headers'; readonly request?: HeaderValues; readonly response?: HeaderValues }
-  /** `Strict-Transport-Security` on responses over HTTPS (RFC 6797). */
+  /** Adds `Strict-Transport-Security` to HTTPS responses (RFC 6797). */
   | {
       readonly type: 'hsts'
       readonly maxAgeSeconds: number
@@ -73,7 +89,10 @@ export type SiteRule =
       readonly isPreloaded?: true
     }
   | { readonly type: 'compress' }
-  /** A token bucket for each client address, on each node: `requests` tokens in `periodMs`, and at most `burst` at once. */
+  /**
+   * A token bucket per client address and node. It refills at `requests` tokens per `periodMs`, and holds at most
+   * `burst` tokens.
+   */
   | {
       readonly type: 'rate-limit'
       readonly requests: number
@@ -88,35 +107,49 @@ export type BasicAuth = {
   readonly type: 'basic-auth'
   /** Lines of an htpasswd file: `name:hash`. */
   readonly users?: readonly string[]
-  /** A secret of the site's namespace whose `key` has further lines. Without `key`, each key is a user name and its value the hash. */
+  /**
+   * A secret in the site's namespace whose `key` holds more htpasswd lines. Without `key`, each key of the secret is a
+   * user name, and its value is the password hash.
+   */
   readonly secret?: { readonly name: string; readonly key?: string }
   readonly realm?: string
-  /** A request header that gets the user's name. */
+  /** The request header in which the pods receive the user's name. */
   readonly userHeader?: string
-  /** Pods do not get the `Authorization` header. */
+  /** If set, the `Authorization` header is not forwarded to the pods. */
   readonly removesHeader?: true
 }
 
-/** Sends each request's headers to `url`. A 2xx status admits the request; any other response goes to the client. */
+/**
+ * Delegates authentication: sends each request's headers to `url`. A 2xx status allows the request. Any other response
+ * is returned to the client.
+ */
 export type ForwardAuth = {
   readonly type: 'forward-auth'
-  /** Its host is resolved as the pods of the site's namespace resolve it, so it may name a service. */
+  /**
+   * The auth server's URL. Its host resolves as it would for a pod in the site's namespace, so it may name a service.
+   */
   readonly url: string
-  /** The client's headers that `url` gets. Absent: all. */
+  /** The client's headers that are sent to the auth server. Defaults to all headers. */
   readonly requestHeaders?: readonly string[]
-  /** Headers of an admitting response that pods get. The client's own are removed. */
+  /**
+   * The headers that are copied from a successful auth response to the forwarded request. Client headers with these
+   * names are removed.
+   */
   readonly responseHeaders?: readonly string[]
-  /** After a 401, redirects the client here, with the original URL in the query parameter `rd`. */
+  /** Where to redirect the client after a 401 response. The original URL is passed in the query parameter `rd`. */
   readonly signInUrl?: string
 }
 
 /**
- * Cross-origin resource sharing (Fetch standard, §3.2). The proxy answers preflight requests itself, with 200, and adds the headers for the
- * origin, the credentials and `exposedHeaders` to all other responses.
+ * Cross-origin resource sharing (Fetch standard, §3.2). The proxy responds to preflight requests itself, with status
+ * 200. To all other responses it adds the headers for the origin, the credentials and `exposedHeaders`.
  */
 export type Cors = {
   readonly type: 'cors'
-  /** `https://app.example.com`, or `*`. The first that matches `Origin` is the value of `Access-Control-Allow-Origin`. */
+  /**
+   * The allowed origins, such as `https://app.example.com` or `*`. The first one that matches `Origin` is returned in
+   * `Access-Control-Allow-Origin`.
+   */
   readonly origins: readonly string[]
   readonly methods?: readonly string[]
   readonly headers?: readonly string[]
@@ -125,8 +158,8 @@ export type Cors = {
   readonly maxAgeSeconds?: number
 }
 
-/** Of an object of its own, which names the service. */
+/** A site that is defined in a separate object, such as an ingress, and therefore names its backend service. */
 export type ServedSite = Site & {
-  /** In the same namespace. */
+  /** The backend service, in the object's namespace. */
   readonly service: string
 }

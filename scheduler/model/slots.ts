@@ -1,13 +1,19 @@
-/** The wanted slots of a workload with a count: the lowest numbers, without the excluded ones. */
+/**
+ * Slots are a workload's replica numbers, starting at 1. The desired slots are the lowest `count` numbers that are not
+ * in `excludedSlots`.
+ */
 import type { Workload, WorkloadSpec } from './workload.ts'
 
 type Sized = Pick<Workload, 'spec' | 'excludedSlots'>
 
-/** It only describes runs, which are workloads of their own. */
+/** Whether the spec is a job template, which has no pods itself. Each of its runs is a separate workload. */
 export const isTemplate = ({ schedule, parameters }: WorkloadSpec): boolean =>
   schedule !== undefined || parameters !== undefined
 
-/** It wants no pod for now, and its slots stay as they are: it is stopped, a template, or asleep until somebody uses it. */
+/**
+ * Whether the workload currently desires no pods, although it keeps its count: it is stopped, a job template, or scaled
+ * to zero while idle.
+ */
 export const isResting = ({
   spec,
   stopped,
@@ -15,13 +21,13 @@ export const isResting = ({
 }: Pick<Workload, 'spec' | 'stopped' | 'isAsleep'>): boolean =>
   stopped || isAsleep === true || isTemplate(spec)
 
-/** All excluded slots are below the highest wanted one (apply/workloads/resize.ts). */
+/** Returns the highest desired slot. All excluded slots are below it (apply/workloads/resize.ts). */
 const highestSlot = ({ spec, excludedSlots = [] }: Sized): number => spec.count + excludedSlots.length
 
 export const isWantedSlot = (workload: Sized, slot: number): boolean =>
   slot >= 1 && slot <= highestSlot(workload) && workload.excludedSlots?.includes(slot) !== true
 
-/** Lowest first. */
+/** Returns the desired slots in ascending order. */
 export const wantedSlots = (workload: Sized): readonly number[] => {
   const excluded = new Set(workload.excludedSlots)
   const slots: number[] = []

@@ -1,16 +1,22 @@
-/** Storage that outlives the pods which use it. */
+/** Persistent volumes: storage that outlives the pods that use it. */
 import type { NodeId } from './node.ts'
 
 export type Volume = {
   readonly type: 'volume'
-  /** Where the files are, so that its pods must run there; null: on no node yet, or on every one. */
+  /**
+   * The node that holds the data, and on which the volume's pods must therefore run. Null if the volume is not bound
+   * yet, or is shared.
+   */
   readonly node: NodeId | null
-  /** This node copies the files from `node`. Until it has them, no pod uses the volume. */
+  /**
+   * During a migration: the node that is copying the data from `node`. No pod may use the volume until the copy is
+   * complete.
+   */
   readonly movingTo?: NodeId
   readonly bytes?: number
-  /** Absent: the disk of the node. */
+  /** The volume driver. Defaults to the node's local disk. */
   readonly driver?: string
   readonly options?: Readonly<Record<string, string>>
-  /** Pods on several nodes may write at the same time. */
+  /** If set, pods on several nodes may write to the volume concurrently. */
   readonly shared?: true
 }

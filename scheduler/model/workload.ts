@@ -1,4 +1,8 @@
-/** What users want to run. Clients fill in the defaults of all required fields. */
+/**
+ * Workloads: the spec that a client writes, and the row in which `apply` stores it with its status. Clients fill in the
+ * defaults of all required fields. A slot is a stable replica number, and a pod is "available" once it has been ready
+ * for `minReadyMs`.
+ */
 
 import type { Labels, Manifests, Meta } from './meta.ts'
 import type { PlacePolicy } from './placement.ts'
@@ -10,21 +14,27 @@ import type { BatchStatus } from './workload-parts/batch.ts'
 import type { Rollout } from './workload-parts/rollout.ts'
 import type { Runs, Schedule } from './workload-parts/schedule.ts'
 
-/** `service` keeps `count` pods, `global` keeps one per matching node, `batch` runs `count` pods to completion. */
+/**
+ * A `service` keeps `count` pods running, a `global` workload keeps one pod on each matching node, and a `batch` runs
+ * `count` pods to completion.
+ */
 export type WorkloadKind = 'service' | 'global' | 'batch'
 
 export type RestartPolicy = {
   /**
-   * Whether containers restart after an exit. Without a restart, the slot of a service stays empty: with `on-failure` after a clean exit,
-   * with `never` after any exit. A lost pod is always replaced.
+   * Whether containers restart after they exit. If they do not, a service's slot stays empty: after a clean exit with
+   * `on-failure`, and after any exit with `never`. A pod that is lost with its node is always replaced.
    */
   readonly policy: 'always' | 'on-failure' | 'never'
-  /** The first delay. It doubles with each restart up to `backoffMsMax`, and starts again after the pod has run well for that time. */
+  /**
+   * The initial restart delay. It doubles with each restart up to `backoffMsMax`, and resets after the pod has run
+   * stably for `backoffMsMax`.
+   */
   readonly backoffMs: number
   readonly backoffMsMax: number
   /**
-   * How many restarts a pod has before it fails and is replaced; null: no limit. The slot of a batch fails after this number of retries,
-   * including the restarts inside its pods.
+   * How often a pod may restart before it fails and is replaced. Null means no limit. For a batch, a slot fails after
+   * this many retries, including the restarts inside its pods.
    */
   readonly attemptsMax: number | null
 }
@@ -33,190 +43,244 @@ export type UpdatePolicy = {
   /** How many pods may be replaced at once. */
   readonly parallelism: number
   readonly order: 'stop-first' | 'start-first'
-  /** How long a new pod must stay ready before the next is replaced; absent: MIN_READY_MS_DEFAULT. */
+  /** How long a new pod must stay ready before the next pod is replaced. Defaults to MIN_READY_MS_DEFAULT. */
   readonly minReadyMs?: number
-  /** The share of the pods that may be replaced at once, 1 to 100. Takes precedence over `parallelism`. */
+  /** The percentage of pods, from 1 to 100, that may be replaced at once. Takes precedence over `parallelism`. */
   readonly parallelismPercent?: number
-  /** How many of them may have their successor beside them; the others stop first. Absent: all with `start-first`, none with `stop-first`. */
+  /**
+   * The maximum surge: how many old pods may run beside their replacements. The other old pods stop first. Defaults to
+   * all with `start-first`, and none with `stop-first`.
+   */
   readonly surge?: number
-  /** The pause after each new pod that has stayed up. Absent: none. */
+  /** The pause after each new pod becomes available. Defaults to 0. */
   readonly delayMs?: number
   /**
-   * What a failed update does: back to the version before, stop with the pods as they are, or go on. With `wait` it never fails, and goes on
-   * as soon as its new pods are ready; a leader of an earlier version takes that for `pause`. Absent: `rollback`.
+   * What happens when the rollout fails: roll back, pause with the pods as they are, or continue. With `wait`, the
+   * rollout never fails, and continues once its new pods are ready. A leader of an older version treats `wait` as
+   * `pause`. Defaults to `rollback`.
    */
   readonly onFailure?: 'rollback' | 'pause' | 'continue' | 'wait'
-  /** The share of the new pods, 0 to 1, that may fail before the update counts as failed. Absent: 0. */
+  /** The fraction of new pods, from 0 to 1, that may fail before the rollout fails. Defaults to 0. */
   readonly maxFailureRatio?: number
   /**
-   * It fails after this time without another good pod. Null: never. Absent: PROGRESS_DEADLINE_MS_DEFAULT, and TRIED_MS_MAX for pods that fail
-   * again and again.
+   * The rollout fails if no further pod becomes available within this time. Null means no deadline. Defaults to
+   * PROGRESS_DEADLINE_MS_DEFAULT, or to TRIED_MS_MAX for crash-looping pods.
    */
   readonly progressDeadlineMs?: number | null
-  /** After this number of new pods it waits until a client promotes it. Absent: it does not wait. */
+  /**
+   * The number of canary pods, after which the rollout waits until a client promotes it. If absent, the rollout does
+   * not wait.
+   */
   readonly canary?: number
-  /** All new pods start beside the old ones. Only when a client promotes them, connections go to them, and the old ones stop. */
+  /**
+   * Blue-green deployment: all new pods start beside the old ones. When a client promotes the rollout, traffic switches
+   * to the new pods and the old ones stop.
+   */
   readonly blueGreen?: true
-  /** The pods of slots 1 to this one keep their version. Absent: 0. */
+  /** The pods in slots 1 to `partition` keep their current version. Defaults to 0. */
   readonly partition?: number
-  /** New labels of the pods reach those that run. Absent: they replace them. */
+  /** If set, a change of pod labels is applied to the running pods in place. By default, it replaces them. */
   readonly keepsRelabelled?: true
 }
 
 export type WorkloadSpec = {
-  /** `web`, or with its namespace `prod/web` (namespace.ts); unique. */
+  /** The unique name: `web` in the default namespace, or `prod/web` in another (names/namespace.ts). */
   readonly name: string
   readonly kind: WorkloadKind
-  /** Wanted pods; ignored for `global`. 0 is allowed. */
+  /** The desired number of pods, which may be 0. Ignored for `global` workloads. */
   readonly count: number
   readonly pod: PodTemplate
   readonly place: PlacePolicy
   readonly restart: RestartPolicy
   readonly update: UpdatePolicy
-  /** Of the workload itself; its pods have `pod.labels`. Absent: none. */
+  /** The labels of the workload itself. Its pods have `pod.labels`. */
   readonly labels?: Labels
-  /** Workloads that must be ready, or have succeeded, before the first pod starts. Absent: none. */
+  /** Workloads that must be ready, or must have succeeded, before the first pod starts. */
   readonly dependsOn?: readonly string[]
   /**
-   * Those of `dependsOn` that must have succeeded: neither a running nor a failed one will do. The leader alone acts on it, so it needs no
-   * feature. A leader of an earlier version waits until they are ready. Absent: none.
+   * The subset of `dependsOn` that must have succeeded: running or failed is not enough. Only the leader reads this
+   * field, so it needs no new protocol. A leader of an older version waits only for readiness.
    */
   readonly dependsOnSuccess?: readonly string[]
   /**
-   * Those of `dependsOn` that are not awaited when they do not exist or have failed. The leader alone acts on it. A leader of an earlier
-   * version waits for them. Absent: none.
+   * The subset of `dependsOn` that is ignored when missing or failed. Only the leader reads this field. A leader of an
+   * older version waits for these dependencies.
    */
   readonly dependsOnOptional?: readonly string[]
   /**
-   * It has no pods while one of these workloads is missing, stopped or has ended. A batch that has succeeded does not count as ended. The
-   * leader alone acts on it. A leader of an earlier version lets the pods run. Absent: none.
+   * The workload has no pods while any of these workloads is missing, stopped or terminated. A batch that has succeeded
+   * does not count as terminated. Only the leader reads this field, and a leader of an older version ignores it.
    */
   readonly stopsWith?: readonly string[]
-  /** How clients reach its pods by its name. Absent: the name leads to the addresses of the pods. */
+  /** The workload's own service, which has the workload's name. If absent, the name resolves to the pods' addresses. */
   readonly service?: ServiceSpec
-  /** Web sites that its pods answer. Absent: none. */
+  /** The HTTP routes that the workload's pods serve. */
   readonly sites?: readonly Site[]
-  /** Only pods of these workloads may connect to its pods, and the nodes: `web`, `shop/web`. Absent: all may. */
+  /**
+   * An allowlist of workloads, such as `web` or `shop/web`. Only their pods, and the nodes, may connect to this
+   * workload's pods. If absent, all may connect.
+   */
   readonly allowFrom?: readonly string[]
-  /** In place of those of the template. A change replaces no pod. Absent: those of the template. */
+  /** Overrides `pod.networks`. Unlike a change of the template, a change here replaces no pods. */
   readonly networks?: readonly PodNetwork[]
-  /** After this time without a connection to its service no pod runs, until the next one comes. Absent: its pods always run. */
+  /**
+   * Scale to zero: after this long without a connection to the service, all pods stop until the next connection
+   * arrives. If absent, the pods always run.
+   */
   readonly sleepAfterMs?: number
   /**
-   * How many pods may be missing at a time because of updates, drains and moves together. Absent: as many as an update may replace at once.
+   * The disruption budget: how many pods may be unavailable at once because of updates, drains and rebalancing
+   * combined. Defaults to the number that an update may replace at once.
    */
   readonly maxUnavailable?: number
-  /** The same as a share of the count, 0 to 100, rounded up. Takes precedence. */
+  /**
+   * The disruption budget as a percentage of `count`, from 0 to 100, rounded up. Takes precedence over
+   * `maxUnavailable`.
+   */
   readonly maxUnavailablePercent?: number
-  /** Slots start one after the other, each when the one before is ready, and stop in reverse. */
+  /** If set, slots start in order, each after the previous one is ready, and stop in reverse order. */
   readonly ordered?: true
-  /** The cluster changes `count`. Absent: only clients do. */
+  /** Lets the autoscaler change `count`. If absent, only clients change it. */
   readonly autoscale?: Autoscale
-  /** Higher goes first, and may take the place of lower ones. Absent: 0. */
+  /** Pods with a higher priority are scheduled first, and may preempt pods with a lower one. Defaults to 0. */
   readonly priority?: number
-  /** Absent: its pods are replaced as soon as their node is dead, and run on while their node has no contact. */
+  /** If absent, pods are replaced as soon as their node is declared dead, and keep running on a partitioned node. */
   readonly unreachable?: UnreachablePolicy
   /**
-   * It is removed this long after its end. Only a batch and a workload with `keepContainers` end by themselves; others when they are stopped.
-   * Absent: never.
+   * The workload is deleted this long after it finishes. A batch or a workload with `keepContainers` finishes when its
+   * pods exit, and any other workload when it is stopped. If absent, it is never deleted.
    */
   readonly ttlAfterEndMs?: number
-  // Those below are for batches.
-  /** Pods that run at a time. Absent: all. */
+  // The following fields apply only to batches.
+  /** How many pods run concurrently. Defaults to all. */
   readonly parallelism?: number
-  /** The batch fails when it has not succeeded this long after its first start. Absent: never. */
+  /** The batch fails if it has not succeeded this long after its first start. By default there is no deadline. */
   readonly activeDeadlineMs?: number
-  // With one of those below, the spec only describes runs. Each run is a batch of its own.
+  // With `schedule` or `parameters`, the spec is a job template. Each of its runs is a separate batch.
   readonly schedule?: Schedule
-  /** What a run may be given, as variables of all its containers. Null: each run must be given one. Absent: runs take none. */
+  /**
+   * The parameters of a run and their defaults, passed to all containers as environment variables. A null default makes
+   * the parameter required. If absent, runs accept no parameters.
+   */
   readonly parameters?: Readonly<Record<string, string | null>>
 }
 
-/** What happens to pods whose node has no contact with the cluster. */
+/** What happens to pods whose node is cut off from the cluster. */
 export type UnreachablePolicy = {
-  /** Pods of a dead node are replaced after this time; null: never. Absent: at once. */
+  /** How long to wait before replacing the pods of a dead node. Null means forever. Defaults to 0. */
   readonly replaceAfterMs?: number | null
-  /** A node without contact stops the pods itself after this time, and no other pod takes their slot before. Absent: it never does. */
+  /**
+   * Fencing: a partitioned node stops the pods itself after this time, and no replacement starts earlier. If absent,
+   * the node never stops them.
+   */
   readonly stopAfterMs?: number
 }
 
-/** Why a slot has no pod. The leader's plan writes it, and the next pod of the slot removes it. */
+/** Why a slot has no pod. The leader's plan writes the record, and starting a pod in the slot deletes it. */
 export type PendingSlot = {
   readonly slot: number
-  /** A sentence from the refusals of the filters. */
+  /** A message that summarizes why the scheduler's filters rejected the nodes. */
   readonly reason: string
   readonly sinceMs: number
 }
 
-/** The template of one generation of pods. */
+/** The pod template and restart policy of one generation. */
 export type Revision = {
   readonly generation: number
   readonly pod: PodTemplate
   readonly restart: RestartPolicy
 }
 
-/** When a template came, and who sent it: `local`, `token/b7k`. Absent: nobody did, because an update went back. */
+/**
+ * When a template was applied, and by which identity, such as `local` or `token/b7k`. `by` is absent for an automatic
+ * rollback.
+ */
 export type Origin = { readonly atMs: number; readonly by?: string }
 
-/** An earlier spec, from before a change of the template. */
+/** An entry in the rollback history: the spec as it was before a change of the pod template. */
 export type Version = {
-  /** The last generation with this template. People name versions by it. */
+  /** The last generation that had this template. Users refer to the version by this number. */
   readonly generation: number
   readonly endedAtMs: number
   readonly spec: WorkloadSpec
-  /** The clients' documents of that time. Absent: there were none. */
+  /** The clients' original documents for this version. Absent if there were none. */
   readonly manifests?: Manifests
-  /** Its pods did not stay up, or its update has failed. */
+  /** Set if the version's pods never became available, or if its rollout failed. */
   readonly hasFailed?: true
-  /** Earlier generations with the same template. */
+  /** Earlier generations that had the same template. */
   readonly resumed?: readonly number[]
-  /** The update that led to it, as it was when the next one began. Absent: there was none since protocol 3. */
+  /**
+   * The rollout to this version, as it stood when the next rollout began. Absent if there was none since protocol 3.
+   */
   readonly rollout?: Rollout
-  /** Absent: it is from before protocol 3. */
+  /** Absent if the version predates protocol 3. */
   readonly origin?: Origin
 }
 
 export type Workload = Meta & {
   readonly spec: WorkloadSpec
-  /** Grows when the template changes or a client restarts the workload. Pods of an older generation are replaced. */
+  /**
+   * Incremented when the template changes or a client restarts the workload. Pods of older generations are replaced.
+   */
   readonly generation: number
-  /** Older generations, oldest first. Each is kept until the last of its pods has ended. */
+  /** The templates of older generations, oldest first. Each is retained until its last pod has terminated. */
   readonly past: readonly Revision[]
-  /** No pod is wanted, and the spec keeps its count. */
+  /** True if a client has stopped the workload. No pods are desired, but the spec keeps its count. */
   readonly stopped: boolean
-  /** Unwanted slots below the highest wanted one. Scaling down leaves them out to keep pods spread. Absent: none. */
+  /**
+   * Gaps in the slot numbers, below the highest desired slot. Scaling down leaves gaps so that the remaining pods stay
+   * evenly spread. Absent if there are none.
+   */
   readonly excludedSlots?: readonly number[]
-  /** Earlier specs, oldest first, for rollbacks; absent: none. */
+  /** The rollback history, oldest first. Absent if it is empty. */
   readonly versions?: readonly Version[]
-  /** Older generations with the present template, after a rollback. Their pods stay. Absent: none. */
+  /**
+   * After a rollback: the older generations that have the current template, whose pods need no replacement. Absent if
+   * there are none.
+   */
   readonly resumed?: readonly number[]
   /**
-   * The first generation with the present template. Pods since then have containers that the next pod can go on with. Only with
-   * `keepContainers`. Absent: the present one.
+   * With `keepContainers`: the first generation that had the current template. The containers of pods since that
+   * generation can be reused. Defaults to the current generation.
    */
   readonly keepsFrom?: number
-  /** Pods of older generations never stay, not even when their template returns: a config that they read has changed. Absent: none has. */
+  /**
+   * The generation at which a config used by an earlier version last changed. Pods older than this are replaced even
+   * after a rollback to their template. Absent if that never happened.
+   */
   readonly freshGeneration?: number
   readonly pending: readonly PendingSlot[]
-  /** What it depends on was ready, and its first pod was planned, since it was last stopped. Only with `dependsOn`. Absent: not yet. */
+  /**
+   * With `dependsOn`: set once the dependencies were ready and the first pod was scheduled. Stopping the workload
+   * clears it.
+   */
   readonly hasStarted?: true
-  /** Absent: its service has no ports. */
+  /**
+   * The virtual IP address and node ports that `apply` allocated for the workload's service. Absent if the service has
+   * no ports.
+   */
   readonly assigned?: AssignedService
-  /** Only with `sleepAfterMs`: when a node last had connections to its service, and whether it has no pods since. */
+  /**
+   * With `sleepAfterMs`: `usedAtMs` is when a node last reported connections to the service, and `isAsleep` is set
+   * while the workload is scaled to zero.
+   */
   readonly usedAtMs?: number
   readonly isAsleep?: true
-  /** Of the present template. Absent: it is from before protocol 3. */
+  /** When and by whom the current template was applied. Absent if it predates protocol 3. */
   readonly origin?: Origin
-  /** The last update. Absent: there was none since protocol 3, or since the workload was stopped. */
+  /** The latest rollout. Absent if there was none since protocol 3, or since the workload was stopped. */
   readonly rollout?: Rollout
-  /** No running pod is replaced by an update until a client resumes it. */
+  /** Set while a client has paused rollouts. No update replaces a running pod until the client resumes them. */
   readonly isPaused?: true
-  /** Absent: the cluster has not changed the count yet. */
+  /** The autoscaler's last change. Absent if it has never changed the count. */
   readonly autoscaled?: Autoscaled
-  /** Only of a batch that is no template. Absent: none of its pods has started. */
+  /** The status of a batch that is not a job template. Absent until its first pod starts. */
   readonly batch?: BatchStatus
-  /** Only of a template with runs. */
+  /** The run history of a job template. */
   readonly runs?: Runs
-  /** The last entry that changed one of its pods or pending slots. Absent: none has since protocol 3. */
+  /**
+   * The index of the last log entry that changed one of the workload's pods or pending slots. Absent if none has since
+   * protocol 3.
+   */
   readonly statusIndex?: number
 }

@@ -1,13 +1,13 @@
-/** Names that a template gives its pods, with placeholders for what differs between them. Pure. */
+/** Expands the placeholders in a pod template's `name` and `hostname`. Pure. */
 import type { Pod } from '../model/pod.ts'
 import { bareName } from './namespace.ts'
 
-/** As many as tell the pods of a slot apart. */
+/** The length of the pod id prefix for `$(ID)`. It is enough to distinguish the successive pods of one replica. */
 const ID_LENGTH = 5
 
 export type Named = Pick<Pod, 'id' | 'slot' | 'workload'>
 
-/** `web-$(SLOT)-$(ID)`. `node`: its name. */
+/** Expands a pattern such as `web-$(SLOT)-$(ID)`. `node` is the node's name. */
 export const filledName = (pattern: string, { id, slot, workload }: Named, node: string): string => {
   const values: Readonly<Record<string, string>> = {
     SLOT: String(slot),

@@ -1,7 +1,8 @@
 /**
- * Typed access to cluster objects. One table holds the objects of all kinds, and its type offers no iteration: readers get a row by its key,
- * or select rows by a secondary index, as with the Indexer of Kubernetes' client-go. So the size of one kind costs readers of another nothing.
- * A kind is only a view of the table. The log accepts any kind, so a new one needs no registration and no new protocol.
+ * Typed access to cluster objects. One table holds the objects of all kinds, and its type offers no iteration: readers
+ * get a row by its key, or select rows by a secondary index, as with the Indexer of Kubernetes' client-go. So a kind
+ * with many objects does not slow readers of other kinds. A kind is only a view of the table. The log accepts any kind,
+ * so a new kind needs no registration and no new protocol.
  */
 
 import type { ClusterObject, Stored } from '../model/object.ts'
@@ -19,23 +20,25 @@ export const BY_OWNER: IndexFunction = ({ owner }) => owner
 
 export type ObjectRow<Spec = Stored> = ClusterObject & { readonly spec: Spec }
 
-/** Names include their namespace: `prod/db`. */
+/** The accessors for one kind. Object names include their namespace, as in `prod/db`. */
 export type ObjectKind<Document = never, Spec = Stored> = {
   readonly name: string
-  /** The key of its documents in `manifests`. */
+  /** The key under which this kind's documents are stored in a row's `manifests`. */
   readonly dialect: string
   key(name: string): string
   is(row: ClusterObject | null | undefined): row is ObjectRow<Spec>
   get(state: Objects, name: string): ObjectRow<Spec> | undefined
-  /** Oldest first. Without a namespace: those of all namespaces. */
+  /** Lists the objects, oldest first. Without `namespace`, it lists all namespaces. */
   list(state: Objects, namespace?: string | null): readonly ObjectRow<Spec>[]
-  /** Parsed once per row, and shared by all readers. Undefined: the row has no document. */
+  /**
+   * Returns the row's document, which is parsed once and shared by all readers. Undefined if the row has no document.
+   */
   documentOf(row: ClusterObject | null | undefined): Document | undefined
-  /** The document of the object with this name. */
+  /** Returns the document of the object with this name. */
   read(state: Objects, name: string): Document | undefined
 }
 
-/** `name` is stored in the log, so it never changes. */
+/** Defines a kind. `name` is stored in the log, so it must never change. */
 export const defineKind = <Document = never, Spec = Stored>(
   name: string,
   dialect = name,
@@ -62,7 +65,10 @@ export const defineKind = <Document = never, Spec = Stored>(
   }
 }
 
-/** A partial index: the returned function lists the matching rows of all kinds, as `select` does. Call it once, at the top level of a file. */
+/**
+ * Defines a partial index. The returned function lists the matching rows of all kinds, as `select` does. Call
+ * `defineFilter` once, at the top level of a file.
+ */
 export const defineFilter = (
   matches: (row: ClusterObject) => boolean,
 ): ((state: Objects) => readonly ClusterObject[]) => {

@@ -3,6 +3,6 @@
 /** Keeps the product finite: `0 * Infinity` would be NaN. */
 const DOUBLINGS_MAX = 30
 
-/** `firstMs`, doubled `doublings` times, and at most `maxMs`. */
+/** Returns `firstMs`, doubled `doublings` times and capped at `maxMs`. */
 export const backoffMs = (firstMs: number, maxMs: number, doublings: number): number =>
   Math.min(maxMs, firstMs * 2 ** Math.min(doublings, DOUBLINGS_MAX))

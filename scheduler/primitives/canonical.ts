@@ -1,8 +1,8 @@
-/** Equality and canonical JSON of plain data. The order of keys does not matter. */
+/** Deep equality and canonical JSON for plain data. Both ignore the order of keys. */
 
 /**
- * JSON with sorted keys. Plain data has no undefined, functions, maps or cycles. `quoted`: JSON of a text; for a faster one where many
- * values have the same keys.
+ * Serializes plain data (no undefined, functions, maps or cycles) as JSON with sorted keys. `quoted` encodes a key.
+ * Callers can pass a memoized encoder when many values have the same keys.
  */
 export const canonicalText = (value: unknown, quoted: (key: string) => string = JSON.stringify): string => {
   if (typeof value !== 'object' || value === null) return JSON.stringify(value)
@@ -16,12 +16,13 @@ export const canonicalText = (value: unknown, quoted: (key: string) => string = 
   return text === '' ? '{}' : `${text}}`
 }
 
-/** Equal as plain data. */
+/** Deep equality of plain data. */
 export const isSame = (a: unknown, b: unknown): boolean => {
   if (a === b) return true
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false
   if (Array.isArray(a) || Array.isArray(b)) return isSameList(a, b)
-  // Each write compares two whole specs, so this avoids a list of all keys. Plain data inherits no keys.
+  // Counts keys instead of allocating key arrays, because each write compares two full specs. `for…in` is safe: plain
+  // data inherits no keys.
   let surplus = 0
   for (const key in a) {
     const other = (b as Fields)[key]
@@ -40,5 +41,5 @@ const isSameList = (a: unknown, b: unknown): boolean => {
   return true
 }
 
-/** By code units, so equal on every machine, unlike a locale's order. */
+/** Compares strings by UTF-16 code units. Unlike locale order, the result is the same on every machine. */
 export const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)

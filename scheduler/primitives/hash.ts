@@ -1,4 +1,7 @@
-/** Seeded hashing instead of random numbers, so that equal inputs give equal choices on all nodes. */
+/**
+ * Seeded hashing. The scheduler uses it instead of random numbers, so that equal inputs give equal choices on all
+ * nodes.
+ */
 
 const mix = (hash: number): number => {
   let h = hash
@@ -7,10 +10,10 @@ const mix = (hash: number): number => {
   return (h ^ (h >>> 16)) >>> 0
 }
 
-/** FNV-1a over UTF-16 units with MurmurHash3's finaliser: an unsigned 32-bit integer. */
+/** FNV-1a over UTF-16 code units, with MurmurHash3's finalizer. Returns an unsigned 32-bit integer. */
 export const hashText = (text: string, seed: number): number => new TextHash(seed).add(text).value
 
-/** The hash of a text that comes in pieces. */
+/** An incremental `hashText`, for a string that arrives in chunks. */
 export class TextHash {
   #hash: number
 
@@ -30,5 +33,5 @@ export class TextHash {
   }
 }
 
-/** Of two whole numbers. */
+/** Hashes two integers. */
 export const hashNumbers = (a: number, b: number): number => mix(Math.imul(a ^ 0x9e3779b9, 0x01000193) ^ b)

@@ -1,11 +1,11 @@
 /**
- * Regular expressions that match in time linear in the value: a Thompson automaton without captures, look-around or
- * back-references, so that no pattern in the log can stall a node. Source: K. Thompson, 1968; R. Cox, "Regular
- * Expression Matching Can Be Simple And Fast". Patterns are not anchored: use `^` and `$`.
+ * Linear-time regular expressions: a Thompson NFA without captures, look-around or back-references, so that no pattern
+ * in the log can stall a node. Sources: K. Thompson, 1968; R. Cox, "Regular Expression Matching Can Be Simple And
+ * Fast". Patterns are not implicitly anchored: use `^` and `$`.
  */
 
 export const PATTERN_LENGTH_MAX = 100
-/** Bounded repeats are unrolled; this limits what `(x{50}){50}` may grow to. */
+/** Bounded repeats are unrolled, so this limits how far a pattern such as `(x{50}){50}` may expand. */
 const PROGRAM_LENGTH_MAX = 2_000
 const REPEAT_MAX = 63
 
@@ -20,7 +20,7 @@ type Tree =
   | { readonly type: 'all' | 'any'; readonly of: readonly Tree[] }
   | { readonly type: 'repeat'; readonly of: Tree; readonly min: number; readonly max: number }
 
-/** A compiled pattern, or a sentence that says what is wrong with it. */
+/** A compiled pattern, or a syntax error message. */
 export type Compiled =
   | { readonly ok: true; readonly matches: (value: string) => boolean }
   | { readonly ok: false; readonly problem: string }
@@ -111,12 +111,12 @@ class Parser {
   }
 
   #quantifier(): { min: number; max: number } | null {
-    const sign = this.#peek()
-    if (sign === '*' || sign === '+' || sign === '?') {
+    const char = this.#peek()
+    if (char === '*' || char === '+' || char === '?') {
       this.#at++
-      return { min: sign === '+' ? 1 : 0, max: sign === '?' ? 1 : Number.POSITIVE_INFINITY }
+      return { min: char === '+' ? 1 : 0, max: char === '?' ? 1 : Number.POSITIVE_INFINITY }
     }
-    if (sign !== '{') return null
+    if (char !== '{') return null
     const found = /^\{(\d{1,3})(,(\d{0,3}))?\}/.exec(this.#text.slice(this.#at))
     if (!found) throw this.#malformed('"{" opens no {n}, {n,} or {n,m}; write \\{ for the character')
     this.#at += found[0].length
@@ -128,8 +128,8 @@ class Parser {
   }
 
   #atom(): Tree {
-    const sign = this.#take()
-    switch (sign) {
+    const char = this.#take()
+    switch (char) {
       case '(':
         return this.#group()
       case '[':
@@ -149,7 +149,7 @@ class Parser {
         this.#at--
         throw this.#malformed('nothing to repeat')
       default:
-        return { type: 'unit', test: code => code === codeOf(sign) }
+        return { type: 'unit', test: code => code === codeOf(char) }
     }
   }
 
@@ -164,11 +164,11 @@ class Parser {
   }
 
   #escape(): Test {
-    const sign = this.#take()
-    const known = CLASSES[sign]
+    const char = this.#take()
+    const known = CLASSES[char]
     if (known) return known
-    if (sign === '' || isWord(codeOf(sign))) throw this.#malformed(`unknown escape \\${sign}`)
-    return code => code === codeOf(sign)
+    if (char === '' || isWord(codeOf(char))) throw this.#malformed(`unknown escape \\${char}`)
+    return code => code === codeOf(char)
   }
 
   #set(): Test {
@@ -218,7 +218,7 @@ const emit = (program: Step[], tree: Tree): void => {
   }
 }
 
-/** Reserves a place that a later `split` fills in. */
+/** Appends a placeholder instruction, which is later patched with a `split`. Returns its position. */
 const reserve = (program: Step[]): number => program.push({ op: 'start' }) - 1
 
 const emitAny = (program: Step[], of: readonly Tree[]): void => {
@@ -240,7 +240,7 @@ const emitRepeat = (program: Step[], tree: Extract<Tree, { type: 'repeat' }>): v
   const { length } = program
   for (let i = 0; i < tree.min; i++) {
     emit(program, tree.of)
-    // An empty group never reaches the limit on the program, however deeply its repeats are nested.
+    // An empty group emits nothing, so the program length limit would never stop deeply nested repeats of it.
     if (program.length === length) break
   }
   if (tree.max === Number.POSITIVE_INFINITY) {
@@ -258,12 +258,15 @@ const emitRepeat = (program: Step[], tree: Extract<Tree, { type: 'repeat' }>): v
   for (const fork of forks) program[fork] = { op: 'split', to: [fork + 1, program.length] }
 }
 
-/** Adds a step and all that it reaches without reading a unit; returns whether the end of the program is among them. */
+/**
+ * Epsilon closure: adds the instruction `from`, and all that are reachable from it without consuming input, to
+ * `reached`. Returns whether the accepting state is reachable.
+ */
 const follow = (
   program: readonly Step[],
   from: number,
   reached: Set<number>,
-  place: { at: number; end: number },
+  cursor: { at: number; end: number },
 ): boolean => {
   const todo = [from]
   for (let next = todo.pop(); next !== undefined; next = todo.pop()) {
@@ -272,8 +275,8 @@ const follow = (
     const step = program[next]
     if (!step) return true
     if (step.op === 'split') todo.push(...step.to)
-    else if (step.op === 'start' && place.at === 0) todo.push(next + 1)
-    else if (step.op === 'end' && place.at === place.end) todo.push(next + 1)
+    else if (step.op === 'start' && cursor.at === 0) todo.push(next + 1)
+    else if (step.op === 'end' && cursor.at === cursor.end) todo.push(next + 1)
   }
   return false
 }
@@ -281,8 +284,8 @@ const follow = (
 const run = (program: readonly Step[], value: string): boolean => {
   let now = new Set<number>()
   for (let at = 0; at <= value.length; at++) {
-    const place = { at, end: value.length }
-    if (follow(program, 0, now, place)) return true
+    const cursor = { at, end: value.length }
+    if (follow(program, 0, now, cursor)) return true
     const next = new Set<number>()
     for (const number of now) {
       const step = program[number]!

@@ -1,14 +1,15 @@
 /**
- * The audit trails as tables. Each record has a hash over itself and the record before. With a later hash of the trail, a reader can
- * check that no record was changed or left out. The hashes do not protect against a node that can write the log.
+ * Storage of the audit trails, which are hash chains: each record's hash covers the record and its predecessor's hash.
+ * Given a later hash, a reader can verify that no record was changed or omitted. The chain does not protect against a
+ * node that can write the Raft log.
  */
 import assert from 'node:assert'
 import { hash } from 'node:crypto'
 import type { AuditRecord, AuditRow, AuditTrails, Trail, TrailName } from '../model/audit.ts'
 
-/** Records kept of each trail, the newest. To keep more, follow the trail and store it elsewhere. */
+/** How many of the newest records each trail retains. To keep more, stream the trail to external storage. */
 export const AUDIT_KEPT_MAX: Readonly<Record<TrailName, number>> = { done: 4_000, tried: 1_000 }
-/** The hash before the first record. */
+/** The initial hash, which precedes the first record. */
 export const CHAIN_START = '0'.repeat(64)
 
 const HASH_LENGTH = 64
@@ -20,20 +21,20 @@ const emptyTrail = (): WritableTrail => ({ anchor: CHAIN_START, next: 1, rows: n
 
 export const emptyTrails = (): WritableTrails => ({ done: emptyTrail(), tried: emptyTrail() })
 
-/** The hash of the newest record. */
+/** Returns the hash of the newest record. */
 export const headOf = ({ anchor, next, rows }: Trail): string =>
   rows.get(next - 1)?.slice(0, HASH_LENGTH) ?? anchor
 
 const chained = (before: string, text: string): string => hash('sha256', `${before}\n${text}`)
 
-/** The record that a row holds. */
+/** Parses the record in a stored row. */
 export const recordOf = (row: AuditRow): AuditRecord => JSON.parse(row.slice(HASH_LENGTH + 1)) as AuditRecord
 
-/** Adds one record, and deletes the oldest beyond the limit. */
+/** Appends one record, and deletes the oldest record if the trail exceeds its limit. */
 export const append = (trails: WritableTrails, to: TrailName, record: Omit<AuditRecord, 'number'>): void => {
   const trail = trails[to]
   const number = trail.next
-  // The order of the keys is part of the format.
+  // The key order is part of the format, because the hash covers the JSON.
   const { index, atMs, who, name, from, node, action, target, detail, outcome, requestId } = record
   const whole = { number, index, atMs, who, name, from, node, action, target, detail, outcome, requestId }
   const text = JSON.stringify(whole)
@@ -45,7 +46,7 @@ export const append = (trails: WritableTrails, to: TrailName, record: Omit<Audit
   trail.rows.delete(oldest)
 }
 
-/** The trails as plain data, for snapshots. Old snapshots have none: their trails are empty. */
+/** The trails as plain data, for snapshots. Old snapshots lack this data, and restore as empty trails. */
 export type TrailsData = {
   readonly [Name in TrailName]: {
     readonly anchor: string
@@ -61,7 +62,7 @@ export const trailsData = ({ done, tried }: AuditTrails): TrailsData => ({
 
 const trailData = ({ anchor, next, rows }: Trail) => ({ anchor, next, rows: [...rows.values()] })
 
-/** Throws an AssertionError when the data was not made by `trailsData`. */
+/** Throws an AssertionError if the data did not come from `trailsData`. */
 export const restoreTrails = (data: TrailsData | undefined): WritableTrails => {
   const trails = emptyTrails()
   if (data === undefined) return trails

@@ -1,4 +1,6 @@
-/** Row changes: what each log entry did to the rows. The source of all events and watches. */
+/**
+ * Change data capture: records what each log entry did to the rows. All events and watches derive from these changes.
+ */
 import type { Cluster, Token } from '../model/access.ts'
 import type { Node } from '../model/node.ts'
 import type { ClusterObject } from '../model/object.ts'
@@ -6,9 +8,12 @@ import type { Pod } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
 import type { Command } from './commands.ts'
 
-/** Readers that are further behind must read the state again. */
+/** The size of the watch history. A reader that falls further behind must list the state again. */
 export const CHANGES_KEPT_MAX = 10_000
-/** Of the entries that made the changes. It matters when clients write large documents again and again. */
+/**
+ * Limits the total size of the log entries behind the retained changes. It matters when clients repeatedly write large
+ * documents.
+ */
 export const CHANGES_KEPT_BYTES_MAX = 64 * 1024 * 1024
 
 /** The row type of each table. */
@@ -22,18 +27,22 @@ type Rows = {
 }
 export type TableName = keyof Rows
 
-/** One write to one row. An entry may write a row several times, such as a pod that ends and is deleted. */
+/**
+ * One write to one row. An entry may write the same row several times, as when a pod terminates and is then deleted.
+ */
 export type RowChange = {
   [Name in TableName]: {
-    /** The log entry that made it. */
+    /** The index of the log entry that made the change. */
     readonly index: number
     readonly atMs: number
     readonly table: Name
-    /** Null: the row is new. */
+    /** Null if the row was created. */
     readonly before: Rows[Name] | null
-    /** Null: the row was deleted. */
+    /** Null if the row was deleted. */
     readonly after: Rows[Name] | null
-    /** Which command of a group made it, from 0. Absent: the entry is no group. */
+    /**
+     * The zero-based position of the command within its group (transaction). Absent if the entry is a single command.
+     */
     readonly part?: number
   }
 }[TableName]
@@ -51,10 +60,14 @@ export class ChangeRecorder {
   #atMs = 0
   #changes: RowChange[] | null = null
   #part: { readonly part?: number } = {}
-  /** The changes before it belong to earlier commands of the group. */
+  /**
+   * Where the current command's changes start in `#changes`. Earlier changes belong to previous commands of the group.
+   */
   #partStart = 0
 
-  /** Nothing is recorded before the first call: restoring a snapshot changes no row. */
+  /**
+   * Starts recording an entry. Nothing is recorded before the first call, so restoring a snapshot produces no changes.
+   */
   begin(index: number, atMs: number): void {
     this.#index = index
     this.#atMs = atMs
@@ -63,7 +76,7 @@ export class ChangeRecorder {
     this.#partStart = 0
   }
 
-  /** The next command of a group begins. */
+  /** Starts the next command of a group. */
   beginPart(part: number, atMs: number): void {
     this.#atMs = atMs
     this.#part = { part }
@@ -81,17 +94,17 @@ export class ChangeRecorder {
     } as RowChange)
   }
 
-  /** The changes since `begin`, while it records. */
+  /** All changes since `begin`. Empty after `take`. */
   get all(): readonly RowChange[] {
     return this.#changes ?? []
   }
 
-  /** Those of the present command. */
+  /** The changes of the current command only. */
   get recorded(): readonly RowChange[] {
     return this.#partStart === 0 ? this.all : this.all.slice(this.#partStart)
   }
 
-  /** The changes since `begin`; recording ends. */
+  /** Returns the changes since `begin`, and stops recording. */
   take(): readonly RowChange[] {
     const changes = this.#changes ?? []
     this.#changes = null
@@ -99,14 +112,14 @@ export class ChangeRecorder {
   }
 }
 
-/** Of writes to a table: whoever follows it from further behind looks at all its rows. */
+/** How many written keys a table remembers. A reader that falls further behind must rescan all rows. */
 const WRITTEN_KEPT_MAX = 10_000
 
 /** A table whose writes are recorded. */
 export class Table<Key, Name extends TableName> extends Map<Key, Rows[Name]> {
   readonly #name: Name
   readonly #recorder: ChangeRecorder
-  /** The keys of the newest writes, oldest first. */
+  /** The keys of the most recent writes, oldest first. */
   #written: Key[] = []
   #forgottenCount = 0
 
@@ -116,19 +129,20 @@ export class Table<Key, Name extends TableName> extends Map<Key, Rows[Name]> {
     this.#recorder = recorder
   }
 
-  /** Grows with each write. What is computed from the rows holds until then. */
+  /** Increases with each write. A value computed from the rows stays valid while the version is unchanged. */
   get version(): number {
     return this.#forgottenCount + this.#written.length
   }
 
-  /** The keys written after this version; null: nobody knows any more. */
+  /** Returns the keys written after this version, or null if the history no longer goes back that far. */
   writtenSince(version: number): ReadonlySet<Key> | null {
     return version < this.#forgottenCount
       ? null
       : new Set(this.#written.slice(version - this.#forgottenCount))
   }
 
-  #noteWrite(key: Key): void {
+  /** Advances the version, so that readers discard what they have cached about this key. */
+  protected noteWrite(key: Key): void {
     this.#written.push(key)
     if (this.#written.length <= 2 * WRITTEN_KEPT_MAX) return
     this.#written = this.#written.slice(WRITTEN_KEPT_MAX)
@@ -136,7 +150,7 @@ export class Table<Key, Name extends TableName> extends Map<Key, Rows[Name]> {
   }
 
   override set(key: Key, row: Rows[Name]): this {
-    this.#noteWrite(key)
+    this.noteWrite(key)
     this.#recorder.record(this.#name, this.get(key) ?? null, row)
     return super.set(key, row)
   }
@@ -150,37 +164,29 @@ export class Table<Key, Name extends TableName> extends Map<Key, Rows[Name]> {
     return true
   }
 
-  /** No row changes, so nothing is recorded. */
+  /** Reorders the table. No row changes, so nothing is recorded. */
   sort(compare: (a: Rows[Name], b: Rows[Name]) => number): void {
     const entries = [...this].sort(([, a], [, b]) => compare(a, b))
     this.clear()
     for (const [key, row] of entries) super.set(key, row)
   }
 
-  /** No row changes, so nothing is recorded. It counts as a write for readers that cache the order. */
-  protected moveToEnd(key: Key): void {
-    const row = this.get(key)!
-    this.#noteWrite(key)
-    super.delete(key)
-    super.set(key, row)
-  }
-
   override delete(key: Key): boolean {
     const row = this.get(key)
     if (row === undefined) return false
-    this.#noteWrite(key)
+    this.noteWrite(key)
     this.#recorder.record(this.#name, row, null)
     return super.delete(key)
   }
 }
 
-/** Another one after each write to the table. */
+/** Returns a cache key that changes with each write to the table. */
 export const versionOfRows = (rows: { readonly size: number }): number =>
   rows instanceof Table ? rows.version : 0
 
 /**
- * The keys of the rows written after this version, deleted ones too. Whoever is too far behind gets all, and those that it knows: their
- * rows may be gone.
+ * Returns the keys written after this version, including deleted ones. A reader that is too far behind gets all current
+ * keys, plus the keys that it already knows (`known`), because those rows may have been deleted.
  */
 export const writtenSince = <Key>(
   rows: ReadonlyMap<Key, unknown>,
@@ -191,7 +197,10 @@ export const writtenSince = <Key>(
 
 type SizedEntry = EntryChanges & { readonly bytes: number }
 
-/** The recent changes, by entry. A node that installs a snapshot begins a new log after it. */
+/**
+ * The watch history: the recent changes, grouped by log entry. A node starts a new history after it installs a
+ * snapshot.
+ */
 export class ChangeLog {
   readonly #changesMax: number
   readonly #bytesMax: number
@@ -200,26 +209,26 @@ export class ChangeLog {
   #bytes = 0
   #firstIndex: number
 
-  /** `firstIndex`: the changes of this entry and all later ones will be added. */
+  /** `firstIndex` is the index of the first entry whose changes will be added. */
   constructor(firstIndex: number, { changesMax = CHANGES_KEPT_MAX, bytesMax = CHANGES_KEPT_BYTES_MAX } = {}) {
     this.#firstIndex = firstIndex
     this.#changesMax = changesMax
     this.#bytesMax = bytesMax
   }
 
-  /** The log has every change of this entry and all later ones. */
+  /** The history is complete from this log index on. */
   get firstIndex(): number {
     return this.#firstIndex
   }
 
-  /** `bytes`: the length of the entry in the Raft log. */
+  /** `bytes` is the size of the entry in the Raft log. */
   add(entry: EntryChanges, bytes: number): void {
-    // Notes tell what happened without a change of rows.
+    // Audit notes are retained because they produce events, although they change no rows.
     if (entry.changes.length === 0 && entry.command.type !== 'audit/Note') return
     this.#entries.push({ ...entry, bytes })
     this.#changeCount += entry.changes.length
     this.#bytes += bytes
-    // Deletes a tenth at a time, because deleting from the front moves all that stays.
+    // Trims in batches of 10 %, because removing from the front of an array moves all remaining elements.
     if (this.#changeCount > this.#changesMax * 1.1 || this.#bytes > this.#bytesMax * 1.1) this.#deleteOldest()
   }
 
@@ -234,9 +243,9 @@ export class ChangeLog {
     this.#entries.splice(0, count)
   }
 
-  /** Up to `entriesMax` entries with changes, oldest first, from this index on. */
+  /** Returns up to `entriesMax` entries, oldest first, starting at this log index. */
   from(index: number, entriesMax: number): readonly EntryChanges[] {
-    // Most readers are close to the end.
+    // Searches backwards, because most readers are nearly caught up.
     let start = this.#entries.length
     while (start > 0 && this.#entries[start - 1]!.index >= index) start--
     return this.#entries.slice(start, start + entriesMax)

@@ -1,6 +1,6 @@
 /**
- * The commands of the log. Their proposer sets times and random ids, so `apply` is deterministic. `scheduler/README.md`
- * says how to add one.
+ * The commands of the Raft log. The proposer fills in timestamps and random ids, so `apply` is deterministic.
+ * `scheduler/README.md` explains how to add a command.
  */
 
 import type { Cluster, Grant, Role, TokenKind } from '../model/access.ts'
@@ -16,43 +16,50 @@ import type { RolloutAction } from '../model/workload-parts/rollout.ts'
 import type { NodeRegistration, PodReport } from './node-reports.ts'
 import type { Plan } from './plan-changes.ts'
 
-/** A client's document. It replaces the one that the row has of this dialect. */
+/**
+ * A client's original document. It replaces the document that the row holds for the same dialect (compatibility API).
+ */
 export type Manifest = {
-  /** `kubernetes`, `docker`. */
+  /** The API's name, such as `kubernetes` or `docker`. */
   readonly dialect: string
-  /** JSON. */
+  /** The document as JSON. */
   readonly text: string
 }
 
 type SingleCommand = { readonly atMs: number } & (
   | { readonly type: 'cluster/Init'; readonly cluster: Cluster; readonly node: NodeRegistration }
-  /** The limit for the number of voters: one of VOTERS_MAX_CHOICES. */
+  /** Sets the maximum number of Raft voters, one of VOTERS_MAX_CHOICES. */
   | { readonly type: 'cluster/SetVoters'; readonly votersMax: number }
-  /** How long the pods of a lost zone wait for it; null: forever. */
+  /** Sets how long to wait before rescheduling the pods of a lost zone. Null means forever. */
   | { readonly type: 'cluster/SetZoneLoss'; readonly waitMs: number | null }
   | { readonly type: 'cluster/SetRegionLoss'; readonly waitMs: number | null }
-  /** Null: it asks for none. */
+  /** Configures the cluster autoscaler. Null turns it off. */
   | { readonly type: 'cluster/SetMachines'; readonly settings: MachineSettings | null }
-  /** By the leader: all requests that are kept. */
+  /** Sent by the leader. Replaces the cluster autoscaler's list of requests. */
   | { readonly type: 'cluster/TrackMachines'; readonly requests: readonly MachineRequest[] }
   /**
-   * Gives members the keys of secrets. `key`: the id of the newest; `before`: the one that it follows, null for the first. Refused when
-   * another node was faster. `sealed`: for one node each, in base64.
+   * Distributes the encryption keys for secrets. `key` is the id of the newest key, and `before` is the id of its
+   * predecessor, or null for the first key. This is a compare-and-swap: it is rejected if another node changed the key
+   * first. `sealed` holds the keys encrypted for each node, in base64.
    */
   | {
       readonly type: 'cluster/ShareKeys'
       readonly key: string
       readonly before: string | null
       readonly sealed: Readonly<Record<NodeId, string>>
-      /** Absent: as it is. */
+      /** If absent, the stored value is unchanged. */
       readonly recoveryKey?: { readonly id: string; readonly text: string }
     }
   /**
-   * By a node whose program cannot be a neighbour of those in its log: all nodes were upgraded while they were stopped. So no member speaks
-   * less than this protocol. A leader with an older program does not know the command, and refuses it.
+   * Raises every member's recorded protocol to at least `protocol`. A node sends it when it is more than one protocol
+   * ahead of the recorded members, because all nodes were upgraded offline. A leader of an older version does not know
+   * the command, and rejects it.
    */
   | { readonly type: 'cluster/Upgrade'; readonly protocol: number }
-  /** Gives a cluster its ranges when it has none yet, and each member a number. Changes nothing afterwards. */
+  /**
+   * Sets the cluster's CIDR ranges, and gives each member a subnet number. It has no effect if the cluster already has
+   * ranges.
+   */
   | { readonly type: 'cluster/SetNetwork'; readonly network: ClusterNetwork }
   | {
       readonly type: 'token/Create'
@@ -70,24 +77,28 @@ type SingleCommand = { readonly atMs: number } & (
       }
     }
   | { readonly type: 'token/Revoke'; readonly id: string }
-  /** Spends one use of the token. Idempotent for the same node id and facts. */
+  /** Consumes one use of the join token. Idempotent for the same node id and registration. */
   | {
       readonly type: 'node/Join'
       readonly node: NodeRegistration
       readonly tokenId: string
       readonly secretHash: string
     }
-  /** By the node itself after a restart (new address, labels, capacity). Also makes a `dead` node `alive`. */
+  /**
+   * Sent by a node after a restart, with its current address, labels and capacity. It also marks a `dead` node as
+   * `alive`.
+   */
   | { readonly type: 'node/Update'; readonly node: NodeRegistration }
   /**
-   * By the node itself before its program stops. Its pods run on and stay assigned to it for `keepPodsMs`. 0: they stop with it.
+   * Sent by a node before its daemon shuts down. Its pods keep running, and stay assigned to it for `keepPodsMs`. With
+   * 0, the pods stop with the daemon.
    */
   | { readonly type: 'node/Stop'; readonly id: NodeId; readonly keepPodsMs: number }
-  /** By the leader, from gossip, because a node with a full disk cannot write itself. */
+  /** Sent by the leader, based on gossip, because a node with a full disk cannot write to the log itself. */
   | { readonly type: 'node/SetDisk'; readonly id: NodeId; readonly problem: DiskProblem | null }
   /**
-   * By an operator: what is given changes, and a restart of the node does not reset it. `labels`: text sets a label, null removes
-   * it.
+   * Sent by an operator. Changes only the given fields, which survive a restart of the node. In `labels`, a string sets
+   * a label, and null removes it.
    */
   | {
       readonly type: 'node/Set'
@@ -96,19 +107,19 @@ type SingleCommand = { readonly atMs: number } & (
       readonly taints?: readonly Taint[]
       readonly cordoned?: boolean
     }
-  /** By the leader only, from gossip. */
+  /** Declares a node alive or dead. Only the leader sends it, based on gossip. */
   | {
       readonly type: 'node/Verdict'
       readonly id: NodeId
       readonly state: 'alive' | 'dead'
       readonly reason: string
-      /** The loss counts against the node (probation.ts). */
+      /** If set, this failure counts towards the node's flap detection (rules/nodes/probation.ts). */
       readonly counted?: true
     }
   /**
-   * By the leader: a node that is dead or has left has had no contact for at least this long, by a clock that does not jump. So the
-   * leases of its pods run out (lease.ts). `sinceMs`: the `stateChangedAtMs` of the node's row, which tells this silence from another
-   * one.
+   * Fencing, sent by the leader: a node that is dead or has left has been unreachable for at least `silentMs` on a
+   * monotonic clock, so its pods' leases may expire (rules/pods/lease.ts). `sinceMs` is the node's `stateChangedAtMs`,
+   * which distinguishes this outage from others.
    */
   | {
       readonly type: 'node/Fence'
@@ -116,7 +127,10 @@ type SingleCommand = { readonly atMs: number } & (
       readonly sinceMs: number
       readonly silentMs: number
     }
-  /** `ailing`: why the leader drains it. `withinMs`: its machine vanishes after this time. */
+  /**
+   * Drains a node. `ailing` is the leader's reason for an automatic drain. `withinMs` is a termination notice: the
+   * machine terminates after this time.
+   */
   | {
       readonly type: 'node/Drain'
       readonly id: NodeId
@@ -124,50 +138,56 @@ type SingleCommand = { readonly atMs: number } & (
       readonly withinMs?: number
     }
   | { readonly type: 'node/Activate'; readonly id: NodeId }
-  /** By a node that leaves, or by an operator who removes it. A node with its key is never admitted again. */
+  /** Sent by a node that leaves, or by an operator who removes it. The node's identity can never rejoin. */
   | { readonly type: 'node/Leave'; readonly id: NodeId }
-  /** Creates or changes. `checkIndex`: refused if the workload has changed since; 0: it must not exist. */
+  /**
+   * Creates or updates a workload. `checkIndex` is an optimistic lock: the command is rejected if the workload changed
+   * after that index. 0 requires that the workload does not exist, and null skips the check.
+   */
   | {
       readonly type: 'workload/Apply'
       readonly spec: WorkloadSpec
       readonly checkIndex: number | null
-      /** An existing workload keeps its count. */
+      /** If set, an existing workload keeps its count. */
       readonly keepsCount?: true
       readonly manifest?: Manifest
-      /** Absent: as it is. */
+      /** If absent, the owner is unchanged. */
       readonly owner?: string
-      /** No pod runs after it. Absent: the workload runs. */
+      /** If set, the workload is stored as stopped. By default, the command starts it. */
       readonly stopped?: true
     }
-  /** Back to an earlier version, by its generation; null: the last whose pods stayed up. */
+  /** Rolls back to the version with this generation. Null selects the latest version whose pods became available. */
   | { readonly type: 'workload/Rollback'; readonly name: string; readonly version: number | null }
   | { readonly type: 'workload/Scale'; readonly name: string; readonly count: number }
-  /** By the leader, within the limits of the workload. */
+  /** Sent by the leader's autoscaler, within the workload's minimum and maximum. */
   | {
       readonly type: 'workload/Autoscale'
       readonly name: string
       readonly count: number
       readonly reason: string
     }
-  /** `stopGraceMs`: how long the containers may take this time. */
+  /** `stopGraceMs` overrides the grace period for this stop only. */
   | { readonly type: 'workload/Stop'; readonly name: string; readonly stopGraceMs?: number }
-  /** Starts a stopped workload, or replaces all pods of a running one by rolling update. */
+  /** Starts a stopped workload, or replaces all pods of a running one in a rolling update. */
   | { readonly type: 'workload/Restart'; readonly name: string }
   | { readonly type: 'workload/Remove'; readonly name: string }
-  /** By a node that has connections to a workload with `sleepAfterMs`. Wakes it when it is asleep. */
+  /**
+   * Sent by a node that has connections to a scale-to-zero workload (`sleepAfterMs`). Resets the idle timer, and wakes
+   * the workload.
+   */
   | { readonly type: 'workload/Use'; readonly name: string }
   | { readonly type: 'workload/Rollout'; readonly name: string; readonly action: RolloutAction }
-  /** Begins a run of a template now. */
+  /** Starts a run of a job template immediately. */
   | {
       readonly type: 'workload/Run'
       readonly name: string
       readonly parameters?: Readonly<Record<string, string>>
     }
-  /** Changes the name and nothing else. */
+  /** Changes only the workload's name. */
   | { readonly type: 'workload/Rename'; readonly name: string; readonly to: string }
   /**
-   * Stops one pod, or deletes the row of one that has ended. A pod that is still wanted is replaced. `scalesDown`: it is not, and
-   * its slot is left out.
+   * Stops one pod, or deletes the row of a terminated pod. The pod is replaced if its slot is still desired. With
+   * `scalesDown`, the slot is removed instead, and the count decreases.
    */
   | {
       readonly type: 'pod/Remove'
@@ -175,19 +195,22 @@ type SingleCommand = { readonly atMs: number } & (
       readonly scalesDown?: true
       readonly stopGraceMs?: number
     }
-  /** Creates or changes a cluster object. `checkIndex`: as for a workload. */
+  /** Creates or updates a cluster object. `checkIndex` is an optimistic lock, as in `workload/Apply`. */
   | {
       readonly type: 'object/Put'
       readonly spec: ObjectSpec
       readonly checkIndex: number | null
-      /** For a config, since protocol 5: it replaces no Kubernetes pods. Absent: it replaces the pods of all its users. */
+      /**
+       * For a config, since protocol 5: Kubernetes pods get the new data in place. By default, all pods that use the
+       * config are replaced.
+       */
       readonly updatesInPlace?: true
       readonly manifest?: Manifest
       readonly owner?: string
     }
   /**
-   * `key`: as `objectKey` writes it. `whenUnused`: a config that workloads use stays for them until the last one is gone; absent: it is
-   * refused.
+   * Deletes the object with this `objectKey`. A config that workloads still use cannot be deleted, unless `whenUnused`
+   * defers the deletion until the last of them is gone.
    */
   | {
       readonly type: 'object/Remove'
@@ -197,11 +220,14 @@ type SingleCommand = { readonly atMs: number } & (
     }
   | { readonly type: 'plan/Apply'; readonly plan: Plan }
   | { readonly type: 'pod/Report'; readonly node: NodeId; readonly reports: readonly PodReport[] }
-  /** By the node that reports the events. At most NOTES_MAX. */
+  /** Sent by the node that observed the audit events. It carries at most NOTES_MAX notes. */
   | { readonly type: 'audit/Note'; readonly node: NodeId; readonly notes: readonly Note[] }
 )
 
-/** What clients ask for. All effects of these commands are changes of rows, so they can be taken back. */
+/**
+ * The client commands that may be part of a group (transaction). All their effects are row changes, so they can be
+ * rolled back.
+ */
 export type GroupableType =
   | 'cluster/SetVoters'
   | 'cluster/SetZoneLoss'
@@ -226,10 +252,10 @@ export type GroupableType =
 
 type WithoutTime<One> = One extends unknown ? Omit<One, 'atMs'> : never
 
-/** A command without its time: it has that of the group, and a millisecond more than the one before. */
+/** A command in a group. Its timestamp is the group's timestamp plus one millisecond for each earlier command. */
 export type GroupedCommand = WithoutTime<Extract<SingleCommand, { readonly type: GroupableType }>>
 
-/** Applies all commands in this order, or none (apply/group.ts). */
+/** A transaction: applies all commands in order, or none (apply/group.ts). */
 type Group = {
   readonly atMs: number
   readonly type: 'group/Apply'
@@ -241,18 +267,24 @@ export type UntimedCommand = WithoutTime<Command>
 
 export type CommandType = Command['type']
 
-/** The content of a log entry: a command, and what is needed to apply a retry only once. */
+/** The payload of a log entry: a command, and the fields that make retries idempotent. */
 export type Request = {
-  /** Unique for each write, and the same on each retry. The first node that accepts the write chooses it. */
+  /**
+   * The idempotency key: unique for each write, and the same on each retry. The first node that accepts the write
+   * chooses it.
+   */
   readonly requestId: string
   readonly command: Command
-  /** The last entry that its first node had applied. No entry up to it contains the request. Absent in old logs. */
+  /**
+   * The applied index of the accepting node when it accepted the write. No entry up to this index contains the request.
+   * Absent in old logs.
+   */
   readonly afterIndex?: number
-  /** Who sent it. Absent: the cluster itself, or an old log. */
+  /** The sender. Absent for the cluster's own commands, and in old logs. */
   readonly by?: Actor
 }
 
-/** Codes of expected refusals; the CLI maps them to exit codes, each dialect to its own errors. */
+/** The codes of expected rejections. The CLI maps them to exit codes, and each dialect maps them to its own errors. */
 export type RefusalCode =
   | 'E_NOT_FOUND'
   | 'E_CONFLICT'
@@ -267,7 +299,7 @@ export type RefusalCode =
   | 'E_NODE_LEFT'
   | 'E_LOG_LOST'
   | 'E_ALREADY_INITIALISED'
-  /** The request may have been applied before, and its outcome is no longer stored. It changes nothing now. */
+  /** The request may have been applied before, but its outcome is no longer stored. This attempt changes nothing. */
   | 'E_TIMEOUT'
 
 export type Refusal = {
@@ -276,20 +308,23 @@ export type Refusal = {
   readonly facts: Readonly<Record<string, string | number>>
 }
 
-/** The result for the proposer. `index`: the log index of the command, also if it was refused or repeated. */
+/** The result for the proposer. `index` is the log index at which the request was first applied or rejected. */
 export type Outcome =
   | { readonly ok: true; readonly index: number }
   | { readonly ok: false; readonly index: number; readonly refusal: Refusal }
 
-/** An event for people and scripts (events.ts). */
+/** A cluster event for users and scripts (events/events.ts). */
 export type ClusterEvent = {
-  /** The log entry that caused it. An entry may cause several. */
+  /** The index of the log entry that caused the event. One entry may cause several events. */
   readonly index: number
   readonly atMs: number
-  /** `node/ash`, `workload/web`, `pod/web.2`, `token/b7k`, `cluster`. */
+  /** What the event is about, such as `node/ash`, `workload/web`, `pod/web.2`, `token/b7k` or `cluster`. */
   readonly subject: string
-  /** A past participle or state: `joined`, `dead`, `assigned`, `running`, `healthy`, `failed`, … */
+  /**
+   * The event type, a past participle or a state, such as `joined`, `dead`, `assigned`, `running`, `healthy` or
+   * `failed`.
+   */
   readonly verb: string
-  /** A sentence or empty. */
+  /** A message for users. May be empty. */
   readonly text: string
 }

@@ -1,8 +1,8 @@
-/** Nodes that have left. They are never admitted again, even after their rows were deleted. */
+/** Tombstones of nodes that have left. Such nodes cannot rejoin, even after their rows are deleted. */
 import type { Node, NodeId } from '../model/node.ts'
 import type { State } from './state.ts'
 
-/** Null: the node has not left, or is unknown. */
+/** Returns null if the node is unknown or has not left. */
 export const departedOf = (state: State, id: NodeId): Pick<Node, 'id' | 'name'> | null => {
   const node = state.nodes.get(id)
   if (node) return node.state === 'left' ? node : null

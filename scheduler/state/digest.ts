@@ -1,4 +1,4 @@
-/** Digests of the state. Nodes compare them to find a replica that differs. */
+/** State digests. Nodes compare them to detect a replica that has diverged. */
 import { canonicalText, compareText } from '../primitives/canonical.ts'
 import { TextHash } from '../primitives/hash.ts'
 import { type SnapshotData, snapshotOf } from './snapshot.ts'
@@ -7,8 +7,8 @@ import type { State } from './state.ts'
 const ROWS_PER_STEP = 50
 
 /**
- * 16 hex digits: equal for equal states, and almost never for different ones. It does not protect against forgery. It reads the whole
- * state.
+ * Hashes the whole state to 16 hex digits. Equal states have equal digests, and collisions are rare. The hash is not
+ * cryptographic.
  */
 export const digestOf = (state: State): string => {
   const steps = digestSteps(snapshotOf(state))
@@ -18,13 +18,13 @@ export const digestOf = (state: State): string => {
   }
 }
 
-/** The same in short steps, because a large state takes seconds. */
+/** Computes the digest incrementally and yields often, because a large state takes seconds. */
 export function* digestSteps(snapshot: SnapshotData): Generator<undefined, string, undefined> {
   const hashes = [0, 0x9e3779b9].map(seed => new TextHash(seed))
   const add = (text: string): void => {
     for (const hash of hashes) hash.add(text)
   }
-  const quoted = quotingOnce()
+  const quoted = createKeyEncoder()
   const tables = Object.entries(snapshot).sort(([a], [b]) => compareText(a, b))
   for (const [number, [name, rows]] of tables.entries()) {
     add(`${number === 0 ? '{' : ','}${quoted(name)}:`)
@@ -45,8 +45,8 @@ export function* digestSteps(snapshot: SnapshotData): Generator<undefined, strin
   return hashes.map(({ value }) => value.toString(16).padStart(8, '0')).join('')
 }
 
-/** JSON of texts, remembered. Rows have few different keys, but for labels. */
-const quotingOnce = (): ((key: string) => string) => {
+/** Returns a memoized JSON encoder for keys. Apart from labels, rows have few distinct keys. */
+const createKeyEncoder = (): ((key: string) => string) => {
   const known = new Map<string, string>()
   return key => {
     const text = known.get(key) ?? JSON.stringify(key)

@@ -15,19 +15,21 @@ export type NodeRegistration = {
   readonly labels: Labels
   readonly capacity: Capacity
   readonly runtime: RuntimeKind
-  /** As in its row. */
+  /** See `Node.runsCommands`. */
   readonly runsCommands?: boolean
   readonly portRange: readonly [number, number]
   readonly version: string
-  /** The protocol that its program speaks (protocol.ts). Absent: 1. */
+  /** The log protocol version that the node's daemon supports (apply/protocol.ts). Defaults to 1. */
   readonly protocol?: number
-  /** Absent: as in its row. */
+  /** See `Node.network`. If absent, the node's row keeps its value. */
   readonly network?: NodeNetwork
-  /** As in its row. */
+  /** See `Node.attributes`. */
   readonly attributes?: Labels
 }
 
-/** A node's report about one of its pods. Reports about pods that have ended, or run on other nodes, are ignored. */
+/**
+ * A node's status report for one of its pods. Reports about terminated pods, or about pods on other nodes, are ignored.
+ */
 export type PodReport = {
   readonly id: PodId
   readonly state: PodState
@@ -35,10 +37,10 @@ export type PodReport = {
   readonly restarts: number
   readonly reason: string | null
   readonly containers: readonly ContainerStatus[]
-  /** As in the pod's row. */
+  /** See `Pod.failures`. */
   readonly failures?: number
-  /** As in the pod's row. */
+  /** See `Pod.blockedPorts`. */
   readonly blockedPorts?: readonly string[]
-  /** As in the pod's row. */
+  /** See `Pod.address`. */
   readonly address?: string
 }

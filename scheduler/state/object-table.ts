@@ -1,6 +1,9 @@
 /**
- * The table of cluster objects, with secondary indexes. An index is built at its first use. Each later use catches up with the keys written
- * since, so it also follows rollbacks, and a write runs no index function.
+ * The table of cluster objects, with lazy secondary indexes. An index is built at its first use. Each later use catches
+ * up with the keys written since, so indexes also follow rollbacks, and a write runs no index function.
+ *
+ * The underlying map stays in insertion order. `select` sorts only the rows that it returns, so reinserting an old row
+ * in a rollback moves no other row.
  */
 
 import type { ClusterObject } from '../model/object.ts'
@@ -9,14 +12,17 @@ import { Table, writtenSince } from './changes.ts'
 import { compareObjects } from './order.ts'
 import type { IndexFunction, ObjectReader } from './state.ts'
 
-/** The table as `apply` writes it. */
+/** The writable interface of the table, for `apply`. */
 export type WritableObjects = ObjectReader &
   Pick<Map<string, ClusterObject>, 'set' | 'delete'> & {
-    /** Restores the order of `compareObjects`. */
+    /**
+     * Makes `select` order all existing rows by `compareObjects`. Until then, a row that was inserted out of order is
+     * listed last.
+     */
     sort(): void
   }
 
-/** `rows`: the cached result of `select`. */
+/** The keys that have one index value. `rows` caches the result of `select`. */
 type Bucket = { readonly keys: Set<string>; rows: readonly ClusterObject[] | null }
 
 type Index = {
@@ -29,39 +35,40 @@ const NONE: readonly ClusterObject[] = []
 
 export class ObjectTable extends Table<string, 'object'> implements WritableObjects {
   readonly #indexes = new Map<IndexFunction, Index>()
-  /** Ascending in the order of the table. */
+  /**
+   * The insertion sequence number of each key. It breaks ties of `compareObjects`, as the stable sort of a snapshot
+   * does.
+   */
   readonly #positions = new Map<string, number>()
   #nextPosition = 0
-  /** The keys appended since the last sort. Null: older rows may be out of order too. */
-  #unsorted: Set<string> | null = null
-  /** The highest `createdIndex` at the last sort. */
-  #sortedIndex = 0
+  /**
+   * The keys inserted out of order since the last `sort`, and all keys inserted after them. They are listed last, in
+   * insertion order.
+   */
+  readonly #unsorted = new Set<string>()
+  /** The greatest row ever written, by `compareObjects`. */
+  #greatest: ClusterObject | null = null
 
   override set(key: string, row: ClusterObject): this {
-    const before = this.get(key)
-    if (before === undefined) this.#positions.set(key, this.#nextPosition++)
-    if (before === undefined && row.createdIndex > this.#sortedIndex) this.#unsorted?.add(key)
-    else if (before?.createdIndex !== row.createdIndex) this.#unsorted = null
+    const isInOrder = this.#greatest === null || compareObjects(this.#greatest, row) <= 0
+    if (isInOrder) this.#greatest = row
+    if (!this.has(key)) {
+      this.#positions.set(key, this.#nextPosition++)
+      if (!isInOrder || this.#unsorted.size > 0) this.#unsorted.add(key)
+    }
     return super.set(key, row)
   }
 
   override delete(key: string): boolean {
     this.#positions.delete(key)
-    this.#unsorted?.delete(key)
+    this.#unsorted.delete(key)
     return super.delete(key)
   }
 
-  /** Runs after each group of commands, so it reads only the new rows, unless a rollback has reinserted an old one. */
+  /** Visits only the unsorted keys, to invalidate the cached selections that contain them. */
   override sort(): void {
-    const keys = [...(this.#unsorted ?? this.keys())]
-    const sorted = keys.toSorted((a, b) => compareObjects(this.get(a)!, this.get(b)!))
-    const firstMoved = sorted.findIndex((key, position) => key !== keys[position])
-    for (const key of firstMoved < 0 ? [] : sorted.slice(firstMoved)) {
-      this.moveToEnd(key)
-      this.#positions.set(key, this.#nextPosition++)
-    }
-    this.#sortedIndex = this.get(sorted.at(-1) ?? '')?.createdIndex ?? this.#sortedIndex
-    this.#unsorted = new Set()
+    for (const key of this.#unsorted) this.noteWrite(key)
+    this.#unsorted.clear()
   }
 
   select(index: IndexFunction, value: string): readonly ClusterObject[] {
@@ -74,9 +81,15 @@ export class ObjectTable extends Table<string, 'object'> implements WritableObje
   }
 
   #fill(bucket: Bucket): readonly ClusterObject[] {
-    const keys = [...bucket.keys].sort((a, b) => this.#positions.get(a)! - this.#positions.get(b)!)
-    bucket.rows = keys.map(key => this.get(key)!)
+    bucket.rows = [...bucket.keys].sort((a, b) => this.#compare(a, b)).map(key => this.get(key)!)
     return bucket.rows
+  }
+
+  #compare(a: string, b: string): number {
+    const isLast = this.#unsorted.has(a)
+    if (isLast !== this.#unsorted.has(b)) return isLast ? 1 : -1
+    const order = isLast ? 0 : compareObjects(this.get(a)!, this.get(b)!)
+    return order || this.#positions.get(a)! - this.#positions.get(b)!
   }
 
   #catchUp(valueOfRow: IndexFunction): ReadonlyMap<string, Bucket> {
@@ -107,11 +120,17 @@ const reindex = ({ valueByKey, buckets }: Index, key: string, value: string | un
   buckets.set(value, { keys: (buckets.get(value)?.keys ?? new Set<string>()).add(key), rows: null })
 }
 
-/** The whole table. Only snapshots and forks need it; the tidy test keeps other source files from calling this. */
+/**
+ * Returns the whole table, in insertion order. Only snapshots and forks need it, and a tidy test keeps other source
+ * files from calling it.
+ */
 export const allObjects = (state: { readonly objects: ObjectReader }): ReadonlyMap<string, ClusterObject> =>
   state.objects as ObjectTable
 
-/** As `writtenSince`, but a reader that is too far behind gets only the keys that it knows and those of `relevant`. */
+/**
+ * Like `writtenSince`, but a reader that is too far behind gets only the keys from `known` and `relevant`, instead of
+ * all keys.
+ */
 export const objectsWrittenSince = (
   objects: ObjectReader,
   version: number,

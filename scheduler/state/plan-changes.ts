@@ -7,14 +7,20 @@ import type { BatchStep } from '../model/workload-parts/batch.ts'
 import type { RolloutStep } from '../model/workload-parts/rollout.ts'
 import type { DueRun } from '../model/workload-parts/schedule.ts'
 
-/** One step of a plan. `apply` refuses the whole plan if one step does not fit the present state. */
+/**
+ * One change in a plan. `apply` rejects the whole plan if the precondition of any change fails in the current state.
+ */
 export type PlanChange =
-  /** `pod.state` is `assigned`; ports are already chosen. Needs: workload at that generation, slot without a live owner, node alive and schedulable, ports free, resources left. */
+  /**
+   * Creates a pod in the state `assigned`, with its ports already chosen. Preconditions: the workload has this
+   * generation, the slot (replica) has no live owner, and the node is alive and schedulable, with free ports and
+   * resources.
+   */
   | {
       readonly type: 'start'
       readonly pod: Omit<Pod, 'createdIndex' | 'modifiedIndex' | 'resources' | 'volumes' | 'resumes'>
     }
-  /** `gaveWayTo`, `stopGraceMs`: as in the row of the pod. */
+  /** Stops a pod. `gaveWayTo` names the preempting pod, and `stopGraceMs` overrides the grace period. */
   | {
       readonly type: 'stop'
       readonly pod: PodId
@@ -22,24 +28,28 @@ export type PlanChange =
       readonly gaveWayTo?: string
       readonly stopGraceMs?: number
     }
-  /** Needs: the pod's node is dead or left. */
+  /** Marks a pod as lost. Precondition: the pod's node is dead or has left, or has stranded the pod (`isStranded`). */
   | { readonly type: 'lose'; readonly pod: PodId; readonly reason: string }
-  /** Needs: nobody has used the workload since. */
+  /** Scales an idle workload to zero. Precondition: the workload has not been used since `usedAtMs`. */
   | { readonly type: 'sleep'; readonly workload: string; readonly usedAtMs: number }
+  /** Records why slots of a workload have no pod. */
   | { readonly type: 'pend'; readonly workload: string; readonly slots: readonly PendingSlot[] }
-  // Decisions about whole workloads. They have plans of their own (plan/steps.ts).
+  // The following changes apply to whole workloads. They are proposed in separate plans (plan/steps.ts).
   | { readonly type: 'rollout'; readonly workload: string; readonly step: RolloutStep }
   | { readonly type: 'batch'; readonly workload: string; readonly step: BatchStep }
-  /** A time of its schedule has come, or what it runs after has succeeded. */
+  /** A run of a job template is due: a scheduled time has come, or the workloads in `schedule.after` have succeeded. */
   | { readonly type: 'run'; readonly workload: string; readonly run: DueRun }
-  /** The pod gives way to another one of its slot on this node. Null: it stays after all. */
+  /** Marks a pod for rebalancing: its replacement will start on the node `to`. Null cancels the move. */
   | { readonly type: 'move'; readonly pod: PodId; readonly to: NodeId | null }
 
-/** Changes in one plan. It keeps log entries small, and the next plan continues. */
+/** The maximum number of changes in one plan, which keeps log entries small. The next plan does the remaining work. */
 export const PLAN_CHANGES_MAX = 1_000
 
 export type Plan = {
-  /** Index of the state that the plan was computed on. Rows it relies on must not be newer. */
+  /**
+   * The log index of the state from which the plan was computed. The rows that the plan depends on must not have
+   * changed since.
+   */
   readonly basedOnIndex: number
   readonly changes: readonly PlanChange[]
 }

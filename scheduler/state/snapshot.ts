@@ -17,7 +17,9 @@ import { DEPARTED_KEPT_MAX, emptyTables, insertPod, REQUESTS_KEPT_MAX } from './
 
 const FORMAT = 1
 
-/** Equal for equal states, because rows are sorted by age and name. Contains no secondary indexes. */
+/**
+ * Equal states give equal snapshots, because rows are sorted by creation and name. Secondary indexes are not included.
+ */
 export type SnapshotData = {
   readonly format: 1
   readonly index: number
@@ -28,7 +30,7 @@ export type SnapshotData = {
   readonly tokens: readonly Token[]
   readonly workloads: readonly Workload[]
   readonly pods: readonly Pod[]
-  /** Absent: none. */
+  /** Absent if there are no objects. */
   readonly objects?: readonly ClusterObject[]
   readonly requests: readonly (readonly [requestId: string, outcome: Outcome])[]
   /** Absent in old snapshots. */
@@ -37,7 +39,10 @@ export type SnapshotData = {
   readonly audit?: TrailsData
 }
 
-/** Copies the tables, but not their rows, which never change. So it is cheap, and may be encoded later. */
+/**
+ * Takes a shallow copy: rows are immutable, so only the tables are copied. The result is cheap to take, and may be
+ * encoded later.
+ */
 export const snapshotOf = (state: State): SnapshotData => ({
   format: FORMAT,
   index: state.index,
@@ -54,7 +59,9 @@ export const snapshotOf = (state: State): SnapshotData => ({
   audit: trailsData(state.audit),
 })
 
-/** Throws an AssertionError that names the broken rule when `data` was not made by `snapshotOf` of this format. */
+/**
+ * Throws an AssertionError that names the violated invariant if `data` did not come from `snapshotOf` in this format.
+ */
 export const restoreState = (data: unknown): State => {
   assert(typeof data === 'object' && data !== null, 'a snapshot is a record')
   const snapshot = data as SnapshotData
@@ -78,18 +85,21 @@ export const restoreState = (data: unknown): State => {
   for (const [requestId, outcome] of snapshot.requests) tables.requests.set(requestId, outcome)
   tables.forgottenIndex = snapshot.forgottenIndex ?? 0
   tables.audit = restoreTrails(snapshot.audit)
-  const share = sharing(tables)
+  const intern = createInterner(tables)
   for (const pod of [...snapshot.pods].sort(comparePods)) {
     assert(tables.nodes.has(pod.node), 'the node of a pod is known')
     assert(pod.modifiedIndex <= tables.index, 'no row is newer than the state')
-    insertPod(tables, share(pod))
+    insertPod(tables, intern(pod))
   }
   return tables
 }
 
-/** Pods that one plan has made share most of their rows in memory. In a snapshot, each has its own texts and lists. */
-const sharing = ({ nodes }: Pick<State, 'nodes'>): ((pod: Pod) => Pod) => {
-  /** By workload, the last one. */
+/**
+ * Returns a function that interns pod fields, to save memory. Pods created by one plan share most field values, but
+ * decoding a snapshot gives each pod its own strings and arrays.
+ */
+const createInterner = ({ nodes }: Pick<State, 'nodes'>): ((pod: Pod) => Pod) => {
+  /** The most recently seen pod of each workload. */
   const known = new Map<string, Pod>()
   return pod => {
     const last = known.get(pod.workload)

@@ -1,6 +1,6 @@
 /**
- * The replicated state. Only `apply` changes its tables, in place. Rows are immutable, so readers may keep a row and compare it by identity.
- * All content is plain data.
+ * The replicated state. Only `apply` changes its tables, in place. Rows are immutable plain data, so readers may retain
+ * a row and compare it by identity.
  */
 
 import type { Cluster, Token } from '../model/access.ts'
@@ -11,39 +11,52 @@ import type { Pod, PodId } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
 import type { Outcome } from './commands.ts'
 
-/** The value under which an index lists a row; undefined: not listed. It must be pure, and a constant: the table keeps an index per function. */
+/**
+ * Returns a row's value in a secondary index, or undefined to omit the row. The function must be pure and defined once,
+ * because the table keeps one index per function object.
+ */
 export type IndexFunction = (row: ClusterObject) => string | undefined
 
 export type ObjectReader = Pick<ReadonlyMap<string, ClusterObject>, 'get' | 'has' | 'size'> & {
-  /** In the order of the table, oldest first. Returns the same array until one of its rows changes, so `memoized` can use it as a key. */
+  /**
+   * Returns the rows with this index value, oldest first. It returns the same array until one of those rows changes, so
+   * `memoized` can use the array as a key.
+   */
   select(index: IndexFunction, value: string): readonly ClusterObject[]
-  /** The values that have at least one row. */
+  /** Returns the index values that have at least one row. */
   indexValues(index: IndexFunction): Pick<ReadonlySet<string>, 'has' | 'keys'>
 }
 
 export type State = {
-  /** Index and term of the last applied entry. */
+  /** The index and term of the last applied log entry. */
   readonly index: number
   readonly term: number
   readonly cluster: Cluster | null
   readonly nodes: ReadonlyMap<NodeId, Node>
-  /** Names of nodes that left and whose rows are gone, by id; oldest first, at most DEPARTED_KEPT_MAX. */
+  /**
+   * Tombstones: the names of nodes that left and whose rows were deleted, by id, oldest first. At most
+   * DEPARTED_KEPT_MAX.
+   */
   readonly departed: ReadonlyMap<NodeId, string>
   readonly tokens: ReadonlyMap<string, Token>
   readonly workloads: ReadonlyMap<string, Workload>
   readonly pods: ReadonlyMap<PodId, Pod>
-  /** Cluster objects by `objectKey`: `config/prod/db`. Read them through their kind (`defineKind`). */
+  /** The cluster objects by `objectKey`, such as `config/prod/db`. Read them through their kind (`defineKind`). */
   readonly objects: ObjectReader
-  /** Secondary index: the ids of all kept pods of a workload, oldest first. */
+  /** Secondary index: the ids of a workload's pods, including retained terminated pods, oldest first. */
   readonly podsByWorkload: ReadonlyMap<string, ReadonlySet<PodId>>
-  /** Secondary index by `slotKey` (`web.2`): the ids of all kept pods of a slot, oldest first. */
+  /**
+   * Secondary index by `slotKey` (`web.2`): the ids of a slot's pods, including retained terminated pods, oldest first.
+   */
   readonly podsBySlot: ReadonlyMap<string, ReadonlySet<PodId>>
-  /** Secondary index: the ids of the pods of a node that have not ended. */
+  /** Secondary index: the ids of a node's non-terminated pods. */
   readonly podsByNode: ReadonlyMap<NodeId, ReadonlySet<PodId>>
-  /** Outcomes of recent requests by request id, oldest first, at most REQUESTS_KEPT_MAX: a retry gets the first outcome. */
+  /**
+   * The deduplication table: the outcomes of recent requests by request id, oldest first. A retry gets the stored
+   * outcome. At most REQUESTS_KEPT_MAX.
+   */
   readonly requests: ReadonlyMap<string, Outcome>
-  /** The last entry whose outcome is no longer in `requests`. */
+  /** The index of the last entry whose outcome was evicted from `requests`. */
   readonly forgottenIndex: number
-  /** The audit trail. */
   readonly audit: AuditTrails
 }

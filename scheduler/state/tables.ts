@@ -1,4 +1,4 @@
-/** The writable tables of the state, and the functions that keep their secondary indexes right. */
+/** The writable tables of the state, and the functions that keep their secondary indexes consistent. */
 
 import assert from 'node:assert'
 import type { Cluster, Token } from '../model/access.ts'
@@ -15,16 +15,19 @@ import { comparePods, compareWorkloads } from './order.ts'
 import type { State } from './state.ts'
 
 /**
- * A request that is repeated after this many others is no longer recognised. Its first node then refuses it. Sent anew by its
- * client, it is applied again.
+ * The size of the deduplication table. A node's retry after this many other requests is no longer recognized, and is
+ * rejected as too old. If the client sends the write again as a new request, it is applied again.
  */
 export const REQUESTS_KEPT_MAX = 10_000
-/** Ids of nodes that have left and are still refused. Beyond this, the oldest could join again with a token. */
+/**
+ * How many tombstones of departed nodes are retained. A node whose tombstone was evicted could join again with a valid
+ * token.
+ */
 export const DEPARTED_KEPT_MAX = 10_000
-/** The newest ended pods that are kept for each wanted slot. A slot beyond the count keeps one. */
+/** How many terminated pods are retained for each desired slot (replica). A slot beyond the count retains one. */
 export const ENDED_KEPT_PER_SLOT = 5
 
-/** A table as `apply` writes it. */
+/** The writable interface of a table, for `apply`. */
 export type Rows<Key, Row> = Map<Key, Row> & {
   isSorted(compare: (a: Row, b: Row) => number): boolean
   sort(compare: (a: Row, b: Row) => number): void
@@ -34,7 +37,7 @@ export type Tables = {
   index: number
   term: number
   cluster: Cluster | null
-  /** Records every write to the rows of nodes, tokens, workloads, pods and the cluster. */
+  /** Records every write to a row, including the cluster's row. */
   readonly recorder: ChangeRecorder
   readonly nodes: Rows<NodeId, Node>
   readonly departed: Map<NodeId, string>
@@ -50,7 +53,7 @@ export type Tables = {
   audit: WritableTrails
 }
 
-/** `web.2`: the name of a slot, and the one that people use for its pod. */
+/** Returns a slot's name, such as `web.2`. Users also refer to the slot's pod by this name. */
 export const slotKey = (workload: string, slot: number): string => `${workload}.${slot}`
 
 export const emptyTables = (): Tables => {
@@ -77,10 +80,10 @@ export const emptyTables = (): Tables => {
 
 export const emptyState = (): State => emptyTables()
 
-/** Only `apply` and `skipEntry` may call this. All other code has the read-only type of the same object. */
+/** Casts the state to its writable type. Only the state machine (apply/) may write through it. */
 export const tablesOf = (state: State): Tables => state as Tables
 
-/** What the last applied entry did to the rows. Each change is returned once. */
+/** Returns the row changes of the last applied entry. Each change is returned only once. */
 export const takeChanges = (state: State): readonly RowChange[] => tablesOf(state).recorder.take()
 
 export const setCluster = (tables: Tables, cluster: Cluster): void => {
@@ -106,7 +109,7 @@ export const insertPod = (tables: Tables, pod: Pod): void => {
   addToIndexes(tables, pod)
 }
 
-/** `insertPod` does it. */
+/** Adds a pod to the secondary indexes. `insertPod` already calls this. */
 export const addToIndexes = (tables: Tables, pod: Pod): void => {
   addTo(tables.podsByWorkload, pod.workload, pod.id)
   addTo(tables.podsBySlot, slotKey(pod.workload, pod.slot), pod.id)
@@ -120,7 +123,10 @@ export const deletePod = (tables: Tables, pod: Pod): void => {
   removeFrom(tables.podsByNode, pod.node, pod.id)
 }
 
-/** Replaces a row. An ended pod leaves the index of its node, and is deleted at once when its workload is gone. */
+/**
+ * Replaces a pod's row. A terminated pod leaves its node's index, and is deleted immediately if its workload no longer
+ * exists.
+ */
 export const updatePod = (tables: Tables, pod: Pod): void => {
   const before = tables.pods.get(pod.id)
   assert(before !== undefined && !isEnded(before.state), 'only a live pod changes')
@@ -128,11 +134,11 @@ export const updatePod = (tables: Tables, pod: Pod): void => {
   tables.pods.set(pod.id, pod)
   if (!isEnded(pod.state)) return
   removeFrom(tables.podsByNode, pod.node, pod.id)
-  forgetRevision(tables, pod)
-  forgetEnded(tables, pod)
+  pruneRevision(tables, pod)
+  pruneEnded(tables, pod)
 }
 
-/** Gives a workload and its pods another name, which may change their place in the order of the tables. */
+/** Renames a workload and its pods, and sorts the tables again, because the name is part of the sort order. */
 export const renameRows = (tables: Tables, name: string, renamed: Workload): void => {
   const workload = renamed.spec.name
   const pods = podsOfWorkload(tables, name)
@@ -154,7 +160,7 @@ export const renameRows = (tables: Tables, name: string, renamed: Workload): voi
   for (const pod of tables.pods.values()) if (!isEnded(pod.state)) addTo(tables.podsByNode, pod.node, pod.id)
 }
 
-/** Whether a pod of that generation has not ended. */
+/** Whether the workload has a non-terminated pod of this generation. */
 export const hasLivePod = (state: State, workload: string, generation: number): boolean => {
   for (const id of state.podsByWorkload.get(workload) ?? []) {
     const pod = state.pods.get(id)!
@@ -163,8 +169,8 @@ export const hasLivePod = (state: State, workload: string, generation: number): 
   return false
 }
 
-/** The template of an older generation is deleted with the last of its pods. */
-const forgetRevision = (tables: Tables, { workload: name, generation }: Pod): void => {
+/** Deletes the template of an older generation once its last pod has terminated. */
+const pruneRevision = (tables: Tables, { workload: name, generation }: Pod): void => {
   const workload = tables.workloads.get(name)
   if (!workload?.past.some(past => past.generation === generation)) return
   if (hasLivePod(tables, name, generation)) return
@@ -172,24 +178,24 @@ const forgetRevision = (tables: Tables, { workload: name, generation }: Pod): vo
   tables.workloads.set(name, { ...workload, past })
 }
 
-const forgetEnded = (tables: Tables, ended: Pod): void => {
+const pruneEnded = (tables: Tables, ended: Pod): void => {
   const workload = tables.workloads.get(ended.workload)
   if (!workload) return deletePod(tables, ended)
-  const isWanted = workload.spec.kind === 'global' || isWantedSlot(workload, ended.slot)
-  const keptMax = isWanted ? ENDED_KEPT_PER_SLOT : 1
-  const kept = podsOfSlot(tables, ended.workload, ended.slot).filter(pod => isEnded(pod.state))
-  for (const pod of kept.slice(0, Math.max(0, kept.length - keptMax))) deletePod(tables, pod)
+  const isDesired = workload.spec.kind === 'global' || isWantedSlot(workload, ended.slot)
+  const keptMax = isDesired ? ENDED_KEPT_PER_SLOT : 1
+  const retained = podsOfSlot(tables, ended.workload, ended.slot).filter(pod => isEnded(pod.state))
+  for (const pod of retained.slice(0, Math.max(0, retained.length - keptMax))) deletePod(tables, pod)
 }
 
-/** The kept pods of a slot, oldest first. */
+/** Returns a slot's pods, including retained terminated pods, oldest first. */
 export const podsOfSlot = (state: State, workload: string, slot: number): Pod[] =>
   rowsOf(state, state.podsBySlot.get(slotKey(workload, slot)))
 
-/** The kept pods of a workload, oldest first. */
+/** Returns a workload's pods, including retained terminated pods, oldest first. */
 export const podsOfWorkload = (state: State, workload: string): Pod[] =>
   rowsOf(state, state.podsByWorkload.get(workload))
 
-/** The pods of a node that have not ended. */
+/** Returns a node's non-terminated pods. */
 export const podsOfNode = (state: State, node: NodeId): Pod[] => rowsOf(state, state.podsByNode.get(node))
 
 const rowsOf = (state: State, ids: Iterable<PodId> | undefined): Pod[] => {
@@ -198,14 +204,14 @@ const rowsOf = (state: State, ids: Iterable<PodId> | undefined): Pod[] => {
   return rows
 }
 
-/** Deletes the ended pods of a workload that was just removed. */
+/** Deletes the terminated pods of a workload that was just deleted. */
 export const forgetWorkload = (tables: Tables, name: string): void => {
   for (const pod of podsOfWorkload(tables, name)) if (isEnded(pod.state)) deletePod(tables, pod)
 }
 
 /**
- * The position of the oldest request in each table. A new iterator steps over thousands of deleted entries that the map has not
- * cleared yet; a kept one has them behind it.
+ * A long-lived iterator for each deduplication table, positioned at the oldest request. A new iterator would have to
+ * skip thousands of deleted entries that the Map has not compacted yet.
  */
 const oldestRequests = new WeakMap<Tables['requests'], Iterator<[string, Outcome]>>()
 
@@ -216,8 +222,8 @@ export const rememberRequest = (tables: Tables, requestId: string, outcome: Outc
   const oldest = oldestRequests.get(requests) ?? requests.entries()
   oldestRequests.set(requests, oldest)
   while (requests.size > REQUESTS_KEPT_MAX) {
-    const [forgotten, { index }] = oldest.next().value as [string, Outcome]
-    requests.delete(forgotten)
+    const [evicted, { index }] = oldest.next().value as [string, Outcome]
+    requests.delete(evicted)
     tables.forgottenIndex = index
   }
 }

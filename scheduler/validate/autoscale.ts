@@ -1,4 +1,4 @@
-/** The limits of what a spec says about its own scaling. */
+/** Validates a workload's autoscaling settings. */
 import { memoryOf } from '../autoscale/desired.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
 import type { Autoscale } from '../model/workload-parts/autoscale.ts'
@@ -8,7 +8,7 @@ import { checkNumber, type Report } from './report.ts'
 const PERCENT_MAX = 1_000
 const TIME_MS_MAX = 86_400_000
 const TEXT_LENGTH_MAX = 2_048
-const MEASURES = ['cpuPercent', 'memoryPercent', 'connections', 'query'] as const
+const METRICS = ['cpuPercent', 'memoryPercent', 'connections', 'query'] as const
 
 export const checkAutoscale = (report: Report, spec: WorkloadSpec, autoscale: Autoscale): void => {
   const { min, max, cpuPercent, memoryPercent, connections, query, downAfterMs } = autoscale
@@ -19,8 +19,8 @@ export const checkAutoscale = (report: Report, spec: WorkloadSpec, autoscale: Au
   check('min', min, 1, COUNT_MAX)
   check('max', max, 1, COUNT_MAX)
   if (max < min) report('autoscale.max', 'must not be smaller than min')
-  if (MEASURES.every(name => autoscale[name] === undefined))
-    report('autoscale', 'needs something to go by: cpu, memory, connections or query')
+  if (METRICS.every(name => autoscale[name] === undefined))
+    report('autoscale', 'requires a metric: cpu, memory, connections or query')
   check('cpuPercent', cpuPercent, 1, PERCENT_MAX)
   check('memoryPercent', memoryPercent, 1, PERCENT_MAX)
   if (memoryPercent !== undefined && memoryOf(spec.pod) === null)

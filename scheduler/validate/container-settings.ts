@@ -1,4 +1,4 @@
-/** How containers run beyond their command: users, limits, signals, hooks and further checks. */
+/** Validates a container's optional settings: user, limits, signals, downloads, hooks and additional health checks. */
 import type { ContainerSpec, Hook } from '../model/container.ts'
 import { checkHealth, checkHealthSettings, checkTcpPort, PATH_LENGTH_MAX } from './health.ts'
 import { checkFiles } from './mounts.ts'
@@ -7,7 +7,7 @@ import { checkSecurity } from './security.ts'
 import { checkSockets } from './sockets.ts'
 import { checkAbsolutePath, checkRelativePath, isAddress } from './texts.ts'
 
-/** `:1000` keeps the image's user, and sets only the group. */
+/** Matches `user`, `user:group` or `:gid`. The last form keeps the image's user, and sets only the group. */
 const USER = /^(?:[^\s:\p{C}]{1,255}(?::[^\s:\p{C}]{1,255})?|:\d{1,10})$/u
 const GROUP = /^[^\s:\p{C}]{1,255}$/u
 const GROUPS_MAX = 100
@@ -21,7 +21,7 @@ const CHECK_NAME = /^[a-z][a-z0-9-]{0,62}$/
 const SIGNAL = new RegExp(
   `^SIG(?:${SIGNALS.replaceAll(' ', '|')}|RTMIN(?:\\+(?:\\d|1[0-5]))?|RTMAX(?:-(?:\\d|1[0-4]))?)$`,
 )
-/** Docker and systemd know the same ones. */
+/** The ulimit names, which are the same in Docker and systemd. */
 const ULIMITS =
   'core cpu data fsize locks memlock msgqueue nice nofile nproc rss rtprio rttime sigpending stack'.split(' ')
 
@@ -29,18 +29,22 @@ export const checkContainerSettings = (report: Report, path: string, container: 
   const { workingDir, user, groups = [], stopSignal, imageDigest, image } = container
   if (workingDir !== undefined) checkAbsolutePath(report, `${path}.workingDir`, workingDir)
   if (user !== undefined && !USER.test(user))
-    report(`${path}.user`, `"${user}" is no user: write a name or number, and after a colon the group`)
+    report(
+      `${path}.user`,
+      `"${user}" is not a valid user: write a name or number, and after a colon the group`,
+    )
   if (groups.length > GROUPS_MAX) report(`${path}.groups`, `a container has at most ${GROUPS_MAX} groups`)
   for (const [number, group] of groups.entries())
-    if (!GROUP.test(group)) report(`${path}.groups[${number}]`, `"${group}" is no name or number of a group`)
+    if (!GROUP.test(group))
+      report(`${path}.groups[${number}]`, `"${group}" is not a valid name or number of a group`)
   if (stopSignal !== undefined && !SIGNAL.test(stopSignal))
-    report(`${path}.stopSignal`, `"${stopSignal}" is no signal: write it as SIGTERM`)
+    report(`${path}.stopSignal`, `"${stopSignal}" is not a valid signal: write it as SIGTERM`)
   if (imageDigest !== undefined && (image === null || !DIGEST.test(imageDigest)))
     report(`${path}.imageDigest`, 'must be sha256: and 64 hexadecimal digits, of an image')
   checkLimits(report, path, container)
   checkPortSettings(report, path, container)
   checkSockets(report, path, container)
-  checkChecks(report, path, container)
+  checkProbes(report, path, container)
   checkHook(report, `${path}.hooks.postStart`, container, container.hooks?.postStart)
   checkHook(report, `${path}.hooks.preStop`, container, container.hooks?.preStop)
   checkFiles(report, path, container)
@@ -76,7 +80,7 @@ const checkLimits = (
   }
   for (const [name, [soft, hard]] of Object.entries(ulimits)) {
     if (!ULIMITS.includes(name))
-      report(`${path}.ulimits`, `"${name}" is no such limit; these are: ${ULIMITS.join(', ')}`)
+      report(`${path}.ulimits`, `"${name}" is not a valid ulimit; these are: ${ULIMITS.join(', ')}`)
     checkNumber(report, `${path}.ulimits.${name}[0]`, soft, -1, Number.MAX_SAFE_INTEGER)
     checkNumber(report, `${path}.ulimits.${name}[1]`, hard, -1, Number.MAX_SAFE_INTEGER)
     if (hard !== -1 && (soft === -1 || soft > hard))
@@ -95,12 +99,15 @@ const checkPortSettings = (report: Report, path: string, { ports }: ContainerSpe
         'an internal port needs a number: the scheduler chooses only ports of the node',
       )
     if (hostAddress !== undefined && !isAddress(hostAddress))
-      report(`${at}.hostAddress`, `"${hostAddress}" is no IP address`)
+      report(`${at}.hostAddress`, `"${hostAddress}" is not a valid IP address`)
   }
 }
 
-/** An init container ends before the pod runs, so nothing may wait for it to be healthy or stop it. */
-const checkChecks = (report: Report, path: string, container: ContainerSpec): void => {
+/**
+ * Validates the health checks. An init container exits before the pod runs, so it may have neither health checks nor
+ * lifecycle hooks.
+ */
+const checkProbes = (report: Report, path: string, container: ContainerSpec): void => {
   const { health, readiness, startup, hooks, role, extraHealth } = container
   const extra = Object.entries(extraHealth ?? {})
   if (extra.length > EXTRA_CHECKS_MAX || extra.some(([name]) => !CHECK_NAME.test(name)))

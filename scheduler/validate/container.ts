@@ -1,10 +1,10 @@
-/** Containers: what they run, and with what. */
+/** Validates a container's image, command, environment, resources and liveness check. */
 import type { ContainerSpec } from '../model/container.ts'
 import { checkHealth } from './health.ts'
 import { checkNumber, type Report } from './report.ts'
 import { ENV_KEY } from './texts.ts'
 
-/** Reasons and reports repeat these texts, and both are part of the log. */
+/** Image names are limited because status reports and reasons repeat them, and both are stored in the log. */
 const IMAGE_LENGTH_MAX = 512
 
 export const checkContainer = (report: Report, path: string, container: ContainerSpec): void => {
@@ -16,7 +16,7 @@ export const checkContainer = (report: Report, path: string, container: Containe
   if (container.entrypoint === undefined && container.command[0] === '')
     report(`${path}.command`, 'a command does not start with an empty word')
   for (const key of Object.keys(container.env))
-    if (!ENV_KEY.test(key)) report(`${path}.env`, `"${key}" is no name for an environment variable`)
+    if (!ENV_KEY.test(key)) report(`${path}.env`, `"${key}" is not a valid name for an environment variable`)
   checkNumber(report, `${path}.resources.cpuMillis`, container.resources.cpuMillis, 0, 10_000_000)
   checkNumber(
     report,

@@ -1,4 +1,4 @@
-/** Health checks of containers. */
+/** Validates the health checks of containers. */
 import type { ContainerSpec, HealthCheck } from '../model/container.ts'
 import { checkNumber, type Report } from './report.ts'
 
@@ -32,7 +32,7 @@ export const checkTcpPort = (report: Report, path: string, name: string, contain
   else if (port.protocol === 'udp') report(path, 'a check needs a tcp port')
 }
 
-/** What checks have since protocol 3. */
+/** Validates the health check fields that were added in protocol 3. */
 export const checkHealthSettings = (report: Report, path: string, health: HealthCheck): void => {
   const { initialDelayMs = 0, successThreshold = 1 } = health
   checkNumber(report, `${path}.initialDelayMs`, initialDelayMs, 0, 86_400_000)
@@ -40,7 +40,7 @@ export const checkHealthSettings = (report: Report, path: string, health: Health
   if (health.type !== 'http') return
   for (const [name, value] of Object.entries(health.headers ?? {}))
     if (!HEADER.test(name) || !HEADER_VALUE.test(value))
-      report(`${path}.headers`, `"${name}" is no HTTP header with a value of one line`)
+      report(`${path}.headers`, `"${name}" is not a valid HTTP header with a value of one line`)
 }
 
 const knownPorts = ({ ports }: ContainerSpec): string =>

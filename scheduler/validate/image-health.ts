@@ -1,11 +1,11 @@
 /**
- * The workload labels that ask for the HEALTHCHECK of an image. They are labels of the workload, not fields of its template, so that adding
- * them replaces no pod and nodes of earlier versions accept them. `apply` does not check them.
+ * The workload labels that enable an image's HEALTHCHECK. They are labels instead of template fields, so that adding
+ * them replaces no pods, and nodes of older versions accept them. `apply` does not validate them.
  */
 import type { Labels } from '../model/meta.ts'
 
 export const IMAGE_HEALTH_LABEL = 'tutti.healthcheck'
-/** With the value `true`, another workload waits for this one to be healthy. */
+/** This label is `true` if another workload waits for this workload to become healthy. */
 const REQUIRED = `${IMAGE_HEALTH_LABEL}.required`
 const RETRIES = `${IMAGE_HEALTH_LABEL}.retries`
 const DURATIONS = {
@@ -15,7 +15,7 @@ const DURATIONS = {
   [`${IMAGE_HEALTH_LABEL}.start-interval`]: 'startIntervalMs',
 } as const satisfies Record<string, keyof HealthTimes>
 
-/** As in Docker, 0 means the same as absent: the image's value, else the default. */
+/** Timing overrides. As in Docker, 0 is the same as absent: the image's value applies, or else the default. */
 export type HealthTimes = {
   readonly intervalMs?: number
   readonly timeoutMs?: number
@@ -27,7 +27,7 @@ export type HealthTimes = {
 const UNIT_MS: Readonly<Record<string, number>> = { us: 0.001, ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5 }
 const DURATION_PART = /(\d{1,12}(?:\.\d{1,9})?)(us|ms|s|m|h|d)/gy
 
-/** `1m30s`, or a number of seconds. Null: it is no duration. */
+/** Parses a duration such as `1m30s`, or a number of seconds. Returns null if the string is invalid. */
 const parseDurationMs = (text: string): number | null => {
   const whole = /^[\d.]+$/.test(text) ? `${text}s` : text
   const parts = [...whole.matchAll(DURATION_PART)]
@@ -37,7 +37,7 @@ const parseDurationMs = (text: string): number | null => {
 
 const parseRetries = (text: string): number | null => (/^\d{1,9}$/.test(text) ? Number(text) : null)
 
-/** The times that override the image's. Null: the labels do not ask for the image's check. */
+/** Returns the overrides of the image's timing, or null if the labels do not enable the image's check. */
 export const readImageHealthLabels = (labels: Labels = {}): HealthTimes | null => {
   if (labels[IMAGE_HEALTH_LABEL] !== 'image') return null
   const durations = Object.entries(DURATIONS).map(([label, name]) => [
@@ -49,7 +49,7 @@ export const readImageHealthLabels = (labels: Labels = {}): HealthTimes | null =
 
 export const isHealthRequired = (labels: Labels = {}): boolean => labels[REQUIRED] === 'true'
 
-/** What the label must be. Null: it is valid. */
+/** Returns a description of the expected value, or null if the value is valid. */
 const findRequirement = (label: string, value: string): string | null => {
   if (label === IMAGE_HEALTH_LABEL) return value === 'image' || value === 'none' ? null : 'image or none'
   if (label === RETRIES) return parseRetries(value) === null ? 'an integer' : null
@@ -57,7 +57,7 @@ const findRequirement = (label: string, value: string): string | null => {
   return isBadDuration ? 'a duration such as 5s or 1m30s' : null
 }
 
-/** A sentence for each label with a malformed value. */
+/** Returns an error message for each label with a malformed value. */
 export const validateImageHealthLabels = (labels: Labels = {}): readonly string[] =>
   Object.entries(labels).flatMap(([label, value]) => {
     const requirement = findRequirement(label, value)

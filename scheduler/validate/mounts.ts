@@ -1,4 +1,4 @@
-/** Files and variables from outside the image: mounts, configs and pod info. */
+/** Validates a container's mounts and environment sources. */
 import type { ContainerSpec } from '../model/container.ts'
 import type { EnvSource, Mount, MountSource } from '../model/mount.ts'
 import { isPodInfo, POD_INFO } from '../model/pod-info.ts'
@@ -38,7 +38,7 @@ const checkMount = (
   { image }: ContainerSpec,
   { source, ...mount }: Mount,
 ): void => {
-  // A command of the host has a folder of its own, where a relative path begins.
+  // A host command may have a relative mount path, which is resolved against its own working directory.
   if (image === null && !mount.path.startsWith('/')) checkRelativePath(report, `${path}.path`, mount.path)
   else checkAbsolutePath(report, `${path}.path`, mount.path)
   if (/^\/+$/.test(mount.path)) report(`${path}.path`, 'nothing can be mounted at / itself')
@@ -52,13 +52,13 @@ const checkMountSource = (report: Report, path: string, source: MountSource): vo
   if ('volume' in source) {
     checkReference(report, `${path}.volume`, source.volume)
     if (source.namespace !== undefined && !isNamespace(source.namespace))
-      report(`${path}.namespace`, `"${source.namespace}" is no namespace`)
+      report(`${path}.namespace`, `"${source.namespace}" is not a valid namespace`)
   } else if ('hostPath' in source) checkAbsolutePath(report, `${path}.hostPath`, source.hostPath)
   else if ('emptyDir' in source) {
     if (!DIRECTORY.test(source.emptyDir))
       report(
         `${path}.emptyDir`,
-        `"${source.emptyDir}" is no name: it has up to 253 letters, digits and _ . -`,
+        `"${source.emptyDir}" is not a valid name: it has up to 253 letters, digits and _ . -`,
       )
     if (source.memoryBytes !== undefined)
       checkNumber(report, `${path}.memoryBytes`, source.memoryBytes, 0, Number.MAX_SAFE_INTEGER)
@@ -78,7 +78,7 @@ const checkMountSource = (report: Report, path: string, source: MountSource): vo
     )
       report(`${path}.mode`, 'must be a file mode from 0 to 0o777')
     if (source.user !== undefined && !OWNER.test(source.user))
-      report(`${path}.user`, `"${source.user}" is no owner: write numbers, as in 1000:1000`)
+      report(`${path}.user`, `"${source.user}" is not a valid owner: write numbers, as in 1000:1000`)
   } else if ('projected' in source) {
     if (source.projected.length > SOURCES_MAX) report(path, `at most ${SOURCES_MAX} sources`)
     for (const [number, one] of source.projected.entries())
@@ -92,7 +92,7 @@ const checkMountSource = (report: Report, path: string, source: MountSource): vo
 
 const checkSource = (report: Report, path: string, source: EnvSource): void => {
   if (source.name !== undefined && !ENV_KEY.test(source.name))
-    report(`${path}.name`, `"${source.name}" is no name for an environment variable`)
+    report(`${path}.name`, `"${source.name}" is not a valid name for an environment variable`)
   if ('podInfo' in source) return checkPodInfo(report, `${path}.podInfo`, source.podInfo)
   checkReference(report, `${path}.config`, source.config)
   if (source.name === undefined && source.key !== undefined)

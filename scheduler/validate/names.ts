@@ -1,14 +1,16 @@
-/** Names and labels of workloads, objects and pods. */
+/** Validates the names and labels of workloads, objects, pods and nodes. */
 import type { Labels } from '../model/meta.ts'
 import { isWorkloadName } from '../names/namespace.ts'
 import type { Problem, Report } from './report.ts'
 
-/** Of all labels of a row together. Kubernetes has the same limit for annotations, and Docker none. */
+/**
+ * The maximum total length of a row's labels. Kubernetes has the same limit for annotations, and Docker has no limit.
+ */
 const LABELS_LENGTH_MAX = 256 * 1024
 const NODE_LABEL_VALUE_LENGTH_MAX = 63
-/** Keys of node attributes and node labels. */
+/** The syntax of the keys of node attributes and node labels. */
 export const ATTRIBUTE = /^[A-Za-z0-9]([A-Za-z0-9_./-]{0,126}[A-Za-z0-9])?$/
-/** Docker takes any text. */
+/** The syntax of other label keys. It is permissive, because Docker accepts any string. */
 export const LABEL_KEY = /^(?!__proto__$)[^\s\p{C}]{1,512}$/u
 
 export const checkName = (report: Report, name: string): void => {
@@ -19,7 +21,7 @@ export const checkName = (report: Report, name: string): void => {
   )
 }
 
-/** Of a workload or object. */
+/** Validates the name of a workload or object. */
 export const validateName = (name: string): readonly Problem[] => {
   const problems: Problem[] = []
   checkName((path, message) => problems.push({ path, message }), name)
@@ -30,15 +32,15 @@ export const checkLabels = (report: Report, path: string, labels: Labels): void 
   let length = 0
   for (const [key, value] of Object.entries(labels)) {
     length += key.length + value.length
-    if (!LABEL_KEY.test(key)) report(path, `"${key}" is no label key`)
+    if (!LABEL_KEY.test(key)) report(path, `"${key}" is not a valid label key`)
   }
   if (length > LABELS_LENGTH_MAX)
     report(path, `labels have at most ${LABELS_LENGTH_MAX} characters together, not ${length}`)
 }
 
-/** Of a label or taint. */
+/** Validates the key and value of a node label or a taint. */
 export const checkNodeLabel = (report: Report, path: string, key: string, value: string): void => {
-  if (!ATTRIBUTE.test(key)) report(path, `"${key}" is no label key`)
+  if (!ATTRIBUTE.test(key)) report(path, `"${key}" is not a valid label key`)
   if (value.length > NODE_LABEL_VALUE_LENGTH_MAX)
     report(path, `the value of ${key} has more than ${NODE_LABEL_VALUE_LENGTH_MAX} characters`)
 }

@@ -1,4 +1,4 @@
-/** What an operator may set on a node. */
+/** Validates the labels and taints that an operator sets on a node. */
 import type { Taint } from '../model/node.ts'
 import { checkNodeLabel } from './names.ts'
 import type { Problem, Report } from './report.ts'

@@ -1,4 +1,4 @@
-/** What the spec of a cluster object must satisfy beyond its shape. The same checks run at the API and in `apply`. */
+/** Semantic validation of a cluster object's spec. `apply` runs it on every write of an object. */
 
 import type { ObjectSpec } from '../model/object.ts'
 import { canonicalText } from '../primitives/canonical.ts'
@@ -8,15 +8,15 @@ import { checkService } from './service.ts'
 import { checkShare } from './share.ts'
 import { checkServedSites } from './sites.ts'
 
-/** As JSON. Kubernetes and Docker take one MiB of content, which base64 makes a third longer. */
+/** The maximum length as JSON. Kubernetes and Docker accept 1 MiB of content, which grows by a third in base64. */
 const OBJECT_LENGTH_MAX = 1.5 * 1024 * 1024
 const DATA_KEY = /^(?!__proto__$)[A-Za-z0-9_.-]{1,253}$/
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
-/** How encrypted values begin: `TS1` in base64. */
+/** The prefix of encrypted values: `TS1` in base64. */
 const SEALED = 'VFMx'
 const KIND = /^[a-z][a-z0-9-]{0,62}$/
-/** They begin the keys of objects, the subjects of events or the names of targets. */
-const KINDS_TAKEN: ReadonlySet<string> = new Set([
+/** Reserved kind names, which are already used as prefixes of object keys, event subjects or targets. */
+const RESERVED_KINDS: ReadonlySet<string> = new Set([
   'service',
   'volume',
   'config',
@@ -28,7 +28,7 @@ const KINDS_TAKEN: ReadonlySet<string> = new Set([
   'cluster',
 ])
 
-/** All problems found; none means the object may enter the log. */
+/** Returns all validation errors. An empty list means that the object is valid. */
 export const validateObject = (spec: ObjectSpec): readonly Problem[] => {
   const problems: Problem[] = []
   const report: Report = (path, message) => problems.push({ path, message })
@@ -56,7 +56,7 @@ export const validateObject = (spec: ObjectSpec): readonly Problem[] => {
       }
       break
     case 'stored':
-      if (!KIND.test(spec.kind) || KINDS_TAKEN.has(spec.kind))
+      if (!KIND.test(spec.kind) || RESERVED_KINDS.has(spec.kind))
         report('kind', `"${spec.kind}" cannot be the kind of a stored object`)
       checkServedSites(report, spec.sites ?? [])
       if (spec.share !== undefined) checkShare(report, spec.share)

@@ -1,30 +1,32 @@
-/** What the containers of a pod share: names, DNS, namespaces, kernel settings and times. */
+/**
+ * Validates the settings that a pod's containers share: names, DNS, networks, Linux namespaces, sysctls and timeouts.
+ */
 import type { PodNetwork, PodTemplate } from '../model/pod.ts'
 import { isWorkloadName } from '../names/namespace.ts'
 import { COUNT_MAX } from './place.ts'
 import { checkNumber, type Report, Seen } from './report.ts'
 import { checkReference, HOST_NAME, isAddress, isHostAddress } from './texts.ts'
 
-/** Linux takes names of up to 64 characters. */
+/** Linux accepts hostnames of up to 64 characters. */
 const HOSTNAME = /^[A-Za-z0-9](?:[A-Za-z0-9_.-]{0,62}[A-Za-z0-9])?$/
-/** Of a pod in Kubernetes. */
+/** Accepts the names that Kubernetes allows for pods, and more. */
 const POD_NAME = /^[a-z0-9](?:[a-z0-9_.:@-]{0,251}[a-z0-9])?$/i
 const HOST_ALIASES_MAX = 1_000
 const NETWORKS_MAX = 100
 const DNS_ENTRIES_MAX = 32
 const DNS_OPTION = /^[^\s\p{C}]{1,253}$/u
-/** As Kubernetes has them. */
+/** The syntax of Kubernetes service account names. */
 const SERVICE_ACCOUNT = /^(?=.{1,253}$)[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$/
 const MARK_LENGTH_MAX = 1_000
 /** Kubernetes has the same limit: 2^31 - 1 seconds. */
 const DEADLINE_MS_MAX = 2_147_483_647_000
 const GRACE_MS_MAX = 24 * 3_600_000
-/** Docker takes the same ones. All others belong to the whole machine. */
+/** The namespaced sysctls, which are the same that Docker accepts. All other sysctls affect the whole host. */
 const IPC_SYSCTL =
   /^(?:kernel\.(?:msgmax|msgmnb|msgmni|sem|shmall|shmmax|shmmni|shm_rmid_forced)|fs\.mqueue\..+)$/
 const NETWORK_SYSCTL = /^net\..+$/
 
-/** A mistyped address is not taken for a name. */
+/** Whether the string is a workload name. It excludes strings that look like a mistyped IP address. */
 const isWorkload = (text: string): boolean =>
   !text.includes('/') && !/^[\d.]+$|:/.test(text) && isWorkloadName(text)
 
@@ -37,18 +39,18 @@ export const checkPodSettings = (report: Report, pod: PodTemplate): void => {
   )
     report(
       'pod.hostname',
-      `"${hostname}" is no host name: it has up to 64 letters, digits and . _ -, with $(SLOT) or $(INDEX) for the number of the pod, and $(NODE) for its node`,
+      `"${hostname}" is not a valid host name: it has up to 64 letters, digits and . _ -, with $(SLOT) or $(INDEX) for the number of the pod, and $(NODE) for its node`,
     )
   if (name !== undefined && !POD_NAME.test(name.replace(/\$\((?:SLOT|INDEX|NODE|ID|WORKLOAD)\)/g, '1')))
     report(
       'pod.name',
-      `"${name}" is no name for pods: it has up to 253 letters, digits and . _ : @ -, with the placeholders $(SLOT), $(INDEX), $(NODE), $(ID) and $(WORKLOAD)`,
+      `"${name}" is not a valid name for pods: it has up to 253 letters, digits and . _ : @ -, with the placeholders $(SLOT), $(INDEX), $(NODE), $(ID) and $(WORKLOAD)`,
     )
   const aliases = Object.entries(hostAliases)
   if (aliases.length > HOST_ALIASES_MAX)
     report('pod.hostAliases', `a pod has at most ${HOST_ALIASES_MAX} host aliases`)
   for (const [name, address] of aliases) {
-    if (!HOST_NAME.test(name)) report('pod.hostAliases', `"${name}" is no host name`)
+    if (!HOST_NAME.test(name)) report('pod.hostAliases', `"${name}" is not a valid host name`)
     if (!isHostAddress(address) && !isWorkload(address))
       report('pod.hostAliases', `"${address}" of ${name} is neither an IP address nor the name of a workload`)
   }
@@ -61,7 +63,7 @@ export const checkPodSettings = (report: Report, pod: PodTemplate): void => {
   if (serviceAccount !== undefined && !SERVICE_ACCOUNT.test(serviceAccount))
     report(
       'pod.serviceAccount',
-      `"${serviceAccount}" is no name of a service account: it has up to 253 lower-case letters, digits and . -`,
+      `"${serviceAccount}" is not a valid name of a service account: it has up to 253 lower-case letters, digits and . -`,
     )
   if (pod.serviceAccountToken && serviceAccount === undefined)
     report('pod.serviceAccountToken', 'needs a serviceAccount, whose token it is')
@@ -71,7 +73,7 @@ export const checkPodSettings = (report: Report, pod: PodTemplate): void => {
 
 type InNetworks = Pick<PodTemplate, 'hostNamespaces'> & { readonly networks?: readonly PodNetwork[] }
 
-/** `path`: of the networks. */
+/** Validates a list of networks. `path` is the field path of the list, for error messages. */
 export const checkNetworks = (
   report: Report,
   path: string,
@@ -87,7 +89,7 @@ export const checkNetworks = (
     if (aliases.length > HOST_ALIASES_MAX)
       report(`${path}[${number}].aliases`, `a pod has at most ${HOST_ALIASES_MAX} names in a network`)
     for (const alias of aliases)
-      if (!HOST_NAME.test(alias)) report(`${path}[${number}].aliases`, `"${alias}" is no host name`)
+      if (!HOST_NAME.test(alias)) report(`${path}[${number}].aliases`, `"${alias}" is not a valid host name`)
   }
 }
 
@@ -96,13 +98,13 @@ const checkDns = (
   { dns: { servers = [], search = [], options = [] } = {} }: PodTemplate,
 ): void => {
   for (const [number, server] of servers.entries())
-    if (!isAddress(server)) report(`pod.dns.servers[${number}]`, `"${server}" is no IP address`)
+    if (!isAddress(server)) report(`pod.dns.servers[${number}]`, `"${server}" is not a valid IP address`)
   for (const [number, domain] of search.entries())
     if (domain !== '.' && !HOST_NAME.test(domain))
-      report(`pod.dns.search[${number}]`, `"${domain}" is no domain`)
+      report(`pod.dns.search[${number}]`, `"${domain}" is not a valid domain`)
   for (const [number, option] of options.entries())
     if (!DNS_OPTION.test(option))
-      report(`pod.dns.options[${number}]`, `"${option}" is no option, as ndots:2 is`)
+      report(`pod.dns.options[${number}]`, `"${option}" is not a valid option, such as ndots:2`)
   if (Math.max(servers.length, search.length, options.length) > DNS_ENTRIES_MAX)
     report('pod.dns', `at most ${DNS_ENTRIES_MAX} servers, domains and options each`)
 }
@@ -131,7 +133,7 @@ const checkNamespaces = (report: Report, pod: PodTemplate): void => {
   if (hostNamespaces.includes('network')) checkHostPorts(report, pod)
 }
 
-/** Nothing translates ports there: what a container listens on is a port of the node. */
+/** The host network has no port mapping, so each container port must equal its host port. */
 const checkHostPorts = (report: Report, { containers }: PodTemplate): void => {
   for (const [c, { ports }] of containers.entries())
     for (const [p, port] of ports.entries())

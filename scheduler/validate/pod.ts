@@ -1,4 +1,4 @@
-/** Pods: their containers together, and what these share. */
+/** Validates a pod template: its containers, and the rules that span containers. */
 import type { PodTemplate } from '../model/pod.ts'
 import { checkContainer } from './container.ts'
 import { checkContainerSettings } from './container-settings.ts'
@@ -44,7 +44,7 @@ export const checkTemplate = (report: Report, template: PodTemplate): void => {
     }
 }
 
-/** Names and host ports are unique within the pod: its containers share one address. */
+/** Port names and host ports must be unique within the pod, because its containers share one address. */
 const checkPorts = (report: Report, { containers, keepContainers }: PodTemplate): void => {
   const names = new Seen()
   const hosts = new Seen()
@@ -57,9 +57,10 @@ const checkPorts = (report: Report, { containers, keepContainers }: PodTemplate)
       if (!names.add(port.name)) report(`${path}.name`, `another port of the pod is named ${port.name}`)
       checkNumber(report, `${path}.container`, port.container, 0, 65_535)
       const key = `${port.container}/${port.protocol}`
-      // As in Docker, a port of a plain container may be open on several of the node. An internal one may have several names.
-      const isFresh = keepContainers || port.internal || inner.add(key)
-      if (port.container !== 0 && !isFresh) report(`${path}.container`, `port ${key} is declared twice`)
+      // A container port may repeat in two cases: a Docker-style container (`keepContainers`) may publish it on several
+      // host ports, and an internal port may have several names.
+      const isUnique = keepContainers || port.internal || inner.add(key)
+      if (port.container !== 0 && !isUnique) report(`${path}.container`, `port ${key} is declared twice`)
       if (port.host === null) continue
       checkNumber(report, `${path}.host`, port.host, 1, 65_535)
       const host = `${port.host}/${port.protocol}`

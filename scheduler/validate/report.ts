@@ -1,9 +1,9 @@
-/** How checks report problems, and the checks of simple values that the others share. */
+/** The types for reporting validation errors, and the basic checks that all validators share. */
 
 export type Problem = {
-  /** `pod.containers[0].ports[1].host`. */
+  /** The path of the invalid field, such as `pod.containers[0].ports[1].host`. */
   readonly path: string
-  /** A sentence without a full stop. */
+  /** The error message, without a final full stop. */
   readonly message: string
 }
 
@@ -11,10 +11,13 @@ export type Report = (path: string, message: string) => void
 
 export const checkNumber = (report: Report, path: string, value: number, min: number, max: number): void => {
   if (!Number.isInteger(value) || value < min || value > max)
-    report(path, `must be a whole number from ${min} to ${max}`)
+    report(path, `must be an integer from ${min} to ${max}`)
 }
 
-/** Finds repeated texts. Most pods have one container with one port, so the first text needs no set. */
+/**
+ * Detects duplicate strings. It allocates no Set for the first string, because most pods have one container with one
+ * port.
+ */
 export class Seen {
   #first: string | null = null
   #others: Set<string> | null = null
@@ -23,7 +26,7 @@ export class Seen {
     return (this.#first === null ? 0 : 1) + (this.#others?.size ?? 0)
   }
 
-  /** False: the text was added before. */
+  /** Returns false if the string was added before. */
   add(text: string): boolean {
     if (this.#first === text) return false
     if (this.#first === null) {

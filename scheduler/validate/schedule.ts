@@ -1,4 +1,7 @@
-/** The shape of a schedule and of the parameters of runs. The API reads the times themselves, because this core knows no calendar. */
+/**
+ * Validates a job template's schedule and parameters. The API parses cron expressions and intervals, because the
+ * scheduler has no calendar logic.
+ */
 
 import { isTemplate } from '../model/slots.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
@@ -14,7 +17,7 @@ const PARAMETERS_MAX = 100
 const PARAMETER_LENGTH_MAX = 32_768
 const RUNS_KEPT_MAX = 1_000
 const RUN_NUMBER_MAX = 999_999_999
-/** Runs that end at once must not keep the leader busy. */
+/** The minimum delay, so that runs that exit immediately cannot keep the leader busy. */
 const DELAY_MS_MIN = 1_000
 const DELAY_MS_MAX = 1e12
 const VARIABLE = /^[A-Za-z_][A-Za-z0-9_]{0,127}$/
@@ -42,12 +45,12 @@ const checkDelays = (report: Report, schedule: Schedule & Delays): void => {
   checkNumber(report, 'schedule.intervalMs', intervalMs, DELAY_MS_MIN, DELAY_MS_MAX)
   checkNumber(report, 'schedule.delayMs', delayMs, DELAY_MS_MIN, DELAY_MS_MAX)
   if ('after' in schedule) report('schedule', 'a batch that runs after others has no delay')
-  const isBeside = 'cron' in schedule || 'initialDelayMs' in schedule || 'delayMs' in schedule
-  if (schedule.intervalMs !== undefined && ('interval' in schedule || !isBeside))
+  const hasOtherTrigger = 'cron' in schedule || 'initialDelayMs' in schedule || 'delayMs' in schedule
+  if (schedule.intervalMs !== undefined && ('interval' in schedule || !hasOtherTrigger))
     report('schedule.intervalMs', 'needs cron, an initial delay or a delay beside it')
 }
 
-/** Its runs are batches that are named after it. */
+/** A job template must be a batch, and its name must be short enough for the numeric suffix of its runs. */
 const checkTemplate = (report: Report, { name, kind }: WorkloadSpec): void => {
   if (kind !== 'batch') report('kind', 'only a batch has a schedule or parameters')
   if (!isWorkloadName(`${name}-${RUN_NUMBER_MAX}`)) report('name', 'is too long for the names of its runs')

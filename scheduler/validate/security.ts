@@ -1,4 +1,4 @@
-/** Capabilities, devices, profiles, and the options that only a Docker engine has. */
+/** Validates a container's capabilities, devices, security profiles and Docker-only options. */
 import type { ContainerSpec } from '../model/container.ts'
 import { DOCKER_OPTIONS } from '../model/docker-options.ts'
 import type { Device } from '../model/security.ts'
@@ -14,7 +14,7 @@ const CAPABILITIES = new Set(
   ).split(' '),
 )
 const PERMISSIONS = /^(?!.*(.).*\1)[rwm]{1,3}$/
-/** As Docker reads them; a profile for seccomp may be a whole document. */
+/** The syntax of Docker's `--security-opt`. A seccomp profile may be a whole JSON document. */
 const PROFILE =
   /^(?:no-new-privileges(?:[:=](?:true|false))?|systempaths=unconfined|writable-cgroups(?:=(?:true|false))?|(?:seccomp|apparmor|label)[:=][^\0]+)$/
 const PROFILE_LENGTH_MAX = 256 * 1024
@@ -25,7 +25,10 @@ export const checkSecurity = (report: Report, path: string, container: Container
   for (const [list, names] of Object.entries({ capAdd, capDrop }))
     for (const [number, name] of names.entries())
       if (!CAPABILITIES.has(name.toUpperCase().replace(/^CAP_/, '')))
-        report(`${path}.security.${list}[${number}]`, `"${name}" is no capability, as NET_ADMIN is`)
+        report(
+          `${path}.security.${list}[${number}]`,
+          `"${name}" is not a valid capability, such as NET_ADMIN`,
+        )
   checkDevices(report, `${path}.security.devices`, devices)
   for (const [number, profile] of profiles.entries())
     if (!PROFILE.test(profile) || profile.length > PROFILE_LENGTH_MAX)
@@ -65,14 +68,7 @@ const checkDockerOptions = (
 
 const kindOf = (value: unknown): string => {
   if (Array.isArray(value)) return 'list'
-  switch (typeof value) {
-    case 'number':
-      return 'number'
-    case 'string':
-      return 'text'
-    case 'boolean':
-      return 'switch'
-    default:
-      return value === null ? 'null' : 'record'
-  }
+  if (typeof value === 'number' || typeof value === 'string' || typeof value === 'boolean')
+    return typeof value
+  return value === null ? 'null' : 'record'
 }

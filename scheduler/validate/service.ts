@@ -1,4 +1,7 @@
-/** How clients reach pods: the `service` of a workload, cluster objects of type service, and sleep, which needs one. */
+/**
+ * Validates services: a workload's `service`, service objects, and scale to zero (`sleepAfterMs`), which requires a
+ * service.
+ */
 
 import type { PodTemplate } from '../model/pod.ts'
 import type { Service, ServicePort, ServiceSpec } from '../model/service.ts'
@@ -14,12 +17,14 @@ const ENDPOINTS_MAX = 1_000
 const DAY_MS = 86_400_000
 const SLEEP_AFTER_MS_MIN = 1_000
 const SLEEP_AFTER_MS_MAX = 365 * DAY_MS
-/** Kubernetes takes one port without a name. */
+/** A port name may be empty, because Kubernetes accepts one unnamed port. */
 const PORT_NAME = /^(?!__proto__$)[^\s\p{C}]{0,63}$/u
-/** Unspecified, link-local and multicast addresses: the last two mean something else on each machine. */
-const NO_MACHINE = /^(?:0\.|169\.254\.|2(?:2[4-9]|[345]\d)\.)/
+/**
+ * Matches unspecified, link-local and multicast addresses. None of them identifies the same machine from every node.
+ */
+const UNROUTABLE = /^(?:0\.|169\.254\.|2(?:2[4-9]|[345]\d)\.)/
 
-/** Of a workload. */
+/** Validates a workload's own service and its scale-to-zero setting. */
 export const checkServing = (report: Report, spec: WorkloadSpec): void => {
   const { kind, pod, service, sleepAfterMs } = spec
   if (service !== undefined) {
@@ -41,7 +46,10 @@ export const checkServing = (report: Report, spec: WorkloadSpec): void => {
 
 const isPublished = ({ nodePort }: ServicePort): boolean => nodePort !== undefined
 
-/** The port of the pod. Only a name must be declared, because a container may listen on any number. */
+/**
+ * Validates a target port. Only a named port must be declared in the pod, because a container may listen on any port
+ * number.
+ */
 const checkTarget = (report: Report, port: ServicePort, { containers }: PodTemplate): void => {
   const { nodePort, protocol, targetPort } = port
   const declared = containers.flatMap(({ ports }) => ports)
@@ -63,7 +71,7 @@ const checkTarget = (report: Report, port: ServicePort, { containers }: PodTempl
     )
 }
 
-/** A cluster object. */
+/** Validates a service object. */
 export const checkService = (report: Report, service: Service): void => {
   const { externalEndpoints = [], externalName, ports = [], selector = [] } = service
   checkServiceSpec(report, service)
@@ -72,13 +80,15 @@ export const checkService = (report: Report, service: Service): void => {
     report('externalEndpoints', `a service has at most ${ENDPOINTS_MAX} addresses outside the cluster`)
   for (const [number, { address, port }] of externalEndpoints.entries()) {
     const path = `externalEndpoints[${number}]`
-    if (Number.isNaN(numberOfAddress(address))) report(`${path}.address`, `"${address}" is no IPv4 address`)
-    else if (NO_MACHINE.test(address)) report(`${path}.address`, `${address} leads to no certain machine`)
+    if (Number.isNaN(numberOfAddress(address)))
+      report(`${path}.address`, `"${address}" is not a valid IPv4 address`)
+    else if (UNROUTABLE.test(address))
+      report(`${path}.address`, `${address} is not a routable unicast address`)
     checkNumber(report, `${path}.port`, port, 1, 65_535)
   }
   if (externalName === undefined) return
   if (!HOST_NAME.test(externalName) || isAddress(externalName))
-    report('externalName', `"${externalName}" is no host name`)
+    report('externalName', `"${externalName}" is not a valid host name`)
   if (selector.length > 0 || externalEndpoints.length > 0)
     report('externalName', 'a service that is an alias of a host has neither a selector nor other addresses')
   if (service.address !== undefined || ports.some(isPublished))

@@ -1,25 +1,32 @@
 /**
- * What happens to a setting that Tutti does not implement: a field, label, annotation or unit directive of any dialect. A harmless setting
- * gets a warning. A protective setting restricts access, drops privileges or guards data, so its write is rejected. Pure.
+ * The policy for settings that Tutti does not implement: fields, labels, annotations or unit directives of any
+ * compatibility API. A harmless setting produces a warning. A protective setting (one that restricts access, drops
+ * privileges or guards data) causes the write to be rejected. Pure.
  */
 
 export type UnsupportedSetting =
-  /** Harmless. The text says why the setting has no effect. */
+  /** A harmless setting. The string explains why it has no effect. */
   | { readonly warned: string }
-  /** Protective, or essential to the workload. The text says what to do instead. */
+  /** A setting that is protective, or essential to the workload. The string says what to do instead. */
   | { readonly refused: string }
 
-/** A workload label. Clients that read a file themselves list its harmless settings there, for `tutti explain`. */
+/**
+ * A workload label. A client that parses a file itself lists the ignored harmless settings in this label, for
+ * `tutti explain`.
+ */
 export const IGNORED_FIELDS_LABEL = 'tutti.ignored-fields'
 
 export type SettingsReview = {
-  /** A sentence for each harmless setting. */
+  /** One warning for each harmless setting. */
   readonly warnings: readonly string[]
-  /** A sentence for each protective setting. The write must be rejected, and a route that is already stored must deny requests. */
+  /**
+   * One error for each protective setting. If there is any, the write must be rejected, and a route that is already
+   * stored must deny requests.
+   */
   readonly rejections: readonly string[]
 }
 
-/** `null` stands for a setting that is implemented. */
+/** Sorts settings into warnings and rejections. A `null` setting is implemented, and is skipped. */
 export const reviewSettings = (
   settings: Iterable<readonly [name: string, setting: UnsupportedSetting | null]>,
 ): SettingsReview => {
@@ -33,7 +40,7 @@ export const reviewSettings = (
   return { warnings, rejections }
 }
 
-/** Words that mark a name as protective. They match whole words, so that `author` is not taken for `auth`. */
+/** Words that mark a setting's name as protective. They match whole words, so `author` does not match `auth`. */
 const PROTECTIVE_WORDS: ReadonlySet<string> = new Set(
   `acl allowlist apparmor auth authentication authorization basicauth blacklist blocklist capabilities chroot deny denylist digestauth
   encrypt encrypted encryption firewall forwardauth inaccessible isolation jwt middleware middlewares modsecurity mtls oauth oidc password
@@ -50,11 +57,11 @@ const soundsProtective = (name: string): boolean => {
     .replace(/([a-z\d])([A-Z])/g, '$1 $2')
     .toLowerCase()
     .split(/[^a-z\d]+/)
-  // Pairs catch `readOnly` and `allow-list`.
+  // Adjacent words are also joined, to catch `readOnly` and `allow-list`.
   return words.some((word, at) => PROTECTIVE_WORDS.has(word) || PROTECTIVE_WORDS.has(word + words[at + 1]))
 }
 
-/** The class of a setting that no table lists. Fails closed if its name suggests a protection. */
+/** Classifies a setting that Tutti does not know at all. Fails closed if its name suggests a protection. */
 export const classifyUnknown = (name: string): UnsupportedSetting =>
   soundsProtective(name)
     ? {

@@ -1,30 +1,34 @@
 /**
- * The syntax of site rules, as far as it can be checked without libraries: for workload files and for the readers of labels. `apply` does not
- * use it. The proxy's own validator also compiles patterns and address ranges. No message repeats a password, a hash or a header's value.
+ * Validates the syntax of site rules (reverse proxy middleware), as far as possible without libraries. Workload files
+ * and label parsers use it, but `apply` does not. The proxy's own validator also compiles patterns and CIDR ranges. No
+ * error message echoes a password, a hash or a header value.
  */
 import type { BasicAuth, Cors, ForwardAuth, HeaderValues, SiteRule } from '../model/site.ts'
 import { isWorkloadName } from '../names/namespace.ts'
 import { isLoopback } from '../rules/network/ranges.ts'
 
-/** Of one site. Every request passes all of them. */
+/** The maximum number of rules per site. Every request passes through all of them. */
 export const SITE_RULES_MAX = 50
 export const SITE_PATTERN_LENGTH_MAX = 1_024
-/** Larger lists belong in a secret. */
+/** The maximum number of inline users. Larger lists belong in a secret. */
 const USERS_MAX = 200
 const RANGES_MAX = 1_000
-/** Of headers, methods and origins. */
+/** The maximum length of a list of headers, methods or origins. */
 const NAMES_MAX = 60
 const URL_LENGTH_MAX = 2_048
-/** Of all headers in one direction. Content security policies reach a few kilobytes. */
+/**
+ * The maximum total length of the request headers or of the response headers. Content security policies can reach a few
+ * kilobytes.
+ */
 const HEADERS_LENGTH_MAX = 16 * 1024
 const VALUE_LENGTH_MAX = 8 * 1024
-/** Caddy's default. Each step doubles the time of a login, which takes about a second at this cost. */
+/** Caddy's default cost. Each increment doubles the time of a login, which takes about a second at this cost. */
 const BCRYPT_COST_MAX = 14
 const RATE_MAX = 1_000_000_000
 const PERIOD_MS_MAX = 30 * 86_400_000
 const REDIRECT_STATUSES: readonly number[] = [301, 302, 303, 307, 308]
 
-/** RFC 9110, 5.6.2. */
+/** An HTTP token (RFC 9110, §5.6.2). */
 const TOKEN = /^[\w!#$%&'*+.^`|~-]{1,128}$/
 const HEADER_VALUE = /^[\t\x20-\x7e]*$/
 const VISIBLE = /^[\x21-\x7e]*$/
@@ -32,7 +36,7 @@ const RANGE = /^[\da-f:.]{2,45}(?:\/\d{1,3})?$/i
 const USER_NAME = /^[^\p{Cc}:]{1,255}$/u
 const BCRYPT = /^\$2[abxy]\$(\d\d)\$[./A-Za-z\d]{53}$/
 const OTHER_HASH = /^(?:\$(?:apr1|1)\$[^$\s]{1,8}\$[./A-Za-z\d]{22}|\{SHA\}[+/A-Za-z\d]{27}=)$/
-/** They frame the message, so a changed value could smuggle a request. */
+/** Headers that control message framing. Changing them could allow request smuggling. */
 const RESERVED_HEADER =
   /^(?:connection|keep-alive|proxy-connection|content-length|transfer-encoding|te|trailer|upgrade|expect|http2-settings)$/i
 
@@ -48,12 +52,12 @@ const findFirst = <Item>(items: readonly Item[], check: (item: Item, at: number)
   return null
 }
 
-const checkInteger = (what: string, value: number, least: number, most: number): Problem =>
-  Number.isInteger(value) && value >= least && value <= most
+const checkInteger = (what: string, value: number, min: number, max: number): Problem =>
+  Number.isInteger(value) && value >= min && value <= max
     ? null
-    : `${what} must be an integer from ${least} to ${most}`
+    : `${what} must be an integer from ${min} to ${max}`
 
-/** Why the rule cannot be enforced, as a sentence. Null: it is within all limits. */
+/** Returns why the rule cannot be enforced, or null if it is valid. */
 export const findSyntaxProblem = (rule: SiteRule): Problem => {
   switch (rule.type) {
     case 'basic-auth':
@@ -94,7 +98,7 @@ const findRangesProblem = (ranges: readonly string[]): Problem =>
   ranges.length > RANGES_MAX
     ? `a list has at most ${RANGES_MAX} address ranges`
     : findFirst(ranges, range =>
-        RANGE.test(range) ? null : `${quote(range)} is no IP address or CIDR range`,
+        RANGE.test(range) ? null : `${quote(range)} is not a valid IP address or CIDR range`,
       )
 
 const checkBasicAuth = ({ users = [], secret, realm = '', userHeader }: BasicAuth): Problem => {
@@ -128,7 +132,7 @@ const checkForwardAuth = ({
 }: ForwardAuth): Problem =>
   checkUrl('the URL of forward auth', url) ??
   (isLoopback(new URL(url).hostname)
-    ? "forward auth cannot ask a node's loopback address; name the service"
+    ? "forward auth cannot call a node's loopback address; name the service"
     : null) ??
   (signInUrl === undefined ? null : checkUrl('the sign-in URL', signInUrl.replace(/^\//, 'http://site/'))) ??
   checkTokens('header', requestHeaders) ??
@@ -144,7 +148,7 @@ const checkUrl = (what: string, text: string): Problem => {
 const checkReplacement = ({ pattern, to }: { readonly pattern?: string; readonly to: string }): Problem => {
   if (pattern === '' || (pattern?.length ?? 0) > SITE_PATTERN_LENGTH_MAX)
     return `a pattern has 1 to ${SITE_PATTERN_LENGTH_MAX} characters`
-  // Each reference may copy the whole URL.
+  // Limits the expansion, because each group reference may copy the whole URL.
   if (pattern !== undefined && to.split('$').length > 17)
     return 'a target has at most 16 references to groups'
   return to.length <= URL_LENGTH_MAX && VISIBLE.test(to)
@@ -188,7 +192,7 @@ const checkCors = ({
     findFirst(origins, origin =>
       /^(?:\*|[a-z][a-z\d+.-]{0,31}:\/\/[\w.:[\]-]{1,260})$/i.test(origin)
         ? null
-        : `${quote(origin)} is no origin such as https://app.example.com, or *`,
+        : `${quote(origin)} is not a valid origin, such as https://app.example.com or *`,
     ) ??
     checkTokens('method', methods) ??
     checkTokens('header', headers) ??

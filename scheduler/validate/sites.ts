@@ -1,19 +1,19 @@
-/** What sites must satisfy. */
+/** Validates sites (HTTP routes). */
 import type { ServedSite, Site } from '../model/site.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
 import type { Report } from './report.ts'
 import { checkReference } from './texts.ts'
 
-/** Of one workload or object. */
+/** The maximum number of sites in one workload or object. */
 const SITES_MAX = 250
 const PATH_LENGTH_MAX = 1_024
-/** As DNS has them, in lower case. */
+/** A lower-case DNS name, optionally with a leading wildcard. */
 const HOST =
   /^(?:\*\.)?(?=.{1,253}$)[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?(?:\.[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?)*$/
-/** What a request line can hold. */
+/** A path with only the characters that an HTTP request line allows. */
 const PATH = /^\/[\x21-\x7e]*$/
 
-/** Of a workload. */
+/** Validates a workload's sites. */
 export const checkSites = (report: Report, { sites = [], kind, service }: WorkloadSpec): void => {
   if (sites.length === 0) return
   if (kind === 'batch') report('sites', 'a batch ends, so it has no site')
@@ -27,7 +27,7 @@ export const checkSites = (report: Report, { sites = [], kind, service }: Worklo
       )
 }
 
-/** Of an object. Its services may come later. */
+/** Validates the sites of an object such as an ingress. The services that they name need not exist yet. */
 export const checkServedSites = (report: Report, sites: readonly ServedSite[]): void => {
   checkEach(report, sites)
   for (const [number, { service }] of sites.entries())
@@ -43,9 +43,12 @@ const checkEach = (report: Report, sites: readonly Site[]): void => {
   ] of sites.entries()) {
     const at = `sites[${number}]`
     if (host !== '' && !HOST.test(host))
-      report(`${at}.host`, `"${host}" is no host name: write it in lower case, without a scheme or port`)
+      report(
+        `${at}.host`,
+        `"${host}" is not a valid host name: write it in lower case, without a scheme or port`,
+      )
     if (!PATH.test(path) || path.length > PATH_LENGTH_MAX)
-      report(`${at}.path`, `"${path.slice(0, 80)}" is no path: it begins with / and has no spaces`)
+      report(`${at}.path`, `"${path.slice(0, 80)}" is not a valid path: it begins with / and has no spaces`)
     else if (/[?#]/.test(path)) report(`${at}.path`, 'a path ends before ? and #')
     if (certificate !== undefined) checkReference(report, `${at}.certificate`, certificate)
     const key = `${host} ${path} ${isExact} ${pathPattern}`

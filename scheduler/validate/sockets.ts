@@ -1,13 +1,16 @@
-/** The sockets that a node opens for a command. */
+/** Validates socket activation: the sockets that a node opens and passes to a host command. */
 import type { ContainerSpec, SocketFile } from '../model/container.ts'
 import { checkNumber, type Report } from './report.ts'
 import { checkAbsolutePath } from './texts.ts'
 
-/** Shells, which hand them over, know files by one digit, and some are in use. */
+/**
+ * A shell passes the sockets on. Shells support only single-digit file descriptors, and some of those are already in
+ * use.
+ */
 const SOCKETS_MAX = 5
-/** Each is a process. */
+/** Connections are limited because each one starts a process. */
 const CONNECTIONS_MAX = 100_000
-/** unix(7) */
+/** The maximum length of a socket path, from unix(7). */
 const PATH_BYTES_MAX = 107
 const OWNER = /^[^\s:\p{C}]{1,255}$/u
 
@@ -26,9 +29,9 @@ export const checkSockets = (report: Report, path: string, container: ContainerS
     if (container[field] && !socketActivation)
       report(`${path}.${field}`, 'needs socketActivation: the node opens the sockets')
   for (const field of FOR_CONNECTIONS) {
-    const most = container[field]
-    if (most === undefined) continue
-    checkNumber(report, `${path}.${field}`, most, 1, CONNECTIONS_MAX)
+    const max = container[field]
+    if (max === undefined) continue
+    checkNumber(report, `${path}.${field}`, max, 1, CONNECTIONS_MAX)
     if (!startsForEachConnection)
       report(`${path}.${field}`, 'needs startsForEachConnection: otherwise the command takes the connections')
   }
@@ -66,7 +69,7 @@ const checkFile = (report: Report, path: string, file: string, settings: SocketF
   const { type, mode = 0, directoryMode = 0, user, group, position = 0 } = settings
   if (!file.startsWith('@')) checkAbsolutePath(report, path, file)
   else if (type === 'fifo') report(path, `"${file}" must be a path: only sockets have names without a file`)
-  if (file.endsWith('/') || file.includes('\0')) report(path, `"${file}" is no name of a file`)
+  if (file.endsWith('/') || file.includes('\0')) report(path, `"${file}" is not a valid name of a file`)
   if (new TextEncoder().encode(file).length > PATH_BYTES_MAX)
     report(path, `"${file}" is too long: a socket has at most ${PATH_BYTES_MAX} bytes`)
   checkNumber(report, `${path}.mode`, mode, 0, 0o777)
@@ -74,5 +77,5 @@ const checkFile = (report: Report, path: string, file: string, settings: SocketF
   checkNumber(report, `${path}.position`, position, 0, SOCKETS_MAX - 1)
   for (const name of [user, group])
     if (name !== undefined && !OWNER.test(name))
-      report(path, `"${name}" is no name or number of a user or group`)
+      report(path, `"${name}" is not a valid name or number of a user or group`)
 }

@@ -1,4 +1,4 @@
-/** What a workload's spec must satisfy beyond its shape. The same checks run at the API and in `apply`. */
+/** Semantic validation of a workload's spec. The same checks run in the API and in `apply`. */
 
 import type { PodTemplate } from '../model/pod.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
@@ -19,13 +19,16 @@ import { checkReference } from './texts.ts'
 const PROBLEMS_MAX = 50
 const DEPENDENCIES_MAX = 100
 
-/** A change replaces pods only if it changes the template. Count, place, restart and update do not matter, nor who wrote it. */
+/**
+ * Whether two pod templates are equal, so that a change between them replaces no pods. It ignores `mayReachNode`, which
+ * only records the author's permission.
+ */
 export const sameTemplate = (a: PodTemplate, b: PodTemplate): boolean =>
-  isSame(a, b) || (a.mayReachNode !== b.mayReachNode && isSame(unsigned(a), unsigned(b)))
+  isSame(a, b) || (a.mayReachNode !== b.mayReachNode && isSame(withoutGrant(a), withoutGrant(b)))
 
-const unsigned = ({ mayReachNode: _, ...template }: PodTemplate): PodTemplate => template
+const withoutGrant = ({ mayReachNode: _, ...template }: PodTemplate): PodTemplate => template
 
-/** All problems found, at most PROBLEMS_MAX; none means the spec may enter the log. */
+/** Returns the validation errors, at most PROBLEMS_MAX. An empty list means that the spec may enter the log. */
 export const validateSpec = (spec: WorkloadSpec): readonly Problem[] => {
   const problems: Problem[] = []
   const report: Report = (path, message) => {
@@ -55,17 +58,20 @@ export const validateSpec = (spec: WorkloadSpec): readonly Problem[] => {
   checkSites(report, spec)
   checkChange(report, spec)
   checkNetworks(report, 'networks', { ...spec.pod, networks: spec.networks ?? [] })
-  checkKept(report, spec)
+  checkReuse(report, spec)
   return problems
 }
 
-/** Two pods never have the same containers at a time, so an update stops the old one first. */
-const checkKept = (report: Report, { kind, pod, update }: WorkloadSpec): void => {
+/**
+ * Validates `keepContainers`. Two pods can never use the same containers at once, so an update must stop the old pod
+ * first.
+ */
+const checkReuse = (report: Report, { kind, pod, update }: WorkloadSpec): void => {
   if (!pod.keepContainers) return
   const path = 'pod.keepContainers'
   if (kind !== 'service') report(path, `is only for services, not for a ${kind} workload`)
   if (update.order === 'start-first' || update.surge || update.blueGreen)
-    report(path, 'cannot go with start-first, surge or blueGreen: the old pod stops first')
+    report(path, 'cannot be combined with start-first, surge or blueGreen: the old pod stops first')
 }
 
 const checkStandby = (report: Report, { kind, pod, place }: WorkloadSpec): void => {
@@ -74,7 +80,7 @@ const checkStandby = (report: Report, { kind, pod, place }: WorkloadSpec): void 
   const path = 'place.standbyPercent'
   checkNumber(report, path, standbyPercent, 1, 100)
   if (kind !== 'service') report(path, `is only for services, not for a ${kind} workload`)
-  if (regions.length < 2) report(path, 'needs a second region in place.regions, where the room is kept')
+  if (regions.length < 2) report(path, 'needs a second region in place.regions for the standby capacity')
   const { cpuMillis, memoryBytes } = resourceRequestsOf(pod)
   if (cpuMillis === 0 && memoryBytes === 0)
     report(
@@ -83,7 +89,7 @@ const checkStandby = (report: Report, { kind, pod, place }: WorkloadSpec): void 
     )
 }
 
-/** The volume of a slot has the name of the workload in its own. */
+/** The name of a per-slot volume includes the workload's name, so the combined name must also be valid. */
 const checkVolumeNames = (report: Report, { name, pod }: WorkloadSpec): void => {
   for (const [c, { mounts = [] }] of pod.containers.entries())
     for (const [m, { source }] of mounts.entries())
@@ -98,7 +104,7 @@ const checkAllowed = (report: Report, { allowFrom = [] }: WorkloadSpec): void =>
   if (allowFrom.length > DEPENDENCIES_MAX)
     report('allowFrom', `a workload names at most ${DEPENDENCIES_MAX} others`)
   for (const [number, name] of allowFrom.entries())
-    if (!isWorkloadName(name)) report(`allowFrom[${number}]`, `"${name}" is no name of a workload`)
+    if (!isWorkloadName(name)) report(`allowFrom[${number}]`, `"${name}" is not a valid name of a workload`)
 }
 
 const checkDependencies = (

@@ -1,11 +1,11 @@
-/** Paths, addresses and names that several fields have. */
+/** Validates the string formats that several fields share: paths, IP addresses and names. */
 import { isWorkloadName } from '../names/namespace.ts'
 import type { Report } from './report.ts'
 
-/** As Linux has it. */
+/** PATH_MAX on Linux. */
 const FILE_PATH_LENGTH_MAX = 4_096
 export const ENV_KEY = /^[A-Za-z_][A-Za-z0-9_.-]*$/
-/** People use underscores, too. */
+/** A hostname. Underscores are allowed, because they are common in practice. */
 export const HOST_NAME = /^[A-Za-z0-9_](?:[A-Za-z0-9_.-]{0,251}[A-Za-z0-9_])?\.?$/
 const IPV4 = /^(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)(?:\.(?!$)|$)){4}$/
 const HEX_GROUP = /^[0-9a-f]{1,4}$/i
@@ -15,7 +15,7 @@ export const checkAbsolutePath = (report: Report, path: string, value: string): 
   else checkPath(report, path, value)
 }
 
-/** Below something else, so it neither starts at the root nor leaves its folder. */
+/** A relative path must neither start at the root nor escape its base directory. */
 export const checkRelativePath = (report: Report, path: string, value: string): void => {
   if (value === '' || value.startsWith('/'))
     report(path, `"${value}" is not a relative path: it must not be empty or start with /`)
@@ -29,22 +29,25 @@ const checkPath = (report: Report, path: string, value: string): void => {
     report(path, `a path has at most ${FILE_PATH_LENGTH_MAX} characters`)
 }
 
-/** Of a workload, volume or config in the namespace of the workload that names it. */
+/** Validates a reference to a workload, volume or config, which is always in the referring workload's namespace. */
 export const checkReference = (report: Report, path: string, name: string): void => {
   if (name.includes('/')) report(path, `"${name}" must not have a namespace: it is in that of the workload`)
   else if (!isWorkloadName(name))
-    report(path, `"${name}" is no name: it has up to 253 letters, digits and _ . : @ -`)
+    report(path, `"${name}" is not a valid name: it has up to 253 letters, digits and _ . : @ -`)
 }
 
-/** Docker puts in the node's address. */
+/** A special value that Docker replaces with the node's address. */
 const HOST_GATEWAY = 'host-gateway'
 
-/** Of a host alias that /etc/hosts can have. The others are names of workloads. */
+/** Whether the target of a host alias can be written to /etc/hosts. All other targets are workload names. */
 export const isHostAddress = (text: string): boolean => text === HOST_GATEWAY || isAddress(text)
 
 export const isAddress = (text: string): boolean => IPV4.test(text) || isIpv6(text)
 
-/** Up to eight groups, of which `::` replaces at least one. The last two may be an IPv4 address. */
+/**
+ * An IPv6 address has eight groups, of which `::` may replace one or more. The last two groups may be written as an
+ * IPv4 address.
+ */
 const isIpv6 = (text: string): boolean => {
   const tail = text.slice(text.lastIndexOf(':') + 1)
   const whole = tail.includes('.') && IPV4.test(tail) ? `${text.slice(0, -tail.length)}0:0` : text

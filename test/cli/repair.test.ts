@@ -137,10 +137,7 @@ test('a voter of which nothing is left but its key is not let in with an empty l
   const token = await cluster.createToken(3)
   cedar.start({ runtime: 'process', join: node.peerAddress, token })
   const refused = await cedar.ready(AbortSignal.timeout(30_000)).catch((thrown: unknown) => thrown)
-  assert.match(
-    String((refused as { why?: string }).why),
-    /a member whose log was on its disk, and is there no more/,
-  )
+  assert.match(String((refused as { why?: string }).why), /already a member, but its Raft log is missing/)
   const done = await repair(cluster, cedar, '--join', node.peerAddress, '--token', token)
   assert.is(done.code, 0, done.stderr)
   again(cedar)

@@ -1,18 +1,18 @@
-/** Audit events that nodes report, such as refused logins. */
+/** Appends audit events that nodes report, such as failed logins. */
 
 import type { Command, Refusal } from '../../state/commands.ts'
 import type { Tables } from '../../state/tables.ts'
 import { type ApplyContext, refuse } from '../step.ts'
 import { recordNote } from './record.ts'
 
-type TakeDown = Extract<Command, { type: 'audit/Note' }>
+type AppendNotes = Extract<Command, { type: 'audit/Note' }>
 
-/** In one command. A node with more events reports the number of the others. */
+/** The maximum number of notes in one command. A node with more events reports only the count of the rest. */
 export const NOTES_MAX = 32
 
 export const appendAuditNotes = (
   tables: Tables,
-  { node, notes }: TakeDown,
+  { node, notes }: AppendNotes,
   step: ApplyContext,
   requestId: string,
 ): Refusal | null => {

@@ -1,4 +1,4 @@
-/** Makes the record of the audit trail for each entry of the log: who sent it, from where, and the result. */
+/** Builds the audit record for a log entry: who sent it, from where, and with what result. */
 
 import type { Actor, AuditRecord, Note } from '../../model/audit.ts'
 import type { NodeId } from '../../model/node.ts'
@@ -9,8 +9,8 @@ import { slotKey, type Tables } from '../../state/tables.ts'
 
 const TEXT_LENGTH_MAX = 256
 
-/** Commands that the cluster itself decides on. They have events, and no audit records. */
-const OWN_COMMANDS: ReadonlySet<Command['type']> = new Set([
+/** The cluster's internal commands. They produce events, but no audit records. */
+const INTERNAL_COMMANDS: ReadonlySet<Command['type']> = new Set([
   'plan/Apply',
   'pod/Report',
   'node/Verdict',
@@ -24,21 +24,21 @@ const OWN_COMMANDS: ReadonlySet<Command['type']> = new Set([
   'workload/Autoscale',
 ])
 
-/** Records one command with its result. `tables` already contain its changes. */
+/** Records one command and its outcome. `tables` already contains the command's changes. */
 export const recordCommand = (
   tables: Tables,
   { command, by, requestId }: Request,
   outcome: Outcome,
 ): void => {
-  if (OWN_COMMANDS.has(command.type)) return
-  // The trail begins with the first entry that names its sender. So all nodes begin at the same one, even if they started from
-  // different snapshots of a program without a trail.
+  if (INTERNAL_COMMANDS.has(command.type)) return
+  // The trail starts at the first entry that names its sender. So all nodes start it at the same entry, even if they
+  // restored different snapshots from a version without an audit trail.
   if (by === undefined && tables.audit.done.next === 1) return
-  const [target, detail] = summaryOf(tables, command)
+  const [target, detail] = summarize(tables, command)
   append(tables.audit, 'done', {
     index: outcome.index,
     atMs: command.atMs,
-    ...attributionOf(tables, command, by),
+    ...attribute(tables, command, by),
     action: command.type,
     target: cut(target),
     detail: cut(detail),
@@ -47,7 +47,7 @@ export const recordCommand = (
   })
 }
 
-/** Records an event that a node reports, such as a refused login. */
+/** Records an event that a node reports, such as a failed login. */
 export const recordNote = (
   tables: Tables,
   note: Note,
@@ -69,8 +69,8 @@ export const recordNote = (
 
 type Attribution = Pick<AuditRecord, 'who' | 'name' | 'from' | 'node'>
 
-/** Commands of the nodes themselves have no actor, and neither have entries of older programs. */
-const attributionOf = (tables: Tables, command: Command, by: Actor | undefined): Attribution => {
+/** Identifies the sender. `by` is absent in commands that nodes send themselves, and in entries from older versions. */
+const attribute = (tables: Tables, command: Command, by: Actor | undefined): Attribution => {
   if (by !== undefined)
     return {
       who: cut(by.who),
@@ -91,8 +91,8 @@ const attributionOf = (tables: Tables, command: Command, by: Actor | undefined):
   return { who: 'node', name: null, from: null, node }
 }
 
-/** What the command changes, and a short detail. Never a field that may contain a secret of the user. */
-const summaryOf = (tables: Tables, command: Command): readonly [target: string, detail: string] => {
+/** Returns the command's target and a short detail. It must never include a field that may contain a user's secret. */
+const summarize = (tables: Tables, command: Command): readonly [target: string, detail: string] => {
   switch (command.type) {
     case 'cluster/Init':
       return ['cluster', `by node ${command.node.name}`]
@@ -154,6 +154,6 @@ const nodeName = (tables: Tables, id: string): string => tables.nodes.get(id as 
 const tokenName = (tables: Tables, who: string): string | null =>
   who.startsWith('token/') ? (tables.tokens.get(who.slice('token/'.length))?.name ?? null) : null
 
-/** Some texts come from outside, and may have any length. */
+/** Truncates a string, because some come from clients and may have any length. */
 const cut = (text: string): string =>
   text.length <= TEXT_LENGTH_MAX ? text : `${text.slice(0, TEXT_LENGTH_MAX - 1)}…`

@@ -1,4 +1,4 @@
-/** Commands about the cluster as a whole and its tokens. */
+/** Applies the commands that initialize the cluster, change its settings, and create or revoke tokens. */
 
 import { validateCidrs } from '../../rules/network/ranges.ts'
 import { VOTERS_MAX_CHOICES, VOTERS_MAX_DEFAULT } from '../../rules/nodes/voters.ts'
@@ -35,7 +35,7 @@ export const setVoters = (tables: Tables, { votersMax }: SetVoters): Refusal | n
   if (!VOTERS_MAX_CHOICES.includes(votersMax))
     return refuse(
       'E_INVALID',
-      `${votersMax} is no number of voters: choose ${VOTERS_MAX_CHOICES.join(', ')}`,
+      `${votersMax} is not a valid voter count: choose ${VOTERS_MAX_CHOICES.join(', ')}`,
       {
         votersMax,
       },
@@ -66,10 +66,10 @@ export const setRegionLoss = (tables: Tables, { waitMs }: SetRegionLoss): Refusa
   return null
 }
 
-const checkWait = (waitMs: number | null, place: 'zone' | 'region'): Refusal | null =>
+const checkWait = (waitMs: number | null, domain: 'zone' | 'region'): Refusal | null =>
   waitMs === null || (Number.isInteger(waitMs) && waitMs >= 0 && waitMs <= ZONE_LOSS_MS_MAX)
     ? null
-    : refuse('E_INVALID', `${waitMs} is no time to wait for a ${place}: up to ${ZONE_LOSS_MS_MAX} ms`, {
+    : refuse('E_INVALID', `${waitMs} is no time to wait for a ${domain}: up to ${ZONE_LOSS_MS_MAX} ms`, {
         waitMs,
       })
 

@@ -1,4 +1,7 @@
-/** Draining and activating nodes. The leader may drain an unhealthy node. Only an operator activates it again. */
+/**
+ * Drains and reactivates nodes. The leader may drain an unhealthy node automatically, but only an operator can
+ * reactivate it.
+ */
 
 import type { Node } from '../../model/node.ts'
 import { isDrainOverridden } from '../../rules/nodes/drain-override.ts'
@@ -20,7 +23,7 @@ export const drainNode = (
   const found = findNode(tables, id)
   if ('refusal' in found) return found.refusal
   const { node } = found
-  if (withinMs !== undefined) return vanishNode(tables, node, withinMs, step)
+  if (withinMs !== undefined) return recordNotice(tables, node, withinMs, step)
   if (ailing !== undefined && isDrainOverridden(node, step.atMs))
     return refuse('E_CONFLICT', `an operator has just given ${node.name} work again`, { node: id })
   if (!node.schedulable) return ailing === undefined ? takeOver(tables, node, step) : null
@@ -30,8 +33,8 @@ export const drainNode = (
   return null
 }
 
-/** A later notice replaces the time of an earlier one. */
-const vanishNode = (
+/** Records a termination notice, as for a spot instance. A later notice replaces an earlier one. */
+const recordNotice = (
   tables: Tables,
   { ailing: _, ...node }: Node,
   withinMs: number,
@@ -46,7 +49,10 @@ const vanishNode = (
   return null
 }
 
-/** An automatic drain stops no pod without a successor. In a drain by an operator, the node must become empty. */
+/**
+ * Turns an automatic drain into an operator's drain. An automatic drain stops a pod only if it has a replacement,
+ * whereas an operator's drain must empty the node.
+ */
 const takeOver = (tables: Tables, { ailing, ...node }: Node, step: ApplyContext): Refusal | null => {
   if (ailing === undefined || isOldEntry(tables)) return null
   tables.nodes.set(node.id, { ...node, modifiedIndex: step.index })

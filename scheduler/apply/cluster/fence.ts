@@ -1,19 +1,22 @@
-/** How long a node has had no contact. Its pods with a lease have ended once that is long enough. */
+/**
+ * Fencing: records how long a node has been unreachable. Once that exceeds a pod's lease, the pod is known to have
+ * stopped.
+ */
 import type { Command, Refusal } from '../../state/commands.ts'
 import type { Tables } from '../../state/tables.ts'
 import { refuse } from '../step.ts'
 
 type Fence = Extract<Command, { type: 'node/Fence' }>
 
-/** Refused when the node had contact since the leader began to count. */
+/** The command is rejected if the node has been in contact since the leader started measuring. */
 export const fenceNode = (tables: Tables, { id, sinceMs, silentMs }: Fence): Refusal | null => {
   const node = tables.nodes.get(id)
   if (!node) return refuse('E_NOT_FOUND', 'there is no such node', { node: id })
   if (!Number.isInteger(silentMs) || silentMs < 0)
-    return refuse('E_INVALID', 'a silence is a whole number of milliseconds', { node: id })
+    return refuse('E_INVALID', 'silentMs must be a non-negative integer', { node: id })
   if (node.state === 'alive' || node.stateChangedAtMs !== sinceMs)
     return refuse('E_CONFLICT', `node ${node.name} had contact meanwhile`, { node: id })
-  // `modifiedIndex` stays as it is: this is no event.
+  // `modifiedIndex` is unchanged, because this write should produce no event.
   if (silentMs > (node.silentMs ?? 0)) tables.nodes.set(id, { ...node, silentMs })
   return null
 }

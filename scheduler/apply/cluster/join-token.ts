@@ -1,10 +1,13 @@
-/** Checks join tokens. It uses the command's time instead of a local clock. */
+/** Validates join tokens. Expiry is checked against the command's timestamp, not a local clock. */
 
 import type { Token } from '../../model/access.ts'
 import type { Refusal } from '../../state/commands.ts'
 import { refuse } from '../step.ts'
 
-/** Why the token admits no node; null when it does. It checks the secret first, so that other callers learn nothing about the token. */
+/**
+ * Returns the rejection, or null if the token is valid. The secret is checked first, so callers without it learn
+ * nothing about the token.
+ */
 export const checkJoinToken = (
   token: Token | undefined,
   secretHash: string,

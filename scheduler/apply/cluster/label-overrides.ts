@@ -1,10 +1,10 @@
-/** Labels that an operator has set on a node, or removed from it. */
+/** Label overrides: the labels that an operator has set on a node or removed from it. */
 import type { Labels } from '../../model/meta.ts'
 import type { Node } from '../../model/node.ts'
 
-/** The labels of a node after the operator's changes. */
+/** Returns the node's labels with the overrides applied. A null override removes the label. */
 export const overrideLabels = (labels: Labels, overrides: Node['labelOverrides'] = {}): Labels => {
-  const kept = Object.entries(labels).filter(([key]) => !Object.hasOwn(overrides, key))
+  const unchanged = Object.entries(labels).filter(([key]) => !Object.hasOwn(overrides, key))
   const set = Object.entries(overrides).filter((entry): entry is [string, string] => entry[1] !== null)
-  return Object.fromEntries([...kept, ...set])
+  return Object.fromEntries([...unchanged, ...set])
 }

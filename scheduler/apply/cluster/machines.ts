@@ -1,4 +1,4 @@
-/** What the cluster may ask of its operator's hook, and what it has asked for. */
+/** Applies the cluster autoscaler's commands: its settings, and its list of machine requests. */
 import { isSame } from '../../primitives/canonical.ts'
 import { validateMachines, validateRequests } from '../../rules/nodes/machine-settings.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
@@ -8,7 +8,7 @@ import { refuse } from '../step.ts'
 type SetMachines = Extract<Command, { type: 'cluster/SetMachines' }>
 type TrackMachines = Extract<Command, { type: 'cluster/TrackMachines' }>
 
-/** Without settings, nothing is tracked any longer. */
+/** Null settings turn cluster autoscaling off, and discard the tracked requests. */
 export const setMachines = (tables: Tables, { settings }: SetMachines): Refusal | null => {
   const { cluster } = tables
   const problem = settings === null ? null : validateMachines(settings)

@@ -1,11 +1,11 @@
-/** What an operator sets on a node. A restart of the node does not reset it. */
+/** Applies an operator's node settings: labels, taints and cordoning. They survive a restart of the node. */
 
 import type { Node } from '../../model/node.ts'
 import { isSame } from '../../primitives/canonical.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
 import type { Tables } from '../../state/tables.ts'
 import { validateNodeSettings } from '../../validate/node.ts'
-import { type ApplyContext, refuse } from '../step.ts'
+import { type ApplyContext, refuseInvalid } from '../step.ts'
 import { overrideLabels } from './label-overrides.ts'
 import { findNode } from './nodes.ts'
 
@@ -16,10 +16,10 @@ export const setNode = (tables: Tables, command: SetNode, step: ApplyContext): R
   const found = findNode(tables, id)
   if ('refusal' in found) return found.refusal
   const problem = validateNodeSettings(command)[0]
-  if (problem) return refuse('E_INVALID', `${problem.path}: ${problem.message}`, { path: problem.path })
-  const { labelOverrides: former, taints: formerTaints = [], cordoned: wasCordoned, ...node } = found.node
-  const labelOverrides = { ...former, ...labels }
-  const taints = command.taints ?? formerTaints
+  if (problem) return refuseInvalid(tables, problem)
+  const { labelOverrides: previous, taints: oldTaints = [], cordoned: wasCordoned, ...node } = found.node
+  const labelOverrides = { ...previous, ...labels }
+  const taints = command.taints ?? oldTaints
   const isCordoned = command.cordoned ?? wasCordoned ?? false
   const next: Node = {
     ...node,

@@ -1,4 +1,4 @@
-/** Commands about members: join, update, stop, state changes and leave. */
+/** Applies the membership commands: join, update, stop, state changes and leave. */
 
 import type { Token } from '../../model/access.ts'
 import type { Labels } from '../../model/meta.ts'
@@ -26,7 +26,9 @@ type SetDisk = Extract<Command, { type: 'node/SetDisk' }>
 type Upgrade = Extract<Command, { type: 'cluster/Upgrade' }>
 type Leave = Extract<Command, { type: 'node/Leave' }>
 
-/** The row of a new member. The token's labels override those of the node, because an admin has set them. */
+/**
+ * Builds the row of a new member. The join token's labels override the node's own labels, because an admin set them.
+ */
 export const nodeOf = (facts: NodeRegistration, grantedLabels: Labels, step: ApplyContext): Node => ({
   ...facts,
   labels: { ...facts.labels, ...grantedLabels },
@@ -44,9 +46,12 @@ const hasLeft = (node: Pick<Node, 'id' | 'name'>): Refusal =>
     name: node.name,
   })
 
-/** A member with its Raft log never joins again. Without the log it may vote twice in a term, so it must not return as a voter. */
+/**
+ * The rejection for a member that joins again after losing its Raft log. Without the log, it could vote twice in one
+ * term.
+ */
 const lostLog = ({ id, name }: Pick<Node, 'id' | 'name'>): Refusal =>
-  refuse('E_LOG_LOST', `node ${name} is a member whose log was on its disk, and is there no more`, {
+  refuse('E_LOG_LOST', `node ${name} is already a member, but its Raft log is missing`, {
     node: id,
     name,
   })
@@ -58,7 +63,7 @@ export const findNode = (tables: Tables, id: NodeId): { node: Node } | { refusal
   return node ? { node } : { refusal: refuse('E_NOT_FOUND', `there is no node ${id}`, { node: id }) }
 }
 
-/** Refuses names in use, incompatible protocols and invalid numbers. */
+/** Rejects a duplicate name, an incompatible protocol, and an invalid capacity or port range. */
 export const checkRegistration = (tables: Tables, facts: NodeRegistration): Refusal | null => {
   for (const other of tables.nodes.values()) {
     if (other.state === 'left' || other.id === facts.id || other.name !== facts.name) continue
@@ -82,9 +87,9 @@ export const joinNode = (
 ): Refusal | null => {
   const departed = departedOf(tables, facts.id)
   if (departed) return hasLeft(departed)
-  const known = tables.nodes.get(facts.id)
-  if (known?.hasLog) return lostLog(known)
-  if (known) return change(tables, known, facts, step)
+  const existing = tables.nodes.get(facts.id)
+  if (existing?.hasLog) return lostLog(existing)
+  if (existing) return change(tables, existing, facts, step)
   const token = tables.tokens.get(tokenId)
   const refusal = checkJoinToken(token, secretHash, atMs) ?? checkRegistration(tables, facts)
   if (refusal || !token) return refusal
@@ -105,38 +110,41 @@ export const updateNode = (tables: Tables, { node: facts }: Update, step: ApplyC
   const found = findNode(tables, facts.id)
   if ('refusal' in found) return found.refusal
   const refusal = change(tables, found.node, facts, step)
-  if (refusal === null) noteLog(tables, facts.id)
+  if (refusal === null) markHasLog(tables, facts.id)
   return refusal
 }
 
-/** Leaves `modifiedIndex` as it is: the nodes themselves have not changed. */
+/** Raises each member's protocol. `modifiedIndex` is unchanged, because the nodes themselves have not changed. */
 export const raiseProtocols = (tables: Tables, { protocol }: Upgrade): Refusal | null => {
   for (const node of [...tables.nodes.values()])
     if (node.state !== 'left' && protocolOf(node) < protocol) tables.nodes.set(node.id, { ...node, protocol })
   return null
 }
 
-/** Leaves `modifiedIndex` as it is: the node itself has not changed. */
-const noteLog = (tables: Tables, id: NodeId): void => {
+/** Records that the node has a Raft log. `modifiedIndex` is unchanged, because the node itself has not changed. */
+const markHasLog = (tables: Tables, id: NodeId): void => {
   const node = tables.nodes.get(id)!
   if (node.hasLog !== true) tables.nodes.set(id, { ...node, hasLog: true })
 }
 
 const running = ({ stopped: _stopped, silentMs: _silentMs, ...node }: Node): Node => node
 
-/** A program that starts after the end of its machine proves that there is one. */
-const withoutPastEnd = (node: Node, atMs: number): Node => {
+/**
+ * Clears an expired termination notice. A daemon that registers after the announced time proves that its machine still
+ * exists.
+ */
+const withoutOldNotice = (node: Node, atMs: number): Node => {
   if (!isPastNotice(node, atMs)) return node
   const { vanishes: _, ...rest } = node
   return rest
 }
 
-/** A node that registers is alive. Pods that were lost with it stay lost. */
+/** Updates a node's registration, and marks the node as alive. Pods that were already marked as lost stay lost. */
 const change = (tables: Tables, node: Node, facts: NodeRegistration, step: ApplyContext): Refusal | null => {
   const refusal = checkRegistration(tables, facts)
   if (refusal) return refusal
   const labels = overrideLabels({ ...facts.labels, ...node.grantedLabels }, node.labelOverrides)
-  const changed: Node = { ...withoutPastEnd(running(node), step.atMs), ...facts, labels, state: 'alive' }
+  const changed: Node = { ...withoutOldNotice(running(node), step.atMs), ...facts, labels, state: 'alive' }
   if (isSame(changed, node)) return null
   const isBack = node.state !== 'alive'
   tables.nodes.set(node.id, {
@@ -147,11 +155,11 @@ const change = (tables: Tables, node: Node, facts: NodeRegistration, step: Apply
   return null
 }
 
-const enter = (tables: Tables, node: Node, state: NodeState, step: ApplyContext): void => {
+const setState = (tables: Tables, node: Node, state: NodeState, step: ApplyContext): void => {
   tables.nodes.set(node.id, { ...node, state, modifiedIndex: step.index, stateChangedAtMs: step.atMs })
 }
 
-/** Changes nothing for a dead node, whose pods are lost already. */
+/** Records a graceful shutdown. It has no effect on a dead node, whose pods are already lost. */
 export const stopNode = (
   tables: Tables,
   { id, keepPodsMs, atMs }: Stop,
@@ -188,10 +196,11 @@ export const setNodeState = (
   if ('refusal' in found) return found.refusal
   if (found.node.state === state) return null
   const { node } = found
-  // A new node that has not registered yet may only be slow. A stopped one has not failed.
+  // Two cases do not count towards flap detection: a new node that has not registered may just be slow, and a
+  // gracefully stopped node has not failed.
   const isLoss = counted === true && state === 'dead' && node.hasLog === true && node.stopped === undefined
   const losses = isLoss ? { losses: lossesAfter(node, step.atMs) } : {}
-  enter(tables, { ...(state === 'alive' ? running(node) : node), ...losses }, state, step)
+  setState(tables, { ...(state === 'alive' ? running(node) : node), ...losses }, state, step)
   return null
 }
 
@@ -199,10 +208,10 @@ export const leaveNode = (tables: Tables, { id }: Leave, step: ApplyContext): Re
   if (departedOf(tables, id)) return null
   const node = tables.nodes.get(id)
   if (!node) return refuse('E_NOT_FOUND', `there is no node ${id}`, { node: id })
-  // The next member may have its number.
+  // Releases the node's subnet number for the next member.
   const { sealedKeys, number: _, ...rest } = node
   if (sealedKeys && tables.cluster) setCluster(tables, { ...tables.cluster, isSecretKeyOld: true })
-  enter(tables, rest, 'left', step)
+  setState(tables, rest, 'left', step)
   tables.objects.delete(reservationKey(node.id))
   return null
 }

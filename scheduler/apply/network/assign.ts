@@ -1,4 +1,4 @@
-/** Chooses the virtual address of a service and its ports on the nodes. Both stay as long as the service does. */
+/** Allocates a service's virtual IP address and node ports. Both remain stable for the service's lifetime. */
 
 import type { ClusterObject, ObjectSpec } from '../../model/object.ts'
 import type { AssignedService } from '../../model/service.ts'
@@ -12,7 +12,7 @@ import type { Tables } from '../../state/tables.ts'
 import { refuse } from '../step.ts'
 import { chooseNodePorts, pathOf, type Wanted } from './node-ports.ts'
 
-/** `assigned` is for the row of the service. Absent: there was nothing to choose. */
+/** `assigned` is the value to store in the service's row. It is absent if nothing had to be allocated. */
 export type Assignment = { readonly assigned?: AssignedService } | { readonly refusal: Refusal }
 
 export const assignWorkload = (
@@ -36,7 +36,8 @@ export const assignObject = (
 ): Assignment => {
   if (spec.type !== 'service') return {}
   const { name } = spec
-  // Each workload has a service by its name. A service object takes its place, unless that one has ports.
+  // Every workload has an implicit service with its name. A service object overrides it, unless the workload declares
+  // its own `service`.
   if (tables.workloads.get(name)?.spec.service)
     return {
       refusal: refuse('E_INVALID', `name: workload ${name} has a service of its own by this name`, {
@@ -56,7 +57,7 @@ export const assignObject = (
   return assign(tables, { key: `service/${name}`, name, spec, before: served })
 }
 
-/** Once the cluster has its ranges. */
+/** Allocates for all existing services. It runs when the cluster first gets its CIDR ranges. */
 export const assignAll = (tables: Tables): void => {
   for (const [name, workload] of [...tables.workloads]) {
     const service = assignWorkload(tables, workload.spec, workload)
@@ -69,10 +70,10 @@ export const assignAll = (tables: Tables): void => {
   }
 }
 
-const assign = (tables: Tables, wanted: Wanted): Assignment => {
-  const address = chooseAddress(tables, wanted)
+const assign = (tables: Tables, request: Wanted): Assignment => {
+  const address = chooseAddress(tables, request)
   if (typeof address === 'object') return { refusal: address }
-  const ports = chooseNodePorts(tables, wanted)
+  const ports = chooseNodePorts(tables, request)
   if ('refusal' in ports) return ports
   const assigned = {
     ...(address === undefined ? {} : { address }),
@@ -81,26 +82,26 @@ const assign = (tables: Tables, wanted: Wanted): Assignment => {
   return Object.keys(assigned).length > 0 ? { assigned } : {}
 }
 
-/** Undefined: the service has none, or the cluster no ranges yet. */
+/** Returns undefined if the service needs no address, or if the cluster has no CIDR ranges yet. */
 const chooseAddress = (tables: Tables, { key, name, spec, before }: Wanted): string | undefined | Refusal => {
-  const { address: asked, ports = [] } = spec
-  if (asked === 'none' || ports.length === 0) return undefined
+  const { address: requested, ports = [] } = spec
+  if (requested === 'none' || ports.length === 0) return undefined
   const current = before?.assigned?.address
-  if (current !== undefined && (asked ?? current) === current) return current
+  if (current !== undefined && (requested ?? current) === current) return current
   const network = tables.cluster?.network
-  if (network === undefined && asked === undefined) return undefined
+  if (network === undefined && requested === undefined) return undefined
   const taken = new Map<string, string>()
   for (const [other, row] of servedRows(tables))
     if (other !== key && row.assigned?.address !== undefined) taken.set(row.assigned.address, row.name)
-  if (network !== undefined && asked === undefined)
+  if (network !== undefined && requested === undefined)
     return freeServiceAddress(network, hashText(name, 0), taken) ?? undefined
   const path = pathOf(key, 'address')
-  const owner = taken.get(asked!)
+  const owner = taken.get(requested!)
   const problem =
     network === undefined
       ? 'the cluster has no addresses for services yet'
       : owner === undefined
-        ? validateServiceIp(network, asked!)
-        : `${asked} is the address of service ${owner}`
-  return problem === null ? asked : refuse('E_INVALID', `${path}: ${problem}`, { path })
+        ? validateServiceIp(network, requested!)
+        : `${requested} is the address of service ${owner}`
+  return problem === null ? requested : refuse('E_INVALID', `${path}: ${problem}`, { path })
 }

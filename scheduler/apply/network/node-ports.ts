@@ -1,4 +1,4 @@
-/** Chooses and checks the ports that a service opens on every node. */
+/** Allocates and validates node ports: the ports that a service opens on every node. */
 
 import { isEnded } from '../../model/lifecycle.ts'
 import type { Pod } from '../../model/pod.ts'
@@ -11,26 +11,26 @@ import { slotKey, type Tables } from '../../state/tables.ts'
 import { refuse } from '../step.ts'
 
 export type Wanted = {
-  /** Of its row: `workload/web`, `service/web`. */
+  /** The key of the row that defines the service, such as `workload/web` or `service/web`. */
   readonly key: string
   readonly name: string
   readonly spec: ServiceSpec
   readonly before: Served | undefined
 }
 
-/** Of a field, as the checks of specs name it. */
+/** Returns the path of a service field, as it appears in validation errors. */
 export const pathOf = (key: string, field: string): string =>
   key.startsWith('workload/') ? `service.${field}` : field
 
-/** By the name of the port, those that the spec leaves to the cluster. */
+/** `chosen` holds the automatically allocated node ports, by port name. */
 type Choice = { readonly chosen: ReadonlyMap<string, number> } | { readonly refusal: Refusal }
 
 export const chooseNodePorts = (tables: Tables, { key, name, spec, before }: Wanted): Choice => {
-  const former = new Set(before === undefined ? [] : publishedBy(before))
-  // Most services open no new port. So the pods are read only when one does.
+  const previous = new Set(before === undefined ? [] : publishedBy(before))
+  // Computed lazily, because it scans all pods, and most writes open no new port.
   let owners: ReturnType<typeof portOwners> | null = null
-  const whyTaken = (port: string): string | undefined => {
-    if (former.has(port)) return undefined
+  const findConflict = (port: string): string | undefined => {
+    if (previous.has(port)) return undefined
     owners ??= portOwners(tables, key)
     const owner = owners.get(port)
     if (typeof owner !== 'object') return owner
@@ -42,14 +42,15 @@ export const chooseNodePorts = (tables: Tables, { key, name, spec, before }: Wan
   for (const [number, port] of (spec.ports ?? []).entries()) {
     if (port.nodePort === undefined) continue
     const keyOf = (host: number): string => portKey({ host, protocol: port.protocol })
-    const isFree = (host: number): boolean => !own.has(keyOf(host)) && whyTaken(keyOf(host)) === undefined
+    const isFree = (host: number): boolean => !own.has(keyOf(host)) && findConflict(keyOf(host)) === undefined
     const current = before?.assigned?.nodePorts?.[port.name]
-    // A port of TCP and UDP begins its search at one place. So it usually gets one number.
+    // The search start does not depend on the protocol, so TCP and UDP ports with the same number usually get the same
+    // node port.
     const host =
       port.nodePort ??
       (current !== undefined && isFree(current) ? current : freePort(`${name}:${port.port}`, isFree))
     const { first, last } = NODE_PORTS
-    const problem = host === null ? `all ports from ${first} to ${last} are taken` : whyTaken(keyOf(host))
+    const problem = host === null ? `all ports from ${first} to ${last} are taken` : findConflict(keyOf(host))
     if (host === null || problem !== undefined) {
       const path = pathOf(key, `ports[${number}].nodePort`)
       return { refusal: refuse('E_INVALID', `${path}: ${problem}`, { path }) }
@@ -71,18 +72,21 @@ const freePort = (name: string, isFree: (port: number) => boolean): number | nul
   return null
 }
 
-/** The pod that has a port, or why a service cannot have it, by `8080/tcp`. `key`: of the service itself. */
+/**
+ * Maps each port in use, such as `8080/tcp`, to the pod that holds it or to an error message. `key` is the service's
+ * own row, which is excluded.
+ */
 const portOwners = (tables: Tables, key: string): ReadonlyMap<string, Pod | string> => {
   const owners = new Map<string, Pod | string>()
   const own = key.startsWith('workload/') ? key.slice('workload/'.length) : null
   for (const pod of tables.pods.values()) {
-    // Pods of the workload itself may have it until an update replaces them.
+    // The workload's own pods may hold the port until a rollout replaces them.
     if (isEnded(pod.state) || pod.workload === own) continue
     for (const port of pod.ports) owners.set(portKey(port), pod)
   }
   for (const { state, name, peerAddress, apiAddress } of tables.nodes.values()) {
     if (state === 'left') continue
-    // The nodes send each other the packets of pods by UDP.
+    // UDP is reserved too, because the overlay network sends pod traffic between nodes over UDP.
     for (const address of [peerAddress, apiAddress ?? peerAddress])
       for (const protocol of ['tcp', 'udp'] as const) {
         const port = portKey({ host: Number(address.slice(address.lastIndexOf(':') + 1)), protocol })

@@ -1,4 +1,4 @@
-/** The cluster's ranges, and the number that gives each node its part of them. */
+/** Sets the cluster's CIDR ranges, and gives each node the number that selects its pod subnet. */
 import type { Node } from '../../model/node.ts'
 import { nodeNumberMax, validateCidrs } from '../../rules/network/ranges.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
@@ -8,7 +8,7 @@ import { assignAll } from './assign.ts'
 
 type SetNetwork = Extract<Command, { type: 'cluster/SetNetwork' }>
 
-/** Several members may send it when the last one has been upgraded. Only the first counts. */
+/** Only the first command has an effect. Several members may send it once the last member has been upgraded. */
 export const setNetwork = (tables: Tables, { network }: SetNetwork): Refusal | null => {
   const { cluster } = tables
   if (!cluster) return refuse('E_NOT_FOUND', 'there is no cluster yet')
@@ -22,7 +22,10 @@ export const setNetwork = (tables: Tables, { network }: SetNetwork): Refusal | n
   return null
 }
 
-/** The smallest free number. A node keeps its own. Beyond the range it has none, and its pods have only ports of the node. */
+/**
+ * Gives the node the smallest free subnet number, unless it already has one. If the range is exhausted, the node gets
+ * no number, and its pods have only host ports.
+ */
 export const withNumber = (tables: Tables, node: Node): Node => {
   const network = tables.cluster?.network
   if (!network || node.number !== undefined) return node

@@ -1,4 +1,4 @@
-/** When a workload was last used. One that sleeps when nobody uses it wakes with the next use. */
+/** Scale to zero: records when a workload last had connections, and wakes it if it is asleep. */
 import type { Workload, WorkloadSpec } from '../../model/workload.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
 import type { Tables } from '../../state/tables.ts'
@@ -6,20 +6,20 @@ import { type ApplyContext, refuse } from '../step.ts'
 
 type Use = Extract<Command, { type: 'workload/Use' }>
 
-/** Leaves `modifiedIndex` as it is, because no client has changed the workload. */
+/** `modifiedIndex` is unchanged, because no client has changed the workload. */
 export const useWorkload = (tables: Tables, { name, atMs }: Use): Refusal | null => {
   const workload = tables.workloads.get(name)
   if (!workload) return refuse('E_NOT_FOUND', `there is no workload ${name}`, { workload: name })
   const { sleepAfterMs } = workload.spec
   if (sleepAfterMs === undefined) return null
   const { isAsleep: _, usedAtMs = 0, ...awake } = workload
-  // A time far ahead comes from a wrong clock.
+  // Keeps a later stored time, unless it is so far in the future that it must come from a wrong clock.
   const isLater = usedAtMs > atMs && usedAtMs <= atMs + sleepAfterMs
   tables.workloads.set(name, { ...awake, usedAtMs: isLater ? usedAtMs : atMs })
   return null
 }
 
-/** For a row that a client writes. */
+/** Resets the idle timer, for a row that a client writes. */
 export const usedNow = (
   { sleepAfterMs }: WorkloadSpec,
   { atMs }: ApplyContext,

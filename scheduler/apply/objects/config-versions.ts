@@ -1,4 +1,4 @@
-/** The earlier data of a config. A change adds one, and a client can write it again. */
+/** The version history of a config. Each change of the data adds a version, which a client can restore. */
 
 import type { ConfigVersion } from '../../model/config.ts'
 import type { ClusterObject, ObjectSpec } from '../../model/object.ts'
@@ -6,10 +6,10 @@ import { isSame } from '../../primitives/canonical.ts'
 import type { ApplyContext } from '../step.ts'
 
 const VERSIONS_MAX = 10
-/** Of all versions together, in characters. The newest is always kept. */
+/** The maximum total length of all versions, in characters. The newest version is always retained. */
 const VERSIONS_LENGTH_MAX = 1024 * 1024
 
-/** What a write leaves of the field `versions`. */
+/** Returns the `versions` field after a write. The result is empty if the history is unchanged. */
 export const versionsAfter = (
   before: ClusterObject | undefined,
   next: ObjectSpec,
@@ -19,10 +19,10 @@ export const versionsAfter = (
   const { versions = [], spec } = before
   if (isSame(spec.data, next.data)) return {}
   const number = (versions.at(-1)?.number ?? 0) + 1
-  return { versions: shortened([...versions, { number, endedAtMs: atMs, data: spec.data }]) }
+  return { versions: trimVersions([...versions, { number, endedAtMs: atMs, data: spec.data }]) }
 }
 
-const shortened = (versions: readonly ConfigVersion[]): readonly ConfigVersion[] => {
+const trimVersions = (versions: readonly ConfigVersion[]): readonly ConfigVersion[] => {
   let length = 0
   const older = versions.toReversed().findIndex(({ data }, position) => {
     for (const [key, value] of Object.entries(data)) length += key.length + value.length

@@ -1,4 +1,4 @@
-/** Creating and changing cluster objects. */
+/** Creates and updates cluster objects. */
 
 import type { Config } from '../../model/config.ts'
 import type { ClusterObject, ObjectSpec } from '../../model/object.ts'
@@ -11,52 +11,52 @@ import type { Tables } from '../../state/tables.ts'
 import { validateObject } from '../../validate/object.ts'
 import { checkLock, checkManifest, checkOwner, createdMeta, documentsAfter, modifiedMeta } from '../meta.ts'
 import { assignObject } from '../network/assign.ts'
-import { type ApplyContext, refuse } from '../step.ts'
+import { type ApplyContext, refuse, refuseInvalid } from '../step.ts'
 import { replacePods } from '../workloads/workloads.ts'
 import { versionsAfter } from './config-versions.ts'
 import { checkHome, withHome } from './volumes.ts'
 
 type Put = Extract<Command, { type: 'object/Put' }>
 
-/** An equal object changes nothing. */
+/** Writing an identical object is a no-op. */
 export const putObject = (tables: Tables, command: Put, step: ApplyContext): Refusal | null => {
   const { checkIndex, manifest } = command
   const key = objectKey(command.spec)
-  const former = tables.objects.get(key)
-  const before = former?.isRemoved ? undefined : former
+  const previous = tables.objects.get(key)
+  const before = previous?.isRemoved ? undefined : previous
   const spec = withHome(command.spec, before)
   const refusal =
     checkLock(tables, key, before, checkIndex) ??
-    checkSpec(spec, before) ??
+    checkSpec(tables, spec, before) ??
     checkHome(tables, spec) ??
     checkManifest(manifest) ??
     checkOwner(tables, key, command.owner)
   if (refusal) return refusal
-  const wanted = { spec, ...documentsAfter(before ?? {}, command) }
-  if (before && isSame({ ...before, ...wanted }, before)) return null
+  const desired = { spec, ...documentsAfter(before ?? {}, command) }
+  if (before && isSame({ ...before, ...desired }, before)) return null
   const service = assignObject(tables, spec, before)
   if ('refusal' in service) return service.refusal
   const meta = before
     ? { ...unassigned(before), ...modifiedMeta(tables, before, step) }
     : createdMeta(tables, step)
-  tables.objects.set(key, { ...meta, ...wanted, ...versionsAfter(before, spec, step), ...service })
-  if (spec.type === 'config') replaceUsers(tables, { before: former, spec }, command, step)
+  tables.objects.set(key, { ...meta, ...desired, ...versionsAfter(before, spec, step), ...service })
+  if (spec.type === 'config') replaceUsers(tables, { before: previous, spec }, command, step)
   return null
 }
 
 const unassigned = ({ assigned: _, ...object }: ClusterObject): ClusterObject => object
 
-const checkSpec = (spec: ObjectSpec, before: ClusterObject | undefined): Refusal | null => {
+const checkSpec = (tables: Tables, spec: ObjectSpec, before: ClusterObject | undefined): Refusal | null => {
   const problem = validateObject(spec)[0]
-  if (problem) return refuse('E_INVALID', `${problem.path}: ${problem.message}`, { path: problem.path })
+  if (problem) return refuseInvalid(tables, problem)
   if (before?.spec.type === 'config' && spec.type === 'config' && before.spec.secret !== spec.secret) {
-    const [was, wanted] = before.spec.secret ? ['a secret', 'a config'] : ['a config', 'a secret']
-    return refuse('E_INVALID', `${spec.name} is ${was} and cannot become ${wanted}: remove it first`, {
+    const [was, desired] = before.spec.secret ? ['a secret', 'a config'] : ['a config', 'a secret']
+    return refuse('E_INVALID', `${spec.name} is ${was} and cannot become ${desired}: remove it first`, {
       object: objectKey(spec),
     })
   }
-  const isFixed = before?.spec.type === 'config' && before.spec.immutable === true
-  if (!isFixed || isSame({ ...before.spec, labels: {} }, { ...spec, labels: {} })) return null
+  const isImmutable = before?.spec.type === 'config' && before.spec.immutable === true
+  if (!isImmutable || isSame({ ...before.spec, labels: {} }, { ...spec, labels: {} })) return null
   return refuse('E_INVALID', `${objectKey(spec)} is immutable: remove it first, or use another name`, {
     object: objectKey(spec),
   })
@@ -68,8 +68,8 @@ type ConfigWrite = {
 }
 
 /**
- * New pods for the workloads that use what has changed. A batch runs once, with what it started with. Pods that wait for a missing config
- * start with it.
+ * Replaces the pods of workloads that use the changed keys of a config. Batches keep the data that they started with.
+ * Pods that were waiting for a missing config need no replacement, because they start with the new data.
  */
 const replaceUsers = (
   tables: Tables,
@@ -77,13 +77,14 @@ const replaceUsers = (
   { updatesInPlace }: Put,
   step: ApplyContext,
 ): void => {
-  const former = before?.spec.type === 'config' ? before.spec.data : {}
-  const keys = new Set(Object.keys({ ...former, ...data }).filter(key => former[key] !== data[key]))
+  const previous = before?.spec.type === 'config' ? before.spec.data : {}
+  const keys = new Set(Object.keys({ ...previous, ...data }).filter(key => previous[key] !== data[key]))
   if (keys.size === 0) return
   const change = { keys, isNew: before === undefined, updatesInPlace: updatesInPlace === true }
   for (const workload of workloadsWithKeys(tables, name, change))
     if (workload.spec.kind !== 'batch' && !isResting(workload)) replacePods(tables, workload, step)
-  // Pods of an earlier version may still run, and its template may return.
+  // Pods of an earlier version may still be running. Marks them as stale, so that a rollback to their template does not
+  // keep them.
   for (const workload of workloadsWithKeys(tables, name, change, pastSpecs))
     tables.workloads.set(workload.spec.name, { ...workload, freshGeneration: workload.generation })
 }

@@ -1,4 +1,4 @@
-/** The objects of volumes: `apply` makes them for pods, and notes the node that has the files. */
+/** Volume objects: `apply` creates them on demand for pods, and binds each to the node that holds its data. */
 import type { ClusterObject, ObjectSpec } from '../../model/object.ts'
 import type { Pod, PodId } from '../../model/pod.ts'
 import { isAnonymousVolume, volumeKey } from '../../rules/workloads/volumes.ts'
@@ -7,7 +7,10 @@ import type { Tables } from '../../state/tables.ts'
 import { createdMeta } from '../meta.ts'
 import { type ApplyContext, refuse } from '../step.ts'
 
-/** For the pods that a plan has just started. Objects are made in the order of a snapshot: by their keys. */
+/**
+ * Binds the volumes of the pods that a plan has just started. Objects are created in name order, which is their order
+ * in a snapshot.
+ */
 export const bindVolumes = (tables: Tables, pods: readonly PodId[], step: ApplyContext): void => {
   const users = new Map<string, Pod>()
   for (const id of pods) {
@@ -17,14 +20,14 @@ export const bindVolumes = (tables: Tables, pods: readonly PodId[], step: ApplyC
   for (const name of [...users.keys()].sort()) bind(tables, name, users.get(name)!, step)
 }
 
-/** A volume without a name goes with a container that is removed after its end, as in Docker. */
+/** An anonymous volume is owned by an auto-removed container, and is deleted with it, as with `docker run --rm`. */
 const ownerOf = (tables: Tables, name: string, { workload }: Pod): Pick<ClusterObject, 'owner'> => {
   const spec = tables.workloads.get(workload)?.spec
   const isOwned = isAnonymousVolume(name) && spec?.pod.keepContainers === true && spec.ttlAfterEndMs === 0
   return isOwned ? { owner: `workload/${workload}` } : {}
 }
 
-/** Leaves `modifiedIndex` as it is, because no client has changed the object. */
+/** Creates or binds one volume. `modifiedIndex` is unchanged, because no client has changed the object. */
 const bind = (tables: Tables, name: string, user: Pod, step: ApplyContext): void => {
   const { node } = user
   const key = volumeKey(name)
@@ -39,13 +42,13 @@ const bind = (tables: Tables, name: string, user: Pod, step: ApplyContext): void
     tables.objects.set(key, { ...object, spec: { ...object.spec, node } })
 }
 
-/** A client that writes a volume without a node changes nothing about where its files are. */
+/** Keeps a volume's existing node binding when a client writes the volume without a node. */
 export const withHome = (spec: ObjectSpec, before: ClusterObject | undefined): ObjectSpec =>
   spec.type === 'volume' && spec.node === null && !spec.shared && before?.spec.type === 'volume'
     ? { ...spec, node: before.spec.node }
     : spec
 
-/** The node that a client names must be a member. One that has left since keeps its volumes. */
+/** A newly named node must be a member. An existing binding stays valid even after its node has left. */
 export const checkHome = (tables: Tables, spec: ObjectSpec): Refusal | null => {
   if (spec.type !== 'volume' || spec.node === null) return null
   const before = tables.objects.get(volumeKey(spec.name))?.spec

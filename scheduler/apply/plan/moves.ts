@@ -1,4 +1,4 @@
-/** Marks a pod that gives way to another one of its slot for a more even load, or lets it stay after all. */
+/** Rebalancing: marks a pod to be replaced on another node, or cancels that move. */
 import type { PlanChange } from '../../state/plan-changes.ts'
 import { type Tables, updatePod } from '../../state/tables.ts'
 import type { ApplyContext } from '../step.ts'

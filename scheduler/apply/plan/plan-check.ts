@@ -1,6 +1,7 @@
 /**
- * Checks the changes of a plan against the present state, each as if the earlier ones were done. Changes no row. If one change does not
- * fit, the whole plan is refused.
+ * Optimistic concurrency control for plans. Checks each change against the current state, as if the earlier changes
+ * were applied, without writing any row. If one change conflicts, the whole plan is rejected. A slot is a workload's
+ * replica number.
  */
 
 import type { Resources } from '../../model/container.ts'
@@ -45,14 +46,14 @@ export class PlanCheck {
   readonly #startedIds = new Set<PodId>()
   readonly #startedSlots = new Set<string>()
   readonly #reserved = new Map<NodeId, Resources>()
-  /** Of workloads with a limit for each node, by workload and node. */
+  /** Pod counts by workload and node, for workloads with `maxPerNode`. */
   readonly #ownCounts = new Map<string, number>()
   readonly #ports = new Map<string, Set<string>>()
   #published: ReadonlyMap<string, string> | null = null
   #volumeNodes: Map<string, Set<NodeId>> | null = null
   #sharing: ReadonlyMap<string, readonly Node[]> | null = null
-  /** Where pods are, for workloads that keep apart. Null: none has asked. */
-  #places: PodTopology | null = null
+  /** Pod counts by topology domain, for anti-affinity. Null until first needed. */
+  #topology: PodTopology | null = null
   readonly #taken: (readonly [Workload, NodeId])[] = []
 
   constructor(tables: Tables, plan: Plan) {
@@ -60,7 +61,7 @@ export class PlanCheck {
     this.#basedOnIndex = plan.basedOnIndex
   }
 
-  /** Null when the change fits. The checks of the next changes then count it as done. */
+  /** Returns null if the change is valid. Later checks then treat the change as applied. */
   check(change: PlanChange): Refusal | null {
     switch (change.type) {
       case 'start':
@@ -135,7 +136,9 @@ export class PlanCheck {
     return this.#newerInSlot(pod.workload, pod.slot)
   }
 
-  /** The other pods of the slot must not have changed since, because they may be the reason for the stop. */
+  /**
+   * The slot's other pods must be unchanged since the plan was computed, because they may be the reason for the stop.
+   */
   #checkStop(id: PodId): Refusal | null {
     const pod = this.#tables.pods.get(id)
     if (!pod || isEnded(pod.state) || this.#lost.has(id)) return this.#stale('the pod has ended', { pod: id })
@@ -165,12 +168,12 @@ export class PlanCheck {
     if (malformed) return refuse('E_INVALID', malformed, facts)
     const changed = this.#checkWorkload(pod.workload)
     if (changed) return changed
-    const present = this.#tables.workloads.get(pod.workload)!
-    const workload = inGeneration(present, pod.generation)
+    const current = this.#tables.workloads.get(pod.workload)!
+    const workload = inGeneration(current, pod.generation)
     const node = this.#tables.nodes.get(pod.node)
-    if (present.stopped) return this.#stale(`workload ${pod.workload} is stopped`, facts)
-    if (present.isAsleep) return this.#stale(`workload ${pod.workload} is asleep`, facts)
-    if (present.batch?.end) return this.#stale(`the batch ${pod.workload} has ended`, facts)
+    if (current.stopped) return this.#stale(`workload ${pod.workload} is stopped`, facts)
+    if (current.isAsleep) return this.#stale(`workload ${pod.workload} is asleep`, facts)
+    if (current.batch?.end) return this.#stale(`the batch ${pod.workload} has ended`, facts)
     if (pod.generation !== workload?.generation) return this.#stale('another generation is wanted', facts)
     if (workload.spec.kind !== 'global' && !isWantedSlot(workload, pod.slot))
       return this.#stale('the slot is not wanted', facts)
@@ -179,11 +182,11 @@ export class PlanCheck {
       this.#checkNode(node, facts) ??
       this.#checkSlot(pod, workload, facts) ??
       this.#checkVolumes(pod, workload, facts) ??
-      this.#checkApart(workload, node, facts) ??
-      this.#checkRoom(pod, workload, node, facts)
+      this.#checkAntiAffinity(workload, node, facts) ??
+      this.#checkCapacity(pod, workload, node, facts)
     if (refusal) return refusal
-    if (this.#places === null) this.#taken.push([workload, node.id])
-    else this.#places.take(workload, this.#places.rowOf.get(node.id)!)
+    if (this.#topology === null) this.#taken.push([workload, node.id])
+    else this.#topology.take(workload, this.#topology.rowOf.get(node.id)!)
     this.#startedIds.add(pod.id)
     this.#startedSlots.add(facts.slot)
     return null
@@ -218,7 +221,7 @@ export class PlanCheck {
     return isHeld || live.length > 1 ? this.#stale('the slot has a live owner', facts) : null
   }
 
-  /** Each volume is on the node or on none yet, and no pod uses it elsewhere. */
+  /** Each volume must be unbound or bound to the pod's node, and no pod on another node may be using it. */
   #checkVolumes(pod: NewPod, { spec }: Workload, facts: Facts): Refusal | null {
     const volumes = ownVolumes(this.#tables, spec, pod.slot)
     if (volumes.length === 0) return null
@@ -240,7 +243,7 @@ export class PlanCheck {
     return users
   }
 
-  #checkRoom(pod: NewPod, workload: Workload, node: Node, facts: Facts): Refusal | null {
+  #checkCapacity(pod: NewPod, workload: Workload, node: Node, facts: Facts): Refusal | null {
     const { kind, place, pod: template } = workload.spec
     const isLimited = kind !== 'global' && place.maxPerNode !== null
     const ownCount = isLimited ? this.#ownCountOn(node, pod.workload) : 0
@@ -263,20 +266,20 @@ export class PlanCheck {
     return null
   }
 
-  #checkApart({ spec }: Workload, node: Node, facts: Facts): Refusal | null {
+  #checkAntiAffinity({ spec }: Workload, node: Node, facts: Facts): Refusal | null {
     for (const affinity of spec.place.podAffinity ?? []) {
       if (!affinity.hard || affinity.atMost === undefined) continue
-      this.#places ??= this.#findPlaces()
-      const census = this.#places.censusOf(affinity, spec.name)
-      const domain = census.domains[this.#places.rowOf.get(node.id)!]
+      this.#topology ??= this.#buildTopology()
+      const census = this.#topology.censusOf(affinity, spec.name)
+      const domain = census.domains[this.#topology.rowOf.get(node.id)!]
       if (domain !== undefined && census.live(domain) > affinity.atMost)
         return this.#stale(`node ${node.name} has pods near it that ${spec.name} keeps apart from`, facts)
     }
     return null
   }
 
-  /** With the new pods that are checked already. */
-  #findPlaces(): PodTopology {
+  /** Builds the topology counts, including the new pods that have already passed their checks. */
+  #buildTopology(): PodTopology {
     const nodes = [...this.#tables.nodes.values()]
     const places = new PodTopology(this.#tables, nodes, new Map(nodes.map(({ id }, row) => [id, row])))
     for (const [workload, id] of this.#taken) places.take(workload, places.rowOf.get(id)!)
@@ -325,8 +328,8 @@ export class PlanCheck {
   }
 
   #portsAt(address: string): Set<string> {
-    const known = this.#ports.get(address)
-    if (known) return known
+    const cached = this.#ports.get(address)
+    if (cached) return cached
     this.#sharing ??= nodesByAddress(this.#tables)
     const taken = new Set<string>()
     for (const node of this.#sharing.get(address) ?? [])

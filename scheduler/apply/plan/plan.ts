@@ -1,4 +1,4 @@
-/** Applies plans: all changes of a plan, or none. */
+/** Applies a plan atomically: all of its changes, or none. */
 
 import type { PodId } from '../../model/pod.ts'
 import type { Revision, Workload } from '../../model/workload.ts'
@@ -15,7 +15,7 @@ import { bindVolumes } from '../objects/volumes.ts'
 import type { ApplyContext } from '../step.ts'
 import { retirePod } from '../workloads/pods.ts'
 import { PlanCheck } from './plan-check.ts'
-import { isWorkloadStep, takeStep } from './steps.ts'
+import { takeStep } from './steps.ts'
 
 type ApplyPlan = Extract<Command, { type: 'plan/Apply' }>
 type Start = Extract<PlanChange, { type: 'start' }>
@@ -29,7 +29,8 @@ export const applyPlan = (tables: Tables, { plan }: ApplyPlan, step: ApplyContex
     const refusal = planCheck.check(change)
     if (refusal) return refusal
   }
-  // A lost pod may be the last with its template, which the next pod of the slot needs.
+  // Looks up the templates first. Marking the last pod of a generation as lost deletes its template, which its
+  // replacement may need.
   const starts = startsInOrder(plan.changes).map(({ pod }) => ({
     pod,
     version: inGeneration(tables.workloads.get(pod.workload)!, pod.generation)!,
@@ -44,11 +45,14 @@ export const applyPlan = (tables: Tables, { plan }: ApplyPlan, step: ApplyContex
     step,
   )
   for (const change of plan.changes) if (change.type === 'pend') pend(tables, change)
-  for (const change of plan.changes) if (isWorkloadStep(change)) takeStep(tables, change, step)
+  for (const change of plan.changes) takeStep(tables, change, step)
   return null
 }
 
-/** In the order of a snapshot. All have the index of this entry, so they are sorted by name. */
+/**
+ * Returns the pod starts in snapshot order. All new pods share this entry's index, so they are sorted by workload and
+ * slot.
+ */
 const startsInOrder = (changes: readonly PlanChange[]): readonly Start[] =>
   changes
     .filter(change => change.type === 'start')
@@ -77,26 +81,26 @@ const lose = (
   updatePod(tables, { ...pod, state: 'lost', reason, modifiedIndex: step.index, stateChangedAtMs: step.atMs })
 }
 
-/** `version`: the workload with the template of the pod. */
+/** Inserts a new pod. `version` is the workload with the template of the pod's generation. */
 const start = (tables: Tables, pod: Start['pod'], version: Workload, step: ApplyContext): void => {
   const { spec } = version
-  const keeper = reusablePodOf(tables, version, pod.slot)
+  const reused = reusablePodOf(tables, version, pod.slot)
   const volumes = ownVolumes(tables, spec, pod.slot)
   const lease = leaseOf(spec)
   insertPod(tables, {
     ...pod,
     resources: resourceRequestsOf(spec.pod),
     ...(volumes.length > 0 ? { volumes } : {}),
-    ...(keeper?.node === pod.node ? { resumes: keeper.resumes ?? keeper.id } : {}),
+    ...(reused?.node === pod.node ? { resumes: reused.resumes ?? reused.id } : {}),
     ...(lease === null ? {} : { lease }),
     createdIndex: step.index,
     modifiedIndex: step.index,
   })
-  const present = tables.workloads.get(pod.workload)!
+  const current = tables.workloads.get(pod.workload)!
   const { generation } = pod
-  const workload = keepRevision(present, { generation, pod: spec.pod, restart: spec.restart })
+  const workload = keepRevision(current, { generation, pod: spec.pod, restart: spec.restart })
   const isFirst = spec.dependsOn !== undefined && !workload.hasStarted
-  if (workload !== present || isFirst || workload.pending.some(({ slot }) => slot === pod.slot))
+  if (workload !== current || isFirst || workload.pending.some(({ slot }) => slot === pod.slot))
     tables.workloads.set(pod.workload, {
       ...workload,
       pending: workload.pending.filter(({ slot }) => slot !== pod.slot),
@@ -104,7 +108,7 @@ const start = (tables: Tables, pod: Start['pod'], version: Workload, step: Apply
     })
 }
 
-/** An older template is in the row as long as a pod has it. */
+/** Adds an older generation's template back to `past`, which must hold it for as long as a pod uses it. */
 const keepRevision = (workload: Workload, revision: Revision): Workload =>
   revisionOf(workload, revision.generation) === null
     ? { ...workload, past: [...workload.past, revision].sort((a, b) => a.generation - b.generation) }
@@ -114,7 +118,7 @@ const sleep = (tables: Tables, { workload: name }: Sleep): void => {
   tables.workloads.set(name, { ...tables.workloads.get(name)!, isAsleep: true })
 }
 
-/** Leaves `modifiedIndex` as it is, because no client has changed the workload. */
+/** Records the pending slots. `modifiedIndex` is unchanged, because no client has changed the workload. */
 const pend = (tables: Tables, { workload: name, slots }: Pend): void => {
   const workload = tables.workloads.get(name)!
   tables.workloads.set(name, { ...workload, pending: slots })

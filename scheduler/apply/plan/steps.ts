@@ -1,4 +1,4 @@
-/** Applies the steps of workloads that a plan contains (plan/steps.ts). The plan was checked before. */
+/** Applies the workload-level changes of a plan (plan/steps.ts). `PlanCheck` has already validated them. */
 import type { PlanChange } from '../../state/plan-changes.ts'
 import type { Tables } from '../../state/tables.ts'
 import type { ApplyContext } from '../step.ts'
@@ -7,12 +7,8 @@ import { takeRolloutStep } from '../workloads/rollouts.ts'
 import { takeRun } from '../workloads/runs.ts'
 import { movePod } from './moves.ts'
 
-type WorkloadStep = Extract<PlanChange, { type: 'rollout' | 'batch' | 'run' | 'move' }>
-
-export const isWorkloadStep = (change: PlanChange): change is WorkloadStep =>
-  change.type === 'rollout' || change.type === 'batch' || change.type === 'run' || change.type === 'move'
-
-export const takeStep = (tables: Tables, change: WorkloadStep, step: ApplyContext): void => {
+/** Ignores the other changes, which `applyPlan` handles itself. */
+export const takeStep = (tables: Tables, change: PlanChange, step: ApplyContext): void => {
   switch (change.type) {
     case 'rollout':
       return takeRolloutStep(tables, change.workload, change.step, step)
@@ -22,5 +18,7 @@ export const takeStep = (tables: Tables, change: WorkloadStep, step: ApplyContex
       return takeRun(tables, change.workload, change.run, step)
     case 'move':
       return movePod(tables, change, step)
+    default:
+      return
   }
 }

@@ -1,4 +1,6 @@
-/** Applies the leader's decisions about batches, and what a client's change leaves of their end. */
+/**
+ * Applies the leader's status transitions for batches, and decides whether a client's change resets a batch's status.
+ */
 
 import type { Workload } from '../../model/workload.ts'
 import type { BatchStep } from '../../model/workload-parts/batch.ts'
@@ -9,10 +11,10 @@ import type { Tables } from '../../state/tables.ts'
 import type { ApplyContext } from '../step.ts'
 import { deleteWorkload } from './remove.ts'
 
-/** Leaves `modifiedIndex` as it is, because no client has changed the workload. */
+/** `modifiedIndex` is unchanged, because no client has changed the workload. */
 export const stepBatch = (tables: Tables, name: string, step: BatchStep, context: ApplyContext): void => {
   const workload = tables.workloads.get(name)
-  // The plan may have removed its owner before.
+  // An earlier change in the same plan may have deleted the workload together with its owner.
   if (workload === undefined) return
   switch (step.type) {
     case 'begin':
@@ -29,7 +31,10 @@ export const stepBatch = (tables: Tables, name: string, step: BatchStep, context
   }
 }
 
-/** Why the step no longer fits; null: it does. A pod may have ended since it was decided. */
+/**
+ * Returns why the transition is stale, or null if it is still valid. A pod may have terminated since the leader
+ * decided.
+ */
 export const whyUnfitStep = (tables: Tables, workload: Workload, step: BatchStep): string | null => {
   const { batch, spec } = workload
   if (spec.kind !== 'batch')
@@ -40,13 +45,14 @@ export const whyUnfitStep = (tables: Tables, workload: Workload, step: BatchStep
   if (step.type !== 'end') return null
   if (batch === undefined) return 'the batch has not begun'
   const { succeededCount } = progressOf(tables, workload)
-  const isWhole = succeededCount === spec.count
-  return isWhole === (step.as === 'succeeded') ? null : 'a pod of the batch has ended since'
+  const isComplete = succeededCount === spec.count
+  return isComplete === (step.as === 'succeeded') ? null : 'a pod of the batch has ended since'
 }
 
 /**
- * A new generation runs all slots again. More slots, or other rules for a batch that has failed, let it go on. A stopped one begins
- * again when it is started.
+ * Whether a batch keeps its status after a client's change. A new generation reruns all pods. A succeeded batch resumes
+ * if its count grows, and a failed batch if its count, restart policy or deadline changes. Stopping an unfinished batch
+ * resets it.
  */
 export const keepsBatch = (before: Workload, after: Workload): boolean => {
   if (before.generation !== after.generation) return false

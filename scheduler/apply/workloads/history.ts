@@ -1,7 +1,8 @@
-/** The earlier versions of a workload. An update adds one, and a rollback uses them. */
+/** The version history of a workload. Each template change adds a version, and rollbacks restore one. */
 
 import { isEnded, isReady } from '../../model/lifecycle.ts'
 import type { Version, Workload, WorkloadSpec } from '../../model/workload.ts'
+import { memoized } from '../../objects/memoized.ts'
 import { isSame } from '../../primitives/canonical.ts'
 import { sameLease } from '../../rules/pods/lease.ts'
 import { wasAvailable } from '../../rules/workloads/rollout.ts'
@@ -10,10 +11,13 @@ import { sameTemplate } from '../../validate/spec.ts'
 import { isOldEntry } from '../protocol.ts'
 
 const VERSIONS_MAX = 10
-/** Of all versions together as JSON. The newest is always kept. */
+/** The maximum total length of all versions as JSON. The newest version is always retained. */
 const VERSIONS_LENGTH_MAX = 256 * 1024
 
-/** Adds the present version to the earlier ones, because `next` replaces it. A version with the template of `next` is removed there. */
+/**
+ * Adds the current version to the history, because `next` replaces it. Any version with the same template as `next`
+ * leaves the history.
+ */
 export const rememberVersion = (
   tables: Tables,
   workload: Workload,
@@ -33,23 +37,28 @@ export const rememberVersion = (
     ...(rollout ? { rollout } : {}),
     ...(origin ? { origin } : {}),
   }
-  const again: Version[] = []
+  const matching: Version[] = []
   const past: Version[] = []
   for (const version of [...versions, ended])
-    (sameTemplate(version.spec.pod, next.pod) && sameLease(version.spec, next) ? again : past).push(version)
-  const kept = shortened(past)
+    (sameTemplate(version.spec.pod, next.pod) && sameLease(version.spec, next) ? matching : past).push(
+      version,
+    )
+  const retained = trimVersions(past)
   const { freshGeneration = 0 } = workload
-  const running = again
+  const running = matching
     .flatMap(version => runningOf(tables, version, next))
     .filter(other => other >= freshGeneration)
   return {
     ...rest,
-    ...(kept.length > 0 ? { versions: kept } : {}),
+    ...(retained.length > 0 ? { versions: retained } : {}),
     ...(running.length > 0 ? { resumed: running } : {}),
   }
 }
 
-/** Generations whose pods need not be replaced. A batch always runs again. */
+/**
+ * Returns the version's generations whose live pods need no replacement under `next`. A batch always reruns, so it has
+ * none.
+ */
 const runningOf = (tables: Tables, version: Version, next: WorkloadSpec): readonly number[] =>
   next.kind === 'batch' || !isSame(version.spec.restart, next.restart)
     ? []
@@ -57,18 +66,10 @@ const runningOf = (tables: Tables, version: Version, next: WorkloadSpec): readon
         hasLivePod(tables, next.name, generation),
       )
 
-/** Versions never change, and each change of a workload asks for the length of all. */
-const lengths = new WeakMap<Version, number>()
+/** Memoized, because versions are immutable, and each template change sums the lengths of all of them. */
+const lengthOf = memoized(({ spec, manifests }: Version) => JSON.stringify([spec, manifests ?? {}]).length)
 
-const lengthOf = (version: Version): number => {
-  const known = lengths.get(version)
-  if (known !== undefined) return known
-  const { length } = JSON.stringify([version.spec, version.manifests ?? {}])
-  lengths.set(version, length)
-  return length
-}
-
-const shortened = (versions: readonly Version[]): readonly Version[] => {
+const trimVersions = (versions: readonly Version[]): readonly Version[] => {
   let length = 0
   const older = versions.toReversed().findIndex((version, number) => {
     length += lengthOf(version)
@@ -77,14 +78,14 @@ const shortened = (versions: readonly Version[]): readonly Version[] => {
   return older < 0 ? versions : versions.slice(versions.length - older)
 }
 
-/** A pod of the present version has failed, and none stays up. */
+/** Whether a pod of the current generation has failed, and none is ready without recent failures. */
 const hasFailed = (tables: Tables, { spec, generation }: Workload): boolean => {
   const own = podsOfWorkload(tables, spec.name).filter(pod => pod.generation === generation)
   const isFailing = own.some(pod => pod.state === 'failed' || (pod.failures ?? 0) > 0)
   return isFailing && !own.some(pod => !isEnded(pod.state) && isReady(pod) && pod.failures === undefined)
 }
 
-/** Whether pods of this template have stayed up in an earlier version. */
+/** Whether this template's pods became available in an earlier version. */
 export const isProven = ({ versions = [] }: Pick<Workload, 'versions'>, { pod }: WorkloadSpec): boolean =>
   versions.some(
     version => version.hasFailed !== true && wasAvailable(version) && sameTemplate(version.spec.pod, pod),

@@ -1,4 +1,7 @@
-/** What kept containers may use changes while they run, as `docker update` does it. */
+/**
+ * In-place updates of running containers, like `docker update`. Resources can change in place only in pods with
+ * `keepContainers`.
+ */
 
 import type { ContainerSpec } from '../../model/container.ts'
 import type { DOCKER_OPTIONS } from '../../model/docker-options.ts'
@@ -12,7 +15,7 @@ import type { Refusal } from '../../state/commands.ts'
 import { podsOfWorkload, slotKey, type Tables, updatePod } from '../../state/tables.ts'
 import { type ApplyContext, refuse } from '../step.ts'
 
-/** Engines change them in a running container. */
+/** The options that container engines can change in a running container. */
 const ADJUSTABLE: ReadonlySet<string> = new Set([
   'BlkioWeight',
   'CpuShares',
@@ -36,12 +39,12 @@ const fixedPartOf = ({
 
 type Change = Pick<WorkloadSpec, 'pod' | 'update'>
 
-/** The containers can go on with the new template. */
+/** Whether the new template can be applied in place, without replacing the pods. */
 export const isAdjustable = (before: Change, { pod: after, update }: Change): boolean => {
-  const former = update.keepsRelabelled ? { ...before.pod, labels: after.labels } : before.pod
-  if (former.keepContainers !== true) return isSame(former, after)
+  const previous = update.keepsRelabelled ? { ...before.pod, labels: after.labels } : before.pod
+  if (previous.keepContainers !== true) return isSame(previous, after)
   return isSame(
-    { ...former, containers: former.containers.map(fixedPartOf) },
+    { ...previous, containers: previous.containers.map(fixedPartOf) },
     { ...after, containers: after.containers.map(fixedPartOf) },
   )
 }
@@ -51,24 +54,24 @@ const ownersOf = (tables: Tables, name: string, generation: number): readonly Po
 
 type Adjusted = { readonly name: string; readonly generation: number; readonly pod: PodTemplate }
 
-/** Null: the node of each pod has room for what it is to reserve. */
+/** Rejects the change if a pod's node lacks the capacity for the new resource requests. */
 export const checkAdjusted = (
   tables: Tables,
   { name, generation, pod: template }: Adjusted,
 ): Refusal | null => {
-  const wanted = resourceRequestsOf(template)
+  const requests = resourceRequestsOf(template)
   for (const pod of ownersOf(tables, name, generation)) {
     const node = tables.nodes.get(pod.node)!
     const reserved = reservedOn(tables, node, other => other === pod)
-    for (const [key, text, what] of [
+    for (const [key, format, what] of [
       ['cpuMillis', cores, 'CPU'],
       ['memoryBytes', amount, 'of memory'],
     ] as const) {
       const free = node.capacity[key] - reserved[key]
-      if (wanted[key] <= pod.resources[key] || wanted[key] <= free) continue
+      if (requests[key] <= pod.resources[key] || requests[key] <= free) continue
       return refuse(
         'E_CONFLICT',
-        `${slotKey(name, pod.slot)} runs on node ${node.name}, which has ${text(Math.max(0, free))} of ${text(wanted[key])} ${what} for it: ask for less, or stop other pods there`,
+        `${slotKey(name, pod.slot)} runs on node ${node.name}, which has ${format(Math.max(0, free))} of ${format(requests[key])} ${what} for it: ask for less, or stop other pods there`,
         { workload: name, node: node.id },
       )
     }

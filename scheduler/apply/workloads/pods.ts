@@ -1,4 +1,4 @@
-/** Stopping and removing single pods. */
+/** Stops and deletes individual pods. */
 import { isEnded } from '../../model/lifecycle.ts'
 import type { Pod } from '../../model/pod.ts'
 import { isWantedSlot } from '../../model/slots.ts'
@@ -10,7 +10,10 @@ import { excludeSlot } from './resize.ts'
 
 type Remove = Extract<Command, { type: 'pod/Remove' }>
 
-/** Tells the pod's node to end it. `graceMs`: how long its containers may take; absent: as long as the node gives them. */
+/**
+ * Sets the pod's desired state to `stopped`, so that its node terminates it. `graceMs` overrides the default grace
+ * period.
+ */
 export const retirePod = (
   tables: Tables,
   pod: Pod,
@@ -21,7 +24,7 @@ export const retirePod = (
   updatePod(tables, { ...pod, ...grace, desired: 'stopped', reason, modifiedIndex: step.index })
 }
 
-/** A pod that is still wanted is replaced by the next plan. */
+/** Stops or deletes one pod. If its slot (replica) is still desired, the next plan replaces the pod. */
 export const removePod = (tables: Tables, command: Remove, step: ApplyContext): Refusal | null => {
   const { id, scalesDown, stopGraceMs } = command
   const pod = tables.pods.get(id)

@@ -1,4 +1,4 @@
-/** Removing workloads and cluster objects, each with the rows that it owns. */
+/** Deletes workloads and cluster objects, with cascading deletion of the rows that they own. */
 
 import { isEnded } from '../../model/lifecycle.ts'
 import type { ClusterObject } from '../../model/object.ts'
@@ -49,7 +49,7 @@ export const removeObject = (
   return null
 }
 
-/** A pod that mounts it, and has not ended. */
+/** Returns a non-terminated pod that mounts the volume, if there is one. */
 const userOfVolume = (tables: Tables, name: string): Pod | undefined => {
   for (const pod of tables.pods.values()) if (!isEnded(pod.state) && pod.volumes?.includes(name)) return pod
   return undefined
@@ -57,7 +57,7 @@ const userOfVolume = (tables: Tables, name: string): Pod | undefined => {
 
 const USERS_NAMED_MAX = 5
 
-/** A config stays while a workload names it. */
+/** Rejects the deletion of a config that a workload still refers to. */
 const checkUnused = (tables: Tables, { spec }: ClusterObject): Refusal | null => {
   if (spec.type !== 'config') return null
   const users = usersOfConfig(tables, spec.name).map(workload => workload.spec.name)
@@ -67,7 +67,7 @@ const checkUnused = (tables: Tables, { spec }: ClusterObject): Refusal | null =>
   return refuse('E_CONFLICT', `${objectKey(spec)} is used by ${names}${more}`, { object: objectKey(spec) })
 }
 
-/** Its pods are told to stop at once, because no plan knows them once the row is gone. */
+/** Also stops the workload's pods, because the planner no longer considers them once the row is deleted. */
 export const deleteWorkload = (tables: Tables, name: string, step: ApplyContext): void => {
   tables.workloads.delete(name)
   forgetWorkload(tables, name)
@@ -88,7 +88,10 @@ const deleteObject = (tables: Tables, key: string, step: ApplyContext): void => 
   deleteOwned(tables, key, step)
 }
 
-/** Ends even when rows own each other: each is deleted before those that it owns. */
+/**
+ * Deletes all rows that `owner` owns. Ownership cycles are safe, because each row is deleted before the rows that it
+ * owns.
+ */
 const deleteOwned = (tables: Tables, owner: string, step: ApplyContext): void => {
   for (const [name, row] of tables.workloads) if (row.owner === owner) deleteWorkload(tables, name, step)
   for (const { spec } of tables.objects.select(BY_OWNER, owner)) deleteObject(tables, objectKey(spec), step)

@@ -1,4 +1,4 @@
-/** A new name for a workload: its pods, its history and its identity stay. */
+/** Renames a workload. It keeps its pods, its history and its identity. */
 
 import { objectKey } from '../../model/object-key.ts'
 import { BY_OWNER } from '../../objects/kind.ts'

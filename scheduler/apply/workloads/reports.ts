@@ -1,4 +1,7 @@
-/** Reports of nodes about their pods. Late and repeated reports, and those about pods of other nodes, are ignored. */
+/**
+ * Applies the pod status reports of nodes. Stale and duplicate reports are ignored, as are reports about pods on other
+ * nodes.
+ */
 
 import { canTransition, isReady } from '../../model/lifecycle.ts'
 import type { Pod } from '../../model/pod.ts'
@@ -17,14 +20,16 @@ export const reportPods = (tables: Tables, { node, reports }: Report, step: Appl
     const pod = tables.pods.get(report.id)
     if (!pod || pod.node !== node || !canTransition(pod.state, report.state, 'node')) continue
     const merged = merge(pod, report, step)
-    const next = isOld ? merged : withTrial(pod, merged, report, step)
-    if (!isNews(pod, next)) continue
+    const next = isOld ? merged : withReadiness(pod, merged, report, step)
+    if (!hasChanged(pod, next)) continue
     updatePod(tables, { ...next, modifiedIndex: step.index })
   }
   return null
 }
 
-/** A report without a reason keeps the leader's reason for a stop. */
+/**
+ * Merges a report into the pod's row. If the report has no reason, a stopping pod keeps the reason why it was stopped.
+ */
 const merge = ({ blockedPorts: _former, ...pod }: Pod, report: PodReport, step: ApplyContext): Pod => ({
   ...pod,
   ...(report.blockedPorts === undefined ? {} : { blockedPorts: report.blockedPorts }),
@@ -37,11 +42,14 @@ const merge = ({ blockedPorts: _former, ...pod }: Pod, report: PodReport, step: 
   stateChangedAtMs: report.state === pod.state ? pod.stateChangedAtMs : step.atMs,
 })
 
-/** `failures` and `readyAtMs`, which decide when an update continues. Both are left out when they have their default value. */
-const withTrial = (before: Pod, merged: Pod, { failures = 0 }: PodReport, step: ApplyContext): Pod => {
+/**
+ * Sets `failures` and `readyAtMs`, which determine when a rollout continues. Each is omitted if it has its default
+ * value.
+ */
+const withReadiness = (before: Pod, merged: Pod, { failures = 0 }: PodReport, step: ApplyContext): Pod => {
   const { failures: _failures, readyAtMs: _readyAtMs, ...row } = merged
-  const isUnbroken = isReady(before) && before.restarts === row.restarts
-  const readyAtMs = isUnbroken ? (before.readyAtMs ?? before.stateChangedAtMs) : step.atMs
+  const stayedReady = isReady(before) && before.restarts === row.restarts
+  const readyAtMs = stayedReady ? (before.readyAtMs ?? before.stateChangedAtMs) : step.atMs
   return {
     ...row,
     ...(failures > 0 ? { failures } : {}),
@@ -49,7 +57,7 @@ const withTrial = (before: Pod, merged: Pod, { failures = 0 }: PodReport, step: 
   }
 }
 
-const isNews = (before: Pod, after: Pod): boolean =>
+const hasChanged = (before: Pod, after: Pod): boolean =>
   before.state !== after.state ||
   before.health !== after.health ||
   before.restarts !== after.restarts ||

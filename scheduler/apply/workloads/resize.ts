@@ -1,4 +1,7 @@
-/** Scales a workload. Scaling down removes slots so that the other pods stay evenly spread. */
+/**
+ * Scales a workload. Scaling down chooses which slots (replica numbers) to remove, so that the remaining pods stay
+ * evenly spread.
+ */
 import { isOwner, isReady } from '../../model/lifecycle.ts'
 import type { Pod } from '../../model/pod.ts'
 import { wantedSlots } from '../../model/slots.ts'
@@ -7,17 +10,17 @@ import { attributeOf } from '../../rules/nodes/match.ts'
 import { podsOfSlot, type Tables } from '../../state/tables.ts'
 import { isOldEntry } from '../protocol.ts'
 
-/** The workload with another count. */
+/** Returns the workload with a new count. Scaling up refills excluded slots first. */
 export const resize = (tables: Tables, workload: Workload, count: number): Workload => {
   const { excludedSlots: excluded = [], ...rest } = workload
   const { spec } = workload
   const resized = { ...rest, spec: { ...spec, count } }
   const grownBy = count - spec.count
-  const left = grownBy >= 0 ? excluded.slice(grownBy) : gapsIn(keptSlots(tables, workload, count))
+  const left = grownBy >= 0 ? excluded.slice(grownBy) : gapsIn(chooseSlots(tables, workload, count))
   return left.length === 0 ? resized : { ...resized, excludedSlots: left }
 }
 
-/** The workload without this slot: its count falls by one, and no other slot changes. */
+/** Returns the workload without this slot. The count decreases by one, and the other slots keep their numbers. */
 export const excludeSlot = (workload: Workload, slot: number): Workload => {
   const { excludedSlots: _former, ...rest } = workload
   const excludedSlots = gapsIn(wantedSlots(workload).filter(other => other !== slot))
@@ -33,38 +36,39 @@ const gapsIn = (slots: readonly number[]): readonly number[] => {
   return gaps
 }
 
-type Held = { readonly slot: number; readonly pod: Pod | undefined }
+type SlotPod = { readonly slot: number; readonly pod: Pod | undefined }
 
-const keptSlots = (tables: Tables, workload: Workload, count: number): readonly number[] => {
+const chooseSlots = (tables: Tables, workload: Workload, count: number): readonly number[] => {
   const slots = wantedSlots(workload)
   const { kind, place, ordered } = workload.spec
   if (kind !== 'service' || ordered || place.strategy !== 'spread' || isOldEntry(tables))
     return slots.slice(0, count)
-  let order = slots.map((slot): Held => {
+  let order = slots.map((slot): SlotPod => {
     const owners = podsOfSlot(tables, workload.spec.name, slot).filter(isOwner)
     return { slot, pod: owners.find(isReady) ?? owners[0] }
   })
-  const labelOf = (key: string, { pod }: Held): string =>
+  const labelOf = (key: string, { pod }: SlotPod): string =>
     pod === undefined ? '' : (attributeOf(tables.nodes.get(pod.node)!, key) ?? '')
-  // The first pod of each node, then the second of each, and so on. Then the same for each label. The most important label is last.
+  // Interleaves the pods by node, and then by each spread label. The most important label is applied last, so that it
+  // dominates the order.
   for (const key of ['node.id', ...place.spread.toReversed()])
-    order = inTurns(order, held => labelOf(key, held))
+    order = interleave(order, item => labelOf(key, item))
   const serves = (pod: Pod): boolean => isReady(pod) && tables.nodes.get(pod.node)!.state === 'alive'
-  const rank = ({ pod }: Held): number => (pod === undefined ? 2 : serves(pod) ? 0 : 1)
+  const rank = ({ pod }: SlotPod): number => (pod === undefined ? 2 : serves(pod) ? 0 : 1)
   return order
     .toSorted((a, b) => rank(a) - rank(b))
     .slice(0, count)
     .map(({ slot }) => slot)
 }
 
-/** The first item of each group, then the second of each, and so on. */
-const inTurns = (order: readonly Held[], groupOf: (held: Held) => string): Held[] => {
+/** Round-robin order: the first item of each group, then the second item of each group, and so on. */
+const interleave = (order: readonly SlotPod[], groupOf: (item: SlotPod) => string): SlotPod[] => {
   const turns = new Map<string, number>()
-  const withTurn = order.map(held => {
-    const group = groupOf(held)
+  const withTurn = order.map(item => {
+    const group = groupOf(item)
     const turn = turns.get(group) ?? 0
     turns.set(group, turn + 1)
-    return { held, turn }
+    return { held: item, turn }
   })
-  return withTurn.sort((a, b) => a.turn - b.turn).map(({ held }) => held)
+  return withTurn.sort((a, b) => a.turn - b.turn).map(({ held: item }) => item)
 }

@@ -1,4 +1,7 @@
-/** What a client's change of a workload does to its update: it begins another one, ends it, or leaves it as it is. */
+/**
+ * Decides how a client's change affects a workload's rollout: the change starts a new rollout, terminates the current
+ * one, or leaves it alone.
+ */
 import { isOwner } from '../../model/lifecycle.ts'
 import type { Pod } from '../../model/pod.ts'
 import { isTemplate } from '../../model/slots.ts'
@@ -10,10 +13,10 @@ import { podsOfWorkload, type Tables } from '../../state/tables.ts'
 import { isOldEntry } from '../protocol.ts'
 import type { ApplyContext } from '../step.ts'
 
-/** What is special about a new update. */
+/** The flags that describe why a new rollout starts. */
 export type Cause = Pick<Rollout, 'isPromoted' | 'isRestart' | 'isProven' | 'undoes'>
 
-/** `next`: the row after the change, still with the update from before. */
+/** `next` is the row after the change. It still has the previous rollout. */
 export const withRollout = (
   tables: Tables,
   before: Workload,
@@ -27,7 +30,7 @@ export const withRollout = (
   const begun = { state: 'running', startedAtMs: atMs, readyCount: 0, progressedAtMs: atMs } as const
   if (generation !== before.generation) {
     if (spec.kind === 'batch' || row.stopped || isTemplate(spec)) return row
-    // Without pods to replace, the new ones are a first start.
+    // With no pods to replace, this is an initial start instead of a rollout.
     if (cause.undoes === undefined && ownPods(tables, before).length === 0) return row
     return { ...row, rollout: { generation, from: before.generation, ...begun, ...cause } }
   }
@@ -36,7 +39,7 @@ export const withRollout = (
     const reason = 'the workload was stopped before the update was over'
     return { ...row, rollout: { ...rollout, state: 'failed', endedAtMs: atMs, reason } }
   }
-  // A smaller partition lets the update reach more pods.
+  // Lowering the partition reopens a completed rollout, because more pods must now be updated.
   const isWider = (spec.update.partition ?? 0) < (before.spec.update.partition ?? 0)
   if (!isWider || rollout.state !== 'done' || !ownPods(tables, before).some(pod => isOutdated(pod, row)))
     return next
@@ -44,6 +47,9 @@ export const withRollout = (
   return { ...row, rollout: { ...reopened, ...begun } }
 }
 
-/** Pods of an earlier workload with this name may still be stopping. */
+/**
+ * Returns the workload's live pods, without those of a deleted workload that had the same name, which may still be
+ * stopping.
+ */
 const ownPods = (tables: Tables, { spec, createdIndex }: Workload): readonly Pod[] =>
   podsOfWorkload(tables, spec.name).filter(pod => isOwner(pod) && pod.createdIndex > createdIndex)

@@ -1,4 +1,4 @@
-/** Steers running updates: what the leader decides about them, and what clients ask for. */
+/** Controls rollouts in progress: applies the leader's transitions, and a client's pause, resume, abort and promote. */
 import { isOwner, isReady } from '../../model/lifecycle.ts'
 import type { Workload } from '../../model/workload.ts'
 import type { Rollout, RolloutAction, RolloutStep } from '../../model/workload-parts/rollout.ts'
@@ -6,6 +6,7 @@ import { isOutdated } from '../../rules/pods/replacement.ts'
 import { isBesideOld, isOver, versionBefore } from '../../rules/workloads/rollout.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
 import { podsOfWorkload, type Tables } from '../../state/tables.ts'
+import { storedMessage } from '../legacy-messages.ts'
 import { modifiedMeta } from '../meta.ts'
 import { type ApplyContext, refuse } from '../step.ts'
 import { retirePod } from './pods.ts'
@@ -13,7 +14,7 @@ import { returnTo } from './workloads.ts'
 
 type Steer = Extract<Command, { type: 'workload/Rollout' }>
 
-/** Leaves `modifiedIndex` as it is, because no client has changed the workload. Only a way back changes the spec. */
+/** `modifiedIndex` is unchanged, because no client has changed the workload. Only a rollback changes the spec. */
 export const takeRolloutStep = (
   tables: Tables,
   name: string,
@@ -42,7 +43,7 @@ export const takeRolloutStep = (
   }
 }
 
-/** Goes back to the version before, unless the policy or the history forbids it. */
+/** Marks the rollout as failed, and rolls back if the `onFailure` policy and the history allow it. */
 const fail = (
   tables: Tables,
   workload: Workload,
@@ -52,38 +53,38 @@ const fail = (
 ): void => {
   const ended = { ...rollout, state: 'failed', endedAtMs: step.atMs } as const
   const { name, update } = workload.spec
-  const mayGoBack = (update.onFailure ?? 'rollback') === 'rollback'
-  const whyNot = mayGoBack
-    ? goBack(tables, { ...workload, rollout: { ...ended, reason: why } }, why, step)
+  const mayRollBack = (update.onFailure ?? 'rollback') === 'rollback'
+  const obstacle = mayRollBack
+    ? rollBack(tables, { ...workload, rollout: { ...ended, reason: why } }, why, step)
     : null
-  if (mayGoBack && whyNot === null) return
-  const reason = whyNot === null ? why : `${why}. ${whyNot}`
+  if (mayRollBack && obstacle === null) return
+  const reason = obstacle === null ? why : `${why}. ${storedMessage(tables, obstacle)}`
   tables.workloads.set(name, { ...workload, rollout: { ...ended, reason } })
 }
 
-/** Null: the workload goes back. Otherwise a sentence that says why it can't, and no row has changed. */
-const goBack = (tables: Tables, workload: Workload, why: string, step: ApplyContext): string | null => {
+/** Starts a rollback and returns null. If a rollback is impossible, returns the reason and changes no row. */
+const rollBack = (tables: Tables, workload: Workload, why: string, step: ApplyContext): string | null => {
   const { generation, rollout } = workload
-  if (rollout?.undoes) return 'This was the way back already, so its pods stay as they are'
-  if (rollout?.isRestart) return 'Its version is the one before, so there is none to go back to'
+  if (rollout?.undoes) return 'This was already a rollback, so its pods stay as they are'
+  if (rollout?.isRestart) return 'The version is unchanged, so there is none to roll back to'
   const version = versionBefore(workload)
-  if (version === null) return 'No earlier version has stayed up, so there is none to go back to'
+  if (version === null) return 'No earlier version became available, so there is none to roll back to'
   const refusal = returnTo(tables, workload, version, step, { undoes: { generation, reason: why } })
-  // The pods that ran beside the old ones must not take connections now.
+  // The new pods that ran beside the old ones must not receive traffic now.
   if (refusal === null && isBesideOld(workload))
     switchOver(tables, tables.workloads.get(workload.spec.name)!, step)
-  return refusal && `It cannot go back to generation ${version.generation}: ${refusal.message}`
+  return refusal && `It cannot roll back to generation ${version.generation}: ${refusal.message}`
 }
 
 export const steerRollout = (tables: Tables, { name, action }: Steer, step: ApplyContext): Refusal | null => {
   const workload = tables.workloads.get(name)
   if (!workload) return refuse('E_NOT_FOUND', `there is no workload ${name}`, { workload: name })
-  const problem = STEER[action](tables, workload, step)
+  const problem = ACTIONS[action](tables, workload, step)
   return problem === null ? null : refuse('E_CONFLICT', problem, { workload: name })
 }
 
-/** Each returns why it refuses, and has changed nothing then. */
-const STEER: Readonly<
+/** The handler for each action. It returns null on success, or else an error message, and then has changed nothing. */
+const ACTIONS: Readonly<
   Record<RolloutAction, (tables: Tables, workload: Workload, step: ApplyContext) => string | null>
 > = {
   pause(tables, workload, step) {
@@ -111,7 +112,7 @@ const STEER: Readonly<
       ...workload,
       rollout: { ...rollout, state: 'failed', endedAtMs: step.atMs, reason },
     } as const
-    if (!rollout.isRestart || isOver(rollout)) return goBack(tables, ended, reason, step)
+    if (!rollout.isRestart || isOver(rollout)) return rollBack(tables, ended, reason, step)
     write(tables, ended, step)
     return null
   },
@@ -133,7 +134,10 @@ const write = (tables: Tables, workload: Workload, step: ApplyContext): void => 
   tables.workloads.set(workload.spec.name, { ...workload, ...modifiedMeta(tables, workload, step) })
 }
 
-/** From this entry on, connections go to the new pods. An old one whose successor is not ready stays until it is. */
+/**
+ * Blue-green cutover: stops the old pods, so that traffic goes to the new ones from this entry on. An old pod keeps
+ * running until its replacement is ready.
+ */
 const switchOver = (tables: Tables, workload: Workload, step: ApplyContext): void => {
   const reason = `replaced by generation ${workload.generation}`
   const owners = podsOfWorkload(tables, workload.spec.name).filter(isOwner)

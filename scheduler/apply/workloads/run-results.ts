@@ -1,4 +1,4 @@
-/** How the runs of a template went. It keeps the results longer than the runs themselves. */
+/** Tracks the results of a job template's runs. Results are retained longer than the runs' workloads. */
 
 import type { Workload } from '../../model/workload.ts'
 import { KEPT_RUNS_DEFAULT, type Run, type Runs } from '../../model/workload-parts/schedule.ts'
@@ -8,12 +8,12 @@ import type { Tables } from '../../state/tables.ts'
 import type { ApplyContext } from '../step.ts'
 import { deleteWorkload } from './remove.ts'
 
-/** Of each template, and more when it keeps more runs. */
+/** How many results each template retains. It retains more if its history limits add up to more. */
 const RESULTS_KEPT_MAX = 50
 
 type End = { readonly as: 'succeeded' | 'failed'; readonly atMs: number; readonly reason?: string }
 
-/** Times without a run that follow each other share one row. */
+/** Appends a run. Consecutive missed or skipped runs with the same reason are merged into one record. */
 export const addRun = (runs: Runs, run: Run): Runs => {
   const last = runs.recent.at(-1)
   const isSameAgain =
@@ -36,7 +36,10 @@ export const endRun = (runs: Runs, workload: string, { as, atMs, reason }: End):
   ),
 })
 
-/** Reads the changes that the entry has made so far. Tells templates how their runs ended, and those that run after a batch. */
+/**
+ * Scans the current command's row changes for batches that completed or restarted. Records each result in the batch's
+ * template, and notifies the templates that run after the batch.
+ */
 export const followRuns = (tables: Tables, step: ApplyContext): void => {
   const changes = tables.recorder.recorded.filter(
     change => change.table === 'workload' && change.before !== null,
@@ -48,13 +51,16 @@ export const followRuns = (tables: Tables, step: ApplyContext): void => {
     const end = change.after ? endOf(change.after, step) : (before ?? removedAt(step))
     if ((before === null) === (end === null)) continue
     const template = templateOf(tables, row)
-    if (template) followRun(tables, template, row.spec.name, end, step)
+    if (template) recordRun(tables, template, row.spec.name, end, step)
     if (end?.as === 'succeeded')
-      for (const name of [row.spec.name, template?.spec.name]) tellFollowers(tables, name)
+      for (const name of [row.spec.name, template?.spec.name]) notifyDependents(tables, name)
   }
 }
 
-/** Null: it is not over. A run that a client has stopped does not hold up the next one. */
+/**
+ * Returns the run's result, or null if it is still active. A stopped run counts as failed, so it does not block the
+ * next run.
+ */
 const endOf = ({ batch, stopped }: Workload, { atMs }: ApplyContext): End | null =>
   batch?.end ?? (stopped ? { as: 'failed', atMs, reason: 'it was stopped' } : null)
 
@@ -63,8 +69,8 @@ const removedAt = ({ atMs }: ApplyContext): End => ({ as: 'failed', atMs, reason
 const templateOf = (tables: Tables, { owner }: Workload): Workload | undefined =>
   owner?.startsWith('workload/') ? tables.workloads.get(owner.slice('workload/'.length)) : undefined
 
-/** `end`: null for a run that a client has started again. */
-const followRun = (
+/** Updates one run's record in its template. `end` is null if a client has restarted the run. */
+const recordRun = (
   tables: Tables,
   template: Workload,
   name: string,
@@ -76,17 +82,20 @@ const followRun = (
   if (!runs || !run || (run.state === 'running') === (end === null)) return
   const next = end
     ? endRun(runs, name, end)
-    : { ...runs, recent: runs.recent.map(each => (each === run ? again(run) : each)) }
+    : { ...runs, recent: runs.recent.map(each => (each === run ? reopen(run) : each)) }
   tables.workloads.set(template.spec.name, { ...template, runs: withoutOldest(next, template) })
   if (end) removeOldest(tables, template, next, step)
 }
 
-const again = ({ endedAtMs: _endedAtMs, reason: _reason, ...run }: Run): Run => ({ ...run, state: 'running' })
+const reopen = ({ endedAtMs: _endedAtMs, reason: _reason, ...run }: Run): Run => ({
+  ...run,
+  state: 'running',
+})
 
-const keptOf = ({ spec }: Workload) => spec.schedule?.keep ?? KEPT_RUNS_DEFAULT
+const limitsOf = ({ spec }: Workload) => spec.schedule?.keep ?? KEPT_RUNS_DEFAULT
 
 const withoutOldest = (runs: Runs, template: Workload): Runs => {
-  const { succeeded, failed } = keptOf(template)
+  const { succeeded, failed } = limitsOf(template)
   const ended = runs.recent.filter(({ state }) => state !== 'running')
   const excess = new Set(
     ended.slice(0, Math.max(0, ended.length - Math.max(RESULTS_KEPT_MAX, succeeded + failed))),
@@ -94,26 +103,26 @@ const withoutOldest = (runs: Runs, template: Workload): Runs => {
   return excess.size === 0 ? runs : { ...runs, recent: runs.recent.filter(run => !excess.has(run)) }
 }
 
-/** Removes the oldest ended runs with their pods. */
+/** Deletes the oldest completed runs beyond the history limits, with their pods. */
 const removeOldest = (tables: Tables, template: Workload, { recent }: Runs, step: ApplyContext): void => {
   for (const as of ['succeeded', 'failed'] as const) {
     const names = recent
       .flatMap(({ state, workload }) => (state === as && workload !== undefined ? [workload] : []))
       .filter(name => tables.workloads.get(name)?.owner === `workload/${template.spec.name}`)
-    for (const name of names.slice(0, Math.max(0, names.length - keptOf(template)[as])))
+    for (const name of names.slice(0, Math.max(0, names.length - limitsOf(template)[as])))
       deleteWorkload(tables, name, step)
   }
 }
 
-/** Notes the success for all templates that run after this workload. */
-const tellFollowers = (tables: Tables, name: string | undefined): void => {
+/** Records this workload's success in every template whose `schedule.after` names it. */
+const notifyDependents = (tables: Tables, name: string | undefined): void => {
   if (name === undefined) return
   for (const workload of tables.workloads.values()) {
     const { schedule, name: own } = workload.spec
     if (!schedule || !('after' in schedule) || !workload.runs || isSuspended(workload)) continue
-    const told = schedule.after.find(other => inNamespace(namespaceOf(own), other) === name)
+    const dependency = schedule.after.find(other => inNamespace(namespaceOf(own), other) === name)
     const { after = [] } = workload.runs
-    if (told === undefined || after.includes(told)) continue
-    tables.workloads.set(own, { ...workload, runs: { ...workload.runs, after: [...after, told] } })
+    if (dependency === undefined || after.includes(dependency)) continue
+    tables.workloads.set(own, { ...workload, runs: { ...workload.runs, after: [...after, dependency] } })
   }
 }

@@ -1,4 +1,4 @@
-/** The runs of a template: each is a workload that the template owns. */
+/** Starts the runs of a job template. Each run is a batch workload that the template owns. */
 
 import { isTemplate } from '../../model/slots.ts'
 import type { Workload, WorkloadSpec } from '../../model/workload.ts'
@@ -8,7 +8,7 @@ import { runningOf } from '../../rules/schedule/running.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
 import type { Tables } from '../../state/tables.ts'
 import { validateSpec } from '../../validate/spec.ts'
-import { type ApplyContext, refuse } from '../step.ts'
+import { type ApplyContext, refuse, refuseInvalid } from '../step.ts'
 import { deleteWorkload } from './remove.ts'
 import { addRun, endRun } from './run-results.ts'
 import { NO_RUNS } from './schedule-start.ts'
@@ -16,9 +16,11 @@ import { createWorkload } from './workloads.ts'
 
 type RunNow = Extract<Command, { type: 'workload/Run' }>
 
-/** Of one template, when clients ask for them. */
+/** The maximum number of active runs of one template. It is checked when a client triggers a run. */
 const RUNNING_MAX = 1_000
-/** Longer ones are only in the run's own workload, as variables. */
+/**
+ * Longer parameters are omitted from the run history. They exist only as environment variables in the run's workload.
+ */
 const PARAMETERS_KEPT_LENGTH_MAX = 1_000
 
 export const runWorkload = (
@@ -39,7 +41,10 @@ export const runWorkload = (
   return startRun(tables, workload, { parameters }, step)
 }
 
-/** Leaves `modifiedIndex` as it is, because no client has changed the workload. */
+/**
+ * Applies the leader's decision about a due run. `modifiedIndex` is unchanged, because no client has changed the
+ * workload.
+ */
 export const takeRun = (tables: Tables, name: string, run: DueRun, step: ApplyContext): void => {
   const workload = tables.workloads.get(name)
   const runs = workload?.runs
@@ -57,11 +62,11 @@ export const takeRun = (tables: Tables, name: string, run: DueRun, step: ApplyCo
     case 'missed':
     case 'skipped': {
       const at = { dueAtMs, atMs: step.atMs }
-      const told = reason === undefined ? {} : { reason }
+      const detail = reason === undefined ? {} : { reason }
       return putRuns(
         tables,
         workload,
-        addRun(decided(workload, runs, run, step), { ...at, ...told, state: as }),
+        addRun(decided(workload, runs, run, step), { ...at, ...detail, state: as }),
       )
     }
     case 'started': {
@@ -75,7 +80,7 @@ export const takeRun = (tables: Tables, name: string, run: DueRun, step: ApplyCo
   }
 }
 
-/** Why the step no longer fits; null: it does. Another leader may have decided it. */
+/** Returns why the decision is stale, or null if it is still valid. Another leader may already have handled the run. */
 export const whyUnfitRun = ({ spec, runs }: Workload, { dueAtMs, as }: DueRun): string | null => {
   const { schedule } = spec
   if (schedule === undefined || runs === undefined) return 'the workload has no schedule'
@@ -89,7 +94,7 @@ const putRuns = (tables: Tables, workload: Workload, runs: Runs): void => {
   tables.workloads.set(workload.spec.name, { ...workload, runs })
 }
 
-/** Notes the time as decided, and the earlier ones as missed. */
+/** Advances the `decidedMs` watermark to the due time, and counts the earlier unhandled times as missed. */
 const decided = (
   { spec }: Workload,
   before: Runs,
@@ -103,7 +108,7 @@ const decided = (
   return missedCount === 0 ? runs : addRun(runs, { atMs, state: 'missed', times: missedCount, reason })
 }
 
-/** The new one begins with a later plan, when their pods have stopped. */
+/** Deletes the active runs. A later plan starts the new run, once their pods have stopped. */
 const replaceRunning = (tables: Tables, workload: Workload, runs: Runs, step: ApplyContext): void => {
   const names = runningOf(runs).flatMap(run => run.workload ?? [])
   const end = { as: 'failed', atMs: step.atMs, reason: 'replaced by the next run' } as const
@@ -128,24 +133,27 @@ const startRun = (
   const workload = `${template.spec.name}-${number}`
   const spec = specOfRun(template.spec, workload, parameters)
   const problem = validateSpec(spec)[0]
-  if (problem) return refuse('E_INVALID', `${problem.path}: ${problem.message}`, { path: problem.path })
-  const wanted = { spec, stopped: false, owner: `workload/${template.spec.name}` }
-  const refusal = createWorkload(tables, wanted, step)
+  if (problem) return refuseInvalid(tables, problem)
+  const desired = { spec, stopped: false, owner: `workload/${template.spec.name}` }
+  const refusal = createWorkload(tables, desired, step)
   if (refusal) return refusal
   const length = JSON.stringify(parameters).length
-  const isKept = Object.keys(parameters).length > 0 && length <= PARAMETERS_KEPT_LENGTH_MAX
+  const isStored = Object.keys(parameters).length > 0 && length <= PARAMETERS_KEPT_LENGTH_MAX
   const run = {
     workload,
     ...due,
     atMs: step.atMs,
     state: 'running',
-    ...(isKept ? { parameters } : {}),
+    ...(isStored ? { parameters } : {}),
   } as const
   putRuns(tables, template, { ...addRun(runs, run), last: number })
   return null
 }
 
-/** Another workload may have the name, or pods that are still stopping. */
+/**
+ * Returns the first run number whose name is free. Another workload, or pods that are still stopping, may have the
+ * name.
+ */
 const freeNumber = (tables: Tables, { name }: WorkloadSpec, first: number): number => {
   let number = first
   while (tables.workloads.has(`${name}-${number}`) || tables.podsByWorkload.has(`${name}-${number}`)) number++

@@ -1,4 +1,4 @@
-/** From when on a schedule counts. A new, changed or resumed one gets no runs for the time before. */
+/** Determines when a schedule takes effect. A new, changed or resumed schedule does not catch up on earlier times. */
 
 import { isTemplate } from '../../model/slots.ts'
 import type { Workload, WorkloadSpec } from '../../model/workload.ts'
@@ -14,7 +14,7 @@ type Row = Pick<Workload, 'spec' | 'stopped' | 'runs'>
 
 export const NO_RUNS: Runs = { last: 0, succeeded: 0, failed: 0, missed: 0, recent: [] }
 
-/** `before`: the row that a client changes; undefined: there is none. */
+/** Returns the `runs` field after a client's write. `before` is the previous row, or undefined for a new workload. */
 export const scheduleStart = (
   tables: Tables,
   before: Row | undefined,
@@ -25,13 +25,13 @@ export const scheduleStart = (
   const { decidedMs, startedMs, after: _, ...runs } = after.runs ?? NO_RUNS
   if (schedule === undefined) return after.runs ? { runs } : {}
   if ('after' in schedule) return { runs: { ...runs, after: succeededBefore(tables, before, after.spec) } }
-  const goesOn =
+  const continues =
     before !== undefined &&
     decidedMs !== undefined &&
     isSame(timeOf(before.spec), timeOf(after.spec)) &&
     (isSuspended(after) || !isSuspended(before))
-  const started = hasDelays(schedule) ? { startedMs: (goesOn ? startedMs : undefined) ?? step.atMs } : {}
-  return { runs: { ...runs, decidedMs: goesOn ? decidedMs : step.atMs, ...started } }
+  const started = hasDelays(schedule) ? { startedMs: (continues ? startedMs : undefined) ?? step.atMs } : {}
+  return { runs: { ...runs, decidedMs: continues ? decidedMs : step.atMs, ...started } }
 }
 
 const timeOf = ({ schedule }: WorkloadSpec): unknown => {
@@ -41,15 +41,18 @@ const timeOf = ({ schedule }: WorkloadSpec): unknown => {
   return [text, schedule.timeZone ?? null, initialDelayMs, intervalMs, delayMs]
 }
 
-/** A batch that has succeeded before counts, because it may never run again. Of a template, only later runs count. */
+/**
+ * Returns the entries of `schedule.after` that are already satisfied. An earlier success of a plain batch counts,
+ * because the batch may never run again. For a job template, only future runs count.
+ */
 const succeededBefore = (tables: Tables, before: Row | undefined, spec: WorkloadSpec): readonly string[] => {
-  const known = followedBy(before?.spec)
-  return followedBy(spec).filter(name => {
+  const known = upstreamOf(before?.spec)
+  return upstreamOf(spec).filter(name => {
     if (known.includes(name)) return before?.runs?.after?.includes(name) === true
     const other = tables.workloads.get(inNamespace(namespaceOf(spec.name), name))
     return other !== undefined && !isTemplate(other.spec) && other.batch?.end?.as === 'succeeded'
   })
 }
 
-const followedBy = (spec: WorkloadSpec | undefined): readonly string[] =>
+const upstreamOf = (spec: WorkloadSpec | undefined): readonly string[] =>
   spec?.schedule && 'after' in spec.schedule ? spec.schedule.after : []

@@ -1,4 +1,4 @@
-/** Commands that change workloads. Plans then start and stop their pods. */
+/** Applies the commands that change workloads. Later plans start and stop the pods. */
 
 import { isOwner } from '../../model/lifecycle.ts'
 import type { Pod } from '../../model/pod.ts'
@@ -23,7 +23,7 @@ import {
 import { assignWorkload } from '../network/assign.ts'
 import { usedNow } from '../network/use.ts'
 import { isOldEntry } from '../protocol.ts'
-import { type ApplyContext, refuse } from '../step.ts'
+import { type ApplyContext, refuse, refuseInvalid } from '../step.ts'
 import { keepsBatch } from './batch.ts'
 import { isProven, rememberVersion } from './history.ts'
 import { adjustPods, checkAdjusted, isAdjustable } from './limits.ts'
@@ -42,7 +42,9 @@ type Restart = Extract<Command, { type: 'workload/Restart' }>
 const notFound = (name: string): Refusal =>
   refuse('E_NOT_FOUND', `there is no workload ${name}`, { workload: name })
 
-/** Creates or changes a workload, and starts it unless the command says otherwise. Equal values change nothing. */
+/**
+ * Creates or updates a workload, and starts it unless the command sets `stopped`. Applying identical values is a no-op.
+ */
 export const applyWorkload = (tables: Tables, command: Apply, step: ApplyContext): Refusal | null => {
   const { checkIndex } = command
   const before = tables.workloads.get(command.spec.name)
@@ -50,21 +52,22 @@ export const applyWorkload = (tables: Tables, command: Apply, step: ApplyContext
   const conflict = checkIndex === null ? null : checkWorkloadLock(tables, spec.name, before, checkIndex)
   if (conflict) return conflict
   const problem = validateSpec(spec)[0]
-  if (problem) return refuse('E_INVALID', `${problem.path}: ${problem.message}`, { path: problem.path })
-  const unfit = checkManifest(command.manifest) ?? checkOwner(tables, `workload/${spec.name}`, command.owner)
-  if (unfit) return unfit
+  if (problem) return refuseInvalid(tables, problem)
+  const invalid =
+    checkManifest(command.manifest) ?? checkOwner(tables, `workload/${spec.name}`, command.owner)
+  if (invalid) return invalid
   const [volume] = spec.update.blueGreen ? ownVolumes(tables, spec, 1) : []
   if (volume !== undefined)
     return refuse('E_INVALID', `update.blueGreen: two pods would write to volume ${volume}`, {
       path: 'update.blueGreen',
     })
-  const circle = dependencyCycle(tables, { spec })
-  if (circle) return refuse('E_INVALID', `dependsOn: ${circle.join(' needs ')}`, { path: 'dependsOn' })
+  const cycle = dependencyCycle(tables, { spec })
+  if (cycle) return refuse('E_INVALID', `dependsOn: ${cycle.join(' needs ')}`, { path: 'dependsOn' })
   const schedule = dependencyCycle(tables, { spec }, startsAfter)
   if (schedule)
     return refuse('E_INVALID', `schedule.after: ${schedule.join(' waits for ')}`, { path: 'schedule.after' })
-  const wanted = { spec, stopped: command.stopped ?? false, ...documentsAfter(before ?? {}, command) }
-  if (!before) return createWorkload(tables, wanted, step)
+  const desired = { spec, stopped: command.stopped ?? false, ...documentsAfter(before ?? {}, command) }
+  if (!before) return createWorkload(tables, desired, step)
   if (before.spec.kind !== spec.kind)
     return refuse(
       'E_INVALID',
@@ -74,28 +77,28 @@ export const applyWorkload = (tables: Tables, command: Apply, step: ApplyContext
         path: 'kind',
       },
     )
-  return changeWorkload(tables, before, wanted, step)
+  return changeWorkload(tables, before, desired, step)
 }
 
-/** What a client writes of a workload. */
-type Wanted = Pick<Workload, 'spec' | 'stopped' | 'manifests' | 'owner'>
+/** The fields of a workload's row that a client writes. */
+type Desired = Pick<Workload, 'spec' | 'stopped' | 'manifests' | 'owner'>
 
 const changeWorkload = (
   tables: Tables,
   before: Workload,
-  wanted: Wanted,
+  desired: Desired,
   step: ApplyContext,
   cause: Cause = {},
 ): Refusal | null => {
-  const { spec } = wanted
-  if (isSame({ ...before, ...wanted }, before)) return null
+  const { spec } = desired
+  if (isSame({ ...before, ...desired }, before)) return null
   const service = assignWorkload(tables, spec, before)
   if ('refusal' in service) return service.refusal
   const isOther = !sameTemplate(before.spec.pod, spec.pod)
   const isReplaced = (isOther && !isAdjustable(before.spec, spec)) || !sameLease(before.spec, spec)
   const adjusted = isOther && !isReplaced ? { ...spec, generation: before.generation } : null
-  const crowded = adjusted && checkAdjusted(tables, adjusted)
-  if (crowded) return crowded
+  const noCapacity = adjusted && checkAdjusted(tables, adjusted)
+  if (noCapacity) return noCapacity
   const next = isReplaced ? nextGeneration(tables, rememberVersion(tables, before, spec, step.atMs)) : before
   const {
     hasStarted: _started,
@@ -103,11 +106,11 @@ const changeWorkload = (
     keepsFrom,
     ...resized
   } = resize(tables, next, spec.count)
-  const kept = isReplaced || keepsFrom === undefined ? {} : { keepsFrom }
-  const started = staysStarted(tables, before, wanted) ? { hasStarted: true as const } : {}
+  const reuse = isReplaced || keepsFrom === undefined ? {} : { keepsFrom }
+  const started = staysStarted(tables, before, desired) ? { hasStarted: true as const } : {}
   const origin = isReplaced ? originOf(tables, step) : {}
   const proven = isReplaced && isProven(before, spec) ? { isProven: true as const } : {}
-  const row = { ...resized, ...wanted, ...started, ...service, ...origin, ...kept }
+  const row = { ...resized, ...desired, ...started, ...service, ...origin, ...reuse }
   put(tables, row, step, { ...proven, ...cause })
   if (adjusted) adjustPods(tables, adjusted, step)
   return null
@@ -116,20 +119,26 @@ const changeWorkload = (
 const originOf = (tables: Tables, { atMs, by }: ApplyContext): { readonly origin?: Origin } =>
   isOldEntry(tables) ? {} : { origin: { atMs, ...(by === undefined ? {} : { by }) } }
 
-/** A workload that runs already does not wait for what it depends on, not even when that is new. */
-const staysStarted = (tables: Tables, before: Workload, { spec, stopped }: Wanted): boolean =>
+/**
+ * Whether the workload counts as already started. A running workload does not wait for its dependencies, even for newly
+ * added ones.
+ */
+const staysStarted = (tables: Tables, before: Workload, { spec, stopped }: Desired): boolean =>
   spec.dependsOn !== undefined &&
   !stopped &&
   !before.stopped &&
   (before.hasStarted === true || podsOfWorkload(tables, spec.name).some(isOwnPod(before)))
 
-/** Pods of an earlier workload with this name may still be stopping. */
+/** Excludes the pods of a deleted workload that had the same name, which may still be stopping. */
 const isOwnPod =
   ({ createdIndex }: Workload) =>
   (pod: Pod): boolean =>
     pod.createdIndex > createdIndex
 
-/** Everything but the count and its limits is as it was then. Documents of dialects that wrote it only later stay. */
+/**
+ * Restores a version's spec, except for `count` and `autoscale`. Manifests of dialects that first wrote the workload
+ * after that version are retained.
+ */
 export const returnTo = (
   tables: Tables,
   workload: Workload,
@@ -141,10 +150,10 @@ export const returnTo = (
   const { autoscale: _former, ...earlier } = version.spec
   const manifests = { ...workload.manifests, ...version.manifests }
   const documents = Object.keys(manifests).length > 0 ? { manifests } : {}
-  // How many pods run is no part of a version.
+  // The replica count is not part of a version.
   const spec = { ...earlier, name, count, ...(autoscale === undefined ? {} : { autoscale }) }
-  const wanted = { spec, stopped: false, ...documents }
-  return changeWorkload(tables, workload, wanted, step, cause)
+  const desired = { spec, stopped: false, ...documents }
+  return changeWorkload(tables, workload, desired, step, cause)
 }
 
 const isGated = ({ spec: { update } }: Version): boolean =>
@@ -160,7 +169,7 @@ export const rollBackWorkload = (
   const { versions = [] } = workload
   const target =
     version === null ? versionBefore(workload) : versions.find(({ generation }) => generation === version)
-  // Its pods are known already, so no client must promote them.
+  // The target version has run before, so the rollback needs no canary or blue-green promotion.
   if (target) return returnTo(tables, workload, target, step, isGated(target) ? { isPromoted: true } : {})
   if (version === workload.generation) return null
   const known = versions.map(({ generation }) => generation).join(', ')
@@ -190,20 +199,23 @@ const checkWorkloadLock = (
   })
 }
 
-/** Pods of an earlier workload with this name may still be stopping. The new generation is higher than theirs. */
-export const createWorkload = (tables: Tables, wanted: Wanted, step: ApplyContext): Refusal | null => {
-  const { spec } = wanted
+/**
+ * Pods of a deleted workload with the same name may still be stopping, so the first generation is chosen higher than
+ * theirs.
+ */
+export const createWorkload = (tables: Tables, desired: Desired, step: ApplyContext): Refusal | null => {
+  const { spec } = desired
   const service = assignWorkload(tables, spec, undefined)
   if ('refusal' in service) return service.refusal
   const earlier = podsOfWorkload(tables, spec.name).map(pod => pod.generation)
   const generation = earlier.reduce((highest, next) => Math.max(highest, next), 0) + 1
   tables.workloads.set(spec.name, {
-    ...wanted,
+    ...desired,
     ...service,
     generation,
     past: [],
     pending: [],
-    ...scheduleStart(tables, undefined, wanted, step),
+    ...scheduleStart(tables, undefined, desired, step),
     ...originOf(tables, step),
     ...usedNow(spec, step),
     ...createdMeta(tables, step),
@@ -211,7 +223,7 @@ export const createWorkload = (tables: Tables, wanted: Wanted, step: ApplyContex
   return null
 }
 
-/** Keeps the present template while a pod uses it. */
+/** Increments the generation, and retains the current template in `past` if a pod still uses it. */
 const nextGeneration = (tables: Tables, workload: Workload): Workload => {
   const { spec, generation, past } = workload
   const isInUse = hasLivePod(tables, spec.name, generation)
@@ -219,7 +231,7 @@ const nextGeneration = (tables: Tables, workload: Workload): Workload => {
   return { ...workload, generation: generation + 1, past: isInUse ? [...past, ended] : past }
 }
 
-/** Each change by a client wakes a sleeping workload. */
+/** Stores a changed workload. Every change by a client wakes a workload that is scaled to zero. */
 const put = (tables: Tables, workload: Workload, step: ApplyContext, cause: Cause = {}): void => {
   const before = tables.workloads.get(workload.spec.name)!
   const {
@@ -243,15 +255,15 @@ export const scaleWorkload = (tables: Tables, { name, count }: Scale, step: Appl
   if (workload.spec.kind === 'global')
     return refuse('E_INVALID', `${name} runs one pod per matching node and has no count`, { workload: name })
   if (!Number.isInteger(count) || count < 0 || count > COUNT_MAX)
-    return refuse('E_INVALID', `a count is a whole number from 0 to ${COUNT_MAX}`, { workload: name, count })
+    return refuse('E_INVALID', `count must be an integer from 0 to ${COUNT_MAX}`, { workload: name, count })
   if (workload.spec.count === count) return null
   put(tables, resize(tables, workload, count), step)
   return null
 }
 
 /**
- * A workload that scales itself stays within its limits, and keeps the count that the cluster has found. One without pods has none until a
- * client asks for some.
+ * Returns the count to store. An autoscaled workload keeps the count that the autoscaler chose, clamped to its limits.
+ * A count of 0 stays 0 until a client raises it.
  */
 const countOf = ({ spec, keepsCount }: Apply, before: Workload | undefined): number => {
   const { autoscale } = spec
@@ -260,7 +272,10 @@ const countOf = ({ spec, keepsCount }: Apply, before: Workload | undefined): num
   return autoscale && count > 0 ? Math.min(autoscale.max, Math.max(autoscale.min, count)) : count
 }
 
-/** By the leader. A client may have changed the workload meanwhile. */
+/**
+ * Applies the leader's autoscaling decision. It is checked again, because a client may have changed the workload in the
+ * meantime.
+ */
 export const autoscaleWorkload = (
   tables: Tables,
   { name, count: to, reason }: Autoscale,
@@ -273,13 +288,16 @@ export const autoscaleWorkload = (
     return refuse('E_CONFLICT', `${name} no longer takes ${to} pods by itself`, { workload: name })
   if (from === to) return null
   put(tables, { ...resize(tables, workload, to), autoscaled: { atMs: step.atMs, from, to, reason } }, step)
-  // It may still fall asleep at the same time, because nobody has used it.
+  // Restores the idle timer, which `put` has reset, because autoscaling does not count as use.
   const { usedAtMs } = workload
   if (usedAtMs !== undefined) tables.workloads.set(name, { ...tables.workloads.get(name)!, usedAtMs })
   return null
 }
 
-/** The next plan stops its pods. With a grace of its own, this command stops them, because the grace is for this stop only. */
+/**
+ * Marks the workload as stopped, and the next plan stops its pods. With `stopGraceMs`, this command stops the pods
+ * itself, because that grace period applies only to this stop.
+ */
 export const stopWorkload = (
   tables: Tables,
   { name, stopGraceMs }: Stop,
@@ -299,8 +317,8 @@ export const stopWorkload = (
 }
 
 /**
- * Always begins a new generation. So running pods are replaced one by one, and a stopped workload starts. Slots run again that were in
- * back-off or done.
+ * Always starts a new generation. So running pods are replaced in a rolling update, a stopped workload starts, and
+ * replicas that were in backoff or had completed run again.
  */
 export const restartWorkload = (tables: Tables, { name }: Restart, step: ApplyContext): Refusal | null => {
   const workload = tables.workloads.get(name)
@@ -309,11 +327,11 @@ export const restartWorkload = (tables: Tables, { name }: Restart, step: ApplyCo
   return null
 }
 
-/** A new generation with the same template. */
+/** Starts a new generation with the same template. */
 export const replacePods = (tables: Tables, workload: Workload, step: ApplyContext): void => {
   const { resumed: _, ...next } = nextGeneration(tables, workload)
   const { generation, keepsFrom = generation } = workload
-  const kept = workload.spec.pod.keepContainers ? { keepsFrom } : {}
-  // A version that has never stayed up may go back to the one before.
-  put(tables, { ...next, ...kept }, step, wasAvailable(workload) ? { isRestart: true } : {})
+  const reuse = workload.spec.pod.keepContainers ? { keepsFrom } : {}
+  // A version that never became available is not marked as a restart, so it can still roll back to its predecessor.
+  put(tables, { ...next, ...reuse }, step, wasAvailable(workload) ? { isRestart: true } : {})
 }

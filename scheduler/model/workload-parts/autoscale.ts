@@ -1,33 +1,39 @@
-/** How a workload changes its own count. */
+/** Horizontal autoscaling of a workload's replica count. */
 
-/** With several measures, the one that asks for most pods decides. */
+/** The autoscaling policy. If it has several metrics, the metric that requires the most pods wins. */
 export type Autoscale = {
   readonly min: number
   readonly max: number
-  /** The processor use to aim at, as a share of what a pod reserves; without a reservation, of its limit or of one core. */
+  /**
+   * The target CPU utilization, as a percentage of a pod's request. Without a request, it is relative to the limit, or
+   * else to one core.
+   */
   readonly cpuPercent?: number
-  /** The same of the memory that a pod reserves, or of its limit. */
+  /** The target memory utilization, as a percentage of a pod's request, or else of its limit. */
   readonly memoryPercent?: number
-  /** New connections each second that one pod is for. */
+  /** The target number of new connections per second for each pod. */
   readonly connections?: number
   readonly query?: ScaleQuery
-  /** How long fewer pods must have been enough before some stop. Absent: DOWN_AFTER_MS_DEFAULT. */
+  /**
+   * The scale-down stabilization window: how long fewer pods must suffice before any are stopped. Defaults to
+   * DOWN_AFTER_MS_DEFAULT.
+   */
   readonly downAfterMs?: number
 }
 
-/** Asked of a Prometheus server. */
+/** An external metric: a query that is sent to a Prometheus server. */
 export type ScaleQuery = {
   readonly url: string
   readonly query: string
-  /** The part of the answer that one pod is for. */
+  /** The target value per pod. The desired count is the query's result divided by this value. */
   readonly value: number
 }
 
-/** The last change of a count by the cluster. */
+/** The autoscaler's most recent change to the count. */
 export type Autoscaled = {
   readonly atMs: number
   readonly from: number
   readonly to: number
-  /** `processor use is 212 % and should be 70 %` */
+  /** Why the count changed: a message that names the metric, its value and its target. */
   readonly reason: string
 }

@@ -1,22 +1,28 @@
-/** Beginning and end of a batch. Its pods may be gone when somebody asks how it went. */
+/**
+ * The status of a batch (a run-to-completion job). It is stored in the workload's row, because the pods may be deleted
+ * before a client reads the result.
+ */
 
 export type BatchStatus = {
-  /** When its first pod was wanted and waited for no other workload. A client's change that lets it run again removes the status. */
+  /**
+   * When the first pod was desired and no longer waited for a dependency. A client's change that reruns the batch
+   * clears the whole status.
+   */
   readonly startedAtMs: number
-  /** Absent: it has not ended. */
+  /** The result. Absent until the batch has succeeded or failed. */
   readonly end?: BatchEnd
 }
 
 export type BatchEnd = {
   readonly as: 'succeeded' | 'failed'
   readonly atMs: number
-  /** Slots that have succeeded. */
+  /** The number of slots (replicas) that have succeeded. */
   readonly succeededCount: number
-  /** Why it has failed, as a sentence. */
+  /** Why the batch failed, as a message for users. */
   readonly reason?: string
 }
 
-/** What the leader decides about a batch. `expire`: it is removed. */
+/** A status transition that the leader decides for a batch. `expire` deletes the workload after its TTL. */
 export type BatchStep =
   | { readonly type: 'begin' }
   | ({ readonly type: 'end' } & Omit<BatchEnd, 'atMs'>)

@@ -1,38 +1,51 @@
-/** How far the last update of a workload is. An update replaces the pods of older generations. */
+/**
+ * The status of a workload's latest rollout (rolling update), which replaces the pods of older generations. A pod is
+ * "available" once it has been ready for `minReadyMs`.
+ */
 
-/** `waiting`: its first pods stay up, and a client must promote it; or it is overdue (rules/workloads/rollout.ts). `failed`: it has stopped, and its pods run on as they are. */
+/**
+ * `waiting` means that the first new pods are available and a client must promote the rollout, or that the rollout is
+ * overdue (rules/workloads/rollout.ts). `failed` means that the rollout has stopped, and its pods keep running as they
+ * are.
+ */
 export type RolloutState = 'running' | 'waiting' | 'done' | 'failed'
 
 export type Rollout = {
-  /** The generation that it leads to, and the one before. */
+  /** `generation` is the target generation, and `from` is the previous one. */
   readonly generation: number
   readonly from: number
   readonly state: RolloutState
   readonly startedAtMs: number
-  /** New pods that have stayed up, and when the last one was added. */
+  /** `readyCount` is the number of available new pods, and `progressedAtMs` is when it last grew. */
   readonly readyCount: number
   readonly progressedAtMs: number
-  /** Absent: it has not ended. */
+  /** When the rollout completed or failed. Absent while it is in progress. */
   readonly endedAtMs?: number
-  /** Why it has failed, as a sentence. */
+  /** Why the rollout failed, as a message for users. */
   readonly reason?: string
-  /** A client has let it go on after its canaries. */
+  /** Set once a client has promoted the rollout beyond its canary pods. */
   readonly isPromoted?: true
-  /** It replaces pods by others of the same version: a restart, or a config has changed. So there is no version to go back to. */
+  /**
+   * Set if the rollout replaces pods with the same version, after a restart or a config change. Such a rollout cannot
+   * be rolled back.
+   */
   readonly isRestart?: true
-  /** An earlier version with the same template had stayed up. */
+  /** Set if an earlier version with the same template became available. */
   readonly isProven?: true
-  /** It goes back, because the update to this generation has failed or was aborted for this reason. */
+  /** Set if this rollout is a rollback: the generation whose rollout failed or was aborted, and the reason. */
   readonly undoes?: { readonly generation: number; readonly reason: string }
 }
 
-/** What the leader decides about a running update. `apply` knows from the spec what follows a failure. */
+/**
+ * A transition that the leader decides for a rollout in progress. After `fail`, `apply` follows the spec's `onFailure`
+ * policy.
+ */
 export type RolloutStep =
-  /** `isResumed`: its deadline has passed while there was no leader, and begins again. */
+  /** `isResumed` restarts the progress deadline, which expired while the cluster had no leader. */
   | { readonly type: 'progress'; readonly readyCount: number; readonly isResumed?: true }
   | { readonly type: 'wait' }
   | { readonly type: 'finish' }
   | { readonly type: 'fail'; readonly reason: string }
 
-/** What a client may do with an update. `abort`: back to the version before. */
+/** What a client may do to a rollout. `abort` rolls back to the previous version. */
 export type RolloutAction = 'pause' | 'resume' | 'abort' | 'promote'

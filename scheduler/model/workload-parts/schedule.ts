@@ -1,93 +1,108 @@
-/** Batches that run again and again: when, and how earlier runs went. */
+/**
+ * Scheduled jobs: when a job template starts its runs, and the history of those runs. Each run is a separate batch
+ * workload.
+ */
 
-/** Of those that begin at a time. A text is read outside of this core, which knows no calendar. */
+/** A calendar schedule. The expression is parsed outside the scheduler, which has no calendar or time zone logic. */
 export type ScheduleTime =
-  /** `0 3 * * *`. Several have semicolons between them. */
+  /** A cron expression such as `0 3 * * *`. Several expressions are separated by semicolons. */
   | { readonly cron: string }
-  /** ISO 8601: `R5/2026-12-24T18:00:00Z/P1D`, `PT15M`. */
+  /** An ISO 8601 repeating interval or duration, such as `R5/2026-12-24T18:00:00Z/P1D` or `PT15M`. */
   | { readonly interval: string }
 
-/** Times that count from the schedule's own moments, not from a calendar. Each brings a run of its own, and such a run is never missed. */
+/**
+ * Timers that are relative to the schedule's own events instead of a calendar. Each timer triggers its own runs, which
+ * never count as missed.
+ */
 export type Delays = {
-  /** One run, so long after the schedule has begun to count: when it was created, changed or resumed. */
+  /** Triggers one run this long after the schedule was created, changed or resumed. */
   readonly initialDelayMs?: number
-  /** So long after the beginning of the run before. */
+  /** Triggers a run this long after the previous run started. */
   readonly intervalMs?: number
-  /** So long after the end of the run before. */
+  /** Triggers a run this long after the previous run completed. */
   readonly delayMs?: number
 }
 
 export type Schedule = (
   | (ScheduleTime & Delays)
-  /** Has at least one. */
+  /** A schedule without a calendar must set at least one delay. */
   | Delays
-  /** Runs after each of these batches or templates has succeeded again. */
+  /** Triggers a run when all of these batches or job templates have succeeded since the previous run. */
   | { readonly after: readonly string[] }
 ) & {
-  /** An IANA name. Absent: UTC. */
+  /** An IANA time zone name. Defaults to UTC. */
   readonly timeZone?: string
-  /** A run that cannot begin within this time is missed. Absent: it begins as soon as possible. Of several that are overdue, only the newest begins. */
+  /**
+   * The starting deadline: a run that cannot start within this time is missed. By default, a late run starts as soon as
+   * possible. If several runs are overdue, only the newest starts.
+   */
   readonly startWithinMs?: number
   /**
-   * What happens when the run before is not over: both run, the new one is skipped, or the old one is removed. Absent: `skip`. With
-   * `after`, a run waits instead of being skipped.
+   * The concurrency policy for when the previous run is still active: run both, skip the new run, or delete the old
+   * run. Defaults to `skip`. With `after`, a run waits instead of being skipped.
    */
   readonly overlap?: 'allow' | 'skip' | 'replace'
-  /** No run begins by itself. */
+  /** If set, no run starts automatically. */
   readonly suspended?: true
-  /** Ended runs that keep their pods and output. Absent: KEPT_RUNS_DEFAULT. */
+  /** The history limits: how many completed runs retain their pods and logs. Defaults to KEPT_RUNS_DEFAULT. */
   readonly keep?: { readonly succeeded: number; readonly failed: number }
 }
 
 /** The history limits of a schedule without `keep`. */
 export const KEPT_RUNS_DEFAULT = { succeeded: 3, failed: 1 } as const
 
-/** `missed`: it could not begin in time. `skipped`: the one before was not over. */
+/**
+ * `missed` means that the run could not start before its deadline. `skipped` means that the previous run was still
+ * active.
+ */
 export type RunState = 'running' | 'succeeded' | 'failed' | 'missed' | 'skipped'
 
 export type Run = {
-  /** `backup-7`. Absent: it was missed or skipped. */
+  /** The name of the run's workload, such as `backup-7`. Absent if the run never started. */
   readonly workload?: string
-  /** When it was to begin. Absent: a client asked for it, or it follows others. */
+  /** The scheduled start time. Absent if a client triggered the run, or if the schedule uses `after`. */
   readonly dueAtMs?: number
-  /** When it began, was missed or was skipped. */
+  /** When the run started, was missed or was skipped. */
   readonly atMs: number
   readonly state: RunState
   readonly endedAtMs?: number
   readonly reason?: string
-  /** Several times in a row that were missed or skipped. Absent: one. */
+  /** The number of consecutive missed or skipped runs that this record stands for. Defaults to 1. */
   readonly times?: number
-  /** Absent: there were none, or they are too long to be kept here. */
+  /** The parameters that the client passed. Absent if there were none, or if they were too long to store here. */
   readonly parameters?: Readonly<Record<string, string>>
 }
 
 export type Runs = {
-  /** The number of the last run. */
+  /** The sequence number of the latest run. */
   readonly last: number
-  /** All times of the schedule up to this one are decided, or lie before the schedule. Absent: it has no times. */
+  /**
+   * A watermark: every scheduled time up to this one was handled, or predates the schedule. Absent if the schedule is
+   * not time-based.
+   */
   readonly decidedMs?: number
-  /** Since when the delays of the schedule count. Absent: it has none. */
+  /** The time from which the schedule's delays are measured. Absent if it has no delays. */
   readonly startedMs?: number
-  /** Of the workloads that it runs after: which have succeeded since the last run. */
+  /** The workloads in `schedule.after` that have succeeded since the last run. */
   readonly after?: readonly string[]
-  /** Since the beginning. */
+  /** `succeeded`, `failed` and `missed` are totals since the template was created. */
   readonly succeeded: number
   readonly failed: number
   readonly missed: number
-  /** Oldest first. Those that have ended are limited (apply/workloads/run-results.ts). */
+  /** The recent runs, oldest first. The number of completed runs is limited (apply/workloads/run-results.ts). */
   readonly recent: readonly Run[]
 }
 
 /**
- * What the leader decides when a run is due.
- * - `replaced`: the runs that are not over are removed, and then the new one can begin.
- * - `resumed`: the clock of a former leader was ahead. The times until then are due again.
+ * The leader's decision about a run that is due.
+ * - `replaced`: the active runs are deleted, so that the new run can start afterwards.
+ * - `resumed`: a previous leader's clock was ahead, so the watermark moves back and the later times become due again.
  */
 export type DueRun = {
-  /** The time of the schedule. The present time for a run after others. */
+  /** The scheduled time. For a schedule with `after`, it is the current time. */
   readonly dueAtMs: number
   readonly as: 'started' | 'missed' | 'skipped' | 'replaced' | 'resumed'
   readonly reason?: string
-  /** Earlier times that nobody decided on. Absent: none. */
+  /** The number of earlier scheduled times that passed without a decision. Defaults to 0. */
   readonly missedCount?: number
 }

@@ -24,8 +24,8 @@ const isIntegerIn = (value: unknown, min: number, max: number): boolean =>
 /** Returns the first error, or null if the settings are valid. */
 export const validateMachines = (settings: MachineSettings): string | null => {
   const { min, max, hook } = settings
-  if (!isIntegerIn(min, 1, MACHINES_MAX)) return `min must be a whole number from 1 to ${MACHINES_MAX}`
-  if (!isIntegerIn(max, 1, MACHINES_MAX)) return `max must be a whole number from 1 to ${MACHINES_MAX}`
+  if (!isIntegerIn(min, 1, MACHINES_MAX)) return `min must be an integer from 1 to ${MACHINES_MAX}`
+  if (!isIntegerIn(max, 1, MACHINES_MAX)) return `max must be an integer from 1 to ${MACHINES_MAX}`
   if (min > max) return `min is ${min}, and max only ${max}`
   for (const key of TIMES)
     if (settings[key] !== undefined && !isIntegerIn(settings[key], 0, TIME_MS_MAX))

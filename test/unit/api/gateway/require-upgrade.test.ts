@@ -35,10 +35,10 @@ test('the members that are too old are named, dead ones included', () => {
   const birch = { name: 'birch', protocol: 3 }
   const one = refusalIn([{ name: 'ash', protocol: PROTOCOL }, birch])
   assert.is(one?.code, 'E_VERSION')
-  assert.is(one?.message, 'node birch does not understand several changes at once yet')
+  assert.is(one?.message, 'node birch does not understand transactions yet')
   assert.is(one?.hint, 'upgrade or remove it: tutti nodes -o wide')
   const both = refusalIn([birch, { name: 'cedar', protocol: 3, state: 'dead' }])
-  assert.is(both?.message, 'nodes birch, cedar do not understand several changes at once yet')
+  assert.is(both?.message, 'nodes birch, cedar do not understand transactions yet')
 })
 
 test('times of a schedule that an older member cannot read wait for its upgrade', () => {

@@ -12,9 +12,9 @@ import {
   type State,
   snapshotOf,
 } from '../../../../scheduler/index.ts'
-import { allObjects } from '../../../../scheduler/state/object-table.ts'
 import { actions, specs, startCluster } from '../arbitrary.ts'
 import { type Act, id, SECRET, spec, World } from '../fixtures.ts'
+import { orderedObjects } from '../ordered-objects.ts'
 
 const group = (...commands: readonly GroupedCommand[]): Act => ({ type: 'group/Apply', commands })
 
@@ -26,7 +26,7 @@ const contentOf = (state: State): unknown => {
   )
   return [
     cluster,
-    ...[nodes, tokens, workloads, pods, allObjects({ objects })].map(table => [...table]),
+    ...[nodes, tokens, workloads, pods, orderedObjects({ objects })].map(table => [...table]),
     ...indexes,
   ]
 }

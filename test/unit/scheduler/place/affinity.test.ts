@@ -174,8 +174,8 @@ test('an affinity needs a number, and members without the feature refuse it', ()
   assert.equal(problems(near('db')), [])
   assert.equal(problems(wish({})), ['place.podAffinity[0]: needs atLeast, atMost or maxSkew'])
   assert.equal(problems(wish({ atMost: -1, topologyKey: 'a b' })), [
-    'place.podAffinity[0].topologyKey: "a b" is no label key or node attribute',
-    'place.podAffinity[0].atMost: must be a whole number from 0 to 100000',
+    'place.podAffinity[0].topologyKey: "a b" is not a valid label key or node attribute',
+    'place.podAffinity[0].atMost: must be an integer from 0 to 100000',
   ])
 })
 

@@ -225,7 +225,7 @@ test('what cannot go together is refused', () => {
     validateSpec(plain(facts)).map(({ path, message }) => `${path}: ${message}`)
   assert.equal(problems({}), [])
   assert.equal(problems({ update: { parallelism: 1, order: 'start-first' } }), [
-    'pod.keepContainers: cannot go with start-first, surge or blueGreen: the old pod stops first',
+    'pod.keepContainers: cannot be combined with start-first, surge or blueGreen: the old pod stops first',
   ])
   assert.equal(problems({ kind: 'batch' }), [
     'pod.keepContainers: is only for services, not for a batch workload',
@@ -233,7 +233,7 @@ test('what cannot go together is refused', () => {
   const network = (name: string, ...aliases: string[]): PodNetwork => ({ name, aliases })
   assert.equal(problems({ networks: [network('front', 'web'), network('back')] }), [])
   assert.equal(problems({ networks: [network('front', 'a b'), network('front')] }), [
-    'networks[0].aliases: "a b" is no host name',
+    'networks[0].aliases: "a b" is not a valid host name',
     'networks[1].name: front is named twice',
   ])
 })

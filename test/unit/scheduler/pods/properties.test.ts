@@ -11,10 +11,10 @@ import {
   restoreState,
   snapshotOf,
 } from '../../../../scheduler/index.ts'
-import { allObjects } from '../../../../scheduler/state/object-table.ts'
 import { startCluster } from '../arbitrary.ts'
 import { storageActions } from '../arbitrary-storage.ts'
 import { World } from '../fixtures.ts'
+import { orderedObjects } from '../ordered-objects.ts'
 
 const runs = fc.array(storageActions, { minLength: 10, maxLength: 60 })
 
@@ -77,7 +77,7 @@ test('a state restored from a snapshot goes on the same way', () => {
       const world = startCluster(new World())
       for (const { run } of list) run(world)
       const copy = restoreState(JSON.parse(JSON.stringify(snapshotOf(world.state))))
-      assert.equal([...allObjects(copy).keys()], [...allObjects(world.state).keys()])
+      assert.equal(orderedObjects(copy), orderedObjects(world.state))
       const from = world.log.length
       for (const { run } of more) run(world)
       for (const { request, index } of world.log.slice(from)) apply(copy, request, { index, term: 1 })

@@ -197,7 +197,7 @@ test('all pod info and all options of Docker have a name that is taken', () => {
   assert.equal(ofContainer({ envFrom }), [])
   assert.ok(isPodInfo('node.labels.zone'), 'a single label is pod info')
   assert.not(isPodInfo('node.labels.'), 'a label without a name is none')
-  const examples = { number: 1, text: 'a', switch: true, list: [], record: {} }
+  const examples = { number: 1, string: 'a', boolean: true, list: [], record: {} }
   const dockerOptions = Object.fromEntries(
     Object.entries(DOCKER_OPTIONS).map(([name, kind]) => [name, examples[kind]]),
   )

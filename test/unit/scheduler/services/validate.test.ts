@@ -63,7 +63,7 @@ test('ports are unique within the service, and one of the nodes is none of the p
     'service.ports[1].name: another port is named "web"',
     'service.ports[1].port: port 80/tcp is declared twice',
     'service.ports[1].nodePort: port 90/tcp of the nodes is declared twice',
-    'service.ports[2].port: must be a whole number from 1 to 65535',
+    'service.ports[2].port: must be an integer from 1 to 65535',
     'service.ports[2].nodePort: 8000 is a host port of the pod: leave that out, because all nodes have this one',
   ])
 })
@@ -73,14 +73,14 @@ test('an address, a time and a protocol are what they must be', () => {
   assert.equal(ofWorkload({ ports, address: 'any', sessionAffinityMs: -1, sendsProxyHeader: true }), [
     'service.ports[0].protocol: only TCP connections can begin with the PROXY protocol',
     'service.address: "any" is neither an IPv4 address nor none',
-    'service.sessionAffinityMs: must be a whole number from 0 to 86400000',
+    'service.sessionAffinityMs: must be an integer from 0 to 86400000',
   ])
 })
 
 test('only a service that a connection can reach sleeps', () => {
   const ports = [port()]
   assert.equal(ofWorkload({ ports }, { sleepAfterMs: 5, kind: 'global' }), [
-    'sleepAfterMs: must be a whole number from 1000 to 31536000000',
+    'sleepAfterMs: must be an integer from 1000 to 31536000000',
     'sleepAfterMs: only a workload of kind service can sleep, not a global one',
   ])
   assert.equal(ofWorkload({}, { sleepAfterMs: 5_000 }), [
@@ -99,10 +99,10 @@ test('an alias of a host is nothing else, and addresses outside belong to one ma
     { address: 'db.example', port: 0 },
   ]
   assert.equal(ofObject({ externalName: '1.2.3.4', address: 'none', externalEndpoints }), [
-    'externalEndpoints[0].address: 169.254.1.1 leads to no certain machine',
-    'externalEndpoints[1].address: "db.example" is no IPv4 address',
-    'externalEndpoints[1].port: must be a whole number from 1 to 65535',
-    'externalName: "1.2.3.4" is no host name',
+    'externalEndpoints[0].address: 169.254.1.1 is not a routable unicast address',
+    'externalEndpoints[1].address: "db.example" is not a valid IPv4 address',
+    'externalEndpoints[1].port: must be an integer from 1 to 65535',
+    'externalName: "1.2.3.4" is not a valid host name',
     'externalName: a service that is an alias of a host has neither a selector nor other addresses',
     'externalName: a service that is an alias of a host has neither an address nor ports of the nodes',
   ])

@@ -6,9 +6,10 @@ import { type ClusterObject, emptyState, forkOf, type State } from '../../../../
 import { objectKey } from '../../../../scheduler/model/object-key.ts'
 import { BY_NAMESPACE, BY_OWNER, defineKind } from '../../../../scheduler/objects/kind.ts'
 import { ChangeRecorder, Table } from '../../../../scheduler/state/changes.ts'
-import { allObjects } from '../../../../scheduler/state/object-table.ts'
+import { allObjects, ObjectTable } from '../../../../scheduler/state/object-table.ts'
 import { compareObjects } from '../../../../scheduler/state/order.ts'
 import { tablesOf } from '../../../../scheduler/state/tables.ts'
+import { orderedObjects } from '../ordered-objects.ts'
 
 const [SHIPS, BOATS] = [defineKind('ship'), defineKind('boat')]
 
@@ -53,7 +54,7 @@ test('indexes and order equal those of a plain table after any writes, rollbacks
       let index = 1
       for (const { action, spec, owner } of all) {
         const key = objectKey(spec)
-        const age = { create: index, update: plain.get(key)?.createdIndex ?? index, reinsert: 1 }
+        const createdIndex = plain.get(key)?.createdIndex ?? (action === 'reinsert' ? 1 : index)
         if (action === 'next entry') index++
         else if (action === 'read') assertIndexes(state, [...plain.values()])
         else if (action === 'delete') for (const table of [objects, plain]) table.delete(key)
@@ -62,8 +63,8 @@ test('indexes and order equal those of a plain table after any writes, rollbacks
           plain.sort(compareObjects)
         } else
           for (const table of [objects, plain])
-            table.set(key, { spec, owner, createdIndex: age[action], modifiedIndex: index })
-        assert.equal([...allObjects(state).keys()], [...plain.keys()])
+            table.set(key, { spec, owner, createdIndex, modifiedIndex: index })
+        assert.equal(orderedObjects(state), [...plain.values()])
       }
       assertIndexes(state, [...plain.values()])
     }),
@@ -107,6 +108,36 @@ test('a list stays the same array until an object of its kind changes', () => {
   assert.is(SHIPS.list(state), ships)
   put('ship', 'b')
   assert.equal([ships.length, SHIPS.list(state).length], [1, 2])
+})
+
+test('rolling back a deletion rewrites no other row of a large table', () => {
+  const table = new ObjectTable('object', new ChangeRecorder())
+  const rowOf = (kind: string, index: number): ClusterObject => ({
+    spec: { type: 'stored', kind, name: `n${index}` },
+    createdIndex: index,
+    modifiedIndex: index,
+  })
+  const roles = [rowOf('role', 1), rowOf('role', 2)]
+  for (const row of roles) table.set(`role/${row.spec.name}`, row)
+  for (let index = 3; index < 10_000; index++) table.set(`widget/n${index}`, rowOf('widget', index))
+  const byKind = ({ spec }: ClusterObject): string => ('kind' in spec ? spec.kind : '')
+  const widgets = table.select(byKind, 'widget')
+  const { version } = table
+  let reads = 0
+  const get = table.get.bind(table)
+  table.get = key => {
+    reads++
+    return get(key)
+  }
+  table.delete('role/n1')
+  table.set('role/n1', roles[0]!)
+  table.sort()
+  assert.equal(table.select(byKind, 'role'), roles)
+  assert.equal([...table.writtenSince(version)!], ['role/n1'])
+  assert.is(table.select(byKind, 'widget'), widgets)
+  assert.ok(reads < 20, `${reads} rows were read`)
+  table.set('role/n1', { ...roles[0]!, createdIndex: 10_000 })
+  assert.is(table.select(byKind, 'role')[0], roles[1], 'a row that is recreated in place is the newest')
 })
 
 test.run()

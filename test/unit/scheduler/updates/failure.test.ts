@@ -125,7 +125,7 @@ test('a failed restart leaves no new pod beside an old one that is ready', () =>
         })
     world.wait(1_000)
   }
-  assert.match(rollout(world).reason!, /there is none to go back to$/)
+  assert.match(rollout(world).reason!, /there is none to roll back to$/)
   assert.equal(
     world.live('web').map(({ slot, generation }) => [slot, generation]),
     [
@@ -214,7 +214,7 @@ test('a way back that fails too ends as failed, and goes nowhere else', () => {
   const world = crash(updating(), 3_600_000, () => true)
   const { state, reason, undoes } = rollout(world)
   assert.equal([image(world), web(world).generation, state, undoes?.generation], ['good', 3, 'failed', 2])
-  assert.match(reason!, /This was the way back already/)
+  assert.match(reason!, /This was already a rollback/)
 })
 
 test('without a version to go back to, the update fails and leaves the other pods alone', () => {
