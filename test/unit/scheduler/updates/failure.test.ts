@@ -223,7 +223,7 @@ test('without a version to go back to, the update fails and leaves the other pod
   world.apply({}, { image: 'worse' })
   crash(world, 600_000, () => true)
   assert.is(rollout(world).state, 'failed')
-  assert.match(rollout(world).reason!, /No earlier version has stayed up/)
+  assert.match(rollout(world).reason!, /No earlier version became available/)
   assert.equal(
     world
       .running()
@@ -237,7 +237,7 @@ test('a restart that fails has no other version to go back to', () => {
   const world = updating().settle().ok({ type: 'workload/Restart', name: 'web' })
   crash(world)
   assert.is(image(world), 'bad')
-  assert.match(rollout(world).reason!, /Its version is the one before/)
+  assert.match(rollout(world).reason!, /The version is unchanged/)
   assert.equal(
     world
       .running()
