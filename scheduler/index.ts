@@ -261,6 +261,7 @@ export {
   slotKey,
   takeChanges,
 } from './state/tables.ts'
+export { isHostAddress } from './validate/formats.ts'
 export {
   type HealthTimes,
   IMAGE_HEALTH_LABEL,
@@ -280,4 +281,3 @@ export {
 } from './validate/settings.ts'
 export { findSyntaxProblem } from './validate/site-rules.ts'
 export { sameTemplate, validateSpec } from './validate/spec.ts'
-export { isHostAddress } from './validate/texts.ts'

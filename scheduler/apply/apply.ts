@@ -32,7 +32,7 @@ import {
 } from './cluster/nodes.ts'
 import { shareKeys } from './cluster/share-keys.ts'
 import { deleteExpiredRows } from './expiry.ts'
-import { applyGroup, commandsOf } from './group.ts'
+import { applyGroup, expandGroup } from './group.ts'
 import { storedMessage } from './legacy-messages.ts'
 import { setNetwork } from './network/ranges.ts'
 import { useWorkload } from './network/use.ts'
@@ -94,7 +94,7 @@ export const apply = (state: State, request: Request, at: EntryId): Outcome => {
       : execute(tables, request, step)
   if (!refusal && isRare(request.command)) deleteExpiredRows(tables, step.atMs)
   const outcome: Outcome = refusal ? { ok: false, index: at.index, refusal } : { ok: true, index: at.index }
-  for (const each of commandsOf(command)) recordCommand(tables, { ...request, command: each }, outcome)
+  for (const each of expandGroup(command)) recordCommand(tables, { ...request, command: each }, outcome)
   rememberRequest(tables, request.requestId, outcome)
   return outcome
 }

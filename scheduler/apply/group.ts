@@ -39,7 +39,7 @@ const GROUPABLE: Readonly<Record<GroupableType, true>> = {
  * Expands a group into its commands. Each gets a distinct timestamp, because a row is identified by its creation index
  * and time.
  */
-export const commandsOf = (command: Command): readonly Command[] =>
+export const expandGroup = (command: Command): readonly Command[] =>
   command.type === 'group/Apply'
     ? command.commands.map((each, part) => ({ ...each, atMs: command.atMs + part }))
     : [command]
@@ -53,7 +53,7 @@ export const applyGroup = (
 ): Refusal | null => {
   const refusal = checkGroup(group.commands)
   if (refusal) return refusal
-  for (const [part, command] of commandsOf(group).entries()) {
+  for (const [part, command] of expandGroup(group).entries()) {
     tables.recorder.beginPart(part, command.atMs)
     const refused = runOrUndo(tables, () => run(command, { ...step, atMs: command.atMs }))
     if (refused !== null) return { ...refused, facts: { ...refused.facts, part } }

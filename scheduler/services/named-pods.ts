@@ -19,7 +19,7 @@ import {
 } from '../rules/workloads/pod-networks.ts'
 import { versionOfRows, writtenSince } from '../state/changes.ts'
 import type { State } from '../state/state.ts'
-import { isHostAddress } from '../validate/texts.ts'
+import { isHostAddress } from '../validate/formats.ts'
 
 export type NamedPod = {
   readonly pod: PodId

@@ -205,7 +205,7 @@ const rowsOf = (state: State, ids: Iterable<PodId> | undefined): Pod[] => {
 }
 
 /** Deletes the terminated pods of a workload that was just deleted. */
-export const forgetWorkload = (tables: Tables, name: string): void => {
+export const deleteEndedPods = (tables: Tables, name: string): void => {
   for (const pod of podsOfWorkload(tables, name)) if (isEnded(pod.state)) deletePod(tables, pod)
 }
 

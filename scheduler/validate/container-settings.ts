@@ -1,11 +1,11 @@
 /** Validates a container's optional settings: user, limits, signals, downloads, hooks and additional health checks. */
 import type { ContainerSpec, Hook } from '../model/container.ts'
+import { checkAbsolutePath, checkRelativePath, isAddress } from './formats.ts'
 import { checkHealth, checkHealthSettings, checkTcpPort, PATH_LENGTH_MAX } from './health.ts'
 import { checkFiles } from './mounts.ts'
 import { checkNumber, type Report } from './report.ts'
 import { checkSecurity } from './security.ts'
 import { checkSockets } from './sockets.ts'
-import { checkAbsolutePath, checkRelativePath, isAddress } from './texts.ts'
 
 /** Matches `user`, `user:group` or `:gid`. The last form keeps the image's user, and sets only the group. */
 const USER = /^(?:[^\s:\p{C}]{1,255}(?::[^\s:\p{C}]{1,255})?|:\d{1,10})$/u

@@ -1,8 +1,8 @@
 /** Validates a container's image, command, environment, resources and liveness check. */
 import type { ContainerSpec } from '../model/container.ts'
+import { ENV_KEY } from './formats.ts'
 import { checkHealth } from './health.ts'
 import { checkNumber, type Report } from './report.ts'
-import { ENV_KEY } from './texts.ts'
 
 /** Image names are limited because status reports and reasons repeat them, and both are stored in the log. */
 const IMAGE_LENGTH_MAX = 512

@@ -3,8 +3,8 @@ import type { ContainerSpec } from '../model/container.ts'
 import type { EnvSource, Mount, MountSource } from '../model/mount.ts'
 import { isPodInfo, POD_INFO } from '../model/pod-info.ts'
 import { isNamespace } from '../names/namespace.ts'
+import { checkAbsolutePath, checkReference, checkRelativePath, ENV_KEY } from './formats.ts'
 import { checkNumber, type Report, Seen } from './report.ts'
-import { checkAbsolutePath, checkReference, checkRelativePath, ENV_KEY } from './texts.ts'
 
 const ENV_PREFIX = /^[A-Za-z0-9_.-]*$/
 const MOUNTS_MAX = 200

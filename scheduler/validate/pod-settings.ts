@@ -3,9 +3,9 @@
  */
 import type { PodNetwork, PodTemplate } from '../model/pod.ts'
 import { isWorkloadName } from '../names/namespace.ts'
+import { checkReference, HOST_NAME, isAddress, isHostAddress } from './formats.ts'
 import { COUNT_MAX } from './place.ts'
 import { checkNumber, type Report, Seen } from './report.ts'
-import { checkReference, HOST_NAME, isAddress, isHostAddress } from './texts.ts'
 
 /** Linux accepts hostnames of up to 64 characters. */
 const HOSTNAME = /^[A-Za-z0-9](?:[A-Za-z0-9_.-]{0,62}[A-Za-z0-9])?$/

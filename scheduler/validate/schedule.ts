@@ -8,8 +8,8 @@ import type { WorkloadSpec } from '../model/workload.ts'
 import type { Delays, Schedule } from '../model/workload-parts/schedule.ts'
 import { inNamespace, isWorkloadName, namespaceOf } from '../names/namespace.ts'
 import { hasCalendar, hasDelays } from '../rules/schedule/delays.ts'
+import { checkReference } from './formats.ts'
 import { checkNumber, type Report, Seen } from './report.ts'
-import { checkReference } from './texts.ts'
 
 const TIME_LENGTH_MAX = 256
 const AFTER_MAX = 100

@@ -2,8 +2,8 @@
 import type { ContainerSpec } from '../model/container.ts'
 import { DOCKER_OPTIONS } from '../model/docker-options.ts'
 import type { Device } from '../model/security.ts'
+import { checkAbsolutePath } from './formats.ts'
 import { type Report, Seen } from './report.ts'
-import { checkAbsolutePath } from './texts.ts'
 
 const CAPABILITIES = new Set(
   (

@@ -8,9 +8,9 @@ import type { Service, ServicePort, ServiceSpec } from '../model/service.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
 import { numberOfAddress } from '../rules/network/ranges.ts'
 import { portKey } from '../rules/nodes/capacity.ts'
+import { HOST_NAME, isAddress } from './formats.ts'
 import { checkConstraints } from './place.ts'
 import { checkNumber, type Report, Seen } from './report.ts'
-import { HOST_NAME, isAddress } from './texts.ts'
 
 const PORTS_MAX = 250
 const ENDPOINTS_MAX = 1_000

@@ -1,8 +1,8 @@
 /** Validates sites (HTTP routes). */
 import type { ServedSite, Site } from '../model/site.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
+import { checkReference } from './formats.ts'
 import type { Report } from './report.ts'
-import { checkReference } from './texts.ts'
 
 /** The maximum number of sites in one workload or object. */
 const SITES_MAX = 250

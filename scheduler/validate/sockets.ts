@@ -1,7 +1,7 @@
 /** Validates socket activation: the sockets that a node opens and passes to a host command. */
 import type { ContainerSpec, SocketFile } from '../model/container.ts'
+import { checkAbsolutePath } from './formats.ts'
 import { checkNumber, type Report } from './report.ts'
-import { checkAbsolutePath } from './texts.ts'
 
 /**
  * A shell passes the sockets on. Shells support only single-digit file descriptors, and some of those are already in

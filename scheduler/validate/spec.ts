@@ -7,6 +7,7 @@ import { isSame } from '../primitives/canonical.ts'
 import { resourceRequestsOf } from '../rules/nodes/capacity.ts'
 import { volumeNameOf } from '../rules/workloads/volumes.ts'
 import { checkChange } from './change.ts'
+import { checkReference } from './formats.ts'
 import { checkLabels, checkName } from './names.ts'
 import { COUNT_MAX, checkPlace } from './place.ts'
 import { checkTemplate } from './pod.ts'
@@ -14,7 +15,6 @@ import { checkNetworks } from './pod-settings.ts'
 import { checkNumber, type Problem, type Report, Seen } from './report.ts'
 import { checkServing } from './service.ts'
 import { checkSites } from './sites.ts'
-import { checkReference } from './texts.ts'
 
 const PROBLEMS_MAX = 50
 const DEPENDENCIES_MAX = 100

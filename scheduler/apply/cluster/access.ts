@@ -7,7 +7,7 @@ import type { Command, Refusal } from '../../state/commands.ts'
 import { setCluster, type Tables } from '../../state/tables.ts'
 import { withNumber } from '../network/ranges.ts'
 import { type ApplyContext, refuse } from '../step.ts'
-import { checkRegistration, nodeOf } from './nodes.ts'
+import { buildNode, checkRegistration } from './nodes.ts'
 
 type Init = Extract<Command, { type: 'cluster/Init' }>
 type SetVoters = Extract<Command, { type: 'cluster/SetVoters' }>
@@ -26,7 +26,7 @@ export const initCluster = (tables: Tables, { cluster, node }: Init, step: Apply
   const problem = cluster.network === undefined ? null : validateCidrs(cluster.network)
   if (problem !== null) return refuse('E_INVALID', problem)
   setCluster(tables, cluster)
-  tables.nodes.set(node.id, withNumber(tables, { ...nodeOf(node, {}, step), hasLog: true }))
+  tables.nodes.set(node.id, withNumber(tables, { ...buildNode(node, {}, step), hasLog: true }))
   return null
 }
 

@@ -29,7 +29,7 @@ type Leave = Extract<Command, { type: 'node/Leave' }>
 /**
  * Builds the row of a new member. The join token's labels override the node's own labels, because an admin set them.
  */
-export const nodeOf = (facts: NodeRegistration, grantedLabels: Labels, step: ApplyContext): Node => ({
+export const buildNode = (facts: NodeRegistration, grantedLabels: Labels, step: ApplyContext): Node => ({
   ...facts,
   labels: { ...facts.labels, ...grantedLabels },
   grantedLabels,
@@ -94,7 +94,7 @@ export const joinNode = (
   const refusal = checkJoinToken(token, secretHash, atMs) ?? checkRegistration(tables, facts)
   if (refusal || !token) return refusal
   if (token.usesLeft !== null) tables.tokens.set(tokenId, spend(token, token.usesLeft - 1, atMs))
-  const node = nodeOf(facts, token.labels, step)
+  const node = buildNode(facts, token.labels, step)
   const joined = isOldEntry(tables) ? node : { ...node, joinedAtMs: atMs }
   tables.nodes.set(facts.id, withNumber(tables, joined))
   return null

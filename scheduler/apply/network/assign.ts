@@ -10,7 +10,7 @@ import { freeServiceAddress, isLoopback, validateServiceIp } from '../../rules/n
 import type { Refusal } from '../../state/commands.ts'
 import type { Tables } from '../../state/tables.ts'
 import { refuse } from '../step.ts'
-import { chooseNodePorts, pathOf, type Wanted } from './node-ports.ts'
+import { type Allocation, chooseNodePorts, pathOf } from './node-ports.ts'
 
 /** `assigned` is the value to store in the service's row. It is absent if nothing had to be allocated. */
 export type Assignment = { readonly assigned?: AssignedService } | { readonly refusal: Refusal }
@@ -70,7 +70,7 @@ export const assignAll = (tables: Tables): void => {
   }
 }
 
-const assign = (tables: Tables, request: Wanted): Assignment => {
+const assign = (tables: Tables, request: Allocation): Assignment => {
   const address = chooseAddress(tables, request)
   if (typeof address === 'object') return { refusal: address }
   const ports = chooseNodePorts(tables, request)
@@ -83,7 +83,10 @@ const assign = (tables: Tables, request: Wanted): Assignment => {
 }
 
 /** Returns undefined if the service needs no address, or if the cluster has no CIDR ranges yet. */
-const chooseAddress = (tables: Tables, { key, name, spec, before }: Wanted): string | undefined | Refusal => {
+const chooseAddress = (
+  tables: Tables,
+  { key, name, spec, before }: Allocation,
+): string | undefined | Refusal => {
   const { address: requested, ports = [] } = spec
   if (requested === 'none' || ports.length === 0) return undefined
   const current = before?.assigned?.address

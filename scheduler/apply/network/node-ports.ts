@@ -10,7 +10,7 @@ import type { Refusal } from '../../state/commands.ts'
 import { slotKey, type Tables } from '../../state/tables.ts'
 import { refuse } from '../step.ts'
 
-export type Wanted = {
+export type Allocation = {
   /** The key of the row that defines the service, such as `workload/web` or `service/web`. */
   readonly key: string
   readonly name: string
@@ -25,7 +25,7 @@ export const pathOf = (key: string, field: string): string =>
 /** `chosen` holds the automatically allocated node ports, by port name. */
 type Choice = { readonly chosen: ReadonlyMap<string, number> } | { readonly refusal: Refusal }
 
-export const chooseNodePorts = (tables: Tables, { key, name, spec, before }: Wanted): Choice => {
+export const chooseNodePorts = (tables: Tables, { key, name, spec, before }: Allocation): Choice => {
   const previous = new Set(before === undefined ? [] : publishedBy(before))
   // Computed lazily, because it scans all pods, and most writes open no new port.
   let owners: ReturnType<typeof portOwners> | null = null

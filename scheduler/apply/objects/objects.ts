@@ -14,7 +14,7 @@ import { assignObject } from '../network/assign.ts'
 import { type ApplyContext, refuse, refuseInvalid } from '../step.ts'
 import { replacePods } from '../workloads/workloads.ts'
 import { versionsAfter } from './config-versions.ts'
-import { checkHome, withHome } from './volumes.ts'
+import { checkBinding, keepBinding } from './volumes.ts'
 
 type Put = Extract<Command, { type: 'object/Put' }>
 
@@ -24,11 +24,11 @@ export const putObject = (tables: Tables, command: Put, step: ApplyContext): Ref
   const key = objectKey(command.spec)
   const previous = tables.objects.get(key)
   const before = previous?.isRemoved ? undefined : previous
-  const spec = withHome(command.spec, before)
+  const spec = keepBinding(command.spec, before)
   const refusal =
     checkLock(tables, key, before, checkIndex) ??
     checkSpec(tables, spec, before) ??
-    checkHome(tables, spec) ??
+    checkBinding(tables, spec) ??
     checkManifest(manifest) ??
     checkOwner(tables, key, command.owner)
   if (refusal) return refusal

@@ -43,13 +43,13 @@ const bind = (tables: Tables, name: string, user: Pod, step: ApplyContext): void
 }
 
 /** Keeps a volume's existing node binding when a client writes the volume without a node. */
-export const withHome = (spec: ObjectSpec, before: ClusterObject | undefined): ObjectSpec =>
+export const keepBinding = (spec: ObjectSpec, before: ClusterObject | undefined): ObjectSpec =>
   spec.type === 'volume' && spec.node === null && !spec.shared && before?.spec.type === 'volume'
     ? { ...spec, node: before.spec.node }
     : spec
 
 /** A newly named node must be a member. An existing binding stays valid even after its node has left. */
-export const checkHome = (tables: Tables, spec: ObjectSpec): Refusal | null => {
+export const checkBinding = (tables: Tables, spec: ObjectSpec): Refusal | null => {
   if (spec.type !== 'volume' || spec.node === null) return null
   const before = tables.objects.get(volumeKey(spec.name))?.spec
   if (before?.type === 'volume' && before.node === spec.node) return null

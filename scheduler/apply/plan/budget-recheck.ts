@@ -16,7 +16,7 @@ const NOT_YET_READY: ReadonlySet<PodState> = new Set(['assigned', 'preparing', '
  * or if stopping `pod` does not reduce availability. `cache` holds the result by workload, for the other pods of the
  * same plan.
  */
-export const lostSince = (
+export const findLost = (
   tables: Tables,
   pod: Pod,
   basedOnIndex: number,

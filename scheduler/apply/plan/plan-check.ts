@@ -30,9 +30,9 @@ import type { Refusal } from '../../state/commands.ts'
 import type { Plan, PlanChange } from '../../state/plan-changes.ts'
 import { podsOfNode, podsOfSlot, slotKey, type Tables } from '../../state/tables.ts'
 import { refuse } from '../step.ts'
-import { whyUnfitStep } from '../workloads/batch.ts'
-import { whyUnfitRun } from '../workloads/runs.ts'
-import { lostSince } from './budget-recheck.ts'
+import { validateStep } from '../workloads/batch.ts'
+import { validateRun } from '../workloads/runs.ts'
+import { findLost } from './budget-recheck.ts'
 
 type NewPod = Extract<PlanChange, { type: 'start' }>['pod']
 type Facts = Refusal['facts']
@@ -101,12 +101,12 @@ export class PlanCheck {
   }
 
   #checkBatch(name: string, step: BatchStep): Refusal | null {
-    const why = whyUnfitStep(this.#tables, this.#tables.workloads.get(name)!, step)
+    const why = validateStep(this.#tables, this.#tables.workloads.get(name)!, step)
     return why === null ? null : this.#stale(why, { workload: name })
   }
 
   #checkRun(name: string, run: DueRun): Refusal | null {
-    const why = whyUnfitRun(this.#tables.workloads.get(name)!, run)
+    const why = validateRun(this.#tables.workloads.get(name)!, run)
     return why === null ? null : this.#stale(why, { workload: name })
   }
 
@@ -146,7 +146,7 @@ export class PlanCheck {
       return this.#stale('the pod is being stopped already', { pod: id })
     const newer = this.#newerInSlot(pod.workload, pod.slot)
     if (newer) return newer
-    const lost = lostSince(this.#tables, pod, this.#basedOnIndex, this.#missing)
+    const lost = findLost(this.#tables, pod, this.#basedOnIndex, this.#missing)
     if (lost) return this.#stale(`${slotKey(lost.workload, lost.slot)} is missing, too`, { pod: id })
     this.#stopped.add(id)
     return null

@@ -35,7 +35,7 @@ export const stepBatch = (tables: Tables, name: string, step: BatchStep, context
  * Returns why the transition is stale, or null if it is still valid. A pod may have terminated since the leader
  * decided.
  */
-export const whyUnfitStep = (tables: Tables, workload: Workload, step: BatchStep): string | null => {
+export const validateStep = (tables: Tables, workload: Workload, step: BatchStep): string | null => {
   const { batch, spec } = workload
   if (spec.kind !== 'batch')
     return step.type === 'expire' && endOfKeptMs(tables, workload) !== null ? null : 'it has not ended'

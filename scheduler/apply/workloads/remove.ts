@@ -7,7 +7,7 @@ import type { Pod } from '../../model/pod.ts'
 import { BY_OWNER } from '../../objects/kind.ts'
 import { usersOfConfig } from '../../rules/workloads/config-users.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
-import { forgetWorkload, podsOfWorkload, slotKey, type Tables, updatePod } from '../../state/tables.ts'
+import { deleteEndedPods, podsOfWorkload, slotKey, type Tables, updatePod } from '../../state/tables.ts'
 import { checkLock } from '../meta.ts'
 import { type ApplyContext, refuse } from '../step.ts'
 
@@ -70,7 +70,7 @@ const checkUnused = (tables: Tables, { spec }: ClusterObject): Refusal | null =>
 /** Also stops the workload's pods, because the planner no longer considers them once the row is deleted. */
 export const deleteWorkload = (tables: Tables, name: string, step: ApplyContext): void => {
   tables.workloads.delete(name)
-  forgetWorkload(tables, name)
+  deleteEndedPods(tables, name)
   for (const pod of podsOfWorkload(tables, name)) {
     if (isEnded(pod.state) || pod.desired === 'stopped') continue
     updatePod(tables, {

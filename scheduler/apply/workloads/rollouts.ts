@@ -10,7 +10,7 @@ import { storedMessage } from '../legacy-messages.ts'
 import { modifiedMeta } from '../meta.ts'
 import { type ApplyContext, refuse } from '../step.ts'
 import { retirePod } from './pods.ts'
-import { returnTo } from './workloads.ts'
+import { restore } from './workloads.ts'
 
 type Steer = Extract<Command, { type: 'workload/Rollout' }>
 
@@ -69,7 +69,7 @@ const rollBack = (tables: Tables, workload: Workload, why: string, step: ApplyCo
   if (rollout?.isRestart) return 'The version is unchanged, so there is none to roll back to'
   const version = versionBefore(workload)
   if (version === null) return 'No earlier version became available, so there is none to roll back to'
-  const refusal = returnTo(tables, workload, version, step, { undoes: { generation, reason: why } })
+  const refusal = restore(tables, workload, version, step, { undoes: { generation, reason: why } })
   // The new pods that ran beside the old ones must not receive traffic now.
   if (refusal === null && isBesideOld(workload))
     switchOver(tables, tables.workloads.get(workload.spec.name)!, step)

@@ -81,7 +81,7 @@ export const takeRun = (tables: Tables, name: string, run: DueRun, step: ApplyCo
 }
 
 /** Returns why the decision is stale, or null if it is still valid. Another leader may already have handled the run. */
-export const whyUnfitRun = ({ spec, runs }: Workload, { dueAtMs, as }: DueRun): string | null => {
+export const validateRun = ({ spec, runs }: Workload, { dueAtMs, as }: DueRun): string | null => {
   const { schedule } = spec
   if (schedule === undefined || runs === undefined) return 'the workload has no schedule'
   if ('after' in schedule)

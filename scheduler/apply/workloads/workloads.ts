@@ -139,7 +139,7 @@ const isOwnPod =
  * Restores a version's spec, except for `count` and `autoscale`. Manifests of dialects that first wrote the workload
  * after that version are retained.
  */
-export const returnTo = (
+export const restore = (
   tables: Tables,
   workload: Workload,
   version: Version,
@@ -170,7 +170,7 @@ export const rollBackWorkload = (
   const target =
     version === null ? versionBefore(workload) : versions.find(({ generation }) => generation === version)
   // The target version has run before, so the rollback needs no canary or blue-green promotion.
-  if (target) return returnTo(tables, workload, target, step, isGated(target) ? { isPromoted: true } : {})
+  if (target) return restore(tables, workload, target, step, isGated(target) ? { isPromoted: true } : {})
   if (version === workload.generation) return null
   const known = versions.map(({ generation }) => generation).join(', ')
   const what = version === null ? 'no earlier version that stayed up' : `no version ${version}`

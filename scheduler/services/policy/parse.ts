@@ -6,7 +6,7 @@ import type { Labels } from '../../model/meta.ts'
 import type { Constraint } from '../../model/placement.ts'
 import type { Policy, PolicyPort, PolicyRule } from '../../model/policy.ts'
 import { testOf } from '../../rules/nodes/match.ts'
-import { isAddress } from '../../validate/texts.ts'
+import { isAddress } from '../../validate/formats.ts'
 import { type Interval, mergeIntervals, parseCidr, subtractIntervals } from './intervals.ts'
 
 export type Protocol = PolicyPort['protocol']

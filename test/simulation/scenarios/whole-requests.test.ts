@@ -15,7 +15,7 @@ import { silentLog } from '../../../node/diagnostics/log.ts'
 import { DIALECTS } from '../../../node/dialects/dialects.ts'
 import { loadDefinitions } from '../../../node/dialects/kubernetes/schema/definitions.ts'
 import { createPeerApi } from '../../../node/peers/peer-api.ts'
-import { commandsOf } from '../../../scheduler/apply/group.ts'
+import { expandGroup } from '../../../scheduler/apply/group.ts'
 import { type Command, PROTOCOL, type State } from '../../../scheduler/index.ts'
 import { allObjects } from '../../../scheduler/state/object-table.ts'
 import { CASES, type Case, type Sent } from '../../harness/api/whole-requests.ts'
@@ -111,7 +111,7 @@ class Watch {
       // A repeated entry has the outcome of the first one, and changes nothing.
       if (!outcome?.ok || outcome.index !== entry.index) return
       if (request.command.type !== 'cluster/ShareKeys')
-        this.changes.push(...commandsOf(request.command).map(({ type }) => type))
+        this.changes.push(...expandGroup(request.command).map(({ type }) => type))
     },
   })
 }
