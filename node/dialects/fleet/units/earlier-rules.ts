@@ -1,12 +1,7 @@
 /**
-<<<<<<< main
- * Units that an earlier version stored. Today's rules translate the same lines into another spec, and the difference would be shown as a change
- * by another client (manifests/shared-workload.ts). So such a document counts as asking for what it has, until a client starts or changes the unit. Pure.
-=======
  * Compatibility with units that an earlier version stored. The current rules translate the same unit into a different
- * spec, and the difference would look like a change by another client (api/manifests/). So such a document is taken to
+ * spec, and the difference would look like a change by another client (shared-workload.ts). So such a document is taken to
  * describe the stored spec, until a client starts or changes the unit. Pure.
->>>>>>> yours
  */
 
 import type { PlacePolicy, WorkloadSpec } from '../../../../scheduler/index.ts'
