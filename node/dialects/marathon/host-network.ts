@@ -1,9 +1,9 @@
 /**
- * Whether an app or pod with an image gets the network of its node, which takes the permission `host-mounts`. Pure.
+ * Decides whether an app or pod with an image uses the host network, which requires the permission `host-mounts`. Pure.
  *
- * The mode `host` is Marathon's default, so every document that a client reads has it, and sending such a document back must not weaken the
- * isolation of a workload. Only a client that asks for the mode gets the node's network. The stored document records that in the field
- * `hostNetwork`, which clients neither see nor set.
+ * The mode `host` is Marathon's default, so every document that a client reads has it. Sending such a document back
+ * must not weaken a workload's isolation, so only a client that explicitly requests the mode gets the host network. The
+ * stored document records the decision in the field `hostNetwork`, which clients can neither see nor set.
  */
 import type { WorkloadSpec } from '../../../scheduler/index.ts'
 import { DocumentReader } from '../../api/manifests/document-reader.ts'
@@ -18,28 +18,33 @@ const hasImage = (document: JsonMap): boolean =>
 
 const modeOf = (document: JsonMap): string => networkModeOf(new DocumentReader(document))
 
-/** `document`: complete. `sent`: the fields that the client has sent. `before`: the present document. */
+/**
+ * `document` is the complete new document, `sent` has the fields that the client sent, and `before` is the stored
+ * document.
+ */
 export const withHostNetwork = (document: JsonMap, sent: JsonMap, before: JsonMap | null): JsonMap => {
   const plain = withoutHostNetwork(document)
   if (!hasImage(plain)) return plain
   const mode = modeOf(plain)
-  // Marathon's defaults never have this field, so it is always the client's wish.
-  const isNamed = mode === 'host' && /^host$/i.test(String(mapOf(sent, 'container', 'docker').network))
-  const isKept = before !== null && hasImage(before) && modeOf(before) === mode
+  // Marathon's defaults never include `docker.network`, so it is always an explicit request.
+  const isExplicit = mode === 'host' && /^host$/i.test(String(mapOf(sent, 'container', 'docker').network))
+  const isSameMode = before !== null && hasImage(before) && modeOf(before) === mode
   const isListed = mode === 'host' && mapsOf(sent.networks).length > 0
-  return isNamed || (isKept ? before.hostNetwork === true : isListed)
+  return isExplicit || (isSameMode ? before.hostNetwork === true : isListed)
     ? { ...plain, hostNetwork: true }
     : plain
 }
 
-/** The warning for a document whose mode is `host`, and whose containers have a network of their own all the same. */
+/**
+ * Returns a warning if the document's mode is `host`, but its containers still get a network namespace of their own.
+ */
 export const warnOfOwnNetwork = (
   document: JsonMap,
   { pod }: WorkloadSpec,
-  wayOut: string,
+  hint: string,
 ): readonly string[] =>
   hasImage(document) && modeOf(document) === 'host' && !pod.hostNamespaces?.includes('network')
     ? [
-        `the default network mode host opens only the declared ports on the node; for the node's own network, ${wayOut}`,
+        `the default network mode host opens only the declared ports on the node; for the node's own network, ${hint}`,
       ]
     : []

@@ -1,4 +1,6 @@
-/** What clients ask about Marathon itself, and its queue: pods that wait for a node. */
+/**
+ * The routes about Marathon itself (ping, info, leader, plugins), and the launch queue of pods that wait for a node.
+ */
 
 import type { DialectDeps } from '../../api/dialect.ts'
 import type { JsonMap } from '../../api/manifests/json.ts'
@@ -9,7 +11,7 @@ import { findApp, isApp } from './apps/changes.ts'
 import { iso } from './apps/tasks.ts'
 import { appOf } from './apps/view.ts'
 
-/** Clients choose what they use by it. */
+/** The Marathon version to report. Clients use it for feature detection. */
 const VERSION = '1.11.24'
 
 export const infoRoutes = (deps: DialectDeps): readonly Route[] => {
@@ -48,7 +50,7 @@ export const infoRoutes = (deps: DialectDeps): readonly Route[] => {
       const { backup, restore } = request.query
       if (backup !== undefined || restore !== undefined)
         throw new Failure('E_USAGE', {
-          message: 'a new leader neither makes nor reads a backup',
+          message: 'a leader change neither creates nor restores a backup',
           try: 'tutti backup FILE, tutti restore FILE',
         })
       await cluster.transfer.run(request, { to: null })
@@ -80,7 +82,7 @@ export const infoRoutes = (deps: DialectDeps): readonly Route[] => {
       })
     }),
     route('DELETE', '/v2/queue/*', workloads.restart.access, (request, { '*': path = '' }) => {
-      // The cluster tries again as soon as there is a node.
+      // There is no launch delay to reset: the scheduler retries as soon as a node is available.
       findApp(deps, request, path.replace(/\/delay\/?$/, ''))
       return { status: 204, headers: {}, body: '' }
     }),

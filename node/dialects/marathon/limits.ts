@@ -1,33 +1,40 @@
 /**
- * Size limits of the requests to Marathon and Chronos. Routes check them before they translate a document, so that no request keeps the
- * event loop busy. requests/body-limits.ts has limited the depth and the total of values before. Translations do not check them, because they also read what earlier versions have stored. Pure.
+ * Size limits of Marathon and Chronos requests. Routes check them before they translate a document, so that no request
+ * blocks the event loop. requests/body-limits.ts has already limited the nesting depth and the total number of values.
+ * Translations do not check these limits, because they also read documents that earlier versions have stored. Pure.
  */
 
 import type { Json, JsonMap } from '../../api/manifests/json.ts'
 import { childOf, type PathNode, pathTree } from '../../api/manifests/paths.ts'
 import { invalid } from '../../diagnostics/errors.ts'
 
-/** Apps in one request, and groups in one request. An app takes about a millisecond. */
+/** The limit for apps in one request, and also for groups. Translating an app takes about a millisecond. */
 export const APPS_MAX = 250
-/** Regular expressions in the constraints of one request. They match in linear time, but each may take a millisecond to compile. */
+/**
+ * The limit for regular expressions in the constraints of one request. They match in linear time, but each may take a
+ * millisecond to compile.
+ */
 const PATTERNS_MAX = 250
-/** Parts of an id within a group. */
+/** The limit for path segments of an id in a group. */
 export const GROUP_DEPTH_MAX = 16
-/** As the scheduler allows. */
+/** The scheduler's own limit. */
 export const DEPENDENCIES_MAX = 100
 export const ID_LENGTH_MAX = 512
 export const SCHEDULE_LENGTH_MAX = 256
 export const DURATION_LENGTH_MAX = 64
 
-/** Entries of a list or map without a row below. Workload files have as many variables. */
+/** The default limit for entries of a list or map. Workload files allow the same number of variables. */
 const ENTRIES_MAX = 256
-/** Characters of a text without a row below. Linux starts no program with a longer argument or variable. */
-const TEXT_LENGTH_MAX = 128 * 1_024
+/**
+ * The default limit for characters of a string. Linux cannot start a process with a longer argument or environment
+ * variable.
+ */
+const STRING_LENGTH_MAX = 128 * 1_024
 const PATH_LENGTH_MAX = 1_024
 const LABELS_MAX = 1_000
 const ARGUMENTS_MAX = 1_000
 
-/** Fields of apps, pods and jobs. */
+/** The limits for the fields of apps, pods and jobs that differ from the defaults. */
 const LIMITS = pathTree<number>({
   id: ID_LENGTH_MAX,
   name: ID_LENGTH_MAX,
@@ -43,7 +50,7 @@ const LIMITS = pathTree<number>({
   containers: 20,
   volumes: 100,
   'containers[].volumeMounts': 100,
-  // Each use of a secret repeats its source.
+  // A low limit, because each use of a secret copies its source.
   'secrets.*.source': PATH_LENGTH_MAX,
   schedule: SCHEDULE_LENGTH_MAX,
   scheduleTimeZone: SCHEDULE_LENGTH_MAX,
@@ -54,10 +61,13 @@ const LIMITS = pathTree<number>({
   'volumes[].host': PATH_LENGTH_MAX,
 })
 
-/** Clients send these back with an app that they have read. They grow with its instances, and nothing reads them. */
+/**
+ * Output fields that clients send back with an app they have read. They are exempt, because they grow with the
+ * instances and are never read.
+ */
 const OUTPUT: ReadonlySet<string> = new Set(['tasks', 'readinessCheckResults', 'deployments'])
 
-/** Throws E_INVALID. `what` completes "… has 300 entries". */
+/** Throws E_INVALID. `what` is the subject of the message "… has 300 entries". */
 export const assertAtMost = (what: string, size: number, unit: string, limit: number): void => {
   if (size > limit)
     throw invalid(`${what.slice(0, ID_LENGTH_MAX)} has ${size} ${unit}; the limit is ${limit}`)
@@ -77,20 +87,20 @@ const sizeOf = (value: Json | undefined): number => {
   return typeof value === 'object' && value !== null ? Object.keys(value).length : 0
 }
 
-/** Throws E_INVALID. `stored`: the present document. A field that is beyond its limit there may keep its size. */
+/** Throws E_INVALID. A field that already exceeds its limit in the `stored` document may keep its size. */
 export const assertDocumentSize = (document: JsonMap, stored: JsonMap | null): void => {
   const visit = (value: Json, old: Json | undefined, path: string, node: PathNode<number> | undefined) => {
-    const isText = typeof value === 'string'
+    const isString = typeof value === 'string'
     const size = sizeOf(value)
-    const limit = node?.value ?? (isText ? TEXT_LENGTH_MAX : ENTRIES_MAX)
+    const limit = node?.value ?? (isString ? STRING_LENGTH_MAX : ENTRIES_MAX)
     if (size > limit && size > sizeOf(old))
-      assertAtMost(path || 'the document', size, isText ? 'characters' : 'entries', limit)
+      assertAtMost(path || 'the document', size, isString ? 'characters' : 'entries', limit)
     if (typeof value !== 'object' || value === null) return
     const isList = Array.isArray(value)
     for (const [name, inner] of Object.entries(value as JsonMap)) {
       if (path === '' && OUTPUT.has(name)) continue
-      const place = isList ? `${path}[${name}]` : path === '' ? name : `${path}.${name}`
-      visit(inner, (old as JsonMap | null)?.[name], place, childOf(node, isList ? '[]' : name))
+      const innerPath = isList ? `${path}[${name}]` : path === '' ? name : `${path}.${name}`
+      visit(inner, (old as JsonMap | null)?.[name], innerPath, childOf(node, isList ? '[]' : name))
     }
   }
   visit(document, stored, '', LIMITS)

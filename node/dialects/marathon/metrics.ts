@@ -1,4 +1,7 @@
-/** `/metrics` for clients that accept JSON only: what Marathon calls the same. Others get the form of Prometheus. */
+/**
+ * `/metrics` in Marathon's JSON format and with its metric names, for clients that accept only JSON. Other clients get
+ * the Prometheus format.
+ */
 import type { DialectDeps } from '../../api/dialect.ts'
 import { CLUSTER_VIEWER } from '../../api/operations/operation.ts'
 import { json } from '../../api/requests/reply.ts'

@@ -1,4 +1,4 @@
-/** Calls of Marathon that have no equal here. Each refusal says what to use instead. */
+/** Marathon routes that Tutti does not support. Each error says what to use instead. */
 
 import type { DialectDeps } from '../../api/dialect.ts'
 import { json } from '../../api/requests/reply.ts'
@@ -7,16 +7,16 @@ import { Failure } from '../../diagnostics/errors.ts'
 
 const METHODS = ['GET', 'POST', 'PUT', 'DELETE'] as const
 
-const refusal = (message: string, hint: string) => (): never => {
+const reject = (message: string, hint: string) => (): never => {
   throw new Failure('E_USAGE', { message, try: hint })
 }
 
 export const missingRoutes = ({ operations }: DialectDeps): readonly Route[] => {
   const { access } = operations.workloads.list
-  const callbacks = refusal('events are not sent to other servers', 'read them as a stream: GET /v2/events')
-  const artifacts = refusal(
-    'there is no store for artifacts',
-    'put the file on a web server, and its address below fetch',
+  const callbacks = reject('event callbacks are not supported', 'read them as a stream: GET /v2/events')
+  const artifacts = reject(
+    'the artifact store is not supported',
+    'put the file on a web server, and add its URL to fetch',
   )
   return [
     route('GET', '/v2/eventSubscriptions', access, () => json({ callbackUrls: [] })),
@@ -31,9 +31,9 @@ export const missingRoutes = ({ operations }: DialectDeps): readonly Route[] => 
         method,
         '/logging',
         access,
-        refusal('the levels of the log are not set here', 'for output of apps, tutti logs NAME'),
+        reject('log levels cannot be set through this API', 'for output of apps, tutti logs NAME'),
       ),
     ),
-    route('GET', '/help', access, refusal('there are no pages here', 'tutti help TOPIC')),
+    route('GET', '/help', access, reject('this API has no help pages', 'tutti help TOPIC')),
   ]
 }

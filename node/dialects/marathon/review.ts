@@ -1,6 +1,7 @@
 /**
- * Settings of apps, pods and jobs that Tutti lacks because of their value; the field tables have the others. Routes reject the protective
- * ones. Translations must not, because they also read what earlier versions have stored. Pure.
+ * Finds the settings of apps, pods and jobs that Tutti does not support because of their value. The field tables cover
+ * fields that are unsupported with any value. Routes reject the settings that protect something. Translations must not,
+ * because they also read documents that earlier versions have stored. Pure.
  */
 import {
   reviewSettings,
@@ -28,9 +29,9 @@ const IGNORED_PARAMETERS = new Map([
   ['log-driver', 'read the output with tutti logs'],
   ['log-opt', 'read the output with tutti logs'],
 ])
-/** Mesos logs in to registries with these files. */
+/** Matches the files from which Mesos reads registry credentials. */
 const REGISTRY_LOGIN = /\/(?:docker\.tar\.gz|\.dockercfg)$/
-/** Labels with which marathon-lb restricts who reaches an app. */
+/** Matches the labels with which marathon-lb restricts access to an app. */
 const PROXY_GUARD =
   /^HAPROXY_\d+_(?:AUTH|USERLIST_HEAD|\w{0,64}_WITH_AUTH\w*|(?:HTTP_|TCP_)?BACKEND_(?:NETWORK_ALLOWED_ACL|ACL_ALLOW_DENY))$/
 
@@ -45,7 +46,10 @@ const reviewNetworks = (document: DocumentReader): readonly Setting[] => {
   ]
 }
 
-/** Tutti answers the sites in its own, Traefik's and Caddy's labels, and would do so without marathon-lb's guards. */
+/**
+ * Tutti's proxy serves the sites in Tutti, Traefik and Caddy labels, and would bypass marathon-lb's access
+ * restrictions.
+ */
 const reviewLabels = (document: DocumentReader): readonly Setting[] => {
   const labels = document.textMap('labels')
   const guards = Object.keys(labels).filter(name => PROXY_GUARD.test(name))
@@ -54,18 +58,21 @@ const reviewLabels = (document: DocumentReader): readonly Setting[] => {
   return guards.map(name => [`the label ${name}`, { refused }])
 }
 
-/** What apps and jobs have in common. `docker`: the map with the image, at `place`. */
+/**
+ * Reviews the settings that apps and jobs share. `docker` is the object that has the image, and `path` is its path in
+ * the document.
+ */
 const reviewContainer = (
   document: DocumentReader,
   docker: DocumentReader,
-  place: string,
+  path: string,
   user: string,
 ): readonly Setting[] => {
   const network = docker.text('network', '')
   const constraints = document.value('constraints') ?? []
   const uris = [...document.texts('uris'), ...document.maps('fetch').map(each => each.text('uri', ''))]
   return [
-    ...when(!DOCKER_NETWORKS.includes(network.toUpperCase()), `${place}.network "${network}"`, NO_NETWORK),
+    ...when(!DOCKER_NETWORKS.includes(network.toUpperCase()), `${path}.network "${network}"`, NO_NETWORK),
     ...when(!Array.isArray(constraints), 'constraints of this form', { refused: 'use a list of lists' }),
     ...when(
       docker.has('image') && uris.some(uri => REGISTRY_LOGIN.test(uri)),
@@ -78,8 +85,8 @@ const reviewContainer = (
       const key = parameter.text('key')
       const warned = IGNORED_PARAMETERS.get(key)
       if (warned !== undefined) return [[`the parameter ${key}`, { warned }] as const]
-      const isRival = key === 'user' && user !== '' && parameter.text('value', '') !== user
-      return when(isRival, `the parameter user beside the user "${user}"`, {
+      const isConflict = key === 'user' && user !== '' && parameter.text('value', '') !== user
+      return when(isConflict, `the parameter user beside the user "${user}"`, {
         refused: 'set only one of them',
       })
     }),
@@ -107,7 +114,7 @@ export const reviewApp = (document: Json): SettingsReview => {
     ...when(isUnnamed && mappings.some(mapping => !mapping.has('hostPort')), 'leaving out hostPort', {
       warned: 'the port is open on the node too, unless the network has a name',
     }),
-    // Addresses of the load balancer of DC/OS.
+    // VIP labels define virtual IP addresses of the DC/OS load balancer.
     ...[...new Set(portLabels)].flatMap(label =>
       when(/^vip/i.test(label), `the label ${label} of a port`, {
         warned: 'other pods reach the app by its name (tutti services)',

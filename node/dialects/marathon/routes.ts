@@ -1,4 +1,4 @@
-/** All routes of the API. Loaded with the first request for one. */
+/** All routes of the Marathon API. This module is loaded on the first request. */
 import type { DialectDeps } from '../../api/dialect.ts'
 import type { Route } from '../../api/requests/route.ts'
 import { appRoutes } from './apps/routes.ts'

@@ -1,4 +1,7 @@
-/** What the containers of a Marathon app, and of a run of a Chronos job, learn about it. Pure. */
+/**
+ * The environment variables that Marathon sets for the containers of an app or pod, and Chronos for a run of a job.
+ * Pure.
+ */
 import { type ContainerSpec, DOWNLOADS_FOLDER, type State, type Workload } from '../../../scheduler/index.ts'
 import type { RunSource } from '../../agent/assignments/assignments.ts'
 import { checkPortName, taskOf } from './names.ts'
@@ -6,9 +9,9 @@ import { checkPortName, taskOf } from './names.ts'
 const LENGTH_MAX = 512
 const MEGABYTE = 1_024 * 1_024
 
-const wordOf = (name: string): string => name.replace(/\W/g, '_')
+const toEnvName = (name: string): string => name.replace(/\W/g, '_')
 
-/** `job`: the workload that has the run. Clients name the run by `mesos_task_id`. */
+/** The first argument is the scheduled workload that owns the run. Clients identify the run by `mesos_task_id`. */
 const jobVariables = (
   { manifests, runs }: Workload,
   { node, pod }: Pick<RunSource, 'node' | 'pod'>,
@@ -34,7 +37,7 @@ const jobVariables = (
 
 type TaskPort = { readonly name: string; readonly container: number; readonly host: number | null }
 
-/** In the order of the document. `host` is null for a port that is only on the pod's own address. */
+/** Lists the ports in document order. `host` is null for a port that is reachable only on the pod's own address. */
 const portsOf = ({ pod, template }: Pick<RunSource, 'pod' | 'template'>): readonly TaskPort[] =>
   template.containers
     .flatMap(({ ports }) => ports)
@@ -45,7 +48,7 @@ const portsOf = ({ pod, template }: Pick<RunSource, 'pod' | 'template'>): readon
       host: pod.ports.find(port => port.name === name)?.host ?? null,
     }))
 
-/** As Marathon's TaskGroupBuilder sets them: each container learns the endpoints of all. */
+/** As in Marathon's TaskGroupBuilder, each container gets the endpoints of all containers. */
 const podVariables = (
   { pod, template }: Pick<RunSource, 'pod' | 'template'>,
   { name, image, resources }: ContainerSpec,
@@ -54,7 +57,7 @@ const podVariables = (
   return {
     ...Object.fromEntries(
       portsOf({ pod, template }).flatMap(({ name: endpoint, container, host }) => {
-        const word = wordOf(endpoint).toUpperCase()
+        const word = toEnvName(endpoint).toUpperCase()
         return [
           [`ENDPOINT_${word}`, String(isOnNode || container === 0 ? host : container)],
           ...(host === null ? [] : [[`EP_HOST_${word}`, String(host)]]),
@@ -70,7 +73,10 @@ const podVariables = (
   }
 }
 
-/** Ports are those of the node, which others reach. A container has chosen its own. */
+/**
+ * The `PORT…` variables have the host ports, which other hosts connect to. A container already knows its container
+ * ports.
+ */
 export const marathonVariables = (
   { node, pod, template }: RunSource,
   spec: ContainerSpec,
@@ -84,7 +90,7 @@ export const marathonVariables = (
     return job === undefined ? {} : jobVariables(job, { node, pod }, { image, resources })
   }
   const versionMs = row?.origin?.atMs ?? row?.modifiedAtMs
-  const kept = Object.entries(labels).filter(each => each.every(text => text.length <= LENGTH_MAX))
+  const exported = Object.entries(labels).filter(each => each.every(text => text.length <= LENGTH_MAX))
   const declared = portsOf({ pod, template })
   const ports = declared.map(({ container, host }) => String(host ?? container))
   const isPod = template.containers.length > 1 || row?.manifests?.['marathon-pod'] !== undefined
@@ -95,7 +101,7 @@ export const marathonVariables = (
     ...Object.fromEntries(
       declared.flatMap(({ name, container, host }) => [
         ...(container === 0 ? [] : [[`PORT_${container}`, String(host ?? container)]]),
-        [`PORT_${wordOf(name).toUpperCase()}`, String(host ?? container)],
+        [`PORT_${toEnvName(name).toUpperCase()}`, String(host ?? container)],
       ]),
     ),
     ...(isPod ? podVariables({ pod, template }, spec) : {}),
@@ -104,12 +110,12 @@ export const marathonVariables = (
     ...(image === null ? {} : { MARATHON_APP_DOCKER_IMAGE: image, MESOS_SANDBOX: DOWNLOADS_FOLDER }),
     MARATHON_APP_RESOURCE_CPUS: String(resources.cpuMillis / 1_000),
     MARATHON_APP_RESOURCE_MEM: String(resources.memoryBytes / MEGABYTE),
-    // Neither is shared out.
+    // Tutti allocates neither disk nor GPUs.
     MARATHON_APP_RESOURCE_DISK: '0',
     MARATHON_APP_RESOURCE_GPUS: '0',
-    MARATHON_APP_LABELS: kept.map(([name]) => wordOf(name).toUpperCase()).join(' '),
+    MARATHON_APP_LABELS: exported.map(([name]) => toEnvName(name).toUpperCase()).join(' '),
     ...Object.fromEntries(
-      kept.map(([name, value]) => [`MARATHON_APP_LABEL_${wordOf(name).toUpperCase()}`, value]),
+      exported.map(([name, value]) => [`MARATHON_APP_LABEL_${toEnvName(name).toUpperCase()}`, value]),
     ),
     MESOS_TASK_ID: taskOf(id, pod),
   }

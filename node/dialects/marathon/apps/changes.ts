@@ -1,6 +1,8 @@
-/** What clients do with apps, as changes of a deployment. */
+/**
+ * Turns client operations on apps and pods (create, update, scale, restart, remove) into the changes of a deployment.
+ */
 
-import type { Workload } from '../../../../scheduler/index.ts'
+import type { DeploymentAction, Workload } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { assertEnforceable } from '../../../api/manifests/fields.ts'
 import { isMap, type Json, type JsonMap, mapOf } from '../../../api/manifests/json.ts'
@@ -8,7 +10,6 @@ import { renderDocument } from '../../../api/manifests/shared-workload.ts'
 import { ownName } from '../../../api/requests/access.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { conflict, Failure, invalid } from '../../../diagnostics/errors.ts'
-import type { Change } from '../deployments/change.ts'
 import type { SavedDocument } from '../deployments/kind.ts'
 import { withHostNetwork } from '../host-network.ts'
 import { assertDocumentSize } from '../limits.ts'
@@ -20,19 +21,28 @@ import { receivedApp } from './received.ts'
 import { APPS, dependencyPath, pathOf } from './translation.ts'
 import { findVersion } from './versions.ts'
 
+/** The change of one workload in a deployment. */
+export type Change = {
+  /** The workload name, including its namespace. */
+  readonly name: string
+  readonly action: DeploymentAction['action']
+  /** Performs the write. The result may have `warnings`. */
+  act(request: ApiRequest): Promise<unknown>
+}
+
 export const appBody = (body: unknown): JsonMap => {
   if (isMap(body)) return body
   throw invalid('the body must be an app, as a JSON object')
 }
 
-/** It has several containers, or was made as a pod. */
+/** Whether a workload is a Marathon pod: it has several containers, or was created through `/v2/pods`. */
 export const isPod = ({ spec, manifests }: Workload): boolean =>
   spec.kind !== 'batch' && (spec.pod.containers.length > 1 || manifests?.[PODS.name] !== undefined)
 
-/** What ends by itself, or only describes runs, is no app. */
+/** Whether a workload is a Marathon app. Batches, including scheduled ones, are not. */
 export const isApp = (workload: Workload): boolean => workload.spec.kind !== 'batch' && !isPod(workload)
 
-/** For the way back. */
+/** Saves a workload's document for a rollback. */
 export const savedDocument = (workload: Workload): SavedDocument => {
   const translation = isPod(workload) ? PODS : APPS
   return { dialect: translation.name, document: renderDocument(translation, workload) as JsonMap }
@@ -41,8 +51,8 @@ export const savedDocument = (workload: Workload): SavedDocument => {
 export const noApp = (id: string): Failure => new Failure('E_NOT_FOUND', `App '${id}' does not exist`)
 
 /**
- * Whether `id` is the id of the workload. The workload's name does not tell, because `/a/b/c` and `/a/b.c` give the same name. A bound caller
- * may leave out its namespace.
+ * Whether `id` is the Marathon id of the workload. Comparing workload names is not enough, because `/a/b/c` and
+ * `/a/b.c` map to the same name. A caller that is bound to a namespace may omit the namespace.
  */
 export const hasId = (row: Workload, id: string, { caller }: Pick<ApiRequest, 'caller'>): boolean => {
   const own = appOfWorkload(row)
@@ -63,20 +73,22 @@ export const findApp = (
   return row
 }
 
-/** An app that an earlier version stored with a setting that is rejected now can still be scaled. */
+/**
+ * Scaling skips validation, so that an app with a setting that only an earlier version accepted can still be scaled.
+ */
 const isScalingOnly = (sent: JsonMap): boolean =>
   Object.keys(sent).every(name => name === 'id' || name === 'instances')
 
-/** Exactly one of each pair counts: an update that has one removes the other. */
-const RIVALS = [
+/** Mutually exclusive fields. An update that sets one field of a pair removes the other. */
+const EXCLUSIVE_FIELDS = [
   ['cmd', 'args'],
   ['ports', 'portDefinitions'],
 ] as const
 
-/** An update replaces fields as a whole. */
-const updated = (present: JsonMap, update: JsonMap): JsonMap => {
-  const merged: Record<string, Json> = { ...present, ...update }
-  for (const [one, other] of RIVALS) {
+/** A shallow merge: an update replaces top-level fields whole, and null removes a field. */
+const mergeUpdate = (current: JsonMap, update: JsonMap): JsonMap => {
+  const merged: Record<string, Json> = { ...current, ...update }
+  for (const [one, other] of EXCLUSIVE_FIELDS) {
     if (update[one] != null && update[other] == null) delete merged[other]
     if (update[other] != null && update[one] == null) delete merged[one]
   }
@@ -86,11 +98,11 @@ const updated = (present: JsonMap, update: JsonMap): JsonMap => {
 
 export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
   const { gateway, operations } = deps
-  const whole = (id: string): string => ownName(workloadOfApp(pathOf(id)), request.caller)
+  const toWorkloadName = (id: string): string => ownName(workloadOfApp(pathOf(id)), request.caller)
 
-  /** The app that a write to `id` replaces. Throws E_CONFLICT if something else has its workload's name. */
+  /** The app that a write to `id` replaces. Throws E_CONFLICT if another app, pod or job has the same workload name. */
   const appAt = (id: string): Workload | undefined => {
-    const row = gateway.state().workloads.get(whole(id))
+    const row = gateway.state().workloads.get(toWorkloadName(id))
     if (row === undefined) return undefined
     // An app stays writable after another client has added a container.
     const isWritable = isApp(row) || (row.spec.kind !== 'batch' && row.manifests?.[APPS.name] !== undefined)
@@ -102,7 +114,7 @@ export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
     })
   }
 
-  /** By service port, the workload that has it. Includes the apps that this request has planned so far. */
+  /** The workload that owns each service port. Includes the apps that this request has planned so far. */
   let portOwners: Map<number, string> | undefined
   const listPortOwners = (): Map<number, string> =>
     new Map(
@@ -129,9 +141,12 @@ export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
     return completed
   }
 
-  /** `document`: without the defaults. `sent`: the fields that the client has sent; null for a document that was stored before. */
+  /**
+   * `document` is the app without defaults. `sent` has the fields that the client sent, or is null when a stored
+   * document is restored.
+   */
   const put = (document: JsonMap, sent: JsonMap | null, lock: number | null = null): Change => {
-    const name = whole(String(document.id ?? ''))
+    const name = toWorkloadName(String(document.id ?? ''))
     const row = appAt(String(document.id ?? ''))
     const before = row === undefined ? null : (renderDocument(APPS, row) as JsonMap)
     assertDocumentSize(document, before)
@@ -151,7 +166,7 @@ export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
 
   const putPod = (document: JsonMap, isRestored: boolean): Change => {
     const id = pathOf(String(document.id ?? ''))
-    const name = whole(id)
+    const name = toWorkloadName(id)
     const row = gateway.state().workloads.get(name)
     const before = row === undefined ? null : (renderDocument(PODS, row) as JsonMap)
     assertDocumentSize(document, before)
@@ -176,24 +191,26 @@ export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
     restore: ({ dialect, document }: SavedDocument): Change =>
       dialect === PODS.name ? putPod(document, true) : put(document, null),
     create(document: JsonMap): Change {
-      const name = whole(String(document.id ?? ''))
+      const name = toWorkloadName(String(document.id ?? ''))
       const row = gateway.state().workloads.get(name)
       if (row !== undefined) throw conflict(`An app with id [${appOfWorkload(row)}] already exists.`)
       return put(document, document, 0)
     },
     put: (document: JsonMap): Change => put(document, document),
-    /** `isPartial`: what it lacks stays as it is. A `version` brings an earlier one back. */
+    /**
+     * With `isPartial`, omitted fields keep their values. An update that has only `version` rolls back to that version.
+     */
     update(id: string, update: JsonMap, isPartial: boolean): Change {
       const { version, ...fields } = update
       const row = appAt(id)
       if (row === undefined) return put({ ...fields, id }, fields, 0)
-      const shown = renderDocument(APPS, row) as JsonMap
+      const current = renderDocument(APPS, row) as JsonMap
       if (typeof version === 'string' && Object.keys(fields).every(name => name === 'id')) {
-        const former = findVersion(row, version)
-        if (former === null) throw new Failure('E_NOT_FOUND', `App '${id}' has no version ${version}`)
-        return put(renderDocument(APPS, former) as JsonMap, null)
+        const previous = findVersion(row, version)
+        if (previous === null) throw new Failure('E_NOT_FOUND', `App '${id}' has no version ${version}`)
+        return put(renderDocument(APPS, previous) as JsonMap, null)
       }
-      return put({ ...(isPartial ? updated(shown, fields) : fields), id: shown.id ?? id }, fields)
+      return put({ ...(isPartial ? mergeUpdate(current, fields) : fields), id: current.id ?? id }, fields)
     },
     scale: ({ spec: { name } }: Workload, count: number): Change => ({
       name,

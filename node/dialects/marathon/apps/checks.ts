@@ -1,4 +1,4 @@
-/** Health and readiness checks of an app. Pure. */
+/** Translates the health checks and readiness checks of an app. Pure. */
 import type { ContainerSpec, HealthCheck, Port } from '../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty } from '../../../api/manifests/json.ts'
@@ -11,14 +11,14 @@ const READINESS = { interval: 30, timeout: 10, port: 'http-api' } as const
 
 export const DELAY_SECONDS = 15
 
-/** Whether Marathon's default delay changes nothing, because failures do not count for longer anyway. */
+/** Whether the delay is Marathon's default and has no effect, because the grace period is at least as long. */
 export const isUsualDelay = (delaySeconds: number, graceSeconds: number): boolean =>
   delaySeconds === DELAY_SECONDS && graceSeconds >= DELAY_SECONDS
 
-/** Mesos runs these checks, and only these have a delay. */
+/** Whether Mesos runs checks of this protocol. Only such checks have a delay. */
 export const isMesosCheck = (protocol: string): boolean => /^(?:MESOS_|COMMAND$)/i.test(protocol)
 
-/** When a check runs, and how often it may fail. Apps and pods say it alike. */
+/** Reads the timing and failure threshold of a check, which have the same fields in apps and pods. */
 export const readTimes = (check: DocumentReader, hasDelay = true) => {
   const failures = check.number('maxConsecutiveFailures', HEALTH.failures)
   const grace = check.number('gracePeriodSeconds', HEALTH.grace)
@@ -35,7 +35,7 @@ export const readTimes = (check: DocumentReader, hasDelay = true) => {
 }
 
 export const writeTimes = (health: HealthCheck): JsonMap => {
-  const seconds = (ms: number, usual: number) => omitDefault(ms / SECOND, usual)
+  const seconds = (ms: number, fallback: number) => omitDefault(ms / SECOND, fallback)
   return omitEmpty<Json>({
     intervalSeconds: seconds(health.intervalMs, HEALTH.interval),
     timeoutSeconds: seconds(health.timeoutMs, HEALTH.timeout),
@@ -55,8 +55,8 @@ export const writeTimes = (health: HealthCheck): JsonMap => {
 type Checks = Pick<ContainerSpec, 'health' | 'extraHealth' | 'ports'>
 
 /**
- * `declared`: as `readPorts` returns them. A check may name a port by a number that the app does not declare, so the result has all ports.
- * `isOnNode`: the app listens on the node's own address.
+ * `declared` is the result of `readPorts`. A check may use a port number that the app does not declare, so the result
+ * includes all ports. `isOnNode` means that the app listens on the node's own address.
  */
 export const readHealth = (
   app: DocumentReader,
@@ -69,7 +69,7 @@ export const readHealth = (
       const at = check.number('portIndex', 0)
       const port = declared[at]?.find(({ protocol }) => protocol === 'tcp') ?? declared[at]?.[0]
       if (port !== undefined) return port.name
-      throw invalid(`a health check has the portIndex ${at}, and the app ${declared.length} ports`)
+      throw invalid(`a health check has the portIndex ${at}, but the app has ${declared.length} ports`)
     }
     const number = check.number('port')
     if (number < 1) throw invalid(`a health check has the port ${number}; ports start at 1`)
@@ -78,8 +78,8 @@ export const readHealth = (
       tcp.find(({ name, container }) => name === String(number) || container === number) ??
       tcp.find(({ host }) => host === number)
     if (known !== undefined) return known.name
-    const place = isOnNode ? { host: number } : { host: null, internal: true as const }
-    ports.push({ name: checkPortName(number), container: number, protocol: 'tcp', ...place })
+    const portFields = isOnNode ? { host: number } : { host: null, internal: true as const }
+    ports.push({ name: checkPortName(number), container: number, protocol: 'tcp', ...portFields })
     return checkPortName(number)
   }
   const [health = null, ...others] = app.maps('healthChecks').map(check => readCheck(check, portOf))
@@ -110,7 +110,7 @@ const readCheck = (check: DocumentReader, portOf: (check: DocumentReader) => str
       }
     default:
       throw invalid(
-        `a health check has the protocol "${protocol}": there are HTTP, HTTPS, TCP, COMMAND, MESOS_HTTP, MESOS_HTTPS and MESOS_TCP`,
+        `a health check has the protocol "${protocol}": use HTTP, HTTPS, TCP, COMMAND, MESOS_HTTP, MESOS_HTTPS or MESOS_TCP`,
       )
   }
 }
@@ -120,7 +120,7 @@ const checksOf = ({ health, extraHealth = {} }: Checks): readonly HealthCheck[] 
   ...Object.values(extraHealth),
 ]
 
-/** Without the ports that only health checks have. */
+/** The container's ports, except those that were added only for health checks. */
 export const declaredPortsOf = (container: Checks): readonly Port[] =>
   container.ports.filter(
     ({ name, container: number }) =>
@@ -139,23 +139,23 @@ const writeCheck = (health: HealthCheck, container: Checks): readonly JsonMap[] 
     const value = shell === '/bin/sh' && flag === '-c' ? (line ?? '') : health.command.join(' ')
     return [omitEmpty({ protocol: 'COMMAND', command: { value }, ...common }) as JsonMap]
   }
-  const isAsked = ({ name }: Port): boolean => name === health.port
-  const at = declaredPortsOf(container).findIndex(isAsked)
-  const place =
-    at < 0 ? { port: container.ports.find(isAsked)?.container ?? null } : { portIndex: omitDefault(at, 0) }
+  const isChecked = ({ name }: Port): boolean => name === health.port
+  const at = declaredPortsOf(container).findIndex(isChecked)
+  const portFields =
+    at < 0 ? { port: container.ports.find(isChecked)?.container ?? null } : { portIndex: omitDefault(at, 0) }
   const isHttp = health.type === 'http'
   const protocol = isHttp ? (health.tls ? 'HTTPS' : 'HTTP') : 'TCP'
   return [
     omitEmpty({
       protocol: omitDefault(protocol, 'HTTP'),
       path: isHttp ? omitDefault(health.path, '/') : null,
-      ...place,
+      ...portFields,
       ...common,
     }) as JsonMap,
   ]
 }
 
-/** Until it passes once, an update waits. Then it stays ready. */
+/** A rolling update waits until the readiness check passes once. After that, the task stays ready. */
 export const readReadiness = (app: DocumentReader, ports: readonly Port[]): HealthCheck | undefined => {
   const [check, more] = app.maps('readinessChecks')
   if (more !== undefined) throw invalid('readinessChecks may have one check')

@@ -1,4 +1,4 @@
-/** Where an app runs: `["hostname", "UNIQUE"]`. Pure. */
+/** Translates Marathon's placement constraints, such as `["hostname", "UNIQUE"]`. Pure. */
 import type { Constraint, PlacePolicy, PodAffinity } from '../../../../scheduler/index.ts'
 import type { Json } from '../../../api/manifests/json.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
@@ -20,68 +20,68 @@ const FIELDS: Readonly<Record<string, string>> = {
 
 const ADDRESS = /^\d{1,3}(?:\.\d{1,3}){3}$/
 
-/** The whole value must match, as in Java. */
-const whole = (pattern: string): string => `^(?:${pattern})$`
-const WHOLE = /^\^\(\?:([\s\S]*)\)\$$/
+/** Anchors a pattern, because Marathon (Java) matches the whole value. */
+const anchor = (pattern: string): string => `^(?:${pattern})$`
+const ANCHORED = /^\^\(\?:([\s\S]*)\)\$$/
 
-type Place = Pick<PlacePolicy, 'constraints'> & { readonly podAffinity?: readonly PodAffinity[] }
+type Placement = Pick<PlacePolicy, 'constraints'> & { readonly podAffinity?: readonly PodAffinity[] }
 
-export const readConstraints = (value: Json | undefined): Place => {
+export const readConstraints = (value: Json | undefined): Placement => {
   const constraints: Constraint[] = []
   const podAffinity: PodAffinity[] = []
   for (const item of Array.isArray(value) ? value : []) {
-    const found = readOne(item as Json)
+    const found = readConstraint(item as Json)
     if ('operator' in found) constraints.push(found)
     else podAffinity.push(found)
   }
   return { constraints, ...(podAffinity.length === 0 ? {} : { podAffinity }) }
 }
 
-const readOne = (item: Json): Constraint | PodAffinity => {
+const readConstraint = (item: Json): Constraint | PodAffinity => {
   if (!Array.isArray(item) || !item.every(part => typeof part === 'string'))
-    throw invalid('constraints must be lists of texts, such as ["hostname", "UNIQUE"]')
+    throw invalid('constraints must be lists of strings, such as ["hostname", "UNIQUE"]')
   const [field = '', word = '', value] = item as readonly string[]
-  // Marathon shows the host of a task by its address.
+  // Tasks report their host as an IP address, so clients may use an address as the hostname.
   const isAddress = field === 'hostname' && ADDRESS.test(value ?? '')
   const attribute = isAddress ? 'node.address' : (ATTRIBUTES[field] ?? field)
-  const together = { selector: 'self', topologyKey: attribute, ...HARD } as const
+  const affinity = { selector: 'self', topologyKey: attribute, ...HARD } as const
   const is = (operator: Constraint['operator'], text: string): Constraint => ({
     attribute,
     operator,
     values: [text],
     ...HARD,
   })
-  const needed = (): string => {
+  const requireValue = (): string => {
     if (value !== undefined) return value
     throw invalid(`the constraint ${field} ${word} needs a value`)
   }
   switch (word.toUpperCase()) {
     case 'UNIQUE':
-      return { ...together, atMost: 0 }
+      return { ...affinity, atMost: 0 }
     case 'CLUSTER':
-      return value === undefined || value === '' ? { ...together, atLeast: 1 } : is('==', value)
+      return value === undefined || value === '' ? { ...affinity, atLeast: 1 } : is('==', value)
     case 'GROUP_BY':
-      return { ...together, maxSkew: 1 }
+      return { ...affinity, maxSkew: 1 }
     case 'MAX_PER': {
-      const most = Number(needed())
-      if (!Number.isInteger(most) || most < 1)
-        throw invalid(`the constraint ${field} MAX_PER needs a whole number above 0, got "${value}"`)
-      return { ...together, atMost: most - 1 }
+      const max = Number(requireValue())
+      if (!Number.isInteger(max) || max < 1)
+        throw invalid(`the constraint ${field} MAX_PER needs an integer above 0, got "${value}"`)
+      return { ...affinity, atMost: max - 1 }
     }
     case 'LIKE':
-      return is('regex', whole(needed()))
+      return is('regex', anchor(requireValue()))
     case 'UNLIKE':
-      return { ...is('regex', whole(needed())), negated: true }
+      return { ...is('regex', anchor(requireValue())), negated: true }
     case 'IS':
-      return is('==', needed())
+      return is('==', requireValue())
     default:
       throw invalid(
-        `the constraint ${field} has the operator "${word}": there are UNIQUE, CLUSTER, GROUP_BY, LIKE, UNLIKE, MAX_PER and IS`,
+        `the constraint ${field} has the operator "${word}": use UNIQUE, CLUSTER, GROUP_BY, LIKE, UNLIKE, MAX_PER or IS`,
       )
   }
 }
 
-/** Conditions that Marathon has no words for are left out. */
+/** Omits the constraints that Marathon cannot express. */
 export const writeConstraints = ({ constraints, podAffinity = [] }: PlacePolicy): readonly Json[] => {
   const fieldOf = (attribute: string): string => FIELDS[attribute] ?? attribute
   return [
@@ -90,7 +90,7 @@ export const writeConstraints = ({ constraints, podAffinity = [] }: PlacePolicy)
       if (!hard) return []
       if (operator === '==' && !negated) return [[fieldOf(attribute), 'IS', value]]
       if (operator !== 'regex') return []
-      return [[fieldOf(attribute), negated ? 'UNLIKE' : 'LIKE', WHOLE.exec(value)?.[1] ?? `.*${value}.*`]]
+      return [[fieldOf(attribute), negated ? 'UNLIKE' : 'LIKE', ANCHORED.exec(value)?.[1] ?? `.*${value}.*`]]
     }),
     ...podAffinity.flatMap(({ selector, topologyKey, hard, ...numbers }): readonly Json[] => {
       if (selector !== 'self' || !hard) return []

@@ -1,8 +1,8 @@
-/** What Marathon adds to an app that a client sends: clients expect it back. Pure. */
+/** The default values that Marathon adds to an app. Clients expect them when they read the app back. Pure. */
 import { isMap, isUnset, type Json, type JsonMap, listOf, mapOf } from '../../../api/manifests/json.ts'
 import { DELAY_SECONDS, isMesosCheck, isUsualDelay } from './checks.ts'
 
-const USUAL: JsonMap = {
+const DEFAULTS: JsonMap = {
   backoffFactor: 1.15,
   backoffSeconds: 1,
   cpus: 1,
@@ -38,10 +38,16 @@ const READINESS: JsonMap = {
 const FETCH: JsonMap = { extract: true, executable: false, cache: false }
 const DOCKER: JsonMap = { forcePullImage: false, parameters: [], privileged: false }
 const PERSISTENT: JsonMap = { type: 'root', constraints: [] }
-/** Load balancers use them. Each app has its own, and nothing listens there by itself. */
+/**
+ * The range of service ports, which are for external load balancers. Each app gets distinct ones, and Tutti does not
+ * listen on them.
+ */
 const SERVICE_PORTS = { first: 10_000, last: 20_000 } as const
 
-/** `used`: service ports of other apps. `before`: the document of the same app. */
+/**
+ * Adds the defaults and assigns service ports. `used` has the service ports of other apps. `before` is the app's
+ * previous document, whose ports are reused.
+ */
 export const withDefaults = (
   app: JsonMap,
   { used, before }: { readonly used: Pick<ReadonlySet<number>, 'has'>; readonly before: JsonMap | null },
@@ -52,10 +58,10 @@ export const withDefaults = (
   let next: number = SERVICE_PORTS.first
   const assign = (number: Json | undefined, at: number): number => {
     if (typeof number === 'number' && number !== 0) return number
-    const former = known[at]
-    if (former !== undefined && !isTaken(former)) {
-      taken.add(former)
-      return former
+    const previous = known[at]
+    if (previous !== undefined && !isTaken(previous)) {
+      taken.add(previous)
+      return previous
     }
     while (isTaken(next) && next < SERVICE_PORTS.last) next++
     taken.add(next)
@@ -63,33 +69,33 @@ export const withDefaults = (
   }
   const unreachable = isMap(app.unreachableStrategy) ? { ...UNREACHABLE, ...app.unreachableStrategy } : null
   return {
-    ...filled(USUAL, withPorts(withNetworks(withContainer(app)), assign)),
+    ...fill(DEFAULTS, withPorts(withNetworks(withContainer(app)), assign)),
     upgradeStrategy: { ...STRATEGY, ...mapOf(app.upgradeStrategy) },
     unreachableStrategy: unreachable ?? app.unreachableStrategy ?? UNREACHABLE,
     ...eachIn(app, 'healthChecks', withCheckDefaults),
-    ...eachIn(app, 'readinessChecks', check => filled(READINESS, check)),
-    ...eachIn(app, 'fetch', file => filled(FETCH, file)),
+    ...eachIn(app, 'readinessChecks', check => fill(READINESS, check)),
+    ...eachIn(app, 'fetch', file => fill(FETCH, file)),
   }
 }
 
-/** Null counts as absent. */
-const filled = (defaults: JsonMap, fields: JsonMap): JsonMap => ({
+/** Sets each field that is absent or null to its default. */
+const fill = (defaults: JsonMap, fields: JsonMap): JsonMap => ({
   ...fields,
   ...Object.fromEntries(Object.entries(defaults).map(([name, value]) => [name, fields[name] ?? value])),
 })
 
-/** The list `name` with each of its maps changed. Values of another type are left for the translation to reject. */
+/** Applies `change` to each object in the list `name`. Values of other types are left for the translation to reject. */
 const eachIn = (fields: JsonMap, name: string, change: (item: JsonMap) => JsonMap): JsonMap =>
   Array.isArray(fields[name])
     ? { [name]: listOf(fields[name]).map(item => (isMap(item) ? change(item) : item)) }
     : {}
 
 const withCheckDefaults = (sent: JsonMap): JsonMap => {
-  const check = filled({ ...CHECK_TIMES, protocol: 'HTTP' }, sent)
+  const check = fill({ ...CHECK_TIMES, protocol: 'HTTP' }, sent)
   const protocol = String(check.protocol).toUpperCase()
-  // With a shorter grace period the default delay would change when a check starts, so the check has none.
+  // With a shorter grace period, the default delay would change when the check starts, so it is not added.
   const hasDelay = !isMesosCheck(protocol) || isUsualDelay(DELAY_SECONDS, Number(check.gracePeriodSeconds))
-  return filled(
+  return fill(
     {
       ...(hasDelay ? { delaySeconds: DELAY_SECONDS } : {}),
       ...(protocol === 'COMMAND' ? {} : { ipProtocol: 'IPv4' }),
@@ -111,7 +117,7 @@ const withNetworks = (app: JsonMap): JsonMap => {
     ? app.networks
     : [{ mode: hasMappings ? 'container/bridge' : 'host' }]
   const listed = { ...app, networks: networks ?? null }
-  return { ...listed, ...eachIn(listed, 'networks', network => filled({ mode: 'container' }, network)) }
+  return { ...listed, ...eachIn(listed, 'networks', network => fill({ mode: 'container' }, network)) }
 }
 
 const withContainer = (app: JsonMap): JsonMap => {
@@ -119,14 +125,14 @@ const withContainer = (app: JsonMap): JsonMap => {
   if (Object.keys(container).length === 0) return app
   const docker = mapOf(container.docker)
   const completeVolume = (volume: JsonMap): JsonMap => ({
-    ...(volume.secret ? volume : filled({ mode: 'RW' }, volume)),
-    ...(isMap(volume.persistent) ? { persistent: filled(PERSISTENT, volume.persistent) } : {}),
+    ...(volume.secret ? volume : fill({ mode: 'RW' }, volume)),
+    ...(isMap(volume.persistent) ? { persistent: fill(PERSISTENT, volume.persistent) } : {}),
   })
   return {
     ...app,
     container: {
-      ...filled({ type: docker.image ? 'DOCKER' : 'MESOS', volumes: [] }, container),
-      ...(docker.image ? { docker: filled(DOCKER, docker) } : {}),
+      ...fill({ type: docker.image ? 'DOCKER' : 'MESOS', volumes: [] }, container),
+      ...(docker.image ? { docker: fill(DOCKER, docker) } : {}),
       ...eachIn(container, 'volumes', completeVolume),
     },
   }
@@ -136,10 +142,10 @@ const withPorts = (app: JsonMap, assign: Assign): JsonMap => {
   const container = mapOf(app.container)
   const docker = mapOf(container.docker)
   const isBridged = docker.network === 'BRIDGE' || mapOf(listOf(app.networks)[0]).mode === 'container/bridge'
-  const usual = { containerPort: 0, ...(isBridged ? { hostPort: 0 } : {}), labels: {}, protocol: 'tcp' }
+  const defaults = { containerPort: 0, ...(isBridged ? { hostPort: 0 } : {}), labels: {}, protocol: 'tcp' }
   const mapped = (mappings: readonly Json[]): readonly Json[] =>
     mappings.map((mapping, at) =>
-      isMap(mapping) ? { ...filled(usual, mapping), servicePort: assign(mapping.servicePort, at) } : mapping,
+      isMap(mapping) ? { ...fill(defaults, mapping), servicePort: assign(mapping.servicePort, at) } : mapping,
     )
   if (container.portMappings) {
     return { ...app, container: { ...container, portMappings: mapped(listOf(container.portMappings)) } }
@@ -160,7 +166,7 @@ const withPorts = (app: JsonMap, assign: Assign): JsonMap => {
   }
 }
 
-/** Of a document with its defaults, in the order of its ports. */
+/** The service ports of a document that has its defaults, in the order of its ports. */
 export const servicePortsOf = (app: JsonMap): readonly number[] => {
   const container = mapOf(app.container)
   const mappings = container.portMappings ?? mapOf(container.docker).portMappings

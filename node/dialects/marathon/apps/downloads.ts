@@ -1,14 +1,18 @@
-/** `fetch`: files that are there when a task starts. Pure. */
+/** Translates `fetch`: the files that are downloaded before a task starts. Pure. */
 import type { Download } from '../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitEmpty } from '../../../api/manifests/json.ts'
 import { requireHttpUrl } from '../../../api/manifests/sandbox.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 
-/** As in Mesos, a plain path and `file://localhost/…` are files of the node too. Throws E_INVALID. */
-const addressOf = (uri: string, list: string): string => {
+/**
+ * Normalizes a URI. As in Mesos, a plain path and `file://localhost/…` also refer to files on the node. Throws
+ * E_INVALID.
+ */
+const normalizeUri = (uri: string, list: string): string => {
   const [, path] = /^(?:file:(?:\/\/(?:localhost)?)?)?(\/[^/].*)$/is.exec(uri) ?? []
-  // Mesos takes the path as it is. A valid escape is kept, so that an address reads back the same.
+  // Mesos takes the path literally, so it is percent-encoded here. Valid escapes are kept, so that a URI survives a
+  // round trip.
   if (path !== undefined) return `file://${path.replace(/[\s#?\\]|%(?![\da-f]{2})/gi, encodeURIComponent)}`
   if (!/^file:/i.test(uri)) return requireHttpUrl(uri, list)
   throw invalid(
@@ -16,15 +20,15 @@ const addressOf = (uri: string, list: string): string => {
   )
 }
 
-/** `name`: of the list in the document. Old clients have only addresses, in `uris`. */
+/** `name` is the field that has the list. Old clients send plain URIs in `uris` instead. */
 export const readDownloads = (document: DocumentReader, name: string): readonly Download[] => [
   ...(name === 'fetch' && document.maps('fetch').length === 0
-    ? document.texts('uris').map(url => ({ url: addressOf(url, 'uris') }))
+    ? document.texts('uris').map(url => ({ url: normalizeUri(url, 'uris') }))
     : []),
   ...document.maps(name).map(each => {
     const path = each.text('destPath', '') || each.text('outputFile', '')
     return {
-      url: addressOf(each.text('uri'), name),
+      url: normalizeUri(each.text('uri'), name),
       ...(path === '' ? {} : { name: path }),
       ...(each.flag('executable') ? { isExecutable: true as const } : {}),
       ...(each.value('extract') === false ? { isKept: true as const } : {}),

@@ -1,4 +1,7 @@
-/** What each field of an app does, as a table. */
+/**
+ * The field table of apps. Maps each field to the spec fields that it sets, or marks it as only stored, output only,
+ * ignored with a warning, or rejected.
+ */
 import { type Field, fieldTable } from '../../../api/manifests/fields.ts'
 
 export const MESOS = {
@@ -29,7 +32,10 @@ export const persistentFields = (path: string): Readonly<Record<string, Field>> 
   ),
 })
 
-/** One row for each field, so that an unknown one, such as `readOnly` or `dvdi/encrypted`, is classified by its name. */
+/**
+ * Lists each volume field separately, so that an unknown one, such as `readOnly` or `dvdi/encrypted`, is rejected or
+ * warned about according to its name.
+ */
 export const VOLUME_FIELDS: Readonly<Record<string, Field>> = {
   'container.volumes[].containerPath': MOUNTS,
   'container.volumes[].hostPath': MOUNTS,

@@ -1,11 +1,11 @@
-/** What apps and pods have in common: variables, secrets and limits. Pure. */
+/** Translates the environment variables, secrets and resource limits of apps and pods. Pure. */
 import type { ContainerSpec, EnvSource, Resources } from '../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitEmpty } from '../../../api/manifests/json.ts'
 import { nameOfSecret, secretAt, sourceOfSecret } from './volumes.ts'
 
 export const MEGABYTE = 1_024 * 1_024
-const MILLIS = 1_000
+export const MILLIS = 1_000
 
 const isSecretEnv = (env: DocumentReader, name: string): boolean => typeof env.value(name) === 'object'
 
@@ -14,7 +14,9 @@ export const plainEnv = (env: DocumentReader): Readonly<Record<string, string>> 
     env.names().flatMap(name => (isSecretEnv(env, name) ? [] : [[name, String(env.value(name) ?? '')]])),
   )
 
-/** `document`: the whole one, which names the sources of its secrets. */
+/**
+ * The variables that come from secrets. `document` is the whole app or pod, whose `secrets` field names their sources.
+ */
 export const secretEnv = (env: DocumentReader, document: DocumentReader): readonly EnvSource[] =>
   env
     .names()
@@ -34,7 +36,7 @@ export const writeSecretEnv = ({ envFrom = [] }: ContainerSpec): JsonMap =>
     ),
   )
 
-/** Marathon's shares of a processor are no limit. */
+/** Reads `resourceLimits`. Marathon's `cpus` is a CPU share, so the CPU limit defaults to none. */
 export const readLimits = (limits: DocumentReader): Partial<Resources> => {
   const amount = (name: string, unit: number): number | undefined => {
     const value = limits.value(name)

@@ -1,4 +1,7 @@
-/** An app as Marathon stores it: without fields of old versions, and with a strategy that fits its volumes. Pure. */
+/**
+ * Normalizes an app as Marathon does before storing it: converts deprecated fields, and picks an upgrade strategy that
+ * suits its volumes. Pure.
+ */
 import {
   isMap,
   isUnset,
@@ -9,26 +12,31 @@ import {
   omitEmpty,
 } from '../../../api/manifests/json.ts'
 
-/** What a client sends. Defaults of other fields come later. */
+/** Normalizes the app that a client sent. `withDefaults` adds the other defaults later. */
 export const receivedApp = (app: JsonMap): JsonMap => {
   const { ipAddress, ...rest } = app
-  const present = isMap(ipAddress) ? withoutAddress(rest, ipAddress) : app
-  const usual = usualStrategy(present)
-  if (usual === null) return present
+  const normalized = isMap(ipAddress) ? convertIpAddress(rest, ipAddress) : app
+  const strategy = defaultStrategy(normalized)
+  if (strategy === null) return normalized
   // Marathon never replaces an instance with a persistent volume while its node is unreachable.
-  const isResident = listOf(mapOf(present.container).volumes).some(volume => isMap(mapOf(volume).persistent))
+  const isResident = listOf(mapOf(normalized.container).volumes).some(volume =>
+    isMap(mapOf(volume).persistent),
+  )
   return {
-    ...present,
-    upgradeStrategy: { ...usual, ...mapOf(present.upgradeStrategy) },
-    ...(isResident ? { unreachableStrategy: present.unreachableStrategy ?? 'disabled' } : {}),
+    ...normalized,
+    upgradeStrategy: { ...strategy, ...mapOf(normalized.upgradeStrategy) },
+    ...(isResident ? { unreachableStrategy: normalized.unreachableStrategy ?? 'disabled' } : {}),
   }
 }
 
 export const isSingleInstance = (labels: Readonly<Record<string, Json>>): boolean =>
   /^true$/i.test(String(labels.MARATHON_SINGLE_INSTANCE_APP ?? ''))
 
-/** Two pods may not have the same volume at the same time. Null: the app has the usual strategy. */
-const usualStrategy = (app: JsonMap): JsonMap | null => {
+/**
+ * The default upgrade strategy of a single-instance app, or of an app with volumes, which two pods must not use at
+ * once. Null for other apps.
+ */
+const defaultStrategy = (app: JsonMap): JsonMap | null => {
   if (isSingleInstance(mapOf(app.labels))) return { minimumHealthCapacity: 0, maximumOverCapacity: 0 }
   const hasVolumes = listOf(mapOf(app.container).volumes).some(volume => {
     const { persistent, external } = mapOf(volume)
@@ -37,8 +45,10 @@ const usualStrategy = (app: JsonMap): JsonMap | null => {
   return hasVolumes ? { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 } : null
 }
 
-/** `ipAddress` was the field for networks, and had the ports of an app that maps none. */
-const withoutAddress = (app: JsonMap, address: JsonMap): JsonMap => {
+/**
+ * Converts the deprecated `ipAddress` into `networks`. Its discovery ports become port mappings if the app has none.
+ */
+const convertIpAddress = (app: JsonMap, address: JsonMap): JsonMap => {
   const { networkName = null, labels = null, groups = null, discovery } = address
   if (isUnset(address) && app.networks) return app
   const container = mapOf(app.container)
@@ -48,16 +58,16 @@ const withoutAddress = (app: JsonMap, address: JsonMap): JsonMap => {
     return { containerPort: number, ...fields }
   })
   const hasMappings = container.portMappings || docker.portMappings
-  const whole: JsonMap = {
+  const converted: JsonMap = {
     ...container,
     ...(Object.keys(docker).length === 0 ? {} : { docker }),
     ...(ports.length === 0 || hasMappings ? {} : { portMappings: ports }),
   }
   return {
     ...app,
-    ...(Object.keys(whole).length === 0 ? {} : { container: whole }),
+    ...(Object.keys(converted).length === 0 ? {} : { container: converted }),
     networks: [{ mode: 'container', ...omitEmpty<Json>({ name: networkName, labels }) }],
-    // There is no equal, which the table of fields says.
+    // `groups` has no equivalent. It is kept so that the field table rejects it.
     ...(isUnset(groups) ? {} : { ipAddress: { groups } }),
   }
 }

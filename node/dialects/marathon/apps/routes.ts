@@ -1,4 +1,7 @@
-/** `/v2/apps`: apps, their tasks and their versions. An id may have slashes, so one route takes all that is below. */
+/**
+ * The routes under `/v2/apps`: apps, their tasks and their versions. An id may contain slashes, so one wildcard route
+ * for each method handles all paths below.
+ */
 import type { Workload } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { isMap, type JsonMap } from '../../../api/manifests/json.ts'
@@ -6,34 +9,36 @@ import { renderDocument } from '../../../api/manifests/shared-workload.ts'
 import { json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
-import { warningHeader } from '../../../api/requests/warnings.ts'
 import { Failure, invalid } from '../../../diagnostics/errors.ts'
-import type { Change } from '../deployments/change.ts'
 import { type Deployed, deploy, deployedReply } from '../deployments/deploy.ts'
 import { withoutHostNetwork } from '../host-network.ts'
 import { assertAppCount } from '../limits.ts'
 import { appOfWorkload } from '../names.ts'
 import { killTasks, tasksReply } from '../tasks/routes.ts'
-import { appBody, changesOf, findApp, isApp } from './changes.ts'
+import { appBody, type Change, changesOf, findApp, isApp } from './changes.ts'
 import { selectorOf } from './selector.ts'
 import { tasksOf } from './tasks.ts'
 import { APPS } from './translation.ts'
 import { findVersion, versionsOf } from './versions.ts'
 import { viewApp } from './view.ts'
 
-/** `apps.tasks`, `app.lastTaskFailure`. */
+/** Parses the `embed` parameters, such as `apps.tasks` and `app.lastTaskFailure`. */
 export const embedOf = ({ parameters }: ApiRequest, ...always: readonly string[]): ReadonlySet<string> => {
-  const asked = (parameters.embed ?? []).map(text => text.replace(/^(?:group\.)?apps?\./, ''))
-  return new Set([...always, ...asked, ...(asked.includes('failures') ? ['tasks', 'lastTaskFailure'] : [])])
+  const requested = (parameters.embed ?? []).map(text => text.replace(/^(?:group\.)?apps?\./, ''))
+  return new Set([
+    ...always,
+    ...requested,
+    ...(requested.includes('failures') ? ['tasks', 'lastTaskFailure'] : []),
+  ])
 }
 
-/** What stands behind the id: `restart`, `tasks`, `tasks/ID`, `versions`, `versions/TIME`. */
-const BELOW = /^(.*?)\/(restart|tasks|versions)(?:\/([^/]+))?\/?$/
+/** Splits a path into the app id and its subresource: `restart`, `tasks`, `tasks/ID`, `versions` or `versions/TIME`. */
+const APP_PATH = /^(.*?)\/(restart|tasks|versions)(?:\/([^/]+))?\/?$/
 
-type Place = { readonly id: string; readonly part: string | null; readonly item: string | null }
+type AppPath = { readonly id: string; readonly part: string | null; readonly item: string | null }
 
-const placeOf = (path: string): Place => {
-  const [, id = path, part = null, item = null] = BELOW.exec(path) ?? []
+const parseAppPath = (path: string): AppPath => {
+  const [, id = path, part = null, item = null] = APP_PATH.exec(path) ?? []
   return { id, part, item }
 }
 
@@ -61,14 +66,14 @@ export const appRoutes = (deps: DialectDeps): readonly Route[] => {
 
   const read = async (request: ApiRequest, { '*': path = '' }: Readonly<Record<string, string>>) => {
     if (path.endsWith('/*') || path === '*') return list(request, `/${path.slice(0, -1).replace(/^\/+/, '')}`)
-    const { id, part, item } = placeOf(path)
+    const { id, part, item } = parseAppPath(path)
     const workload = findApp(deps, request, id)
     if (part === null) {
       const embed = embedOf(request, 'tasks', 'deployments', 'lastTaskFailure')
       return json({ app: viewApp(gateway.state(), workload, embed) })
     }
     if (part === 'tasks') return tasksReply(request, tasksOf(gateway.state(), workload))
-    if (part !== 'versions') throw invalid(`there is no GET for ${part}`)
+    if (part !== 'versions') throw invalid(`GET is not supported for ${part}`)
     if (item === null) return json({ versions: versionsOf(workload) })
     const version = findVersion(workload, item)
     if (version === null)
@@ -109,17 +114,15 @@ export const appRoutes = (deps: DialectDeps): readonly Route[] => {
     route('POST', '/v2/apps', access, async request => {
       const body = appBody(await request.body())
       let name = ''
-      const { deploymentId, warnings } = await deployOne(request, () => {
+      const deployed = await deployOne(request, () => {
         const planned = changesOf(deps, request).create(body)
         name = planned.name
         return planned
       })
       const workload = gateway.state().workloads.get(name)
       const app = workload === undefined ? body : viewApp(gateway.state(), workload, new Set(['tasks']))
-      const reply = json({ ...app, deployments: [{ id: deploymentId }] }, 201)
-      const location = `/v2/apps${String(app.id)}`
-      const headers = { ...reply.headers, location, 'marathon-deployment-id': deploymentId }
-      return { ...reply, headers: { ...headers, ...warningHeader(warnings) } }
+      const reply = deployedReply(deployed, 201, { ...app, deployments: [{ id: deployed.deploymentId }] })
+      return { ...reply, headers: { ...reply.headers, location: `/v2/apps${String(app.id)}` } }
     }),
     route('PUT', '/v2/apps', access, changeAll),
     route('PATCH', '/v2/apps', access, changeAll),
@@ -127,32 +130,32 @@ export const appRoutes = (deps: DialectDeps): readonly Route[] => {
     route('PUT', '/v2/apps/*', access, change),
     route('PATCH', '/v2/apps/*', access, change),
     route('POST', '/v2/apps/*', workloads.restart.access, async (request, { '*': path = '' }) => {
-      const { id, part } = placeOf(path)
-      if (part !== 'restart') throw invalid('only /restart takes POST below an app')
+      const { id, part } = parseAppPath(path)
+      if (part !== 'restart') throw invalid('POST on an app is supported only for /restart')
       return deployedReply(
         await deployOne(request, () => changesOf(deps, request).restart(findApp(deps, request, id))),
       )
     }),
     route('DELETE', '/v2/apps/*', workloads.remove.access, async (request, { '*': path = '' }) => {
-      const { id, part, item } = placeOf(path)
+      const { id, part, item } = parseAppPath(path)
       const workload = findApp(deps, request, id)
       if (part === null)
         return deployedReply(await deployOne(request, () => changesOf(deps, request).remove(workload)))
-      if (part !== 'tasks') throw invalid(`there is no DELETE for ${part}`)
+      if (part !== 'tasks') throw invalid(`DELETE is not supported for ${part}`)
       const tasks = tasksOf(gateway.state(), workload)
       const { host } = request.query
       const node =
         host === undefined ? null : [...gateway.state().nodes.values()].find(each => each.name === host)
-      const wanted = tasks.filter(
+      const selected = tasks.filter(
         task =>
           (item === null || task.id === item) &&
           (host === undefined || task.host === host || task.slaveId === node?.id),
       )
-      if (item !== null && wanted.length === 0)
+      if (item !== null && selected.length === 0)
         throw new Failure('E_NOT_FOUND', `Task '${item}' does not exist`)
-      const deployed = await killTasks(deps, request, wanted)
+      const deployed = await killTasks(deps, request, selected)
       if (deployed !== null) return deployedReply(deployed)
-      return json(item === null ? { tasks: wanted } : { task: wanted[0] })
+      return json(item === null ? { tasks: selected } : { task: selected[0] })
     }),
   ]
 }

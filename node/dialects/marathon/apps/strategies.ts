@@ -1,4 +1,7 @@
-/** How an app is updated, and what happens when its nodes are lost. Pure. */
+/**
+ * Translates `upgradeStrategy` (rolling updates) and `unreachableStrategy` (when to replace the instances of an
+ * unreachable node). Pure.
+ */
 import type { UnreachablePolicy, UpdatePolicy } from '../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitDefault, omitEmpty } from '../../../api/manifests/json.ts'
@@ -6,25 +9,26 @@ import { invalid } from '../../../diagnostics/errors.ts'
 
 const PERCENT = 100
 
-const shareOf = (fields: DocumentReader, name: string): number => {
+const readFraction = (fields: DocumentReader, name: string): number => {
   const value = fields.number(name, 1)
   if (value >= 0 && value <= 1) return value
   throw invalid(`upgradeStrategy.${name} must be a number from 0 to 1, got ${value}`)
 }
 
 /**
- * New pods start beside the old ones, up to `maximumOverCapacity`. Without it, old ones stop first, down to `minimumHealthCapacity`. A failed
- * update waits for a client, as Marathon's does. `name`: of the map in the document.
+ * New pods start before old ones stop, up to `maximumOverCapacity`. If that is 0, old pods stop first, down to
+ * `minimumHealthCapacity`. As in Marathon, a failed update waits for a client instead of rolling back. `name` is the
+ * field that has the strategy.
  */
 export const readUpdate = (document: DocumentReader, name: string): UpdatePolicy => {
   const strategy = document.map(name)
-  const health = shareOf(strategy, 'minimumHealthCapacity')
-  const over = shareOf(strategy, 'maximumOverCapacity')
-  const isBeside = over > 0 || health === 1
+  const health = readFraction(strategy, 'minimumHealthCapacity')
+  const over = readFraction(strategy, 'maximumOverCapacity')
+  const startsFirst = over > 0 || health === 1
   return {
     parallelism: 1,
-    parallelismPercent: Math.max(1, Math.round((isBeside ? over : 1 - health) * PERCENT)),
-    order: isBeside ? 'start-first' : 'stop-first',
+    parallelismPercent: Math.max(1, Math.round((startsFirst ? over : 1 - health) * PERCENT)),
+    order: startsFirst ? 'start-first' : 'stop-first',
     onFailure: 'wait',
     progressDeadlineMs: null,
   }
@@ -39,7 +43,7 @@ export const writeUpdate = (update: UpdatePolicy, count: number): JsonMap => {
   return { minimumHealthCapacity: Math.round((1 - rounded) * PERCENT) / PERCENT, maximumOverCapacity: 0 }
 }
 
-/** `disabled` never replaces. */
+/** With `disabled`, instances are never replaced. */
 export const readUnreachable = (app: DocumentReader): UnreachablePolicy | undefined => {
   const value = app.value('unreachableStrategy')
   if (value === undefined) return undefined

@@ -1,4 +1,4 @@
-/** The pods of an app as its tasks. Pure. */
+/** Renders the pods of an app as Marathon tasks. Pure. */
 import {
   isEnded,
   isRestarting,
@@ -27,7 +27,7 @@ const STATES: Readonly<Record<PodState, string>> = {
   lost: 'TASK_LOST',
 }
 
-/** While it waits for a restart, nothing answers. */
+/** A pod that waits for a restart serves nothing, so it is reported as staging. */
 export const taskStatusOf = (pod: Pick<Pod, 'state' | 'containers'>): string =>
   isRestarting(pod) ? 'TASK_STAGING' : STATES[pod.state]
 
@@ -46,7 +46,7 @@ export const viewTask = (state: State, workload: Workload, pod: Pod) => {
     id,
     appId,
     slaveId: pod.node,
-    // Clients connect to it.
+    // An address instead of the node's name, because clients connect to it.
     host: node?.address ?? '',
     state: taskStatusOf(pod),
     ports: pod.ports.map(({ host }) => host),
@@ -58,7 +58,7 @@ export const viewTask = (state: State, workload: Workload, pod: Pod) => {
     localVolumes: [],
     ...(hasCheck
       ? {
-          // Nodes report one verdict for all checks together.
+          // Nodes report one combined result for all checks.
           healthCheckResults: Array.from({ length: checkCount }, () => ({
             alive: pod.health === 'healthy',
             consecutiveFailures: pod.health === 'unhealthy' ? 1 : 0,
@@ -73,14 +73,14 @@ export const viewTask = (state: State, workload: Workload, pod: Pod) => {
   }
 }
 
-/** Those that have not ended. */
+/** The tasks that have not terminated. */
 export const tasksOf = (state: State, workload: Workload): readonly Task[] =>
   livingPods(state, workload.spec.name).map(pod => viewTask(state, workload, pod))
 
 export const livingPods = (state: State, name: string): readonly Pod[] =>
   podsOfWorkload(state, name).filter(pod => !isEnded(pod.state))
 
-/** The last one that has failed. Null: none is known. */
+/** The most recent task failure. Null if none is known. */
 export const lastFailureOf = (state: State, workload: Workload): JsonMap | null => {
   const failed = podsOfWorkload(state, workload.spec.name)
     .filter(pod => pod.state === 'failed' || pod.state === 'lost')

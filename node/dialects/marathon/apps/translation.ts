@@ -1,4 +1,4 @@
-/** Apps of Marathon, and the workload that each asks for. */
+/** Translates between the document of a Marathon app and a workload spec. */
 import type { ContainerSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
 import { bareName, inNamespace, namespaceOf } from '../../../../scheduler/index.ts'
 import { readDockerSettings, writeDockerSettings } from '../../../api/manifests/docker-settings.ts'
@@ -17,7 +17,7 @@ import { readConstraints, writeConstraints } from './constraints.ts'
 import { readDownloads, writeDownloads } from './downloads.ts'
 import { APP_FIELDS } from './fields.ts'
 import { networkModeOf, readPorts, writePorts } from './ports.ts'
-import { MEGABYTE, plainEnv, readLimits, secretEnv, writeLimits, writeSecretEnv } from './program.ts'
+import { MEGABYTE, MILLIS, plainEnv, readLimits, secretEnv, writeLimits, writeSecretEnv } from './program.ts'
 import { isSingleInstance } from './received.ts'
 import { readUnreachable, readUpdate, writeUnreachable, writeUpdate } from './strategies.ts'
 import {
@@ -31,8 +31,7 @@ import {
 } from './volumes.ts'
 
 const SECOND = 1_000
-const MILLIS = 1_000
-const USUAL = { cpus: 1, mem: 128, backoff: 1, backoffMax: 300, containerName: 'main' } as const
+const DEFAULTS = { cpus: 1, mem: 128, backoff: 1, backoffMax: 300, containerName: 'main' } as const
 
 const readApp = (document: Json, current: WorkloadSpec | null): WorkloadSpec => {
   const app = new DocumentReader(document)
@@ -58,13 +57,13 @@ const readApp = (document: Json, current: WorkloadSpec | null): WorkloadSpec => 
   const readiness = readReadiness(app, checks.ports)
   const downloads = readDownloads(app, 'fetch')
   const container: ContainerSpec = {
-    name: current?.pod.containers[0]?.name ?? USUAL.containerName,
+    name: current?.pod.containers[0]?.name ?? DEFAULTS.containerName,
     image,
     ...readCommand(app, hasImage, parameters.entrypoint),
     env: { ...plainEnv(app.map('env')), ...parameters.env },
     resources: {
-      cpuMillis: Math.round(app.number('cpus', USUAL.cpus) * MILLIS),
-      memoryBytes: Math.round(app.number('mem', USUAL.mem) * MEGABYTE),
+      cpuMillis: Math.round(app.number('cpus', DEFAULTS.cpus) * MILLIS),
+      memoryBytes: Math.round(app.number('mem', DEFAULTS.mem) * MEGABYTE),
     },
     limits: readLimits(app.map('resourceLimits')),
     ...checks,
@@ -87,7 +86,7 @@ const readApp = (document: Json, current: WorkloadSpec | null): WorkloadSpec => 
   const unreachable = readUnreachable(app)
   return {
     name,
-    // Only other clients know workloads with a pod on each node.
+    // Marathon has no global workloads (one pod on each node), so keep that kind if another API has set it.
     kind: current?.kind === 'global' ? 'global' : 'service',
     count,
     pod: {
@@ -102,8 +101,8 @@ const readApp = (document: Json, current: WorkloadSpec | null): WorkloadSpec => 
     place: { strategy: 'spread', spread: [], maxPerNode: null, ...readConstraints(app.value('constraints')) },
     restart: {
       policy: 'always',
-      backoffMs: app.number('backoffSeconds', USUAL.backoff) * SECOND,
-      backoffMsMax: app.number('maxLaunchDelaySeconds', USUAL.backoffMax) * SECOND,
+      backoffMs: app.number('backoffSeconds', DEFAULTS.backoff) * SECOND,
+      backoffMsMax: app.number('maxLaunchDelaySeconds', DEFAULTS.backoffMax) * SECOND,
       attemptsMax: null,
     },
     update: readUpdate(app, 'upgradeStrategy'),
@@ -113,21 +112,21 @@ const readApp = (document: Json, current: WorkloadSpec | null): WorkloadSpec => 
   }
 }
 
-/** No regular expression for all of it: one that takes the parts together tries them in too many ways. */
-const isPart = (part: string): boolean =>
+/** Validates one segment of an id. A single regular expression for the whole id would backtrack catastrophically. */
+const isIdSegment = (part: string): boolean =>
   /^[a-z0-9.-]+$/.test(part) && part.split('.').every(word => word !== '' && !/^-|-$/.test(word))
 
-/** With its slash. Throws E_INVALID. */
+/** Normalizes an id to an absolute path with a leading slash. Throws E_INVALID. */
 export const pathOf = (id: string): string => {
   assertAtMost('id', id.length, 'characters', ID_LENGTH_MAX)
   const parts = id.split('/').filter(Boolean)
-  if (parts.length > 0 && parts.every(isPart)) return `/${parts.join('/')}`
+  if (parts.length > 0 && parts.every(isIdSegment)) return `/${parts.join('/')}`
   throw invalid(
-    `id must have names of small letters, digits, dashes and dots between slashes, such as /prod/db, got "${id}"`,
+    `id must have names of lowercase letters, digits, dashes and dots between slashes, such as /prod/db, got "${id}"`,
   )
 }
 
-/** A shell runs `cmd`. An image keeps its own program for `args`. */
+/** `cmd` runs in a shell. With `args`, an image keeps its entrypoint. */
 const readCommand = (
   app: DocumentReader,
   hasImage: boolean,
@@ -142,7 +141,10 @@ const readCommand = (
   return { command: args, ...own }
 }
 
-/** `/prod/db`, or `db` and `../db` as seen from the group. */
+/**
+ * Resolves a dependency to an absolute id. It is absolute (`/prod/db`), or relative to the group of the app `id` (`db`,
+ * `../db`).
+ */
 export const dependencyPath = (text: string, id: string): string => {
   if (text.startsWith('/')) return pathOf(text)
   assertAtMost('a dependency', text.length, 'characters', ID_LENGTH_MAX)
@@ -159,8 +161,8 @@ const readDependencies = (app: DocumentReader, name: string): readonly string[] 
     const other = workloadOfApp(dependencyPath(text, app.text('id')))
     if (namespaceOf(other) === namespaceOf(name)) return bareName(other)
     throw invalid({
-      message: `the dependency ${text} is in another group at the top`,
-      why: 'an app waits for those of its own namespace, which is the first part of the id',
+      message: `the dependency ${text} is in another top-level group`,
+      why: 'an app can depend only on apps in its own namespace, which is the first part of the id',
     })
   })
 
@@ -171,7 +173,7 @@ const writeApp = (spec: WorkloadSpec): Json => {
   if (container === undefined) return { id }
   const { image, resources, readiness, mounts, security } = container
   const ports = declaredPortsOf(container)
-  const seconds = (ms: number, usual: number) => omitDefault(ms / SECOND, usual)
+  const seconds = (ms: number, fallback: number) => omitDefault(ms / SECOND, fallback)
   const isHost = image === null
   const [credentials] = container.registryCredentials ?? []
   const [network] = spec.networks ?? []
@@ -192,8 +194,8 @@ const writeApp = (spec: WorkloadSpec): Json => {
       env: { ...container.env, ...writeSecretEnv(container) },
       secrets: writeSecrets(container),
       instances: kind === 'global' ? null : omitDefault(count, 1),
-      cpus: omitDefault(resources.cpuMillis / MILLIS, USUAL.cpus),
-      mem: omitDefault(resources.memoryBytes / MEGABYTE, USUAL.mem),
+      cpus: omitDefault(resources.cpuMillis / MILLIS, DEFAULTS.cpus),
+      mem: omitDefault(resources.memoryBytes / MEGABYTE, DEFAULTS.mem),
       resourceLimits: writeLimits(container.limits),
       user: container.user ?? null,
       tty: container.tty ?? null,
@@ -210,8 +212,8 @@ const writeApp = (spec: WorkloadSpec): Json => {
       constraints: writeConstraints(place),
       healthChecks: writeHealth(container),
       readinessChecks: writeReadiness(readiness),
-      backoffSeconds: seconds(restart.backoffMs, USUAL.backoff),
-      maxLaunchDelaySeconds: seconds(restart.backoffMsMax, USUAL.backoffMax),
+      backoffSeconds: seconds(restart.backoffMs, DEFAULTS.backoff),
+      maxLaunchDelaySeconds: seconds(restart.backoffMsMax, DEFAULTS.backoffMax),
       taskKillGracePeriodSeconds: pod.stopGraceMs === undefined ? null : pod.stopGraceMs / SECOND,
       upgradeStrategy: writeUpdate(update, count),
       unreachableStrategy: writeUnreachable(unreachable),

@@ -1,37 +1,39 @@
-/** Versions of an app are called by their time. Pure. */
+/** The versions of an app, which Marathon identifies by timestamp. Pure. */
 
 import type { Version, Workload } from '../../../../scheduler/index.ts'
 import { isoTime } from '../../../api/operations/view-input.ts'
 
-const presentMs = ({ modifiedAtMs, createdAtMs = 0 }: Workload): number => modifiedAtMs ?? createdAtMs
+const modifiedMs = ({ modifiedAtMs, createdAtMs = 0 }: Workload): number => modifiedAtMs ?? createdAtMs
 
-export const versionOf = (workload: Workload): string => isoTime(presentMs(workload))
+export const versionOf = (workload: Workload): string => isoTime(modifiedMs(workload))
 
-/** When its program last changed, which scaling does not. */
+/** The time of the last configuration change. Scaling does not count as one. */
 export const configuredAt = (workload: Workload): string =>
-  isoTime(workload.origin?.atMs ?? presentMs(workload))
+  isoTime(workload.origin?.atMs ?? modifiedMs(workload))
 
 const timeOf = ({ origin, endedAtMs }: Version): string => isoTime(origin?.atMs ?? endedAtMs)
 
-/** Of the pods of a generation. */
+/** The version of the pods of a generation. */
 export const versionAt = (workload: Workload, generation: number): string => {
-  const former = workload.versions?.find(each => each.generation >= generation)
-  return former === undefined || generation === workload.generation ? configuredAt(workload) : timeOf(former)
+  const previous = workload.versions?.find(each => each.generation >= generation)
+  return previous === undefined || generation === workload.generation
+    ? configuredAt(workload)
+    : timeOf(previous)
 }
 
-/** The newest first. */
+/** All known versions, newest first. */
 export const versionsOf = (workload: Workload): readonly string[] => [
   ...new Set(
     [versionOf(workload), configuredAt(workload), ...(workload.versions ?? []).map(timeOf)].sort().reverse(),
   ),
 ]
 
-/** Null: it is not known any more. */
+/** Null if the version is not in the retained history. */
 export const findVersion = (
   workload: Workload,
   time: string,
 ): Pick<Workload, 'spec' | 'manifests'> | null => {
-  const wanted = isoTime(Date.parse(time) || 0)
-  if (wanted === versionOf(workload) || wanted === configuredAt(workload)) return workload
-  return workload.versions?.find(each => timeOf(each) === wanted) ?? null
+  const requested = isoTime(Date.parse(time) || 0)
+  if (requested === versionOf(workload) || requested === configuredAt(workload)) return workload
+  return workload.versions?.find(each => timeOf(each) === requested) ?? null
 }

@@ -1,4 +1,4 @@
-/** An app as clients see it: its document with the defaults, and how it is. Pure. */
+/** Renders an app for clients: its document with the defaults, and its status. Pure. */
 import { isReady, type State, type Workload } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { renderDocument } from '../../../api/manifests/shared-workload.ts'
@@ -9,19 +9,22 @@ import { lastFailureOf, livingPods, tasksOf } from './tasks.ts'
 import { APPS } from './translation.ts'
 import { configuredAt, versionOf } from './versions.ts'
 
-const NOTHING: ReadonlySet<number> = new Set()
+const NO_PORTS: ReadonlySet<number> = new Set()
 
-/** What it runs by, with its version. */
+/** The app's definition with its defaults and its version, without status. */
 export const appOf = (workload: Workload): JsonMap => ({
   ...withDefaults(withoutHostNetwork(renderDocument(APPS, workload) as JsonMap), {
-    used: NOTHING,
+    used: NO_PORTS,
     before: null,
   }),
   version: versionOf(workload),
   versionInfo: { lastScalingAt: versionOf(workload), lastConfigChangeAt: configuredAt(workload) },
 })
 
-/** `embed`: `tasks`, `deployments`, `lastTaskFailure`, `taskStats`, `readiness`. */
+/**
+ * `embed` selects optional fields: `tasks`, `lastTaskFailure`, `taskStats` and `readiness`. Deployments are always
+ * included.
+ */
 export const viewApp = (state: State, workload: Workload, embed: ReadonlySet<string>): JsonMap => {
   const pods = livingPods(state, workload.spec.name)
   const running = pods.filter(pod => pod.state === 'running')

@@ -1,4 +1,4 @@
-/** Volumes of an app: paths of the node, volumes of the cluster, and secrets. Pure. */
+/** Translates the volumes of an app: host paths, persistent and external volumes, and secrets. Pure. */
 import {
   type ContainerSpec,
   DOWNLOADS_EMPTY_DIR,
@@ -11,7 +11,10 @@ import { isMap, type Json, type JsonMap, mapOf } from '../../../api/manifests/js
 import { sandboxPath } from '../../../api/manifests/sandbox.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 
-/** `db/password` is one key of a secret, and `password` the whole of one with a single value. */
+/**
+ * Parses a secret's source. `db/password` is the key `password` of the secret `db`. `password` alone is a secret with a
+ * single value.
+ */
 export const secretAt = (source: string): { readonly config: string; readonly key: string } => {
   const [config = '', ...key] = source.replace(/^\/+/, '').split('/')
   return { config, key: key.join('.') || CONTENT_KEY }
@@ -20,10 +23,10 @@ export const secretAt = (source: string): { readonly config: string; readonly ke
 export const sourceOfSecret = (app: DocumentReader, name: string): string => {
   const secrets = app.map('secrets')
   if (secrets.has(name)) return secrets.map(name).text('source')
-  throw invalid(`the secret "${name}" is used, and missing below secrets`)
+  throw invalid(`the secret "${name}" is used, but not defined in secrets`)
 }
 
-/** By which the document names it, where no client has chosen one. */
+/** The name of a secret in a generated document, where no client has chosen one. */
 export const nameOfSecret = (config: string, key = CONTENT_KEY): string => `${config}.${key}`
 
 const secretsOf = (container: ContainerSpec): readonly (readonly [config: string, key: string])[] => [
@@ -67,11 +70,11 @@ export const readVolumes = (
     if (volume.has('external'))
       return { path, source: { volume: volume.map('external').text('name') }, ...access }
     if (volume.has('persistent'))
-      return { path, source: { volume: nameOf(relative), perSlot: true }, ...access }
+      return { path, source: { volume: volumeNameOf(relative), perSlot: true }, ...access }
     const hostPath = volume.text('hostPath', '')
     if (hostPath.startsWith('/')) return { path, source: { hostPath, create: 'directory' }, ...access }
     if (persistent.includes(hostPath) && hostPath !== '')
-      return { path, source: { volume: nameOf(hostPath), perSlot: true }, ...access }
+      return { path, source: { volume: volumeNameOf(hostPath), perSlot: true }, ...access }
     if (hostPath !== '' && hasImage && hasDownloads) {
       const subPath = hostPath
         .split('/')
@@ -86,7 +89,7 @@ export const readVolumes = (
     }
     if (hostPath !== '')
       throw invalid({
-        message: `the hostPath "${hostPath}" of the volume ${relative} is neither a whole path nor that of a persistent volume`,
+        message: `the hostPath "${hostPath}" of the volume ${relative} is neither an absolute path nor that of a persistent volume`,
         try: 'begin it with /; only an app with an image and fetch mounts files of $MESOS_SANDBOX',
       })
     throw invalid(
@@ -95,22 +98,25 @@ export const readVolumes = (
   })
 }
 
-/** Of the app's own volume, which has the name of its pod, too. */
-const nameOf = (path: string): string =>
+/** Derives the name of a persistent volume from its path. Each slot (instance) gets its own volume under this name. */
+const volumeNameOf = (path: string): string =>
   path.replace(/^\/+|(?<!\/)\/+$/g, '').replace(/[^A-Za-z0-9_.-]+/g, '-') || 'data'
 
 const shortPath = (path: string): string =>
   path.startsWith(`${DOWNLOADS_FOLDER}/`) ? path.slice(DOWNLOADS_FOLDER.length + 1) : path
 
-/** A volume of a slot has the name of one of its paths. At others, it is shown by that path. */
+/**
+ * A persistent volume is named after one of its mount paths. For a mount at another path, returns that first path,
+ * which the document uses as `hostPath`. Otherwise null.
+ */
 const pathOfVolume = ({ path, source }: Mount, mounts: readonly Mount[]): string | null => {
-  if (!('volume' in source) || nameOf(shortPath(path)) === source.volume) return null
+  if (!('volume' in source) || volumeNameOf(shortPath(path)) === source.volume) return null
   const first = mounts.find(
     each =>
       'volume' in each.source &&
       each.source.perSlot === true &&
       each.source.volume === source.volume &&
-      nameOf(shortPath(each.path)) === source.volume,
+      volumeNameOf(shortPath(each.path)) === source.volume,
   )
   const found = first === undefined ? null : shortPath(first.path)
   return found?.startsWith('/') ? null : found
@@ -138,7 +144,10 @@ const secretNamesIn = (value: Json): readonly string[] => {
   return [...(typeof secret === 'string' ? [secret] : []), ...Object.values(value).flatMap(secretNamesIn)]
 }
 
-/** What other clients have added names its secrets and volumes as `written` does, so these are added, too. */
+/**
+ * Repairs a merged document. Fields that other clients have added refer to secrets and volumes by their names in
+ * `written`, the document generated from the spec. Copies the missing definitions from there.
+ */
 export const withNamed = (merged: Json, written: Json): Json => {
   if (!isMap(merged) || !isMap(written)) return merged
   const { volumes = [], containers } = merged
@@ -153,12 +162,14 @@ export const withNamed = (merged: Json, written: Json): Json => {
     const { name } = mapOf(volume)
     return mounted.has(name) && !known.has(name)
   })
-  const whole: JsonMap = more.length === 0 ? merged : { ...merged, volumes: [...listed, ...more] }
-  const secrets = mapOf(whole.secrets)
-  const missing = secretNamesIn(whole).filter(name => secrets[name] === undefined)
+  const repaired: JsonMap = more.length === 0 ? merged : { ...merged, volumes: [...listed, ...more] }
+  const secrets = mapOf(repaired.secrets)
+  const missing = secretNamesIn(repaired).filter(name => secrets[name] === undefined)
   const found = missing.flatMap(name => {
     const secret = mapOf(written.secrets)[name]
     return secret === undefined ? [] : [[name, secret] as const]
   })
-  return found.length === 0 ? whole : { ...whole, secrets: { ...secrets, ...Object.fromEntries(found) } }
+  return found.length === 0
+    ? repaired
+    : { ...repaired, secrets: { ...secrets, ...Object.fromEntries(found) } }
 }

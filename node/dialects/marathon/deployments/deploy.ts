@@ -1,6 +1,7 @@
 /**
- * Changes workloads as one deployment: all of them in one entry of the log, under a lock until their pods are as wanted. The leader lets them
- * go on step by step.
+ * Starts a deployment: changes all of its workloads atomically in one Raft log entry, and locks them until their pods
+ * reach the desired state. Restarts in later steps are paused, and the leader resumes them step by step
+ * (deployer.actor.ts).
  */
 
 import {
@@ -16,10 +17,9 @@ import { json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { warningHeader } from '../../../api/requests/warnings.ts'
 import { conflict } from '../../../diagnostics/errors.ts'
-import { isPod, savedDocument } from '../apps/changes.ts'
+import { type Change, isPod, savedDocument } from '../apps/changes.ts'
 import { versionOf } from '../apps/versions.ts'
 import { appOfWorkload } from '../names.ts'
-import type { Change } from './change.ts'
 import { DEPLOYMENT_KIND, type DeploymentRecord } from './kind.ts'
 import { hasDeploymentEnded, unlock } from './unlock.ts'
 import { planOf } from './view.ts'
@@ -27,38 +27,36 @@ import { planOf } from './view.ts'
 export type Deployed = {
   readonly deploymentId: string
   readonly version: string
-  /** Fields of the documents that have no effect. */
+  /** Warnings about fields of the documents that have no effect. */
   readonly warnings: readonly string[]
 }
 
 type Plan = () => readonly Change[] | Promise<readonly Change[]>
 
-type Begun = {
+type Started = {
   readonly record: DeploymentRecord
   readonly steps: readonly (readonly DeploymentAction[])[]
   readonly names: readonly string[]
   readonly warnings: readonly string[]
 }
 
-export const deployedReply = ({ warnings, ...deployed }: Deployed, status = 200): Reply => {
-  const reply = json(deployed, status)
+/** A response with the deployment's id and warnings in its headers. The body defaults to the id and version. */
+export const deployedReply = ({ warnings, ...deployed }: Deployed, status = 200, body?: JsonMap): Reply => {
+  const reply = json(body ?? deployed, status)
   const headers = { ...reply.headers, 'marathon-deployment-id': deployed.deploymentId }
-  return {
-    ...reply,
-    headers: { ...headers, ...warningHeader(warnings) },
-  }
+  return { ...reply, headers: { ...headers, ...warningHeader(warnings) } }
 }
 
 const warningsIn = (result: unknown): readonly string[] =>
   isMap(result) && Array.isArray(result.warnings) ? result.warnings : []
 
-/** Each further attempt needs another overridden deployment to end at that very moment. */
+/** A retry is needed only if an overridden deployment finishes at that very moment, so a few attempts are enough. */
 const ATTEMPTS_MAX = 8
 
-/** `plan` looks at the state itself, because it runs again when another write comes first. */
+/** Uses optimistic concurrency. `plan` must read the state itself, because it runs again after a conflicting write. */
 export const deploy = async (deps: DialectDeps, request: ApiRequest, plan: Plan): Promise<Deployed> => {
   for (let attempt = 1; ; attempt++) {
-    // The log remembers the refusal under the id of the attempt before.
+    // A retry needs a new request id, because the log has recorded the rejection under the previous one.
     const requestId = attempt === 1 ? request.requestId : `${request.requestId}.again${attempt}`
     try {
       return await deployOnce(deps, { ...request, requestId }, plan)
@@ -70,7 +68,7 @@ export const deploy = async (deps: DialectDeps, request: ApiRequest, plan: Plan)
 
 const deployOnce = async (deps: DialectDeps, request: ApiRequest, plan: Plan): Promise<Deployed> => {
   const { gateway, operations, randomId } = deps
-  const id = uuidOf(randomId())
+  const id = formatUuid(randomId())
   const { result } = await transaction(deps, request, async () => {
     const { record, steps, names, warnings } = await begin(deps, request, plan)
     if (names.length > 0)
@@ -84,7 +82,7 @@ const deployOnce = async (deps: DialectDeps, request: ApiRequest, plan: Plan): P
   return { deploymentId: id, version, warnings: result.warnings }
 }
 
-/** What `deploy` would do. Nothing changes. */
+/** A dry run: returns the plan that `deploy` would execute, and changes nothing. */
 export const previewDeployment = async (
   deps: DialectDeps,
   request: ApiRequest,
@@ -94,9 +92,9 @@ export const previewDeployment = async (
   const end = new Error('the end of a dry run')
   await transaction(deps, request, async () => {
     const { record, steps, names } = await begin(deps, request, plan)
-    const open = { ...record, id: uuidOf(deps.randomId()), names, deployment: { steps, step: 0 } }
+    const open = { ...record, id: formatUuid(deps.randomId()), names, deployment: { steps, step: 0 } }
     planned = planOf(deps.gateway.state(), open)
-    // What was written together is forgotten.
+    // Throwing aborts the transaction, and discards its writes.
     throw end
   }).catch(thrown => {
     if (thrown !== end) throw thrown
@@ -104,8 +102,8 @@ export const previewDeployment = async (
   return planned ?? {}
 }
 
-/** Changes the workloads. The caller keeps the steps, in the same entry of the log. */
-const begin = async (deps: DialectDeps, request: ApiRequest, plan: Plan): Promise<Begun> => {
+/** Changes the workloads and computes the steps. The caller stores the steps in the same log entry. */
+const begin = async (deps: DialectDeps, request: ApiRequest, plan: Plan): Promise<Started> => {
   const { gateway, operations, clock } = deps
   const changes = await plan()
   const names = new Set<string>()
@@ -118,22 +116,22 @@ const begin = async (deps: DialectDeps, request: ApiRequest, plan: Plan): Promis
       })
     names.add(name)
   }
-  // Now, because the changes change this state.
+  // Capture the workloads first, because the changes mutate this state.
   const old = new Map(
     [...names].flatMap(name => {
       const row = gateway.state().workloads.get(name)
-      return row === undefined ? [] : [[name, facts(row)] as const]
+      return row === undefined ? [] : [[name, snapshotOf(row)] as const]
     }),
   )
   await unlock(deps, request, names)
   const warnings: string[] = []
   for (const change of changes) warnings.push(...warningsIn(await change.act(request)))
-  const steps = stepsOf(gateway.state(), changes)
+  const steps = planSteps(gateway.state(), changes)
   for (const { workload: name, action } of steps.slice(1).flat())
     if (action === 'restart') await operations.workloads.steer.run(request, { name, action: 'pause' })
   const now = (name: string) => {
     const row = gateway.state().workloads.get(name)
-    return row === undefined ? old.get(name) : facts(row)
+    return row === undefined ? old.get(name) : snapshotOf(row)
   }
   const record: DeploymentRecord = {
     version: new Date(clock.wallMs()).toISOString(),
@@ -144,29 +142,31 @@ const begin = async (deps: DialectDeps, request: ApiRequest, plan: Plan): Promis
   return { record, steps, names: [...names], warnings }
 }
 
-const facts = (row: Workload) => ({
+const snapshotOf = (row: Workload) => ({
   id: appOfWorkload(row),
   isPod: isPod(row),
   document: savedDocument(row),
 })
 
-/** Those that others depend on come first, and what is removed goes at the end. */
-const stepsOf = (state: State, changes: readonly Change[]): readonly (readonly DeploymentAction[])[] => {
-  const kept = new Map(changes.filter(({ action }) => action !== 'stop').map(change => [change.name, change]))
+/** Orders the changes into steps topologically: dependencies come first, and removals last. */
+const planSteps = (state: State, changes: readonly Change[]): readonly (readonly DeploymentAction[])[] => {
+  const remaining = new Map(
+    changes.filter(({ action }) => action !== 'stop').map(change => [change.name, change]),
+  )
   const levels = new Map<string, number>()
   const levelOf = (name: string): number => {
     const known = levels.get(name)
     if (known !== undefined) return known
-    // The log refuses circles.
+    // Guards against endless recursion, although the state machine rejects dependency cycles.
     levels.set(name, 0)
     const row = state.workloads.get(name)
-    const others = row === undefined ? [] : dependenciesOf(row).filter(other => kept.has(other))
+    const others = row === undefined ? [] : dependenciesOf(row).filter(other => remaining.has(other))
     const level = Math.max(-1, ...others.map(levelOf)) + 1
     levels.set(name, level)
     return level
   }
   const steps: DeploymentAction[][] = []
-  for (const { name, action } of kept.values()) {
+  for (const { name, action } of remaining.values()) {
     const level = levelOf(name)
     steps[level] = [...(steps[level] ?? []), { workload: name, action }]
   }
@@ -175,8 +175,8 @@ const stepsOf = (state: State, changes: readonly Change[]): readonly (readonly D
   return steps
 }
 
-/** Clients expect this form. */
-const uuidOf = (id: string): string => {
+/** Formats an id as a UUID, which clients expect. */
+const formatUuid = (id: string): string => {
   const digits = id.replace(/[^0-9a-f]/gi, '').toLowerCase()
   return digits.length < 32 ? id : digits.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*$/, '$1-$2-$3-$4-$5')
 }

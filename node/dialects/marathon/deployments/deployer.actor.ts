@@ -1,4 +1,7 @@
-/** On the leader: begins the next step of deployments whose present one is over, and forgets those that are done. */
+/**
+ * The deployment controller, active on the leader. Starts the next step of a deployment when its current step has
+ * finished, and removes completed deployments.
+ */
 
 import { type Command, objectKey, type UntimedCommand } from '../../../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../../../actor/actor.ts'

@@ -1,18 +1,21 @@
-/** The stored object of a deployment. Its row has the steps, and its document what a rollback needs. */
+/**
+ * The object kind in which deployments are stored. The object's spec has the steps, and its document has what a
+ * rollback needs.
+ */
 import { defineKind } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 
 export const DEPLOYMENT_KIND = defineKind<DeploymentRecord>('deployment', 'marathon')
 
-/** Kept beside the steps, for the way back. */
+/** The document that is stored with the steps, for rollback and display. */
 export type DeploymentRecord = {
-  /** When it began, which names it. */
+  /** The start time, which Marathon uses as the version. */
   readonly version: string
-  /** What clients call the workloads. Those that are gone have no other name. */
+  /** The Marathon id of each workload. Stored because it cannot be looked up after the workload is removed. */
   readonly ids: Readonly<Record<string, string>>
-  /** Those that are pods, not apps. */
+  /** The names of the workloads that are Marathon pods instead of apps. */
   readonly pods: readonly string[]
-  /** The documents before it. Null: there was none. */
+  /** The document of each workload before the deployment. Null if the workload did not exist. */
   readonly before: Readonly<Record<string, SavedDocument | null>>
 }
 

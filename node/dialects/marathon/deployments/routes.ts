@@ -1,4 +1,4 @@
-/** `/v2/deployments`: what is under way, and the way back. */
+/** The routes under `/v2/deployments`: list running deployments, and roll one back or cancel it. */
 
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { isOwn } from '../../../api/requests/access.ts'
@@ -26,20 +26,20 @@ export const deploymentRoutes = (deps: DialectDeps): readonly Route[] => {
       if (row === undefined || open === null || !open.names.every(name => isOwn(name, request.caller)))
         throw new Failure('E_NOT_FOUND', `DeploymentPlan ${id} does not exist`)
       if (isForced(request)) {
-        // The leader lets the pods go on that waited, and forgets it.
+        // Cancel without a rollback. The leader resumes the paused workloads, and removes the deployment.
         await rewriteDeployment(deps, request, row, open, { ...open.deployment, isCancelled: true })
         return empty(202)
       }
       const forced = { ...request, query: { ...request.query, force: 'true' } }
-      const back = await deploy(deps, forced, () =>
+      const rollback = await deploy(deps, forced, () =>
         Object.entries(open.before).flatMap(([name, saved]) => {
           const changes = changesOf(deps, request)
           if (saved !== null) return [changes.restore(saved)]
-          const present = gateway.state().workloads.get(name)
-          return present === undefined ? [] : [changes.remove(present)]
+          const current = gateway.state().workloads.get(name)
+          return current === undefined ? [] : [changes.remove(current)]
         }),
       )
-      return deployedReply(back)
+      return deployedReply(rollback)
     }),
   ]
 }

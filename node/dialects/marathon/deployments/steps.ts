@@ -13,7 +13,7 @@ import {
   wantedSlots,
 } from '../../../../scheduler/index.ts'
 
-/** Returns the commands to apply as one transaction. Empty: the current step waits for pods. */
+/** Returns the commands to apply as one transaction. Empty while the current step waits for pods. */
 export const nextOfDeployment = (
   state: State,
   { spec, modifiedIndex, manifests = {} }: ObjectRow,
@@ -21,11 +21,10 @@ export const nextOfDeployment = (
   const { deployment } = spec
   if (deployment === undefined) return []
   const { steps, step, isCancelled } = deployment
-  const present = steps[step] ?? []
-  const isOver = isCancelled || present.every(action => isFinished(state, action))
+  const current = steps[step] ?? []
   const remove = { type: 'object/Remove', key: objectKey(spec), checkIndex: modifiedIndex } as const
   if (isCancelled) return [...steps.slice(step).flatMap(each => resumed(state, each)), remove]
-  if (!isOver) return resumed(state, present)
+  if (!current.every(action => isFinished(state, action))) return resumed(state, current)
   const next = steps[step + 1]
   if (next === undefined) return [remove]
   const [dialect, text] = Object.entries(manifests)[0] ?? []
@@ -44,12 +43,12 @@ const resumed = (state: State, actions: readonly DeploymentAction[]): readonly U
 
 const isFinished = (state: State, { workload: name }: DeploymentAction): boolean => {
   const workload = state.workloads.get(name)
-  const living = podsOfWorkload(state, name).filter(pod => !isEnded(pod.state))
-  if (workload === undefined) return living.length === 0
+  const active = podsOfWorkload(state, name).filter(pod => !isEnded(pod.state))
+  if (workload === undefined) return active.length === 0
   const { rollout, isPaused, pending, spec, stopped } = workload
   if (isPaused || rollout?.state === 'running' || rollout?.state === 'waiting') return false
-  const ready = living.filter(pod => isReady(pod) && isCurrent(workload, pod.generation))
-  if (ready.length !== living.length) return false
+  const ready = active.filter(pod => isReady(pod) && isCurrent(workload, pod.generation))
+  if (ready.length !== active.length) return false
   return spec.kind === 'global'
     ? pending.length === 0 && (ready.length > 0 || stopped)
     : ready.length === wantedSlots(workload).length

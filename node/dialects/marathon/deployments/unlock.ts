@@ -12,8 +12,9 @@ import { type OpenDeployment, openDeployment } from './view.ts'
 export const isForced = ({ query }: Pick<ApiRequest, 'query'>): boolean => /^true$/i.test(query.force ?? '')
 
 /**
- * A deployment is stored in the namespace of the caller that started it, and the operations on objects reach only the caller's own. So
- * the writes here go to the log directly. The caller's right comes from the workloads in the deployment.
+ * Updates a stored deployment. Writes to the log directly, because a deployment is stored in the namespace of the
+ * caller that started it, and object operations reach only the caller's own namespace. The caller is authorized through
+ * its access to the deployment's workloads.
  */
 export const rewriteDeployment = (
   deps: DialectDeps,
@@ -29,7 +30,10 @@ export const rewriteDeployment = (
     manifest: { dialect: DEPLOYMENT_KIND.dialect, text: JSON.stringify({ version, ids, pods, before }) },
   })
 
-/** With `force`, the new deployment replaces those that lock one of `names`. Throws E_CONFLICT without. */
+/**
+ * With `force`, overrides the deployments that lock one of `names`. Without `force`, throws E_CONFLICT if there are
+ * any.
+ */
 export const unlock = async (
   deps: DialectDeps,
   request: ApiRequest,
@@ -51,7 +55,7 @@ export const unlock = async (
   for (const { row, open } of locking) await override(deps, request, row, open, names)
 }
 
-/** Ends the deployment for the caller's workloads. It goes on for the workloads of other namespaces. */
+/** Cancels the deployment for the caller's workloads. It continues for the workloads of other namespaces. */
 const override = async (
   deps: DialectDeps,
   request: ApiRequest,
@@ -69,12 +73,12 @@ const override = async (
   } else {
     await submit(deps, request, { type: 'object/Remove', key: objectKey(row.spec), checkIndex: null })
   }
-  // These were paused until their step, which now never comes.
+  // Resume the workloads that were paused until their step, which will now never start.
   for (const { workload: name } of deployment.steps.slice(deployment.step).flat())
     if (!isForeign(name) && !replaced.has(name) && deps.gateway.state().workloads.get(name)?.isPaused)
       await deps.operations.workloads.steer.run(request, { name, action: 'resume' })
 }
 
-/** Whether a write failed because the deployment that it overrides has just ended. */
+/** Whether a write failed because the deployment that it overrides has just finished. */
 export const hasDeploymentEnded = (thrown: unknown): boolean =>
   hasCode(thrown, 'E_NOT_FOUND') && String(thrown.facts.object).startsWith(DEPLOYMENT_KIND.key(''))

@@ -1,4 +1,4 @@
-/** Deployments that are under way. Pure. */
+/** Reads the running ("open") deployments from the state, and renders them for clients. Pure. */
 
 import type { ClusterObject, Deployment, DeploymentAction, State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
@@ -43,7 +43,7 @@ const actionsOf = (
       : { action: `${ACTIONS[action]}Application`, app: id }
   })
 
-/** As in `deployment_info`. */
+/** The deployment plan in the format of the `deployment_info` event. */
 export const planOf = (state: Pick<State, 'workloads'>, open: OpenDeployment): JsonMap => ({
   id: open.id,
   version: open.version,

@@ -1,4 +1,4 @@
-/** Changes of rows as Marathon tells them. Pure. */
+/** Converts changes of the cluster state into Marathon events. Pure. */
 import {
   type ClusterObject,
   isEnded,
@@ -28,7 +28,7 @@ const CONDITIONS: Readonly<Record<string, string>> = {
   TASK_LOST: 'Unreachable',
 }
 
-/** `removed`: workloads that are gone, for the last events of their pods. */
+/** `removed` remembers deleted workloads, which are needed for the last events of their pods. */
 export const marathonEvents = (
   state: State,
   change: RowChange,
@@ -82,11 +82,11 @@ const podEvents = (
   const appId = appOfWorkload(workload)
   const task = viewTask(state, workload, after)
   const events: MarathonEvent[] = []
-  const former = before === null ? null : taskOf(appId, before)
-  // A container that starts again is another task.
-  const isNext = former !== null && former !== task.id && !isEnded(after.state)
-  if (isNext) events.push(...statusEvents({ ...task, id: former, state: 'TASK_FAILED' }, after))
-  if (isNext || before === null || taskStatusOf(before) !== task.state)
+  const previous = before === null ? null : taskOf(appId, before)
+  // A restarted container is a new task, so report the previous task as failed.
+  const isRestarted = previous !== null && previous !== task.id && !isEnded(after.state)
+  if (isRestarted) events.push(...statusEvents({ ...task, id: previous, state: 'TASK_FAILED' }, after))
+  if (isRestarted || before === null || taskStatusOf(before) !== task.state)
     events.push(...statusEvents(task, after))
   const wasAlive = before?.health === 'healthy'
   const isAlive = after.health === 'healthy'
@@ -142,25 +142,25 @@ const deploymentEvents = (
   before: ClusterObject | null,
   after: ClusterObject | null,
 ): readonly MarathonEvent[] => {
-  const [former, present] = [before && openDeployment(before), after && openDeployment(after)]
-  const open = present ?? former
+  const [previous, current] = [before && openDeployment(before), after && openDeployment(after)]
+  const open = current ?? previous
   if (open === null) return []
   const plan = planOf(state, open)
   const info = { plan, currentStep: currentStepOf(state, open) }
-  if (former === null) return [{ eventType: 'deployment_info', ...info }]
-  const over = { plan, currentStep: currentStepOf(state, former) }
-  if (present !== null) {
-    if (present.deployment.step === former.deployment.step) return []
+  if (previous === null) return [{ eventType: 'deployment_info', ...info }]
+  const finished = { plan, currentStep: currentStepOf(state, previous) }
+  if (current !== null) {
+    if (current.deployment.step === previous.deployment.step) return []
     return [
-      { eventType: 'deployment_step_success', ...over },
+      { eventType: 'deployment_step_success', ...finished },
       { eventType: 'deployment_info', ...info },
     ]
   }
-  const { deployment, id } = former
-  const isWhole = !deployment.isCancelled && deployment.step === deployment.steps.length - 1
-  if (!isWhole) return [{ eventType: 'deployment_failed', id, plan }]
+  const { deployment, id } = previous
+  const isComplete = !deployment.isCancelled && deployment.step === deployment.steps.length - 1
+  if (!isComplete) return [{ eventType: 'deployment_failed', id, plan }]
   return [
-    { eventType: 'deployment_step_success', ...over },
+    { eventType: 'deployment_step_success', ...finished },
     { eventType: 'deployment_success', id, plan },
   ]
 }

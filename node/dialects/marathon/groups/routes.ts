@@ -1,4 +1,7 @@
-/** `/v2/groups`: apps by the parts of their ids. A group is what its apps have in common, and goes with the last of them. */
+/**
+ * The routes under `/v2/groups`. Groups are not stored: a group is a common prefix of app ids, and disappears with its
+ * last app.
+ */
 import type { Workload } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
@@ -6,11 +9,10 @@ import { json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { conflict, Failure, invalid } from '../../../diagnostics/errors.ts'
-import { appBody, changesOf, isApp } from '../apps/changes.ts'
+import { appBody, type Change, changesOf, isApp } from '../apps/changes.ts'
 import { embedOf } from '../apps/routes.ts'
 import { APPS } from '../apps/translation.ts'
 import { viewApp } from '../apps/view.ts'
-import type { Change } from '../deployments/change.ts'
 import { deploy, deployedReply, previewDeployment } from '../deployments/deploy.ts'
 import { appOfWorkload } from '../names.ts'
 import { groupPath, isIn, parseGroupUpdate, removalRule, resolveDependencies, targetGroup } from './update.ts'
@@ -67,35 +69,36 @@ export const groupRoutes = (deps: DialectDeps): readonly Route[] => {
 
   const change = async (request: ApiRequest, text: string, isCreation: boolean): Promise<Reply> => {
     const body = appBody((await request.body()) ?? {})
-    const isFormer = ['apps', 'groups', 'scaleBy'].every(name => body[name] === undefined)
-    if (/\/versions?\/[^/]+\/?$/.test(text) || (body.version !== undefined && isFormer))
+    const hasNoChanges = ['apps', 'groups', 'scaleBy'].every(name => body[name] === undefined)
+    if (/\/versions?\/[^/]+\/?$/.test(text) || (body.version !== undefined && hasNoChanges))
       throw invalid({
-        message: 'a group does not go back to a version as a whole',
+        message: 'a group cannot be rolled back to a version as a whole',
         try: 'each app: PUT /v2/apps/ID with {"version": "…"}; or the last deployment: DELETE /v2/deployments/ID',
       })
     const id = targetGroup(text, body)
     const update = parseGroupUpdate(body, id)
     const plan = async (): Promise<readonly Change[]> => {
-      const present = await appsIn(request, id)
-      if (isCreation && present.length > 0 && id !== '/')
+      const existing = await appsIn(request, id)
+      if (isCreation && existing.length > 0 && id !== '/')
         throw conflict(`Group ${id} is already created. Use PUT to change this group.`)
       const changes = changesOf(deps, request)
       if (typeof body.scaleBy === 'number') {
         const factor = body.scaleBy
-        return present.map(workload => changes.scale(workload, Math.ceil(workload.spec.count * factor)))
+        return existing.map(workload => changes.scale(workload, Math.ceil(workload.spec.count * factor)))
       }
-      const written = resolveDependencies(update.apps, present.map(appOfWorkload)).map(changes.put)
+      const written = resolveDependencies(update.apps, existing.map(appOfWorkload)).map(changes.put)
       if (isCreation) return written
-      const kept = new Set(written.map(({ name }) => name))
+      const listed = new Set(written.map(({ name }) => name))
       const isRemoved = removalRule(update)
-      // The author of the document does not manage the workloads of other clients, so leaving them out says nothing.
-      const gone = present.filter(
+      // Remove only apps that were written through Marathon. The document's author does not manage the workloads of
+      // other APIs, so omitting one is no request to remove it.
+      const removed = existing.filter(
         row =>
           row.manifests?.[APPS.name] !== undefined &&
-          !kept.has(row.spec.name) &&
+          !listed.has(row.spec.name) &&
           isRemoved(appOfWorkload(row)),
       )
-      return [...written, ...gone.map(changes.remove)]
+      return [...written, ...removed.map(changes.remove)]
     }
     if (/^true$/i.test(request.query.dryRun ?? '')) return json(await previewDeployment(deps, request, plan))
     const deployed = await deploy(deps, request, plan)

@@ -1,4 +1,4 @@
-/** What the document of a group asks for: the apps to write, and the apps to remove. Pure. */
+/** Parses a group update into the apps to write and the apps to remove. Pure. */
 
 import { checkFields, fieldTable } from '../../../api/manifests/fields.ts'
 import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
@@ -13,7 +13,7 @@ import {
   GROUP_DEPTH_MAX,
 } from '../limits.ts'
 
-/** Apps and subgroups are checked one by one. */
+/** The field table of a group. Its apps and subgroups are checked separately. */
 const GROUP_FIELDS = fieldTable({
   id: 'name',
   dependencies: 'dependsOn',
@@ -45,9 +45,9 @@ export const targetGroup = (urlPath: string, { id }: JsonMap): string => {
 type ListedGroup = { readonly hasApps: boolean; readonly hasGroups: boolean }
 
 type GroupUpdate = {
-  /** With absolute ids, and with the dependencies of their groups. */
+  /** The apps, with absolute ids and with the dependencies that they inherit from their groups. */
   readonly apps: readonly JsonMap[]
-  /** By absolute id: which lists the document has for the group. */
+  /** For each absolute group id, whether the document has `apps` and `groups` for it. */
   readonly groups: ReadonlyMap<string, ListedGroup>
   readonly warnings: readonly string[]
 }
@@ -107,7 +107,7 @@ const ancestorsOf = (id: string): readonly string[] => {
  * as it is, at every level.
  */
 export const removalRule = ({ apps, groups }: GroupUpdate): ((appId: string) => boolean) => {
-  // An id such as `db/main` also names the groups on its way.
+  // An id such as `db/main` implicitly lists its ancestor groups.
   const implied = new Set([...apps.map(({ id }) => String(id)), ...groups.keys()].flatMap(ancestorsOf))
   return appId => {
     for (const [level, id] of ancestorsOf(appId).entries()) {
@@ -119,12 +119,14 @@ export const removalRule = ({ apps, groups }: GroupUpdate): ((appId: string) => 
   }
 }
 
-/** A dependency on a group is one on each app in it. `presentIds`: the apps that exist already. */
+/**
+ * Expands a dependency on a group into dependencies on each app in it. `existingIds` lists the apps that already exist.
+ */
 export const resolveDependencies = (
   apps: readonly JsonMap[],
-  presentIds: readonly string[],
+  existingIds: readonly string[],
 ): readonly JsonMap[] => {
-  const known = new Set([...apps.map(({ id }) => String(id)), ...presentIds])
+  const known = new Set([...apps.map(({ id }) => String(id)), ...existingIds])
   const members = Map.groupBy(
     [...known].flatMap(id => ancestorsOf(id).map(group => ({ group, id }))),
     ({ group }) => group,

@@ -1,4 +1,10 @@
-/** The API of Chronos, as version 3 has it: jobs are workloads with a schedule. */
+/**
+ * The API of Chronos 3.
+ *
+ * A job is stored as a document on a batch workload with a schedule, which is either an ISO 8601 repeating interval or
+ * a list of parent jobs. Tutti's own scheduler starts the runs. Jobs share their volume, download and constraint syntax
+ * with Marathon (../settings/). Routes load on the first request.
+ */
 import type { Dialect, DialectDeps } from '../../../api/dialect.ts'
 import { json } from '../../../api/requests/reply.ts'
 import type { Route } from '../../../api/requests/route.ts'

@@ -1,4 +1,7 @@
-/** What each field of a job of Chronos does, as a table. */
+/**
+ * The field table of Chronos jobs. Maps each field to the spec fields that it sets, or marks it as only stored, output
+ * only, ignored with a warning, or rejected.
+ */
 import { fieldTable } from '../../../api/manifests/fields.ts'
 import { NO_CACHE, VOLUME_FIELDS } from '../apps/fields.ts'
 
@@ -43,7 +46,7 @@ export const JOB_FIELDS = fieldTable({
   description: 'stored',
   softError: { warned: 'jobs with this parent wait until it succeeds' },
   async: { warned: 'a run ends with its command, and fails with its status' },
-  // Every job may report its progress.
+  // These fields change nothing, because every job may report its progress.
   dataJob: 'stored',
   dataProcessingJobType: 'stored',
   successCount: 'output',

@@ -1,14 +1,19 @@
-/** The first run of a job. Tutti starts no run for a time before the job was written, and Chronos does within the job's epsilon. */
+/**
+ * The first run of a job. Tutti's scheduler skips times before a job was written, but Chronos still runs them within
+ * the job's `epsilon` (its tolerance for late starts).
+ */
 import { isSame, type Schedule } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { nextTime } from '../../../schedules/calendar.ts'
 import { parseTimeZone } from './times.ts'
 
-/** Chronos' default. */
+/** The default `epsilon` of Chronos. */
 const EPSILON_MS = 60_000
 const EMPTY_START = /^(R\d*)\/\//
 
-/** `2026-12-24T19:00:00.000+01:00`. A job with a time zone reads its start as a local time. */
+/**
+ * Formats a time as `2026-12-24T19:00:00.000+01:00`, because a job with a time zone reads its start as a local time.
+ */
 const formatInZone = (ms: number, timeZone: string): string => {
   const parts = new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' }).format(ms)
   const [offset = '+00:00', sign = '+', hours = 0, minutes = 0] = /([+-])(\d\d):(\d\d)$/.exec(parts) ?? []
@@ -16,7 +21,7 @@ const formatInZone = (ms: number, timeZone: string): string => {
   return new Date(ms + offsetMs).toISOString().replace('Z', offset)
 }
 
-/** An empty start means now. */
+/** Replaces an empty start time in the schedule with the current time. */
 export const withStart = (job: JsonMap, nowMs: number): JsonMap => {
   const { schedule, scheduleTimeZone: zone } = job
   if (typeof schedule !== 'string' || !EMPTY_START.test(schedule)) return job
@@ -30,7 +35,10 @@ export const withStart = (job: JsonMap, nowMs: number): JsonMap => {
 const timesOf = (schedule: Schedule | undefined) =>
   schedule !== undefined && 'interval' in schedule ? [schedule.interval, schedule.timeZone ?? null] : null
 
-/** Whether a write that sets new times must start their first run itself. The calendar is loaded once the write was accepted. */
+/**
+ * Whether a write that changes the schedule must start the first run itself. Call it only after the write was accepted,
+ * which loads the calendar module.
+ */
 export const isFirstRunDue = (
   before: Schedule | undefined,
   after: Schedule | undefined,
@@ -38,7 +46,7 @@ export const isFirstRunDue = (
 ): boolean => {
   if (after === undefined || !('interval' in after) || after.suspended) return false
   if (isSame(timesOf(before), timesOf(after))) return false
-  // A copy, because the calendar remembers its last answer for each schedule.
+  // Pass a copy, because the calendar caches its last result for each schedule object.
   const firstMs = nextTime({ ...after }, 0)
   return firstMs !== null && firstMs <= nowMs && nowMs - firstMs <= (after.startWithinMs ?? EPSILON_MS)
 }

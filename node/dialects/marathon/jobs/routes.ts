@@ -1,4 +1,4 @@
-/** `/v1/scheduler`: the jobs of Chronos. */
+/** The Chronos routes under `/v1/scheduler`. */
 import { inNamespace, namespaceOf, type Workload } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { assertEnforceable } from '../../../api/manifests/fields.ts'
@@ -60,13 +60,13 @@ export const jobRoutes = (deps: DialectDeps): readonly Route[] => {
     assertDocumentSize(body, row === undefined ? null : (renderDocument(JOBS, row) as JsonMap))
     assertEnforceable(reviewJob(body))
     for (const parent of Array.isArray(body.parents) ? body.parents : []) {
-      // A job may show its parents by their workload names.
+      // Skip the check of the exact job name, because a rendered job may list its parents by their workload names.
       const row = rowAt(request, String(parent))
       if (row === undefined || !isJob(row)) throw notFound(`Job '${parent}' not found`)
     }
     if (row !== undefined && row.spec.kind !== 'batch')
       throw conflict({
-        message: `the workload ${row.spec.name} exists and is no job`,
+        message: `the workload ${row.spec.name} exists and is not a job`,
         try: 'choose another name',
       })
     if (row?.manifests?.[JOBS.name] !== undefined && !hasJobName(row, String(body.name)))
@@ -88,7 +88,7 @@ export const jobRoutes = (deps: DialectDeps): readonly Route[] => {
     return { ...empty(204), headers: warningHeader(warnings) }
   }
 
-  const runsUnderWay = (job: Workload): readonly string[] =>
+  const activeRuns = (job: Workload): readonly string[] =>
     (job.runs?.recent ?? []).flatMap(({ state, workload }) =>
       state === 'running' && workload !== undefined
         ? [inNamespace(namespaceOf(job.spec.name), workload.replace(/^.*\//, ''))]
@@ -96,7 +96,7 @@ export const jobRoutes = (deps: DialectDeps): readonly Route[] => {
     )
 
   const killRuns = async (request: ApiRequest, job: Workload): Promise<void> => {
-    for (const name of runsUnderWay(job))
+    for (const name of activeRuns(job))
       await workloads.remove.run({ ...request, requestId: `${request.requestId}.${name}` }, { name })
   }
 
@@ -140,11 +140,11 @@ export const jobRoutes = (deps: DialectDeps): readonly Route[] => {
     }),
     route('PUT', '/job/:name', schedules.run.access, async (request, { name = '' }) => {
       const job = find(request, name)
-      // A shell gets none, as in Chronos.
+      // As in Chronos, a shell job ignores arguments.
       if (request.query.arguments && viewJob(job).shell === false)
         throw invalid({
-          message: 'the arguments of a run are those of its job',
-          try: 'change the arguments of the job, or make another job with these',
+          message: 'a run cannot override the arguments of its job',
+          try: 'change the arguments of the job, or create another job',
         })
       await schedules.run.run(request, { name: job.spec.name, parameters: {} })
       return empty(204)
@@ -164,7 +164,7 @@ export const jobRoutes = (deps: DialectDeps): readonly Route[] => {
     }),
     route('PUT', '/task/:task', schedules.run.access, () => {
       throw invalid({
-        message: 'statusCode is not taken: a run ends with its command',
+        message: 'statusCode is not supported: a run ends with its command',
         try: 'let the command wait for its work, and exit with this status',
       })
     }),
@@ -203,7 +203,7 @@ export const jobRoutes = (deps: DialectDeps): readonly Route[] => {
     route('GET', '/stats/:percentile', workloads.list.access, async (request, { percentile = '' }) => {
       const measure = Object.hasOwn(PERCENTILES, percentile) ? PERCENTILES[percentile] : undefined
       if (measure === undefined)
-        throw invalid(`there is no ${percentile}: there are ${Object.keys(PERCENTILES).join(', ')}`)
+        throw invalid(`${percentile} is not a percentile: use ${Object.keys(PERCENTILES).join(', ')}`)
       const jobs = (await all(request)).map(job => ({
         jobNameLabel: nameOfJob(job),
         time: measure(durationsOf(job)),
@@ -223,12 +223,12 @@ export const jobRoutes = (deps: DialectDeps): readonly Route[] => {
     return node?.apiAddress ?? node?.address ?? ''
   }
   return [
-    // Old clients have no version in their paths.
-    ...['/v1/scheduler', '/scheduler'].flatMap(begin =>
-      own.map(each => ({ ...each, path: `${begin}${each.path}` })),
+    // Old clients omit the version from their paths.
+    ...['/v1/scheduler', '/scheduler'].flatMap(prefix =>
+      own.map(each => ({ ...each, path: `${prefix}${each.path}` })),
     ),
     route('GET', '/leader', workloads.list.access, () => json({ leader: leader() })),
-    // Every node answers as the leader does.
+    // Every node serves the API like the leader.
     route('GET', '/isMaster', workloads.list.access, () => textReply('true')),
   ]
 }

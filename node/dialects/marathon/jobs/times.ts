@@ -1,19 +1,22 @@
-/** When a job runs, as Chronos writes it: `R5/2026-12-24T18:00:00Z/P1D`. Pure. */
+/**
+ * Translates Chronos schedules, which are ISO 8601 repeating intervals (`R5/2026-12-24T18:00:00Z/P1D`) or lists of
+ * parent jobs. Pure.
+ */
 import type { Schedule } from '../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitEmpty } from '../../../api/manifests/json.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { assertAtMost, DURATION_LENGTH_MAX, SCHEDULE_LENGTH_MAX } from '../limits.ts'
 
-const SHAPE = /^(R\d*)\/([^/]*)\/(P.+)$/
+const INTERVAL = /^(R\d*)\/([^/]*)\/(P.+)$/
 const OFFSET = /(?:Z|(?<=T.*)[+-]\d\d:?\d\d)$/i
 const DURATION = /^P(?!$)(?:(\d+)W)?(?:(\d+)D)?(?:T(?!$)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/
-/** In the order of the groups of DURATION. */
+/** The seconds in each unit, in the order of the capture groups of DURATION. */
 const UNIT_SECONDS = [604_800, 86_400, 3_600, 60, 1] as const
-/** As the scheduler allows: 31 years. */
+/** The scheduler's limit, about 31 years. */
 const DURATION_MS_MAX = 1e12
 
-/** A job's name as that of a workload: it may have spaces and number signs, and a namespace before it. */
+/** Converts a job name to a workload name. A job name may contain spaces and `#`, and may have a namespace prefix. */
 export const jobName = (name: string): string => {
   const at = name.indexOf('/')
   const own = name
@@ -24,7 +27,7 @@ export const jobName = (name: string): string => {
   return `${name.slice(0, at + 1)}${own}`
 }
 
-/** `PT15M`. Months and years have no length of their own. */
+/** Parses an ISO 8601 duration such as `PT15M`. Rejects months and years, which have no fixed length. */
 const parseDurationMs = (duration: string, field: string): number => {
   assertAtMost(field, duration.length, 'characters', DURATION_LENGTH_MAX)
   const found = DURATION.exec(duration)
@@ -35,9 +38,9 @@ const parseDurationMs = (duration: string, field: string): number => {
   return ms
 }
 
-const durationOf = (ms: number): string => `PT${ms / 1_000}S`
+const formatDuration = (ms: number): string => `PT${ms / 1_000}S`
 
-/** `PST` and the like are names of Java, too. */
+/** Returns the canonical name of a time zone. Also accepts abbreviations such as `PST`, as Java does. */
 export const parseTimeZone = (name: string): string => {
   try {
     return new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions().timeZone
@@ -46,7 +49,7 @@ export const parseTimeZone = (name: string): string => {
   }
 }
 
-/** Null: it neither has a time nor follows others. */
+/** Null if the job has neither a schedule nor parents. */
 export const readSchedule = (job: DocumentReader): Schedule | null => {
   const parents = job.texts('parents')
   const text = job.text('schedule', '')
@@ -59,19 +62,17 @@ export const readSchedule = (job: DocumentReader): Schedule | null => {
   if (parents.length > 0) return { after: parents.map(jobName), ...common }
   if (text === '') return null
   assertAtMost('schedule', text.length, 'characters', SCHEDULE_LENGTH_MAX)
-  const [, count, start = '', duration] = SHAPE.exec(text) ?? []
+  const [, count, start = '', duration] = INTERVAL.exec(text) ?? []
   if (count === undefined)
-    throw invalid(
-      `schedule must be as in R/2026-12-24T18:00:00Z/P1D: how often, when first, and each, got "${text}"`,
-    )
+    throw invalid(`schedule must be a repeating interval such as R/2026-12-24T18:00:00Z/P1D, got "${text}"`)
   const zone = job.text('scheduleTimeZone', '')
-  // The zone of the job counts more than that of its start.
+  // The job's time zone takes precedence over the offset in its start time.
   const local = zone === '' ? start : start.replace(OFFSET, '')
-  // Chronos counts down, so this job has had its last run. Clients can still start it.
-  const isOver = count === 'R0'
-  const interval = [isOver ? 'R1' : count, ...(local === '' ? [] : [local]), duration].join('/')
+  // Chronos counts repetitions down, so `R0` means that none remain. Clients can still start the job manually.
+  const isExhausted = count === 'R0'
+  const interval = [isExhausted ? 'R1' : count, ...(local === '' ? [] : [local]), duration].join('/')
   const timeZone = zone === '' ? {} : { timeZone: parseTimeZone(zone) }
-  return { interval, ...timeZone, ...common, ...(isOver ? { suspended: true as const } : {}) }
+  return { interval, ...timeZone, ...common, ...(isExhausted ? { suspended: true as const } : {}) }
 }
 
 export const writeSchedule = (schedule: Schedule | undefined): JsonMap => {
@@ -83,7 +84,7 @@ export const writeSchedule = (schedule: Schedule | undefined): JsonMap => {
     schedule: 'interval' in schedule ? `${count}/${start}/${duration}` : null,
     parents: 'after' in schedule ? schedule.after : null,
     scheduleTimeZone: timeZone ?? null,
-    epsilon: startWithinMs === undefined ? null : durationOf(startWithinMs),
+    epsilon: startWithinMs === undefined ? null : formatDuration(startWithinMs),
     concurrent: overlap === 'allow' ? true : null,
     disabled: suspended ?? null,
   }) as JsonMap

@@ -1,4 +1,4 @@
-/** Jobs of Chronos: batches that run at their times, or after others. */
+/** Translates between the document of a Chronos job and the spec of a scheduled batch workload. */
 import type { ContainerSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
 import { readDockerSettings, writeDockerSettings } from '../../../api/manifests/docker-settings.ts'
 import { DocumentReader } from '../../../api/manifests/document-reader.ts'
@@ -9,23 +9,22 @@ import { isShellForm } from '../../../api/manifests/shell-form.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { readConstraints, writeConstraints } from '../apps/constraints.ts'
 import { readDownloads, writeDownloads } from '../apps/downloads.ts'
-import { MEGABYTE } from '../apps/program.ts'
+import { MEGABYTE, MILLIS } from '../apps/program.ts'
 import { readVolumes, writeVolumes } from '../apps/volumes.ts'
 import { reviewJob } from '../review.ts'
 import { JOB_FIELDS } from './fields.ts'
 import { jobName, readSchedule, writeSchedule } from './times.ts'
 
 const SECOND = 1_000
-const MILLIS = 1_000
-const USUAL = { cpus: 0.1, mem: 128, retries: 2 } as const
+const DEFAULTS = { cpus: 0.1, mem: 128, retries: 2 } as const
 const BACKOFF = { backoffMs: 1_000, backoffMsMax: 60_000 } as const
-const HIGH = 100
+const HIGH_PRIORITY = 100
 
 const readJob = (document: Json, current: WorkloadSpec | null): WorkloadSpec => {
   const job = new DocumentReader(document)
   const name = job.text('name')
   if (!/^(?:[a-z0-9-]+\/)?[\w\s.#-]+$/.test(name))
-    throw invalid(`name must have letters, digits, spaces and the signs - _ # . only, got "${name}"`)
+    throw invalid(`name must have only letters, digits, spaces and the characters - _ # ., got "${name}"`)
   const container = job.map('container')
   const image = container.textOrNull('image')
   const parameters = readDockerSettings(container, 'container.parameters', {
@@ -33,9 +32,9 @@ const readJob = (document: Json, current: WorkloadSpec | null): WorkloadSpec => 
     hasHostNetwork: image !== null && container.text('network', '').toUpperCase() === 'HOST',
   })
   const downloads = readDownloads(job, 'fetch')
-  const retries = amountOf(job, 'retries', USUAL.retries)
+  const retries = readNumber(job, 'retries', DEFAULTS.retries)
   const schedule = readSchedule(job)
-  const limit = amountOf(job, 'maxCompletionTime', 0)
+  const limit = readNumber(job, 'maxCompletionTime', 0)
   const variables = job.maps('environmentVariables')
   return {
     name: jobName(name),
@@ -54,8 +53,8 @@ const readJob = (document: Json, current: WorkloadSpec | null): WorkloadSpec => 
           },
           ports: [],
           resources: {
-            cpuMillis: Math.round(amountOf(job, 'cpus', USUAL.cpus) * MILLIS),
-            memoryBytes: Math.round(amountOf(job, 'mem', USUAL.mem) * MEGABYTE),
+            cpuMillis: Math.round(readNumber(job, 'cpus', DEFAULTS.cpus) * MILLIS),
+            memoryBytes: Math.round(readNumber(job, 'mem', DEFAULTS.mem) * MEGABYTE),
           },
           limits: { cpuMillis: 0 },
           health: null,
@@ -75,26 +74,26 @@ const readJob = (document: Json, current: WorkloadSpec | null): WorkloadSpec => 
       strategy: 'spread',
       spread: [],
       maxPerNode: null,
-      ...readConstraints(constraintsOf(job.value('constraints'))),
+      ...readConstraints(toMarathonConstraints(job.value('constraints'))),
     },
     restart: {
       policy: retries === 0 ? 'never' : 'on-failure',
       ...BACKOFF,
-      attemptsMax: retries === 0 ? (current?.restart.attemptsMax ?? USUAL.retries) : retries,
+      attemptsMax: retries === 0 ? (current?.restart.attemptsMax ?? DEFAULTS.retries) : retries,
     },
     update: { parallelism: 1, order: 'stop-first' },
-    ...(job.flag('highPriority') ? { priority: HIGH } : {}),
+    ...(job.flag('highPriority') ? { priority: HIGH_PRIORITY } : {}),
     ...(schedule === null ? {} : { schedule }),
   }
 }
 
-/** Old clients send numbers as texts. */
-const amountOf = (job: DocumentReader, name: string, usual: number): number => {
+/** Also accepts a numeric string, which old clients send. */
+const readNumber = (job: DocumentReader, name: string, fallback: number): number => {
   const value = job.value(name)
-  return typeof value === 'string' && /^\d+(\.\d+)?$/.test(value) ? Number(value) : job.number(name, usual)
+  return typeof value === 'string' && /^\d+(\.\d+)?$/.test(value) ? Number(value) : job.number(name, fallback)
 }
 
-const constraintsOf = (value: Json | undefined): Json =>
+const toMarathonConstraints = (value: Json | undefined): Json =>
   (Array.isArray(value) ? value : []).map((item: Json) => {
     const [field, word, ...rest] = Array.isArray(item) ? item : []
     return [field ?? '', word === 'EQUALS' ? 'IS' : (word ?? ''), ...rest]
@@ -106,7 +105,7 @@ const readCommand = (
   program: readonly string[],
 ): Pick<ContainerSpec, 'command' | 'entrypoint'> => {
   const command = job.text('command', '')
-  // Chronos has `shell` for each job that does not say otherwise.
+  // In Chronos, `shell` defaults to true.
   const entrypoint = program.length === 0 ? {} : { entrypoint: program }
   if (job.value('shell') === false) return { command: [command, ...job.texts('arguments')], ...entrypoint }
   if (command === '') return { command: [], ...entrypoint }
@@ -120,7 +119,7 @@ const writeJob = ({ name, pod, place, restart, priority, schedule }: WorkloadSpe
   if (container === undefined) return { name }
   const { image, command, resources, env } = container
   const [first = '', ...others] = command
-  const words: JsonMap = isShellForm(container)
+  const commandFields: JsonMap = isShellForm(container)
     ? { command: command.at(-1)! }
     : command.length === 0
       ? {}
@@ -128,19 +127,19 @@ const writeJob = ({ name, pod, place, restart, priority, schedule }: WorkloadSpe
   const parameters = writeDockerSettings(container, pod)
   return {
     name,
-    ...words,
+    ...commandFields,
     ...omitEmpty<Json>({
       ...writeSchedule(schedule),
       environmentVariables: Object.entries(env).map(([key, value]) => ({ name: key, value })),
       runAsUser: container.user ?? null,
-      cpus: omitDefault(resources.cpuMillis / MILLIS, USUAL.cpus),
-      mem: omitDefault(resources.memoryBytes / MEGABYTE, USUAL.mem),
+      cpus: omitDefault(resources.cpuMillis / MILLIS, DEFAULTS.cpus),
+      mem: omitDefault(resources.memoryBytes / MEGABYTE, DEFAULTS.mem),
       retries: omitDefault(
-        restart.policy === 'never' ? 0 : (restart.attemptsMax ?? USUAL.retries),
-        USUAL.retries,
+        restart.policy === 'never' ? 0 : (restart.attemptsMax ?? DEFAULTS.retries),
+        DEFAULTS.retries,
       ),
       maxCompletionTime: pod.activeDeadlineMs === undefined ? null : pod.activeDeadlineMs / SECOND,
-      highPriority: priority === undefined || priority < HIGH ? null : true,
+      highPriority: priority === undefined || priority < HIGH_PRIORITY ? null : true,
       fetch: writeDownloads(container.downloads),
       constraints: writeConstraints(place).map(constraint =>
         (constraint as readonly string[]).map(word => (word === 'IS' ? 'EQUALS' : word)),

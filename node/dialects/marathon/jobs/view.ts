@@ -1,4 +1,4 @@
-/** Jobs with how they went, and the graph of what follows what. Pure. */
+/** Renders Chronos jobs with their run statistics, and the dependency graph of jobs. Pure. */
 import { bareName, inNamespace, namespaceOf, type Run, type Workload } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { renderDocument } from '../../../api/manifests/shared-workload.ts'
@@ -6,11 +6,14 @@ import { JOBS } from './translation.ts'
 
 export const isJob = ({ spec }: Workload): boolean => spec.schedule !== undefined
 
-/** As its client called it. */
+/** The job name as the client wrote it. */
 export const nameOfJob = (workload: Workload): string =>
   String((renderDocument(JOBS, workload) as JsonMap).name)
 
-/** Whether `name` is the name of the job. The workload's name does not tell, because `a b` and `a#b` give the same name. */
+/**
+ * Whether `name` is the name of the job. Comparing workload names is not enough, because `a b` and `a#b` map to the
+ * same name.
+ */
 export const hasJobName = (workload: Workload, name: string): boolean => {
   const sent = JSON.parse(workload.manifests?.[JOBS.name] ?? '{}') as { readonly name?: string }
   return [nameOfJob(workload), sent.name].some(own => own !== undefined && bareName(own) === bareName(name))
@@ -80,7 +83,7 @@ export const summaryOf = (workload: Workload): JsonMap => {
   }
 }
 
-/** Seconds of the runs that have ended. */
+/** The durations of the completed runs in seconds, sorted. */
 export const durationsOf = (workload: Workload): readonly number[] =>
   runsOf(workload)
     .filter(
@@ -101,7 +104,7 @@ export const PERCENTILES: Readonly<Record<string, (sorted: readonly number[]) =>
 const at = (sorted: readonly number[], share: number): number =>
   sorted[Math.min(sorted.length - 1, Math.ceil(share * sorted.length) - 1)] ?? 0
 
-/** Parents that are no jobs are left out. */
+/** The edges of the dependency graph. Omits parents that are not jobs. */
 const linksOf = (jobs: readonly Workload[]): readonly (readonly [parent: string, child: string])[] => {
   const known = new Map(jobs.map(job => [job.spec.name, job]))
   return jobs.flatMap(job => {
@@ -123,7 +126,7 @@ export const dotOf = (jobs: readonly Workload[]): string => {
   return `digraph G {\n${lines.join('\n')}\n}\n`
 }
 
-/** Names may have white space of any kind, and each line is one job or link. */
+/** Each line is one job or one link, so any whitespace in a name, such as a newline, becomes a space. */
 export const csvOf = (jobs: readonly Workload[]): string =>
   [
     ...jobs.map(job => `node,${nameOfJob(job)},${statusOfJob(job)},${stateOfJob(job)}`),

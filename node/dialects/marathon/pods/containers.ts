@@ -1,4 +1,4 @@
-/** The containers of a pod. Pure. */
+/** Translates the containers of a Marathon pod. Pure. */
 import type { ContainerSpec, HealthCheck, Mount, Port } from '../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty, omitUnset } from '../../../api/manifests/json.ts'
@@ -8,13 +8,20 @@ import { invalid } from '../../../diagnostics/errors.ts'
 import { readTimes, writeTimes } from '../apps/checks.ts'
 import { readDownloads, writeDownloads } from '../apps/downloads.ts'
 import { isInternalPort } from '../apps/ports.ts'
-import { MEGABYTE, plainEnv, readLimits, secretEnv, writeLimits, writeSecretEnv } from '../apps/program.ts'
+import {
+  MEGABYTE,
+  MILLIS,
+  plainEnv,
+  readLimits,
+  secretEnv,
+  writeLimits,
+  writeSecretEnv,
+} from '../apps/program.ts'
 import { nameOfSecret, secretAt, sourceOfSecret } from '../apps/volumes.ts'
 
-const MILLIS = 1_000
-const USUAL = { cpus: 0.1, mem: 32 } as const
+const DEFAULTS = { cpus: 0.1, mem: 32 } as const
 
-/** `pod`: the whole document, for its variables, secrets and volumes. */
+/** `pod` is the whole pod document, which has the shared variables, secrets and volumes. */
 export const readPodContainer = (container: DocumentReader, pod: DocumentReader): ContainerSpec => {
   const image = container.map('image')
   const name = container.text('name')
@@ -27,8 +34,8 @@ export const readPodContainer = (container: DocumentReader, pod: DocumentReader)
     env: { ...plainEnv(pod.map('environment')), ...plainEnv(container.map('environment')) },
     ports,
     resources: {
-      cpuMillis: Math.round(resources.number('cpus', USUAL.cpus) * MILLIS),
-      memoryBytes: Math.round(resources.number('mem', USUAL.mem) * MEGABYTE),
+      cpuMillis: Math.round(resources.number('cpus', DEFAULTS.cpus) * MILLIS),
+      memoryBytes: Math.round(resources.number('mem', DEFAULTS.mem) * MEGABYTE),
     },
     limits: readLimits(container.map('resourceLimits')),
     health: readCheck(container, ports),
@@ -47,9 +54,9 @@ export const readPodContainer = (container: DocumentReader, pod: DocumentReader)
 }
 
 const readExec = (exec: DocumentReader, hasImage: boolean): Pick<ContainerSpec, 'command' | 'entrypoint'> => {
-  // Old clients send a line.
-  const isText = typeof exec.value('command') === 'string'
-  const command = isText ? new DocumentReader({ shell: exec.text('command') }) : exec.map('command')
+  // Old clients send the command as a string.
+  const isString = typeof exec.value('command') === 'string'
+  const command = isString ? new DocumentReader({ shell: exec.text('command') }) : exec.map('command')
   const line = command.textOrNull('shell')
   const words = command.texts('argv')
   if (line !== null)
@@ -61,7 +68,7 @@ const readExec = (exec: DocumentReader, hasImage: boolean): Pick<ContainerSpec, 
     : { command: words }
 }
 
-/** Some name what runs above TCP. */
+/** Some clients name an application protocol (http, https), which means TCP. */
 const protocolsOf = (endpoint: DocumentReader): readonly Port['protocol'][] => {
   const value = endpoint.value('protocol')
   const words = typeof value === 'string' ? value.split(',') : endpoint.texts('protocol')
@@ -85,7 +92,7 @@ const readEndpoints = (container: DocumentReader, pod: DocumentReader): readonly
       const name = endpoint.text('name')
       return {
         name: at === 0 ? name : `${name}-${protocol}`,
-        // On the node's network a container listens on the host port.
+        // On the host network, a container listens on the host port.
         container: pod.flag('hostNetwork') && own !== host ? 0 : own,
         host: host === 0 ? null : host,
         protocol,
@@ -97,7 +104,7 @@ const readEndpoints = (container: DocumentReader, pod: DocumentReader): readonly
 const readMount = (mount: DocumentReader, pod: DocumentReader, hasImage: boolean): Mount => {
   const name = mount.text('name')
   const volume = pod.maps('volumes').find(each => each.text('name') === name)
-  if (volume === undefined) throw invalid(`the volume ${name} is mounted, and missing below volumes`)
+  if (volume === undefined) throw invalid(`the volume ${name} is mounted, but not defined in volumes`)
   const path = sandboxPath(mount.text('mountPath'), hasImage)
   const access = mount.flag('readOnly') ? { readOnly: true as const } : {}
   if (volume.has('host'))
@@ -140,8 +147,8 @@ export const writePodContainer = (container: ContainerSpec): JsonMap => {
         overrideEntrypoint: !isShellForm(container) && entrypoint.length > 0 ? true : null,
       }),
       resources: omitEmpty({
-        cpus: omitDefault(resources.cpuMillis / MILLIS, USUAL.cpus),
-        mem: omitDefault(resources.memoryBytes / MEGABYTE, USUAL.mem),
+        cpus: omitDefault(resources.cpuMillis / MILLIS, DEFAULTS.cpus),
+        mem: omitDefault(resources.memoryBytes / MEGABYTE, DEFAULTS.mem),
       }),
       resourceLimits: writeLimits(container.limits),
       image:
@@ -175,7 +182,7 @@ export const writePodContainer = (container: ContainerSpec): JsonMap => {
   }
 }
 
-/** Null: pods of Marathon have no word for it. */
+/** Null if a Marathon pod cannot express the mount. */
 const volumeNameOf = ({ source, subPath }: Mount): string | null => {
   if ('volume' in source) return source.volume
   if ('emptyDir' in source) return source.emptyDir

@@ -1,4 +1,7 @@
-/** What Marathon adds to a pod that a client sends: clients expect it back. None of it changes what the pod asks for. Pure. */
+/**
+ * The default values that Marathon adds to a pod. Clients expect them when they read the pod back. None of them changes
+ * the translated spec. Pure.
+ */
 import { isMap, type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
 import { CHECK_TIMES, STRATEGY, UNREACHABLE } from '../apps/defaults.ts'
 

@@ -1,4 +1,7 @@
-/** What each field of a pod does, as a table. */
+/**
+ * The field table of pods. Maps each field to the spec fields that it sets, or marks it as only stored, output only,
+ * ignored with a warning, or rejected.
+ */
 import { fieldTable } from '../../../api/manifests/fields.ts'
 import {
   EXPUNGE,
@@ -60,7 +63,7 @@ export const POD_FIELDS = fieldTable({
   hostNetwork: 'pod.hostNamespaces',
   'scaling.kind': 'stored',
   'scaling.instances': 'count',
-  'scaling.maxInstances': { warned: 'the number of instances is the one that is asked for' },
+  'scaling.maxInstances': { warned: 'only scaling.instances sets the number of instances' },
   'scheduling.placement.constraints': ['place.constraints', 'place.podAffinity'],
   'scheduling.placement.acceptedResourceRoles': MESOS,
   'scheduling.backoff.backoff': 'restart.backoffMs',

@@ -1,26 +1,25 @@
-/** `/v2/pods`. What stands behind `::` asks for a part of a pod. */
+/** The routes under `/v2/pods`. A suffix after `::` selects a subresource: status, versions or instances. */
 import type { PodId, Workload } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { renderDocument } from '../../../api/manifests/shared-workload.ts'
 import { transaction } from '../../../api/operations/operation.ts'
 import { ownName } from '../../../api/requests/access.ts'
-import { empty, json, type Reply } from '../../../api/requests/reply.ts'
+import { empty, json } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
-import { warningHeader } from '../../../api/requests/warnings.ts'
 import { conflict, Failure, invalid } from '../../../diagnostics/errors.ts'
 import { appBody, changesOf, hasId, isPod } from '../apps/changes.ts'
 import { livingPods } from '../apps/tasks.ts'
 import { pathOf } from '../apps/translation.ts'
 import { findVersion, versionsOf } from '../apps/versions.ts'
-import { type Deployed, deploy } from '../deployments/deploy.ts'
+import { deploy, deployedReply } from '../deployments/deploy.ts'
 import { withoutHostNetwork } from '../host-network.ts'
 import { appOfWorkload, instanceOf, workloadOfApp } from '../names.ts'
 import { PODS } from './translation.ts'
 import { podOf, viewInstance, viewPod } from './view.ts'
 
-const PLACE = /^(.*?)(?:::(status|versions|instances)(?:\/(.+))?)?$/
+const POD_PATH = /^(.*?)(?:::(status|versions|instances)(?:\/(.+))?)?$/
 
 export const podRoutes = (deps: DialectDeps): readonly Route[] => {
   const { gateway, operations } = deps
@@ -33,11 +32,6 @@ export const podRoutes = (deps: DialectDeps): readonly Route[] => {
     if (row === undefined || !isPod(row) || !hasId(row, id, { caller }))
       throw new Failure('E_NOT_FOUND', `Pod '${id}' does not exist`)
     return row
-  }
-  const deployed = (workload: Workload, { deploymentId, warnings }: Deployed, status: number): Reply => {
-    const reply = json(podOf(workload), status)
-    const headers = { ...reply.headers, 'marathon-deployment-id': deploymentId }
-    return { ...reply, headers: { ...headers, ...warningHeader(warnings) } }
   }
 
   const kill = async (request: ApiRequest, workload: Workload, ids: readonly string[]) => {
@@ -62,10 +56,10 @@ export const podRoutes = (deps: DialectDeps): readonly Route[] => {
           throw conflict(`An app or pod with id [${pathOf(String(body.id))}] already exists.`)
         return [changesOf(deps, request).putPod(body)]
       })
-      return deployed(gateway.state().workloads.get(name)!, done, 201)
+      return deployedReply(done, 201, podOf(gateway.state().workloads.get(name)!))
     }),
     route('GET', '/v2/pods/*', workloads.list.access, async (request, { '*': path = '' }) => {
-      const [, id = '', part, item] = PLACE.exec(path) ?? []
+      const [, id = '', part, item] = POD_PATH.exec(path) ?? []
       if (id === '' && part === 'status')
         return json((await all(request)).map(workload => viewPod(gateway.state(), workload)))
       const workload = find(request, id)
@@ -83,10 +77,10 @@ export const podRoutes = (deps: DialectDeps): readonly Route[] => {
       const done = await deploy(deps, request, () => [
         changesOf(deps, request).putPod({ ...body, id: pathOf(path) }),
       ])
-      return deployed(gateway.state().workloads.get(spec.name)!, done, 200)
+      return deployedReply(done, 200, podOf(gateway.state().workloads.get(spec.name)!))
     }),
     route('DELETE', '/v2/pods/*', workloads.remove.access, async (request, { '*': path = '' }) => {
-      const [, id = '', part, item] = PLACE.exec(path) ?? []
+      const [, id = '', part, item] = POD_PATH.exec(path) ?? []
       const workload = find(request, id)
       if (part === 'instances') {
         const body = item === undefined ? await request.body() : [item]

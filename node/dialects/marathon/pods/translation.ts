@@ -1,4 +1,7 @@
-/** Pods of Marathon: several containers that share a network and volumes. */
+/**
+ * Translates between the document of a Marathon pod (several containers that share a network and volumes) and a
+ * workload spec.
+ */
 import { isSame, type WorkloadSpec } from '../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import {
@@ -23,7 +26,7 @@ import { readPodContainer, writePodContainer, writePodVolumes } from './containe
 import { POD_FIELDS } from './fields.ts'
 
 const SECOND = 1_000
-const USUAL = { backoff: 1, backoffMax: 300 } as const
+const DEFAULTS = { backoff: 1, backoffMax: 300 } as const
 
 const readPod = (document: Json, current: WorkloadSpec | null): WorkloadSpec => {
   const pod = new DocumentReader(document)
@@ -63,8 +66,8 @@ const readPod = (document: Json, current: WorkloadSpec | null): WorkloadSpec => 
     },
     restart: {
       policy: 'always',
-      backoffMs: backoff.number('backoff', USUAL.backoff) * SECOND,
-      backoffMsMax: backoff.number('maxLaunchDelay', USUAL.backoffMax) * SECOND,
+      backoffMs: backoff.number('backoff', DEFAULTS.backoff) * SECOND,
+      backoffMsMax: backoff.number('maxLaunchDelay', DEFAULTS.backoffMax) * SECOND,
       attemptsMax: null,
     },
     update: readUpdate(scheduling, 'upgrade'),
@@ -75,7 +78,7 @@ const readPod = (document: Json, current: WorkloadSpec | null): WorkloadSpec => 
 
 const writePod = (spec: WorkloadSpec): Json => {
   const { count, pod, place, restart, update, unreachable, kind, networks = [] } = spec
-  const seconds = (ms: number, usual: number) => omitDefault(ms / SECOND, usual)
+  const seconds = (ms: number, fallback: number) => omitDefault(ms / SECOND, fallback)
   const [network] = networks
   const containers = pod.containers.map(writePodContainer)
   const [first, ...others] = containers
@@ -103,8 +106,8 @@ const writePod = (spec: WorkloadSpec): Json => {
           }),
         }),
         backoff: omitEmpty<Json>({
-          backoff: seconds(restart.backoffMs, USUAL.backoff),
-          maxLaunchDelay: seconds(restart.backoffMsMax, USUAL.backoffMax),
+          backoff: seconds(restart.backoffMs, DEFAULTS.backoff),
+          maxLaunchDelay: seconds(restart.backoffMsMax, DEFAULTS.backoffMax),
         }),
         upgrade: writeUpdate(update, count),
         unreachableStrategy: writeUnreachable(unreachable),
@@ -114,15 +117,16 @@ const writePod = (spec: WorkloadSpec): Json => {
 }
 
 /**
- * Variables and the user of a whole pod hold for all of its containers. Once other clients have changed them for one, each has its own.
- * `written` has all of them below the containers.
+ * Repairs a merged document. Pod-level variables and the pod-level user apply to all containers, so they are moved into
+ * each container once another client has changed them for one. `written` is the document generated from the spec, which
+ * has them all at container level.
  */
-const withOwn = (merged: Json, written: Json): Json => {
+const unshareSettings = (merged: Json, written: Json): Json => {
   if (!isMap(merged) || !isMap(written)) return merged
   const { environment = {}, user = null, ...rest } = merged
   const shared = Object.entries(mapOf(environment))
-  const present = new Map(listOf(written.containers).map(each => [mapOf(each).name, mapOf(each)]))
-  const isShared = [...present.values()].every(
+  const current = new Map(listOf(written.containers).map(each => [mapOf(each).name, mapOf(each)]))
+  const isShared = [...current.values()].every(
     each =>
       shared.every(([name, value]) => isSame(mapOf(each.environment)[name], value) || isMap(value)) &&
       (user === null || each.user !== undefined),
@@ -130,7 +134,7 @@ const withOwn = (merged: Json, written: Json): Json => {
   if (isShared) return merged
   const containers = listOf(merged.containers).map(each => {
     const container = mapOf(each)
-    const now = present.get(container.name) ?? {}
+    const now = current.get(container.name) ?? {}
     const own = Object.fromEntries(
       shared.flatMap(([name]) => {
         const value = mapOf(now.environment)[name]
@@ -163,5 +167,5 @@ export const PODS: Translation = {
       'create the pod with the mode host in networks',
     ),
   ],
-  repair: (merged, written) => withNamed(withOwn(merged, written), written),
+  repair: (merged, written) => withNamed(unshareSettings(merged, written), written),
 }

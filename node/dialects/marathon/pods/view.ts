@@ -1,4 +1,4 @@
-/** How the pods of a workload are, as Marathon tells it. Pure. */
+/** Renders a workload and its status as a Marathon pod. Each Tutti pod is one instance. Pure. */
 import { isReady, type Pod, type State, type Workload } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { renderDocument } from '../../../api/manifests/shared-workload.ts'
@@ -9,7 +9,7 @@ import { appOfWorkload, instanceOf } from '../names.ts'
 import { withPodDefaults } from './defaults.ts'
 import { PODS } from './translation.ts'
 
-/** With what Marathon adds. */
+/** The pod's definition with Marathon's defaults and its version. */
 export const podOf = (workload: Workload): JsonMap => ({
   ...withPodDefaults(withoutHostNetwork(renderDocument(PODS, workload) as JsonMap)),
   version: versionOf(workload),

@@ -1,4 +1,4 @@
-/** `/v2/tasks`: the tasks of all apps. */
+/** The routes under `/v2/tasks`: list and kill the tasks of all apps. */
 import { hasSlotVolumes, type PodId } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { transaction } from '../../../api/operations/operation.ts'
@@ -12,7 +12,10 @@ import { type Task, tasksOf } from '../apps/tasks.ts'
 import { type Deployed, deploy, deployedReply } from '../deployments/deploy.ts'
 import { instanceOf } from '../names.ts'
 
-/** Load balancers of old times want a line for each port: the app, its service port, and where its tasks are. */
+/**
+ * Responds with JSON, or with the plain text format of legacy load balancers: one line for each port, with the app, its
+ * service port, and the addresses of its tasks.
+ */
 export const tasksReply = ({ headers }: ApiRequest, tasks: readonly Task[]): Reply => {
   if (!/^text\/plain/.test(headers.accept ?? '')) return json({ tasks })
   const lines = new Map<string, string[]>()
@@ -21,13 +24,16 @@ export const tasksReply = ({ headers }: ApiRequest, tasks: readonly Task[]): Rep
       const key = `${appId.slice(1).replaceAll('/', '_')}\t${servicePorts[at] ?? ' '}`
       lines.set(key, [...(lines.get(key) ?? []), `${host}:${port}`])
     }
-  const body = [...lines].map(([key, places]) => `${key}\t${places.join('\t')}\t\n`).join('')
+  const body = [...lines].map(([key, addresses]) => `${key}\t${addresses.join('\t')}\t\n`).join('')
   return { status: 200, headers: { 'content-type': 'text/plain; charset=utf-8' }, body }
 }
 
 const isTrue = (text: string | undefined): boolean => /^true$/i.test(text ?? '')
 
-/** Others take their place, unless `scale` is set: then the apps get smaller, which is a deployment. Null: it is none. */
+/**
+ * Kills tasks, which are then replaced. With `scale`, the apps are scaled down instead, in a deployment. Returns that
+ * deployment, or null without `scale`.
+ */
 export const killTasks = async (
   deps: DialectDeps,
   request: ApiRequest,
@@ -37,13 +43,13 @@ export const killTasks = async (
   const { scale, wipe } = request.query
   if (isTrue(scale) && isTrue(wipe)) throw invalid('You cannot use scale and wipe at the same time.')
   const rows = tasks.map(task => deps.gateway.state().pods.get(podOf(task))?.workload ?? '')
-  const kept = rows.find(name => {
+  const stateful = rows.find(name => {
     const row = deps.gateway.state().workloads.get(name)
     return row !== undefined && hasSlotVolumes(row.spec)
   })
-  if (isTrue(wipe) && kept !== undefined)
+  if (isTrue(wipe) && stateful !== undefined)
     throw invalid({
-      message: `wipe does not remove the persistent volumes of ${kept}`,
+      message: `wipe does not remove the persistent volumes of ${stateful}`,
       try: 'without wipe, and then tutti volume rm NAME (tutti volume ls)',
     })
   const scalesDown = isTrue(scale) ? { scalesDown: true as const } : {}
