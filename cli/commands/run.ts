@@ -25,10 +25,10 @@ import {
   scheduleFieldsOf,
 } from '../run/batch-flags.ts'
 import { containerFieldsOf, DOCKER_OPTIONS, podFieldsOf } from '../run/docker-flags.ts'
-import { FOLDER_OPTIONS, folderOf } from '../run/folder.ts'
+import { FOLDER_OPTIONS, readFolder } from '../run/folder.ts'
 import { NO_HEALTHCHECK_OPTION, withImageHealth } from '../run/image-health.ts'
 import { applyOpen } from '../run/publish.ts'
-import { SITE_OPTIONS, sitesOfFlags } from '../run/site-flags.ts'
+import { readSites, SITE_OPTIONS } from '../run/site-flags.ts'
 import { textOf } from '../yaml/encoding.ts'
 
 const options: readonly OptionSpec[] = [
@@ -175,7 +175,7 @@ export const workloadOf = (
       place,
       restart: parseRestart(flags),
       sleepAfter: flags.text('sleepAfter'),
-      sites: sitesOfFlags(flags),
+      sites: readSites(flags),
       ...scheduleFieldsOf(flags),
       ...batchFieldsOf(flags),
     }),
@@ -192,7 +192,7 @@ const buildSpec = async (
   fallback: { readonly name?: string } = {},
 ): Promise<ReturnType<typeof workloadOf>> => {
   const { environment } = session.settings
-  const folder = folderOf(call)
+  const folder = readFolder(call)
   if (folder === null) return workloadOf(call, environment, fallback)
   const { name, build } = folder
   workloadOf(call, environment, { name, image: build.name })

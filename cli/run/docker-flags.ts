@@ -57,7 +57,7 @@ export const containerFieldsOf = (flags: Flags): Record<string, unknown> => {
   const pids = flags.whole('pidsLimit')
   const shared = flags.text('shmSize')
   return omitEmpty({
-    entrypoint: entrypoint === null ? null : wordsOf(entrypoint),
+    entrypoint: entrypoint === null ? null : splitEntrypoint(entrypoint),
     workingDir: flags.text('workdir'),
     user: flags.text('user'),
     groups: flags.list('groupAdd'),
@@ -105,7 +105,7 @@ export const podFieldsOf = (flags: Flags): Record<string, unknown> => {
   })
 }
 
-export const wordsOf = (text: string): readonly string[] => {
+export const splitEntrypoint = (text: string): readonly string[] => {
   const split = splitWords(text)
   if (split.ok) return split.words
   throw usage(`--entrypoint ${split.message}`)

@@ -22,7 +22,7 @@ const PATH = /^[./]/
  * Returns the build settings and the workload name for the folder argument. Null if the argument is an image or is
  * missing.
  */
-export const folderOf = ({
+export const readFolder = ({
   args,
   flags,
 }: Call): { readonly name: string; readonly build: ImageBuild } | null => {

@@ -12,7 +12,7 @@ import { type Call, type CommandContext, type Flags, type OptionSpec, usage } fr
 import { borrowInput } from '../output/input.ts'
 import { runSession } from '../session/run-session.ts'
 import { BATCH_OPTIONS, SCHEDULE_OPTIONS } from './batch-flags.ts'
-import { wordsOf } from './docker-flags.ts'
+import { splitEntrypoint } from './docker-flags.ts'
 import { openOnEveryNode } from './publish.ts'
 import { SITE_OPTIONS } from './site-flags.ts'
 
@@ -118,7 +118,10 @@ const readSource = async (call: Call, readers: RunReaders): Promise<Source> => {
     workingDir: flags.text('workdir'),
   })
   const source = { like, name, command: rest ?? args, env: readers.readEnv(), ...overrides }
-  return { name, source: entrypoint === null ? source : { ...source, entrypoint: wordsOf(entrypoint) } }
+  return {
+    name,
+    source: entrypoint === null ? source : { ...source, entrypoint: splitEntrypoint(entrypoint) },
+  }
 }
 
 /**

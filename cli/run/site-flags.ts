@@ -47,7 +47,7 @@ const readBasicAuth = (flags: Flags): Fields => {
 }
 
 /** The rules apply to each `--site`. A `--redirect` gets only HSTS and the trusted proxies. Throws E_USAGE. */
-export const sitesOfFlags = (flags: Flags): readonly unknown[] => {
+export const readSites = (flags: Flags): readonly unknown[] => {
   const common = omitEmpty<unknown>({
     hsts: flags.is('hsts') || null,
     trustedProxies: flags.list('trustedProxy'),

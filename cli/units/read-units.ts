@@ -1,8 +1,8 @@
 /** Translates systemd and fleet unit files into workloads, for `tutti apply -f hello.service`. */
 import { basename } from 'node:path'
 import { Failure } from '../../node/diagnostics/errors.ts'
-import { translateUnits, unitOf } from '../../node/dialects/fleet/units/files.ts'
-import { parseUnitName } from '../../node/dialects/fleet/units/names.ts'
+import { parseUnit, translateUnits } from '../../node/dialects/fleet/units/files.ts'
+import { parseUnitName } from '../../node/dialects/fleet/units/syntax/names.ts'
 import { asFile } from '../../node/dialects/native/workload-file.ts'
 import type { FileWorkload } from '../workload-yaml.ts'
 
@@ -29,22 +29,20 @@ export const readUnits = (
   }
   const units = [...files].map(([path, text]) => ({
     path,
-    unit: inFile(path, () => unitOf(parseUnitName(basename(path)), text)),
+    unit: inFile(path, () => parseUnit(parseUnitName(basename(path)), text)),
   }))
   const services = units.filter(({ unit }) => unit.name.type === 'service')
   const triggers = units.filter(({ unit }) => unit.name.type !== 'service')
   for (const { path, unit } of triggers)
-    if (!services.some(({ unit: service }) => service.name.whole === unit.starts))
+    if (!services.some(({ unit: service }) => service.name.full === unit.starts))
       throw new Failure('E_INVALID', {
         message: `${path} starts ${unit.starts}, which is not among the files`,
         try: `-f ${path} -f ${unit.starts}`,
       })
   return services
-    .filter(
-      ({ unit }) => !unit.name.isTemplate || triggers.some(each => each.unit.starts === unit.name.whole),
-    )
+    .filter(({ unit }) => !unit.name.isTemplate || triggers.some(each => each.unit.starts === unit.name.full))
     .map(({ path, unit }) => {
-      const own = triggers.map(each => each.unit).filter(({ starts }) => starts === unit.name.whole)
+      const own = triggers.map(each => each.unit).filter(({ starts }) => starts === unit.name.full)
       const { spec, warnings } = inFile(path, () => translateUnits(unit, own))
       for (const warning of new Set(warnings)) warn(`${path}: ${warning}`)
       return { name: spec.name, value: asFile(spec), isStopped: false, at: path }

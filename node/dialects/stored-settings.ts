@@ -19,7 +19,7 @@ const TRANSLATIONS: Readonly<Record<string, (workload: Workload) => Promise<Tran
   swarm: async () => (await import('./docker/swarm/services/translation.ts')).SERVICES,
   marathon: async () => (await import('./marathon/apps/translation.ts')).APPS,
   'marathon-pod': async () => (await import('./marathon/pods/translation.ts')).PODS,
-  chronos: async () => (await import('./marathon/jobs/translation.ts')).JOBS,
+  chronos: async () => (await import('./marathon/chronos/translation.ts')).JOBS,
   fleet: async () => (await import('./fleet/units/translation.ts')).UNITS,
   mesos: async () => (await import('./mesos/tasks/translation.ts')).TASKS,
 }

@@ -6,7 +6,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
 import { imageOf } from '../../cli/images/build.ts'
-import { folderOf } from '../../cli/run/folder.ts'
+import { readFolder } from '../../cli/run/folder.ts'
 import { REGISTRY_USER, startImageRegistry } from '../contract/docker/image-registry.ts'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
@@ -306,7 +306,7 @@ test('the last eleven builds of a name stay, and tags that users gave', async ()
   writeFileSync(join(folder, 'Dockerfile'), `FROM ${TEST_IMAGE}\nCOPY text /\n`)
   engine.docker('tag', TEST_IMAGE, 'often:0123456789ab')
   const session = { client: ash.client(AbortSignal.timeout(60_000)), terminal: { note: () => undefined } }
-  const build = folderOf({ args: [folder], flags: NO_FLAGS } as never)!.build
+  const build = readFolder({ args: [folder], flags: NO_FLAGS } as never)!.build
   const images: string[] = []
   for (let version = 0; version < 13; version++) {
     writeFileSync(join(folder, 'text'), `${version}`)

@@ -12,13 +12,13 @@ import { type Route, route } from '../../api/requests/route.ts'
 import { warningHeader } from '../../api/requests/warnings.ts'
 import { conflict, invalid, notFound } from '../../diagnostics/errors.ts'
 import { DISCOVERY } from './discovery.ts'
-import { isKept, keptUnits, triggersOf, viewKept, viewKeptState } from './kept.ts'
+import { isPassive, passiveStates, passiveUnits, triggersOf, viewPassive } from './passive-units.ts'
 import { stopUnit } from './stop.ts'
-import { documentOf, readOptions, STATES, type UnitOption, type UnitState } from './units/document.ts'
-import { isOfEarlierRules, withPresentRules } from './units/earlier-rules.ts'
-import { machineOf, nodeOf, parseUnitName, type UnitName } from './units/names.ts'
+import { usesEarlierRules, withCurrentRules } from './units/earlier-rules.ts'
+import { readOptions, STATES, toDocument, type UnitOption, type UnitState } from './units/syntax/document.ts'
+import { machineOf, nodeOf, parseUnitName, type UnitName } from './units/syntax/names.ts'
 import { UNITS } from './units/translation.ts'
-import { optionsOfWorkload, viewStates, viewUnit, wantedState } from './view.ts'
+import { desiredOf, optionsOfWorkload, viewStates, viewUnit } from './view.ts'
 
 const PAGE_SIZE = 100
 const MISSING_WARNINGS_MAX = 5
@@ -53,14 +53,14 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
   const workloadOf = ({ workload }: UnitName, { caller }: ApiRequest): Workload | undefined =>
     gateway.state().workloads.get(ownName(workload, caller))
 
-  const passive = keptUnits(deps)
+  const passive = passiveUnits(deps)
 
   const getUnit = (request: ApiRequest, text: string): JsonMap => {
     const name = parseUnitName(text)
-    const own = isKept(name) ? passive.find(name, request) : null
-    if (own !== null) return viewKept(own)
+    const own = isPassive(name) ? passive.find(name, request) : null
+    if (own !== null) return viewPassive(own)
     const workload = workloadOf(name, request)
-    if (!isKept(name) && name.type === 'service' && workload !== undefined)
+    if (!isPassive(name) && name.type === 'service' && workload !== undefined)
       return viewUnit(gateway.state(), workload, clock.wallMs())
     throw notFound(`unit ${text} does not exist`)
   }
@@ -91,7 +91,7 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
     const isOtherKind =
       before?.stopped === true &&
       before.spec.kind !== spec.kind &&
-      isOfEarlierRules(renderDocument(UNITS, before))
+      usesEarlierRules(renderDocument(UNITS, before))
     const { warnings } = isOtherKind
       ? (await transaction(deps, request, replace)).result
       : await write(request)
@@ -117,7 +117,7 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
     const name = parseUnitName(text)
     if (body.name !== undefined && body.name !== text)
       throw invalid(`the path has the unit ${text}, and the body ${formatValue(body.name)}`)
-    if (name.type !== 'service' && !isKept(name))
+    if (name.type !== 'service' && !isPassive(name))
       throw invalid({
         message: `${text} is not supported: the unit types are service, timer and socket`,
         try: 'instead of a mount unit, use a volume (tutti help volumes)',
@@ -126,7 +126,7 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
     if (state !== undefined && !isState(state))
       throw invalid(`desiredState must be one of ${STATES.join(', ')}, got ${formatValue(state)}`)
     const given = Array.isArray(body.options) && body.options.length > 0 ? readOptions(body.options) : null
-    if (isKept(name)) {
+    if (isPassive(name)) {
       const { isNew, warnings } = await passive.put(request, name, { options: given, state: state ?? null })
       return writeReply(isNew, warnings)
     }
@@ -136,7 +136,7 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
     const options = given === null || (current && isSameUnit(current, given)) ? current! : given
     if (options === current && state === undefined)
       throw conflict('unit exists, and neither desiredState nor its options would change')
-    const desired = state ?? (before === undefined ? 'inactive' : wantedState(before))
+    const desired = state ?? (before === undefined ? 'inactive' : desiredOf(before))
     // Starting a service that has an active timer triggers one extra run, and keeps the timer.
     if (
       before?.spec.schedule !== undefined &&
@@ -148,11 +148,11 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
       return empty(204)
     }
     if (before === undefined || options !== current) {
-      const document = { ...documentOf(text, desired, options), ...triggersOf(before) }
+      const document = { ...toDocument(text, desired, options), ...triggersOf(before) }
       return writeReply(before === undefined, await apply(request, name, document))
     }
     if (desired === 'launched') {
-      const document = { ...withPresentRules(mapOf(renderDocument(UNITS, before))), desiredState: desired }
+      const document = { ...withCurrentRules(mapOf(renderDocument(UNITS, before))), desiredState: desired }
       return writeReply(false, await apply(request, name, document))
     }
     await stopUnit(deps, request, before, { desiredState: desired })
@@ -162,7 +162,7 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
   const remove = async (request: ApiRequest, text: string): Promise<Reply> => {
     const name = parseUnitName(text)
     getUnit(request, text)
-    if (isKept(name)) await passive.remove(request, name)
+    if (isPassive(name)) await passive.remove(request, name)
     else await workloads.remove.run(request, { name: name.workload })
     return empty(204)
   }
@@ -171,7 +171,7 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
     route('GET', '/units', workloads.list.access, async request =>
       page(request, 'units', [
         ...(await all(request)).map(workload => viewUnit(gateway.state(), workload, clock.wallMs())),
-        ...passive.list(request).map(viewKept),
+        ...passive.list(request).map(viewPassive),
       ]),
     ),
     route('GET', '/units/:name', workloads.get.access, (request, { name = '' }) =>
@@ -187,7 +187,7 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
       const { machineID, unitName } = request.query
       const states = [
         ...(await all(request)).flatMap(workload => viewStates(gateway.state(), workload)),
-        ...passive.list(request).flatMap(viewKeptState),
+        ...passive.list(request).flatMap(passiveStates),
       ]
         .filter(each => !machineID || each.machineID === machineID)
         .filter(each => !unitName || each.name === unitName)
@@ -196,11 +196,11 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
     // Clients poll this route after they start a unit.
     route('GET', '/state/:name', workloads.get.access, (request, { name = '' }) => {
       const parsed = parseUnitName(name)
-      const own = isKept(parsed) ? passive.find(parsed, request) : null
+      const own = isPassive(parsed) ? passive.find(parsed, request) : null
       const workload = own === null ? workloadOf(parsed, request) : undefined
       const [first] =
         own !== null
-          ? viewKeptState(own)
+          ? passiveStates(own)
           : workload === undefined
             ? []
             : viewStates(gateway.state(), workload)

@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto'
 import { isReady, type Pod, podsOfWorkload, type State, type Workload } from '../../../scheduler/index.ts'
 import type { Json, JsonMap } from '../../api/manifests/json.ts'
 import { renderDocument } from '../../api/manifests/shared-workload.ts'
-import { optionsOf, type UnitOption, type UnitState } from './units/document.ts'
-import { machineOf } from './units/names.ts'
+import { optionsOf, type UnitOption, type UnitState } from './units/syntax/document.ts'
+import { machineOf } from './units/syntax/names.ts'
 import { UNITS } from './units/translation.ts'
 
 export const unitNameOf = ({ spec }: Workload): string => `${spec.name}.service`
@@ -29,7 +29,7 @@ export const hashOf = (options: readonly UnitOption[]): string => {
   return createHash('sha1').update(text).digest('hex')
 }
 
-export const wantedState = (workload: Workload): UnitState => {
+export const desiredOf = (workload: Workload): UnitState => {
   if (!workload.stopped) return 'launched'
   const { desiredState } = renderDocument(UNITS, workload) as JsonMap
   return desiredState === 'inactive' ? 'inactive' : 'loaded'
@@ -46,7 +46,7 @@ const STOP_DELAY_MS = 1_500
 
 export const viewUnit = (state: State, workload: Workload, nowMs: number): JsonMap => {
   const pods = reportedPods(state, workload)
-  const desiredState = wantedState(workload)
+  const desiredState = desiredOf(workload)
   const runs =
     pods.some(pod => !isTerminated(pod)) ||
     (pods.length > 0 && nowMs - (workload.modifiedAtMs ?? 0) < STOP_DELAY_MS)
@@ -98,7 +98,7 @@ const systemdStateOf = (
 
 /** Returns one state for each machine that has the unit. */
 export const viewStates = (state: State, workload: Workload): readonly JsonMap[] => {
-  const desired = wantedState(workload)
+  const desired = desiredOf(workload)
   const pods = reportedPods(state, workload)
   if (desired === 'inactive' && pods.every(isTerminated)) return []
   const options = optionsOfWorkload(workload)

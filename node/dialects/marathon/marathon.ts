@@ -26,7 +26,7 @@ export const marathonDialect = (deps: DialectDeps): Dialect => ({
   owns: request => PATHS.test(request.path) || isMetricsRequest(request),
   mount() {},
   async *lateRoutes(): AsyncGenerator<Route> {
-    const { allRoutes } = await import('./routes.ts')
+    const { allRoutes } = await import('./routes/routes.ts')
     yield* allRoutes(deps)
   },
   errorReply(failure, _request, status) {

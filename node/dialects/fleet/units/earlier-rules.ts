@@ -8,15 +8,15 @@ import type { PlacePolicy, WorkloadSpec } from '../../../../scheduler/index.ts'
 import { type Json, type JsonMap, mapOf, omitUndefined } from '../../../api/manifests/json.ts'
 import type { Translation } from '../../../api/manifests/shared-workload.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
-import { REVISION } from './document.ts'
-import { writePlace } from './place.ts'
+import { writePlace } from './service/place.ts'
+import { REVISION } from './syntax/document.ts'
 
-export const isOfEarlierRules = (document: Json): boolean =>
+export const usesEarlierRules = (document: Json): boolean =>
   mapOf(document).order !== undefined && mapOf(document).revision === undefined
 
 /** Marks a document so that the current rules translate it. */
-export const withPresentRules = (document: JsonMap): JsonMap =>
-  isOfEarlierRules(document) ? { ...document, revision: REVISION } : document
+export const withCurrentRules = (document: JsonMap): JsonMap =>
+  usesEarlierRules(document) ? { ...document, revision: REVISION } : document
 
 const NEW_SPECIFIER = /%[fDhsuUgG]/
 /** Matches what now translates differently in `docker run`: new specifiers, `-e NAME`, and a signal for `$MAINPID`. */

@@ -4,14 +4,14 @@ import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { checkFields } from '../../../api/manifests/fields.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
-import { documentOf } from './document.ts'
 import { TRIGGER_FIELDS } from './fields.ts'
-import { readUnitFile } from './file.ts'
-import { parseUnitName, type UnitName } from './names.ts'
-import { Section } from './section.ts'
-import { linesOfSockets, startsTemplate } from './sockets.ts'
-import { checkTimer } from './timers.ts'
+import { toDocument } from './syntax/document.ts'
+import { readUnitFile } from './syntax/file.ts'
+import { parseUnitName, type UnitName } from './syntax/names.ts'
+import { Section } from './syntax/section.ts'
 import { UNITS } from './translation.ts'
+import { mergeSockets, startsTemplate } from './triggers/sockets.ts'
+import { checkTimer } from './triggers/timers.ts'
 import { listWarnings } from './warnings.ts'
 
 /**
@@ -45,26 +45,26 @@ export const startedBy = (name: UnitName, type: TriggerType, { sections }: JsonM
 export const serviceOfTemplate = (
   template: JsonMap,
 ): { readonly name: UnitName; readonly document: JsonMap } => {
-  const { whole, prefix } = parseUnitName(String(template.name))
+  const { full, prefix } = parseUnitName(String(template.name))
   const lines = Object.values(mapOf(template.sections, 'Service')).flat()
   if (lines.some(line => /%[iI]/.test(String(line).replaceAll('%%', ''))))
     throw invalid({
-      message: `${whole} uses %i, which differs for each connection`,
+      message: `${full} uses %i, which differs for each connection`,
       try: 'the variables REMOTE_ADDR and REMOTE_PORT',
     })
   const name = parseUnitName(`${prefix}.service`)
-  return { name, document: { ...template, name: name.whole } }
+  return { name, document: { ...template, name: name.full } }
 }
 
 /** Throws E_INVALID. */
-export const checkStarted = ({ whole }: UnitName, started: string): void => {
+export const checkStarted = ({ full }: UnitName, started: string): void => {
   if (parseUnitName(started).type !== 'service')
-    throw invalid({ message: `${whole} may only start a service, got ${started}`, try: 'a .service unit' })
+    throw invalid({ message: `${full} may only start a service, got ${started}`, try: 'a .service unit' })
 }
 
 /** Throws E_INVALID. */
-export const unitOf = (name: UnitName, text: string): Unit => {
-  const document = documentOf(name.whole, 'launched', readUnitFile(text))
+export const parseUnit = (name: UnitName, text: string): Unit => {
+  const document = toDocument(name.full, 'launched', readUnitFile(text))
   if (name.type === 'service') return { name, document, starts: null }
   if (isTrigger(name.type)) {
     const starts = startedBy(name, name.type, document)
@@ -72,14 +72,14 @@ export const unitOf = (name: UnitName, text: string): Unit => {
     return { name, document, starts }
   }
   throw invalid({
-    message: `${name.whole} is not supported: the unit types are service, timer and socket`,
+    message: `${name.full} is not supported: the unit types are service, timer and socket`,
     try: 'instead of a mount unit, use a volume (tutti help volumes)',
   })
 }
 
 /** Merges the directives of all timers, or of all sockets, of one service. Throws E_INVALID. */
-export const linesOfTriggers = (type: TriggerType, units: readonly Omit<Unit, 'starts'>[]): JsonMap => {
-  if (type === 'socket') return linesOfSockets(units)
+export const mergeTriggers = (type: TriggerType, units: readonly Omit<Unit, 'starts'>[]): JsonMap => {
+  if (type === 'socket') return mergeSockets(units)
   const lines = new Map<string, readonly string[]>()
   for (const { name, document } of units) {
     const own = new DocumentReader(mapOf(document.sections, TRIGGERS[type][0]))
@@ -106,7 +106,7 @@ export const translateUnits = (
     .filter(isTrigger)
     .flatMap(type => {
       const units = triggers.filter(({ name }) => name.type === type)
-      return units.length === 0 ? [] : [[type, linesOfTriggers(type, units)] as const]
+      return units.length === 0 ? [] : [[type, mergeTriggers(type, units)] as const]
     })
   const own = service.name.isTemplate ? serviceOfTemplate(service.document) : service
   const { document, warnings } = checkFields(UNITS.fields, { ...own.document, ...Object.fromEntries(lines) })

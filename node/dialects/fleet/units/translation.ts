@@ -5,17 +5,17 @@ import { type Json, omitEmpty } from '../../../api/manifests/json.ts'
 import { byPrefix, mergeRules } from '../../../api/manifests/merge.ts'
 import type { Translation } from '../../../api/manifests/shared-workload.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
-import { readDependencies, writeDependencies } from './dependencies.ts'
-import { writeDockerRun } from './docker-run.ts'
-import { isOfEarlierRules, readByEarlierRules } from './earlier-rules.ts'
+import { readByEarlierRules, usesEarlierRules } from './earlier-rules.ts'
 import { UNIT_FIELDS } from './fields.ts'
-import { isGlobal, readPlace, writePlace } from './place.ts'
-import { GIVEN, NODE_INFO, readProgram, ULIMITS } from './program.ts'
-import { DEFAULTS, readService, type Service } from './service.ts'
-import { readSockets, writeSockets, writeStreams } from './sockets.ts'
-import { readTimer, writeTimer } from './timers.ts'
+import { readDependencies, writeDependencies } from './service/dependencies.ts'
+import { writeDockerRun } from './service/docker-run.ts'
+import { isGlobal, readPlace, writePlace } from './service/place.ts'
+import { BASE_ENV, NODE_INFO, readProgram, ULIMITS } from './service/program.ts'
+import { DEFAULTS, readService, type Service } from './service/service.ts'
+import { writeWords } from './syntax/words.ts'
+import { readSockets, writeSockets, writeStreams } from './triggers/sockets.ts'
+import { readTimer, writeTimer } from './triggers/timers.ts'
 import { listWarnings } from './warnings.ts'
-import { writeWords } from './words.ts'
 
 /**
  * systemd restarts after a constant delay. Tutti backs off up to this delay, so that a crash-looping service does not
@@ -84,7 +84,7 @@ const withSockets = (image: string | null, sockets: Partial<ContainerSpec>): Par
 /** The `Environment` values that come from the node, such as `WHERE=%H`. */
 const nodeVariablesOf = ({ envFrom = [] }: ContainerSpec): readonly string[] =>
   envFrom.flatMap(source => {
-    if (!('podInfo' in source) || GIVEN.some(given => given.name === source.name)) return []
+    if (!('podInfo' in source) || BASE_ENV.some(given => given.name === source.name)) return []
     const specifier = Object.entries(NODE_INFO).find(([, info]) => info === source.podInfo)?.[0]
     return specifier === undefined ? [] : [`${source.name}=%${specifier}`]
   })
@@ -92,8 +92,8 @@ const nodeVariablesOf = ({ envFrom = [] }: ContainerSpec): readonly string[] =>
 const writeUnit = (spec: WorkloadSpec): Json => {
   const { name, kind, pod, place, restart, schedule } = spec
   const [container] = pod.containers
-  const whole = `${name}.service`
-  if (container === undefined) return { name: whole }
+  const full = `${name}.service`
+  if (container === undefined) return { name: full }
   const { image, env, resources, limits = {}, stopSignal, hooks } = container
   const seconds = (ms: number | undefined, fallback: number): readonly string[] =>
     ms === undefined || ms === fallback ? [] : [`${ms / 1_000}s`]
@@ -131,7 +131,7 @@ const writeUnit = (spec: WorkloadSpec): Json => {
         }
       : { ExecStart: [writeWords(writeDockerRun(container, pod), container.expandVariables)] }
   return {
-    name: whole,
+    name: full,
     ...omitEmpty<Json>({ timer: writeTimer(schedule), socket: writeSockets(spec) }),
     sections: omitEmpty<Json>({
       Unit: writeDependencies(spec),
@@ -154,7 +154,7 @@ export const UNITS: Translation = {
   fields: UNIT_FIELDS,
   rules: mergeRules({ 'sections.Service.Environment': byPrefix('=') }),
   read: (document, current) =>
-    current !== null && isOfEarlierRules(document)
+    current !== null && usesEarlierRules(document)
       ? readByEarlierRules(document, current, { read: readUnit, write: writeUnit })
       : readUnit(document, current),
   warningsOf: listWarnings,

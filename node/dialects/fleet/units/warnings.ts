@@ -3,12 +3,12 @@
  */
 import { reviewSettings } from '../../../../scheduler/index.ts'
 import { type Json, mapOf } from '../../../api/manifests/json.ts'
-import { EXEC_DIRECTIVES, PREFIX } from './commands.ts'
-import { servicesNamedBy } from './dependencies.ts'
-import { withSpecifiers } from './names.ts'
-import { readProgram, ULIMITS } from './program.ts'
 import { hasOutputFile } from './script/setup.ts'
-import { readService, type Service, startTimeoutMsOf } from './service.ts'
+import { servicesNamedBy } from './service/dependencies.ts'
+import { readProgram, ULIMITS } from './service/program.ts'
+import { readService, type Service, startTimeoutMsOf } from './service/service.ts'
+import { EXEC_DIRECTIVES, PREFIX } from './syntax/commands.ts'
+import { withSpecifiers } from './syntax/names.ts'
 
 type Note = readonly [what: string, why: string]
 

@@ -1,6 +1,6 @@
 /** The default values that Marathon adds to an app. Clients expect them when they read the app back. Pure. */
 import { isMap, isUnset, type Json, type JsonMap, listOf, mapOf } from '../../../api/manifests/json.ts'
-import { DELAY_SECONDS, isMesosCheck, isUsualDelay } from './checks.ts'
+import { DELAY_SECONDS, isDefaultDelay, isMesosCheck } from '../settings/checks.ts'
 
 const DEFAULTS: JsonMap = {
   backoffFactor: 1.15,
@@ -94,7 +94,7 @@ const withCheckDefaults = (sent: JsonMap): JsonMap => {
   const check = fill({ ...CHECK_TIMES, protocol: 'HTTP' }, sent)
   const protocol = String(check.protocol).toUpperCase()
   // With a shorter grace period, the default delay would change when the check starts, so it is not added.
-  const hasDelay = !isMesosCheck(protocol) || isUsualDelay(DELAY_SECONDS, Number(check.gracePeriodSeconds))
+  const hasDelay = !isMesosCheck(protocol) || isDefaultDelay(DELAY_SECONDS, Number(check.gracePeriodSeconds))
   return fill(
     {
       ...(hasDelay ? { delaySeconds: DELAY_SECONDS } : {}),

@@ -19,7 +19,7 @@ const PART = new RegExp(
 const unescapeWord = (word: string): string => word.replace(/\\(.)/g, '$1')
 
 /** Throws E_INVALID. */
-export const selectorOf = (text: string): Matches => {
+export const parseSelector = (text: string): Matches => {
   assertAtMost('the label selector', text.length, 'characters', SELECTOR_LENGTH_MAX)
   const parts: Matches[] = []
   for (let rest = text; rest.trim() !== ''; ) {

@@ -8,34 +8,48 @@ import { byFields, byValue, mergeRules } from '../../../api/manifests/merge.ts'
 import type { Translation } from '../../../api/manifests/shared-workload.ts'
 import { isShellForm } from '../../../api/manifests/shell-form.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
-import { warnOfOwnNetwork } from '../host-network.ts'
 import { assertAtMost, ID_LENGTH_MAX } from '../limits.ts'
 import { appOfWorkload, workloadOfApp } from '../names.ts'
-import { reviewApp } from '../review.ts'
-import { declaredPortsOf, readHealth, readReadiness, writeHealth, writeReadiness } from './checks.ts'
-import { readConstraints, writeConstraints } from './constraints.ts'
-import { readDownloads, writeDownloads } from './downloads.ts'
-import { APP_FIELDS } from './fields.ts'
-import { networkModeOf, readPorts, writePorts } from './ports.ts'
-import { MEGABYTE, MILLIS, plainEnv, readLimits, secretEnv, writeLimits, writeSecretEnv } from './program.ts'
-import { isSingleInstance } from './received.ts'
-import { readUnreachable, readUpdate, writeUnreachable, writeUpdate } from './strategies.ts'
+import {
+  declaredPortsOf,
+  readHealth,
+  readReadiness,
+  writeHealth,
+  writeReadiness,
+} from '../settings/checks.ts'
+import { readConstraints, writeConstraints } from '../settings/constraints.ts'
+import { readDownloads, writeDownloads } from '../settings/downloads.ts'
+import { networkWarnings } from '../settings/host-network.ts'
+import { networkModeOf, readPorts, writePorts } from '../settings/ports.ts'
+import {
+  MEGABYTE,
+  MILLIS,
+  plainEnv,
+  readLimits,
+  secretEnv,
+  writeLimits,
+  writeSecretEnv,
+} from '../settings/program.ts'
+import { reviewApp } from '../settings/review.ts'
+import { readUnreachable, readUpdate, writeUnreachable, writeUpdate } from '../settings/strategies.ts'
 import {
   nameOfSecret,
   readVolumes,
+  repairRefs,
   secretAt,
   sourceOfSecret,
-  withNamed,
   writeSecrets,
   writeVolumes,
-} from './volumes.ts'
+} from '../settings/volumes.ts'
+import { APP_FIELDS } from './fields.ts'
+import { isSingleInstance } from './normalize.ts'
 
 const SECOND = 1_000
 const DEFAULTS = { cpus: 1, mem: 128, backoff: 1, backoffMax: 300, containerName: 'main' } as const
 
 const readApp = (document: Json, current: WorkloadSpec | null): WorkloadSpec => {
   const app = new DocumentReader(document)
-  const id = pathOf(app.text('id'))
+  const id = parseId(app.text('id'))
   const docker = app.map('container').map('docker')
   const image = docker.textOrNull('image')
   const hasImage = image !== null
@@ -117,7 +131,7 @@ const isIdSegment = (part: string): boolean =>
   /^[a-z0-9.-]+$/.test(part) && part.split('.').every(word => word !== '' && !/^-|-$/.test(word))
 
 /** Normalizes an id to an absolute path with a leading slash. Throws E_INVALID. */
-export const pathOf = (id: string): string => {
+export const parseId = (id: string): string => {
   assertAtMost('id', id.length, 'characters', ID_LENGTH_MAX)
   const parts = id.split('/').filter(Boolean)
   if (parts.length > 0 && parts.every(isIdSegment)) return `/${parts.join('/')}`
@@ -146,14 +160,14 @@ const readCommand = (
  * `../db`).
  */
 export const dependencyPath = (text: string, id: string): string => {
-  if (text.startsWith('/')) return pathOf(text)
+  if (text.startsWith('/')) return parseId(text)
   assertAtMost('a dependency', text.length, 'characters', ID_LENGTH_MAX)
   const parts = id.split('/').slice(0, -1)
   for (const part of text.split('/')) {
     if (part === '..') parts.pop()
     else if (part !== '.' && part !== '') parts.push(part)
   }
-  return pathOf(parts.join('/'))
+  return parseId(parts.join('/'))
 }
 
 const readDependencies = (app: DocumentReader, name: string): readonly string[] =>
@@ -240,7 +254,7 @@ export const APPS: Translation = {
   write: writeApp,
   warningsOf: document => [
     ...reviewApp(document).warnings,
-    ...warnOfOwnNetwork(document as JsonMap, readApp(document, null), 'set container.docker.network to HOST'),
+    ...networkWarnings(document as JsonMap, readApp(document, null), 'set container.docker.network to HOST'),
   ],
-  repair: withNamed,
+  repair: repairRefs,
 }

@@ -8,7 +8,7 @@ import type { ActorContext, Behavior } from '../../../actor/actor.ts'
 import { pipeEnd } from '../../../actor/pipe-end.ts'
 import type { Consensus } from '../../../consensus/consensus.ts'
 import { DEPLOYMENT_KIND } from './kind.ts'
-import { nextOfDeployment } from './steps.ts'
+import { planNextStep } from './steps.ts'
 
 export type DeployerDeps = { readonly consensus: Pick<Consensus, 'state' | 'status' | 'submit'> }
 
@@ -44,7 +44,7 @@ export const deployerActor = ({ consensus }: DeployerDeps): Behavior<DeployerMes
       for (const row of DEPLOYMENT_KIND.list(state)) {
         const key = objectKey(row.spec)
         if (writing.has(key)) continue
-        const commands = nextOfDeployment(state, row)
+        const commands = planNextStep(state, row)
         if (commands.length > 0) write(key, commands, ctx)
       }
     },

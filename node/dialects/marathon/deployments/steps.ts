@@ -14,7 +14,7 @@ import {
 } from '../../../../scheduler/index.ts'
 
 /** Returns the commands to apply as one transaction. Empty while the current step waits for pods. */
-export const nextOfDeployment = (
+export const planNextStep = (
   state: State,
   { spec, modifiedIndex, manifests = {} }: ObjectRow,
 ): readonly UntimedCommand[] => {

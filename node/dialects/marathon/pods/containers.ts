@@ -5,9 +5,9 @@ import { type Json, type JsonMap, omitDefault, omitEmpty, omitUnset } from '../.
 import { sandboxPath } from '../../../api/manifests/sandbox.ts'
 import { isShellForm } from '../../../api/manifests/shell-form.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
-import { readTimes, writeTimes } from '../apps/checks.ts'
-import { readDownloads, writeDownloads } from '../apps/downloads.ts'
-import { isInternalPort } from '../apps/ports.ts'
+import { readTimes, writeTimes } from '../settings/checks.ts'
+import { readDownloads, writeDownloads } from '../settings/downloads.ts'
+import { isInternalPort } from '../settings/ports.ts'
 import {
   MEGABYTE,
   MILLIS,
@@ -16,8 +16,8 @@ import {
   secretEnv,
   writeLimits,
   writeSecretEnv,
-} from '../apps/program.ts'
-import { nameOfSecret, secretAt, sourceOfSecret } from '../apps/volumes.ts'
+} from '../settings/program.ts'
+import { nameOfSecret, secretAt, sourceOfSecret } from '../settings/volumes.ts'
 
 const DEFAULTS = { cpus: 0.1, mem: 32 } as const
 

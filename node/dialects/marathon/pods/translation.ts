@@ -15,13 +15,13 @@ import {
 } from '../../../api/manifests/json.ts'
 import { byFields, byValue, mergeRules } from '../../../api/manifests/merge.ts'
 import type { Translation } from '../../../api/manifests/shared-workload.ts'
-import { readConstraints, writeConstraints } from '../apps/constraints.ts'
-import { readUnreachable, readUpdate, writeUnreachable, writeUpdate } from '../apps/strategies.ts'
-import { pathOf } from '../apps/translation.ts'
-import { withNamed, writeSecrets } from '../apps/volumes.ts'
-import { warnOfOwnNetwork } from '../host-network.ts'
+import { parseId } from '../apps/translation.ts'
 import { appOfWorkload, workloadOfApp } from '../names.ts'
-import { reviewPod } from '../review.ts'
+import { readConstraints, writeConstraints } from '../settings/constraints.ts'
+import { networkWarnings } from '../settings/host-network.ts'
+import { reviewPod } from '../settings/review.ts'
+import { readUnreachable, readUpdate, writeUnreachable, writeUpdate } from '../settings/strategies.ts'
+import { repairRefs, writeSecrets } from '../settings/volumes.ts'
 import { readPodContainer, writePodContainer, writePodVolumes } from './containers.ts'
 import { POD_FIELDS } from './fields.ts'
 
@@ -30,7 +30,7 @@ const DEFAULTS = { backoff: 1, backoffMax: 300 } as const
 
 const readPod = (document: Json, current: WorkloadSpec | null): WorkloadSpec => {
   const pod = new DocumentReader(document)
-  const id = pathOf(pod.text('id'))
+  const id = parseId(pod.text('id'))
   const scheduling = pod.map('scheduling')
   const backoff = scheduling.map('backoff')
   const unreachable = readUnreachable(scheduling)
@@ -161,11 +161,11 @@ export const PODS: Translation = {
   write: writePod,
   warningsOf: document => [
     ...reviewPod(document).warnings,
-    ...warnOfOwnNetwork(
+    ...networkWarnings(
       document as JsonMap,
       readPod(document, null),
       'create the pod with the mode host in networks',
     ),
   ],
-  repair: (merged, written) => withNamed(unshareSettings(merged, written), written),
+  repair: (merged, written) => repairRefs(unshareSettings(merged, written), written),
 }

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSy
 import { release } from 'node:os'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { quoteWord } from '../../../../node/dialects/fleet/units/split-line.ts'
+import { quoteWord } from '../../../../node/dialects/fleet/units/syntax/split-line.ts'
 import { cleanUp, newFolder, runUnit, startUnit } from './run-unit.ts'
 
 test.after.each(cleanUp)

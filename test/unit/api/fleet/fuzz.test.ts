@@ -5,9 +5,9 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { rowsOf } from '../../../../node/api/manifests/paths.ts'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
-import { documentOf } from '../../../../node/dialects/fleet/units/document.ts'
-import { translateUnits, unitOf } from '../../../../node/dialects/fleet/units/files.ts'
-import { parseUnitName } from '../../../../node/dialects/fleet/units/names.ts'
+import { parseUnit, translateUnits } from '../../../../node/dialects/fleet/units/files.ts'
+import { toDocument } from '../../../../node/dialects/fleet/units/syntax/document.ts'
+import { parseUnitName } from '../../../../node/dialects/fleet/units/syntax/names.ts'
 import { UNITS } from '../../../../node/dialects/fleet/units/translation.ts'
 import type { WorkloadSpec } from '../../../../scheduler/index.ts'
 
@@ -19,8 +19,8 @@ const NAME = `${'long-'.repeat(30)}@a-b`
 const translate = (service: string, trigger?: readonly [type: string, text: string]): WorkloadSpec | null => {
   const before = process.cpuUsage()
   try {
-    const triggers = trigger ? [unitOf(parseUnitName(`${NAME}.${trigger[0]}`), trigger[1])] : []
-    const { spec } = translateUnits(unitOf(parseUnitName(`${NAME}.service`), service), triggers)
+    const triggers = trigger ? [parseUnit(parseUnitName(`${NAME}.${trigger[0]}`), trigger[1])] : []
+    const { spec } = translateUnits(parseUnit(parseUnitName(`${NAME}.service`), service), triggers)
     assert.ok(JSON.stringify([spec, UNITS.write(spec)]).length < SPEC_LENGTH_MAX, 'the size of the spec')
     return spec
   } catch (thrown) {
@@ -121,7 +121,7 @@ for (const [what, text] of Object.entries(TOO_LARGE))
   test(`a unit with ${what} is rejected at once`, () => assert.is(translate(text), null))
 
 test('the name of a section or line reaches no prototype', () => {
-  documentOf('a.service', 'loaded', [{ section: '__proto__', name: 'polluted', value: 'yes' }])
+  toDocument('a.service', 'loaded', [{ section: '__proto__', name: 'polluted', value: 'yes' }])
   assert.not.ok('polluted' in {}, 'Object.prototype is unchanged')
 })
 

@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
-import { translateUnits, type Unit, unitOf } from '../../../../node/dialects/fleet/units/files.ts'
-import { parseUnitName } from '../../../../node/dialects/fleet/units/names.ts'
-import { writeWords } from '../../../../node/dialects/fleet/units/words.ts'
+import { parseUnit, translateUnits, type Unit } from '../../../../node/dialects/fleet/units/files.ts'
+import { parseUnitName } from '../../../../node/dialects/fleet/units/syntax/names.ts'
+import { writeWords } from '../../../../node/dialects/fleet/units/syntax/words.ts'
 
 const triggered = (...units: Parameters<typeof translateUnits>) => translateUnits(...units).spec
 
@@ -23,7 +23,7 @@ const refusalOf = (read: () => unknown): string => {
   return 'none'
 }
 
-const unit = (name: string, text: string): Unit => unitOf(parseUnitName(name), text)
+const unit = (name: string, text: string): Unit => parseUnit(parseUnitName(name), text)
 const SERVICE = '[Service]\nExecStart=/usr/bin/sweep'
 /** The service `sweep`, with a timer or sockets that have these lines. */
 const withTrigger = (type: 'timer' | 'socket', ...texts: readonly string[]) =>

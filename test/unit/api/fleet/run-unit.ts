@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { acceptDocument } from '../../../../node/api/manifests/shared-workload.ts'
-import { documentOf } from '../../../../node/dialects/fleet/units/document.ts'
-import { readUnitFile } from '../../../../node/dialects/fleet/units/file.ts'
+import { toDocument } from '../../../../node/dialects/fleet/units/syntax/document.ts'
+import { readUnitFile } from '../../../../node/dialects/fleet/units/syntax/file.ts'
 import { UNITS } from '../../../../node/dialects/fleet/units/translation.ts'
 import type { ContainerSpec } from '../../../../scheduler/index.ts'
 
@@ -16,7 +16,7 @@ const DEADLINE_MS = 60_000
 const POLL_MS = 20
 
 export const acceptUnit = (text: string, name = 'sweep@a-b.service') =>
-  acceptDocument(UNITS, null, documentOf(name, 'launched', readUnitFile(`[Service]\n${text}`)))
+  acceptDocument(UNITS, null, toDocument(name, 'launched', readUnitFile(`[Service]\n${text}`)))
 
 const cleanups: (() => void)[] = []
 export const cleanUp = (): void => {

@@ -1,21 +1,21 @@
 /** What systemd.socket(5) and systemd.exec(5) say about the sockets of a service, with examples of our own. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { translateUnits, unitOf } from '../../../../node/dialects/fleet/units/files.ts'
-import { parseUnitName } from '../../../../node/dialects/fleet/units/names.ts'
+import { parseUnit, translateUnits } from '../../../../node/dialects/fleet/units/files.ts'
+import { parseUnitName } from '../../../../node/dialects/fleet/units/syntax/names.ts'
 import type { ContainerSpec } from '../../../../scheduler/index.ts'
 
 const triggered = (...units: Parameters<typeof translateUnits>) => translateUnits(...units).spec
 
 const specOf = (socket: string, service: string, name = 'greet.service') =>
-  triggered(unitOf(parseUnitName(name), `[Service]\n${service}`), [
-    unitOf(parseUnitName('greet.socket'), `[Socket]\n${socket}`),
+  triggered(parseUnit(parseUnitName(name), `[Service]\n${service}`), [
+    parseUnit(parseUnitName('greet.socket'), `[Socket]\n${socket}`),
   ])
 const containerOf = (socket: string, service = 'ExecStart=/usr/bin/greet', name?: string): ContainerSpec =>
   specOf(socket, service, name).pod.containers[0]!
 
 test('a socket with Accept=yes starts the template of its name', () => {
-  const socket = unitOf(parseUnitName('greet.socket'), '[Socket]\nListenStream=7001\nAccept=yes')
+  const socket = parseUnit(parseUnitName('greet.socket'), '[Socket]\nListenStream=7001\nAccept=yes')
   assert.is(socket.starts, 'greet@.service')
   const { name, kind, restart, pod } = specOf(
     'ListenStream=7001\nAccept=yes',
@@ -61,8 +61,8 @@ test('the limits of connections are those of the socket', () => {
 
 /** The ports and files of a service, as its command gets them. */
 const listening = (...sockets: readonly string[]) => {
-  const service = unitOf(parseUnitName('greet.service'), '[Service]\nExecStart=/usr/bin/greet')
-  const units = sockets.map((text, at) => unitOf(parseUnitName(`greet-${at}.socket`), `[Socket]\n${text}`))
+  const service = parseUnit(parseUnitName('greet.service'), '[Service]\nExecStart=/usr/bin/greet')
+  const units = sockets.map((text, at) => parseUnit(parseUnitName(`greet-${at}.socket`), `[Socket]\n${text}`))
   const { ports, socketFiles = {}, socketActivation } = triggered(service, units).pod.containers[0]!
   return [socketActivation, ports.map(({ host, protocol }) => `${host}/${protocol}`), socketFiles]
 }
@@ -109,7 +109,7 @@ test('sockets keep the order of their lines, and an empty line takes back those 
 
 test('datagram sockets ignore Accept', () => {
   const text = '[Socket]\nListenDatagram=7001\nAccept=yes'
-  assert.is(unitOf(parseUnitName('greet.socket'), text).starts, 'greet.service')
+  assert.is(parseUnit(parseUnitName('greet.socket'), text).starts, 'greet.service')
   assert.is(containerOf('ListenDatagram=7001\nAccept=yes').startsForEachConnection, undefined)
 })
 

@@ -2,10 +2,10 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
-import { readCalendar, writeCalendar } from '../../../../node/dialects/fleet/units/calendar.ts'
-import { translateUnits, type Unit, unitOf } from '../../../../node/dialects/fleet/units/files.ts'
-import { parseUnitName } from '../../../../node/dialects/fleet/units/names.ts'
-import { writeTimer } from '../../../../node/dialects/fleet/units/timers.ts'
+import { parseUnit, translateUnits, type Unit } from '../../../../node/dialects/fleet/units/files.ts'
+import { parseUnitName } from '../../../../node/dialects/fleet/units/syntax/names.ts'
+import { readCalendar, writeCalendar } from '../../../../node/dialects/fleet/units/triggers/calendar.ts'
+import { writeTimer } from '../../../../node/dialects/fleet/units/triggers/timers.ts'
 import { nextTime, validate } from '../../../../node/schedules/cron.ts'
 
 const triggered = (...units: Parameters<typeof translateUnits>) => translateUnits(...units).spec
@@ -97,7 +97,7 @@ test('what other clients have scheduled is written as systemd reads it, or not a
   assert.is(written('0 6 * JAN *'), null)
 })
 
-const unit = (name: string, text: string): Unit => unitOf(parseUnitName(name), text)
+const unit = (name: string, text: string): Unit => parseUnit(parseUnitName(name), text)
 const SERVICE = '[Service]\nExecStart=/usr/bin/sweep'
 /** The service `sweep`, with a timer or sockets that have these lines. */
 const withTrigger = (type: 'timer' | 'socket', ...texts: readonly string[]) =>

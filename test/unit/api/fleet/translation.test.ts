@@ -2,12 +2,12 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json } from '../../../../node/api/manifests/json.ts'
-import { readCalendar } from '../../../../node/dialects/fleet/units/calendar.ts'
-import { documentOf } from '../../../../node/dialects/fleet/units/document.ts'
-import { readUnitFile } from '../../../../node/dialects/fleet/units/file.ts'
 import { PATH_CONDITIONS } from '../../../../node/dialects/fleet/units/script/conditions.ts'
 import { DIRECTORY_KINDS } from '../../../../node/dialects/fleet/units/script/setup.ts'
+import { toDocument } from '../../../../node/dialects/fleet/units/syntax/document.ts'
+import { readUnitFile } from '../../../../node/dialects/fleet/units/syntax/file.ts'
 import { UNITS } from '../../../../node/dialects/fleet/units/translation.ts'
+import { readCalendar } from '../../../../node/dialects/fleet/units/triggers/calendar.ts'
 import { PROPERTIES } from '../../../contract/dialects/suite.ts'
 
 const FILES = {
@@ -100,7 +100,7 @@ Global=true
 }
 
 const EXAMPLES: readonly Json[] = Object.entries(FILES).map(([name, text]) =>
-  documentOf(name, 'launched', readUnitFile(text)),
+  toDocument(name, 'launched', readUnitFile(text)),
 )
 
 const TRIGGERED: readonly Json[] = [
@@ -176,7 +176,7 @@ for (const { name, check } of PROPERTIES)
   )
 
 const containerOf = (text: string) =>
-  UNITS.read(documentOf('a.service', 'launched', readUnitFile(`[Service]\n${text}`)), null).pod.containers[0]!
+  UNITS.read(toDocument('a.service', 'launched', readUnitFile(`[Service]\n${text}`)), null).pod.containers[0]!
 
 test('docker run becomes a container, and with other commands beside it runs as it is written', () => {
   const around = 'ExecStartPre=-/usr/bin/docker rm a\nExecStart=/usr/bin/docker run --name a busybox ls\n'
@@ -225,7 +225,7 @@ test('a signal that ExecStop sends to docker run stops the container', () => {
 })
 
 const specOf = (text: string) =>
-  UNITS.read(documentOf('a.service', 'launched', readUnitFile(`[Service]\nExecStart=/bin/a\n${text}`)), null)
+  UNITS.read(toDocument('a.service', 'launched', readUnitFile(`[Service]\nExecStart=/bin/a\n${text}`)), null)
 
 test('a unit stops with those of BindsTo, and does not need those of Wants', () => {
   const { dependsOn, dependsOnOptional, stopsWith } = specOf(

@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type DockerFlag, parseDockerFlags } from '../../../../node/api/manifests/docker-parameters.ts'
-import { readDockerRun } from '../../../../node/dialects/fleet/units/docker-run.ts'
+import { readDockerRun } from '../../../../node/dialects/fleet/units/service/docker-run.ts'
 
 const parse = (...flags: DockerFlag[]) =>
   parseDockerFlags(flags, { isPrivileged: false, hasHostNetwork: false })

@@ -3,8 +3,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json } from '../../../../node/api/manifests/json.ts'
 import { acceptDocument } from '../../../../node/api/manifests/shared-workload.ts'
-import { JOBS } from '../../../../node/dialects/marathon/jobs/translation.ts'
-import { csvOf } from '../../../../node/dialects/marathon/jobs/view.ts'
+import { JOBS } from '../../../../node/dialects/marathon/chronos/translation.ts'
+import { toCsv } from '../../../../node/dialects/marathon/chronos/view.ts'
 import { loadCalendar, nextTime } from '../../../../node/schedules/calendar.ts'
 import type { Workload } from '../../../../scheduler/index.ts'
 import { PROPERTIES } from '../../../contract/dialects/suite.ts'
@@ -89,9 +89,9 @@ test('the graph keeps jobs of two namespaces apart, and each job on its line', (
     rowOf('shop/sum', { name: 'sum', command: 'b', parents: ['load'] }),
   ]
   const lines = ['load', 'shop/load', 'shop/sum'].map(name => `node,${name},fresh,idle\n`)
-  assert.is(csvOf(jobs), `${lines.join('')}link,shop/load,shop/sum\n`)
+  assert.is(toCsv(jobs), `${lines.join('')}link,shop/load,shop/sum\n`)
   const [odd] = [rowOf('a_b', { name: 'a\nb', command: 'a', schedule: 'R/2026-03-01T06:30:00Z/P1D' })]
-  assert.is(csvOf([odd!]), 'node,a b,fresh,idle\n')
+  assert.is(toCsv([odd!]), 'node,a b,fresh,idle\n')
 })
 
 test.run()

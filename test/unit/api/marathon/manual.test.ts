@@ -9,9 +9,9 @@ import {
 } from '../../../../node/api/manifests/shared-workload.ts'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
 import { withDefaults } from '../../../../node/dialects/marathon/apps/defaults.ts'
-import { receivedApp } from '../../../../node/dialects/marathon/apps/received.ts'
+import { normalizeApp } from '../../../../node/dialects/marathon/apps/normalize.ts'
 import { APPS } from '../../../../node/dialects/marathon/apps/translation.ts'
-import { JOBS } from '../../../../node/dialects/marathon/jobs/translation.ts'
+import { JOBS } from '../../../../node/dialects/marathon/chronos/translation.ts'
 import { PODS } from '../../../../node/dialects/marathon/pods/translation.ts'
 import type { ContainerSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
 
@@ -20,7 +20,7 @@ const appOf = (fields: JsonMap): Accepted =>
   acceptDocument(
     APPS,
     null,
-    withDefaults(receivedApp({ id: '/shop/web', ...fields }), { used: new Set(), before: null }),
+    withDefaults(normalizeApp({ id: '/shop/web', ...fields }), { used: new Set(), before: null }),
   )
 const podOf = (container: JsonMap, fields: JsonMap = {}): Accepted =>
   acceptDocument(PODS, null, {

@@ -4,7 +4,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { DocumentReader } from '../../../../node/api/manifests/document-reader.ts'
 import { hasCode } from '../../../../node/diagnostics/errors.ts'
-import { readSchedule, writeSchedule } from '../../../../node/dialects/marathon/jobs/times.ts'
+import { readSchedule, writeSchedule } from '../../../../node/dialects/marathon/chronos/times.ts'
 import { nextTime, validate } from '../../../../node/schedules/interval.ts'
 
 const CPU_MS_MAX = 250

@@ -3,14 +3,14 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { verbNamed } from '../../../../cli/commands/verbs.ts'
 import { readCall } from '../../../../cli/program.ts'
-import { SITE_OPTIONS, sitesOfFlags } from '../../../../cli/run/site-flags.ts'
+import { readSites, SITE_OPTIONS } from '../../../../cli/run/site-flags.ts'
 import { issueText, parseWorkload } from '../../../../node/dialects/native/workload-file.ts'
 
 const COMMAND = { options: SITE_OPTIONS, examples: [], run: async () => 0 }
 
 /** Each site with the types of its rules, or the issues. */
 const outline = (words: string): readonly string[] => {
-  const sites = sitesOfFlags(readCall(verbNamed('run')!, COMMAND, words.split(' ')).flags)
+  const sites = readSites(readCall(verbNamed('run')!, COMMAND, words.split(' ')).flags)
   const parsed = parseWorkload({ name: 'web', sites, pod: { containers: [{ image: 'nginx' }] } })
   if (!parsed.ok) return parsed.issues.map(issueText)
   return parsed.spec.sites!.map(({ host, path = '', rules = [] }) =>

@@ -3,7 +3,7 @@
  * skips the unit, and a failed assertion fails it. Pure.
  */
 import { invalid } from '../../../../diagnostics/errors.ts'
-import type { Section } from '../section.ts'
+import type { Section } from '../syntax/section.ts'
 import { quote, quoteGlob } from './shell.ts'
 
 /** Shell tests for the path in `$1`. */

@@ -3,9 +3,9 @@
  * and some specifiers. systemd never expands or executes anything in such a file, so the shell must not source it.
  * Instead, awk parses the file and prints quoted assignments. Pure.
  */
-import type { Command } from '../commands.ts'
-import type { Section } from '../section.ts'
-import { SCRIPT_SPECIFIERS } from '../words.ts'
+import type { Command } from '../syntax/commands.ts'
+import type { Section } from '../syntax/section.ts'
+import { SCRIPT_SPECIFIERS } from '../syntax/words.ts'
 import { hasSplitVariable, quoteGlob, shellFunction } from './shell.ts'
 
 const AWK_QUOTE = String.raw`BEGIN { Q = "\047" }

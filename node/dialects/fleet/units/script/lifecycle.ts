@@ -5,7 +5,7 @@
  * `unit.state` is `started` or `stopped`. Pure.
  */
 import type { ContainerSpec } from '../../../../../scheduler/index.ts'
-import type { Command, Commands } from '../commands.ts'
+import type { Command, Commands } from '../syntax/commands.ts'
 import { LOAD_ENVIRONMENT } from './environment.ts'
 import { formatExec, formatPlain, quote, shellFunction } from './shell.ts'
 

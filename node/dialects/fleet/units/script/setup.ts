@@ -3,7 +3,7 @@
  * and the user (systemd.exec(5)). Pure.
  */
 import { invalid } from '../../../../diagnostics/errors.ts'
-import type { Section } from '../section.ts'
+import type { Section } from '../syntax/section.ts'
 import { quote } from './shell.ts'
 
 const BASES = {

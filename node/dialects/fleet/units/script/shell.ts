@@ -2,8 +2,8 @@
  * Formats a unit's commands as shell code. To prevent injection, text from the unit is always quoted, and is never run
  * as a builtin, keyword or assignment. Pure.
  */
-import type { Command } from '../commands.ts'
-import type { Part, Word } from '../words.ts'
+import type { Command } from '../syntax/commands.ts'
+import type { Part, Word } from '../syntax/words.ts'
 
 export const quote = (text: string): string =>
   /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
