@@ -4,7 +4,7 @@ import { silentLog } from '../../node/diagnostics/log.ts'
 import { CLOSE_WITHIN_MS, closeAll } from '../../node/lifecycle/close-in-order.ts'
 import { virtualClock } from '../harness/virtual-clock.ts'
 
-test('the last opened is closed first, and one that fails keeps none open', async () => {
+test('resources are closed in reverse order, and a failed close does not block the rest', async () => {
   const closed: string[] = []
   const opened = [
     () => closed.push('first'),
@@ -16,7 +16,7 @@ test('the last opened is closed first, and one that fails keeps none open', asyn
   assert.is(opened.length, 0)
 })
 
-test('one that hangs is left behind after a while', async () => {
+test('a close that hangs is abandoned after a timeout', async () => {
   const clock = virtualClock()
   let isFirstClosed = false
   const opened = [

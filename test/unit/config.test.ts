@@ -8,7 +8,7 @@ const NAMES: Readonly<Record<string, readonly string[]>> = {
   'six.example': ['fd00::11'],
 }
 
-const config = (over: Partial<StartOptions>) =>
+const config = (overrides: Partial<StartOptions>) =>
   resolveConfig(
     {
       join: [],
@@ -29,12 +29,12 @@ const config = (over: Partial<StartOptions>) =>
       encryptsPods: false,
       sitePorts: null,
       siteProxy: 'own',
-      ...over,
+      ...overrides,
     },
     async name => NAMES[name] ?? [],
   )
 
-test('a cluster is on one machine when its node is reached at a loopback address', async () => {
+test('a cluster is single-machine if its node is reachable only at a loopback address', async () => {
   const isOneMachine = async (listen: string, ...advertise: readonly string[]): Promise<boolean> =>
     (await config({ listen, advertise })).isOneMachine
   assert.ok(await isOneMachine('127.0.0.1:7701'))
@@ -42,21 +42,21 @@ test('a cluster is on one machine when its node is reached at a loopback address
   assert.ok(await isOneMachine('localhost:7701'))
   assert.ok(await isOneMachine('[::1]:7701'))
   assert.not(await isOneMachine('10.0.0.11:7701'))
-  assert.not(await isOneMachine('127.0.0.1:7701', '10.0.0.11'), 'others come through a tunnel')
+  assert.not(await isOneMachine('127.0.0.1:7701', '10.0.0.11'), 'other nodes connect through a tunnel')
 })
 
-test('a node is reached where it was said, best first, and else where it listens', async () => {
-  const said = await config({
+test('a node advertises up to four given addresses in order, and defaults to its listen address', async () => {
+  const advertised = await config({
     listen: '10.0.0.11:7701',
     advertise: ['203.0.113.7', '10.0.0.11', '203.0.113.7'],
   })
-  assert.equal([said.address, said.addresses], ['203.0.113.7', ['203.0.113.7', '10.0.0.11']])
+  assert.equal([advertised.address, advertised.addresses], ['203.0.113.7', ['203.0.113.7', '10.0.0.11']])
   assert.equal((await config({ listen: '10.0.0.11:7701' })).addresses, ['10.0.0.11'])
   const many = Array.from({ length: 5 }, (_, n) => `10.0.0.${n}`)
   assert.is((await failureFrom(config({ advertise: many }))).code, 'E_INVALID')
 })
 
-test('pods are published on the one IP address that a name stands for', async () => {
+test('a hostname in --listen or --advertise resolves to one IP address for pods, preferably IPv4', async () => {
   const listening = await config({ listen: 'ash.example:7701' })
   assert.equal(listening.listen, { host: '10.0.0.11', port: 7701 })
   assert.equal([listening.address, listening.addresses], ['10.0.0.11', ['ash.example']])
@@ -64,11 +64,11 @@ test('pods are published on the one IP address that a name stands for', async ()
   assert.is((await config({ advertise: ['six.example'] })).address, 'fd00::11')
 })
 
-test('a name without an address is refused with the flag that named it', async () => {
-  for (const over of [{ listen: 'nowhere.example:7701' }, { advertise: ['nowhere.example'] }]) {
-    const failure = await failureFrom(config(over))
+test('an unresolvable hostname is rejected, and the error names the flag', async () => {
+  for (const overrides of [{ listen: 'nowhere.example:7701' }, { advertise: ['nowhere.example'] }]) {
+    const failure = await failureFrom(config(overrides))
     assert.is(failure.code, 'E_INVALID')
-    assert.match(failure.message, Object.keys(over)[0] as string)
+    assert.match(failure.message, Object.keys(overrides)[0] as string)
   }
 })
 

@@ -1,4 +1,7 @@
-/** Texts from users cost time and memory in proportion to their length. Each case takes seconds or gigabytes with a naive pattern or expansion. */
+/**
+ * Parsing user input must take time and memory linear in its length (no ReDoS, no "billion laughs"). Each case takes
+ * seconds or gigabytes with a naive regular expression or expansion.
+ */
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -39,7 +42,7 @@ const CASES: Readonly<Record<string, () => unknown>> = {
   'the schedule of a CronJob': () => [parseSchedule(`@every ${many('1', 3_000)}`), parseSchedule(many('1'))],
   'a Kubernetes quantity': () => canonicalQuantity(`0.${many('1', 3_000_000)}`),
   'unclosed arguments in a Dockerfile': () => imagesIn(`FROM ${many('${a:-', 50_000)}`, {}),
-  'stars in the key of a pull secret': () =>
+  'wildcards in the key of a pull secret': () =>
     credentialsFor([[`${many('*a', 9)}b.test`, 1]], `${many('a', 40)}.test/app`),
   'brackets in the key of a pull secret': () => credentialsFor([[`${many('[')}.test`, 1]], 'a.test/app'),
   'slashes in the key of a pull secret': () => isKeyOf(`${many('/')}\n`, 'a.test'),
@@ -47,7 +50,7 @@ const CASES: Readonly<Record<string, () => unknown>> = {
 }
 
 for (const [name, run] of Object.entries(CASES))
-  test(`little CPU time is spent on ${name}`, () => {
+  test(`pathological input takes little CPU time: ${name}`, () => {
     const before = process.cpuUsage()
     try {
       run()
@@ -58,7 +61,7 @@ for (const [name, run] of Object.entries(CASES))
     assert.ok(user + system < CPU_MS_MAX * 1_000, `it took ${Math.round((user + system) / 1_000)} ms`)
   })
 
-test('variables of a container that double each other are refused', () => {
+test('container environment variables that expand exponentially are rejected', () => {
   const variables = doubling((name, last) => `${name}=$(${last})$(${last})`).map(line => line.split('='))
   assert.throws(
     () => expandAll({ A0: 'x', ...Object.fromEntries(variables) }, new Map()),
@@ -66,7 +69,7 @@ test('variables of a container that double each other are refused', () => {
   )
 })
 
-test('arguments of a Dockerfile that double each other name no image', () => {
+test('Dockerfile arguments that expand exponentially yield no image name', () => {
   const lines = [
     'ARG A0=x',
     ...doubling((name, last) => `ARG ${name}=$${last}$${last}`),
@@ -79,7 +82,7 @@ test('arguments of a Dockerfile that double each other name no image', () => {
   )
 })
 
-test('a Swarm placeholder refuses a long label', () => {
+test('a Swarm placeholder rejects an overlong label', () => {
   assert.throws(() => withVariables('{{ .Service.Labels.long }}', 'Env', SERVICE), /at most 1024 characters/)
 })
 

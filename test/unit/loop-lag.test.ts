@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import type { Clock } from '../../node/async/clock.ts'
 import { LoopLag } from '../../node/measures/loop-lag.ts'
 
-/** A loop that gets to a timer only when it is told to. */
+/** A fake event loop that fires its timers only when the test calls `reach`. */
 const createLoop = () => {
   let nowMs = 0
   const waiting: (() => void)[] = []
@@ -22,7 +22,7 @@ const createLoop = () => {
   return { lag: new LoopLag(clock), reach }
 }
 
-test('the loop is as late as the latest of its timers', () => {
+test('the event loop lag is the maximum delay of its timers', () => {
   const { lag, reach } = createLoop()
   const fired: string[] = []
   lag.clock.after(100, () => fired.push('one'))
@@ -37,7 +37,7 @@ test('the loop is as late as the latest of its timers', () => {
   assert.equal(fired, ['one', 'two', 'three'])
 })
 
-test('a delay is told for one window more, and then forgotten', () => {
+test('a delay is reported for one more window, and then expires', () => {
   const { lag, reach } = createLoop()
   lag.clock.after(50, () => undefined)
   reach(500)

@@ -7,7 +7,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { keepCompiled, workerEnvironment } from '../../node/measures/memory-use.ts'
 
-const answerOf = (code: string, env: NodeJS.ProcessEnv): Promise<unknown> =>
+const runInWorker = (code: string, env: NodeJS.ProcessEnv): Promise<unknown> =>
   new Promise((resolve, reject) => {
     const worker = new Worker(code, { eval: true, env })
     worker.once('message', resolve)
@@ -15,21 +15,21 @@ const answerOf = (code: string, env: NodeJS.ProcessEnv): Promise<unknown> =>
   })
 
 const MODULE = new URL('../../node/measures/memory-use.ts', import.meta.url).href
-const TELLS_ENVIRONMENT = `
+const POST_ENVIRONMENT = `
   import('${MODULE}').then(({ workerEnvironment }) =>
     require('node:worker_threads').parentPort.postMessage(workerEnvironment()))`
 
-const TELLS_ITS_CACHE = `
+const POST_CACHE_DIRECTORY = `
   const { getCompileCacheDir } = require('node:module')
   require('node:worker_threads').parentPort.postMessage(getCompileCacheDir() ?? 'none')`
 
-test('a worker has no cache where the program has none, and the one of the program where it has one', async () => {
-  // The test itself may have one.
-  assert.equal(await answerOf(TELLS_ENVIRONMENT, {}), {})
+test('a worker shares the compile cache of the daemon, and has none if the daemon has none', async () => {
+  // This case runs in a worker, because the test process may have a compile cache.
+  assert.equal(await runInWorker(POST_ENVIRONMENT, {}), {})
   const directory = mkdtempSync(join(tmpdir(), 'tutti-footprint-'))
   try {
     module.enableCompileCache(directory)
-    assert.is(await answerOf(TELLS_ITS_CACHE, workerEnvironment()), module.getCompileCacheDir())
+    assert.is(await runInWorker(POST_CACHE_DIRECTORY, workerEnvironment()), module.getCompileCacheDir())
     keepCompiled()
   } finally {
     rmSync(directory, { recursive: true, force: true })

@@ -12,21 +12,21 @@ const guarded = () => {
   return { emitter, reasons, release }
 }
 
-test('a stream of libp2p that ended under the hands of its writer ends no node', () => {
+test('a write to a closed libp2p stream does not stop the daemon', () => {
   const { emitter, reasons } = guarded()
   emitter.emit('uncaughtException', new StreamStateError('Cannot write to a stream that is closed'))
   emitter.emit('unhandledRejection', new StreamStateError('Cannot write to a stream that is closing'))
   assert.equal(reasons, [])
 })
 
-test('anything else that nobody caught ends the node, with its reason', () => {
+test('any other uncaught exception or rejection stops the daemon, with its message', () => {
   const { emitter, reasons } = guarded()
   emitter.emit('uncaughtException', new TypeError('x is not a function'))
   emitter.emit('unhandledRejection', 'a text')
   assert.equal(reasons, ['x is not a function', 'a text'])
 })
 
-test('a node that has stopped guards no more', () => {
+test('releasing the guard removes its listeners', () => {
   const { emitter, release } = guarded()
   release()
   assert.is(emitter.listenerCount('uncaughtException') + emitter.listenerCount('unhandledRejection'), 0)

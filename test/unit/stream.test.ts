@@ -13,7 +13,7 @@ const collect = async <T>(values: AsyncIterable<T>): Promise<T[]> => {
   return all
 }
 
-/** A source that is fed by hand and tells how far it was read. */
+/** A source that the test feeds manually, and that reports how many values were read. */
 const tap = <T>() => {
   const queue: T[] = []
   let ended = false
@@ -49,7 +49,7 @@ const tap = <T>() => {
   }
 }
 
-const turns = async (): Promise<void> => {
+const flushMicrotasks = async (): Promise<void> => {
   for (let turn = 0; turn < 20; turn++) await Promise.resolve()
 }
 
@@ -58,7 +58,7 @@ test('ordered sources merge into one ordered stream', async () => {
   assert.equal(await collect(merged), [1, 2, 3, 4, 9, 10])
 })
 
-test('merging holds one value of each source', async () => {
+test('an ordered merge buffers one value per source', async () => {
   const [a, b] = [tap<number>(), tap<number>()]
   a.push(1, 2, 3)
   b.push(4, 5, 6)
@@ -66,18 +66,18 @@ test('merging holds one value of each source', async () => {
   assert.is((await merged.next()).value, 1)
   assert.is(a.readCount() + b.readCount(), 2)
   await merged.return(undefined)
-  await turns()
-  assert.ok(a.isReturned() && b.isReturned(), 'the sources end with their reader')
+  await flushMicrotasks()
+  assert.ok(a.isReturned() && b.isReturned(), 'the sources are closed when the reader returns')
 })
 
-test('a fan-in gives the values as they come, ends with its last source, and holds one value of each', async () => {
+test('a fan-in yields values as they arrive, buffers one per source, and ends with its last source', async () => {
   const merged = createFanIn<string>(new AbortController().signal)
   const [a, b] = [tap<string>(), tap<string>()]
   merged.add(a.values)
   merged.add(b.values)
   merged.seal()
   a.push('a1', 'a2', 'a3')
-  await turns()
+  await flushMicrotasks()
   assert.is(a.readCount(), 1)
   const values = merged.values[Symbol.asyncIterator]()
   assert.is((await values.next()).value, 'a1')
@@ -93,9 +93,9 @@ test('a fan-in that is not sealed waits for more sources until it is aborted', a
   const abort = new AbortController()
   const merged = createFanIn<string>(abort.signal)
   const all = collect(merged.values)
-  await turns()
+  await flushMicrotasks()
   merged.add(from('late'))
-  await turns()
+  await flushMicrotasks()
   abort.abort()
   assert.equal(await all, ['late'])
 })
@@ -117,7 +117,7 @@ test('a source that fails ends the fan-in with its error', async () => {
   assert.is(thrown, 'broken')
 })
 
-test('when the reader leaves, the sources of a fan-in end', async () => {
+test('the sources of a fan-in are closed when the reader returns', async () => {
   const merged = createFanIn<string>(new AbortController().signal)
   const a = tap<string>()
   merged.add(a.values)
@@ -125,18 +125,18 @@ test('when the reader leaves, the sources of a fan-in end', async () => {
   const values = merged.values[Symbol.asyncIterator]()
   await values.next()
   await values.return?.()
-  await turns()
+  await flushMicrotasks()
   a.push('three')
-  await turns()
+  await flushMicrotasks()
   assert.ok(a.isReturned())
 })
 
-test('silence is filled with beats, and talk is not', async () => {
+test('heartbeats are inserted only while the source is idle', async () => {
   const clock = virtualClock()
   const source = tap<string>()
   const values = withHeartbeats(source.values, 'beat', 100, clock)
   const first = values.next()
-  await turns()
+  await flushMicrotasks()
   clock.advance(100)
   assert.is((await first).value, 'beat')
   source.push('word')
@@ -145,7 +145,7 @@ test('silence is filled with beats, and talk is not', async () => {
   assert.is((await values.next()).done, true)
 })
 
-test('a sender that falls silent for too long is given up', async () => {
+test('a source that is idle beyond the deadline fails', async () => {
   const clock = virtualClock()
   const source = tap<string>()
   const values = withDeadline(source.values, 100, clock, () => new Error('silent'))
@@ -155,7 +155,7 @@ test('a sender that falls silent for too long is given up', async () => {
     () => null,
     (error: Error) => error.message,
   )
-  await turns()
+  await flushMicrotasks()
   clock.advance(100)
   assert.is(await late, 'silent')
 })

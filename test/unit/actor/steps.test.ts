@@ -12,20 +12,20 @@ function* stepsOf(clock: VirtualClock, count: number): Steps<string> {
   return 'done'
 }
 
-test('a turn ends after a few milliseconds, and the next one goes on', () => {
+test('a time slice ends after a few milliseconds, and the next slice resumes the work', () => {
   const clock = virtualClock()
   const steps = stepsOf(clock, 10)
-  let turnCount = 0
-  for (let end = null; end === null; turnCount++) {
+  let sliceCount = 0
+  for (let end = null; end === null; sliceCount++) {
     const startedMs = clock.monotonicMs()
     end = runSlice(steps, clock)
     assert.ok(clock.monotonicMs() - startedMs < 6)
     if (end !== null) assert.equal(end, { result: 'done' })
   }
-  assert.is(turnCount, 3)
+  assert.is(sliceCount, 3)
 })
 
-test('between turns, the event loop does its other work', async () => {
+test('runInSlices yields to the event loop between time slices', async () => {
   const clock = virtualClock()
   let pauseCount = 0
   const after = (_delayMs: number, action: () => void) => {

@@ -6,8 +6,8 @@ import { createActorSystem } from '../../../node/actor/system.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 
-/** A system whose turns run only when asked to. */
-const scene = () => {
+/** An actor system whose scheduled work runs only when the test calls `settle`. */
+const setUp = () => {
   const clock = virtualClock()
   const turns: (() => void)[] = []
   const fatal: string[] = []
@@ -31,22 +31,22 @@ const recorder =
   })
 
 test('messages arrive one at a time in the order they were sent', () => {
-  const { system, settle } = scene()
+  const { system, settle } = setUp()
   const seen: number[] = []
   const actor = system.spawn('a', recorder(seen))
   for (let i = 0; i < 500; i++) actor.send(i)
-  assert.is(seen.length, 0, 'sending runs nothing')
+  assert.is(seen.length, 0, 'send does not deliver synchronously')
   settle()
   assert.equal(seen, [...Array(500).keys()])
 })
 
 test('`afterSending` delivers after the sent messages, and not after a restart', () => {
-  const { system, settle, clock } = scene()
+  const { system, settle, clock } = setUp()
   const seen: string[] = []
-  let life = 0
+  let incarnation = 0
   const other = system.spawn('other', recorder(seen))
   const actor = system.spawn<string>('a', () => {
-    const mine = ++life
+    const mine = ++incarnation
     return {
       receive(message, ctx) {
         seen.push(`${mine}:${message}`)
@@ -66,11 +66,11 @@ test('`afterSending` delivers after the sent messages, and not after a restart',
   clock.advance(100)
   settle()
   assert.equal(seen.slice(3), ['1:y', '1:poison', 'first'])
-  assert.is(life, 2)
+  assert.is(incarnation, 2)
 })
 
-test('a full mailbox follows its rule and counts what it dropped', () => {
-  const { system, settle } = scene()
+test('a full mailbox applies its overflow policy and counts dropped messages', () => {
+  const { system, settle } = setUp()
   const newest: number[] = []
   const oldest: number[] = []
   const dropOld = system.spawn('old', recorder(newest), { mailboxMax: 3, overflow: 'drop-oldest' })
@@ -89,11 +89,11 @@ test('a full mailbox follows its rule and counts what it dropped', () => {
 })
 
 test('a crash restarts the actor from its factory after a delay, without the message that crashed it', () => {
-  const { system, settle, clock } = scene()
+  const { system, settle, clock } = setUp()
   const seen: string[] = []
-  let life = 0
+  let incarnation = 0
   const actor = system.spawn<string>('a', () => {
-    const mine = ++life
+    const mine = ++incarnation
     return {
       receive(message) {
         if (message === 'poison') throw new Error('poisoned')
@@ -112,7 +112,7 @@ test('a crash restarts the actor from its factory after a delay, without the mes
 })
 
 test('the fourth crash within a minute escalates, and is fatal for a root actor', () => {
-  const { system, settle, clock, fatal } = scene()
+  const { system, settle, clock, fatal } = setUp()
   const root = system.spawn<string>('root', () => {
     let child: ActorRef<string> | null = null
     return {
@@ -132,7 +132,7 @@ test('the fourth crash within a minute escalates, and is fatal for a root actor'
     clock.advance(5_000)
     settle()
   }
-  assert.is(system.statuses()[0]?.restartCount, 0, 'three restarts are the child’s own')
+  assert.is(system.statuses()[0]?.restartCount, 0, 'the first three crashes restart only the child')
   for (let crash = 0; crash < 13; crash++) {
     root.send('go')
     settle()
@@ -144,13 +144,13 @@ test('the fourth crash within a minute escalates, and is fatal for a root actor'
 })
 
 test('timers and piped results from before a restart are not delivered', async () => {
-  const { system, settle, clock } = scene()
+  const { system, settle, clock } = setUp()
   const seen: string[] = []
   let release: (text: string) => void = () => {}
-  let life = 0
+  let incarnation = 0
   const actor = system.spawn<string>('a', () => ({
     start(ctx) {
-      if (++life > 1) return
+      if (++incarnation > 1) return
       ctx.after(1_000, 'late timer')
       ctx.pipe(
         new Promise<string>(resolve => {
@@ -174,11 +174,11 @@ test('timers and piped results from before a restart are not delivered', async (
   clock.advance(2_000)
   settle()
   assert.equal(seen, [])
-  assert.is(life, 2)
+  assert.is(incarnation, 2)
 })
 
-test('a failed promise comes back as a message', async () => {
-  const { system, settle } = scene()
+test('a rejected piped promise is delivered as a message', async () => {
+  const { system, settle } = setUp()
   const seen: string[] = []
   system.spawn<string>('a', () => ({
     start: ctx =>
@@ -196,7 +196,7 @@ test('a failed promise comes back as a message', async () => {
 })
 
 test('children stop before their parent, each once', () => {
-  const { system, settle } = scene()
+  const { system, settle } = setUp()
   const ended: string[] = []
   const parent = system.spawn<never>('parent', () => ({
     start(ctx: ActorContext<never>) {
@@ -217,7 +217,7 @@ test('children stop before their parent, each once', () => {
 })
 
 test('ask resolves with the reply and rejects at its deadline', async () => {
-  const { system, settle, clock } = scene()
+  const { system, settle, clock } = setUp()
   const actor = system.spawn<{ readonly text: string; readonly replyTo: ActorRef<string> }>('a', () => ({
     receive(message) {
       if (message.text !== 'silence') message.replyTo.send(message.text.toUpperCase())
@@ -244,8 +244,8 @@ test('ask resolves with the reply and rejects at its deadline', async () => {
   assert.is(failure, 'E_TIMEOUT')
 })
 
-test('an overflowing mailbox whose rule is crash restarts the actor', () => {
-  const { system, settle, clock } = scene()
+test('a mailbox overflow restarts the actor under the default crash policy', () => {
+  const { system, settle, clock } = setUp()
   const seen: number[] = []
   const actor = system.spawn('a', recorder(seen), { mailboxMax: 2 })
   settle()

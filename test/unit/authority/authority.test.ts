@@ -1,4 +1,4 @@
-/** The cluster's own certificates: what the platform thinks of them, and how a client tells whose they are. */
+/** Certificates issued by the cluster CA: X.509 validity, and how a client verifies the CA against a token's pin. */
 import { createHash, X509Certificate } from 'node:crypto'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -20,16 +20,16 @@ const HOSTS = [
 const cluster = generateCluster(NOW_MS)
 
 const chainOf = (pem: string): readonly [X509Certificate, X509Certificate] => {
-  const [own = '', authority = ''] = pem.split(/(?<=-----END CERTIFICATE-----\n)/)
-  return [new X509Certificate(own), new X509Certificate(authority)]
+  const [own = '', ca = ''] = pem.split(/(?<=-----END CERTIFICATE-----\n)/)
+  return [new X509Certificate(own), new X509Certificate(ca)]
 }
 
 const issued = (of = cluster, facts = {}) =>
   chainOf(issue(of, { name: 'ash', hosts: HOSTS, nowMs: NOW_MS, ...facts }).cert)
 
-test('a certificate names the server’s hosts, is short-lived and signed by the authority', () => {
-  const [own, authority] = issued()
-  assert.ok(own.checkIssued(authority) && own.verify(authority.publicKey))
+test('a server certificate lists its hosts, is short-lived, and is signed by the CA', () => {
+  const [own, ca] = issued()
+  assert.ok(own.checkIssued(ca) && own.verify(ca.publicKey))
   assert.not.ok(own.ca)
   for (const host of HOSTS.slice(0, 2)) assert.ok(own.checkHost(host), host)
   for (const address of HOSTS.slice(2)) assert.ok(own.checkIP(address), address)
@@ -39,7 +39,7 @@ test('a certificate names the server’s hosts, is short-lived and signed by the
   assert.is(own.validToDate.getTime(), Math.floor((NOW_MS + CERTIFICATE_LIFE_MS) / 1_000) * 1_000)
 })
 
-test('all members have the same authority at any time', () => {
+test('every member derives the same CA certificate at any time', () => {
   const [first] = [issued()[1]]
   const [own, second] = issued(structuredClone(cluster), { name: 'birch', nowMs: NOW_MS + 1e9 })
   assert.ok(own.checkIssued(first) && own.verify(first.publicKey))
@@ -64,7 +64,7 @@ test('the signed part of the CA certificate is byte-identical to that of release
   )
 })
 
-test('addresses with a zone or a dotted end are encoded', () => {
+test('IPv6 addresses with a zone id or an embedded IPv4 address are encoded', () => {
   const [own] = issued(cluster, { hosts: ['fe80::a:1%eth0', '::ffff:1.2.3.4'] })
   assert.ok(own.checkIP('fe80::a:1') && own.checkIP('::ffff:102:304'), own.subjectAltName)
 })
@@ -74,20 +74,20 @@ test('dates after 2049 are encoded correctly', () => {
   assert.is(issued(old)[1].validToDate.getUTCFullYear(), 2074)
 })
 
-test('only the authority of the cluster matches the pin of its tokens', () => {
+test('only the CA certificate of the cluster matches the pin in its tokens', () => {
   const pin = pinOf(cluster.publicKey)
-  const [own, authority] = issued()
-  assert.ok(isEndorsed(authority, pin))
-  assert.not.ok(isEndorsed(own, pin), 'a server is no authority')
-  assert.not.ok(isEndorsed(authority, pinOf(generateCluster(0).publicKey)))
+  const [own, ca] = issued()
+  assert.ok(isEndorsed(ca, pin))
+  assert.not.ok(isEndorsed(own, pin), 'a server certificate is not the CA certificate')
+  assert.not.ok(isEndorsed(ca, pinOf(generateCluster(0).publicKey)))
   assert.not.ok(isEndorsed(issued(generateCluster(NOW_MS))[1], pin))
 })
 
-test('an endorsement is only valid for its authority, and needs the key', () => {
+test('an endorsement requires the cluster key and cannot be copied to another CA certificate', () => {
   const pin = pinOf(cluster.publicKey)
-  const thief = generateCluster(NOW_MS)
-  // It says that it is the cluster, and signs with a key of its own.
-  const claimed = issued({ ...thief, publicKey: cluster.publicKey })[1]
+  const forger = generateCluster(NOW_MS)
+  // The forged CA claims the cluster's public key, but signs with a different private key.
+  const claimed = issued({ ...forger, publicKey: cluster.publicKey })[1]
   assert.not.ok(isEndorsed(claimed, pin))
   const [mark, length] = [Buffer.from(cluster.publicKey, 'base64'), 96]
   const genuine = issued()[1].raw

@@ -1,4 +1,4 @@
-/** When certificates are issued anew, and that nobody who is connected notices. */
+/** Renewal of a node's TLS certificate, which must not disturb open connections. */
 import { createServer, request } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import type { TLSSocket } from 'node:tls'
@@ -14,13 +14,13 @@ import { virtualClock } from '../../harness/virtual-clock.ts'
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
 
-/** Its time ends with the present, in which the platform checks. */
+/** The virtual clock starts 21 days in the past, because TLS validates the renewed certificate against real time. */
 const setUp = (cluster: Cluster | null) => {
   const clock = virtualClock(Date.now() - 21 * DAY_MS)
   const all: Issued[] = []
   let known = cluster
   let listener: (() => void) | null = null
-  const keeper = startRenewal(
+  const renewal = startRenewal(
     {
       cluster: () => known,
       subscribe(next) {
@@ -39,7 +39,7 @@ const setUp = (cluster: Cluster | null) => {
   return {
     clock,
     all,
-    keeper,
+    keeper: renewal,
     learn(next: Cluster) {
       known = next
       listener?.()
@@ -57,7 +57,7 @@ test('a certificate is issued as soon as the cluster’s key is known', () => {
   assert.not.ok(isListening())
 })
 
-test('a certificate is renewed at two thirds of its life', () => {
+test('a certificate is renewed at two thirds of its lifetime', () => {
   const { all, clock } = setUp(generateCluster(0))
   clock.advance(19 * DAY_MS)
   assert.is(all.length, 1)
@@ -66,46 +66,49 @@ test('a certificate is renewed at two thirds of its life', () => {
   clock.advance(70 * DAY_MS)
   assert.is(all.length, 5)
   for (const [position, { fromMs }] of all.slice(1).entries())
-    assert.ok(fromMs < (all[position]?.untilMs ?? 0) - 9 * DAY_MS, 'long before the former one ends')
+    assert.ok(
+      fromMs < (all[position]?.untilMs ?? 0) - 9 * DAY_MS,
+      'renewal happens long before the previous certificate expires',
+    )
 })
 
-test('no certificate is issued after the stop', () => {
-  const { all, clock, keeper, isListening } = setUp(generateCluster(0))
-  keeper.stop()
+test('no certificate is issued after renewal is stopped', () => {
+  const { all, clock, keeper: renewal, isListening } = setUp(generateCluster(0))
+  renewal.stop()
   clock.advance(100 * DAY_MS)
   assert.is(all.length, 1)
   assert.not.ok(isListening())
 })
 
-test('new connections get the new certificate, and open ones stay', async () => {
+test('after a renewal, new connections get the new certificate and existing connections stay open', async () => {
   const server = createServer((_request, response) => response.end('here'))
   const cluster = generateCluster(Date.now())
-  const { all, clock, keeper } = setUp(cluster)
+  const { all, clock, keeper: renewal } = setUp(cluster)
   const use = (): void => server.setSecureContext(all.at(-1) as Issued)
   use()
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   const { port } = server.address() as AddressInfo
   const { Agent } = await import('node:https')
   const agent = new Agent({ keepAlive: true, maxSockets: 1 })
-  const ask = (options: object): Promise<{ serial: string; socket: TLSSocket }> =>
+  const connect = (options: object): Promise<{ serial: string; socket: TLSSocket }> =>
     new Promise((resolve, reject) => {
       const ca = all[0]?.cert.split(/(?<=-----END CERTIFICATE-----\n)/)[1]
-      const asked = request({ host: '127.0.0.1', port, ca, ...options }, response => {
+      const outgoing = request({ host: '127.0.0.1', port, ca, ...options }, response => {
         const socket = response.socket as TLSSocket
         const serial = socket.getPeerCertificate().serialNumber
         response.resume().once('end', () => resolve({ serial, socket }))
       })
-      asked.once('error', reject)
-      asked.end()
+      outgoing.once('error', reject)
+      outgoing.end()
     })
-  const before = await ask({ agent })
+  const before = await connect({ agent })
   clock.advance(21 * DAY_MS)
   use()
-  const [same, fresh] = [await ask({ agent }), await ask({ agent: false })]
+  const [same, fresh] = [await connect({ agent }), await connect({ agent: false })]
   assert.is(same.socket, before.socket)
   assert.is(same.serial, before.serial)
   assert.is.not(fresh.serial, before.serial)
-  keeper.stop()
+  renewal.stop()
   agent.destroy()
   server.closeAllConnections()
   await new Promise(resolve => server.close(resolve))

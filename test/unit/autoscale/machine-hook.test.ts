@@ -9,7 +9,7 @@ import type { HookCall } from '../../../scheduler/index.ts'
 
 const CALL: HookCall = { id: 'm1', action: 'add', count: 2, reason: 'web.3 waits' }
 
-const test = suite('hook for machines')
+const test = suite('cluster autoscaler hook')
 let folder = ''
 let server: Server
 let url = ''
@@ -33,47 +33,50 @@ test.after(() => {
   rmSync(folder, { recursive: true })
 })
 
-const program = (lines: string): string => {
+const writeScript = (lines: string): string => {
   const path = join(folder, 'machines')
   writeFileSync(path, `#!/bin/sh\n${lines}\n`)
   chmodSync(path, 0o700)
   return path
 }
 
-const refusal = (hook: Parameters<typeof callHook>[0]): Promise<string> =>
+const callForError = (hook: Parameters<typeof callHook>[0]): Promise<string> =>
   callHook(hook, CALL).then(
     () => 'none',
     (thrown: Error) => thrown.message,
   )
 
-test('a webhook gets the call as JSON, and refuses by its status', async () => {
+test('a webhook receives the call as JSON, and an error status or a redirect fails the call', async () => {
   await callHook({ type: 'webhook', url }, CALL)
   assert.equal(JSON.parse(body), CALL)
   status = 500
-  assert.is(await refusal({ type: 'webhook', url }), 'the webhook responded with status 500')
+  assert.is(await callForError({ type: 'webhook', url }), 'the webhook responded with status 500')
   status = 302
-  assert.match(await refusal({ type: 'webhook', url }), /did not respond/, 'it is not followed elsewhere')
+  assert.match(await callForError({ type: 'webhook', url }), /did not respond/, 'redirects are not followed')
 })
 
-test('a command gets the same on its input, and no variables of the node', async () => {
+test("a hook command receives the call on stdin, and does not inherit the daemon's environment variables", async () => {
   process.env.TUTTI_TOKEN_OF_TEST = 'secret'
   const out = join(folder, 'out')
-  await callHook({ type: 'command', program: program(`cat > ${out}; env >> ${out}`) }, CALL)
+  await callHook({ type: 'command', program: writeScript(`cat > ${out}; env >> ${out}`) }, CALL)
   delete process.env.TUTTI_TOKEN_OF_TEST
   const [first = '', ...variables] = readFileSync(out, 'utf8').split('\n')
   assert.equal(JSON.parse(first), CALL)
   assert.not.ok(variables.some(line => line.includes('secret')))
 })
 
-test('a command refuses by its exit code, also when it does not read its input', async () => {
-  assert.match(await refusal({ type: 'command', program: program('exit 3') }), /exit code 3/)
-  assert.match(await refusal({ type: 'command', program: join(folder, 'none') }), /failed to start: ENOENT/)
+test('a hook command fails the call by exiting non-zero without reading stdin, or by failing to start', async () => {
+  assert.match(await callForError({ type: 'command', program: writeScript('exit 3') }), /exit code 3/)
+  assert.match(
+    await callForError({ type: 'command', program: join(folder, 'none') }),
+    /failed to start: ENOENT/,
+  )
 })
 
-test('a command that does not start leaves no timer behind', async () => {
+test('a hook command that fails to start leaks no timer', async () => {
   const countTimers = (): number => process.getActiveResourcesInfo().filter(kind => kind === 'Timeout').length
   const before = countTimers()
-  await refusal({ type: 'command', program: join(folder, 'none') })
+  await callForError({ type: 'command', program: join(folder, 'none') })
   assert.ok(countTimers() <= before, 'no timer keeps the process alive')
 })
 

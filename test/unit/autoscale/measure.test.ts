@@ -19,7 +19,7 @@ const idle: Omit<ContainerUse, 'pod' | 'container'> = {
 
 const none = (): never => assert.unreachable('no other node has pods') as never
 
-test('the use of all containers of a pod counts, and connections count by the second', async () => {
+test("a pod's usage is the sum over its containers, and connections are measured per second", async () => {
   const world = new World().init('ash').apply({ count: 1 }).settle()
   const [pod] = world.running()
   const query = { url: 'http://prometheus', query: 'sum(jobs)', value: 1 }
@@ -49,15 +49,15 @@ test('the use of all containers of a pod counts, and connections count by the se
   const use = async () => (await measure([workload])).get('web')?.pods[0]
   assert.equal(await use(), { cpuMillis: 500, memoryBytes: null, connections: null })
   ;[monotonicMs, acceptedConnections, queryMs] = [5_000, 150, 0]
-  assert.is((await use())?.connections, 10, 'a slow query changes nothing')
+  assert.is((await use())?.connections, 10, 'a slow query does not skew the connection rate')
 })
 
-test('a query that fails again and again is told once, with its reason', async () => {
+test('a query that keeps failing for the same reason is logged once', async () => {
   const world = new World().init('ash').apply({ count: 1 }).settle()
   const query = { url: 'http://prometheus', query: 'sum(jobs)', value: 1 }
   const row = world.state.workloads.get('web')!
   const workload = { ...row, spec: { ...row.spec, autoscale: { min: 1, max: 9, query } } }
-  const told: unknown[] = []
+  const logged: unknown[] = []
   let why: string | null = 'it has the status 422'
   const measure = createMeasure({
     self: id('ash'),
@@ -69,13 +69,13 @@ test('a query that fails again and again is told once, with its reason', async (
       throw new Failure('E_UNREACHABLE', { message: 'no answer', why })
     },
     clock: virtualClock(),
-    log: { warn: (_: string, { reason }: { readonly reason: string }) => told.push(reason) } as never,
+    log: { warn: (_: string, { reason }: { readonly reason: string }) => logged.push(reason) } as never,
   })
   for (const next of [why, why, 'it is too long', null, 'it is too long']) {
     why = next
     await measure([workload])
   }
-  assert.equal(told, ['it has the status 422', 'it is too long', 'it is too long'])
+  assert.equal(logged, ['it has the status 422', 'it is too long', 'it is too long'])
 })
 
 test.run()

@@ -3,9 +3,9 @@ import * as assert from 'uvu/assert'
 import { newsOf as newsOfSerf } from '../../bench/membership/serf.ts'
 import { newsOf as newsOfTutti } from '../../bench/membership/tutti.ts'
 
-const test = suite('what the membership bench reads from logs')
+const test = suite('log parsing of the membership benchmark')
 
-test('Serf tells of each member that joins or fails, and a probe that failed is no verdict', () => {
+test('Serf logs yield join and failure events, and a failed probe yields none', () => {
   const lines = [
     '    2026/11/24 17:23:29 [INFO] serf: EventMemberJoin: a2 10.78.0.2',
     '    2026/11/24 17:23:36 [INFO] memberlist: Suspect a2 has failed, no acks received',
@@ -20,7 +20,7 @@ test('Serf tells of each member that joins or fails, and a probe that failed is 
   ])
 })
 
-test('a node tells who it is, and what gossip thinks of the others', () => {
+test("Tutti logs yield the node's identity and the alive and dead events of gossip", () => {
   const lines = [
     '   identity 12D3KooWA · runtime process · data /var/lib/tutti',
     '{"level":30,"time":1,"actor":"swim","member":"12D3KooWB","before":null,"incarnation":0,"msg":"member-alive"}',

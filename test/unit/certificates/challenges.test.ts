@@ -1,10 +1,10 @@
-/** Which HTTP-01 tokens a follower takes for the cluster's own. */
+/** How a follower decides whether an HTTP-01 token belongs to one of the cluster's own orders. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { CHALLENGE_KIND, challengeNameOf, createTokenCheck } from '../../../node/acme/challenges.ts'
 import { apiWorld, nodeFacts } from '../../harness/api/world.ts'
 
-test('a follower that lags catches up before it passes a token on, with few barriers for many requests', async () => {
+test('a lagging follower catches up before it treats a token as foreign, and concurrent checks share one barrier', async () => {
   const world = apiWorld(['ash', 'birch'])
   let barriers = 0
   const barrier = async (): Promise<number> => {
@@ -18,7 +18,7 @@ test('a follower that lags catches up before it passes a token on, with few barr
   assert.equal([results[0], results.filter(Boolean).length, barriers], [true, 1, 1])
 })
 
-test('a follower answers every token while its leader is of a version that records none', async () => {
+test('a follower accepts every token while the leader runs a version that does not record challenges', async () => {
   const { consensus } = apiWorld(['ash', 'birch']).deps('birch')
   const { id } = nodeFacts('ash')
   const state = consensus.state()

@@ -1,4 +1,4 @@
-/** Which secret serves a hostname when sites of several namespaces name one. */
+/** Which certificate secret serves a hostname when sites in several namespaces reference one. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { findCertificate, hostsToCertify } from '../../../node/acme/names.ts'
@@ -20,19 +20,23 @@ const start = () => {
   return { world, put, addSite, served: () => findCertificate(world.state, 'red.org')?.spec.name }
 }
 
-test("a site of another namespace neither replaces the owner's certificate nor prevents its order", () => {
+test("a site in another namespace neither replaces the hostname owner's certificate nor prevents ordering it", () => {
   const { world, put, addSite, served } = start()
   addSite('blue/same', { host: 'red.org', certificate: 'tls' })
   addSite('blue/rest', { host: '', certificate: 'tls' })
-  assert.is(served(), undefined, 'neither a shadowed site nor the catch-all has a say')
+  assert.is(served(), undefined, 'shadowed and catch-all sites do not select the certificate')
   addSite('blue/blog', { host: 'red.org', path: '/blog', certificate: 'tls' })
-  assert.is(served(), 'blue/tls', 'a site that shares the hostname keeps HTTPS while the owner has none')
+  assert.is(
+    served(),
+    'blue/tls',
+    'a site that shares the hostname keeps HTTPS while the owner has no certificate',
+  )
   assert.equal(hostsToCertify(world.state, { isPublic: false }), ['red.org'])
   put('site.red.org')
   assert.is(served(), 'site.red.org')
 })
 
-test("only a served site with a real certificate replaces the cluster's", () => {
+test('only an unshadowed site whose secret holds a certificate overrides the ACME certificate', () => {
   const { put, addSite, served } = start()
   put('site.red.org')
   put('red/tls')

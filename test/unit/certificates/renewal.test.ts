@@ -1,4 +1,4 @@
-// When the cluster orders certificates for its sites, and what happens when the ACME server does not give one.
+// When the cluster orders certificates for its sites, and what happens when an ACME order fails.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { listChallenges } from '../../../node/acme/challenges.ts'
@@ -22,14 +22,17 @@ const HOUR_MS = 3_600_000
 const cluster = generateCluster(0)
 const hang = (): Promise<void> => new Promise(() => undefined)
 
-/** Values are kept as they are. `answers`: what the server says to each order; nothing: it gives a certificate. */
-const start = (answers: (string | null)[] = []) => {
+/**
+ * Starts the renewal controller with a vault that does not encrypt. `errors` has the ACME server's error for each order
+ * in turn. Null, or no entry, issues a certificate.
+ */
+const start = (errors: (string | null)[] = []) => {
   const log = fakeLog()
   const clock = virtualClock()
   const consensus = log.consensus('ash')
   const orders: string[] = []
   const state = {
-    elsewhere: null as string | null,
+    preflightError: null as string | null,
     renewalInfo: null as RenewalInfo | null,
     onOrder: async (_request: OrderRequest): Promise<void> => undefined,
   }
@@ -61,13 +64,13 @@ const start = (answers: (string | null)[] = []) => {
     clock,
     log: silentLog,
     dns: createDnsRecords(clock, silentLog),
-    preflight: async () => state.elsewhere,
+    preflight: async () => state.preflightError,
     fetchRenewalInfo: async () => state.renewalInfo,
     async order(request) {
       const { host, server } = request
       orders.push([host, server.directory, server.email].filter(Boolean).join(' '))
       await state.onOrder(request)
-      const refusal = answers.shift() ?? null
+      const refusal = errors.shift() ?? null
       if (refusal !== null) throw new Error(refusal)
       const { cert, key } = issue(cluster, { name: host, hosts: [host], nowMs: clock.wallMs() })
       return { certificate: cert, key }
@@ -83,7 +86,7 @@ const start = (answers: (string | null)[] = []) => {
       checkIndex: null,
     })
   }
-  /** In steps, as time passes. */
+  /** Advances the clock in 24 steps, and lets promises settle after each step. */
   const pass = async (ms: number): Promise<void> => {
     for (let step = 0; step < 24; step++) {
       clock.advance(ms / 24)
@@ -117,7 +120,7 @@ const start = (answers: (string | null)[] = []) => {
   }
 }
 
-test('each site gets a certificate, which is renewed when a third of its time is left', async () => {
+test('each site gets a certificate, which is renewed when a third of its lifetime remains', async () => {
   const { log, orders, put, pass, status, end } = start()
   put('shop', 'shop.example.org')
   put('blog', 'blog.example.org')
@@ -132,34 +135,34 @@ test('each site gets a certificate, which is renewed when a third of its time is
   end()
 })
 
-test('a refusal is tried again ever more seldom, and a site keeps the certificate that it has', async () => {
+test('a failed renewal is retried with backoff, and the site keeps its current certificate', async () => {
   const { log, orders, put, pass, status, end } = start([
     null,
     ...Array.from({ length: 50 }, () => 'too many'),
   ])
   put('shop', 'shop.example.org')
   await pass(20 * DAY_MS + HOUR_MS)
-  const kept = log.state.objects.get(`config/${secretNameOf('shop.example.org')}`)
+  const stored = log.state.objects.get(`config/${secretNameOf('shop.example.org')}`)
   await pass(3 * DAY_MS)
   assert.ok(orders.length > 4 && orders.length < 14, `${orders.length} orders in three days`)
   assert.is(status('shop.example.org')?.problem, 'too many')
-  assert.is(log.state.objects.get(`config/${secretNameOf('shop.example.org')}`), kept)
+  assert.is(log.state.objects.get(`config/${secretNameOf('shop.example.org')}`), stored)
   end()
 })
 
-test('nothing is ordered for a name that leads elsewhere, until it leads here', async () => {
+test('no certificate is ordered until the hostname passes the preflight check', async () => {
   const { orders, put, pass, state, status, end } = start()
-  state.elsewhere = 'shop.example.org has no address in DNS'
+  state.preflightError = 'shop.example.org has no address in DNS'
   put('shop', 'shop.example.org')
   await pass(HOUR_MS)
-  assert.equal([orders.length, status('shop.example.org')?.problem], [0, state.elsewhere])
-  state.elsewhere = null
+  assert.equal([orders.length, status('shop.example.org')?.problem], [0, state.preflightError])
+  state.preflightError = null
   await pass(120_000)
   assert.is(orders.length, 1)
   end()
 })
 
-test('an ACME server of the user gets private names, too; without one, nobody is asked for them', async () => {
+test('a custom ACME server gets orders for private hostnames too, and directory "off" disables orders', async () => {
   const { orders, put, pass, configure, end } = start()
   put('shop', 'shop.internal')
   put('any', '')
@@ -170,7 +173,7 @@ test('an ACME server of the user gets private names, too; without one, nobody is
   assert.equal(orders, [])
   configure({ directory: 'https://ca.internal/acme\n', email: 'me@example.org' })
   await pass(60_000)
-  // A secret that does not exist is no certificate.
+  // A site whose certificate secret does not exist gets an order too.
   assert.equal(orders.sort(), [
     'own.example.org https://ca.internal/acme me@example.org',
     'shop.internal https://ca.internal/acme me@example.org',
@@ -178,7 +181,7 @@ test('an ACME server of the user gets private names, too; without one, nobody is
   end()
 })
 
-test('changed settings are tried at once', async () => {
+test('a change of the ACME settings retries a failed order at once', async () => {
   const { orders, put, pass, configure, end } = start(['unknown account', null])
   put('shop', 'shop.example.org')
   await pass(60_000)
@@ -189,7 +192,7 @@ test('changed settings are tried at once', async () => {
   end()
 })
 
-test('only the leader orders', async () => {
+test('only the leader orders certificates', async () => {
   const { consensus, orders, put, pass, end } = start()
   consensus.pretend({ role: 'follower' })
   put('shop', 'shop.example.org')
@@ -201,7 +204,7 @@ test('only the leader orders', async () => {
   end()
 })
 
-test('a rate limit holds back its own hostname until Retry-After, through new settings and leaders, and no other', async () => {
+test('a rate limit delays only its own hostname until Retry-After, even across new settings and leaders', async () => {
   const { clock, consensus, state, put, pass, configure, countOrders, status, end } = start()
   const retryAtMs = 34 * HOUR_MS
   state.onOrder = async ({ host }) => {
@@ -221,7 +224,7 @@ test('a rate limit holds back its own hostname until Retry-After, through new se
   end()
 })
 
-test('the rate limit of one ACME server does not hold for another', async () => {
+test('the rate limit of one ACME server does not apply to another', async () => {
   const { state, put, pass, configure, status, end } = start()
   state.onOrder = async ({ server }) => {
     if (!server.directory.includes('other'))
@@ -235,7 +238,7 @@ test('the rate limit of one ACME server does not hold for another', async () => 
   end()
 })
 
-test('orders that hang block neither a renewal nor the order of another namespace', async () => {
+test('hanging orders block neither a renewal nor an order in another namespace', async () => {
   const { clock, state, put, pass, countOrders, orders, end } = start()
   put('red/old', 'old.example.org')
   await pass(60_000)
@@ -252,7 +255,7 @@ test('orders that hang block neither a renewal nor the order of another namespac
   end()
 })
 
-test('a status that cannot be written causes no loop of orders', async () => {
+test('a failed status write does not cause repeated orders', async () => {
   const { consensus, state, put, pass, orders, end } = start()
   state.onOrder = async () => consensus.fail(new Failure('E_NO_QUORUM', 'no quorum'))
   put('shop', 'shop.example.org')
@@ -277,19 +280,19 @@ test('a renewal moves into the window that the server suggests, and names the ce
   end()
 })
 
-test('nodes answer only the tokens of pending orders, and a new leader withdraws those of the last one', async () => {
+test('nodes serve only the HTTP-01 tokens of pending orders, and a new leader removes leftover challenges', async () => {
   const { log, consensus, vault, state, put, pass, end } = start()
   const follower = serveCertificates({ consensus: log.consensus('birch'), vault, log: silentLog })
-  const answers: (string | null)[] = []
+  const responses: (string | null)[] = []
   state.onOrder = ({ solver }) =>
     solver.solve(
       'own',
-      async () => void answers.push(await follower.answerTo('own'), await follower.answerTo('abc')),
+      async () => void responses.push(await follower.answerTo('own'), await follower.answerTo('abc')),
     )
   put('shop', 'shop.example.org')
   await pass(60_000)
-  assert.match(answers[0] ?? '', /^own\.[\w-]{43}$/)
-  assert.equal([answers[1], await follower.answerTo('own')], [null, null])
+  assert.match(responses[0] ?? '', /^own\.[\w-]{43}$/)
+  assert.equal([responses[1], await follower.answerTo('own')], [null, null])
 
   state.onOrder = ({ solver }) => solver.solve('left', hang)
   put('blog', 'blog.example.org')

@@ -21,21 +21,21 @@ const world = () => {
   return { time, chaos, sent, transport: chaos.breakTransport(inner) }
 }
 
-test('messages stay in order when a slow time ends', () => {
+test('messages stay in order when an injected delay expires', () => {
   const { time, chaos, sent, transport } = world()
   chaos.inflict({ type: 'slow', delayMs: 1_000 }, 500)
   transport.send('birch', 'raft', 1)
   transport.send('birch', 'raft', 2)
   time.advance(600)
-  assert.equal(sent, [], 'they are still on their way')
+  assert.equal(sent, [], 'the messages are still delayed')
   transport.send('birch', 'raft', 3)
   time.advance(2_000)
   assert.equal(sent, [1, 2, 3])
   transport.send('birch', 'raft', 4)
-  assert.equal(sent, [1, 2, 3, 4], 'at once again')
+  assert.equal(sent, [1, 2, 3, 4], 'messages are no longer delayed')
 })
 
-test('a call to a node that is cut off ends when its caller has gone, and fails', async () => {
+test('a call to a partitioned node fails with E_TIMEOUT when it is aborted or its deadline passes', async () => {
   const { time, chaos, transport } = world()
   chaos.inflict({ type: 'cut-off', from: ['birch'] }, 1_000)
   const caller = new AbortController()
@@ -51,15 +51,15 @@ test('a call to a node that is cut off ends when its caller has gone, and fails'
   caller.abort()
   assert.is(await left, 'E_TIMEOUT')
   time.advance(6_000)
-  assert.is(await late, 'E_TIMEOUT', 'its time was over before the nodes found each other again')
+  assert.is(await late, 'E_TIMEOUT', 'the call timed out during the partition')
   assert.is(await codeOf({ timeoutMs: 5_000 }), 'answered')
 })
 
-test('a terminal that a service manager has started makes no service of a node', () => {
+test('a daemon in a terminal that systemd started does not count as a service', () => {
   const terminal = { INVOCATION_ID: 'f1', SYSTEMD_EXEC_PID: '70' }
-  assert.not(isService(terminal, 99), 'nobody would start it again')
-  assert.ok(isService(terminal, 70), 'it is the program of a unit')
-  assert.ok(isService({ INVOCATION_ID: 'f1', TUTTI_START: '' }, 99), 'the unit that comes with it')
+  assert.not(isService(terminal, 99), 'systemd would not restart this daemon')
+  assert.ok(isService(terminal, 70), 'the daemon is the main process of a unit')
+  assert.ok(isService({ INVOCATION_ID: 'f1', TUTTI_START: '' }, 99), "the daemon runs in Tutti's own unit")
 })
 
 test.run()

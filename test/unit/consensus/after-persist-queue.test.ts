@@ -11,7 +11,7 @@ const envelope = (to: string, term = 1): Envelope => ({
 
 const receivers = (envelopes: readonly Envelope[]): string => envelopes.map(({ to }) => to).join('')
 
-test('a message leaves at once when no write is in progress', () => {
+test('a message is released at once when no write is in progress', () => {
   assert.is(receivers(new AfterPersistQueue().hold([envelope('x')])), 'x')
 })
 
@@ -22,7 +22,7 @@ test('a message waits for its own write and all earlier ones', () => {
   queue.handed(2)
   assert.is(receivers(queue.hold([envelope('q')])), '')
   assert.is(receivers(queue.durable(1)), 'p')
-  assert.is(receivers(queue.hold([envelope('r')])), '', 'it was made after the second write')
+  assert.is(receivers(queue.hold([envelope('r')])), '', 'r was queued after the second write')
   assert.is(receivers(queue.durable(2)), 'qr')
   assert.not(queue.isWriting)
 })

@@ -1,4 +1,4 @@
-// A node never reports an age below the real age of its state, even while it lags behind.
+// A node never underreports the age (staleness) of its state, even while it lags behind.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { defaultOptions } from '../../../raft/index.ts'
@@ -7,8 +7,8 @@ import { createCluster, type TestNode, tokenCommand, type World } from './world.
 /** A contact may be recorded up to a tick late, and heartbeats take time to arrive. */
 const TOLERANCE_MS = 10
 
-/** When each index was committed on the leader, to check the reported ages. */
-class Clerk {
+/** Records when each index was committed on the leader, to check the reported ages. */
+class AgeChecker {
   readonly #world: World
   readonly #committed: { readonly atMs: number; readonly index: number }[] = []
 
@@ -16,7 +16,7 @@ class Clerk {
     this.#world = world
   }
 
-  /** How far the reported age is below the real one. 0 if it is not. */
+  /** Returns the most by which the node underreports its age during `forMs`, or 0. */
   async watch(node: TestNode, forMs: number): Promise<number> {
     let worstMs = 0
     for (let ms = 0; ms < forMs; ms++) {
@@ -51,14 +51,14 @@ test('relayed learners never report an age that is too low', async () => {
       .leader()
       .consensus.status()
       .followers.filter(one => one.progress === 'relay')
-  await world.until('they get the log through each other', () => relayed().length === 3)
+  await world.until('three learners use relays', () => relayed().length === 3)
   for (const id of 'cde') {
-    const clerk = new Clerk(world)
+    const checker = new AgeChecker(world)
     for (let round = 0; round < 20; round++) {
       void write(world, 1)
       const node = world.nodes.get(id)!
-      const worstMs = await clerk.watch(node, 37)
-      assert.ok(worstMs <= TOLERANCE_MS, `${id} calls its state ${worstMs} ms younger than it is`)
+      const worstMs = await checker.watch(node, 37)
+      assert.ok(worstMs <= TOLERANCE_MS, `${id} underreports its age by ${worstMs} ms`)
       assert.ok(
         (node.consensus.status().ageMs ?? Number.NaN) < 250,
         `${id}: ${node.consensus.status().ageMs}`,
@@ -74,14 +74,14 @@ test('a node that receives a snapshot does not report its old state as up to dat
   world.kill(away.id)
   for (let round = 0; round < 40; round++) await world.settle(write(world, 1))
   const back = await world.start(away.id)
-  const clerk = new Clerk(world)
+  const checker = new AgeChecker(world)
   let worstMs = 0
   for (let round = 0; round < 60; round++) {
     void write(world, 1)
-    worstMs = Math.max(worstMs, await clerk.watch(back, 50))
+    worstMs = Math.max(worstMs, await checker.watch(back, 50))
   }
-  assert.ok(worstMs <= TOLERANCE_MS, `it calls its state ${worstMs} ms younger than it is`)
-  assert.ok(back.consensus.state().index > 60, 'it has caught up meanwhile')
+  assert.ok(worstMs <= TOLERANCE_MS, `the node underreports its age by ${worstMs} ms`)
+  assert.ok(back.consensus.state().index > 60, 'the node has caught up')
 })
 
 test.run()

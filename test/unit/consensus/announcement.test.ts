@@ -1,4 +1,4 @@
-/** What a node has written to the log while its own disk takes nothing. */
+/** A node can get its stop announcement committed even when its own disk accepts no writes. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { generateCluster } from '../../../node/membership/generate-cluster.ts'
@@ -8,7 +8,7 @@ import { createCluster, type TestNode, type World } from './world.ts'
 
 const IDS = ['a', 'b', 'c'] as const
 
-/** Three voters with their rows in the log. */
+/** Creates three voters that are also registered as nodes in the replicated state. */
 const clusterOfThree = async (): Promise<World> => {
   const world = await createCluster(IDS)
   const { consensus } = world.leader()
@@ -50,20 +50,20 @@ const CASES: readonly (readonly [string, (world: World, node: TestNode) => void]
   ['very slow', (_world, node) => node.disk.setSlowness(10_000)],
 ]
 
-for (const [state, harm] of CASES)
-  test(`a node with a ${state} disk announces its stop, whether it leads or not`, async () => {
+for (const [state, injectFault] of CASES)
+  test(`a node with a ${state} disk announces its stop, as leader and as follower`, async () => {
     for (const isLeader of [true, false]) {
       const world = await clusterOfThree()
       const isChosen = (node: TestNode): boolean => (node === world.leader()) === isLeader
       const node = [...world.nodes.values()].find(isChosen)!
       const other = [...world.nodes.values()].find(one => one !== node)!
-      harm(world, node)
+      injectFault(world, node)
       await announce(world, node)
-      await world.until('the others to know', () => isStoppedSeenBy(other, node), 500)
+      await world.until('another node sees the stop', () => isStoppedSeenBy(other, node), 500)
     }
   })
 
-test('an announcement without a quorum ends in time', async () => {
+test('an announcement without a quorum fails within its timeout', async () => {
   const world = await clusterOfThree()
   const node = world.leader()
   node.disk.setFull(true)
@@ -75,7 +75,7 @@ test('an announcement without a quorum ends in time', async () => {
     ),
     3_000,
   )
-  assert.ok(failure !== null, 'it is not known whether the stop was announced')
+  assert.ok(failure !== null, 'an announcement with an unknown outcome must fail')
 })
 
 test.run()

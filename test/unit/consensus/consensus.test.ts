@@ -18,22 +18,22 @@ const failureOf = (promise: Promise<unknown>): Promise<Failure> =>
 const write = (node: TestNode, id?: string, timeoutMs = 10_000): Promise<Outcome> =>
   node.consensus.submit(tokenCommand(id), { timeoutMs })
 
-test('the first node of a cluster leads at once, not after an election timeout', async () => {
+test('a bootstrapped node becomes leader at once, without an election timeout', async () => {
   const world = createWorld()
   const node = await world.start('a', { bootstrap: true })
-  await world.until('it leads', () => node.leadership.at(-1) === true, 50)
+  await world.until('the node is leader', () => node.leadership.at(-1) === true, 50)
   const outcome = await world.settle(node.consensus.submit(tokenCommand(), { timeoutMs: 1_000 }))
   assert.is(outcome.ok, true)
 })
 
-test('a write through a follower is in its own state when it is answered', async () => {
+test("read-your-writes: a write through a follower is in the follower's state when it resolves", async () => {
   const world = await createCluster(['a', 'b', 'c'])
   const follower = world.nodes.get('b')!
   assert.is(follower.consensus.status().role, 'follower')
   const outcome = await world.settle(follower.consensus.submit(tokenCommand('mine'), { timeoutMs: 5_000 }))
   assert.is(outcome.ok, true)
   assert.ok(follower.consensus.state().tokens.has('mine'))
-  await world.until('all have it', () => hasCaughtUp(world))
+  await world.until('all nodes have applied the write', () => hasCaughtUp(world))
   const digests = new Set([...world.nodes.values()].map(node => node.consensus.digest()))
   assert.is(digests.size, 1)
 })
@@ -42,13 +42,13 @@ test('followers learn of a commit at once, not with the next heartbeat', async (
   const world = await createCluster(['a', 'b', 'c'])
   const leader = world.leader()
   const followers = [...world.nodes.values()].filter(node => node !== leader)
-  await world.until('all have caught up', () => hasCaughtUp(world))
+  await world.until('all nodes have caught up', () => hasCaughtUp(world))
   for (const follower of followers) await world.settle(write(follower), 25)
   await world.settle(write(leader), 25)
-  await world.until('all have it', () => hasCaughtUp(world), 5)
+  await world.until('all nodes have applied the write', () => hasCaughtUp(world), 5)
 })
 
-test('a write lost on its way to the leader is repeated and applied once', async () => {
+test('a proposal lost in transit to the leader is retried and applied once', async () => {
   const world = await createCluster(['a', 'b', 'c'])
   world.losePropositions(3)
   const follower = world.nodes.get('c')!
@@ -61,7 +61,7 @@ test('a write lost on its way to the leader is repeated and applied once', async
   assert.is(new Set(outcomes.map(outcome => outcome.index)).size, 10)
 })
 
-test('a write in flight is repeated at once when the connection to the leader breaks', async () => {
+test('a write in flight is retried at once when the connection to the leader breaks', async () => {
   const world = await createCluster(['a', 'b', 'c'])
   const leader = world.leader()
   const follower = world.nodes.get(leader.id === 'b' ? 'c' : 'b')!
@@ -75,14 +75,17 @@ test('a write in flight is repeated at once when the connection to the leader br
   assert.is((await world.settle(writing, 400)).ok, true)
 })
 
-test('a write that arrives in a snapshot is answered', async () => {
+test('a write resolves even if its entry reaches the node only in a snapshot', async () => {
   const world = await createCluster(['a', 'b', 'c'], { snapshotEntries: 10 })
   const leader = world.leader()
   const follower = world.nodes.get(leader.id === 'b' ? 'c' : 'b')!
   const other = world.nodes.get(leader.id !== 'a' ? 'a' : follower.id === 'b' ? 'c' : 'b')!
   const { lastIndex } = leader.consensus.status()
   const writing = follower.consensus.submit(tokenCommand('far'), { timeoutMs: 20_000 })
-  await world.until('it was sent', () => leader.consensus.status().lastIndex > lastIndex)
+  await world.until(
+    'the leader has appended the write',
+    () => leader.consensus.status().lastIndex > lastIndex,
+  )
   world.cut([follower.id, leader.id], [follower.id, other.id])
   for (let i = 0; i < 60; i++) await world.settle(write(leader, `n${i}`))
   world.cut()
@@ -90,7 +93,7 @@ test('a write that arrives in a snapshot is answered', async () => {
   assert.ok(follower.consensus.status().snapshotIndex > lastIndex)
 })
 
-test('proposals that arrive while the disk is busy share one write, here and at every peer', async () => {
+test('proposals that arrive while the disk is busy share one write, on the leader and on every follower', async () => {
   const world = await createCluster(['a', 'b', 'c'])
   const leader = world.leader()
   leader.disk.setSlowness(20)
@@ -130,7 +133,7 @@ test('proposals wait for the previous batch, for a limited time', async () => {
   await world.settle(Promise.all(writing))
 })
 
-test('a retry with the same request id gets the first result', async () => {
+test('a retry with the same request id returns the first result', async () => {
   const world = await createCluster(['a', 'b', 'c'])
   const options = { requestId: 'same', timeoutMs: 5_000 }
   const first = await world.settle(world.nodes.get('b')!.consensus.submit(tokenCommand('once'), options))
@@ -147,18 +150,18 @@ test('a retry with the same request id gets the first result', async () => {
   assert.equal(left, right)
 })
 
-test('after a reset connection to the leader, a new one is elected long before the timeout', async () => {
+test('a connection reset by the leader triggers an election long before the election timeout', async () => {
   const world = await createCluster(['a', 'b', 'c'])
   const old = world.leader()
   world.kill(old.id)
   await world.until(
-    'another one leads',
+    'another node is leader',
     () => [...world.nodes.values()].some(node => node.leadership.at(-1) === true),
     300,
   )
 })
 
-test('a silent leader is replaced, and the next one finishes the writes in flight', async () => {
+test('an unresponsive leader is replaced, and the new leader completes the writes in flight', async () => {
   const world = await createCluster(['a', 'b', 'c'])
   const old = world.leader()
   const other = [...world.nodes.values()].find(node => node !== old)!
@@ -170,7 +173,7 @@ test('a silent leader is replaced, and the next one finishes the writes in fligh
   assert.is(outcome.ok, true)
 })
 
-test('without a quorum, writes fail within about two election timeouts, on both sides', async () => {
+test('in a minority partition, writes on the leader and on a follower fail within about two election timeouts', async () => {
   const world = await createCluster(['a', 'b', 'c', 'd', 'e'])
   const leader = world.leader().id
   const minority = ['a', 'b', 'c', 'd', 'e'].filter(id => id !== leader).slice(0, 1)
@@ -187,9 +190,9 @@ test('without a quorum, writes fail within about two election timeouts, on both 
   const outcome = await world.settle(
     world.nodes.get(many[0]!)!.consensus.submit(tokenCommand(), { timeoutMs: 5_000 }),
   )
-  assert.is(outcome.ok, true, 'the majority goes on')
+  assert.is(outcome.ok, true, 'the majority still commits')
   world.cut()
-  await world.until('one state again', () => hasCaughtUp(world))
+  await world.until('all nodes have converged', () => hasCaughtUp(world))
   const again = await world.settle(
     world.nodes.get(few[1]!)!.consensus.submit(tokenCommand(), { timeoutMs: 5_000 }),
   )
@@ -205,18 +208,18 @@ test('a node without a cluster reports that it knows no leader', async () => {
   assert.is(node.consensus.status().ageMs, null)
 })
 
-test('all nodes have their state after a restart from disk', async () => {
+test('all nodes recover their state from disk after a restart', async () => {
   const world = await createCluster(['a', 'b', 'c'], { snapshotEntries: 20 })
   for (let i = 0; i < 50; i++) await world.settle(write(world.leader(), `r${i}`))
-  await world.until('all have caught up', () => hasCaughtUp(world))
+  await world.until('all nodes have caught up', () => hasCaughtUp(world))
   const { index } = world.leader().consensus.state()
   assert.ok(world.leader().consensus.status().snapshotIndex > 0)
   for (const id of ['a', 'b', 'c']) world.kill(id)
   for (const id of ['a', 'b', 'c']) await world.start(id)
-  await world.until('somebody leads', () =>
+  await world.until('a leader is elected', () =>
     [...world.nodes.values()].some(node => node.leadership.at(-1) === true),
   )
-  await world.until('all have caught up', () => hasCaughtUp(world))
+  await world.until('all nodes have caught up', () => hasCaughtUp(world))
   for (const { consensus } of world.nodes.values()) {
     assert.ok(consensus.state().index > index)
     assert.is([...consensus.state().tokens.keys()].filter(id => id.startsWith('r')).length, 50)
@@ -229,7 +232,7 @@ test('a node that lags behind the compacted log gets a snapshot in chunks', asyn
   world.kill(follower.id)
   for (let i = 0; i < 100; i++) await world.settle(write(world.leader(), `s${i}`))
   const back = await world.start(follower.id)
-  await world.until('it has caught up', () => hasCaughtUp(world))
+  await world.until('the follower has caught up', () => hasCaughtUp(world))
   assert.ok(back.consensus.status().snapshotIndex > 50)
   assert.ok(back.consensus.changes().firstIndex > 50, 'row changes before the snapshot are not known')
   assert.is(back.consensus.digest(), world.leader().consensus.digest())
@@ -277,7 +280,7 @@ test('only the leader changes the membership', async () => {
   assert.equal(consensus.status().learners, ['c'])
 })
 
-test('a full disk stops raft on a node until there is space again', async () => {
+test('a full disk stops Raft on a node until space is free again', async () => {
   const world = await createCluster(['a', 'b', 'c'])
   const old = world.leader()
   old.disk.setFull(true)
@@ -288,11 +291,14 @@ test('a full disk stops raft on a node until there is space again', async () => 
   const other = [...world.nodes.values()].find(node => node !== old)!
   assert.is((await world.settle(other.consensus.submit(tokenCommand(), { timeoutMs: 8_000 }))).ok, true)
   old.disk.setFull(false)
-  await world.until('it is back', () => old.consensus.status().fatal === null && hasCaughtUp(world))
+  await world.until(
+    'the node has recovered',
+    () => old.consensus.status().fatal === null && hasCaughtUp(world),
+  )
   assert.is((await world.settle(old.consensus.submit(tokenCommand(), { timeoutMs: 8_000 }))).ok, true)
 })
 
-test('a failed disk stops raft on that node permanently, and nothing else', async () => {
+test('a failed disk stops Raft permanently, on that node only', async () => {
   const world = await createCluster(['a', 'b', 'c'])
   const old = world.leader()
   world.breakDisk(old.id)
@@ -306,19 +312,19 @@ test('a failed disk stops raft on that node permanently, and nothing else', asyn
   assert.ok(old.consensus.state().index > 0, 'the state can still be read')
 })
 
-test('a failed fsync of a snapshot stops raft permanently, too', async () => {
+test('a failed fsync of a snapshot stops Raft permanently', async () => {
   const world = await createCluster(['a', 'b', 'c'], { snapshotEntries: 10 })
   const old = world.leader()
   const other = [...world.nodes.values()].find(node => node !== old)!
   world.breakSnapshots(old.id)
   for (let count = 0; count < 12; count++) await world.settle(write(other))
-  await world.until('it has noticed', () => old.consensus.status().fatal !== null)
+  await world.until('the node reports a fatal error', () => old.consensus.status().fatal !== null)
   await world.settle(write(other))
   await world.pass(10_000)
   assert.is(old.consensus.status().role, 'none')
 })
 
-test('a request that is too large is refused before it leaves the node', async () => {
+test('an oversized request is rejected before it leaves the node', async () => {
   const world = await createCluster(['a'])
   const command = { ...tokenCommand(), padding: 'x'.repeat(2_000_000) }
   const failure = await failureOf(
@@ -327,7 +333,7 @@ test('a request that is too large is refused before it leaves the node', async (
   assert.is(failure.code, 'E_TOO_LARGE')
 })
 
-test('a node has every row change once and in order', async () => {
+test("a node's change feed has every row change once and in order", async () => {
   const world = await createCluster(['a', 'b', 'c'])
   const node = world.nodes.get('b')!
   const fromIndex = node.consensus.state().index + 1

@@ -18,7 +18,7 @@ test('a node with a working disk and punctual ticks may lead', () => {
   }
 })
 
-test('a slow write is a stall while it lasts, and the node should not lead for a while after', () => {
+test('a slow write counts as a disk stall, and the node stays unfit to lead for a while afterwards', () => {
   const fitness = create()
   fitness.writing(0)
   for (let nowMs = TICK_MS; nowMs <= STALL_MS; nowMs += TICK_MS) assert.is(fitness.ticked(nowMs, 0), null)
@@ -30,7 +30,7 @@ test('a slow write is a stall while it lasts, and the node should not lead for a
   assert.is(fitness.unfit(STALL_MS + TICK_MS + REST_MS, false), null)
 })
 
-test('later writes do not hide a slow one, and many fast ones are no stall', () => {
+test('later writes do not hide a slow write, and overlapping fast writes are not a stall', () => {
   const fitness = create()
   for (let nowMs = 0; nowMs < 5_000; nowMs += TICK_MS) {
     // Each write is handed over before the previous one is done.
@@ -47,10 +47,14 @@ test('later writes do not hide a slow one, and many fast ones are no stall', () 
   }
   assert.is(stalled, 'disk')
   waiting.forgetWrites()
-  assert.is(waiting.ticked(STALL_MS + 2 * TICK_MS, 0), null, 'the core that waited for it is gone')
+  assert.is(
+    waiting.ticked(STALL_MS + 2 * TICK_MS, 0),
+    null,
+    'the writes of a discarded Raft core no longer count',
+  )
 })
 
-test('a very late tick is a stall of the process', () => {
+test('a very late tick counts as an event loop stall', () => {
   const fitness = create()
   assert.is(fitness.ticked(1_000, STALL_MS), null)
   assert.is(fitness.ticked(2_000, STALL_MS + 1), 'loop')
@@ -58,15 +62,15 @@ test('a very late tick is a stall of the process', () => {
   assert.is(fitness.unfit(5_000, true), 'drained')
 })
 
-test('a late tick while the program is still being loaded is none', () => {
+test('a late tick during daemon startup is not a stall', () => {
   const fitness = create(10_000)
   assert.is(fitness.ticked(1_000, STALL_MS + 1), null)
   assert.is(fitness.unfit(1_000, false), null)
-  assert.is(fitness.ticked(2_000, STALL_MS + 1, true), 'loop', 'a leader is not excused')
+  assert.is(fitness.ticked(2_000, STALL_MS + 1, true), 'loop', 'a leader gets no startup grace period')
   assert.is(fitness.ticked(11_000, STALL_MS + 1), 'loop')
 })
 
-test('write times show the last, the median, the worst and the one in progress', () => {
+test('write latency reports the last, median and worst write, including one in progress', () => {
   const fitness = create()
   assert.is(fitness.times(0), null)
   fitness.writing(0)
@@ -79,11 +83,11 @@ test('write times show the last, the median, the worst and the one in progress',
   assert.is(fitness.times(250)?.worstMs, 200)
   fitness.written(50, 251, true)
   assert.is(fitness.times(20_000)?.worstMs, 201)
-  assert.is(fitness.times(40_000)?.worstMs, 201, 'it is in the window before this one')
+  assert.is(fitness.times(40_000)?.worstMs, 201, 'the previous window still counts')
   assert.is(fitness.times(80_000)?.worstMs, 0)
 })
 
-test('the usual write time is the median, or the age of the write in progress if that is higher', () => {
+test('usualMs is the median write latency, or the age of the write in progress if that is higher', () => {
   const fitness = create()
   let nowMs = 0
   const write = (ms: number): void => {

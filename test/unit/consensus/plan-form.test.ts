@@ -7,7 +7,7 @@ import { World } from '../scheduler/fixtures.ts'
 
 const port = { name: 'http', container: 80, host: null, protocol: 'tcp' } as const
 
-/** Starts of several workloads with and without ports, between changes of other types. */
+/** A plan that starts pods of several workloads, with and without ports, between changes of other types. */
 const mixedPlan = (): Command => {
   const world = new World().init('ash', 'birch').apply({ name: 'old', count: 3 }).settle()
   world.ok({ type: 'workload/Stop', name: 'old' }).apply({ name: 'plain', count: 40 })
@@ -21,13 +21,13 @@ const mixedPlan = (): Command => {
   return { type: 'plan/Apply', atMs: 5, plan: { ...plan, changes: [...others, first!] } }
 }
 
-test('a plan in its short form is read as it was, in the same order', () => {
+test('a plan survives a round trip through the compact encoding, in the same order', () => {
   const request = { requestId: 'r', command: mixedPlan() }
   assert.equal(parseRequest(encodeRequest(request, 4)), request)
-  assert.equal(parseRequest(encodeRequest(request, 3)), request, 'members with protocol 3 get the long one')
+  assert.equal(parseRequest(encodeRequest(request, 3)), request, 'protocol 3 uses the uncompacted encoding')
 })
 
-test('a thousand equal pods take less than a hundred bytes each, and share what they have in common', () => {
+test('a thousand identical pods encode to under 100 bytes each, and share common fields when decoded', () => {
   const { plan, ...command } = mixedPlan() as Extract<Command, { type: 'plan/Apply' }>
   const like = plan.changes.find(change => change.type === 'start')!
   const changes = Array.from({ length: 1_000 }, (_, slot) => ({
@@ -42,7 +42,7 @@ test('a thousand equal pods take less than a hundred bytes each, and share what 
   assert.ok(a?.type === 'start' && b?.type === 'start' && a.pod.decision === b.pod.decision)
 })
 
-test('a short form with a place that does not exist is no request', () => {
+test('a compact plan with an out-of-range index or a missing column is rejected', () => {
   const starts = { type: 'starts', kinds: [{}], nodes: ['ash'], kind: [0], id: ['p'], slot: [1], node: [0] }
   const requestOf = (change: object): Uint8Array =>
     encode({

@@ -24,7 +24,7 @@ const accepted = (index: number): Ready['proposals'][number] => ({
 const entry = (index: number): Entry => ({ type: 'noop', index, term: 1 })
 const proposal = (key: string, bytes = 1) => ({ key, data: new Uint8Array(bytes) })
 
-test('proposals leave once, in order', () => {
+test('take returns each proposal once, in order', () => {
   const batch = new ProposalBatch(100)
   assert.ok(batch.isEmpty)
   for (const key of ['a', 'b', 'c']) batch.add(proposal(key))
@@ -59,7 +59,7 @@ test('a batch is in flight until its last entry is committed', () => {
   assert.not(batch.isInFlight)
 })
 
-test('a batch whose entries were lost ends with later commits', () => {
+test('a batch whose entries were lost is no longer in flight after later commits', () => {
   const batch = new ProposalBatch(10)
   batch.note({ ...READY, proposals: [accepted(5), accepted(6), accepted(7)] })
   batch.note({ ...READY, apply: [entry(5), entry(6), entry(7), entry(8)] })
@@ -84,7 +84,7 @@ test('a single writer never waits', () => {
   }
 })
 
-test('a batch is complete once the answered writers have written again', () => {
+test('a batch is complete once the writers of the previous batch have proposed again', () => {
   const batch = new ProposalBatch(100)
   for (let number = 0; number < 6; number++) batch.add(proposal('early'))
   batch.take()
@@ -95,26 +95,26 @@ test('a batch is complete once the answered writers have written again', () => {
   for (let number = 0; number < 4; number++) batch.add(proposal('again'))
   assert.not(batch.isComplete)
   batch.add(proposal('again'))
-  assert.ok(batch.isComplete, 'nine of ten')
+  assert.ok(batch.isComplete, 'nine of ten writers are enough')
 })
 
 test('the estimated number of writers drops within a few batches, or at once when idle', () => {
-  const ebbing = new ProposalBatch(10)
-  round(ebbing, 64, 64)
+  const declining = new ProposalBatch(10)
+  round(declining, 64, 64)
   let rounds = 0
   for (let index = 65; ; index++, rounds++) {
-    ebbing.add(proposal('a', 0))
-    if (ebbing.isComplete) break
-    round(ebbing, 0, index)
+    declining.add(proposal('a', 0))
+    if (declining.isComplete) break
+    round(declining, 0, index)
   }
   assert.is(rounds, 6)
 
-  const resting = new ProposalBatch(10)
-  round(resting, 64, 64)
-  resting.tick()
-  resting.tick()
-  resting.add(proposal('a'))
-  assert.ok(resting.isComplete)
+  const idle = new ProposalBatch(10)
+  round(idle, 64, 64)
+  idle.tick()
+  idle.tick()
+  idle.add(proposal('a'))
+  assert.ok(idle.isComplete)
 })
 
 test('a pause between two batches does not count as idle', () => {

@@ -1,4 +1,4 @@
-/** What a leader does with the requests that other nodes send it. */
+/** How a leader handles proposals that other nodes forward to it. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ProposeRefusal } from '../../../node/consensus/propose.ts'
@@ -6,7 +6,7 @@ import { encodeRequest } from '../../../node/consensus/request.ts'
 import { PROTOCOL } from '../../../scheduler/index.ts'
 import { createCluster, tokenCommand } from './world.ts'
 
-test('a forwarded proposal is refused unless its sender may propose it', async () => {
+test('a forwarded proposal is rejected if it is malformed, too large, or forbidden for its sender', async () => {
   const world = await createCluster(['a', 'b', 'c'])
   const leader = world.leader().id
   const from = leader === 'a' ? 'b' : 'a'
@@ -48,7 +48,7 @@ test('a forwarded proposal is refused unless its sender may propose it', async (
   assert.is(world.leader().consensus.state().index, index, 'nothing entered the log')
 })
 
-test('a request that is repeated before it is committed enters the log once', async () => {
+test('a request that is retried before it is committed enters the log once', async () => {
   const world = await createCluster(['a', 'b', 'c'])
   const { id: leader, consensus } = world.leader()
   const from = [...world.nodes.keys()].find(id => id !== leader)!

@@ -19,7 +19,7 @@ const facts = (id: string): NodeRegistration => ({
   version: '1',
 })
 
-/** The member list has `c`. The test needs no other members. */
+/** Creates a Raft cluster of `ids` whose replicated state lists only `member` as a node. */
 const clusterThatKnows = async (ids: readonly string[], member: string): Promise<World> => {
   const world = await createCluster(ids)
   const init = { type: 'cluster/Init', atMs: 1, cluster: generateCluster(1), node: facts(member) } as const
@@ -49,7 +49,7 @@ test('a voter that lost its log is removed from the membership before it is adde
   assert.is(leader.consensus.status().isJoint, false)
 })
 
-test('a learner is removed, and the quorum keeper adds it again', async () => {
+test('readmitting a learner only removes it, and leaves adding it to voter selection', async () => {
   const world = await clusterThatKnows(['a', 'b', 'c'], 'c')
   const leader = world.leader()
   await world.settle(leader.consensus.changeConfiguration({ voters: ['a', 'b'], learners: ['c'] }))
@@ -58,7 +58,7 @@ test('a learner is removed, and the quorum keeper adds it again', async () => {
   assert.equal({ voters, learners }, { voters: ['a', 'b'], learners: [] })
 })
 
-test('only the leader readmits members, and only with a quorum of the others', async () => {
+test('readmission requires the leader, a known node and a quorum of the other voters', async () => {
   const world = await clusterThatKnows(['a', 'b', 'c'], 'c')
   const leader = world.leader()
   const follower = [...world.nodes.values()].find(node => node !== leader)

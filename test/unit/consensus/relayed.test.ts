@@ -8,15 +8,15 @@ import { createCluster, hasCaughtUp, type TestNode, tokenCommand, type World } f
 const TICK_MS = 25
 const CORE = { ...defaultOptions(TICK_MS), directLearnersMax: 0, relayFanOut: 1 }
 /** The interval of heartbeats and reports of learners, plus the time in transit. */
-const REST_MS = (CORE.idleHeartbeatTicks + CORE.heartbeatTicks) * TICK_MS
+const CONTACT_MS_MAX = (CORE.idleHeartbeatTicks + CORE.heartbeatTicks) * TICK_MS
 
-/** `a`, which leads, `b` and `c` vote. `d` and `e` pull the log from `b` and `c`. */
+/** `a` (the leader), `b` and `c` are voters. `d` and `e` pull the log from `b` and `c`. */
 const createRelayed = async (options = {}): Promise<World> => {
   const world = await createCluster(['a', 'b', 'c', 'd', 'e'], { core: CORE, ...options })
   await world.settle(
     world.leader().consensus.changeConfiguration({ voters: ['a', 'b', 'c'], learners: ['d', 'e'] }),
   )
-  await world.until('they get the log through others', () => ['d', 'e'].every(id => isRelayed(world, id)))
+  await world.until('both learners use relays', () => ['d', 'e'].every(id => isRelayed(world, id)))
   return world
 }
 
@@ -32,7 +32,7 @@ const write = async (world: World, node: TestNode, id: string): Promise<number> 
   return outcome.index
 }
 
-test('a write through a relayed learner is in its own state when it is answered', async () => {
+test("read-your-writes: a write through a relayed learner is in the learner's state when it resolves", async () => {
   const world = await createRelayed()
   const node = world.nodes.get('d')!
   assert.is(node.consensus.status().role, 'learner')
@@ -42,9 +42,9 @@ test('a write through a relayed learner is in its own state when it is answered'
 
 test('commits reach relayed learners at once, not with the next heartbeat', async () => {
   const world = await createRelayed()
-  await world.until('all have caught up', () => hasCaughtUp(world))
+  await world.until('all nodes have caught up', () => hasCaughtUp(world))
   await write(world, world.leader(), 'news')
-  await world.until('all have it', () => hasCaughtUp(world), 20)
+  await world.until('all nodes have applied the write', () => hasCaughtUp(world), 20)
 })
 
 test('a barrier on a relayed learner covers every write acknowledged before', async () => {
@@ -58,9 +58,9 @@ test('a barrier on a relayed learner covers every write acknowledged before', as
 test("a relayed learner's age follows the idle heartbeats, and grows when its relay is cut off", async () => {
   const world = await createRelayed()
   const ageOf = (id: string): number => world.nodes.get(id)!.consensus.status().ageMs ?? Number.NaN
-  for (let look = 0; look < 20; look++) {
+  for (let sample = 0; sample < 20; sample++) {
     await world.pass(30)
-    assert.ok(ageOf('d') <= REST_MS, `${ageOf('d')} ms`)
+    assert.ok(ageOf('d') <= CONTACT_MS_MAX, `${ageOf('d')} ms`)
   }
   world.cut(['d', 'a'], ['d', 'b'], ['d', 'c'])
   await world.pass(5_000)
@@ -70,30 +70,30 @@ test("a relayed learner's age follows the idle heartbeats, and grows when its re
 
 test('relayed learners report often enough for failure detection', async () => {
   const world = await createRelayed()
-  for (let look = 0; look < 20; look++) {
+  for (let sample = 0; sample < 20; sample++) {
     await world.pass(30)
     for (const follower of world.leader().consensus.status().followers) {
-      assert.ok(follower.contactEveryMs <= REST_MS)
-      assert.ok(isHeardOf(world, follower.id), `${follower.id}: ${follower.lastContactMs} ms`)
+      assert.ok(follower.contactEveryMs <= CONTACT_MS_MAX)
+      assert.ok(isActive(world, follower.id), `${follower.id}: ${follower.lastContactMs} ms`)
     }
   }
   world.kill('d', { silently: true })
-  await world.pass(2 * REST_MS)
-  assert.not(isHeardOf(world, 'd'))
+  await world.pass(2 * CONTACT_MS_MAX)
+  assert.not(isActive(world, 'd'))
 })
 
-/** As failure detection on the leader sees it. */
-const isHeardOf = (world: World, node: string): boolean => {
+/** Whether the leader's failure detection considers the node recently active. */
+const isActive = (world: World, node: string): boolean => {
   const { followers } = world.leader().consensus.status()
   const { lastContactMs, contactEveryMs } = followers.find(({ id }) => id === node)!
   return isRecentlyActive({ contactMs: lastContactMs, contactEveryMs })
 }
 
-test('when a relay is killed, its downstreams move on within an election timeout', async () => {
+test('when a relay is killed, its downstreams switch upstreams within an election timeout', async () => {
   const world = await createRelayed()
   world.kill('b')
   await write(world, world.leader(), 'after')
-  await world.until('all have it', () => hasCaughtUp(world), 150)
+  await world.until('all nodes have applied the write', () => hasCaughtUp(world), 150)
 })
 
 test('a relayed learner that lags behind the compacted log gets a snapshot', async () => {
@@ -101,9 +101,9 @@ test('a relayed learner that lags behind the compacted log gets a snapshot', asy
   world.kill('d')
   for (let i = 0; i < 100; i++) await write(world, world.leader(), `s${i}`)
   const back = await world.start('d')
-  await world.until('it has caught up', () => hasCaughtUp(world))
+  await world.until('the learner has caught up', () => hasCaughtUp(world))
   assert.ok(back.consensus.status().snapshotIndex > 50)
-  await world.until('it gets the log through others again', () => isRelayed(world, 'd'))
+  await world.until('the learner uses a relay again', () => isRelayed(world, 'd'))
 })
 
 test.run()

@@ -7,7 +7,7 @@ const TICKS_MAX = 40
 
 const create = () => new ReplicaAge(TICKS_MAX)
 
-/** A tick, after which the last contact is this many ticks old. */
+/** Ticks at `atMs`, and reports that the last contact with the leader is `age` ticks old. */
 const tick = (
   contact: ReplicaAge,
   atMs: number,
@@ -33,14 +33,14 @@ test('the age is never less than the time since the last contact', () => {
   assert.is(contact.ageMs(12 * TICK_MS, 0), 2 * TICK_MS)
 })
 
-test('a message of the leader counts at once, not with the next tick', () => {
+test('a message from the leader updates the age at once, not with the next tick', () => {
   const contact = create()
   tick(contact, 100, { age: null })
   contact.heard(0, 0)
   assert.is(contact.ageMs(110, 0), 10)
 })
 
-test('a paused process counts the real time, not its ticks', () => {
+test('the age after a process pause is based on elapsed time, not on ticks', () => {
   const contact = create()
   tick(contact, 0, { age: null })
   tick(contact, TICK_MS, { age: 1 })
@@ -49,7 +49,7 @@ test('a paused process counts the real time, not its ticks', () => {
   assert.is(contact.ageMs(10_000, 0), 10_000)
 })
 
-test('contact with the leader does not make a replica up to date that lacks committed entries', () => {
+test('a replica that lacks committed entries stays stale despite contact with the leader', () => {
   const contact = create()
   tick(contact, 0, { age: null })
   tick(contact, TICK_MS, { age: 1 })
@@ -66,13 +66,13 @@ test('after a long idle time, the age is that of the last contact', () => {
   assert.is(contact.ageMs(10_000 * TICK_MS, 2), TICK_MS)
 })
 
-test('a replica that never catches up needs a limited amount of memory', () => {
+test('a replica that never catches up uses bounded memory', () => {
   const contact = create()
   tick(contact, 0, { age: 0 })
   assert.is(contact.ageMs(0, 0), 0)
   for (let count = 1; count <= 10_000; count++) tick(contact, count, { age: 1, commit: count })
   assert.is(contact.ageMs(10_000, 0), 10_000)
-  assert.ok(contact.ageMs(10_000, 10_000)! > 9_000, 'it errs on the old side')
+  assert.ok(contact.ageMs(10_000, 10_000)! > 9_000, 'the age is overestimated rather than underestimated')
 })
 
 test.run()

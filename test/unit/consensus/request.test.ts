@@ -19,7 +19,7 @@ test('a request survives encoding and parsing', () => {
   assert.equal(parseRequest(encodeRequest(request)), request)
 })
 
-test('malformed requests are null and never throw', () => {
+test('parsing a malformed request returns null and never throws', () => {
   const command = tokenCommand()
   const bad: readonly unknown[] = [
     null,
@@ -42,7 +42,7 @@ test('malformed requests are null and never throw', () => {
   )
 })
 
-test('a node may propose commands about itself only, and none that belong to the leader', () => {
+test('a node may propose commands only about itself, and no leader-only commands', () => {
   const report = { type: 'pod/Report', atMs: 1, node: 'b', reports: [] } as unknown as Command
   assert.ok(mayPropose('b', { command: report }))
   assert.not(mayPropose('c', { command: report }))
@@ -51,11 +51,11 @@ test('a node may propose commands about itself only, and none that belong to the
   assert.ok(mayPropose('b', { command: tokenCommand() }))
   assert.not(
     mayPropose('b', { command: { type: 'node/Update', atMs: 1 } as unknown as Command }),
-    'no node at all',
+    'the command names no node',
   )
 })
 
-test('a node may act for its own callers only', () => {
+test('a node may propose only on behalf of its own API callers', () => {
   const by = { who: 'token/b7k', from: '10.0.0.9', node: 'b' }
   assert.ok(mayPropose('b', { command: tokenCommand(), by }))
   assert.not(mayPropose('c', { command: tokenCommand(), by }))
@@ -89,7 +89,7 @@ test('a malformed entry, or one that fails in apply, changes nothing', () => {
   )
 })
 
-test('a cached request is returned once, for the same bytes', () => {
+test('a cached parsed request is returned once, and only for the same buffer', () => {
   const data = encodeRequest({ requestId: 't', command: tokenCommand('t') })
   const copy = new Uint8Array(data)
   const request = examineRequest(data)
@@ -121,7 +121,7 @@ test('entries are applied once, also after a restart of the core', () => {
   )
 })
 
-test('a restored state equals the original', () => {
+test('a store provides an encoded state and a digest', () => {
   const store = createStore(silentLog)
   store.applyAll([
     {

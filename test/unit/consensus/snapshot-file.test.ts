@@ -49,20 +49,20 @@ test('a snapshot file can be read as a whole and from any offset', async ({ path
 })
 
 test('changed, missing and additional bytes are detected', async ({ path }) => {
-  const sound = readFileSync(path)
-  const dice = prng(41, 'snapshot file')
-  const places = [
+  const intact = readFileSync(path)
+  const rng = prng(41, 'snapshot file')
+  const offsets = [
     ...Array.from({ length: 120 }, (_, at) => at),
-    ...Array.from({ length: 60 }, () => dice.between(0, sound.length - 1)),
+    ...Array.from({ length: 60 }, () => rng.between(0, intact.length - 1)),
   ]
-  for (const at of places) {
-    const changed = Buffer.from(sound)
-    changed[at] = changed[at]! ^ (1 << dice.between(0, 7))
+  for (const at of offsets) {
+    const changed = Buffer.from(intact)
+    changed[at] = changed[at]! ^ (1 << rng.between(0, 7))
     writeFileSync(path, changed)
     assert.not(await isRead(path), `byte ${at}`)
   }
-  for (const length of [0, 7, 20, CHUNK_BYTES, sound.length - 1, sound.length + 1]) {
-    writeFileSync(path, sound)
+  for (const length of [0, 7, 20, CHUNK_BYTES, intact.length - 1, intact.length + 1]) {
+    writeFileSync(path, intact)
     truncateSync(path, length)
     assert.not(await isRead(path), `${length} bytes`)
   }
@@ -83,17 +83,17 @@ test('an open snapshot stays readable after newer ones replaced it', async ({ di
   const store = openSnapshots({ directory, log: silentLog })
   const reader = await store.open(metaAt(9))
   assert.ok(reader !== null)
-  const pieces = [(await reader.read(0, CHUNK_BYTES)).data]
+  const chunks = [(await reader.read(0, CHUNK_BYTES)).data]
   for (const index of [20, 30, 40]) await store.save({ meta: metaAt(index), data: new Uint8Array(9) })
-  assert.is(await store.open(metaAt(9)), null, 'nobody else can begin with it')
+  assert.is(await store.open(metaAt(9)), null, 'a replaced snapshot cannot be opened again')
   let offset = CHUNK_BYTES
   for (let isLast = false; !isLast; ) {
     const read = await reader.read(offset, CHUNK_BYTES)
-    pieces.push(read.data)
+    chunks.push(read.data)
     offset += read.data.byteLength
     isLast = read.isLast
   }
-  assert.ok(Buffer.concat(pieces).equals(data))
+  assert.ok(Buffer.concat(chunks).equals(data))
   await reader.close()
 })
 

@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { SnapshotTraffic } from '../../../node/consensus/snapshot-traffic.ts'
 
-test('a snapshot that takes long is encoded in turns, and saved once', () => {
+test('a slow snapshot is encoded in time slices and saved once', () => {
   let nowMs = 0
   const encoding = function* () {
     for (let step = 0; step < 20; step++) {
@@ -23,13 +23,13 @@ test('a snapshot that takes long is encoded in turns, and saved once', () => {
   } as never
   const traffic = new SnapshotTraffic(store as never, applier as never, Symbol('core'))
   traffic.takeWhenDue(ctx)
-  let turnCount = 1
-  for (; later.length > 0; turnCount++) {
+  let sliceCount = 1
+  for (; later.length > 0; sliceCount++) {
     assert.equal(saved, [])
     traffic.takeWhenDue(ctx)
     traffic.settled(later.shift() as never, ctx)
   }
-  assert.is(turnCount, 6)
+  assert.is(sliceCount, 6)
   assert.equal(saved, [{ meta, data: Uint8Array.of(7) }])
 })
 

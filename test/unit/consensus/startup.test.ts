@@ -32,7 +32,7 @@ test('the snapshot recorded in the log is used', () => {
   assert.is(startOf(saved(20, 10, 30), [snapshotAt(20), snapshotAt(10)]), 20)
 })
 
-test('a newer snapshot than the recorded one is used, and the log continues if both match', () => {
+test('a snapshot newer than the recorded one is used, and a matching log is retained', () => {
   const start = chooseStart(saved(20, 10, 30), [snapshotAt(28), snapshotAt(20)])
   assert.is(start.saved.snapshot?.index, 28)
   assert.is(start.saved.entries.length, 21)
@@ -49,14 +49,14 @@ test('an interrupted installation is finished, and replaces the log', () => {
   }
 })
 
-test('a damaged snapshot is replaced by the previous one and the log', () => {
+test('startup falls back from a damaged snapshot to the previous snapshot and the log', () => {
   const start = chooseStart(saved(20, 10, 30), [snapshotAt(10)])
   assert.is(start.saved.snapshot?.index, 10)
-  assert.is(start.saved.hardState.commit, 20, 'what was in the lost snapshot was committed')
-  assert.is(startOf(saved(20, 1, 30), []), null, 'a log from its first entry needs none')
+  assert.is(start.saved.hardState.commit, 20, 'the entries of the lost snapshot are committed')
+  assert.is(startOf(saved(20, 1, 30), []), null, 'a log that starts at index 1 needs no snapshot')
 })
 
-test('a gap between snapshot and log is reported as damage, with advice', () => {
+test('a gap between snapshot and log fails with E_DISK_DAMAGED and a repair hint', () => {
   for (const snapshots of [[], [snapshotAt(8)]]) {
     try {
       chooseStart(saved(20, 10, 30), snapshots)
@@ -68,7 +68,7 @@ test('a gap between snapshot and log is reported as damage, with advice', () => 
   }
 })
 
-const refoundedAt = (index: number, term = 1): StoredSnapshot => {
+const recoveredAt = (index: number, term = 1): StoredSnapshot => {
   const snapshot = snapshotAt(index, term)
   const epoch = { number: 1, mark: 'm' }
   return {
@@ -78,22 +78,22 @@ const refoundedAt = (index: number, term = 1): StoredSnapshot => {
 }
 
 test('an interrupted recovery is finished, even if its snapshot is not newer than the log', () => {
-  const start = chooseStart(saved(20, 10, 30, 3), [refoundedAt(30, 3), snapshotAt(20, 3)])
+  const start = chooseStart(saved(20, 10, 30, 3), [recoveredAt(30, 3), snapshotAt(20, 3)])
   assert.is(start.mustReset, true)
   assert.equal(start.saved.entries, [])
-  assert.equal(start.saved.snapshot, refoundedAt(30, 3).meta)
+  assert.equal(start.saved.snapshot, recoveredAt(30, 3).meta)
   assert.equal(start.saved.hardState, { term: 4, vote: null, commit: 30 })
 })
 
 test('snapshots from before a recovery are ignored, whatever their index', () => {
-  const { meta } = refoundedAt(30)
+  const { meta } = recoveredAt(30)
   const stored = { ...saved(null, 31, 40), snapshot: meta }
-  assert.is(startOf(stored, [refoundedAt(30), snapshotAt(90)]), 30)
+  assert.is(startOf(stored, [recoveredAt(30), snapshotAt(90)]), 30)
   assert.throws(() => chooseStart(stored, [snapshotAt(90)]))
 })
 
 test('a node that entered an epoch without any entries remembers the epoch', () => {
-  const { epoch } = refoundedAt(30).meta.configuration
+  const { epoch } = recoveredAt(30).meta.configuration
   const start = chooseStart(rejoiningState(epoch as Epoch), [snapshotAt(90), snapshotAt(80)])
   assert.equal(start.saved, rejoiningState(epoch as Epoch))
   assert.is(start.mustReset, false)

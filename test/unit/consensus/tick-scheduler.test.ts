@@ -7,7 +7,7 @@ const TICK_MS = 25
 
 const create = () => {
   const clock = virtualClock(1_000)
-  const pulse = new TickScheduler(TICK_MS)
+  const scheduler = new TickScheduler(TICK_MS)
   const wokenMs: number[] = []
   const sleeper = {
     monotonicMs: clock.monotonicMs,
@@ -15,10 +15,10 @@ const create = () => {
   }
   return {
     clock,
-    pulse,
+    pulse: scheduler,
     wokenMs,
-    rest: (ticks: number) => pulse.rest(ticks, sleeper),
-    pass: () => pulse.pass(clock.monotonicMs()),
+    rest: (ticks: number) => scheduler.rest(ticks, sleeper),
+    pass: () => scheduler.pass(clock.monotonicMs()),
   }
 }
 
@@ -53,7 +53,7 @@ test('a planned sleep can be shortened', () => {
   assert.equal(wokenMs, [1_025])
 })
 
-test('after a stall, there are no more ticks than planned', () => {
+test('after a stall, only the planned number of ticks is delivered', () => {
   const { clock, rest, pass } = create()
   rest(3)
   clock.advance(5_000)
@@ -64,14 +64,14 @@ test('after a stall, there are no more ticks than planned', () => {
   assert.equal(pass(), [6_025])
 })
 
-test('a timer that fires slightly early delivers its tick, and one much too early is set again', () => {
-  const { clock, pulse, wokenMs, rest, pass } = create()
+test('a timer that fires slightly early delivers its tick, and one that fires much too early is rescheduled', () => {
+  const { clock, pulse: scheduler, wokenMs, rest, pass } = create()
   rest(0)
   clock.advance(TICK_MS - 0.6)
   assert.equal(pass(), [1_025])
   rest(0)
   clock.advance(10)
-  pulse.woke()
+  scheduler.woke()
   assert.equal(pass(), [])
   rest(0)
   clock.advance(TICK_MS)

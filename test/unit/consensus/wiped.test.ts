@@ -8,13 +8,13 @@ test('a voter whose disk lost acknowledged entries is detected and stops voting'
   const copy = old.disk.copy()
   for (let count = 0; count < 5; count++)
     await world.settle(world.leader().consensus.submit(tokenCommand(), { timeoutMs: 5_000 }))
-  await world.until('all have caught up', () => hasCaughtUp(world))
+  await world.until('all nodes have caught up', () => hasCaughtUp(world))
   const { term } = world.leader().consensus.status()
   // The old copy is restored while the leader continues.
   world.kill(old.id)
   old.disk.restore(copy)
   const restored = await world.start(old.id)
-  await world.until('it is found out', () => restored.consensus.status().fatal !== null)
+  await world.until('the node reports a fatal error', () => restored.consensus.status().fatal !== null)
   assert.match(
     restored.consensus.status().fatal ?? '',
     /the log ends with entry \d+, but this node has acknowledged/,
@@ -26,7 +26,7 @@ test('a voter whose disk lost acknowledged entries is detected and stops voting'
   assert.is(failure?.code, 'E_DISK_DAMAGED')
   assert.match(failure?.hint ?? '', 'tutti repair --force')
   const outcome = await world.settle(world.leader().consensus.submit(tokenCommand(), { timeoutMs: 5_000 }))
-  assert.is(outcome.ok, true, 'the others go on')
+  assert.is(outcome.ok, true, 'the other nodes still commit')
   assert.is(world.leader().consensus.status().term, term)
 })
 

@@ -1,4 +1,6 @@
-/** Consensus of a few nodes with virtual time, virtual disks, and a network that tests can cut. */
+/**
+ * A test cluster of a few consensus nodes, with virtual time, simulated disks, and a network that tests can partition.
+ */
 import { type ActorSystem, createActorSystem } from '../../../node/actor/system.ts'
 import {
   type ConsensusOptions,
@@ -46,11 +48,11 @@ export type World = {
   breakDisk(id: string): void
   /** The fsync of this node's next snapshot fails. */
   breakSnapshots(id: string): void
-  /** Every k-th message of the `propose` channel is lost. */
+  /** Drops one in `every` messages of the `propose` channel. 0 drops none. */
   losePropositions(every: number): void
-  /** Sends a message on the `propose` channel as `from`, and resolves with the answer. */
+  /** Sends a message on the `propose` channel as `from`, and resolves with the response. */
   propose(from: string, to: string, message: unknown): Promise<unknown>
-  until(what: string, isSo: () => boolean, withinMs?: number): Promise<void>
+  until(what: string, condition: () => boolean, withinMs?: number): Promise<void>
   pass(ms: number): Promise<void>
   leader(): TestNode
   /** Advances the virtual time until the promise settles. */
@@ -62,7 +64,7 @@ const PORT = 7701
 
 export const createWorld = (options: ConsensusOptions = {}, seed = 1): World => {
   const timeline = createTimeline()
-  const dice = prng(seed, 'consensus world')
+  const rng = prng(seed, 'consensus world')
   const nodes = new Map<string, TestNode>()
   const disks = new Map<string, SimulatedDisk>()
   let cuts: ReadonlySet<string> = new Set()
@@ -72,15 +74,15 @@ export const createWorld = (options: ConsensusOptions = {}, seed = 1): World => 
   const replies = new Map<string, (message: unknown) => void>()
   let loseEvery = 0
   let proposeCount = 0
-  const isUnlucky = (): boolean => loseEvery > 0 && ++proposeCount % loseEvery === 0
+  const shouldDrop = (): boolean => loseEvery > 0 && ++proposeCount % loseEvery === 0
   const isCut = (from: string, to: string): boolean => cuts.has(`${from} ${to}`) || cuts.has(`${to} ${from}`)
   const network = memoryNetwork({
     clock: createMachineClock(timeline, createProgramClock(timeline)),
     faults: {
       deliver: (from, to, kind) =>
-        isCut(from, to) || (kind === 'propose' && isUnlucky()) ? [] : [LATENCY_MS + dice.random()],
+        isCut(from, to) || (kind === 'propose' && shouldDrop()) ? [] : [LATENCY_MS + rng.random()],
     },
-    random: dice.fork('network').random,
+    random: rng.fork('network').random,
   })
 
   const transportOf = (id: string): MemoryTransport => {
@@ -102,12 +104,12 @@ export const createWorld = (options: ConsensusOptions = {}, seed = 1): World => 
       const clock = createProgramClock(timeline)
       const disk =
         disks.get(id) ??
-        new SimulatedDisk(createMachineClock(timeline, clock), dice.fork(`disk of ${id}`), writes =>
+        new SimulatedDisk(createMachineClock(timeline, clock), rng.fork(`disk of ${id}`), writes =>
           syncs.set(id, [...(syncs.get(id) ?? []), writes.length]),
         )
       disks.set(id, disk)
       const transport = transportOf(id)
-      const random = dice.fork(`${id} ${timeline.nowMs()}`).random
+      const random = rng.fork(`${id} ${timeline.nowMs()}`).random
       const system = createActorSystem({ clock, random, log: silentLog, yieldTo: clock.turns() })
       const creating = createConsensus({
         system,
@@ -149,8 +151,9 @@ export const createWorld = (options: ConsensusOptions = {}, seed = 1): World => 
       nodes.get(from)!.transport.send(to, 'propose', message)
       return new Promise(resolve => replies.set(from, resolve))
     },
-    async until(what, isSo, withinMs = 10_000) {
-      if (!(await timeline.run(timeline.nowMs() + withinMs, isSo))) throw new Error(`waited in vain: ${what}`)
+    async until(what, condition, withinMs = 10_000) {
+      if (!(await timeline.run(timeline.nowMs() + withinMs, condition)))
+        throw new Error(`timed out waiting until ${what}`)
     },
     async pass(ms) {
       await timeline.run(timeline.nowMs() + ms)
@@ -158,7 +161,7 @@ export const createWorld = (options: ConsensusOptions = {}, seed = 1): World => 
     leader() {
       const leading = [...nodes.values()].filter(node => node.consensus.status().role === 'leader')
       const newest = leading.sort((a, b) => b.consensus.status().term - a.consensus.status().term)[0]
-      if (newest === undefined) throw new Error('nobody leads')
+      if (newest === undefined) throw new Error('no node is leader')
       return newest
     },
     async settle(promise, withinMs = 30_000) {
@@ -167,7 +170,8 @@ export const createWorld = (options: ConsensusOptions = {}, seed = 1): World => 
         isDone = true
       })
       done.catch(() => undefined)
-      if (!(await timeline.run(timeline.nowMs() + withinMs, () => isDone))) throw new Error('never settled')
+      if (!(await timeline.run(timeline.nowMs() + withinMs, () => isDone)))
+        throw new Error('the promise did not settle in time')
       return done
     },
   }
@@ -203,10 +207,10 @@ export const createCluster = async (
   const world = createWorld(options, seed)
   const first = await world.start(ids[0]!, { bootstrap: true })
   for (const id of ids.slice(1)) await world.start(id)
-  await world.until('the founder leads', () => first.leadership.at(-1) === true)
+  await world.until('the first node is leader', () => first.leadership.at(-1) === true)
   if (ids.length > 1) {
     await world.settle(first.consensus.changeConfiguration({ voters: [first.id], learners: ids.slice(1) }))
-    await world.until('all have caught up', () => hasCaughtUp(world))
+    await world.until('all nodes have caught up', () => hasCaughtUp(world))
     await world.settle(first.consensus.changeConfiguration({ voters: ids, learners: [] }))
   }
   return world

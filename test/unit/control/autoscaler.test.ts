@@ -8,7 +8,7 @@ import { AT_MS, apiWorld, spec } from '../../harness/api/world.ts'
 import { prng } from '../../harness/prng.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 
-/** The count of a busy workload that may have ten pods, after a while. */
+/** Runs the autoscaler for 12 s under a pod quota, and returns the overloaded workload, whose maximum is ten pods. */
 const scaled = async (quotaPods: number) => {
   const world = apiWorld(['ash'])
   const document = { metadata: { name: 'small' }, spec: { hard: { pods: String(quotaPods) } } }
@@ -35,9 +35,9 @@ const scaled = async (quotaPods: number) => {
   return world.log.state.workloads.get('web')!
 }
 
-test('a busy workload gets as many pods as the quota of its namespace leaves', async () => {
+test('an overloaded workload scales up only as far as its namespace quota allows', async () => {
   assert.is((await scaled(100)).spec.count, 10)
-  assert.is((await scaled(5)).spec.count, 4, 'another workload has one of the five')
+  assert.is((await scaled(5)).spec.count, 4, 'another workload uses one of the five pods')
   assert.is((await scaled(2)).spec.count, 1)
 })
 

@@ -4,7 +4,9 @@ import { ContactHistory } from '../../../node/control/contact.ts'
 
 const MINUTE_MS = 60_000
 
-/** Alive from 0 on, then lost and alive again at the given times. */
+/**
+ * Returns the probation of a node that is alive at time 0, then alternately lost and alive again at the given times.
+ */
 const probationAfter = (...timesMs: readonly number[]): number => {
   const contacts = new ContactHistory({ stabilisationMs: 5_000 })
   let isAlive = true
@@ -33,7 +35,7 @@ test('earlier losses expire after ten minutes of contact', () => {
   assert.is(probationAfter(1_000, 2_000, 2_000 + 10 * MINUTE_MS, 2_000 + 10 * MINUTE_MS), 5_000)
 })
 
-test('a loss starts with the last contact, if there was one', () => {
+test('a loss is dated from the last contact, if there was one', () => {
   const contacts = new ContactHistory({ stabilisationMs: 5_000 })
   assert.equal(contacts.note('a', { isAlive: false, silentMs: 1_200, nowMs: 9_000 }).sinceMs, 7_800)
   assert.equal(contacts.note('b', { isAlive: false, silentMs: Infinity, nowMs: 9_000 }).sinceMs, 9_000)

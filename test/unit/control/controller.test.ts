@@ -11,7 +11,7 @@ type WithoutTime<C> = C extends unknown ? Omit<C, 'atMs'> : never
 type Controlled = {
   readonly world: World
   start(id: string): Promise<TestNode>
-  /** Without metadata: gossip only remembers the node from an earlier run. */
+  /** Empty `metadata` means that gossip only remembers the node from an earlier run. */
   setMember(id: string, state: MemberState, metadata?: Member['metadata']): void
   submit(command: WithoutTime<Command>): Promise<Outcome>
 }
@@ -95,19 +95,25 @@ const controlled = async (ids: readonly string[]): Promise<Controlled> => {
     gossip.set(id, { state: 'alive', metadata: { name: id } })
     await self.start(id)
   }
-  await world.until('the first node leads', () => world.nodes.get(ids[0]!)!.leadership.at(-1) === true)
+  await world.until('the first node is leader', () => world.nodes.get(ids[0]!)!.leadership.at(-1) === true)
   const cluster = { id: 'c', name: 'test', publicKey: 'p', privateKey: 's', createdAtMs: 1 }
   await self.submit({ type: 'cluster/Init', cluster, node: facts(ids[0]!) })
   const token = { id: 't', kind: 'join', secretHash: HASH, role: 'viewer', labels: {}, uses: 100 } as const
   await self.submit({ type: 'token/Create', token: { ...token, expiresAtMs: Number.MAX_SAFE_INTEGER } })
   for (const id of ids.slice(1)) {
     assert.ok((await self.submit({ type: 'node/Join', node: facts(id), tokenId: 't', secretHash: HASH })).ok)
-    assert.ok((await self.submit({ type: 'node/Update', node: facts(id) })).ok, 'its first update')
+    assert.ok(
+      (await self.submit({ type: 'node/Update', node: facts(id) })).ok,
+      "the node's first update is accepted",
+    )
   }
   return self
 }
 
-/** Empty until all nodes know the current voters: a joint phase may still need the old ones. */
+/**
+ * Returns the voters' ids, or '' until all members agree on them, because a joint configuration may still need the old
+ * voters.
+ */
 const voters = (world: World): string => {
   const leader = world.leader().consensus.status()
   const members = [...world.nodes.values()].filter(({ id }) =>
@@ -123,26 +129,26 @@ const voters = (world: World): string => {
 const podsOn = (node: TestNode, id: string): number =>
   node.consensus.state().podsByNode.get(id as NodeId)?.size ?? 0
 
-test('nodes that join become voters by themselves', async () => {
+test('nodes that join are promoted to voters automatically', async () => {
   const { world } = await controlled(['a', 'b', 'c', 'd'])
-  await world.until('three vote', () => voters(world).length === 3, 3_000)
+  await world.until('there are three voters', () => voters(world).length === 3, 3_000)
   assert.is(world.leader().consensus.status().learners.length, 1)
 })
 
-test('a workload is placed within a tenth of a second, spread over the nodes', async () => {
+test('a workload is scheduled within 100 ms and spread over the nodes', async () => {
   const { world, submit } = await controlled(['a', 'b'])
   assert.ok((await submit({ type: 'workload/Apply', spec: web, checkIndex: null })).ok)
-  await world.until('four pods', () => world.leader().consensus.state().pods.size === 4, 100)
+  await world.until('there are four pods', () => world.leader().consensus.state().pods.size === 4, 100)
   assert.is(podsOn(world.leader(), 'a'), 2)
   assert.is(podsOn(world.leader(), 'b'), 2)
 })
 
-test('the pods of a silent node are replaced once gossip calls it dead, and the node may return', async () => {
+test('the pods of an unreachable node are replaced once gossip declares it dead, and the node can return', async () => {
   const all = await controlled(['a', 'b', 'c'])
   const { world, submit, setMember } = all
   await submit({ type: 'workload/Apply', spec: web, checkIndex: null })
-  await world.until('three vote', () => voters(world).length === 3)
-  await world.until('four pods', () => world.leader().consensus.state().pods.size === 4)
+  await world.until('there are three voters', () => voters(world).length === 3)
+  await world.until('there are four pods', () => world.leader().consensus.state().pods.size === 4)
   const victim = [...world.nodes.keys()].find(
     id => id !== world.leader().id && podsOn(world.leader(), id) > 0,
   )!
@@ -154,14 +160,14 @@ test('the pods of a silent node are replaced once gossip calls it dead, and the 
       .consensus.state()
       .nodes.get(victim as NodeId)?.state,
     'alive',
-    'it is only silent',
+    'a lack of Raft contact alone does not make the node dead',
   )
   setMember(victim, 'dead')
   const isReplaced = (): boolean => {
     const live = [...world.leader().consensus.state().pods.values()].filter(pod => pod.state === 'assigned')
     return live.length === 4 && live.every(pod => pod.node !== victim)
   }
-  await world.until('its pods are elsewhere', isReplaced, 100)
+  await world.until('the pods are replaced on other nodes', isReplaced, 100)
   await world.pass(10_000)
   assert.is(voters(world).length, 3, 'two of three are enough, and every write stays on two disks')
   world.cut()
@@ -172,20 +178,20 @@ test('the pods of a silent node are replaced once gossip calls it dead, and the 
       .leader()
       .consensus.state()
       .nodes.get(victim as NodeId)?.state
-  await world.until('it is alive', () => stateOf() === 'alive', 6_000)
-  await world.until('three vote again', () => voters(world).length === 3, 6_000)
+  await world.until('the node is alive', () => stateOf() === 'alive', 6_000)
+  await world.until('there are three voters again', () => voters(world).length === 3, 6_000)
 })
 
 test('a new leader declares the old one dead and replaces its pods', async () => {
   const { world, submit, setMember } = await controlled(['a', 'b', 'c'])
   await submit({ type: 'workload/Apply', spec: web, checkIndex: null })
-  await world.until('three vote', () => voters(world).length === 3)
-  await world.until('four pods', () => world.leader().consensus.state().pods.size === 4)
+  await world.until('there are three voters', () => voters(world).length === 3)
+  await world.until('there are four pods', () => world.leader().consensus.state().pods.size === 4)
   const old = world.leader().id
   world.kill(old)
   setMember(old, 'dead')
   await world.until(
-    'another leads',
+    'another node is leader',
     () => [...world.nodes.values()].some(node => node.leadership.at(-1) === true),
     2_000,
   )
@@ -194,9 +200,9 @@ test('a new leader declares the old one dead and replaces its pods', async () =>
       .leader()
       .consensus.state()
       .nodes.get(old as NodeId)?.state
-  await world.until('it is dead', () => stateOf() === 'dead', 500)
+  await world.until('the old leader is dead', () => stateOf() === 'dead', 500)
   await world.until(
-    'four live pods',
+    'four live pods are on the other nodes',
     () => {
       const live = [...world.leader().consensus.state().pods.values()].filter(pod => pod.state === 'assigned')
       return live.length === 4 && live.every(pod => pod.node !== old)
@@ -205,9 +211,9 @@ test('a new leader declares the old one dead and replaces its pods', async () =>
   )
 })
 
-test('a node that no member has heard since it started gets ten seconds to appear', async () => {
+test('a node that gossip knows only from an earlier run gets a grace period before it is declared dead', async () => {
   const { world, setMember } = await controlled(['a', 'b', 'c'])
-  await world.until('three vote', () => voters(world).length === 3)
+  await world.until('there are three voters', () => voters(world).length === 3)
   const late = [...world.nodes.keys()].find(id => id !== world.leader().id)!
   const stateOf = () =>
     world
@@ -218,15 +224,15 @@ test('a node that no member has heard since it started gets ten seconds to appea
   const sinceMs = leader.clock.monotonicMs()
   world.kill(late)
   setMember(late, 'dead', {})
-  await world.until('it is dead', () => stateOf() === 'dead', 15_000)
+  await world.until('the node is dead', () => stateOf() === 'dead', 15_000)
   assert.is(world.leader(), leader)
-  assert.ok(leader.clock.monotonicMs() - sinceMs > 5_000, 'not at once')
+  assert.ok(leader.clock.monotonicMs() - sinceMs > 5_000, 'the grace period was respected')
 })
 
 test('each loss of a node is counted', async () => {
   const all = await controlled(['a', 'b', 'c'])
   const { world, setMember } = all
-  await world.until('three vote', () => voters(world).length === 3)
+  await world.until('there are three voters', () => voters(world).length === 3)
   const victim = [...world.nodes.keys()].find(id => id !== world.leader().id)!
   const row = () =>
     world
@@ -236,22 +242,22 @@ test('each loss of a node is counted', async () => {
   for (const losses of [1, 2]) {
     world.kill(victim, { silently: true })
     setMember(victim, 'dead')
-    await world.until('it is dead', () => row().state === 'dead', 3_000)
+    await world.until('the node is dead', () => row().state === 'dead', 3_000)
     world.cut()
     await all.start(victim)
     setMember(victim, 'alive')
-    await world.until('it is alive', () => row().state === 'alive', 6_000)
+    await world.until('the node is alive', () => row().state === 'alive', 6_000)
     assert.is(row().losses, losses)
   }
 })
 
-test('a leader that leaves hands over, and is then removed from the configuration', async () => {
+test('a leader that leaves transfers leadership, and is then removed from the configuration', async () => {
   const { world, submit } = await controlled(['a', 'b', 'c', 'd'])
-  await world.until('three vote', () => voters(world).length === 3)
+  await world.until('there are three voters', () => voters(world).length === 3)
   const leader = world.leader().id
   await submit({ type: 'node/Leave', id: leader as NodeId })
   await world.until(
-    'it is out',
+    'the old leader is removed from the configuration',
     () => {
       const leading = [...world.nodes.values()].filter(node => node.leadership.at(-1) === true)
       const status = leading[0]?.consensus.status()
@@ -263,7 +269,7 @@ test('a leader that leaves hands over, and is then removed from the configuratio
     },
     3_000,
   )
-  await world.until('three vote', () => voters(world).length === 3, 3_000)
+  await world.until('there are three voters', () => voters(world).length === 3, 3_000)
 })
 
 test.run()

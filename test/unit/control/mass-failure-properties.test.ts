@@ -1,4 +1,4 @@
-// Properties of the delay after mass failures, for any nodes that fall silent at any time.
+// Properties of the delay after a mass failure, for arbitrary nodes that become unreachable at arbitrary times.
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -8,10 +8,13 @@ import type { NodeObservation, NodeStateChange } from '../../../node/control/nod
 const CHECK_MS = 100
 const ZONE_MS = 7_000
 
-/** Which nodes are silent during which checks, and the zones of all nodes, the leader's first. */
-const stories = fc.record({
+/**
+ * The zones of all nodes (the leader's first), which nodes are unreachable during which checks, and the checks in which
+ * the leader is unhealthy.
+ */
+const scenarios = fc.record({
   zones: fc.array(fc.constantFrom(null, 'a', 'b', 'c'), { minLength: 1, maxLength: 9 }),
-  silences: fc.array(
+  outages: fc.array(
     fc.record({
       nodes: fc.uniqueArray(fc.integer({ min: 1, max: 8 }), { minLength: 1, maxLength: 5 }),
       from: fc.integer({ min: 1, max: 60 }),
@@ -22,36 +25,36 @@ const stories = fc.record({
   unsound: fc.array(fc.nat(200), { maxLength: 3 }),
 })
 
-type Story = typeof stories extends fc.Arbitrary<infer S> ? S : never
+type Scenario = typeof scenarios extends fc.Arbitrary<infer S> ? S : never
 
-/** In every check from `from` to `to`. */
-const wasSilent = (
-  { silences }: Story,
+/** Whether the node is unreachable in every check from `from` to `to`. */
+const wasUnreachable = (
+  { outages }: Scenario,
   node: number,
   { from, to }: { readonly from: number; readonly to: number },
 ): boolean => {
   for (let check = from; check <= to; check++)
     if (
-      !silences.some(
-        one => one.nodes.includes(node) && check >= one.from && check < one.from + one.checkCount,
-      )
+      !outages.some(one => one.nodes.includes(node) && check >= one.from && check < one.from + one.checkCount)
     )
       return false
   return true
 }
 
-/** Which nodes are declared dead at which check, and the share of the present nodes that was silent then. */
-const declarationsOf = ({ zones, silences, unsound }: Story, checkCount: number) => {
+/**
+ * Returns which nodes are declared dead at which check, and the share of not yet dead nodes that was unreachable then.
+ */
+const declarationsOf = ({ zones, outages, unsound }: Scenario, checkCount: number) => {
   const massFailureDelay = new MassFailureDelay()
   const dead = new Set<number>()
   const declared: {
     readonly check: number
     readonly nodes: readonly number[]
-    readonly silentShare: number
+    readonly unreachableShare: number
   }[] = []
   for (let check = 0; check < checkCount; check++) {
-    const isSilent = (node: number): boolean =>
-      silences.some(one => one.nodes.includes(node) && check >= one.from && check < one.from + one.checkCount)
+    const isUnreachable = (node: number): boolean =>
+      outages.some(one => one.nodes.includes(node) && check >= one.from && check < one.from + one.checkCount)
     const nodes = zones.map(
       (zone, node): NodeObservation => ({
         id: `n${node}`,
@@ -59,10 +62,10 @@ const declarationsOf = ({ zones, silences, unsound }: Story, checkCount: number)
         region: null,
         zone,
         state: dead.has(node) ? 'dead' : 'alive',
-        gossip: isSilent(node) ? 'dead' : 'alive',
+        gossip: isUnreachable(node) ? 'dead' : 'alive',
         accusers: [],
         suspectedMs: null,
-        contactMs: isSilent(node) ? 5_000 : 10,
+        contactMs: isUnreachable(node) ? 5_000 : 10,
         contactEveryMs: 100,
       }),
     )
@@ -80,23 +83,23 @@ const declarationsOf = ({ zones, silences, unsound }: Story, checkCount: number)
     })
     assert.is(due.length + delayed.size, changes.length, 'each death is declared, or delayed with a reason')
     const present = zones.map((_, node) => node).filter(node => !dead.has(node))
-    const silentShare = present.filter(isSilent).length / present.length
+    const unreachableShare = present.filter(isUnreachable).length / present.length
     const now = due.map(({ id }) => Number(id.slice(1)))
-    if (now.length > 0) declared.push({ check, nodes: now, silentShare })
+    if (now.length > 0) declared.push({ check, nodes: now, unreachableShare })
     for (const node of now) dead.add(node)
-    for (const node of [...dead]) if (!isSilent(node)) dead.delete(node)
+    for (const node of [...dead]) if (!isUnreachable(node)) dead.delete(node)
   }
   return declared
 }
 
-test('the leader and the nodes that answer are never declared dead', () => {
+test('the leader and reachable nodes are never declared dead', () => {
   fc.assert(
-    fc.property(stories, story => {
-      for (const { nodes, check } of declarationsOf(story, 220))
+    fc.property(scenarios, scenario => {
+      for (const { nodes, check } of declarationsOf(scenario, 220))
         for (const node of nodes) {
           assert.is.not(node, 0)
           assert.ok(
-            story.silences.some(
+            scenario.outages.some(
               one => one.nodes.includes(node) && check >= one.from && check < one.from + one.checkCount,
             ),
           )
@@ -106,16 +109,16 @@ test('the leader and the nodes that answer are never declared dead', () => {
   )
 })
 
-test('more than a third of the nodes is declared dead only after the whole delay, or the zone’s time', () => {
+test('more than a third of the nodes is declared dead only after the mass-failure delay or the zone delay', () => {
   let massCount = 0
   fc.assert(
-    fc.property(stories, story => {
-      for (const { nodes, check, silentShare } of declarationsOf(story, 220)) {
-        if (nodes.length < 2 || silentShare <= 1 / 3) continue
+    fc.property(scenarios, scenario => {
+      for (const { nodes, check, unreachableShare } of declarationsOf(scenario, 220)) {
+        if (nodes.length < 2 || unreachableShare <= 1 / 3) continue
         massCount++
         const delayChecks = Math.min(MASS_DELAY_MS, ZONE_MS) / CHECK_MS
-        const isLong = story.zones.some((_, node) =>
-          wasSilent(story, node, { from: check - delayChecks, to: check }),
+        const isLong = scenario.zones.some((_, node) =>
+          wasUnreachable(scenario, node, { from: check - delayChecks, to: check }),
         )
         assert.ok(isLong, `check ${check}: ${nodes.join()}`)
       }
@@ -125,12 +128,12 @@ test('more than a third of the nodes is declared dead only after the whole delay
   assert.ok(massCount > 20, `${massCount} mass failures were tested`)
 })
 
-test('a node that stays silent is declared dead in the end', () => {
+test('a node that stays unreachable is eventually declared dead', () => {
   fc.assert(
-    fc.property(stories, story => {
-      const lasting = { ...story, silences: story.silences.map(one => ({ ...one, checkCount: 10_000 })) }
+    fc.property(scenarios, scenario => {
+      const lasting = { ...scenario, outages: scenario.outages.map(one => ({ ...one, checkCount: 10_000 })) }
       const expected = new Set(
-        lasting.silences.flatMap(({ nodes }) => nodes).filter(node => node < story.zones.length),
+        lasting.outages.flatMap(({ nodes }) => nodes).filter(node => node < scenario.zones.length),
       )
       const declared = new Set(declarationsOf(lasting, 220).flatMap(({ nodes }) => nodes))
       assert.equal([...declared].sort(), [...expected].sort())

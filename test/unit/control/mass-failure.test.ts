@@ -1,10 +1,11 @@
-// A single node is declared dead at once, many only after the leader has checked itself, and a zone as the policy says.
+// A single failed node is declared dead at once, many nodes only after the leader's self-check, and a zone or region
+// after its failover delay.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { MASS_DELAY_MS, MassFailureDelay, RETURN_MS } from '../../../node/control/mass-failure.ts'
 import type { NodeObservation, NodeStateChange } from '../../../node/control/node-lifecycle.ts'
 
-/** A roster whose first node leads. */
+/** A roster whose first node is the leader. */
 class Roster {
   readonly massFailureDelay = new MassFailureDelay()
   nowMs = 50_000
@@ -34,8 +35,8 @@ class Roster {
     return this
   }
 
-  /** These nodes could be declared dead. */
-  silence(...positions: number[]): this {
+  /** Makes these nodes unreachable by both Raft and gossip. */
+  fail(...positions: number[]): this {
     return this.set(positions, { contactMs: 1_000, gossip: 'dead' })
   }
 
@@ -44,9 +45,9 @@ class Roster {
     return this
   }
 
-  /** Why the others are not declared dead yet. */
+  /** Why the last check delayed deaths. */
   reasons = ''
-  /** Declares nodes dead, and returns their numbers. */
+  /** Runs one check, and returns the positions of the nodes that it declared dead. */
   check(): string {
     const changes = this.nodes
       .filter(({ state, gossip }) => state === 'alive' && gossip === 'dead')
@@ -69,35 +70,35 @@ class Roster {
 }
 
 const plain = (count: number): Roster => new Roster(Array.from({ length: count }, () => null))
-const inThree = (): Roster =>
+const inThreeZones = (): Roster =>
   new Roster(Array.from({ length: 9 }, (_, at) => ['a', 'b', 'c'][at % 3] as string))
 
 test('a single node is declared dead at once, in a cluster of any size', () => {
-  for (const count of [2, 3, 5]) assert.is(plain(count).silence(1).check(), '1')
+  for (const count of [2, 3, 5]) assert.is(plain(count).fail(1).check(), '1')
 })
 
 test('up to a third of the nodes is declared dead at once', () => {
-  assert.is(plain(6).silence(1, 2).check(), '1,2')
-  assert.is(plain(9).silence(1, 2, 3).check(), '1,2,3')
+  assert.is(plain(6).fail(1, 2).check(), '1,2')
+  assert.is(plain(9).fail(1, 2, 3).check(), '1,2,3')
 })
 
-test('with more than a third the leader checks itself first', () => {
-  const roster = plain(5).silence(1, 2)
+test('if more than a third of the nodes fail, the leader runs a self-check first', () => {
+  const roster = plain(5).fail(1, 2)
   assert.is(roster.check(), '')
   assert.is(roster.reasons, '2 of 5 nodes failed at once, so the leader checks itself first, for 5 s more')
   assert.is(roster.wait(MASS_DELAY_MS - 1).check(), '')
   assert.is(roster.wait(1).check(), '1,2')
 })
 
-test('nodes without contact by Raft count as silent, even while gossip calls them alive', () => {
-  const roster = plain(5).silence(1).set([2], { contactMs: 400 })
+test('nodes without Raft contact count towards a mass failure, even while gossip reports them alive', () => {
+  const roster = plain(5).fail(1).set([2], { contactMs: 400 })
   assert.is(roster.check(), '')
   roster.set([2], { contactMs: 10 })
   assert.is(roster.wait(100).check(), '1', 'n2 was only late')
 })
 
-test('the leader’s check of itself starts again when it was not sound meanwhile', () => {
-  const roster = plain(5).silence(1, 2)
+test("the leader's self-check restarts if the leader was unhealthy during it", () => {
+  const roster = plain(5).fail(1, 2)
   roster.check()
   roster.wait(MASS_DELAY_MS - 100).isSound = false
   assert.is(roster.check(), '')
@@ -107,25 +108,25 @@ test('the leader’s check of itself starts again when it was not sound meanwhil
 })
 
 test('deaths within three seconds count together', () => {
-  const roster = plain(5).silence(1)
+  const roster = plain(5).fail(1)
   assert.is(roster.check(), '1')
-  assert.is(roster.wait(1_000).silence(2).check(), '')
-  const slow = plain(5).silence(1)
+  assert.is(roster.wait(1_000).fail(2).check(), '')
+  const slow = plain(5).fail(1)
   assert.is(slow.check(), '1')
-  assert.is(slow.wait(4_000).silence(2).check(), '2')
+  assert.is(slow.wait(4_000).fail(2).check(), '2')
 })
 
 test('a node that returns during the delay is not declared dead', () => {
-  const roster = plain(5).silence(1, 2)
+  const roster = plain(5).fail(1, 2)
   roster.check()
   roster.wait(1_000).set([1, 2], { contactMs: 10, gossip: 'alive' })
   assert.is(roster.check(), '')
-  roster.silence(3)
+  roster.fail(3)
   assert.is(roster.wait(1_000).check(), '3')
 })
 
-test('the nodes of a lost zone are declared dead when the zone’s time is over', () => {
-  const roster = inThree().silence(1, 4, 7)
+test('the nodes of a lost zone are declared dead after the zone delay', () => {
+  const roster = inThreeZones().fail(1, 4, 7)
   assert.is(roster.check(), '')
   assert.is(roster.reasons, 'zone b is down: its pods fail over in 10 s unless it recovers')
   assert.is(roster.wait(9_999).check(), '')
@@ -133,15 +134,15 @@ test('the nodes of a lost zone are declared dead when the zone’s time is over'
 })
 
 test('with the policy `never` a lost zone is never declared dead', () => {
-  const roster = inThree().silence(1, 4, 7)
+  const roster = inThreeZones().fail(1, 4, 7)
   roster.zoneLossMs = null
   assert.is(roster.check(), '')
   assert.is(roster.wait(86_400_000).check(), '')
   assert.is(roster.reasons, 'zone b is down: its pods wait until it recovers')
 })
 
-test('a zone that vanishes together with another node is a mass failure, and keeps its own delay', () => {
-  const roster = inThree().silence(1, 4, 7, 2)
+test('a zone that fails together with another node is a mass failure, and keeps its own delay', () => {
+  const roster = inThreeZones().fail(1, 4, 7, 2)
   assert.is(roster.check(), '')
   assert.match(roster.reasons, /4 of 9 nodes failed at once/)
   assert.is(roster.wait(MASS_DELAY_MS).check(), '2')
@@ -149,21 +150,21 @@ test('a zone that vanishes together with another node is a mass failure, and kee
 })
 
 test('a node that dies some time after the loss of a zone has no delay', () => {
-  const roster = inThree().silence(1, 4, 7)
+  const roster = inThreeZones().fail(1, 4, 7)
   roster.check()
-  assert.is(roster.wait(MASS_DELAY_MS).silence(2).check(), '2')
+  assert.is(roster.wait(MASS_DELAY_MS).fail(2).check(), '2')
 })
 
-test('a zone with one active node is not lost: its silent nodes have no zone delay', () => {
-  assert.is(inThree().silence(1, 4).check(), '1,4')
-  const roster = inThree().silence(1, 4, 7)
+test('a zone with one reachable node is not lost, so its other nodes get no zone delay', () => {
+  assert.is(inThreeZones().fail(1, 4).check(), '1,4')
+  const roster = inThreeZones().fail(1, 4, 7)
   roster.check()
   roster.wait(999).set([7], { contactMs: 10, gossip: 'alive' })
   assert.is(roster.check(), '1,4', 'n7 was only late')
 })
 
 test('after the first node of a group has returned, the others get five more seconds', () => {
-  const zone = inThree().silence(1, 4, 7)
+  const zone = inThreeZones().fail(1, 4, 7)
   zone.check()
   zone.wait(3_000).set([7], { contactMs: 10, gossip: 'alive' })
   assert.is(zone.check(), '')
@@ -172,7 +173,7 @@ test('after the first node of a group has returned, the others get five more sec
   assert.is(zone.check(), '')
   assert.is(zone.wait(RETURN_MS - 1_001).check(), '')
   assert.is(zone.wait(1).check(), '1')
-  const mass = plain(5).silence(1, 2)
+  const mass = plain(5).fail(1, 2)
   mass.check()
   mass.wait(3_000).set([1], { contactMs: 10, gossip: 'alive' })
   assert.is(mass.check(), '')
@@ -180,7 +181,7 @@ test('after the first node of a group has returned, the others get five more sec
 })
 
 test('a return counts as soon as gossip reports it, before Raft does', () => {
-  const zone = inThree().silence(1, 4, 7)
+  const zone = inThreeZones().fail(1, 4, 7)
   zone.check()
   zone.wait(3_000).set([7], { gossip: 'alive' })
   assert.is(zone.check(), '')
@@ -190,29 +191,29 @@ test('a return counts as soon as gossip reports it, before Raft does', () => {
   assert.is(zone.wait(RETURN_MS).check(), '1,4')
 })
 
-test('the delay of a lost zone starts again after gossip has reached it, even without contact by Raft', () => {
-  const roster = inThree().silence(1, 4, 7)
+test('the zone delay restarts once gossip has reached the zone, even without Raft contact', () => {
+  const roster = inThreeZones().fail(1, 4, 7)
   assert.is(roster.check(), '')
   roster.wait(5_000).set([1, 4, 7], { gossip: 'alive' })
   assert.is(roster.check(), '')
-  roster.wait(300).silence(1, 4, 7)
+  roster.wait(300).fail(1, 4, 7)
   assert.is(roster.check(), '')
   assert.is(roster.wait(9_999).check(), '', 'two short losses do not add up')
   assert.is(roster.wait(1).check(), '1,4,7')
 })
 
-test('nodes that were dead before do not count for their zone', () => {
-  const roster = inThree().set([1], { state: 'dead' }).silence(4, 7)
+test('a zone is lost when all its nodes fail that were not already dead', () => {
+  const roster = inThreeZones().set([1], { state: 'dead' }).fail(4, 7)
   assert.is(roster.check(), '')
   assert.is(roster.wait(10_000).check(), '4,7')
 })
 
 test('a zone with one node gets no zone delay, and neither do nodes without a zone', () => {
-  assert.is(new Roster(['a', 'b', 'c', 'd']).silence(1).check(), '1')
-  assert.is(new Roster([null, null, null, 'a', 'a', 'a']).silence(1, 2).check(), '1,2')
+  assert.is(new Roster(['a', 'b', 'c', 'd']).fail(1).check(), '1')
+  assert.is(new Roster([null, null, null, 'a', 'a', 'a']).fail(1, 2).check(), '1,2')
 })
 
-/** Three regions with two zones each, which have the same names everywhere. The leader is in region r. */
+/** Three regions, each with two zones named 1 and 2. The leader is in region r. */
 const inRegions = (): Roster => {
   const roster = new Roster(Array.from({ length: 12 }, (_, at) => (at % 2 === 0 ? '1' : '2')))
   const inRegion = (region: string, first: number) =>
@@ -222,42 +223,42 @@ const inRegions = (): Roster => {
   return inRegion('t', 8)
 }
 
-test('the nodes of a lost region are declared dead when the region’s time is over, not that of its zones', () => {
-  const roster = inRegions().silence(4, 5, 6, 7)
+test('the nodes of a lost region are declared dead after the region delay, not the zone delay', () => {
+  const roster = inRegions().fail(4, 5, 6, 7)
   assert.is(roster.check(), '')
   assert.is(roster.reasons, 'region s is down: its pods fail over in 5 s unless it recovers')
   assert.is(roster.wait(4_999).check(), '')
   assert.is(roster.wait(1).check(), '4,5,6,7')
-  const waiting = inRegions().silence(4, 5, 6, 7)
+  const waiting = inRegions().fail(4, 5, 6, 7)
   waiting.regionLossMs = null
   waiting.check()
   assert.is(waiting.wait(86_400_000).check(), '')
   assert.is(waiting.reasons, 'region s is down: its pods wait until it recovers')
 })
 
-test('a new leader counts the time of a lost region from when the last of its nodes fell silent', () => {
-  const roster = inRegions().silence(4, 5, 6, 7).set([4, 5, 6], { suspectedMs: 4_000 })
+test("a new leader counts the region delay from when the region's last node became unreachable", () => {
+  const roster = inRegions().fail(4, 5, 6, 7).set([4, 5, 6], { suspectedMs: 4_000 })
   roster.set([7], { suspectedMs: 1_500 })
   assert.is(roster.check(), '')
   assert.is(roster.wait(3_499).check(), '')
   assert.is(roster.wait(1).check(), '4,5,6,7')
-  const later = inRegions().silence(4, 5, 6, 7).set([4, 5, 6, 7], { suspectedMs: 60_000 })
+  const later = inRegions().fail(4, 5, 6, 7).set([4, 5, 6, 7], { suspectedMs: 60_000 })
   assert.is(later.check(), '')
   assert.is(later.wait(4_999).check(), '', 'the whole network may have failed')
 })
 
-test('a lost zone of a region that runs has the zone’s time, and zones of other regions are other zones', () => {
-  const roster = inRegions().silence(4, 6)
+test('a lost zone in a live region gets the zone delay, and equal zone names in other regions are distinct', () => {
+  const roster = inRegions().fail(4, 6)
   assert.is(roster.check(), '')
   assert.is(roster.reasons, 'zone 1 of region s is down: its pods fail over in 10 s unless it recovers')
   assert.is(roster.wait(5_000).check(), '')
   assert.is(roster.wait(5_000).check(), '4,6')
 })
 
-test('two lost zones each have a delay of their own', () => {
-  const roster = inThree().silence(1, 4, 7)
+test('two lost zones have independent delays', () => {
+  const roster = inThreeZones().fail(1, 4, 7)
   roster.check()
-  assert.is(roster.wait(5_000).silence(2, 5, 8).check(), '')
+  assert.is(roster.wait(5_000).fail(2, 5, 8).check(), '')
   assert.is(roster.wait(5_000).check(), '1,4,7')
   assert.is(roster.wait(5_000).check(), '2,5,8')
 })

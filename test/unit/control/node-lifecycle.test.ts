@@ -43,7 +43,7 @@ test('a node is dead when gossip, Raft and another node agree', () => {
   )
 })
 
-test('a node that has joined and written nothing yet gets a grace time', () => {
+test('a node that has joined and written nothing yet gets a grace period', () => {
   const gone = { gossip: 'dead', contactMs: null } as const
   assert.is(newStateOf({ ...gone, unspokenMs: 9_999 }), null)
   assert.is(newStateOf({ ...gone, unspokenMs: 10_000 }), 'dead')
@@ -61,7 +61,7 @@ test('one accuser is not enough while another node could check', () => {
     assert.is(newStateOf({ ...dead, accusers }), null, accusers.join())
   const gone = observed('o', { state: 'dead', contactMs: null })
   const node = accused(dead)
-  assert.is(changesFor(node, LEADING, [gone, observed('p')])[0], undefined, 'the accuser is dead itself')
+  assert.is(changesFor(node, LEADING, [gone, observed('p')])[0], undefined, 'a dead accuser does not count')
 })
 
 test('a node that only the leader accuses is dead after ten seconds without a refutation', () => {
@@ -74,7 +74,7 @@ test('without another active node the leader decides alone', () => {
   const node = observed('n', { gossip: 'dead', contactMs: 2_000, accusers: ['l'], suspectedMs: 0 })
   assert.is(changesFor(node, LEADING, [])[0]?.state, 'dead')
   const silent = observed('o', { contactMs: 9_000 })
-  assert.is(changesFor(node, LEADING, [silent])[0]?.state, 'dead', 'o is silent too')
+  assert.is(changesFor(node, LEADING, [silent])[0]?.state, 'dead', 'the other node is unreachable too')
 })
 
 test('a leader without a quorum declares no node dead', () => {
@@ -84,7 +84,7 @@ test('a leader without a quorum declares no node dead', () => {
   assert.is(newStateOf({ gossip: null, contactMs: null }, lone), null)
 })
 
-test('a node that answers less often gets as many missed answers', () => {
+test('the contact timeout of a node scales with its contact interval', () => {
   assert.is(newStateOf({ gossip: 'dead', contactMs: 1_400, contactEveryMs: 500 }), null)
   assert.is(newStateOf({ gossip: 'dead', contactMs: 1_500, contactEveryMs: 500 }), 'dead')
   assert.is(newStateOf({ gossip: 'dead', contactMs: 300, contactEveryMs: 25 }), 'dead')
@@ -107,7 +107,7 @@ test('a dead node is not declared dead again, and neither is one that left', () 
   assert.is(newStateOf({ state: 'left', gossip: 'dead', contactMs: null }), null)
 })
 
-test('a node that gossip does not know is dead after a grace time', () => {
+test('a node that gossip does not know is dead after a grace period', () => {
   assert.is(newStateOf({ gossip: null, contactMs: 9_000 }), null)
   assert.is(newStateOf({ gossip: null, contactMs: 11_000 }), 'dead')
   assert.is(newStateOf({ gossip: null, contactMs: null }, { ...LEADING, leadingMs: 9_000 }), null)

@@ -26,7 +26,7 @@ const facts: NodeRegistration = {
   version: '1',
 }
 
-/** A leader's planner over a log whose entries hold `bytesMax`. */
+/** Runs the leader's planner for `ms` over a log whose entries are limited to `bytesMax`. */
 const planned = async (bytesMax: number, specs: readonly WorkloadSpec[], ms: number) => {
   const log = fakeLog()
   log.commit({ type: 'cluster/Init', atMs: 0, cluster: generateCluster(0), node: facts })
@@ -53,13 +53,13 @@ const planned = async (bytesMax: number, specs: readonly WorkloadSpec[], ms: num
   return { state: log.state, sizes }
 }
 
-test('a plan that is too large for one entry of the log is written in parts', async () => {
+test('a plan that is too large for one log entry is split into several entries', async () => {
   const { state, sizes } = await planned(4_096, [workloadSpec({ count: 60 })], 2_000)
   assert.is(state.pods.size, 60)
   assert.ok(sizes.length > 5 && Math.max(...sizes) < 30, `parts of ${sizes.join(' ')}`)
 })
 
-test('a workload that does not fit does not delay the others', async () => {
+test('an unschedulable workload does not delay other workloads', async () => {
   const constraints = Array.from({ length: 50 }, (_, number) => ({
     attribute: `label-${number}`,
     operator: 'in' as const,

@@ -27,18 +27,18 @@ const regions = fc.constantFrom(null, null, 'r', 's', 't')
 const states = fc.record({
   region: regions,
   zone: fc.constantFrom(null, 'x', 'y', 'z'),
-  isAlive: fc.integer({ min: 0, max: 9 }).map(dice => dice > 2),
+  isAlive: fc.integer({ min: 0, max: 9 }).map(roll => roll > 2),
   sinceMs: fc.constantFrom(LONG_AGO_MS, JUST_NOW_MS, NOW_MS - 6_000),
   probationMs: fc.constantFrom(0, 0, 5_000, 10_000),
   lag: fc.constantFrom(0, 900, 5_000),
   diskMs: fc.constantFrom(null, 1, 8, 32, 64, 256),
-  isDrained: fc.integer({ min: 0, max: 9 }).map(dice => dice === 0),
+  isDrained: fc.integer({ min: 0, max: 9 }).map(roll => roll === 0),
 })
 
 const inputs: fc.Arbitrary<VoterInput> = fc
   .record({
     count: fc.integer({ min: 1, max: IDS.length }),
-    isInRoster: always(fc.integer({ min: 0, max: 9 }).map(dice => dice > 0)),
+    isInRoster: always(fc.integer({ min: 0, max: 9 }).map(roll => roll > 0)),
     states: always(states),
     roles: always(fc.constantFrom('voter', 'voter', 'learner', 'none')),
     votersMax: fc.constantFrom(3, 5, 5, 5, 7),
@@ -57,15 +57,15 @@ const inputs: fc.Arbitrary<VoterInput> = fc
 
 const after = (input: VoterInput, target: VoterSet): VoterInput => ({ ...input, configuration: target })
 
-/** Carries out the choices until there are no more. */
-const finalOf = (input: VoterInput): VoterInput => {
+/** Applies `chooseVoters` until it proposes no further change. */
+const converge = (input: VoterInput): VoterInput => {
   let current = input
   for (let steps = 0; steps < STEPS_MAX; steps++) {
     const target = chooseVoters(current)
     if (target === null) return current
     current = after(current, target)
   }
-  return assert.unreachable('the choices never end') as never
+  return assert.unreachable('voter selection does not converge') as never
 }
 
 const aliveIn = (input: VoterInput): ReadonlySet<string> =>
@@ -90,15 +90,15 @@ test('property: the voters are an odd number of nodes with a running majority, t
   )
 })
 
-test('property: the number of voters changes by one step at most, and never exceeds the wanted one', () => {
+test('property: the number of voters changes by one step at most, and never grows beyond the desired count', () => {
   fc.assert(
     fc.property(inputs, input => {
       const target = chooseVoters(input)
       if (target === null) return
       const before = input.configuration.voters.length
       const after = target.voters.length
-      const wanted = desiredVoterCount(input.roster, input.policy.votersMax)
-      assert.ok(after <= before + 2 && (after <= wanted || after < before), `${before} → ${after}`)
+      const desired = desiredVoterCount(input.roster, input.policy.votersMax)
+      assert.ok(after <= before + 2 && (after <= desired || after < before), `${before} → ${after}`)
       const canStay =
         before - 2 <= input.roster.length &&
         input.configuration.voters.every(id => input.roster.some(one => one.id === id))
@@ -108,38 +108,38 @@ test('property: the number of voters changes by one step at most, and never exce
   )
 })
 
-test('property: nothing changes when a majority of the present voters is not alive', () => {
+test('property: nothing changes when a majority of the current voters is not alive', () => {
   fc.assert(
     fc.property(inputs, input => {
-      const present = input.configuration.voters
-      if (countIn(present, aliveIn(input)) >= majorityOf(present.length)) return
+      const current = input.configuration.voters
+      if (countIn(current, aliveIn(input)) >= majorityOf(current.length)) return
       assert.is(chooseVoters(input), null)
     }),
     { numRuns: 2_000 },
   )
 })
 
-test('property: a majority of the present voters stays, or all that have not left', () => {
+test('property: a change retains a majority of the current voters, or all that have not left', () => {
   fc.assert(
     fc.property(inputs, input => {
       const target = chooseVoters(input)
-      const present = input.configuration.voters
+      const current = input.configuration.voters
       if (target === null) return
       const ids = new Set(input.roster.map(one => one.id))
-      const staying = present.filter(id => ids.has(id) && aliveIn(input).has(id))
-      const kept = staying.filter(id => target.voters.includes(id)).length
+      const staying = current.filter(id => ids.has(id) && aliveIn(input).has(id))
+      const retained = staying.filter(id => target.voters.includes(id)).length
       // With two remaining nodes, one votes.
       const odd = staying.length % 2 === 0 ? staying.length - 1 : staying.length
-      assert.ok(kept >= Math.min(odd, majorityOf(present.length)), `${kept} of ${present}`)
+      assert.ok(retained >= Math.min(odd, majorityOf(current.length)), `${retained} of ${current}`)
     }),
     { numRuns: 3_000 },
   )
 })
 
-test('property: repeated choices end, and a choice is not repeated', () => {
+test('property: voter selection converges', () => {
   fc.assert(
     fc.property(inputs, input => {
-      assert.is(chooseVoters(finalOf(input)), null)
+      assert.is(chooseVoters(converge(input)), null)
     }),
     { numRuns: 3_000 },
   )
@@ -148,15 +148,15 @@ test('property: repeated choices end, and a choice is not repeated', () => {
 test('property: the order of the roster and of the lists does not matter', () => {
   fc.assert(
     fc.property(inputs, fc.nat(), (input, turn) => {
-      const turned = <T>(list: readonly T[]): T[] => {
+      const rotated = <T>(list: readonly T[]): T[] => {
         const by = list.length === 0 ? 0 : turn % list.length
         return [...list.slice(by), ...list.slice(0, by)].reverse()
       }
       const { voters, learners } = input.configuration
       const shuffled = {
         ...input,
-        roster: turned(input.roster),
-        configuration: { voters: turned(voters), learners: turned(learners) },
+        roster: rotated(input.roster),
+        configuration: { voters: rotated(voters), learners: rotated(learners) },
       }
       assert.equal(chooseVoters(shuffled), chooseVoters(input))
     }),
@@ -164,19 +164,19 @@ test('property: the order of the roster and of the lists does not matter', () =>
   )
 })
 
-test('property: a healthy voter is only replaced for a smaller number, or one at a time if all voters run', () => {
+test('property: a live voter is demoted only to shrink the voter set, or one at a time if all voters are alive', () => {
   fc.assert(
     fc.property(inputs, input => {
       const target = chooseVoters(input)
       if (target === null) return
-      const present = input.configuration.voters
+      const current = input.configuration.voters
       const living = input.roster.filter(one => one.isAlive).map(one => one.id)
-      const givenUp = present.filter(id => living.includes(id) && !target.voters.includes(id))
-      if (target.voters.length < present.length || givenUp.length === 0) return
-      assert.is(givenUp.length, 1, `${givenUp} of ${present}`)
+      const demoted = current.filter(id => living.includes(id) && !target.voters.includes(id))
+      if (target.voters.length < current.length || demoted.length === 0) return
+      assert.is(demoted.length, 1, `${demoted} of ${current}`)
       assert.ok(
-        present.every(id => aliveIn(input).has(id)),
-        'all voters run',
+        current.every(id => aliveIn(input).has(id)),
+        'all voters are alive',
       )
     }),
     { numRuns: 3_000 },
@@ -218,7 +218,7 @@ const healthy = fc
 test('property: the final choice has the best spread over regions and zones', () => {
   fc.assert(
     fc.property(healthy, input => {
-      const { configuration } = finalOf(input)
+      const { configuration } = converge(input)
       const chosen = input.roster.filter(one => configuration.voters.includes(one.id))
       const rivals = subsets(input.roster, chosen.length).filter(rival => rival.some(one => one.id === 'a'))
       const best = Math.min(...rivals.map(imbalanceOf))
@@ -228,7 +228,7 @@ test('property: the final choice has the best spread over regions and zones', ()
   )
 })
 
-test('property: no region and no zone has a majority of the final voters if that is possible', () => {
+test('property: no region or zone has a majority of the final voters if that can be avoided', () => {
   const isTogether = (one: VoterCandidate, other: VoterCandidate): boolean =>
     one === other || (one.region === other.region && one.zone !== null && one.zone === other.zone)
   const isSameRegion = (one: VoterCandidate, other: VoterCandidate): boolean =>
@@ -237,7 +237,7 @@ test('property: no region and no zone has a majority of the final voters if that
     voters.some(one => voters.filter(other => isNear(one, other)).length >= majorityOf(voters.length))
   fc.assert(
     fc.property(healthy, input => {
-      const { configuration } = finalOf(input)
+      const { configuration } = converge(input)
       const chosen = input.roster.filter(one => configuration.voters.includes(one.id))
       const isPossible = (isNear: typeof isTogether): boolean =>
         [3, 5].some(count => subsets(input.roster, count).some(rival => !hasMajority(rival, isNear)))
@@ -269,7 +269,7 @@ const WATCHED_S = 3_600
 /** Once as a new node, and once after each probation of up to 90 s: 5, 10, 20, 40 and 80 s. */
 const PROMOTIONS_MAX = 6
 
-test('property: a flapping node stops getting votes if there are steady ones', () => {
+test('property: a flapping node stops being promoted if stable nodes are available', () => {
   fc.assert(
     fc.property(flaps, ({ steadyCount, flappers }) => {
       const contacts = new ContactHistory(VOTER_POLICY)
@@ -293,7 +293,7 @@ test('property: a flapping node stops getting votes if there are steady ones', (
         configuration = target ?? configuration
       }
       for (const [id, count] of promotions)
-        assert.ok(count <= PROMOTIONS_MAX, `${id} was given a vote ${count} times`)
+        assert.ok(count <= PROMOTIONS_MAX, `${id} was promoted ${count} times`)
     }),
     { numRuns: 60 },
   )

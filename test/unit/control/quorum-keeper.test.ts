@@ -46,7 +46,7 @@ const choose = (
     nowMs: NOW_MS,
   })
 
-test('a new node is a learner first, and votes once it has caught up and the number stays odd', () => {
+test('a new node starts as a learner, and is promoted once it has caught up and the voter count stays odd', () => {
   assert.equal(choose([node('a'), node('b', { lag: 5_000 })], 'a'), { voters: ['a'], learners: ['b'] })
   assert.is(choose([node('a'), node('b')], 'a', 'b'), null, 'two nodes have one voter')
   const three = [node('a'), node('b'), node('c', { lag: 5_000 })]
@@ -63,7 +63,7 @@ test('the number of voters grows by one step at a time, up to five', () => {
   assert.equal(choose(nine, 'abc', 'defghi'), { voters: [...'abcde'], learners: [...'fghi'] })
 })
 
-test('a voter that is silent for a moment stays', () => {
+test('a briefly unreachable voter keeps its vote', () => {
   assert.is(choose([node('a'), node('b'), dead('c', JUST_NOW_MS), node('d')], 'abc', 'd'), null)
 })
 
@@ -94,7 +94,7 @@ test('without spare nodes, a lost voter stays if that makes the number odd', () 
   assert.equal(
     choose(four, 'abcdefg', '', 'a', SEVEN)?.voters.length,
     5,
-    'four that live and one that is gone',
+    'four live voters and one dead voter',
   )
 })
 
@@ -103,7 +103,7 @@ test('one spare node replaces one of two lost voters, and the other stays', () =
   assert.equal(choose(roster, 'abcde', 'f')?.voters, [...'abcdf'])
 })
 
-test('a lost node votes after its probation, and a returning voter needs none', () => {
+test('a learner that was lost is promoted only after its probation, but a returning voter keeps its vote', () => {
   const onProbation = (aliveMs: number) => node('e', { sinceMs: NOW_MS - aliveMs, probationMs: 10_000 })
   const grown = (aliveMs: number) =>
     choose([...'abcd'].map(id => node(id)).concat(onProbation(aliveMs)), 'abc', 'de')?.voters ?? null
@@ -128,7 +128,7 @@ test('a dead learner never becomes a voter', () => {
   assert.equal(choose(roster, 'abc', 'd'), { voters: ['a'], learners: [...'bd'] })
 })
 
-test('nothing changes without a majority of the present voters', () => {
+test('nothing changes without a majority of the current voters', () => {
   assert.is(choose([node('a'), dead('b'), dead('c'), node('d')], 'abc', 'd'), null)
 })
 
@@ -142,10 +142,10 @@ test('a learner replaces the only voter after it has left', () => {
   assert.equal(choose([node('b')], 'a', 'b', 'a'), { voters: ['b'], learners: [] })
 })
 
-test('new voters are spread over the zones, and existing ones are moved one by one', () => {
+test('new voters are spread over the zones, and existing voters are rebalanced one at a time', () => {
   const zoned = [...'abcdefghi'].map((id, position) => node(id, { zone: `zone-${Math.floor(position / 3)}` }))
   let membership: VoterSet = { voters: ['a'], learners: [...'bcdefghi'] }
-  assert.equal(choose(zoned, 'a', 'bcdefghi')?.voters, ['a', 'd', 'g'], 'one each')
+  assert.equal(choose(zoned, 'a', 'bcdefghi')?.voters, ['a', 'd', 'g'], 'one voter per zone')
   assert.equal(choose(zoned, 'adg', 'bcefhi')?.voters, ['a', 'b', 'd', 'e', 'g'], 'two, two and one')
   membership = { voters: [...'abcde'], learners: [...'fghi'] }
   for (let steps = 0; steps < 10; steps++) {
@@ -166,13 +166,13 @@ test('new voters are spread over the zones, and existing ones are moved one by o
   assert.equal(perZone.sort(), [1, 2, 2])
 })
 
-test('nodes may die one at a time until two are left', () => {
+test('the quorum survives nodes dying one at a time until two are left', () => {
   let alive = [...'abcdefghi']
   let membership: VoterSet = { voters: [...'abcde'], learners: [...'fghi'] }
   const hasQuorum = (): boolean =>
     membership.voters.filter(id => alive.includes(id)).length >= majorityOf(membership.voters.length)
   while (alive.length > 2) {
-    // The worst to lose.
+    // Losing a voter is the worst case.
     const victim = membership.voters.find(id => alive.includes(id))!
     alive = alive.filter(id => id !== victim)
     assert.ok(hasQuorum(), `${alive} of ${membership.voters}`)
@@ -183,7 +183,7 @@ test('nodes may die one at a time until two are left', () => {
         chooseVoters({ self, roster, configuration: membership, policy: VOTER_POLICY, nowMs: NOW_MS }) ??
         membership
   }
-  assert.is(membership.voters.length, 3, 'never a single disk because of deaths')
+  assert.is(membership.voters.length, 3, 'node failures never shrink the voter set to one')
   assert.ok(alive.every(id => membership.voters.includes(id)))
 })
 
@@ -193,56 +193,78 @@ test('there are fewer voters if one zone would otherwise have a majority', () =>
   assert.equal(choose(lopsided, 'a', 'bcdef')?.voters, [...'aef'])
   assert.is(choose(lopsided, 'aef', 'bcd'), null)
   const isolated = lopsided.map(one => (one.id === 'f' ? { ...dead('f'), zone: 'z' } : one))
-  assert.equal(choose(isolated, 'aef', 'bcd')?.voters, [...'abe'], 'replaced, and still three')
+  assert.equal(
+    choose(isolated, 'aef', 'bcd')?.voters,
+    [...'abe'],
+    'the dead voter is replaced, and the count stays three',
+  )
   const twoZones = [...'abc'].map(id => inZone(id, 'x')).concat([...'de'].map(id => inZone(id, 'y')))
   assert.equal(
     choose(twoZones, 'abd', 'ce')?.voters,
     [...'abcde'],
-    'one of two zones holds a majority of any number',
+    'with two zones, one has a majority at any voter count',
   )
 })
 
 test('voters are spread over regions first, and over zones within them', () => {
-  const inPlace = (id: string, region: string, zone: string) => node(id, { region, zone })
-  const places = [
-    ...[inPlace('a', 'eu', '1'), inPlace('b', 'eu', '1'), inPlace('c', 'eu', '2'), inPlace('d', 'eu', '3')],
-    ...[inPlace('e', 'us', '1'), inPlace('f', 'us', '1'), inPlace('g', 'us', '2'), inPlace('h', 'asia', '1')],
+  const locatedIn = (id: string, region: string, zone: string) => node(id, { region, zone })
+  const nodes = [
+    ...[
+      locatedIn('a', 'eu', '1'),
+      locatedIn('b', 'eu', '1'),
+      locatedIn('c', 'eu', '2'),
+      locatedIn('d', 'eu', '3'),
+    ],
+    ...[
+      locatedIn('e', 'us', '1'),
+      locatedIn('f', 'us', '1'),
+      locatedIn('g', 'us', '2'),
+      locatedIn('h', 'asia', '1'),
+    ],
   ]
-  assert.equal(choose(places, 'a', 'bcdefgh')?.voters, [...'aeh'], 'zones of other regions are other zones')
-  assert.equal(choose(places, 'aeh', 'bcdfg')?.voters, [...'acegh'])
-  assert.equal(choose(places, 'acdeh', 'bfg')?.voters, [...'acegh'], 'no region holds a majority')
-  const asia = places.map(one => (one.id === 'h' ? inPlace('h', 'us', '3') : one))
+  assert.equal(
+    choose(nodes, 'a', 'bcdefgh')?.voters,
+    [...'aeh'],
+    'equal zone names in different regions are distinct',
+  )
+  assert.equal(choose(nodes, 'aeh', 'bcdfg')?.voters, [...'acegh'])
+  assert.equal(choose(nodes, 'acdeh', 'bfg')?.voters, [...'acegh'], 'no region holds a majority')
+  const asia = nodes.map(one => (one.id === 'h' ? locatedIn('h', 'us', '3') : one))
   assert.equal(
     choose(asia, 'ace', 'bdfgh')?.voters.length,
     5,
-    'one of two regions holds a majority of any number',
+    'with two regions, one has a majority at any voter count',
   )
 })
 
-test('new voters have fast disks, little lag and a long contact', () => {
+test('promotion prefers nodes with fast disks, little lag and long uninterrupted contact', () => {
   const pair = (left: Partial<VoterCandidate>, right: Partial<VoterCandidate>) =>
     choose([node('a'), node('b'), dead('c'), node('y', left), node('z', right)], 'abc', 'yz')?.voters[2]
   assert.is(pair({}, {}), 'y')
   assert.is(pair({ diskMs: 32 }, { diskMs: 8, lag: 900, sinceMs: 50_000 }), 'z')
-  assert.is(pair({ diskMs: 4 }, { diskMs: 1 }), 'y', 'fast enough is fast')
+  assert.is(pair({ diskMs: 4 }, { diskMs: 1 }), 'y', 'differences between fast disks are ignored')
   assert.is(pair({ lag: 900 }, { lag: 90, sinceMs: 50_000 }), 'z')
   assert.is(pair({ sinceMs: 50_000 }, {}), 'z')
   assert.is(pair({ isDrained: true }, { diskMs: 32 }), 'z')
 })
 
-test('a voter that is drained or has a slow disk is replaced by a steady node', () => {
+test('a voter that is drained or has a slow disk is replaced by a stable node', () => {
   const voters = (slow: Partial<VoterCandidate>, spare: Partial<VoterCandidate>) =>
     choose([node('a'), node('b', slow), node('c'), node('d', spare)], 'abc', 'd')?.voters.join('') ?? null
   assert.is(voters({ diskMs: 64 }, { diskMs: 4 }), 'acd')
-  assert.is(voters({ diskMs: 64 }, { diskMs: 32 }), null, 'not much faster')
-  assert.is(voters({ diskMs: 64 }, { sinceMs: JUST_NOW_MS }), null, 'not steady')
-  assert.is(voters({ diskMs: 32 }, {}), null, 'not slow')
+  assert.is(voters({ diskMs: 64 }, { diskMs: 32 }), null, 'the spare is not much faster')
+  assert.is(voters({ diskMs: 64 }, { sinceMs: JUST_NOW_MS }), null, 'the spare is not stable yet')
+  assert.is(voters({ diskMs: 32 }, {}), null, 'the voter is not slow enough')
   assert.is(voters({ isDrained: true }, {}), 'acd')
   assert.is(voters({ isDrained: true }, { isDrained: true }), null)
   const leading = [node('a', { diskMs: 64, isDrained: true }), node('b'), node('c'), node('d')]
-  assert.is(choose(leading, 'abc', 'd'), null, 'the leader is never exchanged')
+  assert.is(choose(leading, 'abc', 'd'), null, 'the leader is never replaced')
   const zoned = [node('a', { zone: 'x' }), node('b', { zone: 'y', diskMs: 64 }), node('c', { zone: 'z' })]
-  assert.is(choose([...zoned, node('d', { zone: 'x' })], 'abc', 'd'), null, 'spread is worth more')
+  assert.is(
+    choose([...zoned, node('d', { zone: 'x' })], 'abc', 'd'),
+    null,
+    'zone spread takes precedence over disk speed',
+  )
 })
 
 test.run()

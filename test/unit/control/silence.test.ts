@@ -1,4 +1,7 @@
-/** The leader counts the silence of nodes by its own clock, and a new leader continues from what is written down. */
+/**
+ * Fencing. The leader measures on its own clock how long a node is unreachable, and a new leader resumes from the
+ * duration in the log.
+ */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createActorSystem } from '../../../node/actor/system.ts'
@@ -11,8 +14,8 @@ import { World } from '../scheduler/fixtures.ts'
 
 const STEP_MS = 100
 
-/** `db.1` runs on `ash`, and `birch` leads. */
-const led = (unreachable: UnreachablePolicy) => {
+/** `db.1` runs on `ash`, and `birch` is the leader. */
+const setUp = (unreachable: UnreachablePolicy) => {
   const world = new World().init('ash').apply({ name: 'db', count: 1, unreachable }).settle().join('birch')
   const clock = virtualClock(0)
   const written: number[] = []
@@ -44,8 +47,8 @@ const led = (unreachable: UnreachablePolicy) => {
   return { world, written, elect, run }
 }
 
-test('the silence of a node is written when its leases have run out, and not while it is alive', async () => {
-  const { world, written, elect, run } = led({ stopAfterMs: 20_000 })
+test('a dead node is fenced once its leases have expired, and a live node never', async () => {
+  const { world, written, elect, run } = setUp({ stopAfterMs: 20_000 })
   elect()
   await run(100_000)
   assert.equal(written, [])
@@ -56,11 +59,11 @@ test('the silence of a node is written when its leases have run out, and not whi
   assert.is(written.length, 1)
   assert.ok(written[0]! >= 38_000)
   await run(100_000)
-  assert.is(written.length, 1, 'nothing waits for more')
+  assert.is(written.length, 1, 'a fenced node is not fenced again')
 })
 
-test('a node that was alive in between begins anew', async () => {
-  const { world, written, elect, run } = led({ stopAfterMs: 20_000 })
+test('the fencing timer restarts if the node was alive in between', async () => {
+  const { world, written, elect, run } = setUp({ stopAfterMs: 20_000 })
   elect()
   world.verdict('ash', 'dead')
   await run(37_000)
@@ -71,12 +74,12 @@ test('a node that was alive in between begins anew', async () => {
   assert.equal(written, [])
 })
 
-test('a new leader continues from the silence that is written down', async () => {
-  const { world, written, elect, run } = led({ replaceAfterMs: 150_000 })
+test('a new leader resumes the fencing timer from the duration in the log', async () => {
+  const { world, written, elect, run } = setUp({ replaceAfterMs: 150_000 })
   const first = elect()
   world.verdict('ash', 'dead')
   await run(100_000)
-  assert.is(written.length, 1, 'a long wait is saved each minute')
+  assert.is(written.length, 1, 'a long wait is checkpointed every minute')
   first.stop()
   await run(30_000)
   elect()

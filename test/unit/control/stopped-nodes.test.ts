@@ -10,7 +10,7 @@ const stateWith = (stopped: Node['stopped'], state: Node['state'] = 'alive'): Pi
   nodes: new Map([[ID, { id: ID, state, ...(stopped === undefined ? {} : { stopped }) } as Node]]),
 })
 
-test('the leader counts from when it learns of a stop, not by the node’s clock', () => {
+test("the grace period of a stopped node starts when the leader learns of the stop, not by the node's clock", () => {
   const nodes = new StoppedNodes()
   nodes.check(stateWith(undefined), { nowMs: 0, wallMs: 1_000_000 })
   const state = stateWith({ atMs: 5, keepPodsMs: 60_000 })
@@ -19,15 +19,15 @@ test('the leader counts from when it learns of a stop, not by the node’s clock
   assert.equal([...nodes.check(state, { nowMs: 60_100, wallMs: 9 })], [])
 })
 
-test('a new leader continues from the time in the log', () => {
+test('a new leader resumes the grace period from the stop time in the log', () => {
   const state = stateWith({ atMs: 1_000_000, keepPodsMs: 60_000 })
   const leftMs = (wallMs: number) => [...new StoppedNodes().check(state, { nowMs: 7, wallMs }).values()]
   assert.equal(leftMs(1_020_000), [40_000])
-  assert.equal(leftMs(900_000), [60_000], 'with a clock that is behind')
+  assert.equal(leftMs(900_000), [60_000], "the leader's clock is behind")
   assert.equal(leftMs(1_060_000), [])
 })
 
-test('a node that stops again gets its whole time again, and a dead node gets none', () => {
+test('a node that stops again gets a full grace period, and a dead node gets none', () => {
   const nodes = new StoppedNodes()
   const check = (state: Pick<State, 'nodes'>, nowMs: number) => [
     ...nodes.check(state, { nowMs, wallMs: nowMs }).values(),
@@ -37,7 +37,7 @@ test('a node that stops again gets its whole time again, and a dead node gets no
   assert.equal(check(stateWith({ atMs: 50_000, keepPodsMs: 60_000 }, 'dead'), 50_100), [])
 })
 
-const silent: NodeObservation = {
+const unreachable: NodeObservation = {
   id: 'b',
   name: 'b',
   region: null,
@@ -50,15 +50,15 @@ const silent: NodeObservation = {
   contactEveryMs: 100,
 }
 const healthy = (id: string): NodeObservation => ({
-  ...silent,
+  ...unreachable,
   ...{ id, name: id, gossip: 'alive', accusers: [], suspectedMs: null, contactMs: 0 },
 })
 
 test('a stopped node is not declared dead, and does not delay the death of another node', () => {
   const nodes = [
     healthy('a'),
-    { ...silent, isStopped: true as const },
-    { ...silent, id: 'c', name: 'c', accusers: ['d'] },
+    { ...unreachable, isStopped: true as const },
+    { ...unreachable, id: 'c', name: 'c', accusers: ['d'] },
     healthy('d'),
     healthy('e'),
   ]

@@ -23,13 +23,13 @@ const choose = (roster: readonly VoterCandidate[], voters = 'abc', reluctant = '
 
 const drained = node('a', { isDrained: true })
 
-test('a leader stays unless it is drained or has left', () => {
+test('leadership is transferred only if the leader is drained or has left', () => {
   assert.is(choose([node('a'), node('b'), node('c')]), null)
   assert.is(choose([drained, node('b'), node('c')]), 'b')
   assert.is(choose([node('b'), node('c')]), 'b')
 })
 
-test('the new leader is a running voter that is not drained and has answered', () => {
+test('the transfer target is a live voter that is not drained and has responded', () => {
   assert.is(choose([drained, node('b', { isAlive: false }), node('c')]), 'c')
   assert.is(choose([drained, node('b', { isDrained: true }), node('c')]), 'c')
   assert.is(choose([drained, node('b', { lag: Number.POSITIVE_INFINITY }), node('c')]), 'c')
@@ -37,12 +37,12 @@ test('the new leader is a running voter that is not drained and has answered', (
   assert.is(choose([drained, node('b', { isDrained: true })], 'ab'), null)
 })
 
-test('the voter with the least lag takes over, then the one with the faster disk', () => {
+test('the transfer prefers the voter with the least lag, then the faster disk', () => {
   assert.is(choose([drained, node('b', { lag: 5 }), node('c', { diskMs: 64 })]), 'c')
   assert.is(choose([drained, node('b', { diskMs: 64 }), node('c', { diskMs: 2 })]), 'c')
 })
 
-test('a reluctant voter takes over only if there is no other one', () => {
+test('a reluctant voter is the transfer target only if there is no other voter', () => {
   assert.is(choose([drained, node('b'), node('c', { lag: 5 })], 'abc', 'b'), 'c')
   assert.is(choose([drained, node('b'), node('c')], 'abc', 'bc'), 'b')
 })

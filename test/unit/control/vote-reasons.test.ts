@@ -5,8 +5,8 @@ import { VOTER_POLICY, type VoterCandidate } from '../../../node/control/voter-s
 
 const NOW_MS = 100_000
 
-/** The reason for node b beside the leader a. */
-const reason = (part: 'voter' | 'learner', facts: Partial<VoterCandidate>): string | undefined => {
+/** Returns the vote reason of node b in a cluster of two whose leader is a. */
+const reason = (role: 'voter' | 'learner', facts: Partial<VoterCandidate>): string | undefined => {
   const node = (id: string): VoterCandidate => ({
     ...{
       id,
@@ -22,7 +22,7 @@ const reason = (part: 'voter' | 'learner', facts: Partial<VoterCandidate>): stri
   })
   const roster = [node('a'), { ...node('b'), ...facts }]
   const configuration =
-    part === 'voter' ? { voters: ['a', 'b'], learners: [] } : { voters: ['a'], learners: ['b'] }
+    role === 'voter' ? { voters: ['a', 'b'], learners: [] } : { voters: ['a'], learners: ['b'] }
   const reasons = voteReasonsOf({ self: 'a', roster, configuration, policy: VOTER_POLICY, nowMs: NOW_MS })
   assert.is(reasons.get('a'), 'leads')
   return reasons.get('b')

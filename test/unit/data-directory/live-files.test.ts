@@ -1,6 +1,7 @@
 /**
- * Only sqlite opens the database of the log. To close any other descriptor of it ends the locks that this process has on it,
- * and then the next program that comes removes its write-ahead log (sqlite.org/howtocorrupt.html, 2.2).
+ * Only SQLite may open the log database. Closing any other file descriptor of the database releases this process's
+ * POSIX locks on it, and the next process that opens the database then removes its write-ahead log
+ * (sqlite.org/howtocorrupt.html, 2.2).
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -11,29 +12,30 @@ const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 
 const sourcesWith = (pattern: RegExp): readonly string[] =>
   ['node', 'cli']
-    .flatMap(room =>
-      readdirSync(ROOT + room, { recursive: true, encoding: 'utf8' }).map(name => `${room}/${name}`),
+    .flatMap(folder =>
+      readdirSync(ROOT + folder, { recursive: true, encoding: 'utf8' }).map(name => `${folder}/${name}`),
     )
-    // The runtimes copy nothing but what pods have written.
+    // The runtimes copy only files that pods have written.
     .filter(path => !path.startsWith('node/runtime/'))
     .filter(path => path.endsWith('.ts') && pattern.test(readFileSync(ROOT + path, 'utf8')))
     .sort()
 
-test('the files of the log are named where sqlite opens them, and where nobody has them open', () => {
+test('raft.db is referenced only by the SQLite store and by code that never opens it', () => {
   assert.equal(sourcesWith(/['"`/]raft\.db/), [
     'node/consensus/disk/log-database.ts',
-    // Asks the system who has a lock on it, and opens nothing.
+    // Queries the OS for the holder of the file's lock, and opens nothing.
     'node/data-directory/lock.ts',
-    // Under the lock of the directory, with no log open: these remove it, move it aside, and see whether it is there.
+    // These hold the data directory lock with no log open. They remove the file, move it aside, or check that it
+    // exists.
     'node/data-directory/node-record.ts',
     'node/recovery/repair.ts',
     'node/recovery/restore.ts',
   ])
 })
 
-test('nothing copies files but what is known to copy others', () => {
+test('only allow-listed modules copy files', () => {
   assert.equal(sourcesWith(/\b(copyFile|copyFileSync|cp|cpSync)\(/), [
-    // The snapshots.
+    // Copies the snapshot files.
     'node/recovery/log-backup.ts',
   ])
 })

@@ -20,7 +20,7 @@ const record: NodeRecord = {
   hasLog: true,
 }
 
-test('a node starts again with its previous runtime, even if another one answers now', () => {
+test('a restarted node uses its previous runtime, even if another one is available now', () => {
   assert.is(selectRuntime({ runtime: 'auto', dockerSocket: null }, record), 'docker')
   assert.is(
     selectRuntime({ runtime: 'auto', dockerSocket: null }, { ...record, runtime: 'process', hasLog: true }),
@@ -28,17 +28,17 @@ test('a node starts again with its previous runtime, even if another one answers
   )
 })
 
-test('a new node detects its runtime, and the choice of the user comes first', () => {
+test('a new node detects its runtime, and an explicit runtime takes precedence', () => {
   assert.is(selectRuntime({ runtime: 'auto', dockerSocket: null }, null), 'auto')
   assert.is(selectRuntime({ runtime: 'process', dockerSocket: null }, record), 'process')
 })
 
-test('a node that ran without an engine uses the engine whose socket the user names', () => {
+test('a node that used the process runtime switches to Docker when a Docker socket is given', () => {
   const choice = { runtime: 'auto', dockerSocket: '/run/docker.sock' } as const
   assert.is(selectRuntime(choice, { ...record, runtime: 'process' }), 'docker')
 })
 
-test('a damaged record is refused, for any changed bit', async () => {
+test('a bit flip in node.json is detected or harmless', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tutti-record-'))
   await writeRecord(directory, record)
   const path = join(directory, 'node.json')

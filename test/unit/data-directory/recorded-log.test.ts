@@ -19,7 +19,7 @@ const diskOf = (happened: string[]): LogStore => ({
 
 const soon = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
 
-test('the first write resolves once the record is written, and the record follows the log', async () => {
+test('the first log write resolves only after the node record is written, which follows the log write', async () => {
   const happened: string[] = []
   const { promise: written, resolve: finish } = Promise.withResolvers<void>()
   const log = recordedLog(diskOf(happened), () => {
@@ -35,13 +35,13 @@ test('the first write resolves once the record is written, and the record follow
   assert.equal(happened, ['log', 'log', 'record', 'counts', 'counts', 'log'])
 })
 
-test('a write fails when the record cannot be written, and the next write tries again', async () => {
+test('a log write fails if the node record cannot be written, and the next write retries', async () => {
   let attempts = 0
   const log = recordedLog(diskOf([]), async () => {
     if (++attempts === 1) throw new Error('no space')
   })
   await log.write(WRITE).then(
-    () => assert.unreachable('the write counted'),
+    () => assert.unreachable('the write succeeded'),
     thrown => assert.match(String(thrown), 'no space'),
   )
   await log.write(WRITE)

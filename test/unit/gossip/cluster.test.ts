@@ -16,7 +16,7 @@ function assertTruthIsKnown(cluster: Cluster, seed: number): void {
   for (const { id: observer } of cluster.up())
     for (const { id: subject, isUp } of cluster.nodes.values()) {
       const state = cluster.stateOf(observer, subject)
-      assert.is(state, isUp ? 'alive' : 'dead', `seed ${seed}: ${observer} holds ${subject} ${state}`)
+      assert.is(state, isUp ? 'alive' : 'dead', `seed ${seed}: ${observer} sees ${subject} as ${state}`)
     }
 }
 
@@ -24,21 +24,21 @@ test('after faults stop, all live nodes agree who is alive and who is dead', () 
   fc.assert(
     fc.property(fc.nat(), fc.integer({ min: 2, max: 8 }), (seed, size) => {
       const cluster = new Cluster(seed, lan(size))
-      const dice = prng(seed, 'faults')
+      const rng = prng(seed, 'faults')
       const ids = named(size)
-      cluster.hasPubSub = dice.chance(0.5)
+      cluster.hasPubSub = rng.chance(0.5)
       cluster.startAll(ids)
       for (let round = 0; round < 12; round++) {
-        const id = dice.pick(ids)
-        const cut = dice.pick(ids)
-        cluster.lossRate = dice.pick([0, 0.1, 0.4])
-        cluster.mayPass = dice.chance(0.3) ? (from, to) => from < cut === to < cut : () => true
-        const fault = dice.pick(['kill', 'crash', 'pause', 'none'])
+        const id = rng.pick(ids)
+        const cut = rng.pick(ids)
+        cluster.lossRate = rng.pick([0, 0.1, 0.4])
+        cluster.mayPass = rng.chance(0.3) ? (from, to) => from < cut === to < cut : () => true
+        const fault = rng.pick(['kill', 'crash', 'pause', 'none'])
         if (!cluster.node(id).isUp) cluster.restart(id)
         else if (fault === 'kill' || fault === 'crash') cluster[fault](id)
         else if (fault === 'pause' && cluster.node(id).pausedInputs === null)
-          cluster.pause(id, dice.between(10, 4_000))
-        cluster.run(dice.between(10, 3_000))
+          cluster.pause(id, rng.between(10, 4_000))
+        cluster.run(rng.between(10, 3_000))
       }
       cluster.lossRate = 0
       cluster.mayPass = () => true
@@ -83,12 +83,12 @@ test('lost messages between regions with a round trip of 200 ms cause no suspici
 test('no member is declared dead with 10 % message loss and stalls of 300 ms', () => {
   for (let seed = 0; seed < 10; seed++) {
     const cluster = new Cluster(seed, lan(5))
-    const dice = prng(seed, 'load')
+    const rng = prng(seed, 'load')
     cluster.lossRate = 0.1
     cluster.startAll(named(5))
     for (let round = 0; round < 60; round++) {
       for (const { id, pausedInputs } of cluster.up())
-        if (pausedInputs === null && dice.chance(0.3)) cluster.pause(id, dice.between(1, 300))
+        if (pausedInputs === null && rng.chance(0.3)) cluster.pause(id, rng.between(1, 300))
       cluster.run(500)
     }
     assert.equal(declaredDead(cluster), [], `seed ${seed}`)
@@ -223,7 +223,7 @@ test('a joining node learns all members from a single one', () => {
 })
 
 test('the same seed gives the same messages', () => {
-  const talk = (): string => {
+  const record = (): string => {
     const lines: string[] = []
     const cluster = new Cluster(9, lan(5))
     cluster.onSend = (from, to, message) =>
@@ -234,7 +234,7 @@ test('the same seed gives the same messages', () => {
     cluster.run(4_000)
     return lines.join('\n')
   }
-  assert.is(talk(), talk())
+  assert.is(record(), record())
 })
 
 test.run()

@@ -1,4 +1,4 @@
-/** A cluster of Swim cores on virtual time and an unreliable network, for the properties of the protocol. */
+/** A cluster of SWIM cores on virtual time and an unreliable network, for property tests of the protocol. */
 import {
   type Effects,
   type Fact,
@@ -23,10 +23,16 @@ export const member = (id: NodeId, change: Partial<Member> = {}): Member => ({
   ...change,
 })
 
-type Node = { readonly id: NodeId; swim: Swim; isUp: boolean; pausedInputs: Input[] | null; life: number }
+type Node = {
+  readonly id: NodeId
+  swim: Swim
+  isUp: boolean
+  pausedInputs: Input[] | null
+  generation: number
+}
 type Event = { readonly atMs: number; readonly order: number; readonly run: () => void }
 /** An input without its time, which is added on delivery. */
-type Said = Input extends infer I ? (I extends Input ? Omit<I, 'nowMs'> : never) : never
+type UntimedInput = Input extends infer I ? (I extends Input ? Omit<I, 'nowMs'> : never) : never
 
 export type Witnessed = { readonly atMs: number; readonly by: NodeId; readonly fact: Fact }
 
@@ -36,7 +42,7 @@ export class Cluster {
   nowMs = 0
   lossRate = 0
   latencyMsMax = 5
-  /** How much longer a message takes from one node to another. */
+  /** The extra one-way latency from one node to another. */
   distanceMs: (from: NodeId, to: NodeId) => number = () => 0
   hasPubSub = true
   sentCount = 0
@@ -70,13 +76,13 @@ export class Cluster {
       swim: this.#newSwim(id),
       isUp: true,
       pausedInputs: null,
-      life: (this.nodes.get(id)?.life ?? 0) + 1,
+      generation: (this.nodes.get(id)?.generation ?? 0) + 1,
     }
     this.nodes.set(id, node)
     return node
   }
 
-  /** A silent death, as by a power cut. */
+  /** Kills the node without closing its connections, as a power failure does. */
   kill(id: NodeId): void {
     this.node(id).isUp = false
   }
@@ -110,13 +116,13 @@ export class Cluster {
       node.pausedInputs = null
       const isTimer = (input: Input) => input.type === 'timerFired'
       for (const input of [...waiting.filter(isTimer), ...waiting.filter(input => !isTimer(input))])
-        this.#deliver(node, node.life, input)
+        this.#deliver(node, node.generation, input)
     })
   }
 
-  tell(id: NodeId, input: Said): void {
+  tell(id: NodeId, input: UntimedInput): void {
     const node = this.node(id)
-    this.#deliver(node, node.life, { ...input, nowMs: this.nowMs } as Input)
+    this.#deliver(node, node.generation, { ...input, nowMs: this.nowMs } as Input)
   }
 
   later(afterMs: number, run: () => void): void {
@@ -163,9 +169,9 @@ export class Cluster {
     return new Swim(member(id), this.#options, this.#random)
   }
 
-  #deliver(node: Node, life: number, input: Input): void {
+  #deliver(node: Node, generation: number, input: Input): void {
     const current = this.nodes.get(node.id)
-    if (current !== node || !node.isUp || node.life !== life) return
+    if (current !== node || !node.isUp || node.generation !== generation) return
     if (node.pausedInputs !== null) {
       node.pausedInputs.push(input)
       return
@@ -174,7 +180,7 @@ export class Cluster {
   }
 
   #carryOut(node: Node, effects: Effects): void {
-    const life = node.life
+    const generation = node.generation
     for (const fact of effects.facts) {
       this.witnessed.push({ atMs: this.nowMs, by: node.id, fact })
       this.onFact(node.id, fact)
@@ -201,17 +207,19 @@ export class Cluster {
           }))
     }
     for (const { afterMs, timer } of effects.timers)
-      this.later(afterMs, () => this.#deliver(node, life, { type: 'timerFired', nowMs: this.nowMs, timer }))
+      this.later(afterMs, () =>
+        this.#deliver(node, generation, { type: 'timerFired', nowMs: this.nowMs, timer }),
+      )
   }
 
   #transmit(from: NodeId, to: NodeId, input: (nowMs: number) => Input): void {
     if (!this.mayPass(from, to) || this.#random() < this.lossRate) return
     this.later(1 + this.distanceMs(from, to) + this.#random() * this.latencyMsMax, () => {
       const target = this.nodes.get(to)
-      if (target !== undefined) this.#deliver(target, target.life, input(this.nowMs))
+      if (target !== undefined) this.#deliver(target, target.generation, input(this.nowMs))
     })
   }
 }
 
-/** By JSON, so that messages are plain data and share no objects. */
+/** Copies through JSON, so that messages are plain data and share no objects. */
 const copy = <T>(value: T): T => JSON.parse(JSON.stringify(value)) as T

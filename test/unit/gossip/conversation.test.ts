@@ -1,4 +1,7 @@
-/** Compares whole conversations with recorded ones. Record them with `RECORD=1 node test/unit/gossip/conversation.test.ts`. */
+/**
+ * Compares complete message exchanges with recorded transcripts. Record them with `RECORD=1 node
+ * test/unit/gossip/conversation.test.ts`.
+ */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -7,23 +10,23 @@ import * as assert from 'uvu/assert'
 import { type Fact, lan, type Message, type NodeId, type Rumor } from '../../../gossip/index.ts'
 import { Cluster } from './cluster.ts'
 
-const rumorText = ({ member, by, isRefused }: Rumor): string =>
+const formatRumor = ({ member, by, isRefused }: Rumor): string =>
   `${member.id} ${member.state} ${member.incarnation}${by === member.id ? '' : ` by ${by}`}${isRefused ? ', connection refused' : ''}`
 
-function syncText({ wantsReply, parts, told }: Message & { type: 'sync' }): string {
+function formatSync({ wantsReply, parts, told }: Message & { type: 'sync' }): string {
   if (parts === undefined) return wantsReply ? 'request for the whole view' : 'whole view'
   if (parts.some(([path]) => path === '')) return 'hash of the whole view'
   if (told !== undefined && told.length > 0) return 'members of parts that differ'
   return parts.length > 0 ? 'hashes of parts' : 'members of a part'
 }
 
-function messageText(message: Message): string {
-  const rumors = message.rumors.length === 0 ? '' : `  (${message.rumors.map(rumorText).join(', ')})`
+function formatMessage(message: Message): string {
+  const rumors = message.rumors.length === 0 ? '' : `  (${message.rumors.map(formatRumor).join(', ')})`
   switch (message.type) {
     case 'ping-request':
       return `ping-request ${message.target}${rumors}`
     case 'sync':
-      return `sync: ${syncText(message)}${rumors}`
+      return `sync: ${formatSync(message)}${rumors}`
     case 'ping':
     case 'ack':
     case 'nack':
@@ -32,7 +35,7 @@ function messageText(message: Message): string {
   }
 }
 
-function factText(fact: Fact): string {
+function formatFact(fact: Fact): string {
   switch (fact.type) {
     case 'member-alive':
       return `${fact.member.id} is alive (was ${fact.before ?? 'unknown'})`
@@ -74,8 +77,8 @@ function transcript(act: (cluster: Cluster) => void, ids: readonly NodeId[] = ['
   const startMs = cluster.nowMs
   const note = (line: string) =>
     lines.push(`${String(Math.round(cluster.nowMs - startMs)).padStart(5)}  ${line}`)
-  cluster.onSend = (from, to, message) => note(`${from} → ${to}  ${messageText(message)}`)
-  cluster.onFact = (by, fact) => note(`${by}: ${factText(fact)}`)
+  cluster.onSend = (from, to, message) => note(`${from} → ${to}  ${formatMessage(message)}`)
+  cluster.onFact = (by, fact) => note(`${by}: ${formatFact(fact)}`)
   act(cluster)
   return `${lines.join('\n')}\n`
 }
@@ -89,7 +92,7 @@ function assertRecorded(name: string, text: string): void {
   assert.fixture(text, readFileSync(path, 'utf8'))
 }
 
-test('calm: every member is probed in turn and answers', () => {
+test('calm: every member is probed in turn and responds', () => {
   assertRecorded(
     'calm',
     transcript(cluster => cluster.run(1_000)),
@@ -151,7 +154,7 @@ test('many eyes: each confirmation shortens the suspicion', () => {
   )
 })
 
-test('deaf: a node without any answer lengthens its own timeouts', () => {
+test('deaf: a node that receives no responses lengthens its own timeouts', () => {
   assertRecorded(
     'deaf',
     transcript(cluster => {
@@ -186,7 +189,7 @@ test('through a helper: a broken link between two members causes no suspicion', 
   )
 })
 
-test('hearsay: after a single accusation the others probe themselves', () => {
+test('hearsay: after a single accusation the other members probe the suspect', () => {
   assertRecorded(
     'hearsay',
     transcript(cluster => {
@@ -220,7 +223,7 @@ test('hint: a closed connection only causes a probe', () => {
   )
 })
 
-test('partition: both sides are dead to each other, and compare their views afterwards', () => {
+test('partition: each side declares the other dead, and both sync their views after it heals', () => {
   assertRecorded(
     'partition',
     transcript(cluster => {

@@ -9,10 +9,10 @@ const PROOF = /`([a-z/.-]+\.test\.ts)` “([^”]+)”|\*([a-z0-9-]+)\*/g
 
 type Row = { readonly number: number; readonly source: string; readonly code: string; readonly proof: string }
 
-const textOf = (path: string): string => readFileSync(new URL(path, ROOT), 'utf8')
+const read = (path: string): string => readFileSync(new URL(path, ROOT), 'utf8')
 const exists = (path: string): boolean => existsSync(new URL(path, ROOT))
 
-const rowsOf = (readme: string): readonly Row[] =>
+const parseRows = (readme: string): readonly Row[] =>
   [...readme.matchAll(/^\| (\d+) \| .* \| (.*) \| (.*) \| (.*) \|$/gm)].map(row => ({
     number: Number(row[1]),
     source: row[2] as string,
@@ -27,25 +27,25 @@ const missingInCode = (cell: string): readonly string[] => {
     const name = word as string
     if (!name.endsWith('.ts')) return text.includes(name) ? [] : [name]
     const path = name.includes('/') ? name : `gossip/${name}`
-    text = exists(path) ? textOf(path) : ''
+    text = exists(path) ? read(path) : ''
     return exists(path) ? [] : [name]
   })
 }
 
 const missingInProof = (cell: string): readonly string[] =>
-  [...cell.matchAll(PROOF)].flatMap(([found, file, name, conversation]) => {
-    if (conversation !== undefined) return exists(`${TRANSCRIPTS}${conversation}.txt`) ? [] : [found]
+  [...cell.matchAll(PROOF)].flatMap(([found, file, name, transcript]) => {
+    if (transcript !== undefined) return exists(`${TRANSCRIPTS}${transcript}.txt`) ? [] : [found]
     const path = `test/${file}`
-    const isThere = exists(path) && ["('", '(`'].some(opening => textOf(path).includes(`${opening}${name}`))
+    const isThere = exists(path) && ["('", '(`'].some(opening => read(path).includes(`${opening}${name}`))
     return isThere ? [] : [found]
   })
 
-const README = textOf('gossip/README.md')
-const ROWS = rowsOf(README)
+const README = read('gossip/README.md')
+const ROWS = parseRows(README)
 const missing = (find: (row: Row) => readonly string[]): readonly string[] =>
   ROWS.flatMap(row => find(row).map(what => `${row.number}: ${what}`))
 
-test('the table has its rows, numbered in order', () => {
+test('the feature table has at least 25 rows, numbered in order', () => {
   assert.ok(ROWS.length >= 25)
   assert.equal(
     ROWS.map(({ number }) => number),
@@ -60,7 +60,7 @@ test('every file and every name in the code column exists', () => {
   )
 })
 
-test('the proof column contains only conversations and tests that exist', () => {
+test('the proof column names only transcripts and tests that exist', () => {
   assert.equal(
     missing(({ proof }) => missingInProof(proof)),
     [],
@@ -82,14 +82,14 @@ test('every feature has a source, code and a proof', () => {
   )
 })
 
-test('every conversation is named in the table', () => {
+test('every transcript is named in the table', () => {
   const unnamed = readdirSync(new URL(TRANSCRIPTS, ROOT))
     .map(file => file.replace('.txt', ''))
     .filter(name => !README.includes(`*${name}*`))
   assert.equal(unnamed, [])
 })
 
-test('missing names are found', () => {
+test('missing names are detected', () => {
   assert.equal(missingInCode('`nowhere.ts` `nothing`'), ['nowhere.ts', 'nothing'])
   assert.equal(missingInCode('`probe.ts` `begin` `dance`'), ['dance'])
   assert.is(missingInProof('*no-such-talk*, `unit/gossip/swim.test.ts` “no such test”').length, 2)

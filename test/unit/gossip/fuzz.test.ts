@@ -17,14 +17,14 @@ const started = (): Swim => {
 }
 
 const recorded: readonly Message[] = (() => {
-  const said: Message[] = []
+  const sent: Message[] = []
   const cluster = new Cluster(1, lan(4))
-  cluster.onSend = (_from, _to, message) => said.push(message)
+  cluster.onSend = (_from, _to, message) => sent.push(message)
   cluster.startAll(['a', ...PEERS])
   cluster.run(3_000)
   cluster.kill('c')
   cluster.run(4_000)
-  return said
+  return sent
 })()
 
 const ids = fc.constantFrom('a', 'b', 'c', 'd', 'ghost')
@@ -43,7 +43,7 @@ const rumors = fc.array(rumor, { maxLength: 5 })
 /** One rumour for each member at most, so that each change comes from one claim. */
 const single = fc.uniqueArray(rumor, { maxLength: 5, selector: ({ member: { id } }) => id })
 const parts = fc.array(fc.tuple(fc.constantFrom('', '0', 'a', 'ff', '7c'), fc.nat()), { maxLength: 40 })
-/** Well formed, with any content. */
+/** Well-formed messages with arbitrary content. */
 const hostileWith = (rumors: fc.Arbitrary<unknown>): fc.Arbitrary<Message> =>
   fc.oneof(
     fc.record({ type: fc.constantFrom('ping', 'ack', 'nack'), sequence: fc.nat(), rumors }),
@@ -70,14 +70,14 @@ const damaged = fc
     }
   })
 
-/** Like the actor, it checks messages first. */
+/** Validates a message before delivering it, as the actor does. */
 const receive = (swim: Swim, from: string, value: unknown, nowMs: number): boolean => {
   if (!isMessage(value)) return false
   swim.step({ type: 'receive', nowMs, from, message: value })
   return true
 }
 
-test('no message of a peer makes the core throw or stop answering', () => {
+test('no message from a peer makes the core throw or stop responding', () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(ids, fc.oneof(hostile, damaged)), { maxLength: 30 }), sent => {
       const swim = started()
@@ -106,7 +106,7 @@ test('only a member itself can end its membership at once, and no peer adds or m
           swim.members().map(({ id }) => id),
           ['a', ...PEERS],
         )
-        for (const now of swim.members()) allowed(before.get(now.id) as Member, now, from)
+        for (const now of swim.members()) assertAllowed(before.get(now.id) as Member, now, from)
       }
     }),
     { numRuns: 300 },
@@ -114,9 +114,9 @@ test('only a member itself can end its membership at once, and no peer adds or m
 })
 
 /** Checks the change of one member by one message. */
-const allowed = (before: Member, now: Member, from: string): void => {
+const assertAllowed = (before: Member, now: Member, from: string): void => {
   if (before === now) return
-  assert.ok(now.incarnation >= before.incarnation, 'an incarnation never falls')
+  assert.ok(now.incarnation >= before.incarnation, 'an incarnation never decreases')
   if (now.id === 'a') {
     assert.is(now.state, 'alive')
     assert.equal(now.addresses, before.addresses)

@@ -25,7 +25,7 @@ test('an accuser that reports a dead member later still counts, once', () => {
   }
 })
 
-test('an accusation that was passed on, or with an old incarnation, does not count', () => {
+test('an accusation that is relayed or has an old incarnation does not count', () => {
   const table = alone()
   table.hears('b', member('c', { state: 'dead' }), 'other')
   table.hears('b', member('c', { state: 'suspect', incarnation: 0 }))

@@ -6,7 +6,7 @@ import { member } from './cluster.ts'
 
 const rumor = { member: member('b'), by: 'b' }
 
-test('each kind of message passes the check', () => {
+test('each message type passes validation', () => {
   const rumors = [rumor]
   assert.ok(isMessage({ type: 'ping', sequence: 1, rumors }))
   assert.ok(isMessage({ type: 'ack', sequence: 1, rumors }))
@@ -25,31 +25,31 @@ const MALFORMED: readonly (readonly [string, unknown])[] = [
   ['a fractional sequence', { type: 'ping', sequence: 0.5, rumors: [] }],
   ['a negative sequence', { type: 'ack', sequence: -1, rumors: [] }],
   ['no target', { type: 'ping-request', sequence: 1, rumors: [] }],
-  ['a word for a flag', { type: 'sync', wantsReply: 'yes', rumors: [] }],
-  ['a rumour without a voucher', { type: 'gossip', rumors: [{ member: member('b') }] }],
+  ['a string for a boolean', { type: 'sync', wantsReply: 'yes', rumors: [] }],
+  ['a rumour without an author', { type: 'gossip', rumors: [{ member: member('b') }] }],
 ]
 
 for (const [what, value] of MALFORMED)
-  test(`a message with ${what} is refused`, () => {
+  test(`a message with ${what} is rejected`, () => {
     assert.not(isMessage(value))
   })
 
 const WRONG_MEMBERS: readonly (readonly [string, object])[] = [
   ['an empty id', { id: '' }],
-  ['an endless id', { id: 'x'.repeat(1_000) }],
+  ['an overlong id', { id: 'x'.repeat(1_000) }],
   ['an unknown state', { state: 'undead' }],
   ['an incarnation that its subject cannot exceed', { incarnation: Number.MAX_SAFE_INTEGER }],
-  ['an address that is no text', { addresses: [1] }],
+  ['a non-string address', { addresses: [1] }],
   ['too many addresses', { addresses: Array(100).fill('a:1') }],
-  ['metadata that is no text', { metadata: { name: 1 } }],
+  ['non-string metadata', { metadata: { name: 1 } }],
 ]
 
 for (const [what, change] of WRONG_MEMBERS)
-  test(`a rumour about a member with ${what} is refused`, () => {
+  test(`a rumour about a member with ${what} is rejected`, () => {
     assert.not(isRumor({ member: { ...member('b'), ...change }, by: 'b' }))
   })
 
-test('no value makes the check throw', () => {
+test('validation never throws', () => {
   fc.assert(
     fc.property(fc.anything(), value => {
       isMessage(value)

@@ -1,4 +1,4 @@
-// Properties of the neighbours: symmetric, few, connected, and stable when members join or leave.
+// Properties of the neighbour graph: symmetric, sparse, connected, and stable when members join or leave.
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -20,7 +20,7 @@ const graphOf = (ids: readonly string[]): Graph =>
     ]),
   )
 
-/** Steps from the first member to the farthest; Infinity: some are not reached. */
+/** Returns the number of hops from the first member to the farthest, or Infinity if the graph is not connected. */
 const radiusOf = (graph: Graph): number => {
   const [first] = graph.keys()
   const seen = new Set([first!])
@@ -36,11 +36,14 @@ const radiusOf = (graph: Graph): number => {
 const clusters = fc.record({
   size: fc.integer({ min: FULL_MESH_MAX + 1, max: 200 }),
   salt: fc.nat(),
-  /** Up to a third. With half of the members, one in several hundred clusters is split until the others have noticed. */
+  /**
+   * Every n-th member fails, so up to a third. If half failed, one in several hundred clusters would be split until the
+   * survivors notice.
+   */
   deadEvery: fc.integer({ min: 3, max: 9 }),
 })
 
-test('up to sixteen members all are neighbours', () => {
+test('up to sixteen members form a full mesh', () => {
   const ids = idsOf(FULL_MESH_MAX)
   for (const neighbours of graphOf(ids).values()) assert.is(neighbours.size, FULL_MESH_MAX - 1)
   assert.equal(computeNeighbours('alone', []), new Set())
@@ -67,7 +70,7 @@ test('a member has between two neighbours and two for each ring', () => {
   )
 })
 
-test('all members are reached in a few steps', () => {
+test('all members are reachable in at most five hops', () => {
   fc.assert(
     fc.property(clusters, ({ size, salt }) => assert.ok(radiusOf(graphOf(idsOf(size, salt))) <= 5)),
     { numRuns: 30 },
@@ -94,7 +97,7 @@ test('the order in which members are known does not matter', () => {
   )
 })
 
-test('a member that joins or leaves changes two places on each ring', () => {
+test('a member that joins removes at most two neighbour entries per ring', () => {
   for (const size of [20, 50, 120, 500]) {
     const [before, after] = [graphOf(idsOf(size)), graphOf(idsOf(size + 1))]
     const rings = Math.ceil(Math.log2(size))

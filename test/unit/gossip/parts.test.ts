@@ -24,7 +24,7 @@ test('each confirmation shortens a suspicion, the first most, down to the minimu
   assert.is(two, 800)
 })
 
-test('a suspicion lasts its minimum with any number of confirmations', () => {
+test('a suspicion timeout stays between its minimum and maximum for any number of confirmations', () => {
   fc.assert(
     fc.property(fc.nat(10), fc.nat(5), (confirmations, expected) => {
       const ms = suspicionTimeoutMs({ minMs: 800, maxMs: 2_400, expected, confirmations })
@@ -45,7 +45,7 @@ test('a bad local health lengthens timeouts up to a limit, and recovers', () => 
   assert.is(awareness.scale(100), 100)
 })
 
-test('long round trips lengthen the timeouts of a peer, and a single late answer hardly does', () => {
+test('long round trips lengthen the timeouts for a peer, but a single late response does not', () => {
   const peers = new Peers('a', dice(1))
   for (const id of ['b', 'c']) peers.set(member(id))
   peers.noteRoundTrip('b', 20)
@@ -55,7 +55,7 @@ test('long round trips lengthen the timeouts of a peer, and a single late answer
   peers.noteRoundTrip('c', 200)
   assert.is(peers.extraMs('c'), 150)
   for (let time = 0; time < 100; time++) peers.noteRoundTrip('c', 60_000)
-  assert.is(peers.extraMs('c'), 1_000, 'its failure is still noticed')
+  assert.is(peers.extraMs('c'), 1_000, 'the extra time is capped, so that a failure is still detected')
 })
 
 test('false suspicions lengthen timeouts for a while, by the share of members', () => {
@@ -71,26 +71,26 @@ test('false suspicions lengthen timeouts for a while, by the share of members', 
   assert.is(waitMs(100, 2_000), 200)
   assert.is(waitMs(10, 2_000), 600)
   for (let id = 0; id < 1_000; id++) falseSuspicions.note(`n${id}`, [`m${id}`], 3_000)
-  assert.is(waitMs(100, 3_000), 600, 'there is a limit')
+  assert.is(waitMs(100, 3_000), 600, 'the scaling is capped')
   assert.is(waitMs(10, 13_000), 100)
 })
 
 test('a rumour is sent a limited number of times', () => {
   const rumors = new Rumors()
   rumors.add({ member: member('b'), by: 'b' }, true)
-  const told = Array.from({ length: 5 }, () => rumors.take('c', wide).length)
-  assert.equal(told, [1, 1, 1, 0, 0])
+  const taken = Array.from({ length: 5 }, () => rumors.take('c', wide).length)
+  assert.equal(taken, [1, 1, 1, 0, 0])
 })
 
 test('the rumour that was sent least often goes first, then the newest', () => {
   const rumors = new Rumors()
   const one = { bytesMax: 130, repeatMax: 3 }
   for (const id of ['b', 'c', 'd']) rumors.add({ member: member(id), by: id }, true)
-  const told = Array.from({ length: 4 }, () => rumors.take('x', one).map(rumor => rumor.member.id))
-  assert.equal(told, [['d'], ['c'], ['b'], ['d']])
+  const taken = Array.from({ length: 4 }, () => rumors.take('x', one).map(rumor => rumor.member.id))
+  assert.equal(taken, [['d'], ['c'], ['b'], ['d']])
 })
 
-test('rumours on one message stay within their bytes', () => {
+test('the rumours piggybacked on one message respect the byte limit', () => {
   const rumors = new Rumors()
   for (let i = 0; i < 100; i++) rumors.add({ member: member(`node-${i}`), by: 'a' }, true)
   const taken = rumors.take('x', { bytesMax: 2_000, repeatMax: 3 })
@@ -115,8 +115,11 @@ test('a member gets no piggybacked rumours about itself', () => {
 
 const INTERVAL_MS = 250
 
-/** Each call lets an interval pass, and returns the members that are probed then. All of them answer. */
-const asking = (peers: Peers): (() => string | null) => {
+/**
+ * Returns a function that advances time by one interval and returns the member that is probed then, or null. Every
+ * member responds.
+ */
+const createProber = (peers: Peers): (() => string | null) => {
   let nowMs = 0
   return () => {
     nowMs += INTERVAL_MS
@@ -133,13 +136,13 @@ test('each round of probes reaches every running member', () => {
       const peers = new Peers('a', dice(seed))
       const ids = Array.from({ length: size }, (_, i) => `n${i}`)
       for (const id of ids) peers.set(member(id))
-      const ask = asking(peers)
+      const probe = createProber(peers)
       // A member waits for a long round and a queue of all others at most.
-      const lastAsked = new Map(ids.map(id => [id, 0]))
-      for (let look = 1; look <= 10 * size; look++) {
-        const id = ask()
-        if (id !== null) lastAsked.set(id, look)
-        for (const asked of lastAsked.values()) assert.ok(look - asked <= 3 * size)
+      const lastProbed = new Map(ids.map(id => [id, 0]))
+      for (let round = 1; round <= 10 * size; round++) {
+        const id = probe()
+        if (id !== null) lastProbed.set(id, round)
+        for (const probedAt of lastProbed.values()) assert.ok(round - probedAt <= 3 * size)
       }
     }),
   )
@@ -150,8 +153,8 @@ test('in a large cluster only the neighbours are probed', () => {
   for (let i = 0; i < 100; i++) peers.set(member(`n${i}`))
   const { size } = peers.neighbours
   assert.ok(size <= 14)
-  const ask = asking(peers)
-  const probed = new Set(Array.from({ length: 3 * size }, ask))
+  const probe = createProber(peers)
+  const probed = new Set(Array.from({ length: 3 * size }, probe))
   probed.delete(null)
   assert.equal([...probed].toSorted(), [...peers.neighbours].toSorted())
 })
@@ -170,7 +173,7 @@ test('a message of a peer postpones its probe by about a round', () => {
     assert.ok(rounds >= 0.75 && rounds <= 1.25)
     peers.postpone('b', 3_000)
     assert.is(peers.nextDue(INTERVAL_MS, 3_000)?.id, 'c')
-    assert.is(peers.silentMs('b', 3_000), 2_000, 'a probe is no message of the member')
+    assert.is(peers.silentMs('b', 3_000), 2_000, 'a probe does not count as a message from the member')
   }
 })
 
@@ -229,7 +232,7 @@ test('every preset is valid, and suspicions grow slowly with the size of a clust
   assert.ok(lan(1_000).suspicionMinMs <= 1.6 * lan(5).suspicionMinMs)
 })
 
-test('a preset without time for helpers is refused', () => {
+test('a preset without time for helpers is rejected', () => {
   assert.throws(() => checkOptions({ ...lan(5), probeTimeoutMs: lan(5).probeDeadlineMs }), /helpers/)
 })
 

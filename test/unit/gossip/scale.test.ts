@@ -26,7 +26,7 @@ test('with 10 % message loss only failed members are declared dead', () => {
   }
 })
 
-test('the time of a join grows by the logarithm of the size at most', () => {
+test('join time grows at most logarithmically with the cluster size', () => {
   const [few, many] = [20, 200].map(size => each(size, joining))
   assert.ok(many! <= (few! * Math.log(200)) / Math.log(20), `${few} and ${many} ms`)
 })

@@ -8,7 +8,7 @@ import { Table } from './table.ts'
 
 const suspected = (id: string, incarnation = 1) => member(id, { state: 'suspect', incarnation })
 
-/** Lets time pass in small steps. The members `ids` answer every probe. */
+/** Advances time in small steps. The members `ids` respond to every probe. */
 const answering = (table: Table, ids: readonly string[], ms: number): void => {
   const answered = new Set<number>()
   for (let spentMs = 0; spentMs < ms; spentMs += 10) {
@@ -22,7 +22,7 @@ const answering = (table: Table, ids: readonly string[], ms: number): void => {
   }
 }
 
-/** `id` refuses a connection, and the helpers get no answer either. */
+/** `id` refuses a connection, and the helpers get no response either. */
 const refusedBy = (table: Table, id: string, helpers: readonly string[]): void => {
   table.say({ type: 'peerUnreachable', id })
   const sequence = table.sentOf('ping', id).at(-1)!.sequence
@@ -36,9 +36,9 @@ test('the sender of a refuted suspicion is corrected, but not the publisher of o
   table.say({ type: 'rumorReceived', from: 'c', rumor: { member: suspected('b'), by: 'c' } })
   assert.equal(table.sentOf('gossip', 'c'), [])
   table.hears('c', suspected('b'))
-  const [told] = table.sentOf('gossip', 'c')
+  const [correction] = table.sentOf('gossip', 'c')
   assert.equal(
-    told?.rumors.map(({ member: { id, state, incarnation } }) => [id, state, incarnation]),
+    correction?.rumors.map(({ member: { id, state, incarnation } }) => [id, state, incarnation]),
     [['b', 'alive', 2]],
   )
 })
@@ -100,7 +100,7 @@ test('a new member is not probed before its first message, for a limited time', 
     assert.is(table.stateOf('n'), 'alive')
     return table
   }
-  // The helpers do not answer here, so the local health doubles the time.
+  // The helpers do not respond here, so the local health score doubles the time.
   const untilDeadMs = 2 * lan(5).suspicionMaxMs + 2_000
   const silent = admitted()
   answering(silent, ['b', 'c', 'd'], untilDeadMs)
@@ -113,7 +113,7 @@ test('a new member is not probed before its first message, for a limited time', 
 })
 
 test('a member that has just returned has more time to refute', () => {
-  const doubted = (afterMs: number): Table => {
+  const suspectedAfter = (afterMs: number): Table => {
     const table = new Table(['b', 'c', 'd', 'e'])
     table.hears('c', member('b', { state: 'dead' }))
     table.hears('d', suspected('b'))
@@ -125,16 +125,16 @@ test('a member that has just returned has more time to refute', () => {
     return table
   }
   const { suspicionMinMs, suspicionMaxMs, startGraceMs, refusedSuspicionMs } = lan(5)
-  const early = doubted(1_000)
+  const early = suspectedAfter(1_000)
   answering(early, ['c', 'd', 'e'], suspicionMaxMs - 100)
   assert.is(early.stateOf('b'), 'suspect')
-  // The helpers do not answer here, so the local health doubles the time.
+  // The helpers do not respond here, so the local health score doubles the time.
   answering(early, ['c', 'd', 'e'], suspicionMaxMs + 100)
   assert.is(early.stateOf('b'), 'dead')
-  const late = doubted(startGraceMs)
+  const late = suspectedAfter(startGraceMs)
   answering(late, ['c', 'd', 'e'], suspicionMinMs + 100)
   assert.is(late.stateOf('b'), 'dead')
-  const refused = doubted(1_000)
+  const refused = suspectedAfter(1_000)
   refusedBy(refused, 'b', ['c', 'd', 'e'])
   refused.receives('c', { type: 'gossip', rumors: [{ member: suspected('b', 2), by: 'c', isRefused: true }] })
   refused.wait(2 * refusedSuspicionMs)
@@ -142,10 +142,10 @@ test('a member that has just returned has more time to refute', () => {
 })
 
 test('false suspicions lengthen later ones, also with accusers', () => {
-  const troubled = (isTroubled: boolean): Table => {
+  const setUp = (hadFalseSuspicions: boolean): Table => {
     const ids = ['b', 'c', 'd', 'e', 'f', 'g']
     const table = new Table(ids)
-    for (const [accuser, id] of isTroubled ? ['bc', 'cd', 'de'] : []) {
+    for (const [accuser, id] of hadFalseSuspicions ? ['bc', 'cd', 'de'] : []) {
       table.hears(accuser!, suspected(id!))
       table.hears(id!, member(id!, { incarnation: 2 }))
     }
@@ -153,8 +153,8 @@ test('false suspicions lengthen later ones, also with accusers', () => {
     table.wait(lan(7).suspicionMinMs + 1)
     return table
   }
-  assert.is(troubled(false).stateOf('b'), 'dead')
-  assert.is(troubled(true).stateOf('b'), 'suspect')
+  assert.is(setUp(false).stateOf('b'), 'dead')
+  assert.is(setUp(true).stateOf('b'), 'suspect')
 })
 
 test('after a death in a large cluster, timeouts are longer for a while', () => {
@@ -172,7 +172,7 @@ test('after a death in a large cluster, timeouts are longer for a while', () => 
   assert.is(stateAfter('n0', 3_100), 'dead')
 })
 
-test('a node whose link was cut has its usual timeouts afterwards', () => {
+test('a node whose link was cut has its normal timeouts afterwards', () => {
   const ids = ['b', 'c', 'd', 'e']
   const table = new Table(ids)
   for (let spentMs = 0; !ids.every(id => table.stateOf(id) === 'suspect'); spentMs += 10) {
@@ -190,8 +190,8 @@ test('in a large cluster only a few neighbours probe after a closed connection',
   const table = new Table(ids, lan(61))
   const near = table.swim.neighbours()!
   for (const id of ids) table.say({ type: 'peerDisconnected', id })
-  const asked = table.sentOf('ping').length
-  assert.ok(asked > 0 && asked < near.size, `${asked} of ${near.size} neighbours`)
+  const pingCount = table.sentOf('ping').length
+  assert.ok(pingCount > 0 && pingCount < near.size, `${pingCount} of ${near.size} neighbours`)
   assert.equal(
     ids.filter(id => !near.has(id) && table.sentOf('ping', id).length > 0),
     [],
@@ -209,7 +209,7 @@ test('false suspicions from a single node do not lengthen suspicion timeouts', (
   assert.is(table.stateOf('b'), 'dead')
 })
 
-test('the local health recovers from any messages of the others', () => {
+test('messages from other members restore the local health', () => {
   const ids = ['b', 'c', 'd', 'e']
   const table = new Table(ids)
   table.wait(2_000)
@@ -344,12 +344,12 @@ test('late messages after a refused connection do not keep a member alive', () =
   table.wait(5)
   table.receives('b', { type: 'gossip', rumors: [] })
   table.wait(lan(2).suspicionMinMs / 2)
-  assert.is(table.stateOf('b'), 'suspect', 'it may still refute')
+  assert.is(table.stateOf('b'), 'suspect', 'the member may still refute')
   table.wait(lan(2).suspicionMinMs)
   assert.is(table.stateOf('b'), 'dead')
 })
 
-test('surplus accusers are not passed on, but the own accusation counts', () => {
+test("surplus accusers are not relayed, but the node's own accusation counts", () => {
   const others = ['c', 'd', 'e', 'f', 'g', 'h', 'i']
   const table = new Table(['b', ...others])
   for (const accuser of others) table.hears(accuser, suspected('b'))

@@ -29,7 +29,7 @@ test('rumours about nodes outside of the roster are ignored', () => {
   )
 })
 
-test('a living node outside of the roster is reported when a member names it, not when it names itself', () => {
+test('a live node outside of the roster is reported when a member mentions it, not when it announces itself', () => {
   const table = new Table(['b'])
   table.hears('b', member('new'))
   table.hears('b', member('old', { state: 'dead' }))
@@ -91,7 +91,7 @@ test('a restarted node exceeds the incarnation that others remember', () => {
   assert.equal(table.member('a').addresses, ['a:7701'])
 })
 
-test('a restarted member is told its old incarnation', () => {
+test('a restarted member is sent its old incarnation', () => {
   const table = new Table(['b'])
   table.hears('b', member('b', { incarnation: 8 }))
   table.forget()
@@ -108,7 +108,7 @@ test('an outdated claim is answered without a higher incarnation', () => {
   assert.is(table.sentOf('gossip', 'b').length, 1)
 })
 
-test('only a change of its addresses or metadata raises its incarnation', () => {
+test("only a change of a node's addresses or metadata raises its incarnation", () => {
   const table = new Table(['b'])
   table.say({ type: 'setAddresses', addresses: ['a:7701'] })
   assert.is(table.member('a').incarnation, 1)
@@ -123,7 +123,7 @@ test('newer addresses of a member replace the old ones', () => {
   assert.equal(table.fact('member-changed')[0]?.member.addresses, ['moved:1'])
 })
 
-test('helpers are asked after the timeout of a direct probe', () => {
+test('indirect probes are sent after a direct probe times out', () => {
   const table = new Table(['b', 'c', 'd', 'e', 'f', 'g', 'h', 'i'])
   table.say({ type: 'peerDisconnected', id: 'b' })
   assert.is(table.sentOf('ping', 'b').length, 1)
@@ -143,7 +143,7 @@ test('a member that answers through a helper is not suspect', () => {
   assert.is(table.stateOf('b'), 'alive')
 })
 
-test('an ack from a node that was not asked has no effect', () => {
+test('an ack from a node that is not a helper of the probe has no effect', () => {
   const table = new Table(['b', 'c', 'd', 'e', 'f', 'g', 'h', 'i'])
   table.say({ type: 'peerDisconnected', id: 'b' })
   const sequence = table.sentOf('ping', 'b')[0]!.sequence
@@ -152,7 +152,7 @@ test('an ack from a node that was not asked has no effect', () => {
   assert.is(table.stateOf('b'), 'suspect')
 })
 
-test('a helper passes the answer on', () => {
+test('a helper relays the ack of the target', () => {
   const table = new Table(['b', 'c'])
   table.receives('b', { type: 'ping-request', sequence: 77, target: 'c', rumors: [] })
   const sequence = table.sentOf('ping', 'c')[0]!.sequence
@@ -186,14 +186,14 @@ test('a closed connection alone causes no suspicion', () => {
   assert.is(table.sentOf('ping', 'b').length, 1)
 })
 
-test('the silence of all helpers lowers the local health', () => {
+test('a probe that no helper responds to lowers the local health', () => {
   const table = new Table(['b', 'c', 'd'])
   table.say({ type: 'peerDisconnected', id: 'b' })
   table.wait(probeDeadlineMs)
   assert.ok(table.swim.status().awareness > 0)
 })
 
-test('the next ping tells a suspect of the suspicion', () => {
+test('the next ping notifies a suspect of the suspicion', () => {
   const table = new Table(['b', 'c'])
   table.hears('c', member('b', { state: 'suspect' }))
   const ping = table.sentOf('ping', 'b')[0]
@@ -201,7 +201,7 @@ test('the next ping tells a suspect of the suspicion', () => {
   assert.is(ping?.rumors[0]?.by, 'c')
 })
 
-test('a dead member that sends something is told, so that it can refute', () => {
+test('a dead member that sends a message is notified of its death, so that it can refute', () => {
   const table = new Table(['b'])
   table.wait(6_000)
   assert.is(table.stateOf('b'), 'dead')
@@ -241,7 +241,7 @@ test('a single accuser cannot make a healthy member dead', () => {
   }
 })
 
-test('a member that says itself that it leaves has left at once', () => {
+test('a member that announces its own leave is marked as left at once', () => {
   const table = new Table(['b', 'c'])
   table.hears('b', member('b', { state: 'left' }))
   assert.is(table.stateOf('b'), 'left')
@@ -302,7 +302,7 @@ test('after a stall a probe is extended once', () => {
   assert.is(table.stateOf('b'), 'alive')
 })
 
-test('a helper whose connection is refused only reports that', () => {
+test('a helper whose connection to the target is refused only sends a nack', () => {
   const table = new Table(['b', 'c', 'd'])
   table.receives('c', { type: 'ping-request', sequence: 7, target: 'b', rumors: [] })
   table.say({ type: 'peerUnreachable', id: 'b' })
@@ -363,7 +363,7 @@ test('a sync is answered with the whole view, starting with the sender', () => {
   )
 })
 
-test('a dead member is compared with regularly, and at once when it connects', () => {
+test('a node syncs with a dead member periodically, and at once when that member connects', () => {
   const table = new Table(['b'])
   table.wait(6_000)
   table.forget()
@@ -384,7 +384,7 @@ test('a member from the roster is alive, and its own first claim overrides that'
   assert.equal(table.member('z').addresses, ['z:2'])
 })
 
-test('new options apply to later probes, and wrong ones are a bug', () => {
+test('new options apply to later probes, and invalid options throw', () => {
   const deathsWith = (options: Options | null): number => {
     const table = new Table(['b'])
     if (options !== null) table.say({ type: 'setOptions', options })

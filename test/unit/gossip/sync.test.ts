@@ -1,4 +1,4 @@
-// Two nodes compare their views, and send only what differs.
+// Anti-entropy: two nodes compare their views, and send only what differs.
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -44,7 +44,7 @@ class Pair {
     for (const sent of send) {
       if (sent.message.type !== 'sync' || sent.to !== from) continue
       this.sent.push(sent.message)
-      assert.ok(this.sent.length < 20, 'a comparison ends')
+      assert.ok(this.sent.length < 20, 'the comparison terminates')
       this.#deliver(to, from, sent.message)
     }
   }
@@ -59,13 +59,15 @@ const started = (id: string, members: readonly Member[]): Swim => {
   return swim
 }
 
-const lives = fc.array(fc.integer({ min: 1, max: 3 }), { minLength: 1, maxLength: 60 })
+const incarnations = fc.array(fc.integer({ min: 1, max: 3 }), { minLength: 1, maxLength: 60 })
 
 test('after one comparison both nodes know the newest claims about all members', () => {
   fc.assert(
-    fc.property(lives, fc.infiniteStream(fc.integer({ min: 1, max: 3 })), (lives, others) => {
-      const one = lives.map((incarnation, i) => member(`n${i}`, { incarnation }))
-      const other = lives.map((_, i) => member(`n${i}`, { incarnation: others.next().value as number }))
+    fc.property(incarnations, fc.infiniteStream(fc.integer({ min: 1, max: 3 })), (incarnations, others) => {
+      const one = incarnations.map((incarnation, i) => member(`n${i}`, { incarnation }))
+      const other = incarnations.map((_, i) =>
+        member(`n${i}`, { incarnation: others.next().value as number }),
+      )
       const pair = new Pair(one, other)
       pair.compare()
       const newest = one.map(({ incarnation }, i) => Math.max(incarnation, other[i]!.incarnation))
@@ -102,23 +104,23 @@ test('a lasting difference does not cause endless messages', () => {
   )
 })
 
-test('a comparison starts with one hash, and an equal view sends no answer', () => {
+test('a comparison starts with one hash, and a peer with an equal view sends no response', () => {
   const table = new Table(['b', 'c'])
   table.say({ type: 'receive', from: 'b', message: { type: 'sync', wantsReply: false, rumors: [] } })
   table.wait(6_000)
   table.forget()
   table.say({ type: 'peerConnected', id: 'b' })
-  const asked = table.sentOf('sync', 'b')[0]!
+  const request = table.sentOf('sync', 'b')[0]!
   assert.equal(
-    asked.parts?.map(([path]) => path),
+    request.parts?.map(([path]) => path),
     [''],
   )
   assert.equal(
-    asked.rumors.map(rumor => rumor.member.id),
+    request.rumors.map(rumor => rumor.member.id),
     ['b', 'a'],
   )
   table.forget()
-  table.receives('b', { type: 'sync', wantsReply: true, rumors: [], parts: asked.parts ?? [] })
+  table.receives('b', { type: 'sync', wantsReply: true, rumors: [], parts: request.parts ?? [] })
   assert.equal(table.sentOf('sync'), [])
 })
 
@@ -149,7 +151,7 @@ const sentIncarnationsOf = (table: Table, id: string): number[] =>
     .filter(({ member }) => member.id === id)
     .map(({ member }) => member.incarnation)
 
-test('a joining node does not pass on the view that it gets', () => {
+test('a joining node does not gossip the view that it receives', () => {
   const table = new Table(['b', 'c', 'd'])
   const news = { member: member('c', { incarnation: 7 }), by: 'c' }
   table.receives('b', { type: 'sync', wantsReply: false, rumors: [news] })

@@ -1,4 +1,4 @@
-/** One Swim core whose peers are played by the test. */
+/** A test driver for one SWIM core. The test plays the role of the core's peers. */
 import {
   type Effects,
   type Fact,
@@ -14,7 +14,7 @@ import {
 } from '../../../gossip/index.ts'
 import { dice, member } from './cluster.ts'
 
-type Said = Input extends infer I ? (I extends Input ? Omit<I, 'nowMs'> : never) : never
+type UntimedInput = Input extends infer I ? (I extends Input ? Omit<I, 'nowMs'> : never) : never
 
 export class Table {
   readonly swim: Swim
@@ -33,7 +33,7 @@ export class Table {
     this.forget()
   }
 
-  say(input: Said): void {
+  say(input: UntimedInput): void {
     const effects = this.swim.step({ ...input, nowMs: this.nowMs } as Input)
     this.sent.push(...effects.send)
     this.published.push(...effects.publish)
@@ -50,7 +50,7 @@ export class Table {
     this.say({ type: 'receive', from, message })
   }
 
-  /** Lets time pass and fires timers. No peer answers. */
+  /** Advances time and fires timers. No peer responds. */
   wait(ms: number): void {
     const endMs = this.nowMs + ms
     for (;;) {
@@ -89,7 +89,7 @@ export class Table {
     return this.swim.status().suspicions.find(suspicion => suspicion.id === id)?.confirmedBy ?? []
   }
 
-  /** Sent messages of one type; with `to`, only those to one receiver. */
+  /** Returns the sent messages of one type, optionally only those to the receiver `to`. */
   sentOf<Type extends Message['type']>(type: Type, to?: NodeId): (Message & { type: Type })[] {
     return this.sent
       .filter(({ to: receiver, message }) => message.type === type && (to === undefined || to === receiver))

@@ -1,4 +1,4 @@
-/** The released version is found in any clone, or its absence is a failure that says why. */
+/** A released version can be installed from any clone, or the installation fails with the reason. */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -25,7 +25,9 @@ test.after(({ directory, cache }) => {
   rmSync(directory, { recursive: true })
 })
 
-test('a clone without history fetches it from its origin, and says so when it cannot', ({ directory }) => {
+test('a shallow clone fetches the released version from its origin, or fails with the reason', ({
+  directory,
+}) => {
   const clone = join(directory, 'clone')
   must('git', ['clone', '-q', '--depth=1', '--no-checkout', pathToFileURL(ROOT).href, clone])
   must('git', ['-C', clone, 'checkout', '-q', 'HEAD', '--', 'package-lock.json'])
@@ -33,7 +35,10 @@ test('a clone without history fetches it from its origin, and says so when it ca
   must('git', ['-C', clone, 'remote', 'set-url', 'origin', join(directory, 'nowhere')])
   assert.throws(() => installReleased('first', clone), /a released version of Tutti is needed .*nowhere/s)
   must('git', ['-C', clone, 'remote', 'set-url', 'origin', origin])
-  assert.ok(existsSync(join(installReleased('first', clone), 'cli', 'bin.mjs')), 'it is there')
+  assert.ok(
+    existsSync(join(installReleased('first', clone), 'cli', 'bin.mjs')),
+    'the released CLI is installed',
+  )
 })
 
 test.run()

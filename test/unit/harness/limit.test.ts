@@ -6,7 +6,7 @@ import { readGroupCpuSeconds } from '../../harness/runner/cpu-time.ts'
 import { watchLimit } from '../../harness/runner/limit.ts'
 import { limitOf } from '../../harness/runner/schedule.ts'
 
-test('a deadline ends a process after its time, whatever CPU time it has used', () => {
+test('a deadline stops a process by wall-clock time, regardless of its CPU time', () => {
   const check = watchLimit({ type: 'deadline', seconds: 60 })
   assert.is(check({ seconds: 60, cpuSeconds: 500 }), null)
   assert.is(check({ seconds: 61, cpuSeconds: 0 }), 'this did not end within 60 s')
@@ -19,7 +19,7 @@ test('a simulation that gets 2 % of a core runs until its CPU budget is used', (
   assert.is(check({ seconds: 5_002, cpuSeconds: 100.04 }), 'this used more than 100 s of CPU time')
 })
 
-test('a simulation that uses no CPU time any more is ended', () => {
+test('a simulation that no longer uses CPU time is stopped as blocked', () => {
   const check = watchLimit({ type: 'cpu', seconds: 100 })
   assert.is(check({ seconds: 10, cpuSeconds: 9 }), null)
   assert.is(check({ seconds: 130, cpuSeconds: 9.1 }), null)
@@ -44,7 +44,7 @@ test('the CPU time of a process group includes its running children', async () =
   const pid = spawn('/bin/sh', ['-c', script, process.execPath], { detached: true, stdio: 'ignore' })
     .pid as number
   try {
-    await until('the child to be counted', 60_000, () =>
+    await until('the CPU time of the child to be counted', 60_000, () =>
       (readGroupCpuSeconds(pid) ?? 0) >= 0.2 ? true : null,
     )
   } finally {

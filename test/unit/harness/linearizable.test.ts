@@ -23,9 +23,9 @@ type Line = readonly [calledAt: number, answeredAt: number | null, act: Act]
 const historyOf = (lines: readonly Line[], key = 'x'): readonly Operation[] =>
   lines.map(([calledAt, answeredAt, act], client) => ({ client, key, calledAt, answeredAt, act }))
 
-const judge = (...lines: readonly Line[]): Verdict['type'] => {
+const check = (...lines: readonly Line[]): Verdict['type'] => {
   const verdict = judgeHistory(historyOf(lines))
-  assert.is(verdict.type === 'linearizable', hasOrder(historyOf(lines)), 'the twin agrees')
+  assert.is(verdict.type === 'linearizable', hasOrder(historyOf(lines)), 'the reference checker agrees')
   return verdict.type
 }
 
@@ -35,91 +35,91 @@ const witnessOf = (history: readonly Operation[]): readonly string[] => {
   return verdict.witness.map(operation => tellOperation(operation, 0))
 }
 
-test('an empty history and reads of nothing are linearizable', () => {
+test('an empty history and reads of an unwritten key are linearizable', () => {
   assert.is(judgeHistory([]).type, 'linearizable')
-  assert.is(judge([1, 2, read(null)], [1, 3, read(null)]), 'linearizable')
+  assert.is(check([1, 2, read(null)], [1, 3, read(null)]), 'linearizable')
 })
 
-test('a read after a write sees it, and a stale read is refused', () => {
-  assert.is(judge([1, 2, write(1)], [3, 4, read(1)]), 'linearizable')
-  assert.is(judge([1, 2, write(1)], [3, 4, read(null)]), 'violated')
-  assert.is(judge([1, 2, write(1)], [3, 4, write(2)], [5, 6, read(1)]), 'violated')
+test('a read after a write must see it, and a stale read is a violation', () => {
+  assert.is(check([1, 2, write(1)], [3, 4, read(1)]), 'linearizable')
+  assert.is(check([1, 2, write(1)], [3, 4, read(null)]), 'violated')
+  assert.is(check([1, 2, write(1)], [3, 4, write(2)], [5, 6, read(1)]), 'violated')
 })
 
-test('a read that overlaps with a write may see it or not, but after it was seen nobody sees less', () => {
-  assert.is(judge([1, 9, write(1)], [2, 3, read(null)], [4, 5, read(1)]), 'linearizable')
-  assert.is(judge([1, 9, write(1)], [2, 3, read(1)], [4, 5, read(null)]), 'violated')
-  assert.is(judge([1, 9, write(1)], [2, 6, read(1)], [4, 5, read(null)]), 'linearizable')
+test('a read concurrent with a write may or may not see it, but once it is seen, later reads must see it', () => {
+  assert.is(check([1, 9, write(1)], [2, 3, read(null)], [4, 5, read(1)]), 'linearizable')
+  assert.is(check([1, 9, write(1)], [2, 3, read(1)], [4, 5, read(null)]), 'violated')
+  assert.is(check([1, 9, write(1)], [2, 6, read(1)], [4, 5, read(null)]), 'linearizable')
 })
 
-test('an answer and a call of the same moment overlap', () => {
-  assert.is(judge([1, 2, write(1)], [2, 3, read(null)]), 'linearizable')
+test('a response and a call with the same timestamp are concurrent', () => {
+  assert.is(check([1, 2, write(1)], [2, 3, read(null)]), 'linearizable')
 })
 
-test('a lost update is refused: two that expected the same cannot both have found it', () => {
-  assert.is(judge([1, 2, write(1)], [3, 5, cas(1, 2)], [3, 5, cas(1, 3)]), 'violated')
-  assert.is(judge([1, 2, write(1)], [3, 5, cas(1, 2)], [3, 5, cas(1, 3, false)]), 'linearizable')
-  assert.is(judge([1, 2, write(1)], [3, 5, cas(1, 2)], [6, 7, read(1)]), 'violated')
+test('a lost update is a violation: two compare-and-sets of the same value cannot both succeed', () => {
+  assert.is(check([1, 2, write(1)], [3, 5, cas(1, 2)], [3, 5, cas(1, 3)]), 'violated')
+  assert.is(check([1, 2, write(1)], [3, 5, cas(1, 2)], [3, 5, cas(1, 3, false)]), 'linearizable')
+  assert.is(check([1, 2, write(1)], [3, 5, cas(1, 2)], [6, 7, read(1)]), 'violated')
 })
 
-test('a compare-and-set that failed without a reason is refused', () => {
-  assert.is(judge([1, 2, write(1)], [3, 4, cas(1, 2, false)]), 'violated')
-  assert.is(judge([1, 2, write(1)], [3, 6, cas(1, 2, false)], [3, 6, write(3)]), 'linearizable')
-  assert.is(judge([1, 2, cas(null, 1)], [3, 4, cas(null, 2, false)]), 'linearizable')
+test('a compare-and-set that fails although the value matches is a violation', () => {
+  assert.is(check([1, 2, write(1)], [3, 4, cas(1, 2, false)]), 'violated')
+  assert.is(check([1, 2, write(1)], [3, 6, cas(1, 2, false)], [3, 6, write(3)]), 'linearizable')
+  assert.is(check([1, 2, cas(null, 1)], [3, 4, cas(null, 2, false)]), 'linearizable')
 })
 
 test('concurrent compare-and-sets may form a chain in one order only', () => {
   assert.is(
-    judge([1, 9, cas(null, 1)], [1, 9, cas(2, 3)], [1, 9, cas(1, 2)], [10, 11, read(3)]),
+    check([1, 9, cas(null, 1)], [1, 9, cas(2, 3)], [1, 9, cas(1, 2)], [10, 11, read(3)]),
     'linearizable',
   )
-  assert.is(judge([1, 9, cas(null, 1)], [1, 9, cas(2, 3)], [1, 9, cas(1, 2)], [10, 11, read(2)]), 'violated')
+  assert.is(check([1, 9, cas(null, 1)], [1, 9, cas(2, 3)], [1, 9, cas(1, 2)], [10, 11, read(2)]), 'violated')
 })
 
-test('a value that was read and is gone later, without another write, is refused', () => {
-  assert.is(judge([1, 2, write(1)], [3, null, write(2)], [4, 5, read(2)], [6, 7, read(1)]), 'violated')
+test('a value that is read and then reverts without another write is a violation', () => {
+  assert.is(check([1, 2, write(1)], [3, null, write(2)], [4, 5, read(2)], [6, 7, read(1)]), 'violated')
 })
 
-test('a value that nobody has written is refused', () => {
-  assert.is(judge([1, 2, write(1)], [3, 4, read(7)]), 'violated')
-  assert.is(judge([1, 2, read(1)], [3, 4, write(1)]), 'violated')
-  assert.is(judge([1, 2, read(1)], [3, null, write(1)]), 'violated')
+test('reading a value that was not written yet is a violation', () => {
+  assert.is(check([1, 2, write(1)], [3, 4, read(7)]), 'violated')
+  assert.is(check([1, 2, read(1)], [3, 4, write(1)]), 'violated')
+  assert.is(check([1, 2, read(1)], [3, null, write(1)]), 'violated')
 })
 
-test('a write that took effect twice is refused', () => {
-  assert.is(judge([1, 2, write(1)], [3, 4, write(2)], [5, 6, read(2)], [7, 8, read(1)]), 'violated')
+test('a write that takes effect twice is a violation', () => {
+  assert.is(check([1, 2, write(1)], [3, 4, write(2)], [5, 6, read(2)], [7, 8, read(1)]), 'violated')
   assert.is(
-    judge([1, null, write(1)], [2, 3, read(1)], [4, 5, write(2)], [6, 7, read(1)]),
+    check([1, null, write(1)], [2, 3, read(1)], [4, 5, write(2)], [6, 7, read(1)]),
     'violated',
-    'an unanswered one, too',
+    'this also applies to a write without a response',
   )
 })
 
-test('a write without an answer may take effect late, or never', () => {
-  assert.is(judge([1, null, write(1)], [3, 4, read(null)], [5, 6, read(1)]), 'linearizable')
-  assert.is(judge([1, null, write(1)], [3, 4, write(2)], [5, 6, read(2)], [90, 91, read(1)]), 'linearizable')
-  assert.is(judge([1, null, write(1)], [3, 4, read(null)], [90, 91, read(null)]), 'linearizable')
+test('a write without a response may take effect late, or never', () => {
+  assert.is(check([1, null, write(1)], [3, 4, read(null)], [5, 6, read(1)]), 'linearizable')
+  assert.is(check([1, null, write(1)], [3, 4, write(2)], [5, 6, read(2)], [90, 91, read(1)]), 'linearizable')
+  assert.is(check([1, null, write(1)], [3, 4, read(null)], [90, 91, read(null)]), 'linearizable')
 })
 
-test('a compare-and-set without an answer takes effect only on what it expects', () => {
-  assert.is(judge([1, null, cas(5, 6)], [3, 4, read(6)]), 'violated')
-  assert.is(judge([1, null, cas(5, 6)], [3, 4, write(5)], [7, 8, read(6)]), 'linearizable')
+test('a compare-and-set without a response takes effect only on its expected value', () => {
+  assert.is(check([1, null, cas(5, 6)], [3, 4, read(6)]), 'violated')
+  assert.is(check([1, null, cas(5, 6)], [3, 4, write(5)], [7, 8, read(6)]), 'linearizable')
 })
 
-test('unseen writes without answers explain each failed compare-and-set once', () => {
+test('an unobserved write without a response explains at most one failed compare-and-set', () => {
   const failedTwice: readonly Line[] = [
     [2, 3, write(1)],
     [4, 5, cas(1, 8, false)],
     [6, 7, write(2)],
     [8, 9, cas(2, 8, false)],
   ]
-  assert.is(judge([1, null, write(-1)], [1, null, write(-2)], ...failedTwice), 'linearizable')
-  assert.is(judge([1, null, write(-1)], ...failedTwice), 'violated')
-  assert.is(judge([1, null, write(-1)], [8.5, null, write(-2)], ...failedTwice), 'linearizable')
-  assert.is(judge([1, null, write(-1)], [9.5, null, write(-2)], ...failedTwice), 'violated')
+  assert.is(check([1, null, write(-1)], [1, null, write(-2)], ...failedTwice), 'linearizable')
+  assert.is(check([1, null, write(-1)], ...failedTwice), 'violated')
+  assert.is(check([1, null, write(-1)], [8.5, null, write(-2)], ...failedTwice), 'linearizable')
+  assert.is(check([1, null, write(-1)], [9.5, null, write(-2)], ...failedTwice), 'violated')
 })
 
-test('keys are independent, and the first violation of all is told', () => {
+test('keys are checked independently, and the earliest violation is reported', () => {
   const good = historyOf(
     [
       [1, 2, write(1)],
@@ -146,9 +146,9 @@ test('keys are independent, and the first violation of all is told', () => {
   if (verdict.type === 'violated') assert.equal(verdict.culprit, early[1])
 })
 
-test('a witness holds what contradicts and nothing else', () => {
-  const dice = prng(5)
-  const before = sequential(dice, 200).map(operation => ({ ...operation, key: 'x' }))
+test('a witness contains only the contradicting operations', () => {
+  const rng = prng(5)
+  const before = sequential(rng, 200).map(operation => ({ ...operation, key: 'x' }))
   const last = Math.max(...before.map(({ answeredAt }) => answeredAt ?? 0))
   const stale = historyOf([
     [last + 1, last + 2, write('new')],
@@ -156,15 +156,15 @@ test('a witness holds what contradicts and nothing else', () => {
     [last + 5, last + 6, read('new')],
     [last + 7, last + 8, read('newer')],
   ])
-  const told = witnessOf([...before, ...stale])
-  assert.is(told.length, 3, told.join('\n'))
-  assert.match(told[0] ?? '', /client 0 .*x: wrote new$/)
-  assert.match(told[1] ?? '', /x: wrote newer$/)
-  assert.match(told[2] ?? '', /client 2 .*x: read new$/)
+  const lines = witnessOf([...before, ...stale])
+  assert.is(lines.length, 3, lines.join('\n'))
+  assert.match(lines[0] ?? '', /client 0 .*x: wrote new$/)
+  assert.match(lines[1] ?? '', /x: wrote newer$/)
+  assert.match(lines[2] ?? '', /client 2 .*x: read new$/)
 })
 
 test('a witness of a failed compare-and-set keeps the writes that may matter', () => {
-  const told = witnessOf(
+  const lines = witnessOf(
     historyOf([
       [1, 2, write(1)],
       [2, 3, read(1)],
@@ -173,13 +173,16 @@ test('a witness of a failed compare-and-set keeps the writes that may matter', (
     ]),
   )
   assert.equal(
-    told.map(line => line.replace(/^.*: (?=wrote|read|set)/, '')),
+    lines.map(line => line.replace(/^.*: (?=wrote|read|set)/, '')),
     ['wrote 1', 'set 2 if it was 1: it was not'],
   )
 })
 
-/** What one register does, one act after the other, told with calls before and answers after the moment of each. */
-const sequential = (dice: ReturnType<typeof prng>, count: number): readonly Operation[] => {
+/**
+ * Generates a linearizable history: sequential operations on one register, each called before and completed after the
+ * moment it takes effect.
+ */
+const sequential = (rng: ReturnType<typeof prng>, count: number): readonly Operation[] => {
   let held: Value = null
   return Array.from({ length: count }, (_, position) => {
     const drawn = [
@@ -188,16 +191,16 @@ const sequential = (dice: ReturnType<typeof prng>, count: number): readonly Oper
       cas(held, `v${position}`),
       cas('another', `v${position}`, false),
     ]
-    const act = dice.pick(drawn) as Act
+    const act = rng.pick(drawn) as Act
     held = (effectOf(act, held) ?? null) as Value
-    const calledAt = 10 * position - dice.between(0, 60)
-    const answeredAt = 10 * position + dice.between(0, 60)
-    const isUnanswered = dice.chance(0.03) && writtenBy({ act } as Operation) !== undefined
+    const calledAt = 10 * position - rng.between(0, 60)
+    const answeredAt = 10 * position + rng.between(0, 60)
+    const isUnanswered = rng.chance(0.03) && writtenBy({ act } as Operation) !== undefined
     return { client: position % 16, key: '', calledAt, answeredAt: isUnanswered ? null : answeredAt, act }
   })
 }
 
-/** Small histories of few values: what a register did, with some answers lost and some results swapped. */
+/** Small linearizable histories of one register with few values, in which some responses are lost. */
 const smallHistory = fc
   .array(
     fc.record({
@@ -236,27 +239,27 @@ const mutated = fc.tuple(smallHistory, fc.nat(), fc.integer({ min: 0, max: 4 }))
   }),
 )
 
-test('what a register did is accepted, however its answers overlap and get lost', () => {
+test('a history of a real register is accepted, however its responses overlap or get lost', () => {
   fc.assert(
     fc.property(smallHistory, history => judgeHistory(history).type === 'linearizable'),
     { numRuns: 2_000 },
   )
 })
 
-test('a history with a swapped result is refused exactly when the obvious judge refuses it', () => {
-  let refused = 0
+test('a mutated history is rejected exactly when the reference checker rejects it', () => {
+  let rejected = 0
   fc.assert(
     fc.property(mutated, history => {
       const isOrdered = hasOrder(history)
-      if (!isOrdered) refused++
+      if (!isOrdered) rejected++
       assert.is(judgeHistory(history).type, isOrdered ? 'linearizable' : 'violated')
     }),
     { numRuns: 4_000 },
   )
-  assert.ok(refused > 200, `only ${refused} histories were bad`)
+  assert.ok(rejected > 200, `only ${rejected} histories were violations`)
 })
 
-test('a witness is refused by the obvious judge, too, and its culprit is what completes the contradiction', () => {
+test('the reference checker rejects a witness too, and its culprit is the first operation to violate', () => {
   fc.assert(
     fc.property(mutated, history => {
       const verdict = judgeHistory(history)
@@ -277,10 +280,10 @@ test('a witness is refused by the obvious judge, too, and its culprit is what co
   )
 })
 
-test('two hundred thousand operations over two hundred keys are judged, good or bad', () => {
-  const dice = prng(1)
+test('a history of 200,000 operations on 200 keys is checked, with and without a violation', () => {
+  const rng = prng(1)
   const history = Array.from({ length: 200 }, (_, key) =>
-    sequential(dice, 1_000).map(operation => ({ ...operation, key: `k${key}` })),
+    sequential(rng, 1_000).map(operation => ({ ...operation, key: `k${key}` })),
   ).flat()
   assert.is(judgeHistory(history).type, 'linearizable')
   const bad = history.map((operation, position) =>
@@ -291,7 +294,7 @@ test('two hundred thousand operations over two hundred keys are judged, good or 
   assert.is(judgeHistory(bad).type, 'violated')
 })
 
-test('one key of fifty thousand operations is no harder', () => {
+test('a history of 50,000 operations on one key is checked', () => {
   assert.is(findOrder(sequential(prng(2), 50_000)).type, 'ordered')
 })
 

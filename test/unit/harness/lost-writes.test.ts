@@ -16,20 +16,24 @@ const recorded = (act: Act, index: number | null): Recorded => ({
 const write = (value: string, index: number | null) => recorded({ type: 'write', value }, index)
 const final = (value: string, index: number) => new Map([['k', { value, index }]])
 
-test('an acknowledged write is there, or a later one is', () => {
+test('an acknowledged write is not lost if it or a later write is the final version', () => {
   assert.equal(lostWrites([write('a', 5)], final('a', 5)), [])
   assert.equal(lostWrites([write('a', 5), write('b', 7)], final('b', 7)), [])
-  assert.equal(lostWrites([write('a', 5), write('b', null)], final('b', 9)), [], 'an unanswered one, too')
+  assert.equal(
+    lostWrites([write('a', 5), write('b', null)], final('b', 9)),
+    [],
+    'the later write may be unacknowledged',
+  )
 })
 
-test('an acknowledged write is lost when the last version is older, another one or none', () => {
+test('an acknowledged write is lost if the final version is older, different or missing', () => {
   const [first, second] = [write('a', 5), write('b', 7)]
   assert.equal(lostWrites([first, second], final('a', 5)), [second])
   assert.equal(lostWrites([first], final('c', 5)), [first])
   assert.equal(lostWrites([first], new Map()), [first])
 })
 
-test('what was read, or not answered, cannot be lost', () => {
+test('reads and unacknowledged writes never count as lost', () => {
   const read = recorded({ type: 'read', value: 'b' }, 7)
   assert.equal(lostWrites([read, write('b', null)], final('a', 5)), [])
 })

@@ -14,7 +14,7 @@ const countsOf = (output: string) =>
     ({ passed, failed, seconds, cpuSeconds }) => [passed, failed, seconds, cpuSeconds],
   )
 
-test('each file has its own count and time', () => {
+test('each file of a shared process gets its own test counts and times', () => {
   const output =
     startOf('/a') + counts(3, 3) + endOf('/a', 1, 0.5) + startOf('/b') + counts(2, 1) + endOf('/b', 2, 4)
   assert.equal(countsOf(output), [
@@ -23,14 +23,14 @@ test('each file has its own count and time', () => {
   ])
 })
 
-test('a file without a count has failed, and so have those that were not begun', () => {
+test('a file without test counts fails, and so do the files that never started', () => {
   assert.equal(countsOf(`${startOf('/a')}SyntaxError`), [
     [0, 1, 9, 0],
     [0, 1, 9, 0],
   ])
 })
 
-test('a process that ends with an error after good tests is a failure of the last file', () => {
+test('a non-zero exit after passing tests fails the last file', () => {
   const output =
     startOf('/a') + counts(3, 3) + endOf('/a', 1, 0.5) + startOf('/b') + counts(2, 2) + endOf('/b', 2, 4)
   assert.equal(countsOf(output), [

@@ -9,12 +9,12 @@ import { virtualClock } from '../../harness/virtual-clock.ts'
 const containers = (...images: readonly string[]): ContainerSpec[] =>
   images.map(image => ({ ...spec('web').pod.containers[0]!, image }))
 
-test('a write waits a short time for a silent registry, and the next one does not', async () => {
+test('a digest lookup waits briefly for an unresponsive registry, and the next lookup does not wait', async () => {
   const clock = virtualClock(0)
-  const asked: string[] = []
-  /** Only `ghcr.io` answers. The engine has an older image of `here`. */
+  const requested: string[] = []
+  /** Only `ghcr.io` responds. The engine has an older image of `here`. */
   const digestOf = async (image: string, { signal }: DigestOptions) => {
-    asked.push(image)
+    requested.push(image)
     if (image.startsWith('ghcr.io/')) return 'sha256:new'
     if (!signal.aborted) await new Promise(done => signal.addEventListener('abort', done))
     if (image.endsWith('/here')) return 'sha256:old'
@@ -37,7 +37,7 @@ test('a write waits a short time for a silent registry, and the next one does no
     ],
   )
   const second = await find('web', containers(...images))
-  assert.equal([second.found.size, second.unknown.size], [2, 1], 'without any wait')
+  assert.equal([second.found.size, second.unknown.size], [2, 1], 'the second lookup returns without waiting')
 })
 
 test.run()

@@ -1,4 +1,7 @@
-/** What goes in which order when builds fill the disk, and what keepers copy afterwards. */
+/**
+ * The eviction order when builds fill the disk, and what keepers (the nodes that must hold a copy of a build) replicate
+ * afterwards.
+ */
 
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -23,7 +26,10 @@ const specOf = (version: number) => ({
   pod: { containers: [{ image: nameOf(version), imageDigest: idOf(version) }] },
 })
 
-/** Version 5 runs in a stopped workload, 4 has failed, and a rollback leads to 3. Build 6 was never deployed, 7 is the newest, and 8 is a user's. */
+/**
+ * Version 5 belongs to a stopped workload, 4 has failed, and 3 is the rollback target. Build 6 was never deployed, 7 is
+ * the newest, and 8 has a user's tag.
+ */
 const VERSIONS = [1, 2, 3, 4, 5, 6, 7, 8]
 const versions = [{ spec: specOf(2) }, { spec: specOf(3) }, { spec: specOf(4), hasFailed: true }]
 const names = [
@@ -44,11 +50,11 @@ const state = {
 /** Each image takes 100 MB. `freeBytes` does not change otherwise. */
 const createDisk = (freeBytes: number, totalBytes: number, { areCopies = false } = {}) => {
   const steps: (number | string)[] = []
-  const room = { freeBytes: totalBytes, totalBytes, freeFiles: 1, totalFiles: 0 }
+  const space = { freeBytes: totalBytes, totalBytes, freeFiles: 1, totalFiles: 0 }
   const held = VERSIONS.map(
     (version): HeldBuild => ({
       id: idOf(version),
-      // This engine has not seen the plain name move on from build 1.
+      // On this engine, the tag `web:latest` still points to build 1.
       tags: areCopies
         ? [copyNameOf(idOf(version))]
         : [nameOf(version), ...(version === 1 ? ['web:latest'] : [])],
@@ -56,7 +62,7 @@ const createDisk = (freeBytes: number, totalBytes: number, { areCopies = false }
       createdAtMs: version,
     }),
   )
-  const made = createImageGc({
+  const gc = createImageGc({
     self,
     images: {
       removeUnused: async () => [],
@@ -64,7 +70,7 @@ const createDisk = (freeBytes: number, totalBytes: number, { areCopies = false }
         list: async () => held.filter(({ createdAtMs }) => !steps.includes(createdAtMs)),
         async remove({ createdAtMs }) {
           steps.push(createdAtMs)
-          room.freeBytes += 100 * MEGABYTE
+          space.freeBytes += 100 * MEGABYTE
           return true
         },
         async pruneCache(unusedForMs) {
@@ -78,13 +84,13 @@ const createDisk = (freeBytes: number, totalBytes: number, { areCopies = false }
     state: () => state,
     clock: virtualClock(0),
     log: silentLog,
-    measure: async () => ({ ...room }),
+    measure: async () => ({ ...space }),
   })
-  room.freeBytes = freeBytes
-  return { ...made, steps }
+  space.freeBytes = freeBytes
+  return { ...gc, steps }
 }
 
-test('unused builds go first, then the cache, then older versions, and the rollback target last', async () => {
+test('eviction order: unused builds, the build cache, older versions, and the rollback target last', async () => {
   for (const areCopies of [false, true]) {
     const { makeRoom, steps } = createDisk(0, 100_000 * MEGABYTE, { areCopies })
     assert.ok(await makeRoom({ isFull: false }))
@@ -107,12 +113,13 @@ test('eviction stops as soon as there is enough space', async () => {
   }
 })
 
-test('a keeper copies no evicted build again, and a lost image delays no other copy', async () => {
+test('a keeper does not replicate an evicted build again, and a lost image does not delay other copies', async () => {
   const room = createDisk(110 * MEGABYTE, 1_000 * MEGABYTE)
   await room.makeRoom({ isFull: false })
   const clock = virtualClock(0)
-  const asked: string[] = []
-  const copyHere = async (_name: string, id: string): Promise<boolean> => asked.push(id) > 0 && id !== idOf(2)
+  const requested: string[] = []
+  const copyHere = async (_name: string, id: string): Promise<boolean> =>
+    requested.push(id) > 0 && id !== idOf(2)
   let index = 0
   const stop = replicateImages({
     self,
@@ -126,7 +133,7 @@ test('a keeper copies no evicted build again, and a lost image delays no other c
     index++
     clock.advance(10_000)
     await new Promise(setImmediate)
-    assert.is(asked.splice(0)[0], idOf(first))
+    assert.is(requested.splice(0)[0], idOf(first))
   }
   stop()
 })

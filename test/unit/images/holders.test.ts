@@ -15,9 +15,9 @@ type Held = 'idle' | 'busy' | 'away' | 'none'
 
 const fleet = (held: Record<string, Held>, nodes = Object.keys(held).map(name => node(name))) => {
   const clock = virtualClock(0)
-  const asked: string[] = []
+  const queried: string[] = []
   const image: PeerApi['image'] = async ({ name }, { isWanted }) => {
-    asked.push(isWanted ? `${name}!` : name)
+    queried.push(isWanted ? `${name}!` : name)
     if (held[name] === 'away') throw new Failure('E_UNREACHABLE', 'away')
     const id = held[name] === 'none' ? null : 'sha256:1'
     const platform = name === 'arm' ? 'linux/arm64' : 'linux/amd64'
@@ -40,20 +40,24 @@ const fleet = (held: Record<string, Held>, nodes = Object.keys(held).map(name =>
       { image: 'web:1', digest, platform: 'linux/amd64' },
       { signal: new AbortController().signal, waits },
     )
-  return { held, asked, clock, take }
+  return { held, queried, clock, take }
 }
 
-test('an image comes from a node that has it and has time', async () => {
-  const { take, asked } = fleet({ ash: 'none', birch: 'busy', cedar: 'away', elm: 'idle' })
+test('an image is copied from a node that has it and is not busy', async () => {
+  const { take, queried } = fleet({ ash: 'none', birch: 'busy', cedar: 'away', elm: 'idle' })
   const copy = await take('sha256:d')
   assert.is(copy !== null && copy !== 'busy' && copy.from, 'elm')
-  assert.equal(asked, ['ash', 'birch', 'cedar', 'elm', 'elm!'])
+  assert.equal(queried, ['ash', 'birch', 'cedar', 'elm', 'elm!'])
   assert.is(await fleet({ ash: 'none', cedar: 'away' }).take(null), null)
   assert.is(await fleet({ ash: 'busy' }).take(null), 'busy')
-  assert.is(await fleet({ arm: 'idle' }).take('sha256:d'), null, 'one digest is an image for each platform')
+  assert.is(
+    await fleet({ arm: 'idle' }).take('sha256:d'),
+    null,
+    'an image for another platform is not copied, even with the same digest',
+  )
 })
 
-test('a node that must have a copy waits until another has time', async () => {
+test('a node that requires a copy waits until a source is no longer busy', async () => {
   const { take, held, clock } = fleet({ ash: 'busy' })
   const copy = take(null, true)
   await new Promise(setImmediate)
@@ -62,15 +66,15 @@ test('a node that must have a copy waits until another has time', async () => {
   assert.is.not(await copy, 'busy')
 })
 
-test('only living nodes that run images are asked, and few when a registry has it', async () => {
+test('only live nodes with a container runtime are queried, and fewer if a registry has the image', async () => {
   const odd = [node('dead', { state: 'dead' }), node('commands', { runtime: 'process' })]
-  const { take, asked } = fleet({}, odd)
-  assert.equal([await take(null), asked], [null, []])
+  const { take, queried } = fleet({}, odd)
+  assert.equal([await take(null), queried], [null, []])
   const many = fleet(Object.fromEntries(Array.from({ length: 100 }, (_, at) => [`n${at}`, 'none'] as const)))
   await many.take('sha256:d')
-  assert.is(many.asked.length, 8)
+  assert.is(many.queried.length, 8)
   await many.take(null)
-  assert.is(many.asked.length, 8 + 64)
+  assert.is(many.queried.length, 8 + 64)
 })
 
 test.run()

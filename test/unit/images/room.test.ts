@@ -8,7 +8,7 @@ import { virtualClock } from '../../harness/virtual-clock.ts'
 
 const GIGABYTE = 1_000_000_000
 
-test('unused images go when the disk has less than 15 % or 10 GB of room', async () => {
+test('unused images are removed when less than 15 % or 10 GB of the disk is free', async () => {
   const world = apiWorld(['ash'])
   const [container] = spec('web').pod.containers
   const withImage = (name: string, image: string) =>
@@ -16,7 +16,7 @@ test('unused images go when the disk has less than 15 % or 10 GB of room', async
   world.apply(withImage('web', 'web:1'))
   world.apply(withImage('old', 'old:1'))
   world.log.commit({ type: 'workload/Stop', atMs: 0, name: 'old' })
-  const room = { freeBytes: 16 * GIGABYTE, totalBytes: 100 * GIGABYTE, freeFiles: 1, totalFiles: 0 }
+  const space = { freeBytes: 16 * GIGABYTE, totalBytes: 100 * GIGABYTE, freeFiles: 1, totalFiles: 0 }
   const offered: string[][] = []
   const { makeRoom, stop } = createImageGc({
     self: 'peer-ash' as NodeId,
@@ -25,7 +25,7 @@ test('unused images go when the disk has less than 15 % or 10 GB of room', async
         const unused = ['web:1', 'old:1', 'gone:1'].filter(name => !isWanted(name))
         offered.push(unused)
         assert.is(await isEnough(), false)
-        room.freeBytes = 16 * GIGABYTE
+        space.freeBytes = 16 * GIGABYTE
         assert.is(await isEnough(), true)
         return unused
       },
@@ -34,12 +34,12 @@ test('unused images go when the disk has less than 15 % or 10 GB of room', async
     state: () => world.log.state,
     clock: virtualClock(0),
     log: silentLog,
-    measure: async () => room,
+    measure: async () => space,
   })
   assert.is(await makeRoom({ isFull: false }), false)
-  room.freeBytes = 9 * GIGABYTE
+  space.freeBytes = 9 * GIGABYTE
   assert.is(await makeRoom({ isFull: false }), true)
-  assert.equal(offered, [['old:1', 'gone:1']], 'a workload that is to run keeps its image')
+  assert.equal(offered, [['old:1', 'gone:1']], 'the image of a workload that is not stopped is retained')
   stop()
 })
 

@@ -32,7 +32,7 @@ test('the addresses are loaded after a restart', async () => {
   assert.equal(again.peers(), PEERS)
 })
 
-test('the file is complete, private and the only one', async () => {
+test('addresses.json has the latest addresses and mode 0600, and no temporary file remains', async () => {
   const directory = fresh()
   const book = await openAddressBook({ directory, log: silentLog })
   for (let count = 0; count < 20; count += 1) book.replace(new Map([['ash', [`10.0.0.${count}:1`]]]))
@@ -56,7 +56,7 @@ test('a damaged file counts as empty and is replaced', async () => {
   }
 })
 
-test('a node runs on when the addresses cannot be saved', async () => {
+test('a failure to save the addresses is only logged', async () => {
   const warnings: string[] = []
   const directory = join(fresh(), 'missing')
   const book = await openAddressBook({

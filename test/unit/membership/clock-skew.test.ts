@@ -18,11 +18,11 @@ test('the published skew changes only after a large change', () => {
   assert.is(roundSkewMs(256, null), 256, 'an unknown skew changes nothing')
 })
 
-test('a published skew is read back, and other texts count as none', () => {
-  const told = (metadata: Readonly<Record<string, string>>) =>
+test('a published skew survives a round trip, and invalid strings parse as 0', () => {
+  const parse = (metadata: Readonly<Record<string, string>>) =>
     skewMsOf({ id: 'n', incarnation: 1, state: 'alive', addresses: [], metadata })
-  for (const word of [0, 512, -65_536, roundSkewMs(0, 1e20)]) assert.is(told(clockMetadata(word)), word)
-  for (const skewMs of ['', 'x', '1e9', '99999999999999', '--1']) assert.is(told({ skewMs }), 0)
+  for (const value of [0, 512, -65_536, roundSkewMs(0, 1e20)]) assert.is(parse(clockMetadata(value)), value)
+  for (const skewMs of ['', 'x', '1e9', '99999999999999', '--1']) assert.is(parse({ skewMs }), 0)
   assert.is(skewMsOf(undefined), 0)
 })
 

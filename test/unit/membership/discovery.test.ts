@@ -6,7 +6,10 @@ import { virtualClock } from '../../harness/virtual-clock.ts'
 
 type Sent = { readonly id: string; readonly at: number }
 
-/** The announcements of two minutes on one network. The nodes start one after the other, each with the given number of connections. */
+/**
+ * Returns the announcements of two minutes on one network. The nodes start one after another, each with the given
+ * number of connections.
+ */
 const announcements = (nodes: number, connections: number): readonly Sent[] => {
   const clock = virtualClock()
   const sent: Sent[] = []
@@ -55,7 +58,7 @@ test('a node announces itself twice a second after its start, and every five sec
   assert.is(inTheLastMinute(sent).length, 12)
 })
 
-test('of connected nodes, two announce themselves', () => {
+test('among connected nodes, only two announce themselves per interval', () => {
   const sent = inTheLastMinute(announcements(30, 4))
   assert.is(sent.length, 24)
 })
@@ -66,7 +69,7 @@ test('a node without connections always announces itself', () => {
   assert.is(sent.length, 72)
 })
 
-test('an own announcement from another address is logged as a copied data directory', () => {
+test("an announcement of the node's own id from another address is logged as a copied data directory", () => {
   const clock = virtualClock()
   const warnings: unknown[] = []
   const listeners: ((bytes: Uint8Array) => void)[] = []

@@ -1,51 +1,51 @@
-// When a node publishes changes of its disk and clock: a rare change at once, frequent ones merged.
+// When a node publishes changes of its disk latency and clock skew: a rare change at once, frequent changes coalesced.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { NodeMetadata, pauseMsOf, UPDATE_MS } from '../../../node/membership/metadata/node-metadata.ts'
 
-const usual = { size: 5, diskMs: 4, skewMs: 0 }
+const defaults = { size: 5, diskMs: 4, skewMs: 0 }
 
 test('small changes are not published', () => {
   const ownMetadata = new NodeMetadata()
   assert.not(ownMetadata.update({ nowMs: 0, size: 5, diskMs: null, skewMs: null }))
   assert.equal(ownMetadata.metadata(), {})
-  assert.ok(ownMetadata.update({ nowMs: UPDATE_MS, ...usual }))
+  assert.ok(ownMetadata.update({ nowMs: UPDATE_MS, ...defaults }))
   assert.equal(ownMetadata.metadata(), { diskMs: '4' })
-  assert.not(ownMetadata.update({ nowMs: 9 * UPDATE_MS, ...usual, diskMs: 6, skewMs: 200 }))
+  assert.not(ownMetadata.update({ nowMs: 9 * UPDATE_MS, ...defaults, diskMs: 6, skewMs: 200 }))
 })
 
 test('changes during the pause are published together', () => {
   const ownMetadata = new NodeMetadata()
   const size = 160
   assert.is(pauseMsOf(size), 10 * UPDATE_MS)
-  assert.ok(ownMetadata.update({ nowMs: 0, ...usual, size }))
-  assert.not(ownMetadata.update({ nowMs: UPDATE_MS, ...usual, size, diskMs: 64 }))
-  assert.not(ownMetadata.update({ nowMs: 5 * UPDATE_MS, ...usual, size, diskMs: 64, skewMs: 1_000 }))
+  assert.ok(ownMetadata.update({ nowMs: 0, ...defaults, size }))
+  assert.not(ownMetadata.update({ nowMs: UPDATE_MS, ...defaults, size, diskMs: 64 }))
+  assert.not(ownMetadata.update({ nowMs: 5 * UPDATE_MS, ...defaults, size, diskMs: 64, skewMs: 1_000 }))
   assert.equal(ownMetadata.metadata(), { diskMs: '4' })
-  assert.ok(ownMetadata.update({ nowMs: 10 * UPDATE_MS, ...usual, size, diskMs: 64, skewMs: 1_000 }))
+  assert.ok(ownMetadata.update({ nowMs: 10 * UPDATE_MS, ...defaults, size, diskMs: 64, skewMs: 1_000 }))
   assert.equal(ownMetadata.metadata(), { diskMs: '64', skewMs: '1024' })
 })
 
-test('a change that ends during the pause is not published', () => {
+test('a change that reverts during the pause is not published', () => {
   const ownMetadata = new NodeMetadata()
-  ownMetadata.update({ nowMs: 0, ...usual, size: 160 })
-  assert.not(ownMetadata.update({ nowMs: UPDATE_MS, ...usual, size: 160, diskMs: 500 }))
-  assert.not(ownMetadata.update({ nowMs: 60 * UPDATE_MS, ...usual, size: 160 }))
+  ownMetadata.update({ nowMs: 0, ...defaults, size: 160 })
+  assert.not(ownMetadata.update({ nowMs: UPDATE_MS, ...defaults, size: 160, diskMs: 500 }))
+  assert.not(ownMetadata.update({ nowMs: 60 * UPDATE_MS, ...defaults, size: 160 }))
 })
 
 test('a full disk is published at once', () => {
   const ownMetadata = new NodeMetadata()
-  ownMetadata.update({ nowMs: 0, ...usual })
-  assert.ok(ownMetadata.update({ nowMs: 1, ...usual, diskProblem: 'full' }))
+  ownMetadata.update({ nowMs: 0, ...defaults })
+  assert.ok(ownMetadata.update({ nowMs: 1, ...defaults, diskProblem: 'full' }))
   assert.equal(ownMetadata.metadata(), { diskMs: '4', disk: 'full' })
-  assert.ok(ownMetadata.update({ nowMs: 2, ...usual }))
+  assert.ok(ownMetadata.update({ nowMs: 2, ...defaults }))
   assert.equal(ownMetadata.metadata(), { diskMs: '4' })
 })
 
 test('after the pause a change is published at once, in a cluster of any size', () => {
   const ownMetadata = new NodeMetadata()
-  ownMetadata.update({ nowMs: 0, ...usual, size: 1_000 })
-  assert.ok(ownMetadata.update({ nowMs: pauseMsOf(1_000), ...usual, size: 1_000, diskMs: 500 }))
+  ownMetadata.update({ nowMs: 0, ...defaults, size: 1_000 })
+  assert.ok(ownMetadata.update({ nowMs: pauseMsOf(1_000), ...defaults, size: 1_000, diskMs: 500 }))
 })
 
 test('a thousand nodes together publish no more changes a second than sixteen', () => {

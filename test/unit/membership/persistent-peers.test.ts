@@ -16,29 +16,34 @@ test('in a small cluster a node stays connected to all others', () => {
 })
 
 test('in a large cluster a learner stays connected to its neighbours and the voters, and a voter to all', () => {
-  const asked = { self: 'me', peers: PEERS, membership: known }
+  const input = { self: 'me', peers: PEERS, membership: known }
   assert.equal(
-    persistentPeersOf({ ...asked, voters: ['peer-1', 'peer-9'] }),
+    persistentPeersOf({ ...input, voters: ['peer-1', 'peer-9'] }),
     new Set(['peer-1', 'peer-2', 'peer-9']),
   )
-  assert.is(persistentPeersOf({ ...asked, voters: ['me', 'peer-9'] }), null)
+  assert.is(persistentPeersOf({ ...input, voters: ['me', 'peer-9'] }), null)
 })
 
 test('a peer that gossip does not know stays connected', () => {
-  const kept = persistentPeersOf({ self: 'me', peers: [...PEERS, 'unknown'], membership: known, voters: [] })
-  assert.equal(kept, new Set(['peer-1', 'peer-2', 'unknown']))
+  const persistent = persistentPeersOf({
+    self: 'me',
+    peers: [...PEERS, 'unknown'],
+    membership: known,
+    voters: [],
+  })
+  assert.equal(persistent, new Set(['peer-1', 'peer-2', 'unknown']))
 })
 
 test('a new member of the log is not connected before gossip knows it', () => {
   const isInLog = (peer: string) => peer === 'newcomer'
-  const kept = persistentPeersOf({
+  const persistent = persistentPeersOf({
     self: 'me',
     peers: [...PEERS, 'newcomer'],
     membership: known,
     voters: [],
     isInLog,
   })
-  assert.equal(kept, known.neighbours)
+  assert.equal(persistent, known.neighbours)
 })
 
 test('before gossip has started, only the voters are connected', () => {

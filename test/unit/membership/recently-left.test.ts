@@ -18,7 +18,7 @@ test('a member that leaves stays connected for a moment', () => {
   assert.equal([...recentlyLeft.peers(after, 1_000 + LEAVE_PROPAGATE_MS + 1)], [])
 })
 
-test('a member that left before this program started is not connected', () => {
+test('a member that left before the daemon started is not connected', () => {
   assert.equal([...createRecentlyLeft().peers(stateOf({ ash: 'left' }), 0)], [])
 })
 

@@ -38,7 +38,7 @@ test('only the newest addresses of a member are kept', () => {
   assert.is(peers.get('b')?.[0], 'b:2')
 })
 
-test('nodes that have left are no peers, even without a row, and neither is the node itself', () => {
+test('peers exclude the node itself and nodes that have left, even those without a row', () => {
   assert.is(peersOf(stateWith({ id: 'b', state: 'left' }), KNOWN, 'self').size, 0)
   const gone: State = { ...emptyState(), departed: new Map([['b' as NodeId, 'bee']]) }
   assert.is(peersOf(gone, KNOWN, 'self').size, 0)

@@ -6,7 +6,10 @@ import { median } from '../../harness/fleet/trials.ts'
 
 const SEEDS = [1, 2, 3]
 
-/** The time until a frozen member is dead for all others, and no other member is. */
+/**
+ * Returns the time until all others have declared a frozen member dead, and asserts that no other member was declared
+ * dead.
+ */
 const detection = (size: number, seed: number, lossRate: number): number => {
   const fleet = new ActorFleet({ size, seed, lossRate })
   const knowing = new Set<string>()

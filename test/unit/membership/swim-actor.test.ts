@@ -31,11 +31,11 @@ type Peer = {
   readonly addresses: Map<string, readonly string[]>
   readonly facts: Fact[]
   readonly warnings: string[]
-  /** Members that always send other messages too. */
+  /** The members from which this peer continuously receives non-gossip messages. */
   readonly talkers: Set<string>
   roster: RosterEntry[]
   view: GossipView | null
-  /** The sizes of the calls for options. */
+  /** The cluster sizes for which the actor requested options. */
   readonly sizes: number[]
 }
 
@@ -170,14 +170,14 @@ class Net {
     from: string,
     to: string,
     message: unknown,
-    door: (peer: Peer) => (from: string, message: unknown) => void,
+    handlerOf: (peer: Peer) => (from: string, message: unknown) => void,
   ): boolean {
     this.sent.push(`${from} to ${to}`)
     if (this.down.has(from) || this.down.has(to)) return false
     const bytes = encode(message)
     this.clock.after(DELIVERY_MS, () => {
       const target = this.peers.get(to)
-      if (target !== undefined && !this.down.has(to)) door(target)(from, decode(bytes))
+      if (target !== undefined && !this.down.has(to)) handlerOf(target)(from, decode(bytes))
     })
     return true
   }
@@ -192,7 +192,7 @@ test('members of the roster exchange their addresses and metadata', () => {
     )
 })
 
-test('the listener gets a silent death with its accusers', () => {
+test('the listener is notified of an unreachable member as dead, with its accusers', () => {
   const net = new Net(['a', 'b', 'c', 'd', 'e'])
   net.down.add('c')
   net.run(3_000)
@@ -201,7 +201,7 @@ test('the listener gets a silent death with its accusers', () => {
   assert.is(net.peer('a').view?.members.find(({ id }) => id === 'c')?.state, 'dead')
 })
 
-test('a peer that sends other messages is not probed until it is silent', () => {
+test('a peer that sends other messages is not probed until it stops sending', () => {
   const net = new Net(['a', 'b', 'c'])
   net.peer('a').talkers.add('c')
   net.peer('c').talkers.add('a')
@@ -229,14 +229,14 @@ test('a member whose host refuses connections is dead within a second', () => {
 
 test('a broken connection causes a probe, a closed idle one does not', () => {
   const net = new Net(['a', 'b', 'c'])
-  const saidTo = (cause: 'idle' | 'closed'): number => {
+  const countSent = (cause: 'idle' | 'closed'): number => {
     net.sent.length = 0
     net.peer('a').handlers.peer({ type: 'disconnected', peer: 'c', cause })
     net.run(0)
     return net.sent.filter(pair => pair === 'a to c').length
   }
-  assert.is(saidTo('idle'), 0)
-  assert.is(saidTo('closed'), 1)
+  assert.is(countSent('idle'), 0)
+  assert.is(countSent('closed'), 1)
 })
 
 test('a returning member is alive again once it is connected', () => {
@@ -251,7 +251,7 @@ test('a returning member is alive again once it is connected', () => {
   assert.is(net.stateOf('b', 'c'), 'alive')
 })
 
-test('the transports of the others get new addresses of a member', () => {
+test("a member's new addresses reach the transports of the other members", () => {
   const net = new Net(['a', 'b', 'c'])
   assert.equal(net.peer('a').addresses.get('b'), ['b:7701'])
   net.peer('b').swim.send({ type: 'swim/SetAddresses', addresses: ['moved:1'] })
@@ -306,7 +306,7 @@ test('malformed gossip has no effect and is logged once', () => {
   assert.equal(net.peer('a').warnings, ['malformed gossip ignored'])
 })
 
-test('published claims of another author have no effect', () => {
+test('published claims with a forged author have no effect', () => {
   const net = new Net(['a', 'b', 'c'])
   net.run(1_000)
   const known = net.members('a')
@@ -320,7 +320,7 @@ test('published claims of another author have no effect', () => {
   assert.equal(net.peer('a').warnings, ['published claim of another author ignored'])
 })
 
-test('too many messages from one peer are dropped', () => {
+test('a message flood from one peer neither crashes the actor nor blocks failure detection', () => {
   const net = new Net(['a', 'b', 'c'])
   const ping = { type: 'ping', sequence: 1, rumors: [] }
   for (let i = 0; i < 20_000; i++) net.peer('a').handlers.message('b', ping)

@@ -7,7 +7,7 @@ import { createToken, hashSecret, parseToken, pinOf } from '../../../node/member
 
 const KEY = Buffer.alloc(32, 7).toString('base64')
 
-test('a token is parsed as it was created, with the pin of its cluster', () => {
+test('a token survives a round trip, with the pin of its cluster', () => {
   const { id, text, secretHash, joinHash } = createToken(KEY)
   assert.match(text, /^tutti1_[a-z2-7]{8}_[a-z2-7]{26}_[a-z2-7]{32}$/)
   const parsed = parseToken(text)
@@ -15,7 +15,7 @@ test('a token is parsed as it was created, with the pin of its cluster', () => {
   assert.is(parsed.pin, pinOf(KEY))
   assert.is(hashSecret(parsed.secret), secretHash)
   assert.is(joinHashOf(parsed.secret), joinHash)
-  assert.is.not(joinHash, secretHash, 'neither use can be made of the other’s')
+  assert.is.not(joinHash, secretHash, 'the join hash and the API hash are not interchangeable')
 })
 
 test('the pin is the start of the key’s SHA-256 in base32', () => {
@@ -31,12 +31,12 @@ test('the pin is the start of the key’s SHA-256 in base32', () => {
 })
 
 test('all tokens are different', () => {
-  const made = Array.from({ length: 200 }, () => createToken(KEY))
-  assert.is(new Set(made.map(token => token.id)).size, 200)
-  assert.is(new Set(made.map(token => token.secretHash)).size, 200)
+  const tokens = Array.from({ length: 200 }, () => createToken(KEY))
+  assert.is(new Set(tokens.map(token => token.id)).size, 200)
+  assert.is(new Set(tokens.map(token => token.secretHash)).size, 200)
 })
 
-test('a malformed token is refused with a hint, and not printed', () => {
+test('a malformed token is rejected with a hint, and its secret is not printed', () => {
   const { text } = createToken(KEY)
   const secret = text.slice(-32)
   for (const wrong of [

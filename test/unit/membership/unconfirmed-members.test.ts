@@ -26,7 +26,7 @@ test('a reported node is a peer until the state contains it', () => {
   assert.is(vouched.peers(state, 2).size, 0)
 })
 
-test('a node that has left is no peer, despite reports', () => {
+test('a node that has left is not a peer, despite reports', () => {
   const vouched = createUnconfirmedMembers()
   vouched.add([reportOf('gone')], 0)
   const state: State = { ...emptyState(), departed: new Map([['gone' as NodeId, 'gone']]) }

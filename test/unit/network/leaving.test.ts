@@ -14,15 +14,15 @@ type World = {
   readonly spec?: Partial<Workload['spec']>
   readonly workload?: Partial<Workload>
   readonly pod?: Partial<Pod>
-  /** Of the other nodes. */
+  /** The addresses of the other nodes. */
   readonly addresses?: readonly string[]
-  /** When their programs are back, which were stopped before. */
+  /** The time until which the daemons of the other nodes are stopped. */
   readonly restartedMs?: number
-  /** How many connections the pod has, call by call; the last one stays. */
+  /** The pod's connection count at each poll. The last value repeats. */
   readonly connections?: readonly number[]
 }
 
-/** How long a pod waits before it may be stopped. */
+/** Returns how long `drainPod` waits before the pod may be stopped. */
 const waitOf = async ({
   spec,
   workload,
@@ -59,9 +59,9 @@ const waitOf = async ({
     workloads: new Map([['web', { spec: wholeSpec, generation: 1, past: [], stopped: false, ...workload }]]),
     objects: objectTable(),
   })
-  let asked = 0
+  let pollCount = 0
   let isOver = false
-  const countConnections = async () => connections[Math.min(asked++, connections.length - 1)] ?? 0
+  const countConnections = async () => connections[Math.min(pollCount++, connections.length - 1)] ?? 0
   void drainPod(row, { clock, state: () => stateNow() as never, countConnections }).then(() => {
     isOver = true
   })
@@ -72,7 +72,7 @@ const waitOf = async ({
   }
 }
 
-test('the others hear that a served pod leaves, before its connections are counted', async () => {
+test('draining waits for the removal of the endpoint to propagate before it counts connections', async () => {
   assert.is(await waitOf({ spec: { service: served }, addresses: ['192.0.2.2'] }), 1_000)
   assert.is(await waitOf({ spec: { service: served }, addresses: ['127.0.0.1'] }), 300)
   assert.is(await waitOf({ spec: { service: served } }), 50)
@@ -80,19 +80,19 @@ test('the others hear that a served pod leaves, before its connections are count
   assert.is(await waitOf({ pod: { address: '10.80.1.2' }, addresses: ['192.0.2.2'] }), 1_000)
 })
 
-test('a node whose program restarts hears it after that, if it is back within 10 s', async () => {
+test('draining waits up to 10 s for a restarting daemon on another node', async () => {
   const world = { spec: { service: served }, addresses: ['192.0.2.2'] }
   assert.is(await waitOf({ ...world, restartedMs: 900 }), 1_000)
   assert.is(await waitOf({ ...world, restartedMs: 3_900 }), 5_000)
   assert.is(await waitOf({ ...world, restartedMs: 60_000 }), 12_000)
 })
 
-test('connections have 10 s to end', async () => {
+test('open connections get 10 s to close', async () => {
   assert.is(await waitOf({ connections: [2, 1, 0] }), 400)
   assert.is(await waitOf({ connections: [1] }), 10_000)
 })
 
-test('a pod without ports, of a batch, or whose workload ends does not wait', async () => {
+test('draining is skipped for a pod without ports, a batch pod, and a stopped or removed workload', async () => {
   const busy = { connections: [1], addresses: ['192.0.2.2'] }
   const plain = { labels: {}, containers: [containerSpec()] }
   assert.is(await waitOf({ ...busy, spec: { pod: plain } }), 0)
@@ -102,7 +102,7 @@ test('a pod without ports, of a batch, or whose workload ends does not wait', as
   assert.is(await waitOf({ ...busy, pod: { workload: 'removed' } }), 0)
 })
 
-test('connections are counted as the kernel shows them', () => {
+test('established inbound connections are counted from /proc/net/tcp', () => {
   const head = '  sl  local_address rem_address   st tx_queue rx_queue\n'
   const row = (local: string, remote: string, state: string) =>
     `   0: ${local} ${remote} ${state} 00000000:00000000\n`
@@ -113,7 +113,7 @@ test('connections are counted as the kernel shows them', () => {
   const outgoing = row('0205500A:9C40', '0101500A:0050', '01')
   const table = head + listening + client + closing + itself + outgoing
   assert.is(countIn([table], null), 1)
-  assert.is(countIn([table], [80]), 2, 'on the host, clients may come from the host')
+  assert.is(countIn([table], [80]), 2, 'on the host network, loopback clients count too')
   assert.is(countIn([table], [81]), 0)
   const wide = (address: string) => `0000000000000000FFFF0000${address}`
   const mapped = row(`${wide('0205500A')}:0050`, `${wide('0101500A')}:D431`, '01')
@@ -121,7 +121,7 @@ test('connections are counted as the kernel shows them', () => {
   assert.is(countIn([head + listening, head + mapped + mappedItself], null), 1)
 })
 
-test('a connection that is kept after its answer is not served', () => {
+test('an idle keep-alive connection does not count as a request in flight', () => {
   const row = (local: string, state: string) => `   0: ${local} 00000000:0000 ${state} 00000000:00000000\n`
   const tables = [`  sl  local_address\n${row('00000000:0050', '0A')}`]
   const line = (times: string, { queues = '0 0', local = '10.80.1.2:80', remote = '10.99.2.1:4000' } = {}) =>
@@ -129,11 +129,15 @@ test('a connection that is kept after its answer is not served', () => {
   const count = (...lines: readonly string[]) => countServing(lines.join(''), tables, null)
   assert.is(count(line('lastsnd:672 lastrcv:680'), line('lastrcv:4')), 0, 'answered')
   assert.is(count(line('lastsnd:672 lastrcv:4'), line('lastsnd:3')), 2, 'asked')
-  assert.is(count(line('lastsnd:1 lastrcv:90', { queues: '0 1448' })), 1, 'still being sent')
-  assert.is(count(line('lastsnd:5', { remote: '127.0.0.1:4000' })), 0, 'by itself')
-  assert.is(count(line('lastsnd:5', { remote: '[::ffff:127.0.0.1]:4000' })), 0, 'by itself')
+  assert.is(count(line('lastsnd:1 lastrcv:90', { queues: '0 1448' })), 1, 'the response is still being sent')
+  assert.is(count(line('lastsnd:5', { remote: '127.0.0.1:4000' })), 0, 'a loopback connection')
+  assert.is(
+    count(line('lastsnd:5', { remote: '[::ffff:127.0.0.1]:4000' })),
+    0,
+    'a loopback connection over IPv6',
+  )
   assert.is(count(line('lastsnd:5', { local: '[::ffff:10.80.1.2]:80', remote: '[::ffff:10.99.2.1]:9' })), 1)
-  assert.is(count(line('lastsnd:5', { local: '10.80.1.2:40000' })), 0, 'a client itself')
+  assert.is(count(line('lastsnd:5', { local: '10.80.1.2:40000' })), 0, 'an outgoing connection')
 })
 
 test.run()

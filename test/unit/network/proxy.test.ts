@@ -1,4 +1,4 @@
-/** What the proxy decides: whose turn it is, which ports it opens, when a workload counts as used. */
+/** Decisions of the service proxy: load balancing, which listeners it opens, and when a workload counts as in use. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { InFlight } from '../../../node/async/in-flight.ts'
@@ -14,7 +14,7 @@ import { virtualClock } from '../../harness/virtual-clock.ts'
 
 const three = [endpoint('a', 1), endpoint('b', 2, 'birch'), endpoint('c', 3, 'cedar')]
 
-const routeOf = (served: Partial<Served>, traffic = new InFlight()): Balancer => {
+const balancerOf = (served: Partial<Served>, traffic = new InFlight()): Balancer => {
   const view = viewOf([{ endpoints: three, ...served }])
   const service = view.services[0]!
   const port = service.ports[0]!
@@ -24,15 +24,15 @@ const routeOf = (served: Partial<Served>, traffic = new InFlight()): Balancer =>
 const picks = (route: Balancer, count: number, client = '10.0.0.1'): string =>
   Array.from({ length: count }, () => route.pick({ remoteAddress: client }, 0)?.name ?? '-').join(' ')
 
-test('pods take turns, and one that did not answer is left out for a while', () => {
-  const route = routeOf({})
+test('round robin skips a failed pod for a while', () => {
+  const route = balancerOf({})
   assert.is(picks(route, 4), 'b c a b')
   route.avoid(route.targets[2]!, 0)
   assert.not.match(picks(route, 6), 'c')
   assert.match(
     [1, 2, 3].map(() => route.pick({}, 2_000)?.name).join(' '),
     'c',
-    'a second later it gets its turn again',
+    'the failed pod is picked again later',
   )
   const tried = new Set(route.targets)
   assert.is(route.pick({}, 0, tried), null, 'all were tried')
@@ -40,21 +40,21 @@ test('pods take turns, and one that did not answer is left out for a while', () 
 
 test('least connections: the pod with the fewest comes first', () => {
   const traffic = new InFlight()
-  const route = routeOf({ spec: { balance: 'least-connections' } }, traffic)
+  const route = balancerOf({ spec: { balance: 'least-connections' } }, traffic)
   for (const name of ['a', 'a', 'b', 'b', 'c']) traffic.begin(name)
   assert.is(picks(route, 3), 'c c c')
   for (const name of ['b', 'b']) traffic.end(name)
   assert.is(picks(route, 2), 'b b')
 })
 
-test('with affinity a client stays with its pod while pods come, until that one leaves', () => {
+test('with session affinity, a client stays with its pod as pods are added, until that pod is removed', () => {
   const spec = { sessionAffinityMs: 1_000 }
-  const route = routeOf({ spec })
+  const route = balancerOf({ spec })
   const clients = Array.from({ length: 40 }, (_, number) => `10.0.0.${number}`)
   const before = clients.map(client => picks(route, 1, client))
   assert.is(new Set(before).size, 3, 'clients spread over all pods')
   assert.equal(
-    clients.map(client => picks(routeOf({ spec }), 1, client)),
+    clients.map(client => picks(balancerOf({ spec }), 1, client)),
     before,
     'another node chooses the same pods',
   )
@@ -73,24 +73,28 @@ test('with affinity a client stays with its pod while pods come, until that one 
   assert.ok(after.every((name, client) => (before[client] === 'a' ? name !== 'a' : name === before[client])))
 })
 
-test('a service for its own node only refuses at once when all pods are elsewhere', () => {
+test('a local-only service rejects connections at once when all its pods are on other nodes', () => {
   const localOnly = { spec: { localOnly: true } } as const
-  assert.is(picks(routeOf(localOnly), 2), 'a a')
-  const elsewhere = routeOf({ ...localOnly, endpoints: three.slice(1) })
+  assert.is(picks(balancerOf(localOnly), 2), 'a a')
+  const elsewhere = balancerOf({ ...localOnly, endpoints: three.slice(1) })
   assert.equal([picks(elsewhere, 1), elsewhere.policy.queueTimeoutMs], ['-', 0])
-  assert.is(routeOf({ ...localOnly, endpoints: [] }).policy.queueTimeoutMs, 30_000, 'one may come')
+  assert.is(
+    balancerOf({ ...localOnly, endpoints: [] }).policy.queueTimeoutMs,
+    30_000,
+    'without any pod, connections wait for one',
+  )
 })
 
 test('connections wait for the pods of a workload, unless it is stopped', () => {
-  assert.is(routeOf({ endpoints: [] }).policy.queueTimeoutMs, 30_000)
-  assert.is(routeOf({ endpoints: [], isStopped: true }).policy.queueTimeoutMs, 0)
+  assert.is(balancerOf({ endpoints: [] }).policy.queueTimeoutMs, 30_000)
+  assert.is(balancerOf({ endpoints: [], isStopped: true }).policy.queueTimeoutMs, 0)
 })
 
-test('a service can lead out of the cluster', () => {
+test('a service can route to endpoints outside the cluster', () => {
   const outside = { pod: null, node: null, own: null, host: { address: '192.0.2.7', port: 5432 } }
-  const route = routeOf({ endpoints: [outside] })
+  const route = balancerOf({ endpoints: [outside] })
   assert.equal([picks(route, 1), route.policy.queueTimeoutMs], ['192.0.2.7:5432', 0])
-  assert.is(picks(routeOf({ endpoints: [], externalName: 'db.example' }), 1), 'db.example:80')
+  assert.is(picks(balancerOf({ endpoints: [], externalName: 'db.example' }), 1), 'db.example:80')
 })
 
 const machine: Machine = {
@@ -104,26 +108,26 @@ const machine: Machine = {
 const planned = (self: Partial<Machine>, ...frontends: readonly Omit<Frontend, 'route'>[]) => [
   ...planListeners(
     { ...machine, ...self },
-    frontends.map(entrance => ({ ...entrance, route: routeOf({}) })),
+    frontends.map(entrance => ({ ...entrance, route: balancerOf({}) })),
   ).values(),
 ]
-const places = (...args: Parameters<typeof planned>): readonly string[] =>
+const listeners = (...args: Parameters<typeof planned>): readonly string[] =>
   planned(...args).map(({ host, port, sharedAs }) => `${host}:${port}${sharedAs === null ? '' : ' shared'}`)
 
-test('the ports of sites are also open for IPv6, on a socket of their own', () => {
+test('site ports also listen on IPv6, on a separate socket', () => {
   const web = { protocol: 'tcp', host: null, port: 80, isDualStack: true } as const
-  assert.equal(places({}, web), ['0.0.0.0:80', ':::80'])
+  assert.equal(listeners({}, web), ['0.0.0.0:80', ':::80'])
   assert.equal(
     planned({}, web).map(({ isPublished }) => isPublished),
     [true, false],
-    'IPv4 does not depend on it',
+    'IPv4 does not depend on the IPv6 listener',
   )
-  assert.equal(places({ address: '2001:db8::1' }, web), [':::80'])
-  assert.equal(places({}, { ...web, isDualStack: false }, web), ['0.0.0.0:80'], 'a service has the port')
+  assert.equal(listeners({ address: '2001:db8::1' }, web), [':::80'])
+  assert.equal(listeners({}, { ...web, isDualStack: false }, web), ['0.0.0.0:80'], 'a service has the port')
 })
 
-test('an IPv6 listener that the machine cannot open is no error', async () => {
-  // The machine lacks this address, as one without IPv6 lacks all.
+test('an IPv6 listener that the machine cannot open is not an error', async () => {
+  // The machine lacks this address, which simulates a machine without IPv6.
   const listening = await listenTcp({ host: '2001:db8::7', port: 0, isIpv6Only: true }, () => undefined)
   listening.close()
 })
@@ -131,28 +135,28 @@ test('an IPv6 listener that the machine cannot open is no error', async () => {
 test('a published port is open on all addresses, and nodes on one machine share them', () => {
   const tcp = { protocol: 'tcp', host: null, port: 80 } as const
   const virtual = { protocol: 'tcp', host: '10.84.1.1', port: 80 } as const
-  assert.equal(places({}, tcp, virtual, { ...virtual, port: 81 }), ['0.0.0.0:80', '10.84.1.1:81'])
-  assert.equal(places({ address: '2001:db8::1' }, tcp), [':::80'])
-  assert.equal(places({ address: '127.0.66.2' }, tcp), ['127.0.66.2:80', '127.0.0.1:80 shared'])
-  assert.equal(places({ address: '127.0.0.1' }, tcp), ['127.0.0.1:80 shared'])
-  assert.equal(places({ sharedPorts: new Set([80]) }, tcp, virtual), [
+  assert.equal(listeners({}, tcp, virtual, { ...virtual, port: 81 }), ['0.0.0.0:80', '10.84.1.1:81'])
+  assert.equal(listeners({ address: '2001:db8::1' }, tcp), [':::80'])
+  assert.equal(listeners({ address: '127.0.66.2' }, tcp), ['127.0.66.2:80', '127.0.0.1:80 shared'])
+  assert.equal(listeners({ address: '127.0.0.1' }, tcp), ['127.0.0.1:80 shared'])
+  assert.equal(listeners({ sharedPorts: new Set([80]) }, tcp, virtual), [
     '127.0.0.1:80',
     '192.0.2.1:80',
     '10.84.1.1:80',
   ])
-  assert.equal(places({}, { ...tcp, protocol: 'udp' }, { ...virtual, protocol: 'udp' }), [
+  assert.equal(listeners({}, { ...tcp, protocol: 'udp' }, { ...virtual, protocol: 'udp' }), [
     '127.0.0.1:80',
     '192.0.2.1:80',
     '10.84.1.1:80',
   ])
 })
 
-test('a port that is not served is named once, with the reason and what helps', () => {
+test('a port that cannot be opened is reported once, with the cause and a hint', () => {
   const opening = (host: string, port: number, code: string | null) => ({
     place: { protocol: 'tcp', host, port, sharedAs: null } as const,
     refusal: () => (code === null ? null : Object.assign(new Error(`listen ${code}`), { code })),
   })
-  const said = problemsOf(
+  const problems = problemsOf(
     [
       opening('0.0.0.0', 80, 'EACCES'),
       opening('127.0.0.1', 8080, 'EADDRINUSE'),
@@ -161,16 +165,16 @@ test('a port that is not served is named once, with the reason and what helps', 
     ],
     address => address === '10.80.1.1',
   )
-  assert.equal(said, [
+  assert.equal(problems, [
     'port 80/tcp is not served by this node: ports below 1024 require root, or: sysctl -w net.ipv4.ip_unprivileged_port_start=80',
     'port 8080/tcp is not served by this node on 127.0.0.1: another process on this machine listens on it',
   ])
 })
 
-test('the cluster is told of use at once, then four times in the idle time, and no more once it is over', () => {
+test('usage is reported at once, then four times per idle timeout, and no longer after the last connection', () => {
   const clock = virtualClock()
-  const told: number[] = []
-  const usage = new Usage(clock, () => told.push(clock.monotonicMs()))
+  const reportedMs: number[] = []
+  const usage = new Usage(clock, () => reportedMs.push(clock.monotonicMs()))
   const sleeper = { name: 'web', afterMs: 40_000 }
   usage.begin(sleeper)
   usage.begin(sleeper)
@@ -178,17 +182,17 @@ test('the cluster is told of use at once, then four times in the idle time, and 
   clock.advance(25_000)
   usage.end(sleeper)
   clock.advance(100_000)
-  assert.equal(told, [0, 10_000, 20_000, 30_000])
+  assert.equal(reportedMs, [0, 10_000, 20_000, 30_000])
   usage.begin(sleeper)
-  assert.is(told.length, 5)
+  assert.is(reportedMs.length, 5)
   usage.wake(sleeper)
-  assert.is(told.length, 5, 'the first call may still be under way')
+  assert.is(reportedMs.length, 5, 'the first report may still be in flight')
   clock.advance(2_000)
   usage.wake(sleeper)
-  assert.is(told.length, 6)
+  assert.is(reportedMs.length, 6)
 })
 
-test('the PROXY protocol names the client and where it connected to', () => {
+test('the PROXY protocol header has the source and destination addresses', () => {
   const signature = '0d0a0d0a000d0a515549540a'
   const v4 = { remoteAddress: '192.0.2.9', remotePort: 258, localAddress: '10.84.1.1', localPort: 80 }
   const addresses = 'c00002090a54010101020050'
@@ -199,7 +203,7 @@ test('the PROXY protocol names the client and where it connected to', () => {
   const v6 = { ...v4, remoteAddress: '2001:db8::9', localAddress: '::1' }
   const long = `20010db8${'0'.repeat(22)}09${'0'.repeat(31)}101020050`
   assert.is(proxyHeader(v6).toString('hex'), `${signature}21210024${long}`)
-  assert.is(proxyHeader({}).toString('hex'), `${signature}20000000`, 'a client that has gone')
+  assert.is(proxyHeader({}).toString('hex'), `${signature}20000000`, 'the client has disconnected')
 })
 
 test.run()

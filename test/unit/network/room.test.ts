@@ -1,4 +1,4 @@
-// Who makes way when a node has too many visitors.
+// Which connections are evicted when a node reaches its limit of client connections.
 import { EventEmitter } from 'node:events'
 import type { Socket } from 'node:net'
 import { test } from 'uvu'
@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert'
 import { ConnectionLimiter } from '../../../node/network/sites/connection-limiter.ts'
 
 let port = 0
-const visitor = (remoteAddress: string) => {
+const socketFrom = (remoteAddress: string) => {
   const socket = Object.assign(new EventEmitter(), {
     remoteAddress,
     remotePort: ++port,
@@ -20,37 +20,37 @@ const visitor = (remoteAddress: string) => {
   return socket as typeof socket & Socket
 }
 
-test('silent connections make way, first the oldest of whoever has the most', () => {
-  const room = new ConnectionLimiter(5)
-  const [one, ...greedy] = ['a', 'b', 'b', 'b', 'b'].map(visitor)
-  for (const socket of [one!, ...greedy]) assert.ok(room.enter(socket))
-  room.find(greedy[0]!).requests++
-  assert.ok(room.enter(visitor('c')))
+test('at the limit, the oldest idle connection of the address with the most connections is evicted', () => {
+  const limiter = new ConnectionLimiter(5)
+  const [one, ...greedy] = ['a', 'b', 'b', 'b', 'b'].map(socketFrom)
+  for (const socket of [one!, ...greedy]) assert.ok(limiter.enter(socket))
+  limiter.find(greedy[0]!).requests++
+  assert.ok(limiter.enter(socketFrom('c')))
   assert.equal(
     [one!, ...greedy].map(({ isOpen }) => isOpen),
     [true, true, false, true, true],
   )
-  assert.is(room.size, 5)
+  assert.is(limiter.size, 5)
 })
 
-test('nobody who is served is sent away for another one', () => {
-  const room = new ConnectionLimiter(2)
-  const all = ['a', 'b'].map(visitor)
+test('a connection with a request in flight is never evicted', () => {
+  const limiter = new ConnectionLimiter(2)
+  const all = ['a', 'b'].map(socketFrom)
   for (const socket of all) {
-    room.enter(socket)
-    room.find(socket).requests++
+    limiter.enter(socket)
+    limiter.find(socket).requests++
   }
-  assert.not(room.enter(visitor('c')))
-  room.find(all[0]!).requests--
-  assert.ok(room.enter(visitor('c')))
+  assert.not(limiter.enter(socketFrom('c')))
+  limiter.find(all[0]!).requests--
+  assert.ok(limiter.enter(socketFrom('c')))
   assert.equal(
     all.map(({ isOpen }) => isOpen),
     [false, true],
   )
-  room.close({ isAll: false })
-  assert.is(room.size, 1)
-  room.close({ isAll: true })
-  assert.is(room.size, 0)
+  limiter.close({ isAll: false })
+  assert.is(limiter.size, 1)
+  limiter.close({ isAll: true })
+  assert.is(limiter.size, 0)
 })
 
 test.run()

@@ -1,4 +1,4 @@
-/** Whom the pods of separate and internal networks may reach. */
+/** What the pods of separate and internal networks may connect to. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { isAllowed, podPoliciesOf, type WorkloadSpec } from '../../../scheduler/index.ts'
@@ -46,11 +46,11 @@ test('pods that share no network reach only the published ports of each other', 
     ['10.80.1.99', DB],
   ] as const)
     assert.ok(connects(world, from, to), `${from} reaches ${to}`)
-  assert.ok(connects(world, WEB, DB, 8080), 'a published port is open to everybody')
+  assert.ok(connects(world, WEB, DB, 8080), 'a published port is open to all clients')
   assert.is(podPoliciesOf(world.state, id('ash')).length, 2, 'a pod in all networks has no rules')
 })
 
-test('an internal network has no way out, and only published ports lead in', () => {
+test('an internal network blocks egress, and allows ingress only on published ports', () => {
   const world = shopWith('inner')
   for (const other of [WEB, BLOG, OUTSIDE, '10.80.1.99'])
     assert.equal([connects(world, DB, other), connects(world, other, DB)], [false, false], other)
@@ -61,7 +61,7 @@ test('an internal network has no way out, and only published ports lead in', () 
   assert.ok(connects(world, OUTSIDE, DB, 8080), 'a published port is open')
   world.apply({ name: 'shop/job', count: 1, ...inNetworks('inner') }).step()
   assert.ok(connects(world, '10.80.1.99', DB), 'a member connects before the state has its address')
-  assert.not.ok(connects(world, BLOG, DB), 'known strangers stay out meanwhile')
+  assert.not.ok(connects(world, BLOG, DB), 'known non-members stay blocked meanwhile')
 })
 
 test('networks narrow what a policy allows, and never widen it', () => {

@@ -1,4 +1,4 @@
-/** The bounds of site rules: what a node refuses to evaluate, and how much memory and CPU time clients can take. */
+/** The limits of site rules: which rules a node rejects, and how much memory and CPU time clients can consume. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../node/async/clock.ts'
@@ -9,7 +9,7 @@ import type { SiteRule } from '../../../scheduler/index.ts'
 
 const BCRYPT = '$2y$05$c4WoMPo3SXsafkva.HHa6uXQZWr7oboPiC2bT/r7q1BB8I2s0BRqC'
 
-test('rules that cannot be evaluated have a problem, which quotes no password', () => {
+test('invalid site rules are reported, without quoting a password', () => {
   const rules: readonly SiteRule[] = [
     { type: 'basic-auth', users: ['ann:secret'] },
     { type: 'basic-auth', users: [`ann:${BCRYPT.replace('05', '15')}`] },
@@ -32,7 +32,7 @@ test('rules that cannot be evaluated have a problem, which quotes no password', 
   assert.is(findRuleProblem({ pathPattern: uuid, trustedProxies: ['::/0', '::ffff:10.0.0.0/104'] }), null)
 })
 
-test('a bucket refills at its rate, and a flood of clients resets no limit of another site', () => {
+test('a token bucket refills at its rate, and a flood of clients resets no limit of another site', () => {
   let nowMs = 0.1
   const limits = new RateLimits({ monotonicMs: () => nowMs }, 100)
   const rule = { type: 'rate-limit', requests: 3, periodMs: 1_000, burst: 3 } as const
@@ -47,7 +47,7 @@ test('a bucket refills at its rate, and a flood of clients resets no limit of an
   assert.is(admitted(), 3)
 })
 
-test('wrong passwords fill only their own queue, and a verified one needs no turn', async () => {
+test("wrong passwords fill only their own namespace's queue, and a cached password skips the queue", async () => {
   const passwords = new Passwords(systemClock())
   const order: string[] = []
   const verify = async (password: string, namespace: string) => {
@@ -62,8 +62,11 @@ test('wrong passwords fill only their own queue, and a verified one needs no tur
       'right',
       'wrong',
     ])
-    assert.ok(order.lastIndexOf('myPassword') < order.indexOf('wrong 0'), 'the cache answers first')
-    assert.not.ok(order.includes('wrong 2'), 'the other namespace has had its turn')
+    assert.ok(
+      order.lastIndexOf('myPassword') < order.indexOf('wrong 0'),
+      'the cached password is verified first',
+    )
+    assert.not.ok(order.includes('wrong 2'), 'the other namespace did not wait for the flood')
     assert.is(await flood.at(-1), 'busy')
   } finally {
     passwords.stop()

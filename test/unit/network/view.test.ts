@@ -1,4 +1,4 @@
-/** What the replicated state says about the network of one node. */
+/** The network view that one node derives from the replicated state. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { isForKernel, networkView, reachOf } from '../../../node/network/view.ts'
@@ -9,7 +9,7 @@ const RANGES = { pods: '10.80.0.0/14', services: '10.84.0.0/16' }
 const addresses: NodeNetwork = { pods: 'addresses', services: 'kernel' }
 const setNetwork = { type: 'cluster/SetNetwork', network: RANGES } as const
 
-test('without ranges there is no view, and each node gets a number with them', () => {
+test('there is no network view without CIDR ranges, and each node gets a subnet once they are set', () => {
   const world = new World().init('ash').join('birch')
   assert.is(networkView(world.state, id('ash')), null)
   world.ok(setNetwork).join('cedar')
@@ -24,7 +24,7 @@ test('without ranges there is no view, and each node gets a number with them', (
   )
 })
 
-test('a node reaches a pod by its own address only when both have such addresses', () => {
+test('a node uses the pod address only if it has pod addresses itself, and otherwise the host port', () => {
   const endpoint = {
     pod: null,
     node: null,
@@ -38,7 +38,7 @@ test('a node reaches a pod by its own address only when both have such addresses
   assert.is(reachOf({ self }, { ...endpoint, host: null }), null)
 })
 
-test('services of workloads that sleep are not for the kernel', () => {
+test('services of workloads that scale to zero are not forwarded by the kernel', () => {
   const port = { name: 'http', port: 80, targetPort: 80, protocol: 'tcp' } as const
   const service = { ports: [port] }
   const web = { ...spec({ name: 'web' }), service }
@@ -59,7 +59,7 @@ test('services of workloads that sleep are not for the kernel', () => {
   )
 })
 
-test('ports of a pod that are for another address of its node are not opened on the usual one', () => {
+test('a pod port bound to a specific host address is not opened on the default address', () => {
   const port = { container: 80, host: null, protocol: 'tcp' } as const
   const ports = [
     { ...port, name: 'http' },

@@ -7,10 +7,10 @@ import { createResponder } from '../../../node/peers/responder.ts'
 import type { Transport } from '../../../node/transport/transport.ts'
 import { type ApiWorld, apiWorld } from '../../harness/api/world.ts'
 
-/** What is lost is waited for, and nothing else keeps the tests running. */
+/** The real clock, because its timers are all that keeps the process alive while a check waits for a lost message. */
 const clock = systemClock()
 
-/** A surveyor on each node; `lossy` drops what is large. */
+/** Creates a connectivity check on each node. Large messages to the peers in `lossy` are dropped. */
 const surveyors = (
   world: ApiWorld,
   names: readonly string[],
@@ -58,7 +58,7 @@ test('each node reports its connections to all others', async () => {
     ],
   )
   assert.ok(own.sights.every(({ tookMs }) => tookMs !== null))
-  assert.is(own.mtu, 65_536, 'of the loopback interface')
+  assert.is(own.mtu, 65_536, 'the MTU of the loopback interface')
   const theirs = await ash!.peers.survey({ id: 'peer-birch', name: 'birch' }, AbortSignal.timeout(5_000))
   assert.equal(
     theirs.sights.map(({ node }) => node),
@@ -89,7 +89,7 @@ test('a connection that breaks during a large message does not count as a lost m
   assert.match(birch?.why ?? '', /broke: replaced by a newer connection/)
 })
 
-test('callers at the same time share one check', async () => {
+test('concurrent callers share one check', async () => {
   const world = apiWorld(['ash', 'birch'])
   const [ash] = surveyors(world, ['ash', 'birch'])
   const [first, second] = [ash!.survey(), ash!.survey()]

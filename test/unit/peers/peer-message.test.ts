@@ -16,7 +16,7 @@ const forward = {
   upload: '7',
 }
 
-test('well-formed calls and answers are read unchanged', () => {
+test('well-formed calls and replies are parsed unchanged', () => {
   assert.equal(parseCall(forward), forward)
   assert.equal(parseCall({ ...forward, content: null }), { ...forward, content: null })
   assert.equal(parseCall({ type: 'upload', id: '7', part: 'body' }), {
@@ -31,7 +31,7 @@ test('well-formed calls and answers are read unchanged', () => {
   assert.equal(parseCall(logs), logs)
   assert.equal(parseCall({ type: 'echo', text: 'x' }), { type: 'echo', text: 'x' })
   assert.equal(parseCall({ type: 'survey' }), { type: 'survey' })
-  for (const answer of [
+  for (const reply of [
     { type: 'echo', text: 'x' },
     { type: 'survey', mtu: 1_500, sights: [{ node: 'ash', tookMs: null, passesLarge: null, why: 'x' }] },
     { type: 'open' },
@@ -43,10 +43,10 @@ test('well-formed calls and answers are read unchanged', () => {
     { type: 'digest', index: 4, digest: 'abc' },
     { type: 'line', line: { container: 'main', atMs: 1, stream: 'stdout', line: 'x' } },
   ])
-    assert.equal(parseReply(answer), answer)
+    assert.equal(parseReply(reply), reply)
 })
 
-test('a node that forwards a request names who acts as its caller', () => {
+test('a forwarded request carries the impersonation of its caller, which is validated', () => {
   const impersonation = { by: 'token/b7k', groups: ['ops'] }
   const caller = { ...forward.caller, name: 'joe', impersonation }
   assert.equal(parseCall({ ...forward, caller }), { ...forward, caller })
@@ -55,18 +55,18 @@ test('a node that forwards a request names who acts as its caller', () => {
 })
 
 test('a message cannot claim which node forwards it', () => {
-  const told = parseCall({ ...forward, caller: { ...forward.caller, via: 'peer-x' } })
-  assert.equal(told, forward)
+  const parsed = parseCall({ ...forward, caller: { ...forward.caller, via: 'peer-x' } })
+  assert.equal(parsed, forward)
 })
 
-test('unknown roles are refused', () => {
+test('a caller with an unknown role or an invalid field is rejected', () => {
   for (const role of ['root', '', null, 0, {}, undefined])
     assert.throws(() => parseCall({ ...forward, caller: { role, name: 'x' } }))
   for (const wrong of [{ from: 1 }, { namespace: {} }, { grants: ['all'] }, { grants: 'exec' }, { name: 1 }])
     assert.throws(() => parseCall({ ...forward, caller: { ...forward.caller, ...wrong } }))
 })
 
-test('each wrong field of a call is refused', () => {
+test('each invalid field of a call is rejected', () => {
   const wrong: [string, unknown][] = [
     ['method', 1],
     ['path', 'tutti'],
@@ -81,7 +81,7 @@ test('each wrong field of a call is refused', () => {
     assert.throws(() => parseCall({ ...forward, [field]: value }), /malformed/, field)
 })
 
-test('an echo has a size limit, and a malformed report is refused', () => {
+test('an oversized echo and a malformed connectivity report are rejected', () => {
   assert.throws(() => parseCall({ type: 'echo', text: 'x'.repeat(300_000) }), /malformed/)
   assert.throws(() => parseCall({ type: 'echo' }), /malformed/)
   const sight = { node: 'ash', tookMs: 1, passesLarge: true, why: null }
@@ -96,7 +96,7 @@ test('an echo has a size limit, and a malformed report is refused', () => {
     assert.throws(() => parseReply({ type: 'survey', mtu: null, sights }))
 })
 
-test('any message from a peer is read or refused', () => {
+test('any value from a peer is parsed or rejected with E_INVALID', () => {
   fc.assert(
     fc.property(fc.anything(), value => {
       for (const parse of [parseCall, parseReply])

@@ -39,7 +39,7 @@ const stop = async (log: ReturnType<typeof fakeLog>, doPodsEnd = false, consensu
   return log.state.nodes.get(ASH)?.stopped?.keepPodsMs
 }
 
-test('a stopping node has its pods kept for a minute, unless they end too', async () => {
+test('the pods of a stopping node are retained for a minute, unless they stop with it', async () => {
   assert.is(await stop(clusterOf('birch')), KEEP_PODS_MS)
   assert.is(await stop(clusterOf('birch'), true), 0)
 })
@@ -62,7 +62,7 @@ test('a node that stops during an election announces it to the new leader', asyn
   assert.is(await stop(log, false, consensus), KEEP_PODS_MS)
 })
 
-test('pods end with their machine, and processes with a service that ends all its processes', async () => {
+test('pods stop when the machine shuts down, and process pods also when systemd kills the whole unit', async () => {
   const findUnit = () => Promise.resolve({ name: 'tutti.service', isUsers: false })
   const isStopping = (answer: boolean) => () => Promise.resolve(answer)
   assert.is(await podsEndWithNode('process', { findUnit, isStopping: isStopping(false) })(), true)

@@ -1,11 +1,11 @@
-// When a machine runs short of memory or process ids, and when that ends.
+// When a machine is under memory or PID pressure, and when the pressure clears.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createPressureCheck, measureMachine } from '../../../node/presence/machine-pressure.ts'
 
 const MB = 1024 * 1024
 
-test('a shortage ends only with twice as much room', () => {
+test('memory pressure clears only at twice the threshold', () => {
   let free = 4_000 * MB
   const check = createPressureCheck(() => ({ memory: { free, total: 8_000 * MB }, pids: null }))
   assert.equal(check(), [])
@@ -17,12 +17,12 @@ test('a shortage ends only with twice as much room', () => {
   assert.equal(check(), [])
 })
 
-test('few process ids left are a shortage', () => {
+test('few free process ids cause PID pressure', () => {
   const check = createPressureCheck(() => ({ memory: null, pids: { free: 900, total: 32_768 } }))
   assert.equal(check(), ['pids'])
 })
 
-test('this machine tells how many process ids are free', () => {
+test('free process ids can be measured on this machine', () => {
   const { pids } = measureMachine()
   assert.ok(pids !== null && pids.free > 0 && pids.free < pids.total)
 })

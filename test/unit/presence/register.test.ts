@@ -33,8 +33,8 @@ const clusterOf = (...names: readonly string[]) => {
   return log
 }
 
-/** Lets time pass until `work` has ended. */
-const passing = async (clock: ReturnType<typeof virtualClock>, ms: number): Promise<void> => {
+/** Advances the clock by `ms` in steps, and lets promises settle between them. */
+const advance = async (clock: ReturnType<typeof virtualClock>, ms: number): Promise<void> => {
   for (let passedMs = 0; passedMs < ms; passedMs += 100) {
     await new Promise(resolve => setImmediate(resolve))
     clock.advance(100)
@@ -43,21 +43,21 @@ const passing = async (clock: ReturnType<typeof virtualClock>, ms: number): Prom
 
 const common = { founded: null, admission: null, log: silentLog, isOver: () => false }
 
-test('a refusal of the name is final and ends the attempts', async () => {
+test('a name conflict is a permanent error and is not retried', async () => {
   const log = clusterOf('ash', 'birch')
   const before = log.state.index
-  const welcome = await registerNode({
+  const result = await registerNode({
     ...common,
     consensus: log.consensus('id of birch'),
     facts: factsOf('id of birch', 'ash'),
     clock: virtualClock(),
   })
-  assert.ok(typeof welcome === 'object')
-  assert.is(welcome.code, 'E_NAME_TAKEN')
+  assert.ok(typeof result === 'object')
+  assert.is(result.code, 'E_NAME_TAKEN')
   assert.is(log.state.index, before + 1)
 })
 
-/** Of a cluster that another version was the last to run. */
+/** A cluster whose nodes last ran a version two protocols older. */
 const oldCluster = () => {
   const log = clusterOf('ash', 'birch')
   for (const name of ['ash', 'birch']) {
@@ -70,7 +70,7 @@ const oldCluster = () => {
   return log
 }
 
-test('a node whose version skips one is taken back when the leader skips it too', async () => {
+test('a node that skips a protocol version is accepted only if the leader skips it too', async () => {
   const log = oldCluster()
   const deps = { ...common, facts: factsOf('id of birch', 'birch'), clock: virtualClock() }
   const consensus = log.consensus('id of birch')
@@ -86,34 +86,34 @@ test('a node whose version skips one is taken back when the leader skips it too'
   )
 })
 
-test('a node that the cluster does not know is refused', async () => {
-  const welcome = await registerNode({
+test('a node that the cluster does not know is rejected', async () => {
+  const result = await registerNode({
     ...common,
     consensus: clusterOf('ash').consensus('unknown'),
     facts: factsOf('unknown', 'unknown'),
     clock: virtualClock(),
   })
-  assert.ok(typeof welcome === 'object')
-  assert.is(welcome.code, 'E_NOT_FOUND')
+  assert.ok(typeof result === 'object')
+  assert.is(result.code, 'E_NOT_FOUND')
 })
 
-test('a node retries until the cluster answers, and logs that once', async () => {
+test('a node retries until the cluster responds, and logs one warning', async () => {
   const consensus = clusterOf('ash', 'birch').consensus('id of birch')
   const clock = virtualClock()
   const warnings: string[] = []
   const log: Log = { ...silentLog, warn: message => warnings.push(message) }
   consensus.fail(new Failure('E_NO_QUORUM', 'no quorum'))
-  const welcome = registerNode({ ...common, log, consensus, facts: factsOf('id of birch', 'birch'), clock })
-  await passing(clock, 10_000)
+  const result = registerNode({ ...common, log, consensus, facts: factsOf('id of birch', 'birch'), clock })
+  await advance(clock, 10_000)
   assert.is(warnings.length, 0)
-  await passing(clock, 60_000)
+  await advance(clock, 60_000)
   assert.is(warnings.length, 1)
   consensus.fail(null)
-  await passing(clock, 1_000)
-  assert.is(await welcome, 'known')
+  await advance(clock, 1_000)
+  assert.is(await result, 'known')
 })
 
-test('a restored node without a row in the backup joins by its own token', async () => {
+test('a restored node without a row in the backup joins with its own token', async () => {
   const log = clusterOf('ash')
   const admission = { tokenId: 'restore-1', secretHash: 'e'.repeat(64) }
   const token = { id: admission.tokenId, kind: 'join', secretHash: admission.secretHash } as const
@@ -132,7 +132,7 @@ test('a restored node without a row in the backup joins by its own token', async
   assert.is(await registerNode(self), 'known')
   assert.is(log.state.nodes.get('new' as NodeId)?.name, 'new')
   assert.is(log.state.tokens.get('restore-1')?.usesLeft, 0)
-  assert.is(await registerNode(self), 'known', 'again after a restart that came too early')
+  assert.is(await registerNode(self), 'known', 'registration is idempotent after an early restart')
 })
 
 test.run()

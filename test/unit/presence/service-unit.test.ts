@@ -4,7 +4,7 @@ import { unitIn, unitThatEndsPods } from '../../../node/presence/service-unit.ts
 
 const SERVICE = '0::/system.slice/tutti.service\n'
 
-test('the unit is found with both versions of control groups, also from a child group', () => {
+test('the systemd unit is found with cgroup v1 and v2, also from a child cgroup', () => {
   const tutti = { name: 'tutti.service', isUsers: false }
   assert.equal(unitIn(SERVICE), tutti)
   assert.equal(unitIn('0::/system.slice/tutti.service/below\n'), tutti)
@@ -25,7 +25,7 @@ test('there is no unit in a terminal, a container or without systemd', () => {
     assert.is(unitIn(groups), null, groups)
 })
 
-test('only a unit that ends all its processes is reported', async () => {
+test('a unit is reported only if its KillMode kills all its processes', async () => {
   const warned = async (killMode: string | null) =>
     (await unitThatEndsPods(
       async () => SERVICE,

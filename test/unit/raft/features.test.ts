@@ -10,10 +10,10 @@ const NONE = '—'
 
 type Row = { readonly number: number; readonly code: string; readonly proof: string }
 
-const textOf = (path: string): string => readFileSync(new URL(path, ROOT), 'utf8')
+const read = (path: string): string => readFileSync(new URL(path, ROOT), 'utf8')
 const exists = (path: string): boolean => existsSync(new URL(path, ROOT))
 
-const rowsOf = (readme: string): readonly Row[] =>
+const parseRows = (readme: string): readonly Row[] =>
   [...readme.matchAll(/^\| (\d+) \| .* \| (.*) \| (.*) \|$/gm)].map(([, number, code, proof]) => ({
     number: Number(number),
     code: code as string,
@@ -25,7 +25,7 @@ const missingInCode = (cell: string): readonly string[] => {
   let file: string | null = null
   return [...cell.matchAll(/`([^`]+)`/g)].flatMap(([, name]) => {
     const word = name as string
-    if (!word.endsWith('.ts')) return file !== null && textOf(file).includes(word) ? [] : [word]
+    if (!word.endsWith('.ts')) return file !== null && read(file).includes(word) ? [] : [word]
     file = word.includes('/') ? word : `raft/${word}`
     if (exists(file)) return []
     file = null
@@ -45,9 +45,9 @@ const missingInProof = (cell: string): readonly string[] => [
     .filter(name => !MUTANTS.some(mutant => mutant.name === name)),
 ]
 
-/** Whether a test in this file has a name that begins so. */
+/** Whether the file has a test whose name starts with `name`. */
 const hasTest = (path: string, name: string): boolean =>
-  exists(path) && ["('", '(`', '("'].some(opening => textOf(path).includes(`${opening}${name}`))
+  exists(path) && ["('", '(`', '("'].some(opening => read(path).includes(`${opening}${name}`))
 
 /** Everything in a cell that has none of the known forms. */
 const strayIn = (cell: string): string =>
@@ -56,7 +56,7 @@ const strayIn = (cell: string): string =>
     .replaceAll(/[,; ]/g, '')
     .replace(NONE, '')
 
-const ROWS = rowsOf(textOf('raft/README.md'))
+const ROWS = parseRows(read('raft/README.md'))
 
 test('the table has unique numbers in order', () => {
   assert.ok(ROWS.length >= 38)

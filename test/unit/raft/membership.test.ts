@@ -1,4 +1,4 @@
-// Membership changes lead to the right configuration and never allow two disjoint quorums.
+// Membership changes produce the right configuration and never allow two disjoint quorums.
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -97,10 +97,10 @@ test('an invalid change is refused with a reason', () => {
   assert.is(detailOf(joint, [{ node: 'd', role: 'voter' }]), 'the configuration is joint')
 })
 
-test('every change leads to the requested, valid configuration', () => {
+test('every change results in the requested, valid configuration', () => {
   fc.assert(
-    fc.property(arbitrary, changes, (from, asked) => {
-      const result = changeConfiguration(from, asked, true)
+    fc.property(arbitrary, changes, (from, requested) => {
+      const result = changeConfiguration(from, requested, true)
       if (!result.ok) return
       assert.ok(isConfiguration(result.configuration))
       const end = isJoint(result.configuration) ? leaveJoint(result.configuration) : result.configuration
@@ -115,7 +115,7 @@ test('every change leads to the requested, valid configuration', () => {
           : end.learners.includes(node)
             ? 'learner'
             : 'removed'
-        assert.is(after, asked.find(change => change.node === node)?.role ?? before)
+        assert.is(after, requested.find(change => change.node === node)?.role ?? before)
       }
     }),
   )
@@ -124,8 +124,8 @@ test('every change leads to the requested, valid configuration', () => {
 test('quorums before and after a change always overlap', () => {
   const subset = fc.subarray(NODES)
   fc.assert(
-    fc.property(arbitrary, changes, subset, subset, (from, asked, one, other) => {
-      const result = changeConfiguration(from, asked, true)
+    fc.property(arbitrary, changes, subset, subset, (from, requested, one, other) => {
+      const result = changeConfiguration(from, requested, true)
       if (!result.ok) return
       const steps = [from, result.configuration]
       if (isJoint(result.configuration)) steps.push(leaveJoint(result.configuration))

@@ -1,4 +1,4 @@
-// Nodes without a vote that claim to lead or campaign, because of a bug or on purpose.
+// Non-voters that claim to lead or campaign, because of a bug or on purpose.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Entry, emptyConfiguration, type Message, type SavedState } from '../../../raft/index.ts'

@@ -29,7 +29,7 @@ test('pipelining stops at the limit of messages or bytes, and continues with eac
   assert.is(progress.inflightMessages, 1)
   assert.not.ok(progress.isPaused)
   progress.sent(1, 100)
-  assert.ok(progress.isPaused, 'the bytes are full')
+  assert.ok(progress.isPaused, 'the byte limit is reached')
 })
 
 test('an append without entries does not count against the window', () => {
@@ -45,7 +45,7 @@ test('outdated responses change nothing', () => {
   progress.sent(5, 10)
   progress.advance(5)
   assert.not.ok(progress.advance(3))
-  assert.not.ok(progress.retreat(4, 1), 'what is known to match cannot be rejected')
+  assert.not.ok(progress.retreat(4, 1), 'a rejection below the match index is stale')
   assert.is(progress.match, 5)
   assert.is(progress.next, 6)
   progress.becomeProbe()
@@ -96,7 +96,7 @@ test('match is always below next', () => {
         if (taken.do === 'relay') progress.becomeRelay('b', 4)
         if (taken.do === 'send' && !progress.isPaused) progress.sent(2, 10)
         assert.ok(progress.match < progress.next)
-        assert.ok(progress.match >= match, 'a disk never loses what it has')
+        assert.ok(progress.match >= match, 'the match index never decreases')
       }
     }),
   )

@@ -55,11 +55,11 @@ test('a joint index needs both majorities', () => {
 
 test('a vote is decided once missing responses cannot change it', () => {
   fc.assert(
-    fc.property(voters, votes, (of, answers) => {
-      const wins = (missing: boolean) => of.filter(node => answers[node] ?? missing).length * 2 > of.length
+    fc.property(voters, votes, (of, responses) => {
+      const wins = (missing: boolean) => of.filter(node => responses[node] ?? missing).length * 2 > of.length
       const expected = wins(false) ? 'won' : wins(true) ? 'pending' : 'lost'
       assert.is(
-        majorityVote(of, node => answers[node]),
+        majorityVote(of, node => responses[node]),
         expected,
       )
     }),
@@ -68,12 +68,12 @@ test('a vote is decided once missing responses cannot change it', () => {
 
 test('a joint vote is lost with either half and won with both', () => {
   fc.assert(
-    fc.property(voters, voters, votes, (incoming, outgoing, answers) => {
-      const halves = [incoming, outgoing].map(of => majorityVote(of, node => answers[node]))
+    fc.property(voters, voters, votes, (incoming, outgoing, responses) => {
+      const halves = [incoming, outgoing].map(of => majorityVote(of, node => responses[node]))
       const configuration = { ...emptyConfiguration, voters: incoming, votersOutgoing: outgoing }
       const expected = halves.includes('lost') ? 'lost' : halves.includes('pending') ? 'pending' : 'won'
       assert.is(
-        quorumVote(configuration, node => answers[node]),
+        quorumVote(configuration, node => responses[node]),
         expected,
       )
     }),

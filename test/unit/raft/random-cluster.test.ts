@@ -15,7 +15,7 @@ const relaying = { ...none, voters: ['a', 'b', 'c'], learners: ['d', 'e', 'f', '
 const changingRelays = { ...relaying, voters: ['a', 'b', 'c'], joiners: ['h'], changesMembership: true }
 const unhurried = { ...changingRelays, isUnhurried: true }
 
-const survive = (seed: number, options: WorldOptions, disturbances: number): void => {
+const runSeed = (seed: number, options: WorldOptions, disturbances: number): void => {
   const world = new RaftWorld(seed, options)
   for (let i = 0; i < disturbances; i++) world.disturb()
   world.calm(200)
@@ -26,7 +26,7 @@ const survive = (seed: number, options: WorldOptions, disturbances: number): voi
   const { configuration } = leader.raft!.status()
   const members = [...configuration.voters, ...configuration.learners]
   assert.ok(leader.lines.at(-1)?.endsWith(text), 'a healed cluster commits')
-  assert.is(configuration.votersOutgoing.length, 0, 'no joint phase is left behind')
+  assert.is(configuration.votersOutgoing.length, 0, 'the configuration is no longer joint')
   for (const node of world.nodes)
     if (members.includes(node.id)) assert.equal(node.lines, leader.lines, `${node.id} has caught up`)
 }
@@ -43,7 +43,7 @@ for (const [name, options] of Object.entries({
   test(`a cluster stays safe under random faults and recovers afterwards: ${name}`, () => {
     for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       try {
-        survive(seed, options, 2500)
+        runSeed(seed, options, 2500)
       } catch (error) {
         throw new Error(`replay: SEED=${seed} SEEDS=1, ${name}: ${(error as Error).message}`, {
           cause: error,

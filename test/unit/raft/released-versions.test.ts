@@ -1,4 +1,4 @@
-// Messages that nodes of released versions send and expect. They share a cluster with nodes of this one.
+// Compatibility with the messages that released versions send and expect, for mixed-version clusters.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Message } from '../../../raft/index.ts'
@@ -11,17 +11,17 @@ test('a follower promises no lease, so a leader of a released version asks a quo
   ])
 })
 
-test('a lease promise of a released version counts as a plain answer', () => {
+test('a lease promise of a released version counts as a plain heartbeat response', () => {
   const leader = new Subject(saved()).leadFully().step({ type: 'applied', index: 2 })
   leader.step({ type: 'read', key: 'read' })
-  assert.equal(leader.ready.reads, [], 'a leader reads only after a quorum has answered')
+  assert.equal(leader.ready.reads, [], 'a leader reads only after a quorum has responded')
   const [heartbeat] = leader.ready.sendNow.map(({ message }) => message)
-  assert.ok(heartbeat?.type === 'heartbeat', 'the leader asks at once')
-  const answer = { type: 'heartbeatResult', term: 2, round: heartbeat.round, keepsLease: true }
-  leader.hear('b', answer as Message)
+  assert.ok(heartbeat?.type === 'heartbeat', 'the leader sends a heartbeat at once')
+  const response = { type: 'heartbeatResult', term: 2, round: heartbeat.round, keepsLease: true }
+  leader.hear('b', response as Message)
   assert.equal(leader.ready.reads, [{ type: 'granted', key: 'read', index: 2 }])
   leader.step({ type: 'read', key: 'next' })
-  assert.equal(leader.ready.reads, [], 'the promise does not answer the next read')
+  assert.equal(leader.ready.reads, [], 'the promise does not grant the next read')
 })
 
 test.run()

@@ -1,4 +1,4 @@
-// Single rules of one node. transcripts/ has whole conversations.
+// Individual rules of one Raft node. transcripts/ has complete message exchanges.
 import fc from 'fast-check'
 import { decode, encode } from 'msgpackr'
 import { test } from 'uvu'
@@ -100,7 +100,7 @@ test('unapplied entries are limited in bytes', () => {
   subject.step(propose(50, 50, 50)).persist()
   assert.equal(applied(), [3, 4])
   subject.step({ type: 'tick' })
-  assert.equal(applied(), [5], 'what is left of the limit has room for at least one')
+  assert.equal(applied(), [5], 'the remaining budget admits at least one entry')
   subject.step(propose(1)).persist()
   assert.equal(applied(), [])
   subject.step({ type: 'applied', index: 4 })
@@ -151,7 +151,11 @@ test('a leader changes the membership only after a commit in its own term (singl
   subject.ready = noop
   subject.persist().hear('b', { type: 'appended', term: 2, match: 2 })
   assert.is(subject.step(change).ready.proposals[0]?.type, 'accepted')
-  assert.equal(subject.raft.status().configuration.learners, ['d'], 'it is in force when it is appended')
+  assert.equal(
+    subject.raft.status().configuration.learners,
+    ['d'],
+    'the configuration takes effect when it is appended',
+  )
   assert.equal(subject.step(change).ready.proposals, [
     { type: 'refused', key: 'change', refusal: { reason: 'changeInFlight' } },
   ])
@@ -187,12 +191,12 @@ test('a node without a configuration never campaigns, but votes when asked', () 
 
 test('reads beyond the limit are refused, and each read gets one answer', () => {
   const subject = new Subject(saved(), { readsPendingMax: 2 }).leadFully()
-  const answers: string[] = []
+  const results: string[] = []
   for (const key of ['one', 'two', 'three']) {
     subject.step({ type: 'read', key })
-    answers.push(...subject.ready.reads.map(read => `${read.key} ${read.type}`))
+    results.push(...subject.ready.reads.map(read => `${read.key} ${read.type}`))
   }
-  assert.equal(answers, ['three refused'])
+  assert.equal(results, ['three refused'])
   subject.step({ type: 'persisted', sequence: 2 }).step({ type: 'applied', index: 2 })
   subject.hear('b', { type: 'heartbeatResult', term: 2, round: 1 })
   assert.equal(subject.ready.reads, [{ type: 'granted', key: 'one', index: 2 }])
@@ -283,10 +287,10 @@ test('no message can crash a node', () => {
     fc.property(
       fc.constantFrom('leads', 'follows', 'learns'),
       fc.array(fc.tuple(fc.constantFrom('b', 'c', 'z', 'a'), input)),
-      (role, conversation) => {
+      (role, inputs) => {
         const subject = new Subject(role === 'learns' ? learning : saved(1, 1))
         if (role === 'leads') subject.leadFully()
-        for (const [from, heard] of conversation) {
+        for (const [from, heard] of inputs) {
           if (heard === 'tick') subject.tick(1)
           else subject.hear(from, heard as Message)
           const { persist, install, apply } = subject.ready

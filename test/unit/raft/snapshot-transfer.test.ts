@@ -103,8 +103,8 @@ class Trio {
   }
 }
 
-/** Messages per write while `c` receives a snapshot, or is silent. */
-const run = (trio: Trio, isFed: boolean): readonly number[] => {
+/** Returns the messages per write, while `c` receives a snapshot if `isReceiving`, and is unreachable otherwise. */
+const run = (trio: Trio, isReceiving: boolean): readonly number[] => {
   const { chunkBytes } = trio
   const counts: number[] = []
   for (let count = 1; count <= WRITES; count++) {
@@ -113,9 +113,9 @@ const run = (trio: Trio, isFed: boolean): readonly number[] => {
     if (count % SLOWNESS !== 0) continue
     trio.node('a').step({ type: 'tick' })
     while (trio.exchange('a', 'b') > 0);
-    if (!isFed) continue
+    if (!isReceiving) continue
     trio.exchange('a', 'c')
-    assert.ok(trio.bytesTo('c') <= chunkBytes, 'one chunk is under way, whatever the size of the whole')
+    assert.ok(trio.bytesTo('c') <= chunkBytes, 'at most one chunk is in flight, whatever the snapshot size')
   }
   return counts
 }
@@ -138,7 +138,7 @@ test('new snapshots do not restart a transfer in progress', () => {
   assert.is(trio.node('c').raft?.status().lastIndex, trio.node('a').raft?.status().lastIndex)
   trio.node('a').compact(0)
   const { firstIndex, lastIndex } = trio.node('a').raft!.status()
-  assert.is(firstIndex, lastIndex + 1, 'nothing is held back once it has ended')
+  assert.is(firstIndex, lastIndex + 1, 'compaction retains no entries after the transfer')
 })
 
 test('beyond heldBytesMax, a follower needs the next snapshot', () => {

@@ -8,20 +8,20 @@ import { propose, Subject, saved } from '../../harness/raft/subject.ts'
 const OPTIONS = defaultOptions(50)
 
 /** Ticks until the node campaigns. */
-const patienceOf = (subject: Subject): number => {
+const ticksToCampaign = (subject: Subject): number => {
   for (let ticks = 1; ticks <= 2 * OPTIONS.electionTicksMax; ticks++)
     if (subject.tick(1).raft.status().role !== 'follower') return ticks
-  throw new Error('it never campaigns')
+  throw new Error('the node never campaigns')
 }
 
 test('election timeouts use the whole range, and are drawn again in each new term', () => {
-  const dice = prng(1, 'timeouts')
+  const rng = prng(1, 'timeouts')
   const drawn = new Set<number>()
   for (let round = 0; round < 300; round++) {
-    const subject = new Subject(saved(), {}, dice.random)
+    const subject = new Subject(saved(), {}, rng.random)
     for (let term = 2; term < 4; term++) {
       subject.hear('b', { type: 'vote', term, lastIndex: 0, lastTerm: 0, isTransfer: false })
-      drawn.add(patienceOf(subject))
+      drawn.add(ticksToCampaign(subject))
     }
   }
   const { electionTicksMin: min, electionTicksMax: max } = OPTIONS
@@ -42,18 +42,18 @@ test("a leader's message restarts the election timer, and so does a granted vote
   subject.tick(OPTIONS.electionTicksMin - 1)
   subject.hear('c', { type: 'vote', term: 2, lastIndex: 1, lastTerm: 1, isTransfer: true })
   assert.is(subject.raft.status().vote, 'c')
-  assert.is(patienceOf(subject), OPTIONS.electionTicksMin)
+  assert.is(ticksToCampaign(subject), OPTIONS.electionTicksMin)
 })
 
 test('quietTicks extends the election timeout, at most to twice its length', () => {
   const { electionTicksMin: min } = OPTIONS
   const heartbeat = { type: 'heartbeat', term: 1, commit: 1, round: 1 } as const
-  const patienceAfter = (quietTicks: number): number =>
-    patienceOf(new Subject(saved()).hear('b', { ...heartbeat, quietTicks }))
-  assert.is(patienceAfter(5), min + 5)
-  assert.is(patienceAfter(10 * min), 2 * min)
+  const timeoutAfter = (quietTicks: number): number =>
+    ticksToCampaign(new Subject(saved()).hear('b', { ...heartbeat, quietTicks }))
+  assert.is(timeoutAfter(5), min + 5)
+  assert.is(timeoutAfter(10 * min), 2 * min)
   const restless = new Subject(saved()).hear('b', { ...heartbeat, quietTicks: 5 }).hear('b', heartbeat)
-  assert.is(patienceOf(restless), min, 'its last word counts')
+  assert.is(ticksToCampaign(restless), min, 'the latest heartbeat takes precedence')
 })
 
 test('pre-votes are refused while the leader is as quiet as announced', () => {
@@ -61,8 +61,8 @@ test('pre-votes are refused while the leader is as quiet as announced', () => {
   subject.hear('b', { type: 'heartbeat', term: 1, commit: 1, round: 1, quietTicks: 5 })
   const isGrantedAfter = (ticks: number): boolean => {
     subject.tick(ticks).hear('c', { type: 'preVote', term: 2, lastIndex: 9, lastTerm: 1 })
-    const [answer] = subject.ready.sendNow.map(({ message }) => message)
-    return answer?.type === 'preVoteResult' && answer.granted
+    const [response] = subject.ready.sendNow.map(({ message }) => message)
+    return response?.type === 'preVoteResult' && response.granted
   }
   assert.not(isGrantedAfter(OPTIONS.electionTicksMin + 4))
   assert.ok(isGrantedAfter(1))
@@ -71,15 +71,15 @@ test('pre-votes are refused while the leader is as quiet as announced', () => {
 test('a reluctant node campaigns one election timeout later', () => {
   const { electionTicksMin: min, electionTicksMax: max } = OPTIONS
   const reluctance = (isReluctant: boolean) => ({ type: 'reluctance', isReluctant }) as const
-  assert.is(patienceOf(new Subject(saved()).step(reluctance(true))), min + max)
-  assert.is(patienceOf(new Subject(saved()).step(reluctance(true)).step(reluctance(true))), min + max)
-  assert.is(patienceOf(new Subject(saved()).step(reluctance(true)).step(reluctance(false))), min)
+  assert.is(ticksToCampaign(new Subject(saved()).step(reluctance(true))), min + max)
+  assert.is(ticksToCampaign(new Subject(saved()).step(reluctance(true)).step(reluctance(true))), min + max)
+  assert.is(ticksToCampaign(new Subject(saved()).step(reluctance(true)).step(reluctance(false))), min)
   const late = new Subject(saved()).tick(min - 1).step(reluctance(true))
-  assert.is(patienceOf(late), max + 1, 'what it has waited already counts')
+  assert.is(ticksToCampaign(late), max + 1, 'the ticks that have already elapsed count')
 })
 
 /** A leader that sends c a snapshot of entry 2, because it has compacted the entries that c needs. */
-const feeding = (): Subject => {
+const sendingSnapshot = (): Subject => {
   const subject = new Subject(saved()).leadFully()
   subject.step({ type: 'applied', index: 2 }).step({ type: 'compact', index: 2, trailing: 0 }).persist()
   subject.hear('c', { type: 'appendRejected', term: 2, prevIndex: 1, hintIndex: 0, hintTerm: 0 })
@@ -100,17 +100,17 @@ const wait = (subject: Subject, ticks: number): void => {
 }
 
 test('an unreadable snapshot is aborted after a while, and the peer is probed again', () => {
-  const subject = feeding()
+  const subject = sendingSnapshot()
   subject.step({ type: 'snapshotReadFailed', to: 'c', index: 2 })
   wait(subject, OPTIONS.electionTicksMin - 1)
-  assert.is(peer(subject, 'c')?.state, 'snapshot', 'a disk that failed once is left in peace for a moment')
+  assert.is(peer(subject, 'c')?.state, 'snapshot', 'a failed read is not retried at once')
   subject.hear('c', { type: 'heartbeatResult', term: 2, round: 0 }).tick(1)
   assert.ok(subject.ready.facts.some(fact => fact.type === 'snapshotAborted' && fact.to === 'c'))
   assert.is(peer(subject, 'c')?.state, 'probe')
 })
 
 test('a peer gets no appends during a snapshot, and the later entries afterwards', () => {
-  const subject = feeding()
+  const subject = sendingSnapshot()
   subject.step(propose(1))
   assert.equal(
     subject.ready.sendNow.map(({ to }) => to),
@@ -140,9 +140,9 @@ test("a new node with the cluster's configuration waits until it becomes a voter
     snapshot: null,
     entries: [{ type: 'configuration', index: 1, term: 1, configuration }],
   })
-  assert.throws(() => patienceOf(learner), /never campaigns/)
+  assert.throws(() => ticksToCampaign(learner), /never campaigns/)
   learner.hear('b', { type: 'timeoutNow', term: 1 })
-  assert.is(learner.raft.status().role, 'follower', 'nor does it campaign on demand')
+  assert.is(learner.raft.status().role, 'follower', 'a learner ignores timeoutNow')
 })
 
 test('snapshotReceived refers to the complete snapshot, not to a newer one in progress', () => {
@@ -164,12 +164,12 @@ test('a leader without a commit in its own term does not make followers up to da
   subject.hear('b', append)
   assert.is(ageAfter(2), 2)
   subject.hear('c', { ...append, term: 2 })
-  assert.is(ageAfter(1), 3, 'entry 3 may have been committed by the leader before')
+  assert.is(ageAfter(1), 3, 'entry 3 may have been committed by the previous leader')
   const noop = { type: 'noop', index: 4, term: 2 } as const
   subject.hear('c', { ...append, term: 2, entries: [noop], commit: 4 })
   assert.is(ageAfter(0), 0)
   subject.tick(1).hear('c', { type: 'heartbeat', term: 2, commit: 4, commitBeyond: 9, round: 1 })
-  assert.is(ageAfter(0), 1, 'it is behind, and cannot know')
+  assert.is(ageAfter(0), 1, 'a follower behind the commit index is not up to date')
   assert.is(subject.raft.status().commitHeard, 9)
 })
 
@@ -203,7 +203,7 @@ test('the age of a quorum is that of its oldest member, in a joint phase of both
   subject.step({ type: 'proposeConfiguration', key: 'joint', changes, autoLeave: false })
   assert.is(ageAfter(2), 2)
   subject.hear('d', { type: 'heartbeatResult', term: 2, round: 0 })
-  assert.is(ageAfter(0), 2, 'd does not count among the old ones')
+  assert.is(ageAfter(0), 2, 'd is not in the outgoing quorum')
   subject.hear('c', { type: 'heartbeatResult', term: 2, round: 0 })
   assert.is(ageAfter(0), 0)
 })
@@ -220,7 +220,7 @@ test("idle ticks end with the next heartbeat of a leader, or when a follower's l
   assert.is(leader.raft.idleTicks(), 0)
 
   const follower = new Subject(saved(), { heartbeatTicks: 4 })
-  assert.is(follower.raft.idleTicks(), 0, 'it knows of no leader')
+  assert.is(follower.raft.idleTicks(), 0, 'the follower knows no leader')
   follower.hear('b', { type: 'heartbeat', term: 1, commit: 1, round: 1 })
   assert.is(follower.raft.idleTicks(), 7)
   assert.is(follower.tick(7).raft.idleTicks(), 0)

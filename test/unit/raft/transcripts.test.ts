@@ -14,7 +14,7 @@ test('there are transcripts', () => {
 })
 
 for (const file of files)
-  test(`the conversation goes as written: ${file.replace('.txt', '').replaceAll('-', ' ')}`, () => {
+  test(`the transcript replays as recorded: ${file.replace('.txt', '').replaceAll('-', ' ')}`, () => {
     const conversation = new RaftConversation()
     const difference = playTranscript(new URL(file, folder).pathname, line => conversation.run(line))
     assert.is(difference, null, difference ?? '')

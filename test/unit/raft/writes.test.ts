@@ -58,7 +58,7 @@ test('an entry that was truncated and appended again is not durable by the first
   writes.take(log, state(3))
 
   writes.acknowledge(1)
-  assert.is(writes.persistedIndex, 1, 'the disk will yet cut 2 and 3 off')
+  assert.is(writes.persistedIndex, 1, 'a pending write will truncate entries 2 and 3')
   writes.acknowledge(2)
   assert.is(writes.persistedIndex, 1)
   writes.acknowledge(3)

@@ -34,7 +34,7 @@ const refusalOf = (file: Buffer): Failure => {
     assert.instance(thrown, Failure)
     return thrown as Failure
   }
-  throw new Error('it was taken for a backup')
+  throw new Error('the file was accepted as a backup')
 }
 
 test('a backup is read back as the same state', () => {
@@ -47,9 +47,9 @@ test('a backup is read back as the same state', () => {
 test('every changed bit is detected', () => {
   const file = Buffer.from(encodeBackup(backup()))
   for (let at = 0; at < file.length; at++) {
-    const spoilt = Buffer.from(file)
-    spoilt[at] = (spoilt[at] as number) ^ (1 << (at % 8))
-    assert.match(refusalOf(spoilt).code, /^E_(DISK_DAMAGED|INVALID)$/)
+    const corrupted = Buffer.from(file)
+    corrupted[at] = (corrupted[at] as number) ^ (1 << (at % 8))
+    assert.match(refusalOf(corrupted).code, /^E_(DISK_DAMAGED|INVALID)$/)
   }
 })
 
@@ -59,7 +59,7 @@ test('every truncated file is detected', () => {
   assert.match(refusalOf(Buffer.concat([file, Buffer.from([0])])).message, /it is truncated/)
 })
 
-test('an unknown format is refused with both versions', () => {
+test('an unknown format is rejected, and the error names both versions', () => {
   const file = Buffer.from(encodeBackup(backup()))
   file[8] = 9
   const { message, why } = refusalOf(file)

@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { loadCalendar, nextTime, planningTimes, validateTime } from '../../../node/schedules/calendar.ts'
 
-test('a wrong time is refused with what is wrong', async () => {
+test('an invalid cron expression or interval is rejected with the reason', async () => {
   const wrong: readonly (readonly [string, RegExp])[] = [
     ['0 25 * * *', /"25" as its hour; hours go from 0 to 23/],
     ['60 3 * * *', /minutes go from 0 to 59/],
@@ -30,7 +30,7 @@ test('a wrong time is refused with what is wrong', async () => {
     assert.match((await validateTime({ interval })) ?? 'right', why, interval)
 })
 
-test('usual times are accepted', async () => {
+test('common cron expressions and intervals are accepted', async () => {
   for (const cron of ['@daily', '*/15 8-18 * * MON-FRI', '0 0 L * *', '0 0 29 2 *'])
     assert.is(await validateTime({ cron }), null, cron)
   for (const interval of [
@@ -58,7 +58,7 @@ const TIMES = [
   ],
 ] as const
 
-test('seconds, years, days before the end of the month and several expressions have their times', async () => {
+test('cron supports seconds, years, offsets from the end of the month, and multiple expressions', async () => {
   await loadCalendar([{ cron: '' }])
   for (const [cron, ...times] of TIMES) {
     assert.is(await validateTime({ cron }), null, cron)
@@ -71,7 +71,7 @@ test('seconds, years, days before the end of the month and several expressions h
   }
 })
 
-test('a plan of a new leader looks at a few schedules at a time', async () => {
+test('a new leader evaluates only a few schedules per plan', async () => {
   await loadCalendar([{ cron: '0 3 * * *' }])
   const schedules = Array.from({ length: 25 }, () => ({ cron: '0 3 * * *' }))
   let known = 0
@@ -84,7 +84,7 @@ test('a plan of a new leader looks at a few schedules at a time', async () => {
   assert.equal([known, plans], [25, 3])
 })
 
-test('a time zone that the machine does not know gives no times', async () => {
+test('an unknown time zone yields no next run', async () => {
   await loadCalendar([{ cron: '0 3 * * *' }])
   assert.is(planningTimes().nextTime({ cron: '0 3 * * *', timeZone: 'Mars/Base' }, 0), null)
 })

@@ -1,4 +1,4 @@
-/** Each API shows every schedule, and a client that writes a document back unchanged changes nothing. */
+/** Every API dialect can render every schedule, and writing a document back unchanged changes nothing. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { acceptDocument, renderDocument } from '../../../node/api/manifests/shared-workload.ts'
@@ -18,7 +18,7 @@ const specOf = (schedule: unknown): WorkloadSpec => {
   return parsed.spec
 }
 
-/** As files have them, as the spec has them, and in the words of `tutti explain`. */
+/** Each schedule as written in a workload file, as stored in the spec, and as printed by `tutti explain`. */
 const SCHEDULES = [
   ['0 3 * * *; 0 7 L-2 * *', { cron: '0 3 * * *; 0 7 L-2 * *' }, '0 3 * * *; 0 7 L-2 * *'],
   [{ cron: ['0 3 * * *', '30 7 * * SAT'] }, { cron: '0 3 * * *; 30 7 * * SAT' }, '0 3 * * *; 30 7 * * SAT'],
@@ -39,11 +39,11 @@ const SCHEDULES = [
 const DIALECTS = [CRON_JOBS, JOBS, UNITS]
 
 for (const [written, schedule, text] of SCHEDULES)
-  test(`${JSON.stringify(written)} is the same schedule for every client`, async () => {
+  test(`${JSON.stringify(written)} survives a round trip through every dialect`, async () => {
     await loadCalendar([{ cron: '' }])
     const spec = specOf(written)
     assert.equal(spec.schedule, schedule)
-    assert.equal(specOf(spec.schedule).schedule, schedule, 'the API takes what it shows')
+    assert.equal(specOf(spec.schedule).schedule, schedule, 'the API accepts the schedule that it returns')
     for (const dialect of DIALECTS) {
       const document = renderDocument(dialect, { spec })
       assert.equal(
@@ -76,7 +76,7 @@ const WRONG = [
 ] as const
 
 for (const [written, expected] of WRONG)
-  test(`${JSON.stringify(written)} is refused with the reason`, () => {
+  test(`${JSON.stringify(written)} is rejected with the reason`, () => {
     assert.throws(() => specOf(written), expected)
   })
 

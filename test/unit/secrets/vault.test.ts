@@ -1,4 +1,4 @@
-/** The vault over one log: which nodes get the keys of secrets, and what can be read with them. */
+/** Vaults that share one log: which nodes get the encryption keys of secrets, and what the keys can decrypt. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Failure } from '../../../node/diagnostics/errors.ts'
@@ -35,8 +35,8 @@ const vaultOf = (
   name: string,
   { clock = virtualClock(), leader = null as string | null } = {},
 ): RunningVault => {
-  const dice = prng(name.length)
-  const keys = virtualKeys(idOf(name), () => dice.random())
+  const rng = prng(name.length)
+  const keys = virtualKeys(idOf(name), () => rng.random())
   const consensus = log.consensus(idOf(name))
   if (leader !== null) consensus.pretend({ leader: idOf(leader) })
   return createVault({ self: idOf(name), consensus, keys, clock, log: silentLog })
@@ -58,10 +58,10 @@ const rejects = async (promise: Promise<unknown>, code: string): Promise<Failure
   return thrown as Failure
 }
 
-/** Results of promises that wait for nothing outside. */
+/** Resolves after all promises that do not wait for IO have settled. */
 const settled = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
 
-test('each member reads what another one has sealed, and the log has no value and no key in clear', async () => {
+test('a member decrypts a secret that another member encrypted, and the stored value is not plaintext', async () => {
   const log = clusterOf('ash', 'birch')
   const data = await vaultOf(log, 'ash').seal('db', { password: VALUE })
   const opened = await vaultOf(log, 'birch').open(secret('db', data))
@@ -69,7 +69,7 @@ test('each member reads what another one has sealed, and the log has no value an
   assert.not.match(Buffer.from(data.password as string, 'base64').toString('latin1'), String(VALUE))
 })
 
-test('a value can be read only in the place where it was written', async () => {
+test('a ciphertext is bound to its secret name and field, and tampering is detected', async () => {
   const vault = vaultOf(clusterOf('ash'), 'ash')
   const { password } = await vault.seal('db', { password: VALUE })
   await rejects(vault.open(secret('other', { password: password as string })), 'E_DISK_DAMAGED')
@@ -83,15 +83,15 @@ test('a value can be read only in the place where it was written', async () => {
   assert.is(failure.message, 'the value password of the secret db cannot be decrypted')
 })
 
-test('configs that are no secrets need no key', async () => {
+test('configs that are not secrets need no key', async () => {
   const log = clusterOf('ash')
   const data = { 'app.conf': VALUE.toString('base64') }
   const opened = await vaultOf(log, 'ash').open({ type: 'config', name: 'app', data })
   assert.equal(opened.get('app.conf'), VALUE)
-  assert.is(log.state.cluster?.secretKey, undefined, 'no key is created for it')
+  assert.is(log.state.cluster?.secretKey, undefined, 'no key is created for a plain config')
 })
 
-test('two nodes that create the first key at the same time end with one', async () => {
+test('two nodes that create the first key concurrently agree on one key', async () => {
   const log = clusterOf('ash', 'birch')
   const [ash, birch] = [vaultOf(log, 'ash'), vaultOf(log, 'birch')]
   const [one, other] = await Promise.all([ash.seal('a', { x: VALUE }), birch.seal('b', { x: VALUE })])
@@ -107,7 +107,7 @@ test('a node that joins later gets the key from a member, and waits for it', asy
   assert.equal((await opening).get('password'), VALUE)
 })
 
-test('a member with the key gives it on when the leader has none', async () => {
+test('a member that has the key shares it when the leader lacks it', async () => {
   const log = clusterOf('ash')
   const data = await vaultOf(log, 'ash', { leader: 'birch' }).seal('db', { password: VALUE })
   join(log, 'birch')
@@ -115,7 +115,7 @@ test('a member with the key gives it on when the leader has none', async () => {
   assert.equal((await birch.open(secret('db', data))).get('password'), VALUE)
 })
 
-test('without any member that has the key, a node says what to do', async () => {
+test('if no member has the key, the error suggests tutti secret unlock', async () => {
   const log = clusterOf('ash', 'birch')
   const gone = vaultOf(log, 'ash')
   const data = await gone.seal('db', { password: VALUE })
@@ -137,7 +137,7 @@ test('a removed node loses its copy of the key', async () => {
   assert.is(log.state.nodes.get(idOf('birch'))?.sealedKeys, undefined)
 })
 
-test('after a node has left, new values have a key that it never had', async () => {
+test('the key is rotated after a node has left, and older values stay readable', async () => {
   const log = clusterOf('ash', 'birch')
   const ash = vaultOf(log, 'ash')
   const earlier = await ash.seal('db', { password: VALUE })
@@ -153,7 +153,7 @@ test('after a node has left, new values have a key that it never had', async () 
   assert.is(log.state.cluster?.isSecretKeyOld, undefined)
 })
 
-test('a recovery key opens the secrets where no member has a copy, also after a node has left', async () => {
+test('a recovery key unlocks the secrets if no member has the key, even after a key rotation', async () => {
   const log = clusterOf('ash', 'birch')
   const ash = vaultOf(log, 'ash')
   const by = { who: 'local', from: null }
@@ -170,13 +170,13 @@ test('a recovery key opens the secrets where no member has a copy, also after a 
   assert.equal((await cedar.open(secret('db', data))).get('password'), VALUE)
 })
 
-test('what is sealed to a node by its id is read with its identity only', async () => {
+test("data encrypted to a node id can be decrypted only with that node's identity", async () => {
   const [one, other] = [await generateIdentity(), await generateIdentity()]
   const sealed = await createNodeKeys(other).seal(one.peerId, VALUE)
   assert.equal(await createNodeKeys(one).open(sealed), VALUE)
   assert.is(await createNodeKeys(other).open(sealed), null)
   sealed[40] = (sealed[40] as number) ^ 1
-  assert.is(await createNodeKeys(one).open(sealed), null, 'a changed text is refused')
+  assert.is(await createNodeKeys(one).open(sealed), null, 'a modified ciphertext is rejected')
   assert.is(await createNodeKeys(one).open(Buffer.from('short')), null)
   const { id, secret: key } = await createNodeKeys(one).createRecoveryKey()
   assert.equal(await createNodeKeys(other).openWith(key, await createNodeKeys(one).seal(id, VALUE)), VALUE)

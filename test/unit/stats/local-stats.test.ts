@@ -16,7 +16,7 @@ const container = (cpuMs: number): ContainerStats => ({
   processes: 1,
 })
 
-/** A machine with two cores of which one works, and a container that uses a quarter of it. */
+/** A machine with two cores, one of them busy, and a container that uses a quarter of a core. */
 const world = (engine?: () => Promise<readonly ContainerStats[]>) => {
   const clock = virtualClock(0)
   let readings = 0
@@ -40,44 +40,50 @@ const world = (engine?: () => Promise<readonly ContainerStats[]>) => {
       diskTotalBytes: null,
     }),
   })
-  const turns = async () => {
+  const flushMicrotasks = async () => {
     for (let turn = 0; turn < 20; turn++) await Promise.resolve()
   }
-  return { clock, stats, turns, restart: () => (begunMs = clock.monotonicMs()), readings: () => readings }
+  return {
+    clock,
+    stats,
+    flushMicrotasks,
+    restart: () => (begunMs = clock.monotonicMs()),
+    readings: () => readings,
+  }
 }
 
-test('processor use is what was spent between two readings, and many askers cost one of them', async () => {
-  const { clock, stats, turns, readings, restart } = world()
-  const asked = Promise.all([stats(), stats(), stats()])
-  await turns()
+test('CPU usage is the difference between two readings, and concurrent callers share one reading', async () => {
+  const { clock, stats, flushMicrotasks, readings, restart } = world()
+  const pending = Promise.all([stats(), stats(), stats()])
+  await flushMicrotasks()
   clock.advance(500)
-  const [first, second] = await asked
+  const [first, second] = await pending
   assert.is(first, second)
   assert.is(first?.machine.cpuMillis, 1_000)
   assert.equal([first?.containers[0]?.cpuMillis, first?.containers[0]?.pod], [250, 'p1'])
-  assert.is(readings(), 2, 'the first time there is nothing to compare with')
+  assert.is(readings(), 2, 'the first call needs two readings')
   for (let n = 0; n < 10; n++) {
     clock.advance(1_000)
-    for (let asker = 0; asker < 5; asker++) assert.is((await stats()).containers[0]?.cpuMillis, 250)
+    for (let caller = 0; caller < 5; caller++) assert.is((await stats()).containers[0]?.cpuMillis, 250)
   }
   assert.is(readings(), 12)
   restart()
   clock.advance(1_000)
-  assert.is((await stats()).containers[0]?.cpuMillis, null, 'its count began again')
+  assert.is((await stats()).containers[0]?.cpuMillis, null, "the container's CPU counter was reset")
 })
 
-test('the machine is told without its containers while their engine fails or hangs', async () => {
+test('machine stats are returned without containers while the engine fails or hangs', async () => {
   const failing = async () => {
     throw new Error('the engine does not answer')
   }
   for (const engine of [failing, () => new Promise<never>(() => undefined)]) {
-    const { clock, stats, turns } = world(engine)
-    const asked = stats()
+    const { clock, stats, flushMicrotasks } = world(engine)
+    const pending = stats()
     for (const waitMs of [ENGINE_MS_MAX, 500, ENGINE_MS_MAX]) {
-      await turns()
+      await flushMicrotasks()
       clock.advance(waitMs)
     }
-    const { machine, containers } = await asked
+    const { machine, containers } = await pending
     assert.equal([machine.cpuTotalMillis, containers], [2_000, []])
   }
 })

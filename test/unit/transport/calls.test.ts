@@ -8,13 +8,13 @@ import { virtualClock } from '../../harness/virtual-clock.ts'
 
 const CALLER = { from: 'ash', host: '10.0.0.1' }
 
-/** A list of four billion values in five bytes. */
+/** A msgpack header of five bytes that claims an array of four billion values. */
 const BROKEN = Buffer.from([0xdd, 0xff, 0xff, 0xff, 0xff])
 
 const tick = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
 
-/** A pipe whose other side is the test. */
-const handPipe = () => {
+/** A pipe whose remote end the test controls. */
+const fakePipe = () => {
   const sent: unknown[] = []
   const state = { isEnded: false, isAborted: false, isPaused: false, isFull: false }
   let sink: PipeSink | null = null
@@ -43,17 +43,17 @@ const handPipe = () => {
     pipe,
     sent,
     state,
-    say: (value: unknown) => sink?.onFrame(encode(value)),
+    receive: (value: unknown) => sink?.onFrame(encode(value)),
     raw: (bytes: Uint8Array) => sink?.onFrame(bytes),
     drain: () => sink?.onDrain(),
     close: () => sink?.onClose(),
   }
 }
 
-const place = (hand: ReturnType<typeof handPipe>) =>
+const startCall = (remote: ReturnType<typeof fakePipe>) =>
   placeCall({
     clock: virtualClock(),
-    open: async () => hand.pipe,
+    open: async () => remote.pipe,
     request: 'ask',
     callee: 'oak',
     options: { timeoutMs: 1_000 },
@@ -65,7 +65,7 @@ const codeOf = (promise: Promise<unknown>): Promise<string> =>
     (thrown: unknown) => (thrown as Failure).code,
   )
 
-test('a malformed failure of a peer becomes a valid one', async () => {
+test('a malformed error frame from a peer becomes E_INTERNAL', async () => {
   for (const [frame, code] of [
     [[1, { code: 'E_CONFLICT', message: 'taken' }], 'E_CONFLICT'],
     [[1, { code: 'toString', message: 'x' }], 'E_INTERNAL'],
@@ -73,41 +73,41 @@ test('a malformed failure of a peer becomes a valid one', async () => {
     [[99], 'E_INTERNAL'],
     ['words', 'E_INTERNAL'],
   ] as const) {
-    const hand = handPipe()
-    const next = place(hand).next()
+    const remote = fakePipe()
+    const next = startCall(remote).next()
     await tick()
-    hand.say(frame)
+    remote.receive(frame)
     assert.is(await codeOf(next), code, JSON.stringify(frame))
   }
 })
 
-test('a malformed value ends the call', async () => {
-  const hand = handPipe()
-  const next = place(hand).next()
+test('a malformed value aborts the call', async () => {
+  const remote = fakePipe()
+  const next = startCall(remote).next()
   await tick()
-  hand.raw(BROKEN)
+  remote.raw(BROKEN)
   assert.is(await codeOf(next), 'E_INVALID')
-  assert.ok(hand.state.isAborted)
+  assert.ok(remote.state.isAborted)
 })
 
 test('a failure from a peer keeps only facts with plain values', async () => {
-  const hand = handPipe()
-  const next = place(hand).next()
+  const remote = fakePipe()
+  const next = startCall(remote).next()
   await tick()
-  hand.say([1, { code: 'E_BUSY', message: 'm', facts: { a: 1, b: { c: 1 }, d: null } }])
+  remote.receive([1, { code: 'E_BUSY', message: 'm', facts: { a: 1, b: { c: 1 }, d: null } }])
   await next.catch((thrown: Failure) => assert.equal(thrown.facts, { a: 1, d: null }))
 })
 
 test('the pipe pauses while too many bytes are unread', async () => {
-  const hand = handPipe()
-  const values = place(hand)
+  const remote = fakePipe()
+  const values = startCall(remote)
   const first = values.next()
   await tick()
-  for (let count = 0; count < 40; count += 1) hand.say([0, new Uint8Array(64 * 1024)])
+  for (let count = 0; count < 40; count += 1) remote.receive([0, new Uint8Array(64 * 1024)])
   await first
-  assert.ok(hand.state.isPaused)
+  assert.ok(remote.state.isPaused)
   for (let count = 0; count < 39; count += 1) await values.next()
-  assert.not(hand.state.isPaused)
+  assert.not(remote.state.isPaused)
 })
 
 test('a pipe that opens after the call was cancelled is closed', async () => {
@@ -123,18 +123,18 @@ test('a pipe that opens after the call was cancelled is closed', async () => {
   const code = codeOf(values.next())
   clock.advance(51)
   assert.is(await code, 'E_TIMEOUT')
-  const hand = handPipe()
-  opening.resolve(hand.pipe)
+  const remote = fakePipe()
+  opening.resolve(remote.pipe)
   await tick()
-  assert.ok(hand.state.isAborted)
-  assert.equal(hand.sent, [])
+  assert.ok(remote.state.isAborted)
+  assert.equal(remote.sent, [])
 })
 
 test('a responder waits while the pipe is full', async () => {
-  const hand = handPipe()
-  hand.state.isFull = true
+  const remote = fakePipe()
+  remote.state.isFull = true
   serveCall(
-    hand.pipe,
+    remote.pipe,
     CALLER,
     async function* () {
       yield 1
@@ -142,21 +142,21 @@ test('a responder waits while the pipe is full', async () => {
     },
     { onMalformed: () => {} },
   )
-  hand.say(null)
+  remote.receive(null)
   await tick()
-  assert.equal(hand.sent, [[0, 1]])
-  hand.state.isFull = false
-  hand.drain()
+  assert.equal(remote.sent, [[0, 1]])
+  remote.state.isFull = false
+  remote.drain()
   await tick()
-  assert.equal(hand.sent, [[0, 1], [0, 2], [2]])
-  assert.ok(hand.state.isEnded)
+  assert.equal(remote.sent, [[0, 1], [0, 2], [2]])
+  assert.ok(remote.state.isEnded)
 })
 
-test('a second frame or a broken request ends the call and is reported', async () => {
+test('a second request frame or a malformed request aborts the call and is reported', async () => {
   const reasons: string[] = []
   const on = { onMalformed: (reason: string) => reasons.push(reason) }
   let aborted = false
-  const twice = handPipe()
+  const twice = fakePipe()
   serveCall(
     twice.pipe,
     CALLER,
@@ -169,31 +169,31 @@ test('a second frame or a broken request ends the call and is reported', async (
     },
     on,
   )
-  twice.say(1)
+  twice.receive(1)
   await tick()
-  twice.say(2)
+  twice.receive(2)
   await tick()
   assert.ok(twice.state.isAborted && aborted)
-  const broken = handPipe()
+  const broken = fakePipe()
   serveCall(broken.pipe, CALLER, () => assert.unreachable() as never, on)
   broken.raw(BROKEN)
   assert.ok(broken.state.isAborted)
   assert.is(reasons.length, 2)
 })
 
-test('a responder that throws at once fails the call, not the node', async () => {
-  const hand = handPipe()
+test('a responder that throws synchronously fails the call, not the node', async () => {
+  const remote = fakePipe()
   serveCall(
-    hand.pipe,
+    remote.pipe,
     CALLER,
     () => {
       throw new Failure('E_FORBIDDEN', 'no')
     },
     { onMalformed: () => {} },
   )
-  hand.say(null)
+  remote.receive(null)
   await tick()
-  assert.equal(hand.sent, [[1, { code: 'E_FORBIDDEN', message: 'no', why: null, try: null, facts: {} }]])
+  assert.equal(remote.sent, [[1, { code: 'E_FORBIDDEN', message: 'no', why: null, try: null, facts: {} }]])
 })
 
 test.run()

@@ -88,7 +88,7 @@ test('a new member of a large cluster dials without a delay', () => {
   assert.is(dials.length, 3)
 })
 
-test('a lost connection is dialled again at once by both, with a fresh back-off when it had lasted', () => {
+test('a lost connection is redialled at once even by the higher id, and a long-lived one resets the back-off', () => {
   const { clock, dials, loop } = loopOf('m')
   loop.want(new Set(['a']), null)
   loop.connected('a')
@@ -104,7 +104,7 @@ test('a lost connection is dialled again at once by both, with a fresh back-off 
   assert.is(dials.length, 2)
 })
 
-test('a connection that never lasts does not reset the back-off', () => {
+test('a short-lived connection does not reset the back-off', () => {
   const { clock, dials, loop } = loopOf('a')
   loop.want(new Set(['z']), null)
   clock.advance(20)
@@ -131,7 +131,7 @@ test('a waiting message ends the head start but not a back-off', () => {
   assert.not(loop.hurry('stranger'))
 })
 
-test('only a few dials run at once, and each that ends makes room for the next', () => {
+test('concurrent dials are limited, and each finished dial frees a slot', () => {
   const { clock, dials, loop } = loopOf('a')
   const peers = Array.from({ length: DIALS_MAX + 3 }, (_, index) => `z${index}`)
   loop.want(new Set(peers), null)
@@ -155,7 +155,7 @@ test('dials to live peers do not wait for dials to dead machines', () => {
   assert.is(dials.length, DIALS_MAX + 2, 'the others are still being dialled')
 })
 
-test('a peer that is no longer wanted is not dialled again', () => {
+test('a removed peer is not dialled again', () => {
   const { clock, dials, loop } = loopOf('a')
   loop.want(new Set(['z']), null)
   loop.want(new Set(), null)
@@ -165,7 +165,7 @@ test('a peer that is no longer wanted is not dialled again', () => {
   assert.equal(dials, [])
 })
 
-test('a peer that is not persistent is dialled for a message only', () => {
+test('a non-persistent peer is dialled only when a message is waiting', () => {
   const { clock, dials, loop } = loopOf('a')
   loop.want(new Set(['y', 'z']), new Set(['y']))
   clock.advance(10_000)
@@ -177,7 +177,7 @@ test('a peer that is not persistent is dialled for a message only', () => {
   clock.advance(0)
   assert.is(dials.length, 2)
   loop.finished('z', 'failed')
-  assert.not(loop.hurry('z'), 'it has just failed')
+  assert.not(loop.hurry('z'), 'the peer is in back-off')
   clock.advance(60_000)
   assert.is(dials.length, 2)
   assert.ok(loop.hurry('z'))
@@ -185,7 +185,7 @@ test('a peer that is not persistent is dialled for a message only', () => {
   assert.is(dials.length, 3)
 })
 
-test('a broken connection to such a peer causes one dial, an idle close none', () => {
+test('a broken connection to a non-persistent peer causes one dial, and an idle close causes none', () => {
   const { clock, dials, loop } = loopOf('a')
   loop.want(new Set(['z']), new Set())
   loop.connected('z')

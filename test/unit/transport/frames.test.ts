@@ -24,7 +24,7 @@ const cut = (bytes: Uint8Array, sizes: readonly number[]): Uint8Array[] => {
   return chunks
 }
 
-test('frames are restored from chunks of any size', () => {
+test('frames are reassembled from chunks of any size', () => {
   fc.assert(
     fc.property(
       fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 12 }),
@@ -41,7 +41,7 @@ test('frames are restored from chunks of any size', () => {
   )
 })
 
-test('a header above the limit ends the stream before memory is reserved', () => {
+test('a length header above the limit fails the stream before memory is allocated', () => {
   assert.not(read([Buffer.from([0, 0, 3, 233])]).ok)
   assert.ok(read([Buffer.from([0, 0, 3, 232])]).ok)
   assert.not(read([Buffer.from([0xff]), Buffer.from([0xff, 0xff, 0xff])]).ok)

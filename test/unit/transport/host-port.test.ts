@@ -19,13 +19,13 @@ const entry = (address: string, family: 'IPv4' | 'IPv6' = 'IPv4', internal = fal
     ...(family === 'IPv6' ? { scopeid: 0 } : {}),
   }) as never
 
-test('addresses are read in their three forms', () => {
+test('HOST:PORT is parsed for IPv4, IPv6 and hostnames', () => {
   assert.equal(hostPortOf('10.0.0.1:7701'), { host: '10.0.0.1', port: 7701 })
   assert.equal(hostPortOf('[fd00::1]:80'), { host: 'fd00::1', port: 80 })
   assert.equal(hostPortOf('ash.example:0'), { host: 'ash.example', port: 0 })
 })
 
-test('a malformed address is refused with an example', () => {
+test('a malformed address is rejected with E_INVALID', () => {
   for (const text of [
     '',
     '10.0.0.1',
@@ -58,7 +58,7 @@ test('a specific listen address is advertised as it is', () => {
   assert.equal(advertisedAddresses({ host: 'localhost', port: 1 }, {}), ['127.0.0.1:1'])
 })
 
-test('a wildcard advertises the addresses that others can use', () => {
+test('a wildcard listen address advertises the addresses that other machines can reach', () => {
   const interfaces = {
     lo: [entry('127.0.0.1', 'IPv4', true)],
     docker0: [entry('172.17.0.1')],
@@ -68,7 +68,7 @@ test('a wildcard advertises the addresses that others can use', () => {
   assert.equal(advertisedAddresses({ host: '::', port: 7 }, interfaces), ['10.0.0.5:7', '[fd00::5]:7'])
 })
 
-test('bridges are advertised without other interfaces, loopback without any', () => {
+test('advertising falls back to bridge interfaces, and then to loopback', () => {
   assert.equal(advertisedAddresses({ host: '0.0.0.0', port: 7 }, { veth1: [entry('10.77.0.2')] }), [
     '10.77.0.2:7',
   ])

@@ -32,7 +32,7 @@ test('only the owner can read the key, and no partial file is left', async () =>
   assert.is(statSync(join(directory, 'identity.key')).mode & 0o777, 0o600)
 })
 
-test('a damaged key stops the start of the node', async () => {
+test('a damaged key fails with E_DISK_DAMAGED, without printing its content', async () => {
   const directory = fresh()
   writeFileSync(join(directory, 'identity.key'), 'not a key')
   try {
@@ -45,7 +45,7 @@ test('a damaged key stops the start of the node', async () => {
   }
 })
 
-test('a key with one changed bit is refused, or has the same identity', async () => {
+test('a key with one flipped bit is rejected, or yields the same identity', async () => {
   const directory = fresh()
   const { peerId } = await loadIdentity(directory)
   const path = join(directory, 'identity.key')

@@ -1,4 +1,4 @@
-/** Connections to peers that are not persistent close when idle, and never in use. */
+/** Connections to non-persistent peers are closed when idle, and never while in use. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { IDLE_MS_MAX, IdleConnections, RESTING_MS } from '../../../node/transport/idle.ts'

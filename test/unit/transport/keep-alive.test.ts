@@ -23,7 +23,7 @@ const world = () => {
   return { clock, pings, disconnected, keepAlive }
 }
 
-/** Answers have been handled. */
+/** Resolves after pending ping results have been handled. */
 const settled = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
 
 test('an idle connection gets no ping', () => {
@@ -32,7 +32,7 @@ test('an idle connection gets no ping', () => {
   assert.equal(pings, [])
 })
 
-test('no timer runs after the answer', () => {
+test('a response cancels the keep-alive timer', () => {
   const clock = virtualClock()
   let timerCount = 0
   const counted: typeof clock.after = (delayMs, action) =>
@@ -54,7 +54,7 @@ test('no timer runs after the answer', () => {
   assert.is(timerCount, 1)
 })
 
-test('a peer that reacts to each message gets no ping', () => {
+test('a peer that responds to each message gets no ping', () => {
   const { clock, pings, keepAlive } = world()
   for (let count = 0; count < 20; count++) {
     keepAlive.sent('a')
@@ -65,7 +65,7 @@ test('a peer that reacts to each message gets no ping', () => {
   assert.equal(pings, [])
 })
 
-test('a reply needs no reaction', () => {
+test('sending a reply does not start the keep-alive timer', () => {
   const { clock, pings, keepAlive } = world()
   keepAlive.received('a')
   clock.advance(REPLY_WINDOW_MS / 2)
@@ -74,7 +74,7 @@ test('a reply needs no reaction', () => {
   assert.equal(pings, [])
 })
 
-test('a peer that does not react gets one ping, and is disconnected without an answer', async () => {
+test('an unresponsive peer gets one ping, and is disconnected if the ping fails', async () => {
   const { clock, pings, disconnected, keepAlive } = world()
   for (let count = 0; count < 9; count++) {
     keepAlive.sent('a')
@@ -90,7 +90,7 @@ test('a peer that does not react gets one ping, and is disconnected without an a
   assert.equal(disconnected, ['a'])
 })
 
-test('after an answer there is no ping until the next message', async () => {
+test('after a successful ping there is no further ping until the next message', async () => {
   const { clock, pings, disconnected, keepAlive } = world()
   keepAlive.sent('a')
   clock.advance(2 * SILENT_MS_MAX)
@@ -104,7 +104,7 @@ test('after an answer there is no ping until the next message', async () => {
   assert.equal(disconnected, [])
 })
 
-test('after a stall of its own, a node pings again before it disconnects', async () => {
+test('after a local stall, a node pings again before it disconnects', async () => {
   const { clock, pings, disconnected, keepAlive } = world()
   keepAlive.sent('a')
   clock.advance(SILENT_MS_MAX)
@@ -130,7 +130,7 @@ test('a failed ping counts only while the peer has sent nothing since', async ()
   assert.equal(disconnected, [])
 })
 
-test('after the stop there are no pings', () => {
+test('no ping is sent after stop', () => {
   const { clock, pings, keepAlive } = world()
   keepAlive.sent('a')
   keepAlive.stop()

@@ -7,7 +7,7 @@ import { virtualClock } from '../../harness/virtual-clock.ts'
 
 const peerOf = (name: string) => ({ toString: () => name }) as Libp2pPeerId
 
-/** What Links looks at of a connection. */
+/** A fake libp2p connection with only the fields that `Links` uses. */
 const connectionTo = (name: string, direction: 'inbound' | 'outbound') => {
   const target = new EventTarget()
   const connection = {
@@ -43,43 +43,43 @@ const linksOf = (self: string, peer: string) => {
   return {
     clock,
     links,
-    /** True: the dial goes on. */
+    /** Returns true if the gater allows an outbound dial. */
     dials: () => gater.denyOutboundConnection?.(peerOf(peer), {} as never) !== true,
-    welcomes: () => gater.denyInboundEncryptedConnection?.(peerOf(peer), {} as MultiaddrConnection) !== true,
+    accepts: () => gater.denyInboundEncryptedConnection?.(peerOf(peer), {} as MultiaddrConnection) !== true,
   }
 }
 
-test('a dial that has not begun gives way to a connection from the peer', () => {
+test('an outbound dial is denied if an inbound connection from the peer is open', () => {
   const { links, dials } = linksOf('ash', 'oak')
   links.opened(connectionTo('oak', 'inbound'))
   assert.not(dials())
 })
 
-test('a dial that has not begun gives way to an accepted connection that is not open yet', () => {
-  const { clock, dials, welcomes } = linksOf('ash', 'oak')
-  assert.ok(welcomes())
+test('an outbound dial is denied while an accepted inbound connection is still opening', () => {
+  const { clock, dials, accepts } = linksOf('ash', 'oak')
+  assert.ok(accepts())
   assert.not(dials())
   clock.advance(10_000)
-  assert.ok(dials(), 'it never came')
+  assert.ok(dials(), 'the inbound connection never opened')
 })
 
-test('of two crossing dials, the one of the lower id wins', () => {
-  const { clock, links, dials, welcomes } = linksOf('ash', 'oak')
+test('when two peers dial each other simultaneously, the dial of the lower id wins', () => {
+  const { clock, links, dials, accepts } = linksOf('ash', 'oak')
   assert.ok(dials())
-  assert.not(welcomes())
+  assert.not(accepts())
   const own = connectionTo('oak', 'outbound')
   links.opened(own)
   clock.advance(4_000)
-  assert.not(welcomes())
+  assert.not(accepts())
   assert.not(own.isAborted)
 })
 
 test('a new connection of a peer replaces the old one', () => {
-  const { clock, links, welcomes } = linksOf('ash', 'oak')
+  const { clock, links, accepts } = linksOf('ash', 'oak')
   const own = connectionTo('oak', 'outbound')
   links.opened(own)
   clock.advance(10_000)
-  assert.ok(welcomes())
+  assert.ok(accepts())
   assert.ok(own.isAborted)
 })
 

@@ -41,7 +41,7 @@ const mesh = (...peers: readonly MemoryTransport[]): void => {
   }
 }
 
-/** Loses everything between the two while `isCut`. */
+/** Drops all traffic between the two nodes while `isCut` is set. */
 const cutBetween = (one: string, two: string) => {
   const state = { isCut: false }
   const faults: MemoryFaults = {
@@ -50,15 +50,15 @@ const cutBetween = (one: string, two: string) => {
   return { state, faults }
 }
 
-const of = (world: World, ...words: readonly string[]): string[] =>
+const linesWith = (world: World, ...words: readonly string[]): string[] =>
   world.transcript.filter(line => words.every(word => line.includes(word)))
 
 test('the same faults and random numbers give the same events', async () => {
   const run = async (seed: number): Promise<readonly string[]> => {
-    const dice = prng(seed)
+    const rng = prng(seed)
     const world = worldOf({
       deliver: () =>
-        dice.random() < 0.1 ? [] : dice.random() < 0.1 ? [1, 7] : [Math.floor(dice.random() * 30)],
+        rng.random() < 0.1 ? [] : rng.random() < 0.1 ? [1, 7] : [Math.floor(rng.random() * 30)],
     })
     const peers = ['a', 'b', 'c', 'd'].map(who => world.open(who))
     mesh(...peers)
@@ -89,10 +89,10 @@ test('a peer that returns is accepted while an older dial to it still waits', as
   mesh(a, b)
   b.send('a', 'raft', 'here')
   await world.pass(100)
-  assert.equal(of(world, 'a raft b'), ['1003 a raft b "here"'])
+  assert.equal(linesWith(world, 'a raft b'), ['1003 a raft b "here"'])
 })
 
-test('delays keep the order of a channel, duplicates arrive in addition', async () => {
+test('delayed messages keep the order of their channel, and duplicates are delivered too', async () => {
   const delays = [50, 1, 30, 2]
   let sent = 0
   const world = worldOf({
@@ -103,13 +103,13 @@ test('delays keep the order of a channel, duplicates arrive in addition', async 
   await world.pass(100)
   for (let count = 0; count < 8; count += 1) a.send('b', 'raft', count)
   await world.pass(100)
-  const order = () => of(world, 'b raft').map(line => Number(line.split(' ').at(-1)))
+  const order = () => linesWith(world, 'b raft').map(line => Number(line.split(' ').at(-1)))
   assert.equal(order(), [0, 1, 2, 3, 4, 5, 6, 7])
   await world.pass(200)
   assert.is(order().length, 16)
 })
 
-test('a killed process is noticed by the reset of its host, and later dials are refused', async () => {
+test('a killed process is detected by a connection reset, and later dials are refused', async () => {
   const world = worldOf()
   const [a, b] = [world.open('a'), world.open('b')]
   mesh(a, b)
@@ -117,7 +117,7 @@ test('a killed process is noticed by the reset of its host, and later dials are 
   b.kill()
   await world.pass(100)
   assert.equal(
-    of(world, 'a disconnected').map(line => line.split(' ').at(-1)),
+    linesWith(world, 'a disconnected').map(line => line.split(' ').at(-1)),
     ['closed', 'refused'],
   )
   const again = world.open('b')
@@ -126,7 +126,7 @@ test('a killed process is noticed by the reset of its host, and later dials are 
   assert.ok(a.connected().has('b') && again.connected().has('a'))
 })
 
-test('both sides notice a silent partition by unanswered pings, and dial after it', async () => {
+test('both sides detect a partition by failed pings, and reconnect after it heals', async () => {
   const { state, faults } = cutBetween('a', 'b')
   const world = worldOf(faults)
   const [a, b] = [world.open('a'), world.open('b')]
@@ -136,13 +136,13 @@ test('both sides notice a silent partition by unanswered pings, and dial after i
   await world.pass(2_000)
   assert.ok(a.connected().has('b'))
   await world.pass(6_000)
-  assert.is(of(world, 'disconnected', 'timeout').length, 2)
+  assert.is(linesWith(world, 'disconnected', 'timeout').length, 2)
   state.isCut = false
   await world.pass(8_000)
   assert.ok(a.connected().has('b') && b.connected().has('a'))
 })
 
-test('a rumour passes a partition once, through a third node', async () => {
+test('a rumour bypasses a cut link through a third node, and arrives once', async () => {
   const { state, faults } = cutBetween('a', 'b')
   const world = worldOf(faults)
   const peers = [world.open('a'), world.open('b'), world.open('c')]
@@ -151,12 +151,12 @@ test('a rumour passes a partition once, through a third node', async () => {
   state.isCut = true
   peers[0]?.publish('rumors', 'news')
   await world.pass(100)
-  assert.is(of(world, 'b rumor a').length, 1)
-  assert.is(of(world, 'c rumor a').length, 1)
-  assert.is(of(world, 'a rumor').length, 0)
+  assert.is(linesWith(world, 'b rumor a').length, 1)
+  assert.is(linesWith(world, 'c rumor a').length, 1)
+  assert.is(linesWith(world, 'a rumor').length, 0)
 })
 
-test('lost parts of a call are sent again, so the answer is late but complete', async () => {
+test('lost frames of a call are retransmitted, so the response is late but complete', async () => {
   let calls = 0
   const world = worldOf({ deliver: (_from, _to, kind) => (kind === 'call' && calls++ % 3 === 0 ? [] : [1]) })
   const [a, b] = [world.open('a'), world.open('b')]
@@ -175,7 +175,7 @@ test('lost parts of a call are sent again, so the answer is late but complete', 
   assert.equal(got, [...Array(20).keys()])
 })
 
-test('a call across a partition ends with the connection', async () => {
+test('a call across a partition fails when the connection times out', async () => {
   const { state, faults } = cutBetween('a', 'b')
   const world = worldOf(faults)
   const [a, b] = [world.open('a'), world.open('b')]
@@ -198,7 +198,7 @@ test('a call across a partition ends with the connection', async () => {
   assert.is(await code, 'E_UNREACHABLE')
 })
 
-test('a dead process that comes back silently is reset at the first message', async () => {
+test('a half-open connection to a dead process is reset by the first message', async () => {
   let isMute = false
   const world = worldOf({
     deliver: (from, _to, kind) => (isMute && from === 'b' && kind === 'close' ? [] : [1]),
@@ -210,7 +210,7 @@ test('a dead process that comes back silently is reset at the first message', as
   b.kill()
   isMute = false
   await world.pass(100)
-  assert.ok(a.connected().has('b'), 'nobody told a')
+  assert.ok(a.connected().has('b'), 'a received no close')
   a.send('b', 'raft', 'hello?')
   await world.pass(100)
   assert.not(a.connected().has('b'))
@@ -229,7 +229,7 @@ test('the bytes in flight to a peer are limited for each channel', async () => {
   assert.ok(a.send('b', 'raft', megabyte))
 })
 
-test('faults are asked for each sender, receiver and kind of traffic', async () => {
+test('the fault injector is consulted for each sender, receiver and kind of traffic', async () => {
   const kinds = new Set<TrafficKind>()
   const world = worldOf({
     deliver(from, to, kind) {
@@ -255,13 +255,13 @@ test('faults are asked for each sender, receiver and kind of traffic', async () 
   assert.equal(kinds, new Set(['dial', 'raft', 'swim', 'gossip', 'call', 'ping', 'close']))
 })
 
-test('faults may refuse a dial to a node that listens', async () => {
+test('the fault injector can refuse a dial to a listening node', async () => {
   const world = worldOf({ deliver: () => [1], refuses: () => true })
   const [a, b] = [world.open('a'), world.open('b')]
   mesh(a, b)
   await world.pass(3_000)
   assert.is(a.connected().size, 0)
-  assert.is(of(world, 'a disconnected b refused').length, 1)
+  assert.is(linesWith(world, 'a disconnected b refused').length, 1)
 })
 
 test.run()

@@ -7,13 +7,13 @@ import { noiseCrypto } from '../../../node/transport/noise-crypto.ts'
 const SIZES = [0, 1, 511, 512, 1_199, 1_200, 65_519] as const
 const NO_DATA = new Uint8Array(0)
 
-/** Fixed by the size, so that a failure can be looked at again. */
+/** Deterministic bytes for each length, so that a failure is reproducible. */
 const sample = (length: number): Uint8Array =>
   Uint8Array.from({ length }, (_, at) => (at * 31 + length) % 256)
 const KEY = sample(32)
 const NONCE = sample(12)
 
-test('each side decrypts what the other has encrypted, at every size', () => {
+test("the cipher is compatible with Noise's default implementation at every size", () => {
   for (const size of SIZES) {
     const plain = sample(size)
     const ours = noiseCrypto.chaCha20Poly1305Encrypt(plain, NONCE, NO_DATA, KEY).subarray()

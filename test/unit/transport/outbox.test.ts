@@ -28,7 +28,7 @@ const boxOf = () => {
   return { box, clock, writes, streams, state }
 }
 
-test('frames of one turn of the event loop leave in one write, in order', async () => {
+test('frames of one event loop iteration are sent in one write, in order', async () => {
   const { box, writes, streams } = boxOf()
   for (const byte of [1, 2, 3]) assert.ok(box.send(frame(byte)))
   await tick()

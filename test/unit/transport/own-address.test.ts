@@ -14,14 +14,14 @@ const entry = (address: string): NetworkInterfaceInfo => ({
 const INTERFACES = { lo: [entry('127.0.0.1')], eth0: [entry('10.0.0.5')], docker0: [entry('172.17.0.1')] }
 const EVERYWHERE = { host: '0.0.0.0', port: 7701 }
 
-test('the name of a Debian machine resolves to its address on the network', async () => {
+test("a hostname that resolves to Debian's 127.0.1.1 is mapped to the machine's network address", async () => {
   const own = await ipAddressOf('ash', '--advertise', async () => ['127.0.1.1'], INTERFACES)
   assert.is(own, '10.0.0.5')
   const local = await ipAddressOf('two', '--listen', async () => ['127.0.0.2'], INTERFACES)
   assert.is(local, '127.0.0.2')
 })
 
-test('an unreachable name server is no usage error, so a service retries', async () => {
+test('an unreachable name server is not a usage error, so that a systemd service retries', async () => {
   const codeOf = (code: string) =>
     ipAddressOf('ash', '--advertise', async () => {
       throw Object.assign(new Error(`getaddrinfo ${code} ash`), { code })
@@ -30,7 +30,7 @@ test('an unreachable name server is no usage error, so a service retries', async
   assert.is(await codeOf('ENOTFOUND'), 'E_INVALID')
 })
 
-test('pods listen on the machine’s own address when a router translates the advertised one', () => {
+test('behind NAT, pods bind to a local address instead of the advertised address', () => {
   const bound = (address: string, listen = EVERYWHERE) => bindAddressFor(address, listen, INTERFACES)
   assert.is(bound('203.0.113.7'), '10.0.0.5')
   assert.is(bound('203.0.113.7', { host: '172.17.0.1', port: 1 }), '172.17.0.1')

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import { PeerConnector } from '../../../node/transport/peer-connector.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 
-const reaching = () => {
+const setUp = () => {
   const clock = virtualClock()
   const dials: (readonly string[])[] = []
   const reach = new PeerConnector<string>({
@@ -21,7 +21,7 @@ const reaching = () => {
 }
 
 test('addresses are tried in order, but the one that worked last comes first', () => {
-  const { clock, dials, reach } = reaching()
+  const { clock, dials, reach } = setUp()
   clock.advance(100)
   assert.equal(dials, [['10.0.0.1:1', '10.0.0.2:1', '10.0.0.3:1']])
   reach.reachedAt('oak', '10.0.0.3:1')
@@ -32,7 +32,7 @@ test('addresses are tried in order, but the one that worked last comes first', (
 })
 
 test('an address that is no longer announced is not tried', () => {
-  const { clock, dials, reach } = reaching()
+  const { clock, dials, reach } = setUp()
   reach.reachedAt('oak', '10.0.0.3:1')
   reach.setAddresses('oak', ['10.0.0.4:1'])
   clock.advance(100)

@@ -25,7 +25,7 @@ const fake = (onSend: (bytes: Uint8Array) => void = () => undefined): Fake => {
   return stream as unknown as Fake
 }
 
-/** A secured connection whose encryption changes nothing, over a raw one. */
+/** Opens a secured connection with no-op encryption over a raw connection. */
 const open = async (parts: object = {}): Promise<{ readonly secured: Fake; readonly raw: Fake }> => {
   const raw = fake()
   const secured = Object.assign(
@@ -51,7 +51,7 @@ const windowUpdate = (bytes: number, flags = 0): Uint8Array => {
 
 const turn = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
 
-test('all frames of one turn are sent in one write, also those of its microtasks', async () => {
+test('all frames of one event loop iteration, including its microtasks, are sent in one write', async () => {
   const { secured, raw } = await open()
   secured.send(frame('a'))
   queueMicrotask(() => queueMicrotask(() => secured.send(frame('b'))))
@@ -63,7 +63,7 @@ test('all frames of one turn are sent in one write, also those of its microtasks
   assert.equal(raw.sent, ['ab', 'c'])
 })
 
-test('a window update waits for another frame, and keeps its place', async () => {
+test('a window update is held until another frame is sent, and keeps its order', async () => {
   const { secured, raw } = await open()
   secured.send(windowUpdate(100))
   await turn()
@@ -73,7 +73,7 @@ test('a window update waits for another frame, and keeps its place', async () =>
   assert.equal(raw.sent, [`${Buffer.from(windowUpdate(100)).toString('latin1')}a`])
 })
 
-test('window updates are sent alone before the sender has to wait', async () => {
+test('held window updates are flushed before the sender would block', async () => {
   const { secured, raw } = await open()
   for (let sum = 0; sum < WINDOW_UPDATE_BYTES_MAX; sum += WINDOW_UPDATE_BYTES_MAX / 4)
     secured.send(windowUpdate(WINDOW_UPDATE_BYTES_MAX / 4))
@@ -100,7 +100,7 @@ test('waiting frames are sent before the connection closes', async () => {
   assert.ok(raw.isClosed)
 })
 
-test('a full connection returns false, and nothing is sent after it broke', async () => {
+test('send returns false under backpressure, and nothing is sent after an abort', async () => {
   const { secured, raw } = await open()
   secured.writableNeedsDrain = true
   assert.is(secured.send(frame('a')), false)

@@ -1,4 +1,4 @@
-/** Moves of volumes between two nodes whose disks are directories: one valid copy is left, whatever goes wrong. */
+/** Volume moves between two nodes whose disks are directories. One valid copy must remain after any failure. */
 
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -26,11 +26,11 @@ const WITHIN_MS = 20_000
 class Nodes {
   readonly directory = mkdtempSync(join(tmpdir(), 'tutti-mover-'))
   readonly #objects = objectTable()
-  readonly #answers = new Map<string, AnswerVolume>()
+  readonly #responders = new Map<string, AnswerVolume>()
   readonly #timers = new Set<() => void>()
   readonly #stops: (() => void)[] = []
   #nowMs = 0
-  /** The connection breaks off after so many messages. */
+  /** The connection fails after this many messages. */
   messagesMax = Number.POSITIVE_INFINITY
 
   readonly #clock = {
@@ -42,7 +42,7 @@ class Nodes {
     },
   } as Clock
 
-  /** All see the same state. */
+  /** All nodes share one state. */
   readonly consensus = {
     state: () =>
       ({
@@ -52,7 +52,10 @@ class Nodes {
       }) as unknown as State,
     barrier: async () => 1,
     submit: async (command: Command) => {
-      assert.ok(command.type === 'object/Put' && command.spec.type === 'volume', 'a volume is written')
+      assert.ok(
+        command.type === 'object/Put' && command.spec.type === 'volume',
+        'only volume objects are written',
+      )
       if (command.type === 'object/Put') this.put(command.spec)
       return { ok: true, index: 1 }
     },
@@ -83,16 +86,16 @@ class Nodes {
       state: () => consensus.state(),
       refresh: async () => undefined,
     })
-    this.#answers.set(self, answer)
-    const peers = { volume: (...asked) => this.#ask(self, ...asked) } as Pick<PeerApi, 'volume'>
+    this.#responders.set(self, answer)
+    const peers = { volume: (...args) => this.#call(self, ...args) } as Pick<PeerApi, 'volume'>
     this.#stops.push(
       startVolumeMover({ self, store, copies, consensus, peers, clock: this.#clock, log: silentLog }),
     )
   }
 
-  async *#ask(from: NodeId, ...[peer, call, signal]: Parameters<PeerApi['volume']>) {
+  async *#call(from: NodeId, ...[peer, call, signal]: Parameters<PeerApi['volume']>) {
     let count = 0
-    for await (const answer of this.#answers.get(peer.id)?.({ type: 'volume', ...call }, from, signal) ??
+    for await (const answer of this.#responders.get(peer.id)?.({ type: 'volume', ...call }, from, signal) ??
       []) {
       if (count++ >= this.messagesMax) throw new Failure('E_UNREACHABLE', 'the connection broke off')
       yield answer
@@ -110,11 +113,11 @@ class Nodes {
     writeFileSync(join(folder, file), file)
   }
 
-  /** All timers fire until it holds; time passes. */
-  async until(what: string, isSo: () => boolean): Promise<void> {
+  /** Advances the clock and fires all timers until the condition holds. */
+  async until(what: string, condition: () => boolean): Promise<void> {
     await until(what, WITHIN_MS, async () => {
       this.pass()
-      return isSo() ? true : null
+      return condition() ? true : null
     })
   }
 
@@ -132,37 +135,38 @@ class Nodes {
   }
 }
 
-const story = suite<{ nodes: Nodes }>('moves of volumes')
-story.before.each(async context => {
+const test = suite<{ nodes: Nodes }>('volume moves')
+test.before.each(async context => {
   context.nodes = new Nodes()
   context.nodes.write(ASH, 'table')
   context.nodes.put({ node: ASH })
   for (const id of [ASH, BIRCH]) await context.nodes.start(id)
 })
-story.after.each(({ nodes }) => nodes.stop())
+test.after.each(({ nodes }) => nodes.stop())
 
-story('the state names the new node once it has the files, and then the old ones go', async ({ nodes }) => {
+test('a move updates the state once the target has the files, and then deletes the source files', async ({
+  nodes,
+}) => {
   nodes.put({ node: ASH, movingTo: BIRCH, labels: { of: 'db' } })
   await nodes.until('the move', () => nodes.filesOn(ASH).length === 0)
   assert.equal(nodes.spec, { type: 'volume', name: 'data', node: BIRCH, labels: { of: 'db' } })
   assert.equal(nodes.filesOn(BIRCH), ['table'])
   nodes.put({ node: BIRCH, movingTo: ASH })
-  await nodes.until('the way back', () => nodes.filesOn(BIRCH).length === 0)
+  await nodes.until('the reverse move', () => nodes.filesOn(BIRCH).length === 0)
   assert.equal(nodes.filesOn(ASH), ['table'])
 })
 
-story(
-  'a volume without a name goes when the state has it no more, and one with a name stays',
-  async ({ nodes }) => {
-    const unnamed = 'ab'.repeat(32)
-    for (const volume of [unnamed, 'other']) nodes.write(BIRCH, 'file', volume)
-    await nodes.start(BIRCH)
-    await nodes.until('the removal', () => nodes.filesOn(BIRCH, unnamed).length === 0)
-    assert.equal(nodes.filesOn(BIRCH, 'other'), ['file'])
-  },
-)
+test('an anonymous volume is deleted once it is not in the state, and a named volume is retained', async ({
+  nodes,
+}) => {
+  const anonymous = 'ab'.repeat(32)
+  for (const volume of [anonymous, 'other']) nodes.write(BIRCH, 'file', volume)
+  await nodes.start(BIRCH)
+  await nodes.until('the removal', () => nodes.filesOn(BIRCH, anonymous).length === 0)
+  assert.equal(nodes.filesOn(BIRCH, 'other'), ['file'])
+})
 
-story('a connection that breaks off changes nothing, and the move begins again', async ({ nodes }) => {
+test('an interrupted transfer changes nothing, and the move is retried', async ({ nodes }) => {
   nodes.messagesMax = 1
   nodes.put({ node: ASH, movingTo: BIRCH })
   for (let round = 0; round < 5; round++) {
@@ -175,11 +179,11 @@ story('a connection that breaks off changes nothing, and the move begins again',
   assert.equal(nodes.filesOn(BIRCH), ['table'])
 })
 
-story('a state of long ago lets no node delete the newer files', async ({ nodes }) => {
+test('an outdated state does not make a node delete newer files', async ({ nodes }) => {
   nodes.put({ node: ASH, movingTo: BIRCH })
   await nodes.until('the move', () => nodes.filesOn(ASH).length === 0)
   nodes.write(BIRCH, 'newer')
-  // A backup of before the move was restored.
+  // Simulates restoring a backup from before the move.
   nodes.put({ node: ASH })
   for (let round = 0; round < 5; round++) {
     nodes.pass()
@@ -188,7 +192,9 @@ story('a state of long ago lets no node delete the newer files', async ({ nodes 
   assert.equal(nodes.filesOn(BIRCH), ['newer', 'table'])
 })
 
-story('files go only to the node that the state names', async ({ nodes }) => {
+test('a node neither sends nor removes a volume for a peer that the state does not name', async ({
+  nodes,
+}) => {
   nodes.put({ node: ASH })
   const { signal } = new AbortController()
   const answer = createAnswerVolume({
@@ -198,14 +204,14 @@ story('files go only to the node that the state names', async ({ nodes }) => {
     state: () => nodes.consensus.state(),
     refresh: async () => undefined,
   })
-  const ask = async (action: 'read' | 'remove') => {
-    for await (const told of answer({ type: 'volume', action, name: 'data' }, BIRCH, signal)) return told
+  const request = async (action: 'read' | 'remove') => {
+    for await (const reply of answer({ type: 'volume', action, name: 'data' }, BIRCH, signal)) return reply
     return null
   }
-  const refusal = await ask('read').catch(thrown => thrown)
+  const refusal = await request('read').catch(thrown => thrown)
   assert.is(refusal.code, 'E_CONFLICT')
-  assert.equal(await ask('remove'), { type: 'volume', isDone: false, digest: null, history: [] })
+  assert.equal(await request('remove'), { type: 'volume', isDone: false, digest: null, history: [] })
   assert.equal(nodes.filesOn(ASH), ['table'])
 })
 
-story.run()
+test.run()

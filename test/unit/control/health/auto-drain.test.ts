@@ -1,4 +1,4 @@
-// Which unhealthy node is drained, and when none is.
+// When an unhealthy node is drained automatically, and when it is not.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -65,7 +65,7 @@ test('a node that is unhealthy for a minute is drained, and the reason names its
   assert.is(cluster.reason, 'health 40 of 100: its disk is slow; its clock is wrong')
 })
 
-test('the time that a node was away does not count', () => {
+test('the time during which a node is dead does not count as unhealthy time', () => {
   const cluster = new Cluster(4).weaken('n1').set('n1', { isAlive: false })
   assert.equal(cluster.pass(10 * UNHEALTHY_MS), [])
   cluster.set('n1', { isAlive: true })
@@ -73,13 +73,13 @@ test('the time that a node was away does not count', () => {
   assert.equal(cluster.pass(5_000), ['n1'])
 })
 
-test('the minute starts again for a healthy node, but not for one that is merely better', () => {
+test('the unhealthy timer resets when a node becomes healthy, but not when it only improves', () => {
   const cluster = new Cluster(4).weaken('n1')
   cluster.pass(50_000)
   cluster.weaken('n1', 90).pass(5_000)
   assert.equal(cluster.weaken('n1').pass(50_000), [])
-  assert.equal(cluster.weaken('n1', 60).pass(60_000), [], 'above the line')
-  assert.equal(cluster.weaken('n1', 45).pass(5_000), ['n1'], 'it was never healthy meanwhile')
+  assert.equal(cluster.weaken('n1', 60).pass(60_000), [], 'the score is above the drain threshold')
+  assert.equal(cluster.weaken('n1', 45).pass(5_000), ['n1'], 'the timer was not reset')
 })
 
 test('nodes are drained one at a time, after a pause and once the first is empty', () => {
@@ -89,7 +89,7 @@ test('nodes are drained one at a time, after a pause and once the first is empty
   assert.equal(cluster.set('n2', { podCount: 0 }).pass(5_000), ['n1'])
 })
 
-test('at most a tenth of the nodes is drained for its health', () => {
+test('at most a tenth of the nodes is drained automatically', () => {
   for (const [count, most] of [
     [5, 1],
     [10, 1],
@@ -109,7 +109,7 @@ test('no node is drained while more than a third is unhealthy', () => {
   assert.equal(cluster.weaken('n2', 100).pass(5_000), ['n1'])
 })
 
-test('a node is not drained when its work fits nowhere else, or when one node would remain', () => {
+test('a node is not drained if its pods fit on no other node, or if only one node would remain', () => {
   const full = new Cluster(4).weaken('n1')
   full.whyNot = 'web.2: no node fits'
   assert.equal(full.pass(10 * UNHEALTHY_MS), [])
@@ -130,7 +130,7 @@ test('a node is not drained when it is dead, or drained or activated by an opera
     )
 })
 
-test('a new leader keeps the pause since the last drain in the log', () => {
+test('a new leader continues the cooldown from the last drain in the log', () => {
   const drainedAgo = (drainedAgoMs: number) =>
     new Cluster(20)
       .set('n1', { drainedAgoMs })
@@ -138,7 +138,11 @@ test('a new leader keeps the pause since the last drain in the log', () => {
       .pass(UNHEALTHY_MS + 5_000)
   assert.equal(drainedAgo(DRAIN_PAUSE_MS - 1), [])
   assert.equal(drainedAgo(DRAIN_PAUSE_MS), ['n0'])
-  assert.equal(drainedAgo(-2 * DRAIN_PAUSE_MS), ['n0'], 'its time is from a wrong clock')
+  assert.equal(
+    drainedAgo(-2 * DRAIN_PAUSE_MS),
+    ['n0'],
+    'a drain time in the future comes from a wrong clock and is ignored',
+  )
 })
 
 test.run()

@@ -27,9 +27,9 @@ test('a growing problem never raises the score', () => {
     )
     assert.ok(
       (scores.at(-1) ?? 100) < UNHEALTHY_BELOW,
-      'the worst of each kind alone makes the node unhealthy',
+      'each kind of problem at its worst makes the node unhealthy',
     )
-    assert.ok((scores.at(-1) ?? 0) > 0, 'one kind alone never lowers the score to 0')
+    assert.ok((scores.at(-1) ?? 0) > 0, 'one kind of problem alone never lowers the score to 0')
   }
 })
 
@@ -39,7 +39,7 @@ test('a node with one small problem is healthy, one with several is not', () => 
   assert.ok(score(Object.assign({}, ...slight)) < UNHEALTHY_BELOW, 'three small problems add up')
 })
 
-test('each problem is named, the worst first', () => {
+test('problems are listed, the worst first', () => {
   const { ailments } = nodeHealthOf({
     losses: 2,
     diskMs: 1_024,

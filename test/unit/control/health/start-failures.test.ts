@@ -1,4 +1,4 @@
-// A pod that fails on all nodes is the fault of its workload. One that fails on a single node is the fault of the node.
+// Start failures on all nodes are blamed on the workload. Start failures on a single node are blamed on the node.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startFailuresOf } from '../../../../node/control/health/cluster-health.ts'
@@ -16,26 +16,26 @@ const world = (ranMs: number): World => {
   return all.report(pod, { state: 'failed', reason: 'exit code 127' })
 }
 
-test('a pod that fails at once while others of its workload run counts against its node', () => {
+test('a pod that fails at startup while other replicas run counts against its node', () => {
   const all = world(1_000)
   assert.equal(failuresOn(all), ['web'])
   assert.equal(failuresOn(all, 'birch'), [])
   all.wait(600_000)
-  assert.equal(failuresOn(all), [], 'it has expired')
+  assert.equal(failuresOn(all), [], 'the failure has expired')
 })
 
-test('a pod that ran for a minute before it failed does not count', () => {
+test('a pod that ran for a minute before it failed does not count against its node', () => {
   assert.equal(failuresOn(world(60_000)), [])
 })
 
-test('a workload that fails on all nodes counts against none', () => {
+test('a workload that fails on all nodes counts against no node', () => {
   const all = new World().init('ash', 'birch', 'cedar').apply()
   all.step()
   all.obey(() => 'failed')
   for (const name of ['ash', 'birch', 'cedar']) assert.equal(failuresOn(all, name), [])
 })
 
-test('a pod that restarts repeatedly counts until it is ready', () => {
+test('a crash-looping pod counts against its node until it is healthy', () => {
   const all = new World().init('ash', 'birch', 'cedar').apply().settle()
   const pod = all.running().find(({ node }) => node === id('ash'))
   assert.ok(pod)
@@ -47,7 +47,7 @@ test('a pod that restarts repeatedly counts until it is ready', () => {
   assert.equal(failuresOn(all), [])
 })
 
-test('a node is not at fault when another pod of the workload runs there', () => {
+test('a node is not blamed if another pod of the workload runs on it', () => {
   const all = new World().init('ash', 'birch').apply({ count: 4 }).settle()
   const [pod] = all.running().filter(({ node }) => node === id('ash'))
   assert.ok(pod)

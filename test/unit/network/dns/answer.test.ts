@@ -1,4 +1,4 @@
-/** What names of the cluster lead to, for the pod that asks. */
+/** What cluster DNS names resolve to, depending on the querying pod. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { rowId } from '../../../../node/encoding/row-id.ts'
@@ -21,9 +21,9 @@ const world = new NetworkWorld()
 
 const names = indexNames(world.view('ash', { 'shop/web': '10.84.1.7' }))
 
-/** `A 10.84.1.7 ttl 30`, or what there is instead of records. */
-const ask = (name: string, type = 'A', asker = IN_SHOP, known = names): string | string[] => {
-  const found = answer(known, { name, type }, clientAt(known, asker))
+/** Returns records like `A 10.84.1.7 ttl 30`, or else `unknown` (NXDOMAIN) or `outside` (forwarded upstream). */
+const lookUp = (name: string, type = 'A', client = IN_SHOP, known = names): string | string[] => {
+  const found = answer(known, { name, type }, clientAt(known, client))
   if (found.type !== 'found') return found.type
   return found.records.map(record => {
     const { data } = record
@@ -32,7 +32,7 @@ const ask = (name: string, type = 'A', asker = IN_SHOP, known = names): string |
   })
 }
 
-test('all names of a service lead to its virtual address', () => {
+test('all names of a service resolve to its virtual IP', () => {
   for (const name of [
     'web',
     'WEB.',
@@ -42,29 +42,29 @@ test('all names of a service lead to its virtual address', () => {
     'web.shop.tutti',
     'web.tutti',
   ])
-    assert.equal(ask(name), ['A 10.84.1.7 ttl 30'], name)
+    assert.equal(lookUp(name), ['A 10.84.1.7 ttl 30'], name)
 })
 
-test('a service without a virtual address leads to its ready pods, and is unknown without one', () => {
-  assert.equal(ask('db'), ['A 10.80.1.3 ttl 5', 'A 10.80.2.3 ttl 5'])
-  assert.is(ask('idle'), 'unknown')
-  assert.is(ask('idle', 'AAAA'), 'unknown')
+test('a headless service resolves to its ready pods, and to NXDOMAIN without any', () => {
+  assert.equal(lookUp('db'), ['A 10.80.1.3 ttl 5', 'A 10.80.2.3 ttl 5'])
+  assert.is(lookUp('idle'), 'unknown')
+  assert.is(lookUp('idle', 'AAAA'), 'unknown')
 })
 
-test('short names are those of the own namespace', () => {
-  assert.is(ask('web', 'A', IN_DEFAULT), 'outside')
-  assert.is(ask('web.tutti', 'A', IN_DEFAULT), 'unknown')
-  assert.equal(ask('web.shop', 'A', IN_DEFAULT), ['A 10.84.1.7 ttl 30'])
-  assert.equal(ask('cron', 'A', IN_DEFAULT), [`A ${IN_DEFAULT} ttl 5`])
-  assert.is(ask('cron'), 'outside')
+test("short names resolve in the client's namespace", () => {
+  assert.is(lookUp('web', 'A', IN_DEFAULT), 'outside')
+  assert.is(lookUp('web.tutti', 'A', IN_DEFAULT), 'unknown')
+  assert.equal(lookUp('web.shop', 'A', IN_DEFAULT), ['A 10.84.1.7 ttl 30'])
+  assert.equal(lookUp('cron', 'A', IN_DEFAULT), [`A ${IN_DEFAULT} ttl 5`])
+  assert.is(lookUp('cron'), 'outside')
   assert.equal(
-    ask('cron', 'A', '10.80.1.1'),
+    lookUp('cron', 'A', '10.80.1.1'),
     [`A ${IN_DEFAULT} ttl 5`],
-    'a stranger is in the default namespace',
+    'an unknown client is in the default namespace',
   )
 })
 
-test('a pod has a name below that of its service', () => {
+test("a pod has a subdomain of its service's name", () => {
   for (const name of [
     'web-2.web.shop.svc.cluster.local',
     '2.web.shop.tutti',
@@ -72,51 +72,51 @@ test('a pod has a name below that of its service', () => {
     'web-2.web',
     '2.web.shop',
   ])
-    assert.equal(ask(name), ['A 10.80.2.2 ttl 5'], name)
-  assert.is(ask('3.web.shop.tutti'), 'unknown')
-  assert.equal(ask('set-0.set'), ['A 10.80.1.4 ttl 5'], 'by its host name')
-  assert.equal(ask('set-1.set'), ['A 10.80.1.5 ttl 5'])
-  assert.is(ask('set-2.set.shop.tutti'), 'unknown', 'a host name takes the place of the usual one')
+    assert.equal(lookUp(name), ['A 10.80.2.2 ttl 5'], name)
+  assert.is(lookUp('3.web.shop.tutti'), 'unknown')
+  assert.equal(lookUp('set-0.set'), ['A 10.80.1.4 ttl 5'], 'a pod resolves by its hostname')
+  assert.equal(lookUp('set-1.set'), ['A 10.80.1.5 ttl 5'])
+  assert.is(lookUp('set-2.set.shop.tutti'), 'unknown', 'a hostname replaces the default name')
 })
 
-test('a pod has its own name, and no other name server is asked for one that is a number', () => {
-  assert.equal(ask('web.2'), ['A 10.80.2.2 ttl 5'])
-  for (const name of ['web.3', 'cron.1', 'example.org.1']) assert.is(ask(name), 'unknown', name)
+test('WORKLOAD.SLOT resolves to the pod, and names that end in a number are never forwarded', () => {
+  assert.equal(lookUp('web.2'), ['A 10.80.2.2 ttl 5'])
+  for (const name of ['web.3', 'cron.1', 'example.org.1']) assert.is(lookUp(name), 'unknown', name)
 })
 
-test('SRV records tell the port, and are in the zone of the question', () => {
-  assert.equal(ask('_http._tcp.web.shop.svc.cluster.local', 'SRV'), [
+test('SRV records have the port, and a target in the zone of the query', () => {
+  assert.equal(lookUp('_http._tcp.web.shop.svc.cluster.local', 'SRV'), [
     'SRV web.shop.svc.cluster.local:80 ttl 5',
   ])
-  assert.equal(ask('_http._tcp.web', 'SRV'), ['SRV web.shop.tutti:80 ttl 5'])
-  assert.equal(ask('_http._tcp.db.shop.tutti', 'SRV'), [
+  assert.equal(lookUp('_http._tcp.web', 'SRV'), ['SRV web.shop.tutti:80 ttl 5'])
+  assert.equal(lookUp('_http._tcp.db.shop.tutti', 'SRV'), [
     'SRV db-1.db.shop.tutti:8080 ttl 5',
     'SRV db-2.db.shop.tutti:8080 ttl 5',
   ])
-  assert.equal(ask('_http._tcp.web', 'A'), [], 'it has no address')
-  assert.is(ask('_http._udp.web.tutti', 'SRV'), 'unknown')
+  assert.equal(lookUp('_http._tcp.web', 'A'), [], 'an SRV name has no A record')
+  assert.is(lookUp('_http._udp.web.tutti', 'SRV'), 'unknown')
 })
 
-test('addresses of pods and services lead to names, and are never asked for outside', () => {
-  assert.equal(ask('2.2.80.10.in-addr.arpa', 'PTR'), ['PTR 2.web.shop.tutti ttl 5'])
-  assert.equal(ask('7.1.84.10.in-addr.arpa', 'PTR'), ['PTR web.shop.tutti ttl 5'])
-  assert.is(ask('99.3.80.10.in-addr.arpa', 'PTR'), 'unknown')
-  assert.is(ask('8.8.8.8.in-addr.arpa', 'PTR'), 'outside')
+test('reverse lookups in the pod and service ranges are resolved locally and never forwarded', () => {
+  assert.equal(lookUp('2.2.80.10.in-addr.arpa', 'PTR'), ['PTR 2.web.shop.tutti ttl 5'])
+  assert.equal(lookUp('7.1.84.10.in-addr.arpa', 'PTR'), ['PTR web.shop.tutti ttl 5'])
+  assert.is(lookUp('99.3.80.10.in-addr.arpa', 'PTR'), 'unknown')
+  assert.is(lookUp('8.8.8.8.in-addr.arpa', 'PTR'), 'outside')
 })
 
-test('a name that exists has no error for types that it lacks', () => {
+test('an existing name returns an empty response, not NXDOMAIN, for a record type that it lacks', () => {
   for (const name of ['web', 'db', '2.web', 'tutti', 'svc.cluster.local'])
-    assert.equal(ask(name, 'AAAA'), [], name)
+    assert.equal(lookUp(name, 'AAAA'), [], name)
 })
 
-test('unknown names of own zones stay here, and all others go outside', () => {
+test('unknown names in cluster zones return NXDOMAIN, and all other names are forwarded', () => {
   for (const name of ['no.shop.tutti', 'no.svc', 'no.svc.cluster.local', 'web.shop.pod.cluster.local'])
-    assert.is(ask(name), 'unknown', name)
+    assert.is(lookUp(name), 'unknown', name)
   for (const name of ['example.org', 'www.example.org', 'printer', 'shop', 'mytutti', '.', ''])
-    assert.is(ask(name), 'outside', name)
+    assert.is(lookUp(name), 'outside', name)
 })
 
-test('in a pod network, names and aliases lead to all ports of the pods', () => {
+test('in a pod network, names and aliases resolve to pod addresses instead of the virtual IP', () => {
   const network = (...aliases: string[]) => ({ networks: [{ name: 'default', aliases }] })
   const [one, other] = ['10.80.1.10', '10.80.1.20']
   const project = new NetworkWorld()
@@ -127,16 +127,20 @@ test('in a pod network, names and aliases lead to all ports of the pods', () => 
     .run('two/db', [other], {}, network('database'))
     .run('two/lazy', [], { count: 0, service: { ports: [http] }, sleepAfterMs: 1_000 }, network('sleepy'))
   const known = indexNames(project.view('ash', { 'one/db': '10.84.1.1', 'two/lazy': '10.84.1.2' }))
-  assert.equal(ask('db', 'A', one, known), [`A ${one} ttl 5`])
-  assert.equal(ask('database', 'A', one, known), [`A ${one} ttl 5`])
-  assert.equal(ask('shared', 'A', one, known), ['A 10.80.1.11 ttl 5', `A ${one} ttl 5`])
-  assert.equal(ask('database', 'A', other, known), [`A ${other} ttl 5`])
-  assert.equal(ask('sleepy', 'A', other, known), ['A 10.84.1.2 ttl 30'], 'the virtual address wakes it')
-  assert.is(ask('database', 'A', '10.80.1.12', known), 'outside', 'for a pod outside that network')
-  assert.equal(ask('db', 'A', '10.80.1.12', known), ['A 10.84.1.1 ttl 30'])
+  assert.equal(lookUp('db', 'A', one, known), [`A ${one} ttl 5`])
+  assert.equal(lookUp('database', 'A', one, known), [`A ${one} ttl 5`])
+  assert.equal(lookUp('shared', 'A', one, known), ['A 10.80.1.11 ttl 5', `A ${one} ttl 5`])
+  assert.equal(lookUp('database', 'A', other, known), [`A ${other} ttl 5`])
+  assert.equal(
+    lookUp('sleepy', 'A', other, known),
+    ['A 10.84.1.2 ttl 30'],
+    'a workload scaled to zero resolves to the virtual IP that wakes it',
+  )
+  assert.is(lookUp('database', 'A', '10.80.1.12', known), 'outside', 'for a pod outside that network')
+  assert.equal(lookUp('db', 'A', '10.80.1.12', known), ['A 10.84.1.1 ttl 30'])
 })
 
-test('containers find each other by name, alias and short id in the networks that they share', () => {
+test('containers resolve each other by name, alias and short id in the networks that they share', () => {
   const inNetworks = (...networks: string[]) => ({
     keepContainers: true as const,
     networks: networks.map(name => ({ name, aliases: [`in-${name}`] })),
@@ -154,19 +158,23 @@ test('containers find each other by name, alias and short id in the networks tha
   const { createdIndex, createdAtMs } = containers.state.workloads.get('db')!
   const id = rowId(view.cluster, { createdIndex, createdAtMs: createdAtMs! })
   for (const name of ['db', 'store', id.slice(0, 12)]) {
-    assert.equal(ask(name, 'A', both, known), [`A ${db} ttl 5`], name)
-    assert.is(ask(name, 'A', web, known), 'outside', `${name} for a container of another network`)
+    assert.equal(lookUp(name, 'A', both, known), [`A ${db} ttl 5`], name)
+    assert.is(lookUp(name, 'A', web, known), 'outside', `${name} for a container of another network`)
   }
-  assert.equal(ask('in-back', 'A', db, known), [`A ${both} ttl 5`, `A ${db} ttl 5`])
-  assert.equal(ask('both', 'A', web, known), [`A ${both} ttl 5`])
-  assert.equal(ask('both', 'A', db, known), [`A ${both} ttl 5`])
-  assert.is(ask('web', 'A', alone, known), 'outside', 'for a container without a network')
-  assert.is(ask('alone', 'A', web, known), 'outside')
-  assert.equal(ask('api', 'A', alone, known), ['A 10.80.1.6 ttl 5'], 'services of the cluster')
-  assert.equal(ask('db', 'A', '10.80.1.6', known), [`A ${db} ttl 5`], 'and they know the containers')
+  assert.equal(lookUp('in-back', 'A', db, known), [`A ${both} ttl 5`, `A ${db} ttl 5`])
+  assert.equal(lookUp('both', 'A', web, known), [`A ${both} ttl 5`])
+  assert.equal(lookUp('both', 'A', db, known), [`A ${both} ttl 5`])
+  assert.is(lookUp('web', 'A', alone, known), 'outside', 'for a container without a network')
+  assert.is(lookUp('alone', 'A', web, known), 'outside')
+  assert.equal(lookUp('api', 'A', alone, known), ['A 10.80.1.6 ttl 5'], 'containers resolve cluster services')
+  assert.equal(
+    lookUp('db', 'A', '10.80.1.6', known),
+    [`A ${db} ttl 5`],
+    'cluster services resolve containers',
+  )
 })
 
-test('a link gives a container a name of its own for another one', () => {
+test('a link gives one container a private alias for another container', () => {
   const keepContainers = true as const
   const linked = new NetworkWorld()
     .found('ash')
@@ -175,13 +183,17 @@ test('a link gives a container a name of its own for another one', () => {
     .run('other', ['10.80.1.4'], {}, { keepContainers })
   const known = indexNames(linked.view('ash'))
   for (const name of ['store', 'db']) {
-    assert.equal(ask(name, 'A', '10.80.1.2', known), ['A 10.80.1.3 ttl 5'], name)
-    assert.is(ask(name, 'A', '10.80.1.4', known), 'outside', `${name} without the link`)
+    assert.equal(lookUp(name, 'A', '10.80.1.2', known), ['A 10.80.1.3 ttl 5'], name)
+    assert.is(lookUp(name, 'A', '10.80.1.4', known), 'outside', `${name} without the link`)
   }
-  assert.is(ask('printer', 'A', '10.80.1.2', known), 'outside', '/etc/hosts has addresses')
+  assert.is(
+    lookUp('printer', 'A', '10.80.1.2', known),
+    'outside',
+    'aliases of IP addresses are left to /etc/hosts',
+  )
 })
 
-test('a service may be an alias, within the cluster or outside', () => {
+test('a service with an externalName is a CNAME, to a name inside or outside the cluster', () => {
   const alias = (name: string, externalName: string) => ({ type: 'service', name, externalName }) as const
   const aliases = new NetworkWorld().found('ash').run('web', ['10.80.1.2'])
   for (const spec of [
@@ -202,14 +214,14 @@ test('a service may be an alias, within the cluster or outside', () => {
     type: 'found',
     records: [mail],
   })
-  assert.equal(ask('front', 'A', IN_SHOP, known), [
+  assert.equal(lookUp('front', 'A', IN_SHOP, known), [
     'CNAME web.default.svc.cluster.local ttl 30',
     'A 10.80.1.2 ttl 5',
   ])
-  assert.is(ask('a', 'A', IN_SHOP, known), 'unknown', 'a circle ends')
+  assert.is(lookUp('a', 'A', IN_SHOP, known), 'unknown', 'a CNAME loop terminates')
 })
 
-test('a pod in the network of its node is found at the address of the node', () => {
+test("a pod on the host network resolves to its node's address if the host port equals the container port", () => {
   const port = (containerPort: number, host: number) =>
     ({ name: 'http', container: containerPort, host, protocol: 'tcp' }) as const
   const mixed = new NetworkWorld().found('ash')
@@ -219,9 +231,11 @@ test('a pod in the network of its node is found at the address of the node', () 
   workload('other', 80, 9_200).settle()
   const known = indexNames(mixed.view('ash'))
   const { address } = mixed.state.nodes.get(id('ash'))!
-  assert.equal(ask('same', 'A', IN_DEFAULT, known), [`A ${address} ttl 5`])
-  assert.equal(ask('_http._tcp.same', 'SRV', IN_DEFAULT, known), ['SRV same-1.same.default.tutti:9100 ttl 5'])
-  assert.is(ask('other', 'A', IN_DEFAULT, known), 'unknown')
+  assert.equal(lookUp('same', 'A', IN_DEFAULT, known), [`A ${address} ttl 5`])
+  assert.equal(lookUp('_http._tcp.same', 'SRV', IN_DEFAULT, known), [
+    'SRV same-1.same.default.tutti:9100 ttl 5',
+  ])
+  assert.is(lookUp('other', 'A', IN_DEFAULT, known), 'unknown')
 })
 
 test.run()

@@ -1,4 +1,4 @@
-/** Which name servers a machine asks. */
+/** Which upstream name servers a node uses. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,15 +12,15 @@ const file = join(directory, 'resolv.conf')
 const clock = virtualClock()
 const nameServers = hostNameServers({ clock, isOwn: address => address.startsWith('10.80.'), file })
 
-/** What is asked a while after the file was written. Null: there is no such file. */
-const askedWith = async (text: string | null): Promise<readonly string[]> => {
+/** Writes resolv.conf, or removes it if `text` is null, and returns the name servers two seconds later. */
+const serversFor = async (text: string | null): Promise<readonly string[]> => {
   rmSync(file, { force: true })
   if (text !== null) writeFileSync(file, text)
   clock.advance(2_000)
   return (await nameServers()).map(({ address, port }) => `${address} ${port}`)
 }
 
-test('those of resolv.conf are asked, three at most, and never this DNS itself', async () => {
+test('at most three name servers of resolv.conf are used, and never the cluster DNS itself', async () => {
   const text = `# nameserver 192.0.2.9
 search example.org
 nameserver 10.80.1.1
@@ -29,17 +29,17 @@ nameserver 192.0.2.1
 nameserver printer
 nameserver fe80::1%eth0
 nameserver 192.0.2.4`
-  assert.equal(await askedWith(text), ['192.0.2.1 53', '2001:db8::1 53', 'fe80::1%eth0 53'])
+  assert.equal(await serversFor(text), ['192.0.2.1 53', '2001:db8::1 53', 'fe80::1%eth0 53'])
 })
 
-test('the file is read again, and may be missing', async () => {
-  assert.equal(await askedWith('nameserver 192.0.2.1'), ['192.0.2.1 53'])
-  assert.equal(await askedWith('nameserver 192.0.2.2'), ['192.0.2.2 53'])
-  assert.equal(await askedWith(null), [])
+test('resolv.conf is reloaded, and may be missing', async () => {
+  assert.equal(await serversFor('nameserver 192.0.2.1'), ['192.0.2.1 53'])
+  assert.equal(await serversFor('nameserver 192.0.2.2'), ['192.0.2.2 53'])
+  assert.equal(await serversFor(null), [])
 })
 
-test('systemd-resolved is asked itself, because it routes names to the servers of VPNs', async () => {
-  assert.equal(await askedWith('nameserver 127.0.0.53'), ['127.0.0.53 53'])
+test('the systemd-resolved stub is used directly, because it routes names to the servers of VPNs', async () => {
+  assert.equal(await serversFor('nameserver 127.0.0.53'), ['127.0.0.53 53'])
 })
 
 test.after(() => rmSync(directory, { recursive: true }))

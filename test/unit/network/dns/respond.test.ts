@@ -1,4 +1,4 @@
-/** What DNS does with a message: answers it, passes it on, or ignores it. */
+/** How the DNS server handles a message: it responds, forwards the query upstream, or ignores it. */
 import packet from 'dns-packet'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -20,7 +20,7 @@ world.ok({
   checkIndex: null,
 })
 
-const ask = (name: string, type = 'A'): Buffer =>
+const encodeQuery = (name: string, type = 'A'): Buffer =>
   packet.encode({ type: 'query', id: 77, flags: RECURSION, questions: [{ name, type }] })
 
 const responderWith = (forward: Forward) => {
@@ -31,43 +31,47 @@ const responderWith = (forward: Forward) => {
 
 const resultOf = (reply: Buffer | null): number | null => (reply === null ? null : reply.readUInt16BE(2) & 15)
 
-test('names of the cluster need no other name server, and each address comes first in turn', async () => {
-  const respond = responderWith(() => Promise.reject(new Error('it was asked')))
+test('cluster names are resolved without an upstream server, with addresses in round-robin order', async () => {
+  const respond = responderWith(() => Promise.reject(new Error('the query was forwarded')))
   const first = async (): Promise<unknown> =>
-    packet.decode((await respond(ask('web'), POD, 'datagram'))!).answers[0]?.data
+    packet.decode((await respond(encodeQuery('web'), POD, 'datagram'))!).answers[0]?.data
   assert.equal([await first(), await first(), await first()], [POD, OTHER_POD, POD])
 })
 
-test('strangers get no answer', async () => {
-  const respond = responderWith(async () => ask('web'))
-  assert.is(await respond(ask('web'), '192.0.2.1', 'datagram'), null)
-  assert.is(await respond(ask('example.org'), '192.0.2.1', 'stream'), null)
+test('clients outside the cluster get no response', async () => {
+  const respond = responderWith(async () => encodeQuery('web'))
+  assert.is(await respond(encodeQuery('web'), '192.0.2.1', 'datagram'), null)
+  assert.is(await respond(encodeQuery('example.org'), '192.0.2.1', 'stream'), null)
 })
 
-test('a question for another name is passed on as it is', async () => {
-  const asked: Buffer[] = []
-  const respond = responderWith(async question => {
-    asked.push(question)
-    return question
+test('a query for an external name is forwarded unchanged', async () => {
+  const forwarded: Buffer[] = []
+  const respond = responderWith(async query => {
+    forwarded.push(query)
+    return query
   })
-  const question = ask('Example.org', 'TXT')
-  assert.equal(await respond(question, POD, 'datagram'), question)
-  assert.equal(asked, [question])
-  assert.is(resultOf(await responderWith(async () => null)(question, POD, 'datagram')), FAILED)
-  assert.is(resultOf(await respond(ask('example.org', 'AXFR'), POD, 'stream')), REFUSED, 'a whole zone')
+  const query = encodeQuery('Example.org', 'TXT')
+  assert.equal(await respond(query, POD, 'datagram'), query)
+  assert.equal(forwarded, [query])
+  assert.is(resultOf(await responderWith(async () => null)(query, POD, 'datagram')), FAILED)
+  assert.is(
+    resultOf(await respond(encodeQuery('example.org', 'AXFR'), POD, 'stream')),
+    REFUSED,
+    'zone transfers are refused',
+  )
 })
 
-test('an alias comes with what other name servers say of its host', async () => {
+test('a CNAME to an external host is returned with the upstream records of that host', async () => {
   const answers = [
     { type: 'CNAME', name: 'mx.example.org', ttl: 60, data: 'mx1.example.org' },
     { type: 'A', name: 'mx1.example.org', ttl: 60, data: '192.0.2.7' },
   ]
-  const respond = responderWith(async question => {
-    const { id, flags, questions } = packet.decode(question)
+  const respond = responderWith(async query => {
+    const { id, flags, questions } = packet.decode(query)
     assert.is(questions[0]?.name, 'mx.example.org')
     return packet.encode({ type: 'response', id, flags, questions, answers })
   })
-  const reply = packet.decode((await respond(ask('mail'), POD, 'datagram'))!)
+  const reply = packet.decode((await respond(encodeQuery('mail'), POD, 'datagram'))!)
   assert.is(reply.id, 77)
   assert.equal(
     reply.answers.map(({ name, data }) => [name, data]),
@@ -79,27 +83,27 @@ test('an alias comes with what other name servers say of its host', async () => 
   )
 })
 
-test('one client with many open questions does not keep others waiting', async () => {
+test('a client with many pending queries does not block other clients', async () => {
   const open: ((answer: null) => void)[] = []
   const respond = responderWith(() => new Promise(resolve => open.push(resolve)))
-  const waiting = Array.from({ length: 150 }, () => respond(ask('slow.example.org'), POD, 'datagram'))
+  const waiting = Array.from({ length: 150 }, () => respond(encodeQuery('slow.example.org'), POD, 'datagram'))
   assert.is(open.length, 100)
   assert.is(resultOf((await waiting[149]) ?? null), FAILED)
-  const other = respond(ask('slow.example.org'), OTHER_POD, 'datagram')
+  const other = respond(encodeQuery('slow.example.org'), OTHER_POD, 'datagram')
   assert.is(open.length, 101)
   for (const answer of open) answer(null)
   await Promise.all([...waiting, other])
-  void respond(ask('slow.example.org'), POD, 'datagram')
-  assert.is(open.length, 102, 'answered questions no longer count')
+  void respond(encodeQuery('slow.example.org'), POD, 'datagram')
+  assert.is(open.length, 102, 'completed queries no longer count against the limit')
 })
 
-test('ten thousand broken messages get an answer or none, and never an error', async () => {
+test('ten thousand malformed messages never make the responder throw', async () => {
   let count = 0
-  const respond = responderWith(async question => {
+  const respond = responderWith(async query => {
     count++
-    return brokenBytes(question, [question], dice) as Buffer
+    return brokenBytes(query, [query], rng) as Buffer
   })
-  const dice = prng(1)
+  const rng = prng(1)
   const options = packet.answer.encode({ name: '.', type: 'OPT', udpPayloadSize: 1_232 })
   const samples = [
     'web',
@@ -109,19 +113,19 @@ test('ten thousand broken messages get an answer or none, and never an error', a
     '_http._tcp.web.default.svc.cluster.local',
     '2.1.80.10.in-addr.arpa',
   ]
-    .flatMap(name => ['A', 'SRV', 'ANY', 'PTR', 'TXT'].map(type => ask(name, type)))
-    .flatMap(question => {
-      const longer = Buffer.concat([question, options])
+    .flatMap(name => ['A', 'SRV', 'ANY', 'PTR', 'TXT'].map(type => encodeQuery(name, type)))
+    .flatMap(query => {
+      const longer = Buffer.concat([query, options])
       longer.writeUInt16BE(1, 10)
-      return [question, longer]
+      return [query, longer]
     })
   for (let round = 0; round < 10_000; round++) {
-    const message = Buffer.from(brokenBytes(dice.pick(samples), samples, dice))
-    const reply = await respond(message, POD, dice.pick(['datagram', 'stream'] as const))
+    const message = Buffer.from(brokenBytes(rng.pick(samples), samples, rng))
+    const reply = await respond(message, POD, rng.pick(['datagram', 'stream'] as const))
     if (reply !== null && reply.length >= 12 && message.length >= 12)
-      assert.ok(reply.length <= 65_535, 'a message has a limit')
+      assert.ok(reply.length <= 65_535, 'a response fits into 65,535 bytes')
   }
-  assert.ok(count > 500, `${count} questions were passed on`)
+  assert.ok(count > 500, `${count} queries were forwarded`)
 })
 
 test.run()

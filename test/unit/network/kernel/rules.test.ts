@@ -1,4 +1,4 @@
-/** The packet filter's rules as text: `rules.nft` is what `nft` gets for the view of `views.ts`. */
+/** The generated packet filter rules. `rules.nft` is the expected input of `nft` for the view in `views.ts`. */
 import { readFileSync } from 'node:fs'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -10,25 +10,25 @@ import { nodeOf, podAt, serviceOf, viewOf } from './views.ts'
 
 const options: RulesOptions = { isNewRouter: true, refusesWaiting: true, hasZones: true, holds: () => true }
 const fileOf = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8')
-const ruled = (services: readonly ServiceView[], over: Partial<RulesOptions> = {}) =>
+const rulesFor = (services: readonly ServiceView[], over: Partial<RulesOptions> = {}) =>
   buildRules(viewOf({ services }), { ...options, ...over })
-const keysOf = (...asked: Parameters<typeof ruled>) => {
-  const { services, published } = ruled(...asked).elements
+const keysOf = (...args: Parameters<typeof rulesFor>) => {
+  const { services, published } = rulesFor(...args).elements
   return [...services.keys(), ...published.keys()]
 }
 
-test('the whole text has members, services and the guard', () => {
+test('the full nftables ruleset matches rules.nft', () => {
   assert.fixture(formatRuleset(buildRules(viewOf(), options)), fileOf('rules.nft'))
 })
 
-test('without nftables, iptables guards the pods', () => {
+test('the iptables fallback rules match rules.iptables', () => {
   assert.fixture(restoreText(allChains(viewOf(), false)), fileOf('rules.iptables'))
 })
 
 test('a change replaces the chain of one service, and nothing else', () => {
   const both = [podAt('10.80.1.2', 1), podAt('10.81.2.9', 258)]
-  const before = ruled([serviceOf('api', both, { address: '10.84.1.2' }), serviceOf('web', both)])
-  const after = ruled([serviceOf('api', both, { address: '10.84.1.2' }), serviceOf('web', both.slice(1))])
+  const before = rulesFor([serviceOf('api', both, { address: '10.84.1.2' }), serviceOf('web', both)])
+  const after = rulesFor([serviceOf('api', both, { address: '10.84.1.2' }), serviceOf('web', both.slice(1))])
   const chain = [...after.chains].find(([name, rule]) => before.chains.get(name) !== rule)![0]
   assert.is(
     formatChanges(before, after),
@@ -39,11 +39,11 @@ add rule ip tutti ${chain} meta l4proto tcp dnat ip to numgen random mod 1 map {
   assert.is(formatChanges(after, after), '')
 })
 
-test('a service without ready pods leaves the kernel, elements first', () => {
-  const before = ruled([serviceOf('web', [podAt('10.80.1.2', 1)])])
+test('a service without ready pods is removed from the kernel, map elements before chains', () => {
+  const before = rulesFor([serviceOf('web', [podAt('10.80.1.2', 1)])])
   const [chain] = before.chains.keys()
   assert.is(
-    formatChanges(before, ruled([serviceOf('web', [])])),
+    formatChanges(before, rulesFor([serviceOf('web', [])])),
     `delete element ip tutti services { 10.84.1.1 . tcp . 80 }
 delete element ip tutti published { tcp . 8000 }
 delete chain ip tutti ${chain}
@@ -51,25 +51,29 @@ delete chain ip tutti ${chain}
   )
 })
 
-test('the kernel only forwards what it can', () => {
+test('only services that the kernel can forward get kernel rules', () => {
   const pod = podAt('10.80.1.2', 1)
   const [virtual, published] = ['10.84.1.1 . tcp . 80', 'tcp . 8000']
   assert.equal(keysOf([serviceOf('web', [pod])]), [virtual, published])
   assert.equal(
     keysOf([serviceOf('web', [pod])], { holds: () => false }),
     [virtual],
-    'a port of another program',
+    'another process holds the port',
   )
   assert.equal(keysOf([serviceOf('web', [pod, { ...pod, own: null }])]), [virtual], 'a pod with host ports')
-  assert.equal(keysOf([serviceOf('web', [pod], { sleeper: 'web' })]), [], 'a workload that sleeps')
+  assert.equal(keysOf([serviceOf('web', [pod], { sleeper: 'web' })]), [], 'a workload that scales to zero')
   const outside = { pod: null, node: null, own: null }
   assert.equal(keysOf([serviceOf('db', [{ ...outside, host: { address: 'fd00::1', port: 80 } }])]), [])
   assert.equal(keysOf([serviceOf('db', [{ ...outside, host: { address: '127.0.0.1', port: 80 } }])]), [])
   const local = { spec: { localOnly: true } } as const
-  assert.equal(keysOf([serviceOf('web', [podAt('10.81.2.9', 258)], local)]), [], 'only pods elsewhere')
+  assert.equal(
+    keysOf([serviceOf('web', [podAt('10.81.2.9', 258)], local)]),
+    [],
+    'a local-only service without local pods',
+  )
 })
 
-test('a node that has left is in no set', () => {
+test('a node that has left is removed from all sets', () => {
   const before = buildRules(viewOf(), options)
   const after = buildRules(viewOf({ others: [nodeOf(258)] }), options)
   assert.is(

@@ -1,4 +1,7 @@
-/** What connects a node with the pods of the others, as commands and configurations. No test runs them. */
+/**
+ * The commands and configuration of the overlay network that connects a node to the pods of other nodes. No test
+ * applies them.
+ */
 import { execFileSync } from 'node:child_process'
 import { createPrivateKey, createPublicKey } from 'node:crypto'
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -25,7 +28,7 @@ const withKey = (number: number): NetworkNode =>
     network: { pods: 'addresses', services: 'kernel', encryptionKey: `${String(number).padStart(43, 'A')}=` },
   })
 
-test('a node has a way to the pods of another, and one for replies to clients outside', () => {
+test('each peer gets a route to its pods, and a routing table for replies to external clients', () => {
   assert.equal(peerLines(viewOf(), nodeOf(258)), {
     bridge: ['fdb replace 02:74:74:00:01:02 dev tuttivx dst 10.0.1.2'],
     ip: [
@@ -36,7 +39,7 @@ test('a node has a way to the pods of another, and one for replies to clients ou
   })
 })
 
-test('the rules of a large cluster stay before those of the machine', () => {
+test("the routing rules of a large cluster take precedence over the machine's main table", () => {
   assert.is(lastRuleOf({ ranges }), 8724)
   assert.ok(lastRuleOf({ ranges: { ...ranges, pods: '10.0.0.0/8' } }) < 32_766)
 })
@@ -69,14 +72,14 @@ AllowedIPs = 10.80.2.0/32
   ])
 })
 
-test('the key for WireGuard is made once, and only its owner may read it', async () => {
+test('the WireGuard key is generated once, and only its owner may read it', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tutti-key-'))
   try {
-    const made = await loadWireguardKey(directory)
-    assert.equal(await loadWireguardKey(directory), made)
+    const generated = await loadWireguardKey(directory)
+    assert.equal(await loadWireguardKey(directory), generated)
     assert.is(statSync(join(directory, 'wireguard.key')).mode & 0o777, 0o600)
     const urlText = (key: string) => Buffer.from(key, 'base64').toString('base64url')
-    const [d, x] = [urlText(made.privateKey), urlText(made.publicKey)]
+    const [d, x] = [urlText(generated.privateKey), urlText(generated.publicKey)]
     const key = createPrivateKey({ key: { kty: 'OKP', crv: 'X25519', d, x }, format: 'jwk' })
     assert.is(createPublicKey(key).export({ format: 'jwk' }).x, x)
   } finally {
@@ -84,7 +87,7 @@ test('the key for WireGuard is made once, and only its owner may read it', async
   }
 })
 
-test('default routes and Tutti’s own are no obstacle, and a founder learns a free range', () => {
+test("default routes and Tutti's own routes are no CIDR conflict, and a founding node is offered a free range", () => {
   const refusalOf = (routes: readonly Route[], isFounder = true): string | undefined => {
     try {
       checkRanges(ranges, routes, { isFounder })
@@ -104,7 +107,7 @@ test('default routes and Tutti’s own are no obstacle, and a founder learns a f
   assert.equal(freeRanges([{ dst: '10.0.0.0/8' }]), { pods: '172.24.0.0/14', services: '172.28.0.0/16' })
 })
 
-test('connections to pods that are gone begin anew', async () => {
+test('conntrack entries of departed pods are flushed', async () => {
   const [here, there] = [podAt('10.80.1.2', 1), podAt('10.81.2.9', 258)]
   const before = viewOf({ others: [nodeOf(258)] })
   assert.equal(findDeparted(before, before), [])
@@ -117,7 +120,7 @@ test('connections to pods that are gone begin anew', async () => {
   const commandsFor = async (pods: readonly string[]): Promise<string> => {
     const file = join(folder, 'commands')
     writeFileSync(file, '')
-    // It fails, as the real one does when there are no connections.
+    // The fake conntrack exits with 1, as the real one does when no entry matches.
     writeFileSync(join(folder, 'conntrack'), `#!/bin/sh\necho "$*" >>${file}; exit 1`, { mode: 0o755 })
     const env = { PATH: `${folder}:${process.env.PATH}` }
     await flushConntrack(
@@ -132,30 +135,34 @@ test('connections to pods that are gone begin anew', async () => {
     assert.is(await commandsFor(dead), `${waiting} --reply-src 10.81.2.9\n-D -p udp --reply-src 10.81.2.9\n`)
     const many = Array.from({ length: 20 }, (_, number) => `10.81.2.${number}`)
     const udp = many.map(address => `-D -p udp --reply-src ${address}\n`)
-    assert.is(await commandsFor(many), `${waiting}\n${udp.join('')}`, 'all that wait at once')
+    assert.is(
+      await commandsFor(many),
+      `${waiting}\n${udp.join('')}`,
+      'one command flushes all SYN_SENT entries',
+    )
   } finally {
     rmSync(folder, { recursive: true })
   }
 })
 
-test('a pod that leaves may first answer who is connecting to it', async () => {
+test('the conntrack flush is delayed, so that a departing pod can complete pending handshakes', async () => {
   const clock = virtualClock()
-  const forgotten: string[] = []
-  const forget = createFlusher(async (_, args) => {
-    forgotten.push(args.at(-1)!)
+  const flushed: string[] = []
+  const flush = createFlusher(async (_, args) => {
+    flushed.push(args.at(-1)!)
     return ''
   }, clock)
-  const first = forget(['10.81.2.9'])
-  void forget(['10.81.2.10'])
+  const first = flush(['10.81.2.9'])
+  void flush(['10.81.2.10'])
   clock.advance(250)
   await new Promise(setImmediate)
-  assert.equal(forgotten, [])
+  assert.equal(flushed, [])
   clock.advance(50)
   await new Promise(setImmediate)
-  assert.equal(forgotten, ['10.81.2.9'])
+  assert.equal(flushed, ['10.81.2.9'])
   clock.advance(300)
   await first
-  assert.equal(forgotten, ['10.81.2.9', '10.81.2.10'])
+  assert.equal(flushed, ['10.81.2.9', '10.81.2.10'])
 })
 
 test.run()

@@ -1,4 +1,4 @@
-/** What three nodes of a cluster see, for the tests of the kernel's texts. */
+/** Network views of a small cluster, as fixtures for the tests of generated kernel rules. */
 import type { NetworkNode, NetworkView } from '../../../../node/network/view.ts'
 import {
   type Endpoint,
@@ -47,7 +47,7 @@ export const serviceOf = (
   ...over,
 })
 
-/** Of node 1. Node 2 is dead, and node 3 has only host ports. */
+/** The view from node 1. Node 2 is dead, and node 3 has only host ports. */
 export const viewOf = (over: Partial<NetworkView> = {}): NetworkView => ({
   cluster: 'test',
   ranges,

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { defaultOptions } from '../../../../raft/index.ts'
 import { RaftFleet, TICK_MS } from '../../../harness/raft/fleet.ts'
 
-/** Long enough until all learners have upstreams. */
+/** Enough ticks for all learners to get upstreams. */
 const SETTLED = 60
 const { heartbeatTicks, idleHeartbeatTicks } = defaultOptions(TICK_MS)
 
@@ -46,11 +46,11 @@ test('the leader replicates directly to all voters and directLearnersMax learner
 })
 
 test('with more learners, each reports less often, and the leader expects that', () => {
-  const seldomest = (fleet: RaftFleet): number =>
+  const longestInterval = (fleet: RaftFleet): number =>
     Math.max(...fleet.leader.raft!.status().peers.map(({ contactTicks }) => contactTicks))
-  assert.is(seldomest(settled(13)), 16)
-  assert.is(seldomest(settled(105)), 56)
-  assert.is(seldomest(settled(106)), 60)
+  assert.is(longestInterval(settled(13)), 16)
+  assert.is(longestInterval(settled(105)), 56)
+  assert.is(longestInterval(settled(106)), 60)
   const fleet = settled(250)
   for (let tick = 0; tick < 20; tick++) {
     fleet.pass(1)
@@ -59,7 +59,7 @@ test('with more learners, each reports less often, and the leader expects that',
   }
 })
 
-test('a learner answers at once when it is asked, however seldom it reports', () => {
+test('a learner responds at once when the leader contacts it, however long its report interval', () => {
   const fleet = settled(250)
   const peerOf = (id: string) => fleet.leader.raft!.status().peers.find(peer => peer.id === id)!
   const { id } = fleet.leader.raft!.status().peers.find(peer => peer.ticksSinceHeard > 20)!
@@ -110,7 +110,10 @@ test('many reads on the leader cause few messages between relays', () => {
   const fleet = settled(50)
   const before = fleet.sent.get('pulled')!
   fleet.read(100)
-  assert.ok(fleet.sent.get('pulled')! - before <= 37, 'each of the 37 hears of at most one of the rounds')
+  assert.ok(
+    fleet.sent.get('pulled')! - before <= 37,
+    'each of the 37 relayed learners receives at most one heartbeat round',
+  )
   fleet.pass(idleHeartbeatTicks)
   for (const node of fleet.nodes) assert.ok(node.raft!.status().ticksSinceLeader <= idleHeartbeatTicks + 1)
 })

@@ -3,43 +3,43 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { placeInTree, type TreeNode } from '../../../../raft/relay/tree.ts'
 
-const fed = (id: string): TreeNode => ({ id, upstream: null, isFit: true })
+const direct = (id: string): TreeNode => ({ id, upstream: null, isFit: true })
 const below = (id: string, upstream: string): TreeNode => ({ id, upstream, isFit: true })
 const unfit = (node: TreeNode): TreeNode => ({ ...node, isFit: false })
 
 test('a learner gets the least busy direct peer as its upstream', () => {
-  const nodes = [fed('a'), fed('b'), fed('c'), below('x', 'a'), fed('n')]
+  const nodes = [direct('a'), direct('b'), direct('c'), below('x', 'a'), direct('n')]
   assert.is(placeInTree(nodes, 'n', 2)?.upstreams[0], 'b')
   assert.is(placeInTree(nodes, 'n', 2)?.depth, 2)
 })
 
 test('if all direct peers are full, a learner pulls from another learner', () => {
-  const nodes = [fed('a'), fed('b'), below('x', 'a'), below('y', 'b'), fed('n')]
-  const place = placeInTree(nodes, 'n', 1)
-  assert.is(place?.upstreams[0], 'x')
-  assert.is(place?.depth, 3)
+  const nodes = [direct('a'), direct('b'), below('x', 'a'), below('y', 'b'), direct('n')]
+  const position = placeInTree(nodes, 'n', 1)
+  assert.is(position?.upstreams[0], 'x')
+  assert.is(position?.depth, 3)
 })
 
 test('spare upstreams are direct peers, and differ between learners', () => {
-  const nodes = [fed('a'), fed('b'), fed('c'), fed('d'), unfit(fed('e'))]
-  const first = placeInTree([...nodes, fed('n')], 'n', 4)?.upstreams.slice(1) ?? []
-  const second = placeInTree([...nodes, below('n', 'a'), fed('m')], 'm', 4)?.upstreams.slice(1) ?? []
+  const nodes = [direct('a'), direct('b'), direct('c'), direct('d'), unfit(direct('e'))]
+  const first = placeInTree([...nodes, direct('n')], 'n', 4)?.upstreams.slice(1) ?? []
+  const second = placeInTree([...nodes, below('n', 'a'), direct('m')], 'm', 4)?.upstreams.slice(1) ?? []
   assert.is(first.length, 2)
   assert.is(second.length, 2)
   assert.not.equal(first, second)
   assert.not.ok([...first, ...second].includes('e'))
 })
 
-test('without a fit node that has room, there is no upstream', () => {
-  assert.is(placeInTree([fed('n')], 'n', 4), null)
-  assert.is(placeInTree([unfit(fed('a')), fed('n')], 'n', 4), null)
-  assert.is(placeInTree([fed('a'), unfit(below('x', 'a')), fed('n')], 'n', 1), null)
+test('without a fit node that has spare fan-out, there is no upstream', () => {
+  assert.is(placeInTree([direct('n')], 'n', 4), null)
+  assert.is(placeInTree([unfit(direct('a')), direct('n')], 'n', 4), null)
+  assert.is(placeInTree([direct('a'), unfit(below('x', 'a')), direct('n')], 'n', 1), null)
 })
 
 test('a learner never gets itself, a cycle, or a node without a known path as upstream', () => {
-  const own = [fed('a'), below('x', 'n'), below('y', 'x'), below('z', 'a'), fed('n')]
+  const own = [direct('a'), below('x', 'n'), below('y', 'x'), below('z', 'a'), direct('n')]
   assert.equal(placeInTree(own, 'n', 1)?.upstreams, ['z', 'a'])
-  const lost = [below('x', 'y'), below('y', 'x'), below('z', 'gone'), fed('n')]
+  const lost = [below('x', 'y'), below('y', 'x'), below('z', 'gone'), direct('n')]
   assert.is(placeInTree(lost, 'n', 9), null)
 })
 
@@ -47,16 +47,16 @@ test('in a growing tree, each node has a path to the leader and at most fanOut d
   const grown = fc.record({ roots: fc.integer({ min: 1, max: 6 }), fanOut: fc.integer({ min: 1, max: 5 }) })
   fc.assert(
     fc.property(grown, fc.integer({ min: 1, max: 60 }), ({ roots, fanOut }, learners) => {
-      const nodes = Array.from({ length: roots }, (_, position) => fed(`r${position}`))
+      const nodes = Array.from({ length: roots }, (_, position) => direct(`r${position}`))
       for (let i = 0; i < learners; i++) {
-        const place = placeInTree([...nodes, fed(`n${i}`)], `n${i}`, fanOut)
-        assert.ok(place, 'there is always room further down')
-        nodes.push(below(`n${i}`, place.upstreams[0]!))
+        const position = placeInTree([...nodes, direct(`n${i}`)], `n${i}`, fanOut)
+        assert.ok(position, 'a deeper level always has spare fan-out')
+        nodes.push(below(`n${i}`, position.upstreams[0]!))
       }
       for (const { id } of nodes)
         assert.ok(
           nodes.filter(({ upstream }) => upstream === id).length <= fanOut,
-          `${id} is not overcrowded`,
+          `${id} has at most fanOut downstreams`,
         )
       const depthMax = Math.max(...nodes.map(node => depthOf(nodes, node)))
       assert.ok(fanOut === 1 || depthMax <= 2 + Math.log(learners / roots + 1) / Math.log(fanOut) + 1)
