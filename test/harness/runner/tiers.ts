@@ -25,7 +25,7 @@ export const TIER_PATHS: Readonly<Record<Tier, readonly string[]>> = {
     'test/simulation/',
     // Simulations of one core or algorithm over many seeds.
     'test/unit/consensus/recovery-random.test.ts',
-    'test/unit/control/quorum-keeper-properties.test.ts',
+    'test/unit/control/voter-selection-properties.test.ts',
     'test/unit/fuzz.test.ts',
     'test/unit/gossip/scale.test.ts',
     'test/unit/harness/linearizable.test.ts',

@@ -50,7 +50,7 @@ test('followers learn of a commit at once, not with the next heartbeat', async (
 
 test('a proposal lost in transit to the leader is retried and applied once', async () => {
   const world = await createCluster(['a', 'b', 'c'])
-  world.losePropositions(3)
+  world.dropProposals(3)
   const follower = world.nodes.get('c')!
   const outcomes = await Promise.all(
     Array.from({ length: 10 }, (_, i) =>
@@ -65,10 +65,10 @@ test('a write in flight is retried at once when the connection to the leader bre
   const world = await createCluster(['a', 'b', 'c'])
   const leader = world.leader()
   const follower = world.nodes.get(leader.id === 'b' ? 'c' : 'b')!
-  world.losePropositions(1)
+  world.dropProposals(1)
   const writing = follower.consensus.submit(tokenCommand('again'), { timeoutMs: 8_000 })
   await world.pass(10)
-  world.losePropositions(0)
+  world.dropProposals(0)
   const peers = new Set(['a', 'b', 'c'])
   follower.transport.admit(new Set([...peers].filter(id => id !== leader.id)))
   follower.transport.admit(peers)

@@ -49,7 +49,7 @@ export type World = {
   /** The fsync of this node's next snapshot fails. */
   breakSnapshots(id: string): void
   /** Drops one in `every` messages of the `propose` channel. 0 drops none. */
-  losePropositions(every: number): void
+  dropProposals(every: number): void
   /** Sends a message on the `propose` channel as `from`, and resolves with the response. */
   propose(from: string, to: string, message: unknown): Promise<unknown>
   until(what: string, condition: () => boolean, withinMs?: number): Promise<void>
@@ -144,7 +144,7 @@ export const createWorld = (options: ConsensusOptions = {}, seed = 1): World => 
     syncs: id => syncs.get(id) ?? [],
     breakDisk: id => void broken.add(id),
     breakSnapshots: id => void unsynced.add(id),
-    losePropositions(every) {
+    dropProposals(every) {
       loseEvery = every
     },
     propose(from, to, message) {

@@ -9,7 +9,7 @@ const named = (count: number): NodeId[] => Array.from({ length: count }, (_, i) 
 
 /** The members that were declared dead so far. */
 const declaredDead = (cluster: Cluster): NodeId[] =>
-  cluster.witnessed.flatMap(({ fact }) => (fact.type === 'member-dead' ? [fact.member.id] : []))
+  cluster.recordedFacts.flatMap(({ fact }) => (fact.type === 'member-dead' ? [fact.member.id] : []))
 
 /** Compares the view of each live node with the truth. */
 function assertTruthIsKnown(cluster: Cluster, seed: number): void {
@@ -205,12 +205,12 @@ test('a joining node learns all members from a single one', () => {
   const cluster = new Cluster(6, lan(5))
   cluster.startAll(named(4))
   cluster.run(1_000)
-  cluster.tell('n2', { type: 'setAddresses', addresses: ['moved:1'] })
+  cluster.step('n2', { type: 'setAddresses', addresses: ['moved:1'] })
   cluster.run(3_000)
-  for (const id of named(4)) cluster.tell(id, { type: 'admit', id: 'n4', addresses: [], metadata: {} })
+  for (const id of named(4)) cluster.step(id, { type: 'admit', id: 'n4', addresses: [], metadata: {} })
   cluster.add('n4')
-  cluster.tell('n4', { type: 'start' })
-  cluster.tell('n4', { type: 'join', members: cluster.node('n0').swim.members() })
+  cluster.step('n4', { type: 'start' })
+  cluster.step('n4', { type: 'join', members: cluster.node('n0').swim.members() })
   cluster.run(1_000)
   assertTruthIsKnown(cluster, 6)
   assert.equal(

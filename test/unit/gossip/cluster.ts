@@ -12,7 +12,7 @@ import {
 } from '../../../gossip/index.ts'
 import { prng } from '../../harness/prng.ts'
 
-export const dice = (seed: number): (() => number) => prng(seed).random
+export const seededRandom = (seed: number): (() => number) => prng(seed).random
 
 export const member = (id: NodeId, change: Partial<Member> = {}): Member => ({
   id,
@@ -34,11 +34,11 @@ type Event = { readonly atMs: number; readonly order: number; readonly run: () =
 /** An input without its time, which is added on delivery. */
 type UntimedInput = Input extends infer I ? (I extends Input ? Omit<I, 'nowMs'> : never) : never
 
-export type Witnessed = { readonly atMs: number; readonly by: NodeId; readonly fact: Fact }
+export type RecordedFact = { readonly atMs: number; readonly by: NodeId; readonly fact: Fact }
 
 export class Cluster {
   readonly nodes = new Map<NodeId, Node>()
-  readonly witnessed: Witnessed[] = []
+  readonly recordedFacts: RecordedFact[] = []
   nowMs = 0
   lossRate = 0
   latencyMsMax = 5
@@ -57,7 +57,7 @@ export class Cluster {
   #order = 0
 
   constructor(seed: number, options: Options) {
-    this.#random = dice(seed)
+    this.#random = seededRandom(seed)
     this.#options = options
   }
 
@@ -65,8 +65,8 @@ export class Cluster {
   startAll(ids: readonly NodeId[]): void {
     for (const id of ids) this.add(id)
     for (const id of ids) {
-      for (const other of ids) this.tell(id, { type: 'admit', id: other, addresses: [], metadata: {} })
-      this.tell(id, { type: 'start' })
+      for (const other of ids) this.step(id, { type: 'admit', id: other, addresses: [], metadata: {} })
+      this.step(id, { type: 'start' })
     }
   }
 
@@ -93,8 +93,8 @@ export class Cluster {
     for (const other of this.nodes.keys()) {
       if (other === id) continue
       this.later(1, () => {
-        this.tell(other, { type: 'peerDisconnected', id })
-        this.tell(other, { type: 'peerUnreachable', id })
+        this.step(other, { type: 'peerDisconnected', id })
+        this.step(other, { type: 'peerUnreachable', id })
       })
     }
   }
@@ -103,8 +103,8 @@ export class Cluster {
   restart(id: NodeId): void {
     this.add(id)
     for (const other of this.nodes.keys())
-      this.tell(id, { type: 'admit', id: other, addresses: [], metadata: {} })
-    this.tell(id, { type: 'start' })
+      this.step(id, { type: 'admit', id: other, addresses: [], metadata: {} })
+    this.step(id, { type: 'start' })
   }
 
   /** SIGSTOP for a while. Inputs wait, and timers come first afterwards, as in an event loop. */
@@ -120,7 +120,7 @@ export class Cluster {
     })
   }
 
-  tell(id: NodeId, input: UntimedInput): void {
+  step(id: NodeId, input: UntimedInput): void {
     const node = this.node(id)
     this.#deliver(node, node.generation, { ...input, nowMs: this.nowMs } as Input)
   }
@@ -161,8 +161,8 @@ export class Cluster {
     )
   }
 
-  facts(type: Fact['type']): Witnessed[] {
-    return this.witnessed.filter(({ fact }) => fact.type === type)
+  facts(type: Fact['type']): RecordedFact[] {
+    return this.recordedFacts.filter(({ fact }) => fact.type === type)
   }
 
   #newSwim(id: NodeId): Swim {
@@ -182,7 +182,7 @@ export class Cluster {
   #carryOut(node: Node, effects: Effects): void {
     const generation = node.generation
     for (const fact of effects.facts) {
-      this.witnessed.push({ atMs: this.nowMs, by: node.id, fact })
+      this.recordedFacts.push({ atMs: this.nowMs, by: node.id, fact })
       this.onFact(node.id, fact)
     }
     for (const { to, message } of effects.send) {

@@ -135,7 +135,7 @@ test('leave: a member that leaves is not probed', () => {
   assertRecorded(
     'leave',
     transcript(cluster => {
-      cluster.tell('c', { type: 'leave' })
+      cluster.step('c', { type: 'leave' })
       cluster.run(500)
     }),
   )
@@ -195,7 +195,7 @@ test('hearsay: after a single accusation the other members probe the suspect', (
     transcript(cluster => {
       const member = { ...cluster.node('c').swim.status().self, state: 'dead' } as const
       const message = { type: 'gossip', rumors: [{ member, by: 'b' }] } as const
-      cluster.tell('a', { type: 'receive', from: 'b', message })
+      cluster.step('a', { type: 'receive', from: 'b', message })
       cluster.run(400)
     }),
   )
@@ -217,7 +217,7 @@ test('hint: a closed connection only causes a probe', () => {
   assertRecorded(
     'hint',
     transcript(cluster => {
-      cluster.tell('a', { type: 'peerDisconnected', id: 'c' })
+      cluster.step('a', { type: 'peerDisconnected', id: 'c' })
       cluster.run(200)
     }),
   )
@@ -239,9 +239,9 @@ test('return: a node that left comes back with a higher incarnation', () => {
   assertRecorded(
     'return',
     transcript(cluster => {
-      cluster.tell('c', { type: 'leave' })
+      cluster.step('c', { type: 'leave' })
       cluster.run(300)
-      cluster.tell('c', { type: 'start' })
+      cluster.step('c', { type: 'start' })
       cluster.run(200)
     }),
   )

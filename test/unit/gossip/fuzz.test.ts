@@ -5,12 +5,12 @@ import * as assert from 'uvu/assert'
 import { isMessage, isRumor, lan, type Member, type Message, Swim } from '../../../gossip/index.ts'
 import { isRunning } from '../../../gossip/member.ts'
 import { decode, encode } from '../../../node/encoding/codec.ts'
-import { Cluster, dice, member } from './cluster.ts'
+import { Cluster, member, seededRandom } from './cluster.ts'
 
 const PEERS = ['b', 'c', 'd']
 
 const started = (): Swim => {
-  const swim = new Swim(member('a'), lan(4), dice(3))
+  const swim = new Swim(member('a'), lan(4), seededRandom(3))
   swim.step({ type: 'join', nowMs: 0, members: PEERS.map(id => member(id)) })
   swim.step({ type: 'start', nowMs: 0 })
   return swim

@@ -9,7 +9,7 @@ import { checkOptions } from '../../../gossip/options.ts'
 import { Peers } from '../../../gossip/peers.ts'
 import { Rumors } from '../../../gossip/rumors.ts'
 import { suspicionTimeoutMs } from '../../../gossip/suspicion.ts'
-import { dice, member } from './cluster.ts'
+import { member, seededRandom } from './cluster.ts'
 
 const wide = { bytesMax: 1_000_000, repeatMax: 3 }
 
@@ -46,7 +46,7 @@ test('a bad local health lengthens timeouts up to a limit, and recovers', () => 
 })
 
 test('long round trips lengthen the timeouts for a peer, but a single late response does not', () => {
-  const peers = new Peers('a', dice(1))
+  const peers = new Peers('a', seededRandom(1))
   for (const id of ['b', 'c']) peers.set(member(id))
   peers.noteRoundTrip('b', 20)
   peers.noteRoundTrip('b', 220)
@@ -133,7 +133,7 @@ const createProber = (peers: Peers): (() => string | null) => {
 test('each round of probes reaches every running member', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 15 }), fc.nat(), (size, seed) => {
-      const peers = new Peers('a', dice(seed))
+      const peers = new Peers('a', seededRandom(seed))
       const ids = Array.from({ length: size }, (_, i) => `n${i}`)
       for (const id of ids) peers.set(member(id))
       const probe = createProber(peers)
@@ -149,7 +149,7 @@ test('each round of probes reaches every running member', () => {
 })
 
 test('in a large cluster only the neighbours are probed', () => {
-  const peers = new Peers('a', dice(3))
+  const peers = new Peers('a', seededRandom(3))
   for (let i = 0; i < 100; i++) peers.set(member(`n${i}`))
   const { size } = peers.neighbours
   assert.ok(size <= 14)
@@ -161,7 +161,7 @@ test('in a large cluster only the neighbours are probed', () => {
 
 test('a message of a peer postpones its probe by about a round', () => {
   for (let seed = 0; seed < 20; seed++) {
-    const peers = new Peers('a', dice(seed))
+    const peers = new Peers('a', seededRandom(seed))
     for (const id of ['b', 'c']) peers.set(member(id))
     peers.hear('b', 1_000)
     peers.hear('c', 2_000)
@@ -178,7 +178,7 @@ test('a message of a peer postpones its probe by about a round', () => {
 })
 
 test('a dead neighbour is replaced by another member', () => {
-  const peers = new Peers('a', dice(3))
+  const peers = new Peers('a', seededRandom(3))
   for (let i = 0; i < 100; i++) peers.set(member(`n${i}`))
   for (let deaths = 0; deaths < 90; deaths++) {
     const [victim] = peers.neighbours
@@ -190,7 +190,7 @@ test('a dead neighbour is replaced by another member', () => {
 })
 
 test('helpers are neighbours of both nodes first, then of either', () => {
-  const peers = new Peers('a', dice(3))
+  const peers = new Peers('a', seededRandom(3))
   for (let i = 0; i < 100; i++) peers.set(member(`n${i}`))
   const [target] = peers.neighbours
   const theirs = computeNeighbours(
@@ -212,7 +212,7 @@ test('helpers are neighbours of both nodes first, then of either', () => {
 })
 
 test('members that are dead or have left are not probed', () => {
-  const peers = new Peers('a', dice(1))
+  const peers = new Peers('a', seededRandom(1))
   peers.set(member('b', { state: 'dead' }))
   peers.set(member('c', { state: 'left' }))
   assert.is(peers.nextDue(INTERVAL_MS, 0), null)
@@ -221,7 +221,7 @@ test('members that are dead or have left are not probed', () => {
 })
 
 test('a random choice contains no member twice and only matching ones', () => {
-  const peers = new Peers('a', dice(2))
+  const peers = new Peers('a', seededRandom(2))
   for (let i = 0; i < 10; i++) peers.set(member(`n${i}`, { state: i < 4 ? 'alive' : 'dead' }))
   const ids = peers.pick(8, ({ state }) => state === 'alive').map(({ id }) => id)
   assert.equal(ids.sort(), ['n0', 'n1', 'n2', 'n3'])

@@ -5,8 +5,8 @@ import * as assert from 'uvu/assert'
 import { HashTree, pathOf } from '../../../gossip/hash-tree.ts'
 import { lan, type Member, type Message, type Rumor, Swim } from '../../../gossip/index.ts'
 import { encode } from '../../../node/encoding/codec.ts'
-import { dice, member } from './cluster.ts'
-import { Table } from './table.ts'
+import { member, seededRandom } from './cluster.ts'
+import { Driver } from './driver.ts'
 
 type Sync = Message & { readonly type: 'sync' }
 
@@ -51,7 +51,7 @@ class Pair {
 }
 
 const started = (id: string, members: readonly Member[]): Swim => {
-  const swim = new Swim(member(id), lan(members.length), dice(1))
+  const swim = new Swim(member(id), lan(members.length), seededRandom(1))
   swim.step({ type: 'join', nowMs: 0, members })
   swim.step({ type: 'start', nowMs: 0 })
   const joined: Sync = { type: 'sync', wantsReply: false, rumors: [] }
@@ -105,12 +105,12 @@ test('a lasting difference does not cause endless messages', () => {
 })
 
 test('a comparison starts with one hash, and a peer with an equal view sends no response', () => {
-  const table = new Table(['b', 'c'])
-  table.say({ type: 'receive', from: 'b', message: { type: 'sync', wantsReply: false, rumors: [] } })
-  table.wait(6_000)
-  table.forget()
-  table.say({ type: 'peerConnected', id: 'b' })
-  const request = table.sentOf('sync', 'b')[0]!
+  const driver = new Driver(['b', 'c'])
+  driver.step({ type: 'receive', from: 'b', message: { type: 'sync', wantsReply: false, rumors: [] } })
+  driver.wait(6_000)
+  driver.clearEffects()
+  driver.step({ type: 'peerConnected', id: 'b' })
+  const request = driver.sentOf('sync', 'b')[0]!
   assert.equal(
     request.parts?.map(([path]) => path),
     [''],
@@ -119,23 +119,23 @@ test('a comparison starts with one hash, and a peer with an equal view sends no 
     request.rumors.map(rumor => rumor.member.id),
     ['b', 'a'],
   )
-  table.forget()
-  table.receives('b', { type: 'sync', wantsReply: true, rumors: [], parts: request.parts ?? [] })
-  assert.equal(table.sentOf('sync'), [])
+  driver.clearEffects()
+  driver.receives('b', { type: 'sync', wantsReply: true, rumors: [], parts: request.parts ?? [] })
+  assert.equal(driver.sentOf('sync'), [])
 })
 
 test('an older node, which does not know parts, gets the whole view', () => {
-  const table = new Table(['b', 'c'])
-  table.receives('b', { type: 'sync', wantsReply: true, rumors: [] })
-  const reply = table.sentOf('sync', 'b')[0]!
+  const driver = new Driver(['b', 'c'])
+  driver.receives('b', { type: 'sync', wantsReply: true, rumors: [] })
+  const reply = driver.sentOf('sync', 'b')[0]!
   assert.is(reply.parts, undefined)
   assert.equal(reply.rumors.map(rumor => rumor.member.id).sort(), ['a', 'b', 'c'])
 })
 
 test('a whole view is sent in messages of limited size', () => {
-  const table = new Table(named(2_000))
-  table.receives('n0', { type: 'sync', wantsReply: true, rumors: [] })
-  const replies = table.sentOf('sync', 'n0')
+  const driver = new Driver(named(2_000))
+  driver.receives('n0', { type: 'sync', wantsReply: true, rumors: [] })
+  const replies = driver.sentOf('sync', 'n0')
   assert.ok(replies.length > 1)
   assert.is(new Set(replies.flatMap(({ rumors }) => rumors.map(rumor => rumor.member.id))).size, 2_001)
   for (const reply of replies) assert.ok(encode(reply).byteLength < 128 * 1_024)
@@ -144,35 +144,35 @@ test('a whole view is sent in messages of limited size', () => {
 const isNews = ({ member }: Rumor): boolean => member.incarnation > 1
 
 /** The incarnations of `id` that were sent in rounds of gossip. */
-const sentIncarnationsOf = (table: Table, id: string): number[] =>
-  table
+const sentIncarnationsOf = (driver: Driver, id: string): number[] =>
+  driver
     .sentOf('gossip')
     .flatMap(({ rumors }) => rumors)
     .filter(({ member }) => member.id === id)
     .map(({ member }) => member.incarnation)
 
 test('a joining node does not gossip the view that it receives', () => {
-  const table = new Table(['b', 'c', 'd'])
+  const driver = new Driver(['b', 'c', 'd'])
   const news = { member: member('c', { incarnation: 7 }), by: 'c' }
-  table.receives('b', { type: 'sync', wantsReply: false, rumors: [news] })
-  assert.is(table.member('c').incarnation, 7)
-  table.wait(300)
-  assert.not(sentIncarnationsOf(table, 'c').includes(7))
+  driver.receives('b', { type: 'sync', wantsReply: false, rumors: [news] })
+  assert.is(driver.member('c').incarnation, 7)
+  driver.wait(300)
+  assert.not(sentIncarnationsOf(driver, 'c').includes(7))
 })
 
 test('a published rumour is piggybacked on a few messages, without rounds of gossip', () => {
-  const table = new Table(['b', 'c', 'd'])
-  table.say({
+  const driver = new Driver(['b', 'c', 'd'])
+  driver.step({
     type: 'rumorReceived',
     from: 'b',
     rumor: { member: member('b', { incarnation: 2 }), by: 'b' },
   })
   for (let sequence = 1; sequence <= 5; sequence++)
-    table.receives('c', { type: 'ping', sequence, rumors: [] })
-  const carried = table.sentOf('ack', 'c').map(({ rumors }) => rumors.some(isNews))
+    driver.receives('c', { type: 'ping', sequence, rumors: [] })
+  const carried = driver.sentOf('ack', 'c').map(({ rumors }) => rumors.some(isNews))
   assert.equal(carried, [true, true, true, false, false])
-  table.wait(300)
-  assert.not(sentIncarnationsOf(table, 'b').includes(2))
+  driver.wait(300)
+  assert.not(sentIncarnationsOf(driver, 'b').includes(2))
 })
 
 test('the hash depends on the claims, not on their order', () => {

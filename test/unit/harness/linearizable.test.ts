@@ -12,7 +12,7 @@ import {
 } from '../../harness/operation.ts'
 import { findOrder } from '../../harness/order-search.ts'
 import { prng } from '../../harness/prng.ts'
-import { hasOrder } from './order-twin.ts'
+import { hasOrder } from './reference-checker.ts'
 
 const read = (value: Value): Act => ({ type: 'read', value })
 const write = (value: Value): Act => ({ type: 'write', value })

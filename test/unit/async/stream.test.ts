@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createFanIn, mergeOrdered, withDeadline, withHeartbeats } from '../../node/async/stream.ts'
-import { virtualClock } from '../harness/virtual-clock.ts'
+import { createFanIn, mergeOrdered, withDeadline, withHeartbeats } from '../../../node/async/stream.ts'
+import { virtualClock } from '../../harness/virtual-clock.ts'
 
 async function* from<T>(...values: readonly T[]): AsyncGenerator<T> {
   yield* values

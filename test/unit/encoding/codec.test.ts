@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { Failure } from '../../node/diagnostics/errors.ts'
-import { decode, encode, encodeSteps } from '../../node/encoding/codec.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
+import { decode, encode, encodeSteps } from '../../../node/encoding/codec.ts'
 
 const isRejected = (bytes: Uint8Array): boolean => {
   try {

@@ -12,11 +12,11 @@ import {
   Swim,
   type Timer,
 } from '../../../gossip/index.ts'
-import { dice, member } from './cluster.ts'
+import { member, seededRandom } from './cluster.ts'
 
 type UntimedInput = Input extends infer I ? (I extends Input ? Omit<I, 'nowMs'> : never) : never
 
-export class Table {
+export class Driver {
   readonly swim: Swim
   nowMs = 0
   sent: Effects['send'][number][] = []
@@ -26,14 +26,14 @@ export class Table {
 
   /** Starts node `a` with `peers`, and discards its first effects. */
   constructor(peers: readonly NodeId[], options: Options = lan(5)) {
-    this.swim = new Swim(member('a'), options, dice(7))
-    for (const id of peers) this.say({ type: 'admit', id, addresses: [`${id}:7701`], metadata: {} })
-    this.say({ type: 'start' })
-    for (const id of peers) this.hears(id, member(id))
-    this.forget()
+    this.swim = new Swim(member('a'), options, seededRandom(7))
+    for (const id of peers) this.step({ type: 'admit', id, addresses: [`${id}:7701`], metadata: {} })
+    this.step({ type: 'start' })
+    for (const id of peers) this.receivesClaim(id, member(id))
+    this.clearEffects()
   }
 
-  say(input: UntimedInput): void {
+  step(input: UntimedInput): void {
     const effects = this.swim.step({ ...input, nowMs: this.nowMs } as Input)
     this.sent.push(...effects.send)
     this.published.push(...effects.publish)
@@ -42,12 +42,12 @@ export class Table {
   }
 
   /** `from` sends a claim whose author is `by`. */
-  hears(from: NodeId, claim: Member, by: NodeId = from): void {
+  receivesClaim(from: NodeId, claim: Member, by: NodeId = from): void {
     this.receives(from, { type: 'gossip', rumors: [{ member: claim, by }] })
   }
 
   receives(from: NodeId, message: Message): void {
-    this.say({ type: 'receive', from, message })
+    this.step({ type: 'receive', from, message })
   }
 
   /** Advances time and fires timers. No peer responds. */
@@ -59,7 +59,7 @@ export class Table {
       if (next === undefined || next.dueMs > endMs) break
       this.#timers.shift()
       this.nowMs = Math.max(this.nowMs, next.dueMs)
-      this.say({ type: 'timerFired', timer: next })
+      this.step({ type: 'timerFired', timer: next })
     }
     this.nowMs = endMs
   }
@@ -69,7 +69,7 @@ export class Table {
     this.nowMs += ms
   }
 
-  forget(): void {
+  clearEffects(): void {
     this.sent = []
     this.published = []
     this.facts = []

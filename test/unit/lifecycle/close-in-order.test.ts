@@ -1,8 +1,8 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { silentLog } from '../../node/diagnostics/log.ts'
-import { CLOSE_WITHIN_MS, closeAll } from '../../node/lifecycle/close-in-order.ts'
-import { virtualClock } from '../harness/virtual-clock.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
+import { CLOSE_WITHIN_MS, closeAll } from '../../../node/lifecycle/close-in-order.ts'
+import { virtualClock } from '../../harness/virtual-clock.ts'
 
 test('resources are closed in reverse order, and a failed close does not block the rest', async () => {
   const closed: string[] = []

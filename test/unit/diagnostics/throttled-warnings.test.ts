@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Fields, type Log, silentLog } from '../../node/diagnostics/log.ts'
-import { ThrottledWarnings } from '../../node/diagnostics/throttled-warnings.ts'
+import { type Fields, type Log, silentLog } from '../../../node/diagnostics/log.ts'
+import { ThrottledWarnings } from '../../../node/diagnostics/throttled-warnings.ts'
 
 const recording = () => {
   const logged: (readonly [string, Fields | undefined])[] = []

@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { coalescingClock } from '../../node/async/clock.ts'
-import { virtualClock } from '../harness/virtual-clock.ts'
+import { coalescingClock } from '../../../node/async/clock.ts'
+import { virtualClock } from '../../harness/virtual-clock.ts'
 
 test('long timers are coalesced, never fire early, and fire with a bounded delay', () => {
   const time = virtualClock()

@@ -2,8 +2,8 @@ import { EventEmitter } from 'node:events'
 import { StreamStateError } from '@libp2p/interface'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { silentLog } from '../../node/diagnostics/log.ts'
-import { guardProcess } from '../../node/lifecycle/uncaught-exceptions.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
+import { guardProcess } from '../../../node/lifecycle/uncaught-exceptions.ts'
 
 const guarded = () => {
   const emitter = new EventEmitter()
