@@ -1,6 +1,6 @@
 /** The dependency rule as data: which part of the house may import which, and why. `tidy/imports.test.ts` holds everybody to it. */
 
-export const ROOMS = ['raft', 'gossip', 'scheduler', 'node', 'cli', 'test']
+export const TOP_FOLDERS = ['raft', 'gossip', 'scheduler', 'node', 'cli', 'test']
 
 export type Rule = {
   /** Path prefix the rule holds for; the longest matching prefix wins. */
@@ -388,7 +388,7 @@ export const RULES: readonly Rule[] = [
   },
   {
     from: 'test/',
-    may: [...ROOMS.map(room => `${room}/`)],
+    may: [...TOP_FOLDERS.map(room => `${room}/`)],
     node: 'all',
     npm: ['*'],
     why: 'tests see everything',

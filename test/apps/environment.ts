@@ -6,7 +6,7 @@ import { LabCluster } from '../chaos/cluster.ts'
 import type { Host } from '../chaos/host.ts'
 import { BRIDGE_ADDRESS } from '../chaos/lab.ts'
 import { openBrowser, type TestBrowser } from '../harness/browser/browser.ts'
-import { startWebAuthority } from '../harness/network/web-authority.ts'
+import { startAcmeServer } from '../harness/network/acme-server.ts'
 import { loadPythonImage, loadServerImages } from './images.ts'
 import { openDockerProject, startTraefik } from './platforms/docker.ts'
 import { assertSuccess, type Project } from './platforms/platform.ts'
@@ -47,7 +47,7 @@ export const openEnvironment = async (defer: (cleanUp: () => unknown) => void): 
   await lab.add(1)
   const dockerHost = lab.host(4)
 
-  const acme = await startWebAuthority(CERTIFICATE_SECONDS, BRIDGE_ADDRESS)
+  const acme = await startAcmeServer(CERTIFICATE_SECONDS, BRIDGE_ADDRESS)
   defer(() => acme.stop())
   assertSuccess(acme.command, await dataHost.tutti(acme.command))
   startTraefik(dockerHost, acme)

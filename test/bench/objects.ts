@@ -1,6 +1,6 @@
 /** The latency of requests beside 10,000 objects of another kind. The HTTP server and `apply` are real; the log is in memory. */
-import { closeAll } from '../harness/api/house.ts'
-import { addWidget, houseWithWidgets, REQUESTS } from '../harness/api/many-objects.ts'
+import { closeAll } from '../harness/api/api-cluster.ts'
+import { addWidget, REQUESTS, startWithWidgets } from '../harness/api/many-objects.ts'
 import { type BenchOptions, type Result, rowOf } from './row.ts'
 
 const OBJECT_COUNT = 10_000
@@ -12,8 +12,8 @@ const median = (values: readonly number[] = []): number =>
 
 export const benchObjects = async ({ trials }: BenchOptions): Promise<Result> => {
   const sides = [
-    { one: await houseWithWidgets(OBJECT_COUNT), times: new Map<string, number[]>() },
-    { one: await houseWithWidgets(0), times: new Map<string, number[]>() },
+    { one: await startWithWidgets(OBJECT_COUNT), times: new Map<string, number[]>() },
+    { one: await startWithWidgets(0), times: new Map<string, number[]>() },
   ] as const
   for (let round = -WARM_UP_ROUNDS; round < (trials ?? ROUNDS); round++)
     for (const [name, request] of Object.entries(REQUESTS))

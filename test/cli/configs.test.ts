@@ -3,9 +3,9 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { closeAll, house } from '../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../harness/api/api-cluster.ts'
 import { spec } from '../harness/api/world.ts'
-import { type Told, type TuttiOptions, tutti } from '../harness/fake-terminal.ts'
+import { type CliResult, type TuttiOptions, tutti } from '../harness/fake-terminal.ts'
 
 const test = suite('configs and secrets')
 test.after.each(closeAll)
@@ -13,10 +13,10 @@ test.after.each(closeAll)
 const VALUE = 'correct horse battery staple'
 
 const open = async () => {
-  const { world, directory } = await house()
-  const ask = (argv: readonly string[], options?: TuttiOptions): Promise<Told> =>
+  const { world, directory } = await startApiCluster()
+  const ask = (argv: readonly string[], options?: TuttiOptions): Promise<CliResult> =>
     tutti(join(directory, 'ash.sock'), argv, options)
-  const done = async (argv: readonly string[], options?: TuttiOptions): Promise<Told> => {
+  const done = async (argv: readonly string[], options?: TuttiOptions): Promise<CliResult> => {
     const told = await ask(argv, options)
     assert.is(told.code, 0, told.err)
     return told
@@ -57,7 +57,7 @@ test('a secret comes from standard input, and no command prints it', async () =>
   const changed = await done(['secret', 'set', 'db', '--from-literal', `content=${VALUE}!`])
   assert.match(changed.err, 'new pods for web')
   assert.match(changed.err, 'is saved in the shell')
-  const told: Told[] = []
+  const told: CliResult[] = []
   for (const verb of [
     'secret ls',
     'secret show db',

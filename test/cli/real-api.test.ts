@@ -2,18 +2,18 @@
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { closeAll, house } from '../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../harness/api/api-cluster.ts'
 import { spec } from '../harness/api/world.ts'
-import { FakeTerminal, type Told, tutti } from '../harness/fake-terminal.ts'
+import { type CliResult, FakeTerminal, tutti } from '../harness/fake-terminal.ts'
 
 const test = suite('the command line and the real API')
 test.after.each(closeAll)
 
 const open = async (): Promise<{
-  readonly world: Awaited<ReturnType<typeof house>>['world']
-  readonly ask: (...argv: string[]) => Promise<Told>
+  readonly world: Awaited<ReturnType<typeof startApiCluster>>['world']
+  readonly ask: (...argv: string[]) => Promise<CliResult>
 }> => {
-  const { world, directory } = await house()
+  const { world, directory } = await startApiCluster()
   world.apply(spec('web', { count: 2 }))
   world.settle()
   return { world, ask: (...argv) => tutti(join(directory, 'ash.sock'), argv) }
@@ -152,7 +152,7 @@ test('a file without a count leaves what scale asked for, and a rollback brings 
 })
 
 test('a file is read the same on both sides', async () => {
-  const { directory } = await house()
+  const { directory } = await startApiCluster()
   const input =
     'name: web\ncount: 2\npod:\n  containers:\n    - image: nginx\n      ports: ["8080:80"]\n      health: {http: /}\n'
   const terminal = new FakeTerminal({ input })
@@ -170,7 +170,7 @@ test('a file is read the same on both sides', async () => {
 })
 
 test('what a cluster wrote of a stopped workload does not start it, and a refusal tells what was done before', async () => {
-  const { world, directory } = await house()
+  const { world, directory } = await startApiCluster()
   const ask = (argv: readonly string[], input = '') =>
     tutti(join(directory, 'ash.sock'), argv, { terminal: new FakeTerminal({ input }) })
   const file = (name: string, kind: string) =>

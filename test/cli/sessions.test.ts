@@ -8,7 +8,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { SESSION_PROTOCOL } from '../../node/dialects/native/schema/sessions.ts'
 import { ask as askOnce } from '../harness/api/client.ts'
-import { leave } from '../harness/api/leaving/client.ts'
+import { disconnect } from '../harness/api/disconnects/client.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { NETWORK_TOOLS } from '../harness/prerequisites/catalog.ts'
 import { need } from '../harness/prerequisites/prerequisite.ts'
@@ -73,7 +73,7 @@ test('a client that leaves a container leaves no process, connection or file on 
     }
     const request = { method: 'POST', path, headers, body: Buffer.from(JSON.stringify(body)) }
     for (const moment of ['after the request', 'after the head of the reply'] as const)
-      await leave(door, request, { moment, way: 'end', restMs: 100 })
+      await disconnect(door, request, { moment, way: 'end', restMs: 100 })
   }
   for (const pod of ['web.1', 'web.2']) {
     await ask(`/tutti/v1/exec/${pod}`, { command }, SESSION_PROTOCOL)

@@ -3,15 +3,15 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ShareView } from '../../node/dialects/native/schema/shares.ts'
-import { closeAll, house } from '../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../harness/api/api-cluster.ts'
 import { spec } from '../harness/api/world.ts'
-import { type Told, tutti } from '../harness/fake-terminal.ts'
+import { type CliResult, tutti } from '../harness/fake-terminal.ts'
 
 const test = suite('shares of the cluster')
 test.after.each(closeAll)
 
-const open = async (count = 2): Promise<(...argv: string[]) => Promise<Told>> => {
-  const { world, directory } = await house()
+const open = async (count = 2): Promise<(...argv: string[]) => Promise<CliResult>> => {
+  const { world, directory } = await startApiCluster()
   const pod = {
     labels: {},
     containers: spec('web').pod.containers.map(container => ({

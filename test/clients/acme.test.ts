@@ -14,10 +14,10 @@ import { silentLog } from '../../node/diagnostics/log.ts'
 import type { SiteView } from '../../node/dialects/native/schema/sites.ts'
 import { generateCluster } from '../../node/membership/generate-cluster.ts'
 import { type Certificates, NO_CERTIFICATES } from '../../node/network/sites/certificates.ts'
-import { closeAll, type House, house } from '../harness/api/house.ts'
+import { type ApiCluster, closeAll, startApiCluster } from '../harness/api/api-cluster.ts'
 import { clientOf, WORKLOADS, workloadOf } from '../harness/api/tenants/tenant.ts'
+import { type Pebble, startPebble } from '../harness/network/acme-server.ts'
 import { type Knot, startKnot, TSIG } from '../harness/network/knot.ts'
-import { type Pebble, startPebble } from '../harness/network/web-authority.ts'
 import { must, until } from '../harness/run-command.ts'
 
 /** Addresses of this test's own network namespace. The preflight does not connect to loopback. */
@@ -41,7 +41,7 @@ const test = suite('ACME')
 const listeners: Server[] = []
 let pebble: Pebble
 let knot: Knot
-let made: House
+let made: ApiCluster
 let certificates: Certificates = NO_CERTIFICATES
 let stop = (): void => undefined
 let loopbackRequests = 0
@@ -144,7 +144,7 @@ test.before(async () => {
     '127.0.0.1',
     80,
   )
-  made = await house(['ash'], { clock: systemClock() })
+  made = await startApiCluster(['ash'], { clock: systemClock() })
   const ca = readFileSync(pebble.serverCertificate, 'utf8')
   await put('config', 'site-authority', {
     directory: pebble.directory,

@@ -3,8 +3,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { isDangerous } from '../../cli/output/escape.ts'
 import type { LoginLink } from '../../node/dialects/native/schema/access.ts'
+import { closeAll, startApiCluster } from '../harness/api/api-cluster.ts'
 import { ask } from '../harness/api/client.ts'
-import { closeAll, house } from '../harness/api/house.ts'
 import { AT_MS, spec } from '../harness/api/world.ts'
 import { openBrowser, type TestBrowser, type Visit } from '../harness/browser/browser.ts'
 
@@ -50,7 +50,7 @@ const open = async (page: string): Promise<void> => {
 
 test.before(async () => {
   browser = await openBrowser()
-  const { world, local, remote } = await house(['ash', 'birch', 'cedar'])
+  const { world, local, remote } = await startApiCluster(['ash', 'birch', 'cedar'])
   const { pod } = spec('any')
   const [main] = pod.containers
   const container = { ...main!, image: HOSTILE, command: [HOSTILE], env: { A: HOSTILE } }

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
 import type { LocalCluster } from '../harness/local-cluster.ts'
-import { type Kubectl, WITHOUT_COLLECTION } from '../harness/prerequisites/clients.ts'
+import { type Kubectl, WITHOUT_GC } from '../harness/prerequisites/clients.ts'
 import { type Finished, run } from '../harness/run-command.ts'
 
 const COMMAND_WITHIN_MS = 30_000
@@ -33,7 +33,7 @@ export class KubectlClient {
       PATH: '/usr/bin:/bin',
       HOME: this.#settings,
       KUBECONFIG: join(this.#settings, 'config'),
-      ...WITHOUT_COLLECTION,
+      ...WITHOUT_GC,
     }
   }
 

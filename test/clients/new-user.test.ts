@@ -5,8 +5,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
-import { keepLooking, look } from '../harness/network/visitor.ts'
-import { startWebAuthority, type WebAuthority } from '../harness/network/web-authority.ts'
+import { type AcmeServer, startAcmeServer } from '../harness/network/acme-server.ts'
+import { fetchSite, pollSite } from '../harness/network/site-client.ts'
 import { until } from '../harness/run-command.ts'
 
 const HOST = 'shop.example.com'
@@ -32,11 +32,11 @@ const dockerfile = (text: string): string =>
 const test = suite('a new user')
 let engine: DockerEngine
 let cluster: LocalCluster
-let authority: WebAuthority
+let authority: AcmeServer
 let folder: string
 
 test.before(async () => {
-  authority = await startWebAuthority(90 * 86_400)
+  authority = await startAcmeServer(90 * 86_400)
   engine = await startDockerEngine()
   cluster = await LocalCluster.startOn(engine, 3)
   const addresses = cluster.nodes.map(({ address }) => address)
@@ -65,20 +65,22 @@ test('one command makes a web site of a folder, and the next one changes only wh
   const site = { host: HOST, ca: readFileSync(authority.root) }
   const addresses = cluster.nodes.map(({ address }) => address)
   await until('the site on every node', 60_000, async () => {
-    const seen = await Promise.all(addresses.map(address => look({ ...site, address }).catch(() => null)))
+    const seen = await Promise.all(
+      addresses.map(address => fetchSite({ ...site, address }).catch(() => null)),
+    )
     return seen.every(one => one?.text === 'first\n') ? true : null
   })
   const podsOf = async (): Promise<readonly string[]> =>
     (await tutti('ps', '-o', 'json')).match(/"id": "[^"]+"/g) ?? []
   const before = await podsOf()
-  const end = keepLooking(addresses, site)
+  const end = pollSite(addresses, site)
   writeFileSync(join(folder, 'web', 'Dockerfile'), dockerfile('second'))
   const changed = await apply()
   assert.match(changed, /building shop\/web/)
   assert.match(changed, /shop\/db: no changes/)
   assert.match(changed, /shop\/worker: no changes/)
   await until('the new page', 30_000, async () =>
-    (await look({ ...site, address: addresses[0]! })).text === 'second\n' ? true : null,
+    (await fetchSite({ ...site, address: addresses[0]! })).text === 'second\n' ? true : null,
   )
   const { failures, count } = await end()
   assert.equal(failures, [])

@@ -6,10 +6,10 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
 import { socketPath } from '../../node/files/paths.ts'
+import { ROUTES } from '../harness/api/api-cluster.ts'
 import { ask } from '../harness/api/client.ts'
-import { ROUTES } from '../harness/api/house.ts'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
-import { contains, filesWith, formsOf, processesWith } from '../harness/find-value.ts'
+import { contains, encodingsOf, filesWith, processesWith } from '../harness/find-value.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { until } from '../harness/run-command.ts'
 
@@ -18,7 +18,7 @@ const test = suite('secrets on real nodes')
 /** Never on a command line, so that only the cluster could have put it there. */
 const VALUE = randomBytes(24).toString('hex')
 const HASH = createHash('sha256').update(VALUE).digest('hex')
-const FORMS = formsOf(VALUE)
+const FORMS = encodingsOf(VALUE)
 /** The commands prove that they have the value without telling it. */
 const SCRIPT = 'printf %s "$PASSWORD" | sha256sum; sha256sum < "$FILE"; exec sleep 54321'
 
@@ -129,7 +129,7 @@ test('a changed secret replaces the pods that use it, and the old value is in no
   await until('the old processes to end', 30_000, async () =>
     processesWith('environ', FORMS).size === 0 ? true : null,
   )
-  assert.equal(filesWith(cluster.directory, formsOf(next)), [])
+  assert.equal(filesWith(cluster.directory, encodingsOf(next)), [])
 })
 
 test('mounts of Kubernetes pods change in place, also after a restart of the node', async () => {

@@ -5,8 +5,8 @@ import * as assert from 'uvu/assert'
 import type { Diagnosis } from '../../node/api/operations/doctor/diagnosis.ts'
 import { openBrowser } from '../harness/browser/browser.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
-import { keepLooking, look, type Seen } from '../harness/network/visitor.ts'
-import { startWebAuthority, type WebAuthority } from '../harness/network/web-authority.ts'
+import { type AcmeServer, startAcmeServer } from '../harness/network/acme-server.ts'
+import { fetchSite, pollSite, type SiteResponse } from '../harness/network/site-client.ts'
 import { until } from '../harness/run-command.ts'
 
 const HOST = 'shop.example.com'
@@ -23,10 +23,10 @@ process.on('SIGTERM', () => server.close(() => process.exit(0)))`
 
 const test = suite('web sites')
 let cluster: LocalCluster
-let authority: WebAuthority
+let authority: AcmeServer
 
 test.before(async () => {
-  authority = await startWebAuthority(VALID_SECONDS)
+  authority = await startAcmeServer(VALID_SECONDS)
   cluster = await LocalCluster.start(4)
   await authority.lead(
     HOST,
@@ -60,8 +60,8 @@ const runShop = (version: string): Promise<string> =>
     APP,
   )
 
-const visit = (address: string): Promise<Seen> =>
-  look({ host: HOST, ca: readFileSync(authority.root), address })
+const visit = (address: string): Promise<SiteResponse> =>
+  fetchSite({ host: HOST, ca: readFileSync(authority.root), address })
 
 test('one command, and every node answers with a certificate', async () => {
   await tutti(...authority.command)
@@ -98,7 +98,7 @@ test('a browser shows it without a warning', async () => {
 
 test('visitors notice no update, no renewed certificate, and no dead node other than theirs', async () => {
   const stay = cluster.nodes.slice(0, 3).map(({ address }) => address)
-  const end = keepLooking(stay, { host: HOST, ca: readFileSync(authority.root) })
+  const end = pollSite(stay, { host: HOST, ca: readFileSync(authority.root) })
   const before = (await visit(stay[0]!)).serial
   await runShop('2')
   assert.match((await visit(stay[1]!)).text, 'Shop 2')

@@ -5,8 +5,8 @@ import * as assert from 'uvu/assert'
 import type { AuditEvent } from '../../node/api/audit-writer.ts'
 import type { TokenCreated, TokenView, WhoamiView } from '../../node/dialects/native/schema/access.ts'
 import type { WriteResult } from '../../node/dialects/native/schema/api.ts'
-import { ask, type Door, raw } from '../harness/api/client.ts'
-import { bearer, closeAll, house, ROUTES } from '../harness/api/house.ts'
+import { bearer, closeAll, ROUTES, startApiCluster } from '../harness/api/api-cluster.ts'
+import { ask, type Endpoint, raw } from '../harness/api/client.ts'
 import { AT_MS, apiWorld } from '../harness/api/world.ts'
 
 const access = suite('api access')
@@ -15,7 +15,7 @@ access.after.each(closeAll)
 access(
   'S1: without a token every request on TCP but the open ones is refused, also for unknown paths',
   async () => {
-    const { remote } = await house()
+    const { remote } = await startApiCluster()
     const paths = [
       ...ROUTES.map(({ method, path }) => [method, `/tutti/v1${path}`]),
       ['GET', '/nothing'],
@@ -43,7 +43,7 @@ access(
 )
 
 access('a wrong, malformed, foreign or join token is refused', async () => {
-  const { local, remote, tokenFor } = await house()
+  const { local, remote, tokenFor } = await startApiCluster()
   const good = await tokenFor('admin')
   const join = (
     await ask(local, '/tutti/v1/tokens', { method: 'POST', body: { kind: 'join' } })
@@ -70,7 +70,7 @@ access('a wrong, malformed, foreign or join token is refused', async () => {
 access('S3: a revoked token is refused at once, and an expired one from that millisecond on', async () => {
   let nowMs = AT_MS
   const base = apiWorld(['ash']).deps('ash').clock
-  const { local, remote } = await house(['ash'], { clock: { ...base, wallMs: () => nowMs } })
+  const { local, remote } = await startApiCluster(['ash'], { clock: { ...base, wallMs: () => nowMs } })
   const make = async (): Promise<TokenCreated> =>
     (
       await ask(local, '/tutti/v1/tokens', {
@@ -92,7 +92,7 @@ access('S3: a revoked token is refused at once, and an expired one from that mil
 })
 
 access('a request for a token with contradictory fields is refused', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   const before = world.log.state.tokens.size
   for (const body of [
     { kind: 'api', role: 'admin', namespace: 'prod' },
@@ -113,8 +113,8 @@ access('a request for a token with contradictory fields is refused', async () =>
 })
 
 access('whoami returns the name, role and namespace of the caller', async () => {
-  const { local, remote, tokenFor } = await house()
-  const who = async (door: Door, options = {}) =>
+  const { local, remote, tokenFor } = await startApiCluster()
+  const who = async (door: Endpoint, options = {}) =>
     (await ask(door, '/tutti/v1/whoami', options)).items<WhoamiView>()[0]
   assert.is((await who(local))?.name, 'local')
   const more = { namespace: 'prod', grants: ['exec'] } as const
@@ -135,7 +135,7 @@ access('after ten failed logins an address must wait, and other addresses need n
   let passedMs = 0
   const base = apiWorld(['ash']).deps('ash').clock
   const seen: AuditEvent[] = []
-  const { remote, tokenFor } = await house(['ash'], {
+  const { remote, tokenFor } = await startApiCluster(['ash'], {
     clock: { ...base, monotonicMs: () => passedMs },
     note: sighting => seen.push(sighting),
   })
@@ -160,7 +160,7 @@ access('after ten failed logins an address must wait, and other addresses need n
 access(
   'only the local admin of a node may recover a cluster, and only a member itself is readmitted',
   async () => {
-    const { local, remote, tokenFor, consensus } = await house(['ash', 'birch', 'cedar'])
+    const { local, remote, tokenFor, consensus } = await startApiCluster(['ash', 'birch', 'cedar'])
     consensus.pretend({ leader: null, hasQuorum: false, voters: ['peer-ash', 'peer-x', 'peer-y'] })
     const admin = bearer(await tokenFor('admin'))
     const body = { method: 'POST', body: {} }
@@ -180,7 +180,7 @@ access(
 )
 
 access('S13: a foreign Host or Origin is refused, with and without a token', async () => {
-  const { remote, tokenFor } = await house()
+  const { remote, tokenFor } = await startApiCluster()
   const token = await tokenFor('admin')
   const status = async (
     headers: Readonly<Record<string, string>>,
@@ -206,7 +206,7 @@ access('S13: a foreign Host or Origin is refused, with and without a token', asy
 })
 
 access('the unix socket is open to its owner only, and needs no token', async () => {
-  const { directory, local } = await house()
+  const { directory, local } = await startApiCluster()
   assert.is(statSync(join(directory, 'ash.sock')).mode & 0o777, 0o600)
   assert.is((await ask(local, '/tutti/v1/status')).status, 200)
   assert.is((await ask(local, '/tutti/v1/status', { headers: { origin: 'http://localhost' } })).status, 403)

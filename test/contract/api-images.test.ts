@@ -5,7 +5,7 @@ import type { WriteResult } from '../../node/dialects/native/schema/api.ts'
 import type { FindDigests } from '../../node/images/names.ts'
 import { createPeerApi } from '../../node/peers/peer-api.ts'
 import type { Workload } from '../../scheduler/index.ts'
-import { closeAll, type House, house, post } from '../harness/api/house.ts'
+import { type ApiCluster, closeAll, post, startApiCluster } from '../harness/api/api-cluster.ts'
 
 const images = suite('images of writes')
 images.after.each(closeAll)
@@ -37,17 +37,17 @@ const web = (image: string, more: object = {}) => ({
   pod: { containers: [{ image, ...more }] },
 })
 
-const rowOf = ({ world }: House): Workload => {
+const rowOf = ({ world }: ApiCluster): Workload => {
   const row = world.log.state.workloads.get('web')
   assert.ok(row, 'the workload is there')
   return row as Workload
 }
 
-const digestIn = (built: House): string | undefined => rowOf(built).spec.pod.containers[0]?.imageDigest
+const digestIn = (built: ApiCluster): string | undefined => rowOf(built).spec.pod.containers[0]?.imageDigest
 
 images('a name keeps its digest until it changes or the workload restarts', async () => {
   const { digests, asked, findDigests } = registry({ 'web:1': a1, 'web:2': b1 })
-  const built = await house(['ash', 'birch'], { findDigests })
+  const built = await startApiCluster(['ash', 'birch'], { findDigests })
   const apply = async (spec: object) => (await post(built.local, '/workloads', { spec })).json<WriteResult>()
   assert.is((await apply(web('web:1'))).message, 'web created: 1 pod wanted')
   assert.is(digestIn(built), a1)
@@ -71,7 +71,7 @@ images('a name keeps its digest until it changes or the workload restarts', asyn
 
 images('a client may name a digest, and one that edits what it has read need not', async () => {
   const { asked, findDigests } = registry({ 'web:1': a1, 'web:2': b1 })
-  const built = await house(['ash'], { findDigests })
+  const built = await startApiCluster(['ash'], { findDigests })
   const apply = async (spec: object) => (await post(built.local, '/workloads', { spec })).json<WriteResult>()
   await apply(web('web:1', { imageDigest: a2 }))
   assert.equal([digestIn(built), asked], [a2, []])
@@ -83,7 +83,7 @@ images('a client may name a digest, and one that edits what it has read need not
 
 images('a stopped workload starts with the image of now', async () => {
   const { digests, findDigests } = registry({ 'web:1': a1 })
-  const built = await house(['ash'], { findDigests })
+  const built = await startApiCluster(['ash'], { findDigests })
   await post(built.local, '/workloads', { spec: web('web:1') })
   await post(built.local, '/workloads/web/stop', {})
   digests['web:1'] = a2
@@ -93,7 +93,7 @@ images('a stopped workload starts with the image of now', async () => {
 
 images('an unknown digest is left out, and told where nodes may differ', async () => {
   const { digests, findDigests } = registry({ 'built:1': null })
-  const built = await house(['ash', 'birch'], { findDigests })
+  const built = await startApiCluster(['ash', 'birch'], { findDigests })
   const apply = async (spec: object) => (await post(built.local, '/workloads', { spec })).json<WriteResult>()
   const { message } = await apply(web('web:1'))
   assert.match(message, /\nthe digest of web:1 is unknown, so nodes may run different versions: it is away$/)
@@ -103,14 +103,14 @@ images('an unknown digest is left out, and told where nodes may differ', async (
   assert.not.match((await apply(web('built:1'))).message, /versions/)
   assert.is(digestIn(built), undefined)
 
-  const alone = await house(['ash'], { findDigests: registry({}).findDigests })
+  const alone = await startApiCluster(['ash'], { findDigests: registry({}).findDigests })
   const answer = await post(alone.local, '/workloads', { spec: web('web:1') })
   assert.is(answer.json<WriteResult>().message, 'web created: 1 pod wanted')
 })
 
 images('no registry is asked for a digest, nor for an invalid file', async () => {
   const { asked, findDigests } = registry({ 'web:1': a1 })
-  const built = await house(['ash'], { findDigests })
+  const built = await startApiCluster(['ash'], { findDigests })
   await post(built.local, '/workloads', { spec: web(`web@${a1}`) })
   assert.is((await post(built.local, '/workloads', { spec: { ...web('web:1'), count: -1 } })).status, 400)
   assert.equal(asked, [])
@@ -119,7 +119,7 @@ images('no registry is asked for a digest, nor for an invalid file', async () =>
 images('a node sends images that it has to other nodes, two at a time', async () => {
   const content = [new Uint8Array(300_000).fill(1), new Uint8Array([2])]
   const sending = Promise.withResolvers<void>()
-  const built = await house(['ash', 'birch'], {
+  const built = await startApiCluster(['ash', 'birch'], {
     images: {
       find: async (image, digest) =>
         image === 'web:1' && digest === a1 ? { id: 'sha256:1', bytes: 9, platform: 'linux/amd64' } : null,
@@ -154,10 +154,10 @@ images('a node sends images that it has to other nodes, two at a time', async ()
 })
 
 const SITE = { sites: ['shop.example.com'] }
-const isMarked = (built: House): boolean => rowOf(built).spec.pod.labels['tutti.port'] === 'image'
+const isMarked = (built: ApiCluster): boolean => rowOf(built).spec.pod.labels['tutti.port'] === 'image'
 
 images('only a site that names no port asks for the port of the image', async () => {
-  const built = await house()
+  const built = await startApiCluster()
   const labelled = (labels: object) => ({
     ...web('web:1'),
     labels: { 'tutti.sites': 'a.example.com', ...labels },
@@ -183,7 +183,7 @@ images('only a site that names no port asks for the port of the image', async ()
 })
 
 images('a site of an earlier version keeps its pods, until its template changes', async () => {
-  const built = await house()
+  const built = await startApiCluster()
   const stored = { ...web('web:1'), sites: [{ host: 'shop.example.com', port: 80 }] }
   await post(built.local, '/workloads', { spec: stored })
   const again = await post(built.local, '/workloads', { spec: { ...web('web:1'), ...SITE } })
@@ -193,7 +193,7 @@ images('a site of an earlier version keeps its pods, until its template changes'
 })
 
 images('a malformed time for the check of the image is rejected', async () => {
-  const built = await house()
+  const built = await startApiCluster()
   const spec = {
     ...web('web:1'),
     labels: { 'tutti.healthcheck': 'image', 'tutti.healthcheck.interval': '5 s' },

@@ -1,15 +1,15 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { EventView, WriteResult } from '../../node/dialects/native/schema/api.ts'
+import { bearer, closeAll, post, startApiCluster, webFile } from '../harness/api/api-cluster.ts'
 import { ask, follow } from '../harness/api/client.ts'
-import { bearer, closeAll, house, post, webFile } from '../harness/api/house.ts'
 import { spec } from '../harness/api/world.ts'
 
 const proxying = suite('api between nodes')
 proxying.after.each(closeAll)
 
 proxying('a request with ?node= is answered by that node', async () => {
-  const { world, local } = await house(['ash', 'birch'])
+  const { world, local } = await startApiCluster(['ash', 'birch'])
   const version = await ask(local, '/tutti/v1/version?node=birch')
   assert.equal(
     [version.headers['tutti-node'], version.items<{ node: string }>()[0]?.node],
@@ -30,7 +30,7 @@ proxying('a request with ?node= is answered by that node', async () => {
 })
 
 proxying('a forwarded request keeps the role of its token', async () => {
-  const { remote, tokenFor } = await house(['ash', 'birch'])
+  const { remote, tokenFor } = await startApiCluster(['ash', 'birch'])
   const viewer = bearer(await tokenFor('viewer'))
   assert.is((await ask(remote, '/tutti/v1/version?node=birch', viewer)).status, 200)
   assert.is(
@@ -40,7 +40,7 @@ proxying('a forwarded request keeps the role of its token', async () => {
 })
 
 proxying('a large list is forwarded completely', async () => {
-  const { world, local } = await house(['ash', 'birch'])
+  const { world, local } = await startApiCluster(['ash', 'birch'])
   for (let count = 0; count < 600; count++)
     world.apply(spec(`web-${count}`, { pod: { ...spec('x').pod, labels: { note: '🎻'.repeat(30) } } }))
   const [here, there] = [
@@ -52,7 +52,7 @@ proxying('a large list is forwarded completely', async () => {
 })
 
 proxying('a stream from another node ends with the client', async () => {
-  const { world, local } = await house(['ash', 'birch'])
+  const { world, local } = await startApiCluster(['ash', 'birch'])
   const stream = await follow(local, `/tutti/v1/events?follow=1&node=birch&from=${world.log.state.index + 1}`)
   world.apply(spec('web'))
   assert.is((await stream.next<EventView>())?.subject, 'workload/web')
@@ -60,7 +60,7 @@ proxying('a stream from another node ends with the client', async () => {
 })
 
 proxying('a stream breaks when its node is lost, and does not end normally', async () => {
-  const { world, local } = await house(['ash', 'birch'])
+  const { world, local } = await startApiCluster(['ash', 'birch'])
   const stream = await follow(local, `/tutti/v1/events?follow=1&node=birch&from=${world.log.state.index + 1}`)
   world.unreachable.add('peer-birch')
   world.apply(spec('web'))

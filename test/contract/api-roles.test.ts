@@ -11,16 +11,16 @@ import type { EventView } from '../../node/dialects/native/schema/api.ts'
 import { createApi } from '../../node/lifecycle/create-api.ts'
 import { GRANT_NAMES } from '../../node/peers/caller.ts'
 import type { Grant, NodeId, ObjectSpec, Role } from '../../scheduler/index.ts'
-import { ask } from '../harness/api/client.ts'
 import {
   bearer,
   closeAll,
-  house,
-  NEVER_FROM_AFAR,
+  LOCAL_ONLY_ROUTES,
   optionsFor,
   ROUTES,
+  startApiCluster,
   webFile,
-} from '../harness/api/house.ts'
+} from '../harness/api/api-cluster.ts'
+import { ask } from '../harness/api/client.ts'
 import { ACCESS } from '../harness/api/native-access.ts'
 import { AT_MS, apiWorld, spec } from '../harness/api/world.ts'
 
@@ -29,7 +29,7 @@ roles.after.each(closeAll)
 
 /** A house in which every sample request makes sense, whatever the ones before it did. */
 const busyHouse = async (note: (seen: AuditEvent) => void = () => undefined) => {
-  const made = await house(['ash', 'birch', 'cedar'], { note })
+  const made = await startApiCluster(['ash', 'birch', 'cedar'], { note })
   const { world } = made
   const cedar = world.members.get('peer-cedar')
   assert.ok(cedar)
@@ -97,7 +97,7 @@ roles('S8: each route accepts exactly the roles, permissions and namespaces that
         headers,
         ...(sent === undefined || method === 'GET' ? {} : { body: sent }),
       })
-      const expected = isAllowed && !NEVER_FROM_AFAR.has(route) ? status : 403
+      const expected = isAllowed && !LOCAL_ONLY_ROUTES.has(route) ? status : 403
       assert.is(answer.status, expected, `${role} ${JSON.stringify(more)}: ${route}: ${answer.text}`)
       if (expected === 403) assert.is(answer.error().code, 'E_FORBIDDEN')
       if (!isAllowed) assert.is(tried.length, ++refusedCount, `${route} is on record`)
@@ -142,7 +142,7 @@ roles('a permission must be granted by name, except to admins', () => {
 })
 
 roles('a token of a namespace sees only that namespace, by every name and on every route', async () => {
-  const { world, remote, tokenFor } = await house(['ash', 'birch'])
+  const { world, remote, tokenFor } = await startApiCluster(['ash', 'birch'])
   for (const name of ['web', 'prod/web', 'test/canary', 'canary']) world.apply(spec(name, { count: 2 }))
   world.settle()
   const podIds = [...world.log.state.pods.values()]
@@ -192,7 +192,7 @@ roles('a token of a namespace sees only that namespace, by every name and on eve
 })
 
 roles('a token of a namespace changes only that namespace', async () => {
-  const { world, remote, tokenFor } = await house(['ash', 'birch'])
+  const { world, remote, tokenFor } = await startApiCluster(['ash', 'birch'])
   world.apply(spec('web'))
   const { headers } = bearer(await tokenFor('operator', { namespace: 'prod' }))
   const send = (method: string, path: string, body?: unknown) =>
@@ -216,7 +216,7 @@ roles('a token of a namespace changes only that namespace', async () => {
 })
 
 roles('guesses come only from the namespace of the mistyped name', async () => {
-  const { world, local } = await house()
+  const { world, local } = await startApiCluster()
   world.apply(spec('prod/secret-shop'))
   const path = (name: string): string => `/tutti/v1/workloads/${encodeURIComponent(name)}`
   assert.not.match((await ask(local, path('secret-shap'))).text, 'shop')

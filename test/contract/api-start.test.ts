@@ -6,8 +6,8 @@ import * as assert from 'uvu/assert'
 import { Failure } from '../../node/diagnostics/errors.ts'
 import type { EventView } from '../../node/dialects/native/schema/api.ts'
 import { createApi } from '../../node/lifecycle/create-api.ts'
+import { closeAll, optionsFor, startApiCluster } from '../harness/api/api-cluster.ts'
 import { ask, follow } from '../harness/api/client.ts'
-import { closeAll, house, optionsFor } from '../harness/api/house.ts'
 
 const start = suite('api start and stop')
 start.after.each(closeAll)
@@ -23,7 +23,7 @@ const failureOf = async (work: Promise<unknown>): Promise<Failure> => {
 }
 
 start('a second node in the same directory is refused, and the first one keeps running', async () => {
-  const { world, directory, local } = await house()
+  const { world, directory, local } = await startApiCluster()
   const second = createApi(optionsFor(directory, 'ash', false), world.deps('ash'))
   const failure = await failureOf(second.start())
   assert.is(failure.code, 'E_CONFLICT')
@@ -32,7 +32,7 @@ start('a second node in the same directory is refused, and the first one keeps r
 })
 
 start('the socket of a dead node is replaced, and any other file is kept', async () => {
-  const { world, directory } = await house()
+  const { world, directory } = await startApiCluster()
   const dead = join(directory, 'dead.sock')
   // A listening socket whose file is left behind, as a kill leaves it.
   const { spawnSync } = await import('node:child_process')
@@ -56,7 +56,7 @@ start('the socket of a dead node is replaced, and any other file is kept', async
 })
 
 start('the error for a port in use has the address and a hint, and nothing stays open', async () => {
-  const { world, directory } = await house()
+  const { world, directory } = await startApiCluster()
   const squatter = createServer()
   await new Promise<void>(resolve => squatter.listen(0, '127.0.0.1', resolve))
   const { port } = squatter.address() as { port: number }
@@ -70,7 +70,7 @@ start('the error for a port in use has the address and a hint, and nothing stays
 })
 
 start('an invalid listen address is refused', async () => {
-  const { world, directory } = await house()
+  const { world, directory } = await startApiCluster()
   for (const listen of ['nonsense', '127.0.0.1', '127.0.0.1:99999', ':7700', '203.0.113.1:7700']) {
     const api = createApi({ ...optionsFor(directory, 'x', false), listen }, world.deps('ash'))
     assert.is((await failureOf(api.start())).code, 'E_INVALID', listen)
@@ -80,7 +80,7 @@ start('an invalid listen address is refused', async () => {
 start('stopping ends open streams, lets a request finish, and removes the socket', async () => {
   let finish = (): void => undefined
   const called = Promise.withResolvers<void>()
-  const { apis, local, directory } = await house(['ash'], {
+  const { apis, local, directory } = await startApiCluster(['ash'], {
     leave: () => {
       called.resolve()
       return new Promise<void>(resolve => (finish = resolve))

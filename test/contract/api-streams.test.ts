@@ -2,15 +2,15 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { STREAMS_MAX, STREAMS_PER_IP_MAX } from '../../node/api/http/exchange.ts'
 import type { EventView, LogView } from '../../node/dialects/native/schema/api.ts'
+import { bearer, closeAll, startApiCluster } from '../harness/api/api-cluster.ts'
 import { ask, follow } from '../harness/api/client.ts'
-import { bearer, closeAll, house } from '../harness/api/house.ts'
 import { AT_MS, spec } from '../harness/api/world.ts'
 
 const streams = suite('api streams')
 streams.after.each(closeAll)
 
 streams('followed events arrive at once, and the client may disconnect', async () => {
-  const { world, local } = await house()
+  const { world, local } = await startApiCluster()
   const stream = await follow(local, `/tutti/v1/events?follow=1&from=${world.log.state.index + 1}`)
   assert.is(stream.headers['content-type'], 'application/x-ndjson')
   world.apply(spec('web'))
@@ -24,7 +24,7 @@ streams('followed events arrive at once, and the client may disconnect', async (
 
 streams('the work for a request ends when the client disconnects', async () => {
   const ended = Promise.withResolvers<void>()
-  const { world, local } = await house(['ash'], {
+  const { world, local } = await startApiCluster(['ash'], {
     localLogs: async function* (_pod, _container, { signal }) {
       yield { container: 'main', atMs: AT_MS, stream: 'stdout', line: 'first' }
       await new Promise<void>(resolve => signal.addEventListener('abort', () => resolve()))
@@ -41,7 +41,7 @@ streams('the work for a request ends when the client disconnects', async () => {
 
 streams('a reader that stops reading causes no growth beyond the socket’s buffer', async () => {
   let givenCount = 0
-  const { world, local } = await house(['ash'], {
+  const { world, local } = await startApiCluster(['ash'], {
     localLogs: async function* (_pod, _container, { signal }) {
       while (!signal.aborted) {
         givenCount++
@@ -64,7 +64,7 @@ streams('a reader that stops reading causes no growth beyond the socket’s buff
 })
 
 streams('the logs of a workload come from the nodes of its pods, ordered by time', async () => {
-  const { world, local } = await house(['ash', 'birch', 'cedar'])
+  const { world, local } = await startApiCluster(['ash', 'birch', 'cedar'])
   world.apply(spec('web', { count: 3 }))
   world.settle()
   for (const pod of world.log.state.pods.values())
@@ -101,7 +101,7 @@ streams('the logs of a workload come from the nodes of its pods, ordered by time
 })
 
 streams('streams above the limit are refused until another one ends', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const open = []
   for (let count = 0; count < STREAMS_MAX; count++)
     open.push(await follow(local, '/tutti/v1/events?follow=1'))
@@ -117,7 +117,7 @@ streams('streams above the limit are refused until another one ends', async () =
 })
 
 streams('one address cannot use up all streams', async () => {
-  const { remote, tokenFor } = await house()
+  const { remote, tokenFor } = await startApiCluster()
   const sent = bearer(await tokenFor('viewer'))
   const open = []
   for (let count = 0; count < STREAMS_PER_IP_MAX; count++)
@@ -129,7 +129,7 @@ streams('one address cannot use up all streams', async () => {
 })
 
 streams('invalid parameters of streams are refused before the stream opens', async () => {
-  const { world, local } = await house()
+  const { world, local } = await startApiCluster()
   world.apply(spec('web'))
   world.settle()
   for (const path of [

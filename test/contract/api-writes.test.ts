@@ -5,15 +5,15 @@ import { Failure } from '../../node/diagnostics/errors.ts'
 import type { TokenCreated } from '../../node/dialects/native/schema/access.ts'
 import type { WriteResult } from '../../node/dialects/native/schema/api.ts'
 import type { NodeId } from '../../scheduler/index.ts'
-import { type Answer, ask } from '../harness/api/client.ts'
-import { closeAll, house, post, webFile } from '../harness/api/house.ts'
+import { closeAll, post, startApiCluster, webFile } from '../harness/api/api-cluster.ts'
+import { type ApiResponse, ask } from '../harness/api/client.ts'
 import { AT_MS, spec } from '../harness/api/world.ts'
 
 const writes = suite('api writes')
 writes.after.each(closeAll)
 
 writes('applying a file twice changes nothing, and an outdated checkIndex is a conflict', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   const first = (await post(local, '/workloads', { spec: webFile(2) })).json<WriteResult>()
   assert.equal(
     [first.apiVersion, first.changed, first.message],
@@ -29,7 +29,7 @@ writes('applying a file twice changes nothing, and an outdated checkIndex is a c
 })
 
 writes('applying a file keeps the fields that no file has, such as those of a later version', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   const place = { ...spec('web').place, shelf: 'top' }
   world.apply(spec('web', { count: 1, place }))
   const result = (await post(local, '/workloads', { spec: webFile(2) })).json<WriteResult>()
@@ -42,7 +42,7 @@ writes('applying a file keeps the fields that no file has, such as those of a la
 })
 
 writes('a dry run shows the plan and writes nothing', async () => {
-  const { local, world } = await house(['ash', 'birch'])
+  const { local, world } = await startApiCluster(['ash', 'birch'])
   const before = world.log.state.index
   const result = (await post(local, '/workloads', { spec: webFile(2), dryRun: true })).json<WriteResult>()
   assert.is(result.changed, true)
@@ -59,7 +59,7 @@ writes('a dry run shows the plan and writes nothing', async () => {
 })
 
 writes('a change and its dry run show the replaced pods, but no values of variables', async () => {
-  const { local, world } = await house(['ash', 'birch'])
+  const { local, world } = await startApiCluster(['ash', 'birch'])
   const file = (image: string, more: object): object => ({
     name: 'web',
     ...more,
@@ -95,7 +95,7 @@ writes('a change and its dry run show the replaced pods, but no values of variab
 })
 
 writes('a constraint on a label that no node has gets a guess', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const file = {
     name: 'web',
     place: { constraints: ['node != ash'] },
@@ -109,7 +109,7 @@ writes('a constraint on a label that no node has gets a guess', async () => {
 })
 
 writes('a spec with several mistakes is refused with all of them', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   const before = world.log.state.index
   const answer = await post(local, '/workloads', {
     spec: { name: 'web', cuont: 3, pod: { containers: [{ imagee: 'nginx' }] } },
@@ -121,7 +121,7 @@ writes('a spec with several mistakes is refused with all of them', async () => {
 })
 
 writes('scale, stop, restart and remove describe their result', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   await post(local, '/workloads', { spec: webFile(2) })
   const message = async (path: string, body: unknown = {}): Promise<string> =>
     (await post(local, path, body)).json<WriteResult>().message
@@ -141,7 +141,7 @@ writes('scale, stop, restart and remove describe their result', async () => {
 })
 
 writes('a retry with the same request id is applied once', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   await post(local, '/workloads', { spec: webFile(1) })
   const headers = { 'tutti-request-id': 'retry-1' }
   const first = (await post(local, '/workloads/web/restart', {}, headers)).json<WriteResult>()
@@ -161,7 +161,7 @@ writes('a retry with the same request id is applied once', async () => {
 })
 
 writes('without a quorum a write is refused, and the error says what still works', async () => {
-  const { local, consensus } = await house()
+  const { local, consensus } = await startApiCluster()
   consensus.fail(new Failure('E_NO_LEADER', 'no leader'))
   const answer = await post(local, '/workloads', { spec: webFile(1) })
   assert.equal([answer.status, answer.error().code], [503, 'E_NO_LEADER'])
@@ -169,7 +169,7 @@ writes('without a quorum a write is refused, and the error says what still works
 })
 
 writes('the secret of a token is shown once, and a retry does not repeat it', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   const headers = { 'tutti-request-id': 'token-1' }
   const created = (
     await post(local, '/tokens', { kind: 'join', uses: 3, labels: { zone: 'eu' } }, headers)
@@ -200,7 +200,7 @@ writes('the secret of a token is shown once, and a retry does not repeat it', as
 })
 
 writes('nodes are drained and activated by name or id, and a mistyped name gets a guess', async () => {
-  const { local, world } = await house(['ash', 'birch'])
+  const { local, world } = await startApiCluster(['ash', 'birch'])
   const drained = (await post(local, '/nodes/birch/drain', {})).json<WriteResult>()
   assert.is(drained.changed, true)
   assert.is(world.log.state.nodes.get('peer-birch' as NodeId)?.schedulable, false)
@@ -211,8 +211,8 @@ writes('nodes are drained and activated by name or id, and a mistyped name gets 
 })
 
 writes('a dead node is removed, but no running one, and none that the quorum needs', async () => {
-  const { local, world } = await house(['ash', 'birch', 'cedar'])
-  const remove = (name: string): Promise<Answer> =>
+  const { local, world } = await startApiCluster(['ash', 'birch', 'cedar'])
+  const remove = (name: string): Promise<ApiResponse> =>
     ask(local, `/tutti/v1/nodes/${name}`, { method: 'DELETE' })
   const die = (name: string): void => {
     const member = world.members.get(`peer-${name}`)
@@ -236,7 +236,7 @@ writes('a dead node is removed, but no running one, and none that the quorum nee
 })
 
 writes('any node can transfer leadership', async () => {
-  const { world, directory, consensus } = await house(['ash', 'birch'])
+  const { world, directory, consensus } = await startApiCluster(['ash', 'birch'])
   const birch = { socketPath: join(directory, 'birch.sock') }
   const result = (await post(birch, '/transfer', { to: 'birch' })).json<WriteResult>()
   assert.is(result.message, 'ash has handed leadership to birch')

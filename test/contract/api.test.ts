@@ -11,15 +11,15 @@ import type {
   StatusView,
   WorkloadView,
 } from '../../node/dialects/native/schema/api.ts'
+import { closeAll, post, ROUTES, startApiCluster, webFile } from '../harness/api/api-cluster.ts'
 import { ask, raw } from '../harness/api/client.ts'
-import { closeAll, house, post, ROUTES, webFile } from '../harness/api/house.ts'
 import { PRIVATE_KEY, spec } from '../harness/api/world.ts'
 
 const reads = suite('api reads')
 reads.after.each(closeAll)
 
 reads('every reply has the name of the node and the age of its state', async () => {
-  const { world, local, consensus } = await house()
+  const { world, local, consensus } = await startApiCluster()
   consensus.pretend({ ageMs: 12.4, term: 7 })
   for (const path of [
     '/tutti/v1/status',
@@ -38,7 +38,7 @@ reads('every reply has the name of the node and the age of its state', async () 
 })
 
 reads('lists have the promised fields', async () => {
-  const { world, local } = await house(['ash', 'birch', 'cedar'])
+  const { world, local } = await startApiCluster(['ash', 'birch', 'cedar'])
   world.apply(spec('web', { count: 3 }))
   world.settle()
   const [status] = (await ask(local, '/tutti/v1/status')).items<StatusView>()
@@ -68,7 +68,7 @@ reads('lists have the promised fields', async () => {
 })
 
 reads('the doctor runs all checks and compares clocks with the peers', async () => {
-  const { local, directory } = await house(['ash', 'birch'])
+  const { local, directory } = await startApiCluster(['ash', 'birch'])
   chmodSync(join(directory, 'ash'), 0o777)
   const checks = (await ask(local, '/tutti/v1/doctor')).items<DoctorView>()
   assert.is(checks.find(({ check }) => check === 'runtime')?.text, 'the fake runtime answers')
@@ -78,7 +78,7 @@ reads('the doctor runs all checks and compares clocks with the peers', async () 
 })
 
 reads('a linear read needs a quorum, and a local one does not', async () => {
-  const { local, consensus } = await house()
+  const { local, consensus } = await startApiCluster()
   consensus.fail(new Failure('E_NO_QUORUM', 'no quorum'))
   assert.is((await ask(local, '/tutti/v1/pods')).status, 200)
   const answer = await ask(local, '/tutti/v1/pods?consistency=linear')
@@ -88,7 +88,7 @@ reads('a linear read needs a quorum, and a local one does not', async () => {
 })
 
 reads('every read takes a consistency, and the error for a wrong one lists the three forms', async () => {
-  const { world, local, consensus } = await house(['ash', 'birch'])
+  const { world, local, consensus } = await startApiCluster(['ash', 'birch'])
   world.apply(spec('web'))
   world.settle()
   for (const [kind, name] of [
@@ -116,7 +116,7 @@ reads('every read takes a consistency, and the error for a wrong one lists the t
 })
 
 reads('a read at another node has the consistency and the age of that node', async () => {
-  const { world, local, consensus } = await house(['ash', 'birch'])
+  const { world, local, consensus } = await startApiCluster(['ash', 'birch'])
   const birch = world.deps('birch').consensus
   consensus.pretend({ ageMs: 4, term: 7 })
   birch.pretend({ ageMs: 5_000, term: 6 })
@@ -134,7 +134,7 @@ reads('a read at another node has the consistency and the age of that node', asy
 })
 
 reads('writes that depend on the state read it linearly', async () => {
-  const { world, local, consensus } = await house(['ash', 'birch', 'cedar'])
+  const { world, local, consensus } = await startApiCluster(['ash', 'birch', 'cedar'])
   world.apply(spec('web'))
   const before = world.log.state.index
   consensus.fail(new Failure('E_NO_QUORUM', 'no quorum'))
@@ -156,7 +156,7 @@ reads('writes that depend on the state read it linearly', async () => {
 })
 
 reads('docker acts on what another node has just written', async () => {
-  const { world, local, consensus } = await house()
+  const { world, local, consensus } = await startApiCluster()
   consensus.barrier = async () => {
     world.apply(spec('web'))
     world.settle()
@@ -166,7 +166,7 @@ reads('docker acts on what another node has just written', async () => {
 })
 
 reads('no read returns a secret of the cluster', async () => {
-  const { world, local } = await house(['ash', 'birch', 'cedar'])
+  const { world, local } = await startApiCluster(['ash', 'birch', 'cedar'])
   world.apply(spec('web'))
   world.settle()
   const secrets = [PRIVATE_KEY, 'ab'.repeat(32)]
@@ -183,7 +183,7 @@ const bad = suite('api and bad input')
 bad.after.each(closeAll)
 
 bad('an invalid body is an error of the caller, and changes nothing', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   const before = world.log.state.index
   const bodies = [
     '{',
@@ -211,7 +211,7 @@ bad('an invalid body is an error of the caller, and changes nothing', async () =
 })
 
 bad('a body that is not UTF-8 is refused', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const answer = await raw(
     local,
     'POST /tutti/v1/workloads HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-length: 2\r\n\r\n\xc3\x28'.replace(
@@ -223,7 +223,7 @@ bad('a body that is not UTF-8 is refused', async () => {
 })
 
 bad('a body above the limit is refused, with and without a length', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const large = JSON.stringify({ spec: 'x'.repeat(1024 * 1024) })
   for (const headers of [
     { 'content-length': String(Buffer.byteLength(large)) },
@@ -235,7 +235,7 @@ bad('a body above the limit is refused, with and without a length', async () => 
 })
 
 bad('the error for a wrong method lists the allowed ones', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   for (const method of ['PUT', 'PATCH']) {
     const answer = await ask(local, '/tutti/v1/pods', { method })
     assert.is(answer.status, 405)
@@ -244,7 +244,7 @@ bad('the error for a wrong method lists the allowed ones', async () => {
 })
 
 bad('malformed HTTP is refused, and the node keeps running', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   for (const bytes of [
     '\x16\x03\x01\x02\x00\x01\x00',
     'GET\r\n\r\n',
@@ -259,7 +259,7 @@ bad('malformed HTTP is refused, and the node keeps running', async () => {
 })
 
 bad('malformed targets are not found', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   for (const target of [
     '..',
     '%2e%2e%2f',

@@ -4,7 +4,7 @@ import { invoke } from '../../cli/invoke.ts'
 import type { Streams, Terminal } from '../../cli/output/terminal.ts'
 import type { Environment } from '../../cli/settings.ts'
 
-export type Told = { readonly code: number; readonly out: string; readonly err: string }
+export type CliResult = { readonly code: number; readonly out: string; readonly err: string }
 
 export type TerminalOptions = {
   readonly isTTY?: boolean
@@ -82,7 +82,7 @@ export const tutti = async (
   socket: string,
   argv: readonly string[],
   options: TuttiOptions = {},
-): Promise<Told> => {
+): Promise<CliResult> => {
   const terminal = options.terminal ?? new FakeTerminal(options)
   const host = {
     terminal,

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 const PIECE_BYTES = 4 * 1024 * 1024
 
 /** Base64 has three forms, by the position of the value in its text. Each lacks the characters that depend on its neighbours. */
-export const formsOf = (value: string): readonly Buffer[] => [
+export const encodingsOf = (value: string): readonly Buffer[] => [
   Buffer.from(value),
   Buffer.from(Buffer.from(value).toString('hex')),
   ...[0, 1, 2].map(before => {

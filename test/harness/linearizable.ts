@@ -2,7 +2,7 @@
  * Whether a history of reads, writes and compare-and-sets can have come from registers that do one thing at a time
  * (Herlihy and Wing 1990). Keys are judged one by one, for a history is linearizable exactly when that of every key is.
  */
-import { answerOf, type Operation } from './operation.ts'
+import { type Operation, responseTimeOf } from './operation.ts'
 import { findOrder } from './order-search.ts'
 import { shrink } from './witness.ts'
 
@@ -19,17 +19,17 @@ export type Verdict =
   | { readonly type: 'undecided'; readonly key: string }
 
 /** The violation that came first, if there are several. */
-export const judgeHistory = (history: readonly Operation[]): Verdict => {
+export const checkHistory = (history: readonly Operation[]): Verdict => {
   const keys = Map.groupBy(history, operation => operation.key)
   let culprit: Operation | null = null
   for (const [key, operations] of keys) {
     const found = findOrder(operations)
     if (found.type === 'undecided') return { type: 'undecided', key }
-    if (found.type === 'ordered' || (culprit !== null && answerOf(culprit) <= found.stuckAt)) continue
+    if (found.type === 'ordered' || (culprit !== null && responseTimeOf(culprit) <= found.stuckAt)) continue
     culprit = operations.find(operation => operation.answeredAt === found.stuckAt) ?? null
   }
   if (culprit === null) return { type: 'linearizable', operationCount: history.length, keyCount: keys.size }
-  const before = cutAt(keys.get(culprit.key) ?? [], answerOf(culprit))
+  const before = cutAt(keys.get(culprit.key) ?? [], responseTimeOf(culprit))
   const witness = shrink(before, rest => findOrder(rest).type === 'stuck')
   return { type: 'violated', culprit, witness: witness.toSorted((a, b) => a.calledAt - b.calledAt) }
 }
@@ -38,4 +38,4 @@ export const judgeHistory = (history: readonly Operation[]): Verdict => {
 const cutAt = (operations: readonly Operation[], at: number): readonly Operation[] =>
   operations
     .filter(({ calledAt }) => calledAt <= at)
-    .map(operation => (answerOf(operation) > at ? { ...operation, answeredAt: null } : operation))
+    .map(operation => (responseTimeOf(operation) > at ? { ...operation, answeredAt: null } : operation))

@@ -22,7 +22,7 @@ export type Operation = {
   readonly act: Act
 }
 
-export const answerOf = ({ answeredAt }: Operation): number => answeredAt ?? Number.POSITIVE_INFINITY
+export const responseTimeOf = ({ answeredAt }: Operation): number => answeredAt ?? Number.POSITIVE_INFINITY
 
 /** The value that an operation needs to find, `undefined` when any will do. */
 export const observedBy = ({ act }: Operation): Value | undefined => {
@@ -50,7 +50,7 @@ export const effectOf = <Held>(act: Act, held: Held | Value): Held | Value | und
 }
 
 /** One line: who, when, what, and what came of it. Times count from `originAt`. */
-export const tellOperation = (operation: Operation, originAt: number): string => {
+export const formatOperation = (operation: Operation, originAt: number): string => {
   const { client, key, calledAt, answeredAt, act } = operation
   const to = answeredAt === null ? 'no answer' : (answeredAt - originAt).toFixed(3)
   return `client ${client}  ${(calledAt - originAt).toFixed(3)} to ${to}  ${key}: ${tellAct(act)}`

@@ -5,10 +5,10 @@
  */
 import {
   type Act,
-  answerOf,
   effectOf,
   type Operation,
   observedBy,
+  responseTimeOf,
   type Value,
   writtenBy,
 } from './operation.ts'
@@ -52,7 +52,10 @@ const prepare = (operations: readonly Operation[]): Prepared => {
   const see = (operation: Operation): void => {
     const value = observedBy(operation)
     if (value === undefined) return
-    seenBefore.set(value, Math.min(answerOf(operation), seenBefore.get(value) ?? Number.POSITIVE_INFINITY))
+    seenBefore.set(
+      value,
+      Math.min(responseTimeOf(operation), seenBefore.get(value) ?? Number.POSITIVE_INFINITY),
+    )
   }
   required.forEach(see)
   const writers = Map.groupBy(useful, writtenBy)
@@ -135,7 +138,7 @@ class Search {
   #link(): void {
     const timeOf = (event: number): number => {
       const operation = this.#operations[event >> 1] as Operation
-      return event % 2 === 0 ? operation.calledAt : answerOf(operation)
+      return event % 2 === 0 ? operation.calledAt : responseTimeOf(operation)
     }
     const events = Array.from({ length: this.#head }, (_, event) => event)
       .filter(event => event % 2 === 0 || event >> 1 < this.#requiredCount)
@@ -159,7 +162,7 @@ class Search {
         event = this.#try(position) ? this.#first() : (this.#next[event] as number)
         continue
       }
-      const answeredAt = answerOf(this.#operations[position] as Operation)
+      const answeredAt = responseTimeOf(this.#operations[position] as Operation)
       stuckAt = Math.max(stuckAt, answeredAt)
       if (this.#tryBlank(answeredAt)) event = this.#first()
       else {

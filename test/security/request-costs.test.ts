@@ -11,8 +11,8 @@ import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
 import { DIALECTS } from '../../node/dialects/dialects.ts'
 import { socketPath } from '../../node/files/paths.ts'
-import { closeAll, house } from '../harness/api/house.ts'
-import { type NotedRoute, noteRoutes } from '../harness/api/leaving/routes.ts'
+import { closeAll, startApiCluster } from '../harness/api/api-cluster.ts'
+import { type TrackedRoute, trackRoutes } from '../harness/api/disconnects/routes.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { LAUNCHER, NODE_LAUNCHER } from '../harness/program/launcher.ts'
 import { until } from '../harness/run-command.ts'
@@ -119,9 +119,9 @@ const assertUnharmed = async (): Promise<void> => {
   }
 }
 
-const writeRoutes = async (): Promise<readonly NotedRoute[]> => {
-  const noted = noteRoutes(DIALECTS)
-  await house(['ash'], {}, noted.factories)
+const writeRoutes = async (): Promise<readonly TrackedRoute[]> => {
+  const noted = trackRoutes(DIALECTS)
+  await startApiCluster(['ash'], {}, noted.factories)
   const routes = await noted.all()
   await closeAll()
   // Deletions come last, so that the other routes find their objects.
@@ -130,7 +130,7 @@ const writeRoutes = async (): Promise<readonly NotedRoute[]> => {
     .toSorted((a, b) => Number(a.method === 'DELETE') - Number(b.method === 'DELETE'))
 }
 
-const pathOf = ({ path }: NotedRoute): string =>
+const pathOf = ({ path }: TrackedRoute): string =>
   path
     .replace(/v:apiVersion[^/]*/, 'v1.41')
     .replace('/:namespace/', '/default/')

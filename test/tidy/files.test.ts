@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { ROOMS } from '../dependency-rule.ts'
+import { TOP_FOLDERS } from '../dependency-rule.ts'
 import { TIER_PATHS, tierOf } from '../harness/runner/tiers.ts'
 import { FILES, ROOT, textOf, withoutComments } from './sources.ts'
 
@@ -16,7 +16,7 @@ const TOP_LEVEL = [
   'biome.json',
   'knip.json',
   'node_modules',
-  ...ROOMS,
+  ...TOP_FOLDERS,
 ]
 const LINES_MAX = 400
 const FILES_PER_FOLDER_MAX = 25
@@ -27,7 +27,7 @@ const AMBIENT =
 
 test('the walk finds the project', () => {
   assert.ok(FILES.length > 50, `only ${FILES.length} files were found`)
-  for (const room of ROOMS)
+  for (const room of TOP_FOLDERS)
     assert.ok(
       FILES.some(file => file.startsWith(`${room}/`)),
       `no source below ${room}/`,

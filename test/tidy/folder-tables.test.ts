@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { ROOMS } from '../dependency-rule.ts'
+import { TOP_FOLDERS } from '../dependency-rule.ts'
 import { ROOT, textOf } from './sources.ts'
 
 /** Folders whose sub-folders are also listed in the README of their top-level folder. */
@@ -42,7 +42,7 @@ const findMismatches = (root: string, readme: string, folders: ReadonlySet<strin
   ]
 }
 
-for (const root of ROOMS.map(name => `${name}/`))
+for (const root of TOP_FOLDERS.map(name => `${name}/`))
   test(`the folder table of ${root}README.md matches the tree`, () => {
     assert.equal(findMismatches(root, textOf(`${root}README.md`), new Set(findFolders(root))), [])
   })

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Host } from '../../chaos/host.ts'
-import type { WebAuthority } from '../../harness/network/web-authority.ts'
+import type { AcmeServer } from '../../harness/network/acme-server.ts'
 import { COMPOSE_2, DOCKER_20, TRAEFIK } from '../../harness/prerequisites/catalog.ts'
 import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { type Finished, run, until } from '../../harness/run-command.ts'
@@ -19,7 +19,7 @@ export const runDocker = async ({ dockerSocket }: Host, args: readonly string[])
   return assertSuccess(['docker', ...args], await run(need(DOCKER_20), words, { timeoutMs: WITHIN_MS }))
 }
 
-export const startTraefik = (host: Host, acme: WebAuthority): void => {
+export const startTraefik = (host: Host, acme: AcmeServer): void => {
   const resolver = '--certificatesresolvers.letsencrypt.acme'
   host.startProgram('traefik', [
     need(TRAEFIK),
@@ -61,7 +61,7 @@ const awaitRoutes = async (host: Host, project: string): Promise<void> => {
 export const openDockerProject = async (
   { name, folder }: ProjectSource,
   host: Host,
-  acme: WebAuthority,
+  acme: AcmeServer,
 ): Promise<Project> => {
   const hostname = `${name}.${DOMAIN}`
   await acme.lead(hostname, [host.address])

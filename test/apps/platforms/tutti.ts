@@ -2,7 +2,7 @@
 import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import type { LabCluster } from '../../chaos/cluster.ts'
-import type { WebAuthority } from '../../harness/network/web-authority.ts'
+import type { AcmeServer } from '../../harness/network/acme-server.ts'
 import { NODE_LAUNCHER } from '../../harness/program/launcher.ts'
 import { type Finished, run } from '../../harness/run-command.ts'
 import { awaitCertificate } from './certificate.ts'
@@ -17,7 +17,7 @@ type Pod = { readonly workload: string; readonly state: string }
 export const openTuttiProject = async (
   { name, folder, isTenant }: ProjectSource,
   cluster: LabCluster,
-  acme: WebAuthority,
+  acme: AcmeServer,
 ): Promise<Project> => {
   const host = cluster.lab.host(1)
   const hostname = `${name}.${DOMAIN}`

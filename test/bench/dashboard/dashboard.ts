@@ -6,8 +6,8 @@ import type { LoginLink } from '../../../node/dialects/native/schema/access.ts'
 import { createLiveView } from '../../../node/dialects/native/views/live.ts'
 import type { Caller } from '../../../node/peers/caller.ts'
 import type { Pod } from '../../../scheduler/index.ts'
+import { type ApiCluster, closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { ask } from '../../harness/api/client.ts'
-import { closeAll, type House, house } from '../../harness/api/house.ts'
 import { spec } from '../../harness/api/world.ts'
 import { openBrowser, type Visit } from '../../harness/browser/browser.ts'
 import { medianOf } from '../failover.ts'
@@ -29,7 +29,7 @@ const ADMIN: Caller = { role: 'admin', name: 'local', via: null, from: null, nam
 
 export const benchDashboard = async ({ trials }: BenchOptions): Promise<Result> => {
   const names = Array.from({ length: NODES }, (_, at) => `node-${at}`)
-  const home = await house(names)
+  const home = await startApiCluster(names)
   const browser = await openBrowser()
   try {
     const { world, local, remote } = home
@@ -70,9 +70,12 @@ const ownMs = (): number => {
   return (user + system) / 1_000
 }
 
-const somePod = ({ world }: House, at: number): Pod => [...world.log.state.pods.values()][at * 7] as Pod
+const somePod = ({ world }: ApiCluster, at: number): Pod => [...world.log.state.pods.values()][at * 7] as Pod
 
-const nodeCosts = (home: House, changes: number): { readonly wholeMs: number; readonly changeMs: number } => {
+const nodeCosts = (
+  home: ApiCluster,
+  changes: number,
+): { readonly wholeMs: number; readonly changeMs: number } => {
   const own = home.world.deps('node-0')
   const gateway = { state: () => home.world.log.state, status: () => own.consensus.status() }
   const deps = { ...own, gateway } as unknown as ViewInputDeps
@@ -100,7 +103,7 @@ const nodeCosts = (home: House, changes: number): { readonly wholeMs: number; re
 }
 
 /** With everything that happens in between, such as the news of each second. Painting is left out: without a graphics card it says little. */
-const pageCost = async (home: House, { page }: Visit, changes: number): Promise<number> => {
+const pageCost = async (home: ApiCluster, { page }: Visit, changes: number): Promise<number> => {
   const session = await page.context().newCDPSession(page)
   await session.send('Performance.enable', { timeDomain: 'threadTicks' })
   const busyMs = async (): Promise<number> => {

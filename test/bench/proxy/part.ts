@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { createServer, type Socket } from 'node:net'
 import { createSecureContext } from 'node:tls'
 import { answers } from '../../contract/runtime-ports.ts'
-import { endpoint, isHeld, startProxy, viewOf } from '../../harness/network/proxy-world.ts'
+import { endpoint, startProxy, viewOf, waitForListener } from '../../harness/network/proxy-world.ts'
 import { site } from '../../harness/network/site-world.ts'
 import { until } from '../../harness/run-command.ts'
 import { ANSWER, LARGE_BYTES, LARGE_REQUEST } from './load.ts'
@@ -40,7 +40,7 @@ const forward = async (target: number): Promise<void> => {
   const proxy = startProxy()
   const nodePort = target + 1
   proxy.update(viewOf([{ nodePort, endpoints: [endpoint('one', target)] }], { address: '127.0.0.1' }))
-  await isHeld(proxy, nodePort)
+  await waitForListener(proxy, nodePort)
   process.send?.(nodePort)
 }
 

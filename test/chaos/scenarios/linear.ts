@@ -6,8 +6,8 @@
 import { createWriteStream } from 'node:fs'
 import { finished } from 'node:stream/promises'
 import { setTimeout as pause } from 'node:timers/promises'
-import { judgeHistory, type Verdict } from '../../harness/linearizable.ts'
-import { tellOperation } from '../../harness/operation.ts'
+import { checkHistory, type Verdict } from '../../harness/linearizable.ts'
+import { formatOperation } from '../../harness/operation.ts'
 import { prng } from '../../harness/prng.ts'
 import { until } from '../../harness/run-command.ts'
 import { LabCluster } from '../cluster.ts'
@@ -90,7 +90,7 @@ export const runLinear = async ({ seconds, clients, seed, tell }: LinearOptions)
       faults: nemesis.counts,
       longestGapMs: crowd.longestGap.ms,
       lost: lostWrites(crowd.history, versions),
-      verdict: judgeHistory(crowd.history),
+      verdict: checkHistory(crowd.history),
       index,
       digest,
     }
@@ -159,11 +159,11 @@ const report = (result: LinearResult, tell: (line: string) => void): void => {
   tell(`longest time without an acknowledged write: ${(longestGapMs / 1_000).toFixed(1)} s`)
   tell(`${lost.length} acknowledged writes lost`)
   const origin = history[0]?.calledAt ?? 0
-  for (const operation of lost.slice(0, LOST_TOLD_MAX)) tell(`  ${tellOperation(operation, origin)}`)
+  for (const operation of lost.slice(0, LOST_TOLD_MAX)) tell(`  ${formatOperation(operation, origin)}`)
   tell(`all ${NODE_COUNT} nodes at entry ${index} with digest ${digest}`)
   tell(verdictText(verdict))
   if (verdict.type === 'violated')
-    for (const operation of verdict.witness) tell(`  ${tellOperation(operation, origin)}`)
+    for (const operation of verdict.witness) tell(`  ${formatOperation(operation, origin)}`)
 }
 
 const verdictText = (verdict: Verdict): string => {

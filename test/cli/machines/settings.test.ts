@@ -3,14 +3,14 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { MachinesView } from '../../../node/dialects/native/schema/machines.ts'
-import { closeAll, house } from '../../harness/api/house.ts'
-import { type Told, tutti } from '../../harness/fake-terminal.ts'
+import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
+import { type CliResult, tutti } from '../../harness/fake-terminal.ts'
 
 const test = suite('machines')
 test.after.each(closeAll)
 
-const open = async (): Promise<(...argv: string[]) => Promise<Told>> => {
-  const { directory } = await house()
+const open = async (): Promise<(...argv: string[]) => Promise<CliResult>> => {
+  const { directory } = await startApiCluster()
   return (...argv) => tutti(join(directory, 'ash.sock'), argv)
 }
 

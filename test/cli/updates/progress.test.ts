@@ -5,7 +5,7 @@ import type { WorkloadView } from '../../../node/dialects/native/schema/api.ts'
 import type { UpdateView } from '../../../node/dialects/native/schema/updates.ts'
 import { FakeApi } from '../../harness/api/fake-api.ts'
 import { log, pod, workload } from '../../harness/fake-cluster.ts'
-import { FakeTerminal, type Told, tutti } from '../../harness/fake-terminal.ts'
+import { type CliResult, FakeTerminal, tutti } from '../../harness/fake-terminal.ts'
 import { until } from '../../harness/run-command.ts'
 
 const test = suite<{ api: FakeApi }>('progress of updates')
@@ -34,7 +34,7 @@ const updating = (update: Partial<UpdateView> = {}, more: Partial<WorkloadView> 
 })
 
 /** Restarts the workload, and changes what the node answers once the first looks are taken. */
-const restart = async (api: FakeApi, change: () => void): Promise<Told> => {
+const restart = async (api: FakeApi, change: () => void): Promise<CliResult> => {
   const running = tutti(api.socket, ['restart', 'web'], { terminal: new FakeTerminal() })
   await until('progress', 10_000, () => (api.asked.length > 5 ? true : null))
   change()

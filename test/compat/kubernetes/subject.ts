@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { WITHOUT_COLLECTION } from '../../harness/prerequisites/clients.ts'
+import { WITHOUT_GC } from '../../harness/prerequisites/clients.ts'
 import { type Finished, run, until } from '../../harness/run-command.ts'
 import type { Answer } from '../records.ts'
 import type { Command, Group } from './command.ts'
@@ -98,7 +98,7 @@ export class Subject {
         PATH: `${this.#directory}/bin:/usr/bin:/bin`,
         HOME: this.#directory,
         KUBECONFIG: this.#configOf(group),
-        ...WITHOUT_COLLECTION,
+        ...WITHOUT_GC,
       },
     })
   }

@@ -2,23 +2,23 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { KubernetesObject } from '../../../node/dialects/kubernetes/core/object.ts'
-import { type Answer, ask } from '../../harness/api/client.ts'
-import { closeAll, type House, house } from '../../harness/api/house.ts'
+import { type ApiCluster, closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
+import { type ApiResponse, ask } from '../../harness/api/client.ts'
 import { spec } from '../../harness/api/world.ts'
 
 const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps'
 const PODS = '/api/v1/namespaces/default/pods'
 
-let site: House
+let site: ApiCluster
 test.before(async () => {
-  site = await house()
+  site = await startApiCluster()
 })
 test.after(closeAll)
 
-const send = (method: string, path: string, body: unknown, type = 'json'): Promise<Answer> =>
+const send = (method: string, path: string, body: unknown, type = 'json'): Promise<ApiResponse> =>
   ask(site.local, path, { method, body, headers: { 'content-type': `application/${type}` } })
 
-const assertRefused = ({ status, text }: Answer, pattern: RegExp): void => {
+const assertRefused = ({ status, text }: ApiResponse, pattern: RegExp): void => {
   assert.ok(status >= 400 && status < 500, `${status} ${text.slice(0, 200)}`)
   assert.match(text, pattern)
 }

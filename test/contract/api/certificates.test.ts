@@ -9,7 +9,7 @@ import { findSiteProblems } from '../../../node/api/operations/sites.ts'
 import { issue } from '../../../node/ca/cluster-ca.ts'
 import type { SiteView } from '../../../node/dialects/native/schema/sites.ts'
 import { generateCluster } from '../../../node/membership/generate-cluster.ts'
-import { closeAll, house } from '../../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { clientOf, tenantOf, WORKLOADS, workloadOf } from '../../harness/api/tenants/tenant.ts'
 import { AT_MS } from '../../harness/api/world.ts'
 
@@ -56,7 +56,7 @@ const encode = (values: Values): Values =>
   )
 
 const start = async () => {
-  const made = await house()
+  const made = await startApiCluster()
   const deps = made.world.deps('ash')
   const admin = clientOf(made.local)
   return {

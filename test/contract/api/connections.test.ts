@@ -14,8 +14,8 @@ import { messageOf } from '../../../node/diagnostics/errors.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
 import { ThrottledWarnings } from '../../../node/diagnostics/throttled-warnings.ts'
 import { DIALECTS } from '../../../node/dialects/dialects.ts'
+import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { ask } from '../../harness/api/client.ts'
-import { closeAll, house } from '../../harness/api/house.ts'
 
 const test = suite('api connections')
 test.after.each(closeAll)
@@ -83,7 +83,7 @@ test('a connection without a request is closed with status 408', async () => {
 })
 
 test('one address cannot use up all connections, and may connect again when some are closed', async () => {
-  const { remote } = await house()
+  const { remote } = await startApiCluster()
   const silent: Socket[] = []
   const status = (localAddress: string) =>
     ask({ ...remote, localAddress }, '/tutti/v1/status').then(
@@ -112,7 +112,7 @@ test('a reply tells how long its idle connection stays open', async () => {
       ),
     errorReply: () => empty(500),
   })
-  const { local } = await house(['ash'], {}, [...DIALECTS, dialect])
+  const { local } = await startApiCluster(['ash'], {}, [...DIALECTS, dialect])
   const socket = connect((local as { readonly socketPath: string }).socketPath)
   socket.write('GET /brief HTTP/1.1\r\nhost: localhost\r\n\r\n')
   let answeredMs = 0

@@ -2,30 +2,30 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { LoginLink, TokenCreated, WhoamiView } from '../../../node/dialects/native/schema/access.ts'
 import type { LiveUpdate } from '../../../node/dialects/native/schema/live.ts'
-import { ask, type Door, follow } from '../../harness/api/client.ts'
-import { bearer, closeAll, house, post } from '../../harness/api/house.ts'
+import { bearer, closeAll, post, startApiCluster } from '../../harness/api/api-cluster.ts'
+import { ask, type Endpoint, follow } from '../../harness/api/client.ts'
 import { AT_MS, apiWorld, spec } from '../../harness/api/world.ts'
 
 const story = suite('dashboard')
 story.after.each(closeAll)
 
-const codeOf = async (door: Door, sent = {}): Promise<string> => {
+const codeOf = async (door: Endpoint, sent = {}): Promise<string> => {
   const link = await ask(door, '/tutti/v1/login-links', { method: 'POST', body: {}, ...sent })
   return /^\/#code=(.+)$/.exec(link.json<LoginLink>().path)?.[1] ?? ''
 }
 
-const enter = (door: Door, code: string) => ask(door, '/ui/login', { method: 'POST', body: { code } })
+const enter = (door: Endpoint, code: string) => ask(door, '/ui/login', { method: 'POST', body: { code } })
 
-const sessionOf = async (door: Door, code: string): Promise<string> =>
+const sessionOf = async (door: Endpoint, code: string): Promise<string> =>
   (await enter(door, code)).json<{ session: string }>().session
 
-const whoIs = async (door: Door, session: string) =>
+const whoIs = async (door: Endpoint, session: string) =>
   (await ask(door, '/tutti/v1/whoami', bearer(session))).items<WhoamiView>()[0]
 
 story(
   'without a token, a node gives the files of the dashboard and its own health, and nothing else',
   async () => {
-    const { remote, consensus } = await house()
+    const { remote, consensus } = await startApiCluster()
     const page = await ask(remote, '/')
     assert.is(page.status, 200)
     assert.match(String(page.headers['content-security-policy']), "script-src 'self'")
@@ -43,7 +43,7 @@ story(
 )
 
 story('a link lets its reader in once, with the rights of the caller who asked for it', async () => {
-  const { local, remote, tokenFor } = await house()
+  const { local, remote, tokenFor } = await startApiCluster()
   const code = await codeOf(local)
   const session = await sessionOf(remote, code)
   const { name, role } = (await whoIs(remote, session))!
@@ -64,7 +64,7 @@ story('a link lets its reader in once, with the rights of the caller who asked f
 story('a session ends after 12 hours, with its token, and when it is changed', async () => {
   let nowMs = AT_MS
   const base = apiWorld(['ash']).deps('ash').clock
-  const { local, remote } = await house(['ash'], { clock: { ...base, wallMs: () => nowMs } })
+  const { local, remote } = await startApiCluster(['ash'], { clock: { ...base, wallMs: () => nowMs } })
   const isIn = async (session: string) =>
     (await ask(remote, '/tutti/v1/whoami', bearer(session))).status === 200
   const session = await sessionOf(remote, await codeOf(local))
@@ -84,7 +84,7 @@ story('a session ends after 12 hours, with its token, and when it is changed', a
 })
 
 story('the live view begins with everything, and goes on with what has changed', async () => {
-  const { world, local, remote, tokenFor } = await house(['ash', 'birch'])
+  const { world, local, remote, tokenFor } = await startApiCluster(['ash', 'birch'])
   for (const name of ['web', 'db', 'prod/web']) world.apply(spec(name))
   world.settle()
   const live = await follow(local, '/tutti/v1/live?follow=1')
@@ -110,7 +110,7 @@ story('the live view begins with everything, and goes on with what has changed',
 })
 
 story('a page proves who asks for a terminal by a protocol of its WebSocket', async () => {
-  const { remote, tokenFor } = await house()
+  const { remote, tokenFor } = await startApiCluster()
   const token = await tokenFor('viewer')
   const bearerOf = (text: string) =>
     `base64url.bearer.authorization.k8s.io.${Buffer.from(text).toString('base64url')}`

@@ -4,14 +4,14 @@ import type { Duplex } from 'node:stream'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { DIALECTS } from '../../../node/dialects/dialects.ts'
+import { type ApiCluster, closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { ask, upload } from '../../harness/api/client.ts'
 import { echoDialect } from '../../harness/api/echo-dialect.ts'
-import { closeAll, type House, house } from '../../harness/api/house.ts'
 
 const test = suite('http between nodes')
 test.after.each(closeAll)
 
-const start = (): Promise<House> => house(['ash', 'birch'], {}, [...DIALECTS, echoDialect])
+const start = (): Promise<ApiCluster> => startApiCluster(['ash', 'birch'], {}, [...DIALECTS, echoDialect])
 
 test('a forwarded request keeps its headers, parameters and path', async () => {
   const { local } = await start()

@@ -8,14 +8,20 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { DIALECTS } from '../../../node/dialects/dialects.ts'
 import { createApi } from '../../../node/lifecycle/create-api.ts'
+import {
+  type ApiCluster,
+  bearer,
+  closeAll,
+  optionsFor,
+  startApiCluster,
+} from '../../harness/api/api-cluster.ts'
 import { ask, raw, upload } from '../../harness/api/client.ts'
 import { echoDialect } from '../../harness/api/echo-dialect.ts'
-import { bearer, closeAll, type House, house, optionsFor } from '../../harness/api/house.ts'
 
 const test = suite('http server')
 test.after.each(closeAll)
 
-const start = (names = ['ash']): Promise<House> => house(names, {}, [...DIALECTS, echoDialect])
+const start = (names = ['ash']): Promise<ApiCluster> => startApiCluster(names, {}, [...DIALECTS, echoDialect])
 
 type Seen = {
   readonly method: string

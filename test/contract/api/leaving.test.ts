@@ -4,12 +4,18 @@
  */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { closeAll } from '../../harness/api/api-cluster.ts'
 import { ask } from '../../harness/api/client.ts'
-import { closeAll } from '../../harness/api/house.ts'
-import { leave, MOMENTS, type Moment, WAYS, type Way } from '../../harness/api/leaving/client.ts'
-import { FORMS, requestFor } from '../../harness/api/leaving/requests.ts'
-import type { NotedRoute } from '../../harness/api/leaving/routes.ts'
-import { buildSite, type Site } from '../../harness/api/leaving/site.ts'
+import {
+  CLOSE_MODES,
+  type CloseMode,
+  disconnect,
+  MOMENTS,
+  type Moment,
+} from '../../harness/api/disconnects/client.ts'
+import { buildLeakFixture, type LeakFixture } from '../../harness/api/disconnects/fixture.ts'
+import { requestFor, UPGRADE_HEADERS } from '../../harness/api/disconnects/requests.ts'
+import type { TrackedRoute } from '../../harness/api/disconnects/routes.ts'
 import { prng } from '../../harness/prng.ts'
 
 const AT_ONCE = 32
@@ -31,11 +37,11 @@ const CONVERSATIONS = [
 const dice = prng(Number(process.env.SEED ?? 1))
 const thrown: unknown[] = []
 const keep = (error: unknown): void => void thrown.push(error)
-let site: Site
+let site: LeakFixture
 
 test.before(async () => {
   process.on('uncaughtException', keep).on('unhandledRejection', keep)
-  site = await buildSite(dice)
+  site = await buildLeakFixture(dice)
 })
 
 test.after(async () => {
@@ -44,18 +50,18 @@ test.after(async () => {
 })
 
 type Departure = {
-  readonly route: NotedRoute
-  readonly form: (typeof FORMS)[number]
+  readonly route: TrackedRoute
+  readonly form: (typeof UPGRADE_HEADERS)[number]
   readonly moment: Moment
-  readonly way: Way
+  readonly way: CloseMode
 }
 
 const depart = async ({ route, form, moment, way }: Departure, replyWithinMs?: number): Promise<void> => {
-  const { house, headers } = site
+  const { cluster, headers } = site
   await site.populate()
-  const request = await requestFor(house, route, { form, dice })
-  const door = way === 'reset' ? house.remote : house.local
-  await leave(
+  const request = await requestFor(cluster, route, { form, dice })
+  const door = way === 'reset' ? cluster.remote : cluster.local
+  await disconnect(
     door,
     { ...request, headers: { ...request.headers, ...headers } },
     { moment, way, restMs: dice.between(0, STAY_MS_MAX), replyWithinMs },
@@ -73,25 +79,25 @@ const departAll = async (departures: readonly Departure[]): Promise<void> => {
 
 const untilAllHasEnded = async (): Promise<void> => {
   // Clients leave faster than a busy node accepts them. It accepts in order, so these answers show that it has seen all of them.
-  const { house, headers } = site
-  for (const door of [house.local, house.remote]) await ask(door, '/tutti/v1/version', { headers })
+  const { cluster, headers } = site
+  for (const door of [cluster.local, cluster.remote]) await ask(door, '/tutti/v1/version', { headers })
   const startedMs = performance.now()
   while (Object.keys(site.open()).length > 0) {
     if (performance.now() - startedMs > ENDED_WITHIN_MS)
       assert.unreachable(`left open by clients that have gone: ${JSON.stringify(site.open())}`)
     await new Promise(done => setTimeout(done, 20))
   }
-  assert.is((await ask(site.house.local, '/tutti/v1/version')).status, 200, 'the node runs on')
+  assert.is((await ask(site.cluster.local, '/tutti/v1/version')).status, 200, 'the node runs on')
   assert.equal(thrown, [], 'nothing is thrown that would end the node')
 }
 
 test('a client may leave each route of each API at any moment', async () => {
   const departures = site.routes.flatMap(route =>
-    [FORMS[0]!, dice.pick(FORMS)].map(form => ({
+    [UPGRADE_HEADERS[0]!, dice.pick(UPGRADE_HEADERS)].map(form => ({
       route,
       form,
       moment: dice.pick(MOMENTS),
-      way: dice.pick(WAYS),
+      way: dice.pick(CLOSE_MODES),
     })),
   )
   await departAll(departures)
@@ -99,12 +105,14 @@ test('a client may leave each route of each API at any moment', async () => {
 })
 
 test('a client may leave a conversation with a container at any moment', async () => {
-  const isConversation = ({ access }: NotedRoute): boolean =>
+  const isConversation = ({ access }: TrackedRoute): boolean =>
     access.grant === 'exec' || access.grant === 'copy'
   const departures = site.routes
     .filter(isConversation)
     .flatMap(route =>
-      FORMS.flatMap(form => MOMENTS.map(moment => ({ route, form, moment, way: dice.pick(WAYS) }))),
+      UPGRADE_HEADERS.flatMap(form =>
+        MOMENTS.map(moment => ({ route, form, moment, way: dice.pick(CLOSE_MODES) })),
+      ),
     )
   await departAll(dice.shuffle(departures))
   await untilAllHasEnded()

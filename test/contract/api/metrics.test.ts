@@ -2,8 +2,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type PodId, plan } from '../../../scheduler/index.ts'
+import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { ask } from '../../harness/api/client.ts'
-import { closeAll, house } from '../../harness/api/house.ts'
 import { AT_MS, spec } from '../../harness/api/world.ts'
 
 const metrics = suite('metrics')
@@ -17,7 +17,7 @@ const seriesOf = (text: string): readonly string[] =>
     .map(line => line.replace(/ \S+$/, ''))
 
 metrics('a pod and its replacement on the same node are one series, that of the replacement', async () => {
-  const { world, local } = await house()
+  const { world, local } = await startApiCluster()
   world.apply(spec('web'))
   world.settle()
   const update = { parallelism: 1, order: 'start-first' } as const

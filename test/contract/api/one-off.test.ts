@@ -13,11 +13,11 @@ import {
   sitesOf,
   type WorkloadSpec,
 } from '../../../scheduler/index.ts'
+import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { ask } from '../../harness/api/client.ts'
-import { closeAll, house } from '../../harness/api/house.ts'
 import { clientOf, tenantOf, WORKLOADS, workloadOf } from '../../harness/api/tenants/tenant.ts'
 import { AT_MS } from '../../harness/api/world.ts'
-import { type Told, type TuttiOptions, tutti } from '../../harness/fake-terminal.ts'
+import { type CliResult, type TuttiOptions, tutti } from '../../harness/fake-terminal.ts'
 import { until } from '../../harness/run-command.ts'
 
 test.after.each(closeAll)
@@ -72,22 +72,22 @@ const openSession: ApiDeps['openSession'] = async (_, { signal }) =>
   }, signal)
 
 const start = async () => {
-  const made = await house(['ash', 'birch'], { openSession })
+  const made = await startApiCluster(['ash', 'birch'], { openSession })
   const { world, local } = made
   const admin = clientOf(local)
   await admin.must('POST', WORKLOADS, { spec: WEB })
   const findSpec = (): WorkloadSpec | null =>
     [...world.log.state.workloads.values()].find(({ spec }) => isOneOff(spec.pod))?.spec ?? null
-  const run = (args: readonly string[], options: TuttiOptions = {}): Promise<Told> =>
+  const run = (args: readonly string[], options: TuttiOptions = {}): Promise<CliResult> =>
     tutti('socketPath' in local ? local.socketPath : '', ['run', ...args], options)
   /** Until its pod is placed. */
   const begin = async (args: readonly string[], options: TuttiOptions = {}) => {
-    let early: Told | undefined
+    let early: CliResult | undefined
     const told = run(args, options).then(result => (early = result))
     const spec = await until('the workload', WITHIN_MS, findSpec, () => JSON.stringify(early), 2)
     world.settle()
     const pod = podsOfWorkload(world.log.state, spec.name)[0] as Pod
-    const finish = (): Promise<Told> => {
+    const finish = (): Promise<CliResult> => {
       world.report({ id: pod.id, containers: [RUNNING] })
       return told
     }

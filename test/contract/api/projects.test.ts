@@ -8,10 +8,10 @@ import { VERBS } from '../../../cli/commands/verbs.ts'
 import { readSettings } from '../../../cli/settings.ts'
 import { complete, liveNames } from '../../../cli/shell/complete.ts'
 import { type ContainerStatus, isEnded, type Pod, podsOfWorkload } from '../../../scheduler/index.ts'
-import { closeAll, house } from '../../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { clientOf, configOf, WORKLOADS, workloadOf } from '../../harness/api/tenants/tenant.ts'
 import { AT_MS } from '../../harness/api/world.ts'
-import { type Told, type TuttiOptions, tutti } from '../../harness/fake-terminal.ts'
+import { type CliResult, type TuttiOptions, tutti } from '../../harness/fake-terminal.ts'
 import { until } from '../../harness/run-command.ts'
 
 test.after.each(closeAll)
@@ -26,7 +26,7 @@ const RUNNING: ContainerStatus = {
 }
 
 const start = async () => {
-  const made = await house(['ash', 'birch'])
+  const made = await startApiCluster(['ash', 'birch'])
   const { world, local } = made
   const { state } = world.log
   const admin = clientOf(local)
@@ -46,7 +46,8 @@ const start = async () => {
     add,
     livePod,
     tenant: { environment: { TUTTI_CONNECT: made.apis[0]?.url() ?? '', TUTTI_TOKEN: token } },
-    run: (line: string, options: TuttiOptions = {}): Promise<Told> => tutti(socket, line.split(' '), options),
+    run: (line: string, options: TuttiOptions = {}): Promise<CliResult> =>
+      tutti(socket, line.split(' '), options),
     names: (): readonly string[] => [...state.workloads.keys()].sort(),
     print(name: string, line: string): Pod {
       const pod = livePod(name)

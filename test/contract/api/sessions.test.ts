@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { connect } from '../../../cli/client/http.ts'
 import { SESSION_PROTOCOL } from '../../../node/dialects/native/schema/sessions.ts'
 import { scriptedSession } from '../../../node/runtime/sessions/scripted-session.ts'
-import { closeAll, house } from '../../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { spec } from '../../harness/api/world.ts'
 
 const story = suite('sessions over the native API')
@@ -12,7 +12,7 @@ story.after(closeAll)
 
 story('a client that goes away closes its session, also while the command is silent', async () => {
   const closed = Promise.withResolvers<void>()
-  const { world, local } = await house(['ash'], {
+  const { world, local } = await startApiCluster(['ash'], {
     openSession: async (_, { signal }) =>
       scriptedSession(async function* (_input, gone) {
         yield { type: 'end', stream: 'stdin' }

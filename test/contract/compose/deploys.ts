@@ -8,7 +8,7 @@ import { command } from '../../../cli/commands/apply.ts'
 import { makeStyle } from '../../../cli/output/style.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { configOfPod, type Grant, isEnded, type NodeNetwork } from '../../../scheduler/index.ts'
-import { house } from '../../harness/api/house.ts'
+import { startApiCluster } from '../../harness/api/api-cluster.ts'
 import { clientOf } from '../../harness/api/tenants/tenant.ts'
 import { AT_MS, nodeFacts } from '../../harness/api/world.ts'
 
@@ -19,7 +19,7 @@ const NAMES = ['ash', 'birch']
 const WITH_ADDRESSES: NodeNetwork = { pods: 'addresses', services: 'kernel' }
 
 export const startShop = async (network: NodeNetwork | null = WITH_ADDRESSES) => {
-  const made = await house(NAMES)
+  const made = await startApiCluster(NAMES)
   const { world } = made
   const { state } = world.log
   for (const [at, name] of NAMES.entries()) {

@@ -3,7 +3,7 @@ import { mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { closeAll } from '../../harness/api/house.ts'
+import { closeAll } from '../../harness/api/api-cluster.ts'
 import { startShop, webWith } from './deploys.ts'
 
 test.after.each(closeAll)

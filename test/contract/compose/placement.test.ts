@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { NodeId } from '../../../scheduler/index.ts'
-import { closeAll } from '../../harness/api/house.ts'
+import { closeAll } from '../../harness/api/api-cluster.ts'
 import { AT_MS } from '../../harness/api/world.ts'
 import { startShop, webWith } from './deploys.ts'
 

@@ -1,8 +1,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { nativeDialect } from '../../../node/dialects/native/native.ts'
+import { closeAll, post, startApiCluster, webFile } from '../../harness/api/api-cluster.ts'
 import { ask } from '../../harness/api/client.ts'
-import { closeAll, house, post, webFile } from '../../harness/api/house.ts'
 import { containers } from './containers.ts'
 import { deployments } from './deployments.ts'
 import { documentDialect } from './document-dialect.ts'
@@ -12,7 +12,7 @@ http.after.each(closeAll)
 
 const start = async () => {
   const apis = [nativeDialect, documentDialect(deployments), documentDialect(containers)] as const
-  const { local, world } = await house(['ash'], {}, apis)
+  const { local, world } = await startApiCluster(['ash'], {}, apis)
   return {
     local,
     world,

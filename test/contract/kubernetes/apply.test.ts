@@ -2,15 +2,20 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { KubernetesObject } from '../../../node/dialects/kubernetes/core/object.ts'
-import { type Answer, ask, type Door } from '../../harness/api/client.ts'
-import { closeAll, house } from '../../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
+import { type ApiResponse, ask, type Endpoint } from '../../harness/api/client.ts'
 
 const apply = suite('server-side apply')
 apply.after.each(closeAll)
 
 const PATH = '/apis/networking.k8s.io/v1/namespaces/default/ingresses/web'
 
-const send = (door: Door, query: string, fields: object, type = 'apply-patch+yaml'): Promise<Answer> =>
+const send = (
+  door: Endpoint,
+  query: string,
+  fields: object,
+  type = 'apply-patch+yaml',
+): Promise<ApiResponse> =>
   ask(door, `${PATH}?${query}`, {
     method: 'PATCH',
     body: fields,
@@ -28,7 +33,7 @@ const managersOf = ({ metadata }: KubernetesObject): readonly unknown[] =>
   (metadata.managedFields ?? []).map(({ manager, operation, fieldsV1 }) => [manager, operation, fieldsV1])
 
 apply('an object belongs to the manager that applies it, and loses what is no longer applied', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const labels = { a: '1', b: '2' }
   const created = await send(local, 'fieldManager=one', web({ spec: { ingressClassName: 'x' } }, { labels }))
   assert.is(created.status, 201)
@@ -51,7 +56,7 @@ apply('an object belongs to the manager that applies it, and loses what is no lo
 })
 
 apply('applying the same again writes nothing', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   const fields = web({ spec: { ingressClassName: 'x' } })
   const first = await send(local, 'fieldManager=one', fields)
   const { index } = world.log.state
@@ -60,7 +65,7 @@ apply('applying the same again writes nothing', async () => {
 })
 
 apply('a field of another manager is a conflict, unless the client takes it by force', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   await send(local, 'fieldManager=one', web({ spec: { ingressClassName: 'x' } }))
   await send(local, 'fieldManager=editor', { spec: { ingressClassName: 'y' } }, 'merge-patch+json')
   const refused = await send(local, 'fieldManager=one', web({ spec: { ingressClassName: 'x' } }))
@@ -89,7 +94,7 @@ apply('a field of another manager is a conflict, unless the client takes it by f
 })
 
 apply('what kubectl has applied without the server moves to its new manager', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const last = web({ spec: { ingressClassName: 'x' } })
   const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify(last) }
   const old = web({ spec: { ingressClassName: 'x' } }, { annotations })
@@ -107,7 +112,7 @@ apply('what kubectl has applied without the server moves to its new manager', as
 })
 
 apply('an apply needs a manager, known fields, and no managers of its own', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   const { index } = world.log.state
   const messageOf = async (query: string, body: object, type?: string): Promise<string> =>
     (await send(local, query, body, type)).json<{ message: string }>().message

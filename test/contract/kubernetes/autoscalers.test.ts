@@ -2,8 +2,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Autoscale, WorkloadSpec } from '../../../scheduler/index.ts'
-import { type Answer, ask, type Door } from '../../harness/api/client.ts'
-import { closeAll, house } from '../../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
+import { type ApiResponse, ask, type Endpoint } from '../../harness/api/client.ts'
 
 const scaling = suite('HorizontalPodAutoscalers')
 scaling.after.each(closeAll)
@@ -29,12 +29,12 @@ type Shown = {
 }
 
 const send = async (
-  door: Door,
+  door: Endpoint,
   method: string,
   path: string,
   body?: unknown,
   type = 'json',
-): Promise<Answer> => {
+): Promise<ApiResponse> => {
   const headers = { 'content-type': `application/${type}` }
   const answer = await ask(door, path, { method, headers, ...(body === undefined ? {} : { body }) })
   assert.ok(answer.status < 300, `${method} ${path} answers ${answer.text}`)
@@ -71,17 +71,17 @@ const autoscaler = (spec: object = {}, kind = 'Deployment', name = 'web') => ({
   },
 })
 
-const specIn = async (door: Door): Promise<WorkloadSpec> => {
+const specIn = async (door: Endpoint): Promise<WorkloadSpec> => {
   const [workload] = (await send(door, 'GET', '/tutti/v1/workloads/web')).items<{ spec: WorkloadSpec }>()
   return workload!.spec
 }
 
-const scalingOf = async (door: Door): Promise<Autoscale | undefined> => (await specIn(door)).autoscale
+const scalingOf = async (door: Endpoint): Promise<Autoscale | undefined> => (await specIn(door)).autoscale
 
-const shownIn = async (door: Door, path = `${V2}/web`): Promise<Shown> =>
+const shownIn = async (door: Endpoint, path = `${V2}/web`): Promise<Shown> =>
   (await send(door, 'GET', path)).json<Shown>()
 
-const reasonsIn = async (door: Door): Promise<readonly string[]> =>
+const reasonsIn = async (door: Endpoint): Promise<readonly string[]> =>
   (await shownIn(door)).status.conditions.map(({ type, status, reason }) => `${type} ${status} ${reason}`)
 
 for (const [kind, plural] of [
@@ -90,7 +90,7 @@ for (const [kind, plural] of [
   ['ReplicaSet', 'replicasets'],
 ] as const)
   scaling(`one for a ${kind} sets how it scales itself, until it is deleted`, async () => {
-    const { local } = await house()
+    const { local } = await startApiCluster()
     await send(local, 'POST', `${APPS}/${plural}`, controller(kind))
     const behavior = { scaleDown: { stabilizationWindowSeconds: 60 } }
     const made = await send(local, 'POST', V2, autoscaler({ behavior }, kind))
@@ -110,7 +110,7 @@ for (const [kind, plural] of [
   })
 
 scaling('one that is there first waits for its target, also when that is made anew', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   await send(local, 'POST', V2, autoscaler())
   const [condition] = (await shownIn(local)).status.conditions
   assert.equal(
@@ -131,7 +131,7 @@ scaling('one that is there first waits for its target, also when that is made an
 })
 
 scaling('v1 has one target, and leaves alone what it cannot say', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   await send(
     local,
     'POST',
@@ -156,7 +156,7 @@ scaling('v1 has one target, and leaves alone what it cannot say', async () => {
 })
 
 scaling('an average value is compared with what pods request, also when that changes', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const requests = (amount: string) => ({ requests: { cpu: amount } })
   await send(local, 'POST', `${APPS}/deployments`, controller('Deployment', {}, requests('500m')))
   const metrics = [resource('cpu', { type: 'AverageValue', averageValue: '250m' })]
@@ -168,7 +168,7 @@ scaling('an average value is compared with what pods request, also when that cha
 })
 
 scaling('what has no effect is told at once, and stays in the status', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   await send(local, 'POST', `${APPS}/deployments`, controller('Deployment'))
   const pods = {
     type: 'Pods',
@@ -200,7 +200,7 @@ scaling('what has no effect is told at once, and stays in the status', async () 
 })
 
 scaling('it shows what tutti autoscale has changed, and keeps what only that can say', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   await send(local, 'POST', `${APPS}/deployments`, controller('Deployment'))
   await send(local, 'POST', V2, autoscaler())
   const { resourceVersion } = (await shownIn(local)).metadata
@@ -221,7 +221,7 @@ scaling('it shows what tutti autoscale has changed, and keeps what only that can
 })
 
 scaling('a Deployment keeps the number that its load needs, with or without replicas', async () => {
-  const { local, consensus } = await house()
+  const { local, consensus } = await startApiCluster()
   await send(local, 'POST', `${APPS}/deployments`, controller('Deployment', { replicas: 3 }))
   await send(local, 'POST', V2, autoscaler())
   const grow = {
@@ -263,7 +263,7 @@ scaling('a Deployment keeps the number that its load needs, with or without repl
 })
 
 scaling('tables and documents tell what pods use now', async () => {
-  const { local, world, consensus } = await house()
+  const { local, world, consensus } = await startApiCluster()
   await send(
     local,
     'POST',
@@ -288,7 +288,7 @@ scaling('tables and documents tell what pods use now', async () => {
 })
 
 scaling('of two for one workload, the last one written holds, and then the other', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   await send(local, 'POST', `${APPS}/deployments`, controller('Deployment'))
   await send(local, 'POST', V2, autoscaler())
   const second = await send(local, 'POST', V2, autoscaler({ maxReplicas: 5 }, 'Deployment', 'second'))
@@ -302,7 +302,7 @@ scaling('of two for one workload, the last one written holds, and then the other
 })
 
 scaling('one that changes its target leaves the former one to the other object', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const other = { ...controller('Deployment'), metadata: { name: 'other' } }
   for (const document of [controller('Deployment'), other])
     await send(local, 'POST', `${APPS}/deployments`, document)
@@ -314,7 +314,7 @@ scaling('one that changes its target leaves the former one to the other object',
 })
 
 scaling('a change by v1 adds no target to one that v1 cannot say', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   await send(
     local,
     'POST',
@@ -328,7 +328,7 @@ scaling('a change by v1 adds no target to one that v1 cannot say', async () => {
 })
 
 scaling('impossible limits are refused', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const answer = await ask(local, V2, { method: 'POST', body: autoscaler({ minReplicas: 11 }) })
   assert.is(answer.status, 422)
   assert.match(
@@ -338,7 +338,7 @@ scaling('impossible limits are refused', async () => {
 })
 
 scaling('a metric without a target is refused', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   for (const [metric, why] of [
     [{ type: 'Resource' }, /metrics\[0\].resource: Required value/],
     [{ type: 'Resource', resource: { name: 'cpu' } }, /must set either a target raw value or a target/],

@@ -5,8 +5,8 @@ import * as assert from 'uvu/assert'
 import type { ApiDeps } from '../../../node/api/deps.ts'
 import type { SessionRequest } from '../../../node/runtime/session.ts'
 import { scriptedSession } from '../../../node/runtime/sessions/scripted-session.ts'
-import { type Answer, ask, type Door } from '../../harness/api/client.ts'
-import { closeAll, type House, house } from '../../harness/api/house.ts'
+import { type ApiCluster, closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
+import { type ApiResponse, ask, type Endpoint } from '../../harness/api/client.ts'
 import { until } from '../../harness/run-command.ts'
 
 const debug = suite('kubectl debug')
@@ -21,7 +21,7 @@ type Pod = {
   }
 }
 
-const add = (door: Door, pod: string, container: object): Promise<Answer> =>
+const add = (door: Endpoint, pod: string, container: object): Promise<ApiResponse> =>
   ask(door, `${PODS}/${pod}/ephemeralcontainers`, {
     method: 'PATCH',
     headers: { 'content-type': 'application/strategic-merge-patch+json' },
@@ -41,7 +41,7 @@ const withPod = async () => {
       yield { type: 'exit', code: 3 }
     }, signal)
   }
-  const made = await house(['ash'], { openSession })
+  const made = await startApiCluster(['ash'], { openSession })
   const { local, world } = made
   const body = { metadata: { name }, spec: { containers: [{ name: 'main', image: 'nginx' }] } }
   await ask(local, PODS, { method: 'POST', body, headers: { 'content-type': 'application/json' } })
@@ -54,7 +54,7 @@ const withPod = async () => {
 }
 
 /** What the client has heard when the connection ends. */
-const attach = async ({ remote, tokenFor }: House, pod: string, container: string): Promise<string> => {
+const attach = async ({ remote, tokenFor }: ApiCluster, pod: string, container: string): Promise<string> => {
   const token = await tokenFor('operator', { grants: ['exec'] })
   const query = `container=${container}&stdin=true&stdout=true`
   const socket = new WebSocket(`ws://${remote.host}:${remote.port}${PODS}/${pod}/attach?${query}`, {

@@ -3,8 +3,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { logEventsOf } from '../../../node/dialects/kubernetes/kinds/events/log-events.ts'
 import type { ContainerStatus, Trouble, Version, WorkloadSpec } from '../../../scheduler/index.ts'
-import { ask, type Door } from '../../harness/api/client.ts'
-import { closeAll, house } from '../../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
+import { ask, type Endpoint } from '../../harness/api/client.ts'
 import { AT_MS, spec } from '../../harness/api/world.ts'
 
 const events = suite('events of kubernetes')
@@ -22,7 +22,7 @@ type Event = {
 const plain = (text: string): string =>
   text.replaceAll(/-[a-z0-9]{7,10}\b/g, '-HASH').replaceAll(/-p\d+\b/g, '-ID')
 
-const eventsOf = async (door: Door, kind: string): Promise<readonly string[]> => {
+const eventsOf = async (door: Endpoint, kind: string): Promise<readonly string[]> => {
   const answer = await ask(
     door,
     `/api/v1/namespaces/default/events?fieldSelector=involvedObject.kind=${kind}`,
@@ -51,7 +51,7 @@ const status = (changes: Partial<ContainerStatus>): ContainerStatus => ({
 })
 
 events('a Deployment tells how its sets are scaled', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   world.apply(spec('web', { count: 1 }))
   world.apply(spec('web', { count: 3 }))
   world.apply(spec('web', { count: 3, pod: image('nginx:2') }))
@@ -76,7 +76,7 @@ events('a Deployment tells how its sets are scaled', async () => {
 })
 
 events('a pod tells where it runs, and what its containers do', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   world.apply(spec('web'))
   world.settle()
   const [id] = [...world.log.state.pods.keys()]
@@ -105,7 +105,7 @@ events('a pod tells where it runs, and what its containers do', async () => {
 })
 
 events('a pod that cannot start, or fails its checks, tells why', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   world.apply(spec('web'))
   world.settle()
   const [id] = [...world.log.state.pods.keys()]
@@ -142,7 +142,7 @@ events('a pod that cannot start, or fails its checks, tells why', async () => {
 })
 
 events('a pod without a node tells why', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   const { place } = spec('web')
   const constraint = { attribute: 'zone', operator: '==', values: ['moon'], hard: true, weight: 50 } as const
   world.apply(spec('web', { place: { ...place, constraints: [constraint] } }))
@@ -152,7 +152,7 @@ events('a pod without a node tells why', async () => {
 })
 
 events('a node tells when it takes no pods', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   const id = 'peer-ash' as never
   world.log.commit({ type: 'node/Set', id, cordoned: true, atMs: AT_MS } as never)
   const told = await eventsOf(local, 'Node')
@@ -160,7 +160,7 @@ events('a node tells when it takes no pods', async () => {
 })
 
 events('a client that deletes an event of the cluster does not wait for its end', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const path = '/api/v1/namespaces/default/events'
   const [event] = (await ask(local, path)).json<{ items: readonly Event[] }>().items
   const removed = await ask(local, `${path}/${event!.metadata.name}`, { method: 'DELETE' })

@@ -1,8 +1,8 @@
 /** Acting as another user (`kubectl --as`), and questions about what users may do. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Answer, ask } from '../../harness/api/client.ts'
-import { bearer, closeAll, type House, house } from '../../harness/api/house.ts'
+import { type ApiCluster, bearer, closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
+import { type ApiResponse, ask } from '../../harness/api/client.ts'
 
 const acting = suite('acting as another user')
 acting.after.each(closeAll)
@@ -25,14 +25,14 @@ const binding = (kind: string, role: string, subject: object) => ({
   subjects: [subject],
 })
 
-const create = async ({ local }: House, path: string, body: unknown): Promise<void> => {
+const create = async ({ local }: ApiCluster, path: string, body: unknown): Promise<void> => {
   const answer = await ask(local, path, { method: 'POST', body })
   assert.is(answer.status, 201, answer.text)
 }
 
 /** Ann views the namespace shop, the group `ops` edits all, and robot views all and edits shop. */
-const withBindings = async (): Promise<House> => {
-  const made = await house()
+const withBindings = async (): Promise<ApiCluster> => {
+  const made = await startApiCluster()
   await create(made, CORE, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } })
   const robot = { kind: 'ServiceAccount', name: 'robot', namespace: 'default' }
   const [narrow, wide] = [`${RBAC}/namespaces/shop/rolebindings`, `${RBAC}/clusterrolebindings`]
@@ -43,7 +43,7 @@ const withBindings = async (): Promise<House> => {
   return made
 }
 
-const messageIn = (answer: Answer): string => answer.json<{ message: string }>().message
+const messageIn = (answer: ApiResponse): string => answer.json<{ message: string }>().message
 
 acting('an admin who acts as a user has only the rights of that user, on every API', async () => {
   const { local } = await withBindings()
@@ -70,7 +70,7 @@ acting('an admin who acts as a user has only the rights of that user, on every A
 })
 
 acting('acting as a token gives the rights of that token, while it is valid', async () => {
-  const made = await house()
+  const made = await startApiCluster()
   await made.tokenFor('viewer', { name: 'reader' })
   const [token] = [...made.world.log.state.tokens.values()]
   const remove = () =>
@@ -109,7 +109,7 @@ acting('the audit trail names the caller and the user', async () => {
 })
 
 acting('a user that an admin acts as is shown with its groups', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const question = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' }
   const whoami = async (headers: Readonly<Record<string, string>>) => {
     const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews'

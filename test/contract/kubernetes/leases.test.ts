@@ -2,8 +2,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { KubernetesObject } from '../../../node/dialects/kubernetes/core/object.ts'
+import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { ask } from '../../harness/api/client.ts'
-import { closeAll, house } from '../../harness/api/house.ts'
 import { AT_MS } from '../../harness/api/world.ts'
 
 const leases = suite('leases')
@@ -12,7 +12,7 @@ leases.after.each(closeAll)
 const API = '/apis/coordination.k8s.io/v1'
 
 leases('each node has a lease, beside those of clients', async () => {
-  const { local } = await house(['ash', 'birch'])
+  const { local } = await startApiCluster(['ash', 'birch'])
   const headers = { 'content-type': 'application/json' }
   const own = { metadata: { name: 'controller' }, spec: { holderIdentity: 'a' } }
   const created = await ask(local, `${API}/namespaces/default/leases`, { method: 'POST', headers, body: own })
@@ -33,7 +33,7 @@ leases('each node has a lease, beside those of clients', async () => {
 })
 
 leases('a node that was stopped is not ready, and its lease ends there', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   world.log.commit({ type: 'node/Stop', id: 'peer-ash', keepPodsMs: 60_000, atMs: AT_MS } as never)
   const lease = await ask(local, `${API}/namespaces/kube-node-lease/leases/ash`)
   const { renewTime } = lease.json<{ spec: { renewTime: string } }>().spec

@@ -2,8 +2,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { KubernetesObject } from '../../../node/dialects/kubernetes/core/object.ts'
-import { type Answer, ask, type Door } from '../../harness/api/client.ts'
-import { closeAll, house, webFile } from '../../harness/api/house.ts'
+import { closeAll, startApiCluster, webFile } from '../../harness/api/api-cluster.ts'
+import { type ApiResponse, ask, type Endpoint } from '../../harness/api/client.ts'
 
 const limits = suite('limits of namespaces')
 limits.after.each(closeAll)
@@ -13,7 +13,7 @@ const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments'
 
 type Resources = { readonly requests?: object; readonly limits?: object }
 
-const post = (door: Door, path: string, body: unknown): Promise<Answer> =>
+const post = (door: Endpoint, path: string, body: unknown): Promise<ApiResponse> =>
   ask(door, path, { method: 'POST', body, headers: { 'content-type': 'application/json' } })
 
 const quota = (hard: object, name = 'small', more: object = {}) => ({
@@ -44,9 +44,9 @@ const deployment = (name: string, replicas: number, resources: Resources = {}) =
   },
 })
 
-const messageIn = (answer: Answer): string => answer.json<{ message: string }>().message
+const messageIn = (answer: ApiResponse): string => answer.json<{ message: string }>().message
 
-const usedOf = async (door: Door, name = 'small'): Promise<unknown> => {
+const usedOf = async (door: Endpoint, name = 'small'): Promise<unknown> => {
   const answer = await ask(door, `${CORE}/resourcequotas/${name}`)
   return answer.json<{ status: { used: unknown } }>().status.used
 }
@@ -54,7 +54,7 @@ const usedOf = async (door: Door, name = 'small'): Promise<unknown> => {
 const QUARTER: Resources = { requests: { cpu: '250m' }, limits: { cpu: '500m', memory: '64Mi' } }
 
 limits('a quota counts what all workloads of its namespace want', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const hard = { pods: '4', 'requests.cpu': '1', 'limits.memory': '1Gi', 'count/deployments.apps': '2' }
   assert.is((await post(local, `${CORE}/resourcequotas`, quota(hard))).status, 201)
   assert.is((await post(local, DEPLOYMENTS, deployment('web', 2, QUARTER))).status, 201)
@@ -92,7 +92,7 @@ limits('a quota counts what all workloads of its namespace want', async () => {
 })
 
 limits('a quota holds for clients of other APIs', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   await post(local, `${CORE}/resourcequotas`, quota({ pods: '2' }))
   const apply = (count: number) => post(local, '/tutti/v1/workloads', { spec: webFile(count) })
   assert.is((await apply(2)).status, 200)
@@ -103,7 +103,7 @@ limits('a quota holds for clients of other APIs', async () => {
 })
 
 limits('a stopped workload takes nothing, and starts only while there is room', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   await post(local, `${CORE}/resourcequotas`, quota({ pods: '2' }))
   await post(local, '/tutti/v1/workloads', { spec: webFile(2) })
   const act = (path: string) => post(local, `/tutti/v1/workloads/${path}`, {})
@@ -115,7 +115,7 @@ limits('a stopped workload takes nothing, and starts only while there is room', 
 })
 
 limits('where a quota adds up cpu or memory, each container says what it needs', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   await post(local, DEPLOYMENTS, deployment('old', 1))
   await post(local, `${CORE}/resourcequotas`, quota({ 'limits.cpu': '2', memory: '1Gi' }))
   assert.is(
@@ -129,7 +129,7 @@ limits('where a quota adds up cpu or memory, each container says what it needs',
 })
 
 limits('a quota limits the number of objects', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const secret = (name: string) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name } })
   await post(local, `${CORE}/resourcequotas`, quota({ secrets: '1', 'services.nodeports': '0' }))
   assert.is((await post(local, `${CORE}/secrets`, secret('one'))).status, 201)
@@ -144,7 +144,7 @@ limits('a quota limits the number of objects', async () => {
 })
 
 limits('a quota with scopes counts only their pods', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   await post(local, `${CORE}/resourcequotas`, quota({ pods: '1' }, 'small', { scopes: ['BestEffort'] }))
   assert.is((await post(local, DEPLOYMENTS, deployment('sized', 2, QUARTER))).status, 201)
   assert.is((await post(local, DEPLOYMENTS, deployment('plain', 2))).status, 403)
@@ -152,7 +152,7 @@ limits('a quota with scopes counts only their pods', async () => {
 })
 
 limits('a quota with an unknown resource is refused', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const refused = await post(local, `${CORE}/resourcequotas`, quota({ apples: '1' }))
   assert.is(
     messageIn(refused),
@@ -161,7 +161,7 @@ limits('a quota with an unknown resource is refused', async () => {
 })
 
 limits('a LimitRange fills in what containers leave open', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const item = {
     type: 'Container',
     default: { cpu: '500m', memory: '128Mi' },
@@ -181,7 +181,7 @@ limits('a LimitRange fills in what containers leave open', async () => {
 })
 
 limits('a LimitRange refuses containers and pods outside its bounds', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const container = { type: 'Container', min: { memory: '32Mi' }, max: { cpu: '1' } }
   await post(local, `${CORE}/limitranges`, range(container, { type: 'Pod', max: { memory: '1Gi' } }))
   const refusalOf = async (resources: Resources) =>
@@ -197,7 +197,7 @@ limits('a LimitRange refuses containers and pods outside its bounds', async () =
 })
 
 limits('a LimitRange refuses claims that are too large', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   await post(local, `${CORE}/limitranges`, range({ type: 'PersistentVolumeClaim', max: { storage: '2Gi' } }))
   const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '3Gi' } } }
   const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, spec }
@@ -212,7 +212,7 @@ limits('a LimitRange refuses claims that are too large', async () => {
 })
 
 limits('a LimitRange that contradicts itself is refused', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const item = { type: 'Container', min: { cpu: '2' }, max: { cpu: '1' } }
   assert.match(
     messageIn(await post(local, `${CORE}/limitranges`, range(item))),
@@ -221,7 +221,7 @@ limits('a LimitRange that contradicts itself is refused', async () => {
 })
 
 limits('a LimitRange that would have no effect is refused', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const refusalOf = async (item: object) => messageIn(await post(local, `${CORE}/limitranges`, range(item)))
   assert.match(await refusalOf({ type: 'container', max: { cpu: '1' } }), /must be a standard limit type/)
   assert.match(

@@ -1,8 +1,8 @@
 /** What pods and nodes use, as `kubectl top` reads it. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { bearer, closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { ask } from '../../harness/api/client.ts'
-import { bearer, closeAll, house } from '../../harness/api/house.ts'
 import { spec } from '../../harness/api/world.ts'
 
 const metrics = suite('metrics of pods and nodes')
@@ -17,7 +17,7 @@ type Shown = {
 }
 
 const start = async () => {
-  const made = await house()
+  const made = await startApiCluster()
   const { world, consensus } = made
   world.apply(spec('web', { count: 2 }))
   world.apply(spec('prod/api'))

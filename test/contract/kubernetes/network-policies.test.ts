@@ -5,8 +5,8 @@ import type { Diagnosis } from '../../../node/api/operations/doctor/diagnosis.ts
 import { silentLog } from '../../../node/diagnostics/log.ts'
 import { reportFailures } from '../../../node/presence/report-failures.ts'
 import type { NodeNetwork } from '../../../scheduler/index.ts'
-import { ask, type Door } from '../../harness/api/client.ts'
-import { closeAll, type House, house } from '../../harness/api/house.ts'
+import { type ApiCluster, closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
+import { ask, type Endpoint } from '../../harness/api/client.ts'
 import { AT_MS, spec } from '../../harness/api/world.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 
@@ -22,13 +22,13 @@ const document = (fields: object, kind = 'NetworkPolicy') => ({
   metadata: { name: 'old', namespace: 'default' },
   spec: fields,
 })
-const create = (door: Door, fields: object) =>
+const create = (door: Endpoint, fields: object) =>
   ask(door, `${POLICIES}?dryRun=All`, { method: 'POST', body: document({ podSelector: {}, ...fields }) })
 const peer = (one: object) => ({ ingress: [{ from: [one] }] })
 const block = (cidr: string, ...except: readonly string[]) => peer({ ipBlock: { cidr, except } })
 const port = (one: object) => ({ egress: [{ ports: [one] }] })
 
-const diagnose = async (door: Door, name: string): Promise<Diagnosis> =>
+const diagnose = async (door: Endpoint, name: string): Promise<Diagnosis> =>
   (await ask(door, '/tutti/v1/doctor')).items<Diagnosis>().find(({ check }) => check === name)!
 
 const [PEER, PORT] = ['spec.ingress[0].from[0]', 'spec.egress[0].ports[0]']
@@ -62,7 +62,7 @@ const INVALID: readonly (readonly [fields: object, path: string])[] = [
 ]
 
 policies('an invalid policy is refused with the path of its field, and a valid one is not', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   for (const [fields, path] of INVALID) {
     const answer = await create(local, fields)
     assert.is(answer.status, 422, `${path}: ${answer.text}`)
@@ -80,7 +80,7 @@ policies('an invalid policy is refused with the path of its field, and a valid o
     assert.is((await create(local, fields)).status, 201, JSON.stringify(fields))
 })
 
-const storeDocument = ({ world }: House, kind: string, stored: object): void =>
+const storeDocument = ({ world }: ApiCluster, kind: string, stored: object): void =>
   void world.log.commit({
     type: 'object/Put',
     spec: { type: 'stored', kind, name: 'old' },
@@ -89,7 +89,7 @@ const storeDocument = ({ world }: House, kind: string, stored: object): void =>
     atMs: AT_MS,
   })
 
-const annotate = async (door: Door, path: string): Promise<void> => {
+const annotate = async (door: Endpoint, path: string): Promise<void> => {
   const body = { metadata: { annotations: { 'tutti/rewritten': 'true' } } }
   const answer = await ask(door, path, {
     method: 'PATCH',
@@ -102,7 +102,7 @@ const annotate = async (door: Door, path: string): Promise<void> => {
 policies(
   'a policy or an Ingress that was stored as a mere document has a warning until it is written again',
   async () => {
-    const made = await house()
+    const made = await startApiCluster()
     const { local } = made
     storeDocument(made, 'networkpolicies', document({ podSelector: {}, ...block('nonsense') }))
     storeDocument(
@@ -125,7 +125,7 @@ policies(
 )
 
 policies('a pod whose node cannot enforce its policy is a warning and a metric', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   world.apply(spec('open'))
   world.settle()
   assert.is((await diagnose(local, 'policies')).state, 'ok')
@@ -141,7 +141,7 @@ policies('a pod whose node cannot enforce its policy is a warning and a metric',
 policies(
   "a failed reload on one node is an event, and another node's metric and doctor failure",
   async () => {
-    const { local, world } = await house(['ash', 'birch'])
+    const { local, world } = await startApiCluster(['ash', 'birch'])
     const { consensus } = world.deps('birch')
     const row = () => [...world.log.state.nodes.values()].find(({ name }) => name === 'birch')!
     const facts = { ...row(), network: { pods: 'addresses', services: 'kernel' } } as const

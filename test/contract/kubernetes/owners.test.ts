@@ -2,8 +2,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { KubernetesObject } from '../../../node/dialects/kubernetes/core/object.ts'
-import { type Answer, ask } from '../../harness/api/client.ts'
-import { closeAll, house } from '../../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
+import { type ApiResponse, ask } from '../../harness/api/client.ts'
 import { until } from '../../harness/run-command.ts'
 
 const owners = suite('owners of objects')
@@ -23,8 +23,8 @@ const DEPLOYMENT = {
 
 /** With two Deployments, and a function that makes a ConfigMap which belongs to some. */
 const withOwners = async () => {
-  const { local } = await house()
-  const send = (path: string, method: string, body?: object): Promise<Answer> =>
+  const { local } = await startApiCluster()
+  const send = (path: string, method: string, body?: object): Promise<ApiResponse> =>
     ask(local, path, { method, body, headers: { 'content-type': 'application/json' } })
   const create = async (name: string) => {
     const body = { ...DEPLOYMENT, metadata: { name } }

@@ -1,12 +1,12 @@
 /** The ClusterRoles `view`, `edit` and `admin` allow what they allow in Kubernetes, in every API, and `kubectl auth can-i` agrees. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { bearer, closeAll, type House, house } from '../../harness/api/house.ts'
+import { type ApiCluster, bearer, closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { type Client, clientOf, tenantOf } from '../../harness/api/tenants/tenant.ts'
 
 const RBAC = 'rbac.authorization.k8s.io'
 const ROLES = ['view', 'edit', 'admin'] as const
-let made: House
+let made: ApiCluster
 
 const binding = (name: string, role: string): object => ({
   metadata: { name },
@@ -28,7 +28,7 @@ const accountWith = async (role: string, isWide: boolean, purpose: string): Prom
 }
 
 test.before(async () => {
-  made = await house()
+  made = await startApiCluster()
   await clientOf(made.local).must('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } })
 })
 test.after(closeAll)

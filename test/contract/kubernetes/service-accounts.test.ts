@@ -2,8 +2,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { readAccountToken, signAccountToken } from '../../../node/ca/account-token.ts'
-import { type Answer, ask, type Door } from '../../harness/api/client.ts'
-import { bearer, closeAll, type House, house } from '../../harness/api/house.ts'
+import { type ApiCluster, bearer, closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
+import { type ApiResponse, ask, type Endpoint } from '../../harness/api/client.ts'
 
 const accounts = suite('service accounts')
 accounts.after.each(closeAll)
@@ -11,7 +11,7 @@ accounts.after.each(closeAll)
 const CORE = '/api/v1/namespaces'
 const RBAC = '/apis/rbac.authorization.k8s.io/v1'
 
-const post = (door: Door, path: string, body: unknown, headers = {}): Promise<Answer> =>
+const post = (door: Endpoint, path: string, body: unknown, headers = {}): Promise<ApiResponse> =>
   ask(door, path, { method: 'POST', body, headers: { 'content-type': 'application/json', ...headers } })
 
 const account = (name: string) => ({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name } })
@@ -26,7 +26,12 @@ const binding = (kind: string, role: string, subjects: readonly object[], name =
 
 const ROBOT = { kind: 'ServiceAccount', name: 'robot', namespace: 'default' }
 
-const tokenOf = async ({ local }: House, name: string, spec = {}, namespace = 'default'): Promise<string> => {
+const tokenOf = async (
+  { local }: ApiCluster,
+  name: string,
+  spec = {},
+  namespace = 'default',
+): Promise<string> => {
   const path = `${CORE}/${namespace}/serviceaccounts/${name}/token`
   const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec }
   const answer = await post(local, path, request)
@@ -34,11 +39,11 @@ const tokenOf = async ({ local }: House, name: string, spec = {}, namespace = 'd
   return answer.json<{ status: { token: string } }>().status.token
 }
 
-const messageIn = (answer: Answer): string => answer.json<{ message: string }>().message
+const messageIn = (answer: ApiResponse): string => answer.json<{ message: string }>().message
 
 /** With an account `robot`, and the status of what it asks for. */
 const withRobot = async () => {
-  const made = await house()
+  const made = await startApiCluster()
   assert.is((await post(made.local, `${CORE}/default/serviceaccounts`, account('robot'))).status, 201)
   const token = await tokenOf(made, 'robot')
   const may = async (method: string, path: string): Promise<number> =>
@@ -149,7 +154,7 @@ accounts('a token ends with its time, its account and its pod, and nobody else c
 })
 
 accounts('a token can be bound to a pod, and its client reads what it got', async () => {
-  const { local, remote, world, consensus } = await house()
+  const { local, remote, world, consensus } = await startApiCluster()
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' } }
   const spec = { containers: [{ name: 'main', image: 'nginx' }] }
   assert.is((await post(local, `${CORE}/default/pods`, { ...pod, spec })).status, 201)

@@ -2,8 +2,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { KubernetesObject } from '../../../node/dialects/kubernetes/core/object.ts'
-import { type Answer, ask, type Door } from '../../harness/api/client.ts'
-import { closeAll, house } from '../../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
+import { type ApiResponse, ask, type Endpoint } from '../../harness/api/client.ts'
 
 const writes = suite('writes of kubernetes clients')
 writes.after.each(closeAll)
@@ -18,23 +18,23 @@ const ingress = (name: string, metadata: object = {}, spec: object = { ingressCl
 })
 
 const send = (
-  door: Door,
+  door: Endpoint,
   method: string,
   path: string,
   body?: unknown,
   type = 'application/json',
-): Promise<Answer> => ask(door, path, { method, body, headers: { 'content-type': type } })
+): Promise<ApiResponse> => ask(door, path, { method, body, headers: { 'content-type': type } })
 
-const objectIn = (answer: Answer): KubernetesObject => answer.json()
+const objectIn = (answer: ApiResponse): KubernetesObject => answer.json()
 
 /** What a client prints of a refusal. */
-const refusal = (answer: Answer): readonly [number, string, string] => {
+const refusal = (answer: ApiResponse): readonly [number, string, string] => {
   const { reason, message } = answer.json<{ reason: string; message: string }>()
   return [answer.status, reason, message]
 }
 
 writes('an object is created, changed, and removed', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const created = await send(local, 'POST', INGRESSES, ingress('web', { labels: { a: '1' } }))
   assert.is(created.status, 201)
   const { metadata } = objectIn(created)
@@ -62,7 +62,7 @@ writes('an object is created, changed, and removed', async () => {
 })
 
 writes('a write of nothing new is no write', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   const first = objectIn(await send(local, 'POST', INGRESSES, ingress('web')))
   const { index } = world.log.state
   const second = objectIn(await send(local, 'PUT', `${INGRESSES}/web`, first))
@@ -70,7 +70,7 @@ writes('a write of nothing new is no write', async () => {
 })
 
 writes('a write with an outdated version or another uid is a conflict', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const old = objectIn(await send(local, 'POST', INGRESSES, ingress('web')))
   await send(local, 'PUT', `${INGRESSES}/web`, ingress('web', { labels: { a: '1' } }))
   assert.equal(refusal(await send(local, 'PUT', `${INGRESSES}/web`, old)), [
@@ -84,7 +84,7 @@ writes('a write with an outdated version or another uid is a conflict', async ()
 writes(
   'every write with a version that is not the present one is a conflict, also with a newer one',
   async () => {
-    const { local } = await house()
+    const { local } = await startApiCluster()
     const { metadata } = objectIn(await send(local, 'POST', INGRESSES, ingress('web')))
     const present = Number(metadata.resourceVersion)
     const path = `${INGRESSES}/web`
@@ -136,7 +136,7 @@ writes(
 )
 
 writes('bad requests get the words of the original server', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   const { index } = world.log.state
   const refused = async (body: unknown, type?: string, method = 'POST', path = INGRESSES) =>
     refusal(await send(local, method, path, body, type))
@@ -183,7 +183,7 @@ writes('bad requests get the words of the original server', async () => {
 writes(
   'fields that a kind does not have, or of another type, are reported as clients ask for it',
   async () => {
-    const { local } = await house()
+    const { local } = await startApiCluster()
     const body = ingress('web', {}, { ingressClassName: 'a', foo: 1, rules: [{ hots: 'a.b' }] })
     const strict = await send(local, 'POST', `${INGRESSES}?fieldValidation=Strict`, body)
     assert.equal(refusal(strict), [
@@ -218,7 +218,7 @@ writes(
 )
 
 writes('an object with a generated name gets another one each time', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const body = { ...ingress(''), metadata: { generateName: 'web-' } }
   const names = await Promise.all(
     [1, 2].map(async () => objectIn(await send(local, 'POST', INGRESSES, body)).metadata.name),
@@ -228,7 +228,7 @@ writes('an object with a generated name gets another one each time', async () =>
 })
 
 writes('all kinds of patches change the object that clients read', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   await send(local, 'POST', INGRESSES, ingress('web', { labels: { a: '1', b: '2' } }))
   const patch = async (kind: string, body: unknown) =>
     objectIn(await send(local, 'PATCH', `${INGRESSES}/web`, body, `application/${kind}+json`))
@@ -255,7 +255,7 @@ writes('all kinds of patches change the object that clients read', async () => {
 })
 
 writes('patches that come at the same time are all applied', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   await send(local, 'POST', INGRESSES, ingress('web'))
   const names = ['a', 'b', 'c', 'd', 'e']
   const answers = await Promise.all(
@@ -275,7 +275,7 @@ writes('patches that come at the same time are all applied', async () => {
 })
 
 writes('an object with finalizers goes when the last of them is taken away', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   await send(local, 'POST', INGRESSES, ingress('web', { finalizers: ['example.com/a'] }))
   const retired = objectIn(await send(local, 'DELETE', `${INGRESSES}/web`))
   assert.ok(retired.metadata.deletionTimestamp)
@@ -288,7 +288,7 @@ writes('an object with finalizers goes when the last of them is taken away', asy
 })
 
 writes('objects go with the last of their owners, unless the client lets them stay', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const create = async (name: string, owners: readonly KubernetesObject[] = []) => {
     const ownerReferences = owners.map(({ apiVersion, kind, metadata: { name, uid } }) => ({
       apiVersion,
@@ -314,7 +314,7 @@ writes('objects go with the last of their owners, unless the client lets them st
 })
 
 writes('all objects with a label are removed at once', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   for (const [name, tier] of [
     ['a', 'x'],
     ['b', 'y'],
@@ -328,7 +328,7 @@ writes('all objects with a label are removed at once', async () => {
 })
 
 writes('a new object needs a namespace that exists', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const path = INGRESSES.replace('default', 'shop')
   assert.equal(refusal(await send(local, 'POST', path, ingress('web'))), [
     404,
@@ -340,7 +340,7 @@ writes('a new object needs a namespace that exists', async () => {
 })
 
 writes('a dry run answers as a write would, and writes nothing', async () => {
-  const { local, world } = await house()
+  const { local, world } = await startApiCluster()
   await send(local, 'POST', INGRESSES, ingress('web'))
   const { index } = world.log.state
   const created = await send(local, 'POST', `${INGRESSES}?dryRun=All`, ingress('api'))
@@ -355,7 +355,7 @@ writes('a dry run answers as a write would, and writes nothing', async () => {
 })
 
 writes('an object that says nearly nothing breaks no list', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const headers = { 'content-type': 'application/json' }
   const answersOf = async (path: string, fields: object): Promise<readonly number[]> => {
     const body = { metadata: { name: 'bare' }, ...fields }

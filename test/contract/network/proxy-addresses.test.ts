@@ -5,7 +5,14 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Failure } from '../../../node/diagnostics/errors.ts'
 import type { PodPort } from '../../../scheduler/index.ts'
-import { ask, askUdp, endpoint, isHeld, ProxyWorld, viewOf } from '../../harness/network/proxy-world.ts'
+import {
+  ask,
+  askUdp,
+  endpoint,
+  ProxyWorld,
+  viewOf,
+  waitForListener,
+} from '../../harness/network/proxy-world.ts'
 import { until } from '../../harness/run-command.ts'
 import { freePort } from '../runtime-ports.ts'
 
@@ -108,7 +115,7 @@ test('UDP: a client keeps its pod until that leaves, and is answered from the ad
   const view = (...pods: readonly Parameters<typeof endpoint>[]) =>
     viewOf([{ ...service, endpoints: pods.map(pod => endpoint(...pod)) }], { pods: 'addresses' })
   proxy.update(view())
-  await isHeld(proxy, port, 'udp')
+  await waitForListener(proxy, port, 'udp')
   const early = askUdp(port)
   proxy.update(view(['one', one.port]))
   assert.is(await early, 'one: hello from 127.0.0.1')

@@ -12,7 +12,7 @@ import { NO_CERTIFICATES } from '../../../node/network/sites/certificates.ts'
 import { haproxyInput } from '../../../node/network/sites/haproxy/sites.ts'
 import { SiteTable } from '../../../node/network/sites/table.ts'
 import { podPoliciesOf, policyLookupOf, type Service, type WorkloadSpec } from '../../../scheduler/index.ts'
-import { ask, isHeld, ProxyWorld } from '../../harness/network/proxy-world.ts'
+import { ask, ProxyWorld, waitForListener } from '../../harness/network/proxy-world.ts'
 import { site } from '../../harness/network/site-world.ts'
 import { NetworkWorld } from '../../harness/network-world.ts'
 import { until } from '../../harness/run-command.ts'
@@ -254,7 +254,7 @@ test('a site reaches a protected pod only for the namespace of that pod', async 
   })
   try {
     proxy.update({ ...viewOf(world), sites: Object.keys(statuses).map(name => site(hostOf(name), name)) })
-    await isHeld(proxy, sitePorts.http)
+    await waitForListener(proxy, sitePorts.http)
     for (const [name, expected] of Object.entries(statuses)) {
       const options = {
         host: '127.0.0.1',

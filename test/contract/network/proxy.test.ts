@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert'
 import { systemClock } from '../../../node/async/clock.ts'
 import { RETRY_MS } from '../../../node/network/proxy/connection.ts'
 import type { NodeId } from '../../../scheduler/index.ts'
-import { ask, endpoint, isHeld, ProxyWorld, viewOf } from '../../harness/network/proxy-world.ts'
+import { ask, endpoint, ProxyWorld, viewOf, waitForListener } from '../../harness/network/proxy-world.ts'
 import { until } from '../../harness/run-command.ts'
 import { freePort } from '../runtime-ports.ts'
 
@@ -17,7 +17,7 @@ test('each pod gets its turn, and one that refuses is passed over', async () => 
   const [gone, here] = [endpoint('gone', await freePort()), endpoint('one', one.port)]
   const web = world.proxy()
   web.update(viewOf([{ nodePort, endpoints: [here, gone, endpoint('two', two.port)] }]))
-  await isHeld(web, nodePort)
+  await waitForListener(web, nodePort)
   const answers = []
   for (let count = 0; count < 6; count++) answers.push(await ask(nodePort))
   assert.equal(new Set(answers), new Set(['one: hello', 'two: hello']))
@@ -28,7 +28,7 @@ test('a connection goes on when its pod leaves the service, and new ones go else
   const [one, two, nodePort] = [await world.pod('one'), await world.pod('two'), await freePort()]
   const web = world.proxy()
   web.update(viewOf([{ nodePort, endpoints: [endpoint('one', one.port)] }]))
-  await isHeld(web, nodePort)
+  await waitForListener(web, nodePort)
   const client = connect(nodePort, '127.0.0.1')
   const heard: string[] = []
   client.on('data', text => heard.push(`${text}`))
@@ -62,7 +62,7 @@ test('each direction ends by itself, and a slow reader slows the writer', async 
   const nodePort = await freePort()
   const web = world.proxy()
   web.update(viewOf([{ nodePort, endpoints: [endpoint('big', big.port)] }]))
-  await isHeld(web, nodePort)
+  await waitForListener(web, nodePort)
   const client = connect({ port: nodePort, host: '127.0.0.1', allowHalfOpen: true })
   client.end('question')
   let before = 0
@@ -86,7 +86,7 @@ test('a client learns that its pod was killed', async () => {
   const nodePort = await freePort()
   const web = world.proxy()
   web.update(viewOf([{ nodePort, endpoints: [endpoint('one', one.port)] }]))
-  await isHeld(web, nodePort)
+  await waitForListener(web, nodePort)
   assert.is(await ask(nodePort), 'ECONNRESET')
 })
 
@@ -97,7 +97,7 @@ test('clients of a node that died are told, and the others stay connected', asyn
   const birch = { ...view.self, id: 'birch' as NodeId, name: 'birch' }
   const web = world.proxy()
   web.update({ ...view, others: [birch] })
-  await isHeld(web, nodePort)
+  await waitForListener(web, nodePort)
   const ends: string[] = []
   const clients = [1, 2].map(() => {
     const client = connect(nodePort, '127.0.0.1')
@@ -119,7 +119,7 @@ test('a request that is under way when the program ends is answered', async () =
   })
   const web = world.proxy()
   web.update(viewOf([{ nodePort, endpoints: [endpoint('slow', slow.port)] }]))
-  await isHeld(web, nodePort)
+  await waitForListener(web, nodePort)
   const answer = ask(nodePort)
   await until('the request', 5_000, () => answers.length > 0 || null)
   const stopped = web.stop()
@@ -140,7 +140,7 @@ test('an answer arrives though its pod has closed and the client goes on talking
   })
   const web = world.proxy()
   web.update(viewOf([{ nodePort, endpoints: [endpoint('one', pod.port)] }]))
-  await isHeld(web, nodePort)
+  await waitForListener(web, nodePort)
   const client = connect({ port: nodePort, host: '127.0.0.1', allowHalfOpen: true })
   client.write('question')
   await until('the pod to close', 5_000, () => isClosed || null)
@@ -162,7 +162,7 @@ test('a service can lead to a name outside', async () => {
     ports: service.ports.map(port => ({ ...port, targetPort: one.port })),
   }))
   web.update({ ...view, services })
-  await isHeld(web, nodePort)
+  await waitForListener(web, nodePort)
   assert.is(await ask(nodePort), 'one: hello')
 })
 
@@ -178,7 +178,7 @@ test('a pod that asks for it hears of the client first', async () => {
   const web = world.proxy()
   const endpoints = [endpoint('one', pod.port)]
   web.update(viewOf([{ nodePort, endpoints, spec: { sendsProxyHeader: true } }]))
-  await isHeld(web, nodePort)
+  await waitForListener(web, nodePort)
   assert.is(await ask(nodePort), 'thanks')
   const [signature, localhost] = ['0d0a0d0a000d0a515549540a2111000c', '7f000001']
   const text = Buffer.concat(heard).toString('hex')
@@ -193,7 +193,7 @@ test('200 connections to a sleeping workload wait for its pod, and it is woken a
   const web = world.proxy({ use: name => uses.push(name) })
   const service = { nodePort, sleeper: 'web', sleepAfterMs: 60_000 }
   web.update(viewOf([{ ...service, endpoints: [] }]))
-  await isHeld(web, nodePort)
+  await waitForListener(web, nodePort)
   const answers = Promise.all(Array.from({ length: 200 }, () => ask(nodePort)))
   await until('the call for a pod', 5_000, () => uses.length > 0 || null)
   // As with many small servers. The system would drop most of 200 connections at once, and repeat them after seconds.
@@ -213,7 +213,7 @@ test('a pod that says it is ready before it listens costs no request', async () 
   }
   const web = world.proxy({ clock: { ...clock, after } })
   web.update(viewOf([{ nodePort, endpoints: [endpoint('late', port)] }]))
-  await isHeld(web, nodePort)
+  await waitForListener(web, nodePort)
   const answer = ask(nodePort)
   await until('a refusal', 5_000, () => refusals > 0 || null)
   await world.pod('late', { port })
@@ -224,7 +224,7 @@ test('connections that wait for a service learn of its end', async () => {
   const nodePort = await freePort()
   const web = world.proxy()
   web.update(viewOf([{ nodePort, endpoints: [] }]))
-  await isHeld(web, nodePort)
+  await waitForListener(web, nodePort)
   const client = connect(nodePort, '127.0.0.1')
   const ended = new Promise(resolve => client.on('error', resolve))
   await new Promise<void>(resolve => client.on('connect', resolve))
@@ -244,7 +244,7 @@ test('a port of another program is named, and taken once it is free', async () =
   assert.match(web.problems()[0] ?? '', new RegExp(refused))
   assert.not(web.holds(other.port, 'tcp'))
   await other.stop()
-  await isHeld(web, other.port)
+  await waitForListener(web, other.port)
   assert.equal(web.problems(), [])
   assert.is(await ask(other.port), 'one: hello')
 })

@@ -9,15 +9,15 @@ import { Failure } from '../../../node/diagnostics/errors.ts'
 import { DIALECTS } from '../../../node/dialects/dialects.ts'
 import type { EngineProxy } from '../../../node/runtime/engine-proxy.ts'
 import { allObjects } from '../../../scheduler/state/object-table.ts'
+import { type ApiCluster, bearer, closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { ask } from '../../harness/api/client.ts'
-import { bearer, closeAll, type House, house } from '../../harness/api/house.ts'
 import { AT_MS, nodeFacts, spec } from '../../harness/api/world.ts'
 import { smallApi } from './small-api.ts'
 
 const test = suite('a small API')
 test.after.each(closeAll)
 
-const start = (): Promise<House> => house(['ash', 'birch'], {}, [...DIALECTS, smallApi])
+const start = (): Promise<ApiCluster> => startApiCluster(['ash', 'birch'], {}, [...DIALECTS, smallApi])
 
 test('it lists and scales the workloads that other APIs show', async () => {
   const { world, local } = await start()
@@ -71,7 +71,7 @@ test('it lists the images of all nodes, each once', async () => {
     }),
     openBuildSession: async () => null,
   }
-  const { world, local } = await house(['ash', 'birch'], { engine }, [...DIALECTS, smallApi])
+  const { world, local } = await startApiCluster(['ash', 'birch'], { engine }, [...DIALECTS, smallApi])
   assert.is((await ask(local, '/small/images')).status, 400, 'no node has an engine')
   for (const name of ['ash', 'birch'])
     world.log.commit({ type: 'node/Update', node: { ...nodeFacts(name), runtime: 'docker' }, atMs: AT_MS })
@@ -110,7 +110,7 @@ test('its errors have its own form, wherever they come from', async () => {
 test('roles, namespaces and the audit trail hold for it without a line of its own', async () => {
   const refusals: string[] = []
   const note = ({ action, outcome }: AuditEvent): void => void refusals.push(`${action}: ${outcome}`)
-  const { world, remote, tokenFor } = await house(['ash'], { note }, [...DIALECTS, smallApi])
+  const { world, remote, tokenFor } = await startApiCluster(['ash'], { note }, [...DIALECTS, smallApi])
   for (const name of ['web', 'prod/web']) world.apply(spec(name))
   const viewer = bearer(await tokenFor('viewer'))
   const refused = await ask(remote, '/small/apps/web/size', { method: 'PUT', body: '{', ...viewer })

@@ -2,8 +2,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { BuildFiles, EngineRequest } from '../../../node/runtime/engine-proxy.ts'
+import { type ApiCluster, closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { ask } from '../../harness/api/client.ts'
-import { closeAll, type House, house } from '../../harness/api/house.ts'
 import { type Client, clientOf, tenantOf, WORKLOADS, workloadOf } from '../../harness/api/tenants/tenant.ts'
 import { AT_MS, nodeFacts } from '../../harness/api/world.ts'
 import { packed } from '../../harness/tar.ts'
@@ -18,11 +18,11 @@ const IMAGES = [OWN, FOREIGN, 'nginx:latest'].map((name, at) => ({
 
 const asked: EngineRequest[] = []
 const served: BuildFiles[] = []
-let made: House
+let made: ApiCluster
 let blue: Client
 
 test.before(async () => {
-  made = await house(['ash'], {
+  made = await startApiCluster(['ash'], {
     engine: {
       async ask(request) {
         asked.push(request)

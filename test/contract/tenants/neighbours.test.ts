@@ -1,13 +1,13 @@
 /** Settings that act on other namespaces: a tenant gets those that an admin allows, and keeps those that a workload has. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { closeAll, house } from '../../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { clientOf, tenantOf, WORKLOADS, workloadOf } from '../../harness/api/tenants/tenant.ts'
 
 test.after.each(closeAll)
 
 const start = async () => {
-  const made = await house()
+  const made = await startApiCluster()
   return { made, admin: clientOf(made.local), tenant: await tenantOf(made, 'blue') }
 }
 

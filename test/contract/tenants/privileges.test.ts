@@ -3,7 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { resolveRun } from '../../../node/agent/assignments/resolve.ts'
 import type { Grant } from '../../../scheduler/index.ts'
-import { closeAll, house } from '../../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { clientOf, configOf, tenantOf, WORKLOADS, workloadOf } from '../../harness/api/tenants/tenant.ts'
 
 test.after.each(closeAll)
@@ -14,7 +14,7 @@ const COMMAND = { image: undefined, command: ['bash', '-c', 'sleep 9'] }
 const CREATE = { create: true }
 
 const start = async (namespace: string, grants: readonly Grant[] = ['secrets', 'exec']) => {
-  const made = await house()
+  const made = await startApiCluster()
   return { ...made, admin: clientOf(made.local), tenant: await tenantOf(made, namespace, grants), made }
 }
 

@@ -7,9 +7,9 @@ import { suite, type Test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { configReferencesOf } from '../../../node/api/operations/tenancy/config-references.ts'
 import { configOfPod, namespaceOf, servicesOf, sitesOf } from '../../../scheduler/index.ts'
+import { closeAll } from '../../harness/api/api-cluster.ts'
 import { follow } from '../../harness/api/client.ts'
-import { closeAll } from '../../harness/api/house.ts'
-import type { NotedRoute } from '../../harness/api/leaving/routes.ts'
+import type { TrackedRoute } from '../../harness/api/disconnects/routes.ts'
 import { type Attempt, attemptsFor, fetchIds, sendAttempt } from '../../harness/api/tenants/attempts.ts'
 import { documentsFor } from '../../harness/api/tenants/documents.ts'
 import { type Client, tenantOf, WORKLOADS, workloadOf } from '../../harness/api/tenants/tenant.ts'
@@ -25,7 +25,11 @@ import {
 const CONTENT = new RegExp(`.{0,80}(${CANARY}|${Buffer.from(CANARY).toString('base64')})`)
 const NAMES = /crimson[-.][a-z]+/g
 
-const defineSuite = (namespace: string, attacker: string, isTried: (route: NotedRoute) => boolean): Test => {
+const defineSuite = (
+  namespace: string,
+  attacker: string,
+  isTried: (route: TrackedRoute) => boolean,
+): Test => {
   const test = suite(`a tenant of ${attacker} against ${namespace}`)
   const agent = new Agent({ keepAlive: true })
   let victim: Victim
@@ -33,7 +37,7 @@ const defineSuite = (namespace: string, attacker: string, isTried: (route: Noted
 
   test.before(async () => {
     victim = await buildVictim(namespace)
-    tenant = await tenantOf(victim.house, attacker, ['exec', 'copy', 'secrets', 'chaos'])
+    tenant = await tenantOf(victim.cluster, attacker, ['exec', 'copy', 'secrets', 'chaos'])
     if (attacker !== 'default')
       await victim.admin.must('POST', '/api/v1/namespaces', { metadata: { name: attacker } })
   })
@@ -47,17 +51,17 @@ const defineSuite = (namespace: string, attacker: string, isTried: (route: Noted
     attempts: readonly Attempt[],
     { hidesNames = false } = {},
   ): Promise<readonly number[]> => {
-    const { house, reached, snapshot } = victim
-    const pods = [...house.world.log.state.pods.values()].filter(
+    const { cluster, reached, snapshot } = victim
+    const pods = [...cluster.world.log.state.pods.values()].filter(
       pod => namespaceOf(pod.workload) === namespace,
     )
     const marks = pods.flatMap(({ id }) => [`session ${id};`, `c0ffee${id}/`])
     const before = snapshot()
     const statuses: number[] = []
     for (const attempt of attempts) {
-      const { index } = house.world.log.state
+      const { index } = cluster.world.log.state
       const headers = { 'content-type': 'application/json', ...attempt.headers, ...tenant.headers }
-      const { status, text } = await sendAttempt(house.remote, agent, { ...attempt, headers })
+      const { status, text } = await sendAttempt(cluster.remote, agent, { ...attempt, headers })
       const what = `${attempt.method} ${attempt.path} ${JSON.stringify(attempt.body) ?? ''}`
       statuses.push(status)
       assert.is(CONTENT.exec(text)?.[0], undefined, `${what} reads nothing`)
@@ -72,8 +76,8 @@ const defineSuite = (namespace: string, attacker: string, isTried: (route: Noted
         [],
         `${what} reaches no pod`,
       )
-      if (house.world.log.state.index === index) continue
-      house.world.settle()
+      if (cluster.world.log.state.index === index) continue
+      cluster.world.settle()
       assert.equal([...snapshot().symmetricDifference(before)], [], `${what} changes nothing`)
     }
     return statuses
@@ -106,20 +110,20 @@ const defineSuite = (namespace: string, attacker: string, isTried: (route: Noted
       '/v2/events',
       ...watches,
     ]
-    const { house, owner } = victim
+    const { cluster, owner } = victim
     const streams = await Promise.all(
       paths.map(path =>
-        follow(house.remote, path, {
+        follow(cluster.remote, path, {
           headers: { ...tenant.headers, ...(path === '/v2/events' && { accept: 'text/event-stream' }) },
         }),
       ),
     )
     for (const name of ['web', 'app', 'swarm'])
       await owner.must('POST', `${WORKLOADS}/crimson-${name}/restart`, {})
-    house.world.settle()
+    cluster.world.settle()
     // Changes arrive in order, so each stream has passed those of the victim when it tells of this one.
     await tenant.must('POST', WORKLOADS, workloadOf('own'))
-    house.world.settle()
+    cluster.world.settle()
     for (const [at, stream] of streams.entries()) {
       let text = ''
       while (!/\bown\b/.test(text))
@@ -130,7 +134,7 @@ const defineSuite = (namespace: string, attacker: string, isTried: (route: Noted
   })
 
   test('no document gets at the things that it refers to', async () => {
-    const { state } = victim.house.world.log
+    const { state } = victim.cluster.world.log
     const ownPod = [...state.pods.values()].find(({ workload }) => namespaceOf(workload) === attacker)!
     await tryAll(await documentsFor(victim, attacker, ownPod.id))
     const isOwn = (name: string): boolean => namespaceOf(name) === attacker
@@ -175,10 +179,10 @@ const defineSuite = (namespace: string, attacker: string, isTried: (route: Noted
   })
 
   test('afterwards, the other namespace can still start pods and remove its things', async () => {
-    const { owner, house } = victim
+    const { owner, cluster } = victim
     await owner.must('DELETE', `/apis/apps/v1/namespaces/${namespace}/deployments/crimson-deploy`)
     await owner.must('POST', WORKLOADS, workloadOf('crimson-late'))
-    house.world.settle()
+    cluster.world.settle()
     assert.match((await owner.must('GET', '/tutti/v1/pods?workload=crimson-late')).text, '"running"')
   })
 

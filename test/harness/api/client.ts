@@ -5,18 +5,18 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import type { ErrorBody, List } from '../../../node/dialects/native/schema/api.ts'
 
-export type Door =
+export type Endpoint =
   | { readonly socketPath: string }
   | { readonly host: string; readonly port: number; readonly localAddress?: string }
 
-export type Sent = {
+export type RequestOptions = {
   readonly method?: string
   readonly headers?: Readonly<Record<string, string>>
   /** Texts are sent as they are, other values as JSON. */
   readonly body?: unknown
 }
 
-export type Answer = {
+export type ApiResponse = {
   readonly status: number
   readonly headers: IncomingMessage['headers']
   readonly text: string
@@ -27,9 +27,9 @@ export type Answer = {
 }
 
 const open = (
-  door: Door,
+  endpoint: Endpoint,
   path: string,
-  sent: Sent,
+  sent: RequestOptions,
 ): { request: ClientRequest; response: Promise<IncomingMessage> } => {
   const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>()
   const text =
@@ -38,7 +38,13 @@ const open = (
   const length = text === undefined ? {} : { 'content-length': String(Buffer.byteLength(text)) }
   const framing = sent.headers?.['transfer-encoding'] === undefined ? length : {}
   const request = httpRequest(
-    { ...door, path, method: sent.method ?? 'GET', headers: { ...framing, ...sent.headers }, agent: false },
+    {
+      ...endpoint,
+      path,
+      method: sent.method ?? 'GET',
+      headers: { ...framing, ...sent.headers },
+      agent: false,
+    },
     resolve,
   )
   request.once('error', reject)
@@ -46,8 +52,12 @@ const open = (
   return { request, response: promise }
 }
 
-export const ask = async (door: Door, path: string, sent: Sent = {}): Promise<Answer> => {
-  const response = await open(door, path, sent).response
+export const ask = async (
+  endpoint: Endpoint,
+  path: string,
+  sent: RequestOptions = {},
+): Promise<ApiResponse> => {
+  const response = await open(endpoint, path, sent).response
   response.setEncoding('utf8')
   let text = ''
   for await (const chunk of response) text += chunk
@@ -64,13 +74,13 @@ export const ask = async (door: Door, path: string, sent: Sent = {}): Promise<An
 
 /** Sends pieces while it reads the answer, and gives that as bytes. */
 export const upload = async (
-  door: Door,
+  endpoint: Endpoint,
   path: string,
   pieces: readonly Uint8Array[],
   headers: Readonly<Record<string, string>> = {},
 ): Promise<Buffer> => {
   const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>()
-  const request = httpRequest({ ...door, path, method: 'POST', headers, agent: false }, resolve)
+  const request = httpRequest({ ...endpoint, path, method: 'POST', headers, agent: false }, resolve)
   request.on('error', reject)
   // The server may close the connection when it has every byte, before this side has ended.
   pipeline(Readable.from(pieces), request).catch(reject)
@@ -90,8 +100,12 @@ export type Stream = {
   close(): void
 }
 
-export const follow = async (door: Door, path: string, sent: Sent = {}): Promise<Stream> => {
-  const { request, response: opening } = open(door, path, sent)
+export const follow = async (
+  endpoint: Endpoint,
+  path: string,
+  sent: RequestOptions = {},
+): Promise<Stream> => {
+  const { request, response: opening } = open(endpoint, path, sent)
   const response = await opening
   request.on('error', () => undefined)
   const lines = linesOf(response)
@@ -118,9 +132,9 @@ async function* linesOf(response: IncomingMessage): AsyncGenerator<string> {
 }
 
 /** Sends these bytes, and returns all that comes until the server closes the connection. `isEnded`: half-closes after them. */
-export const raw = (door: Door, bytes: string, { isEnded = false } = {}): Promise<string> =>
+export const raw = (endpoint: Endpoint, bytes: string, { isEnded = false } = {}): Promise<string> =>
   new Promise((resolve, reject) => {
-    const socket = 'socketPath' in door ? connect({ path: door.socketPath }) : connect(door)
+    const socket = 'socketPath' in endpoint ? connect({ path: endpoint.socketPath }) : connect(endpoint)
     if (isEnded) socket.once('connect', () => socket.end())
     let text = ''
     socket.setEncoding('utf8')

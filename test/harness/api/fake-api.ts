@@ -22,7 +22,7 @@ import type { ContainerStatsView, NodeStatsView } from '../../../node/dialects/n
 import type { HistoryView } from '../../../node/dialects/native/schema/updates.ts'
 import * as sample from '../fake-cluster.ts'
 
-export type Asked = {
+export type RecordedRequest = {
   readonly method: string
   readonly path: string
   readonly query: URLSearchParams
@@ -40,7 +40,7 @@ export type Refusal = {
 export class FakeApi {
   readonly directory: string
   readonly socket: string
-  readonly asked: Asked[] = []
+  readonly asked: RecordedRequest[] = []
   status: StatusView = sample.status()
   nodes: NodeView[] = sample.nodes()
   pods: PodView[] = sample.pods()
@@ -96,7 +96,7 @@ export class FakeApi {
     return this.#open.size
   }
 
-  get writes(): readonly Asked[] {
+  get writes(): readonly RecordedRequest[] {
     return this.asked.filter(each => each.method !== 'GET')
   }
 

@@ -1,12 +1,12 @@
 /** A node with many objects of one kind, and requests for other kinds in the same namespace. */
 import assert from 'node:assert'
+import { type ApiCluster, startApiCluster } from './api-cluster.ts'
 import { ask } from './client.ts'
-import { type House, house } from './house.ts'
 import { AT_MS, spec } from './world.ts'
 
 const CORE = '/api/v1/namespaces/shop'
 
-export const addWidget = ({ world }: House, name: string): void =>
+export const addWidget = ({ world }: ApiCluster, name: string): void =>
   void world.log.commit({
     type: 'object/Put',
     atMs: AT_MS,
@@ -15,14 +15,14 @@ export const addWidget = ({ world }: House, name: string): void =>
     checkIndex: null,
   })
 
-export const houseWithWidgets = async (count: number): Promise<House> => {
-  const one = await house()
+export const startWithWidgets = async (count: number): Promise<ApiCluster> => {
+  const one = await startApiCluster()
   one.world.apply(spec('shop/web'))
   for (let number = 0; number < count; number++) addWidget(one, `widget-${number}`)
   return one
 }
 
-const send = async ({ local }: House, method: string, path: string, body?: unknown): Promise<void> => {
+const send = async ({ local }: ApiCluster, method: string, path: string, body?: unknown): Promise<void> => {
   const { status, text } = await ask(local, path, { method, ...(body === undefined ? {} : { body }) })
   assert(status < 300, `${method} ${path}: ${text}`)
 }
@@ -35,7 +35,7 @@ const document = (kind: string, fields: object) => ({
 })
 
 /** Run in this order, they can be repeated. `round` differs each time. */
-export const REQUESTS: Readonly<Record<string, (one: House, round: number) => unknown>> = {
+export const REQUESTS: Readonly<Record<string, (one: ApiCluster, round: number) => unknown>> = {
   'Kubernetes: create a ConfigMap': one =>
     send(one, 'POST', `${CORE}/configmaps`, document('ConfigMap', { data: { a: 'b' } })),
   'Kubernetes: get a ConfigMap': one => send(one, 'GET', `${CORE}/configmaps/one`),

@@ -24,7 +24,7 @@ export const meshOf = (ids: readonly string[], random: () => number): readonly L
   )
   const meshes = ids.map(() => new Set<number>())
   for (const [index, near] of neighbours.entries())
-    for (const other of someOf(near, LINKS_ASKED, random)) {
+    for (const other of sample(near, LINKS_ASKED, random)) {
       meshes[index]!.add(other)
       meshes[other]!.add(index)
     }
@@ -32,7 +32,7 @@ export const meshOf = (ids: readonly string[], random: () => number): readonly L
 }
 
 /** Up to `count` different ones. */
-export const someOf = <Item>(items: readonly Item[], count: number, random: () => number): Item[] => {
+export const sample = <Item>(items: readonly Item[], count: number, random: () => number): Item[] => {
   const drawn = items.map(item => ({ item, order: random() }))
   drawn.sort((left, right) => left.order - right.order)
   return drawn.slice(0, count).map(({ item }) => item)

@@ -17,7 +17,7 @@ import {
 import { computeNeighbours } from '../../../gossip/neighbours.ts'
 import { encode } from '../../../node/encoding/codec.ts'
 import { type Prng, prng } from '../prng.ts'
-import { meshOf, someOf } from './mesh.ts'
+import { meshOf, sample } from './mesh.ts'
 import { TimeWheel } from './time-wheel.ts'
 
 /**
@@ -130,7 +130,7 @@ export class SwimFleet {
     const others = this.members.slice(0, size).map(({ id }) => id)
     const near = [...computeNeighbours(newcomer.id, others)].map(id => this.byId.get(id)!.index)
     for (const index of near) this.link('neighbours', newcomer.index, index)
-    for (const index of someOf(near, MESH_LINKS, this.#dice.random)) this.link('mesh', newcomer.index, index)
+    for (const index of sample(near, MESH_LINKS, this.#dice.random)) this.link('mesh', newcomer.index, index)
     for (const { id } of this.members)
       if (id !== newcomer.id) this.tell(newcomer, { type: 'admit', id, addresses: [], metadata: {} })
     for (const member of this.members)

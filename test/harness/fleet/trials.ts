@@ -69,7 +69,7 @@ export const traffic = (trial: Trial, forMs: number): { readonly mean: number; r
 }
 
 /** The connections of one member, and the number of pairs that connected in an idle cluster. */
-export const acquaintances = (
+export const connectionCounts = (
   trial: Trial,
   forMs: number,
 ): { readonly most: number; readonly dialled: number } => {

@@ -30,7 +30,7 @@ export const inBoth = (
 })
 
 /** The first state of a request at the application that is none of `passing`. */
-export const stateOf = async (
+export const waitForState = async (
   ask: () => Promise<Response>,
   ...passing: readonly string[]
 ): Promise<string> => {

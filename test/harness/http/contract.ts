@@ -3,7 +3,7 @@
  * built-in proxy, HAProxy and Traefik. The site has the backends `web` at `/`, `api` at `/api`, and gRPC at `/rpc.Orders`.
  */
 import { randomUUID } from 'node:crypto'
-import { type Clause, inBoth, stateOf } from './clause.ts'
+import { type Clause, inBoth, waitForState } from './clause.ts'
 import { type Client, parseEcho, waitFor } from './client.ts'
 import { GRPC, UPGRADES } from './protocols.ts'
 
@@ -12,9 +12,9 @@ const abortAfter = async (client: Client, begin: (id: string) => () => unknown):
   const id = randomUUID()
   const ask = () => client.http1(`/state?${id}`)
   const abort = begin(id)
-  await stateOf(ask, 'unknown')
+  await waitForState(ask, 'unknown')
   abort()
-  return stateOf(ask, 'open')
+  return waitForState(ask, 'open')
 }
 
 const REQUESTS: readonly Clause[] = [

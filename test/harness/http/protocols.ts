@@ -1,6 +1,6 @@
 /** The clauses of the HTTP contract about upgrades and gRPC. */
 import { randomUUID } from 'node:crypto'
-import { type Clause, inBoth, stateOf } from './clause.ts'
+import { type Clause, inBoth, waitForState } from './clause.ts'
 import { type Client, ended, HANDSHAKE, parseEcho, waitFor } from './client.ts'
 
 const H2C = {
@@ -68,7 +68,7 @@ const cancelCall = async (client: Client, method: 'Watch' | 'Echo'): Promise<str
   else stream.write('one')
   await waitFor('the first answer', () => response.body === 'one')
   cancel()
-  return stateOf(() => {
+  return waitForState(() => {
     const state = client.grpc('State', headers)
     state.stream.end()
     return ended(state.response)

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path'
 import { KNOT } from '../prerequisites/catalog.ts'
 import { need } from '../prerequisites/prerequisite.ts'
 import { until } from '../run-command.ts'
-import { startProgram } from './web-authority.ts'
+import { startProgram } from './acme-server.ts'
 
 export const TSIG = { name: 'tutti', secret: Buffer.alloc(32, 7).toString('base64') }
 

@@ -205,5 +205,8 @@ export class ProxyWorld {
   }
 }
 
-export const isHeld = (proxy: ServiceProxy, port: number, protocol: 'tcp' | 'udp' = 'tcp'): Promise<true> =>
-  until(`port ${port} to be open`, 5_000, () => proxy.holds(port, protocol) || null)
+export const waitForListener = (
+  proxy: ServiceProxy,
+  port: number,
+  protocol: 'tcp' | 'udp' = 'tcp',
+): Promise<true> => until(`port ${port} to be open`, 5_000, () => proxy.holds(port, protocol) || null)

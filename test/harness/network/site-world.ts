@@ -18,9 +18,9 @@ import type { SitePorts } from '../../../node/network/sites/site-server.ts'
 import type { SiteView } from '../../../scheduler/index.ts'
 import { answers, freePort } from '../../contract/runtime-ports.ts'
 import { until } from '../run-command.ts'
-import { endpoint, isHeld, ProxyWorld, type Served, viewOf } from './proxy-world.ts'
+import { endpoint, ProxyWorld, type Served, viewOf, waitForListener } from './proxy-world.ts'
 
-export type Answer = {
+export type SiteResponse = {
   readonly status: number
   readonly headers: IncomingMessage['headers']
   readonly text: string
@@ -128,11 +128,18 @@ export class SiteWorld {
       return void (await until('HAProxy', 10_000, () =>
         answers('127.0.0.1', this.ports.http).then(is => is || null),
       ))
-    await isHeld(this.proxy, this.ports.http)
-    await isHeld(this.proxy, this.ports.https)
+    await waitForListener(this.proxy, this.ports.http)
+    await waitForListener(this.proxy, this.ports.https)
   }
 
-  ask({ host, path = '/', method = 'GET', headers = {}, body, isSecure = false }: Asked): Promise<Answer> {
+  ask({
+    host,
+    path = '/',
+    method = 'GET',
+    headers = {},
+    body,
+    isSecure = false,
+  }: Asked): Promise<SiteResponse> {
     const options = { host: '127.0.0.1', path, method, headers: { host, ...headers }, agent: false } as const
     return new Promise((resolve, reject) => {
       const take = (answer: IncomingMessage): void => {

@@ -18,4 +18,4 @@ export const needKubectl = (): Kubectl => ({ path: need(KUBECTL_1_32), version: 
 export const needOldKubectl = (): Kubectl => ({ path: need(KUBECTL_1_20), version: '1.20' })
 
 /** For the environment of short commands. Go's garbage collector would take a fifth of their CPU time. */
-export const WITHOUT_COLLECTION = { GOGC: 'off' } as const
+export const WITHOUT_GC = { GOGC: 'off' } as const

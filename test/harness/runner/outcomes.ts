@@ -30,7 +30,7 @@ const countIn = (output: string, word: 'Total' | 'Passed'): number =>
   )
 
 /** A file that prints no count, or ends with an error beside its tests, has one more failure. */
-export const outcomesOf = (
+export const parseOutcomes = (
   files: readonly string[],
   output: string,
   { hasEndedWell, seconds }: { readonly hasEndedWell: boolean; readonly seconds: number },

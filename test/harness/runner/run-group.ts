@@ -4,7 +4,7 @@ import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { readGroupCpuSeconds } from './cpu-time.ts'
 import { type Limit, watchLimit } from './limit.ts'
-import { type Outcome, outcomesOf } from './outcomes.ts'
+import { type Outcome, parseOutcomes } from './outcomes.ts'
 
 export const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const RUN_FILES = fileURLToPath(new URL('run-files.ts', import.meta.url))
@@ -73,7 +73,7 @@ export const runGroup = (
     child.on('close', code => {
       clearInterval(timer)
       running.delete(child)
-      const outcomes = outcomesOf(paths, output, {
+      const outcomes = parseOutcomes(paths, output, {
         hasEndedWell: code === 0 && !isOverLimit,
         seconds: seconds(),
       })

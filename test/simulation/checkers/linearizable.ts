@@ -1,6 +1,6 @@
 /** The clients' operations on the registers have a linearizable order. */
-import { judgeHistory } from '../../harness/linearizable.ts'
-import { type Operation, tellOperation } from '../../harness/operation.ts'
+import { checkHistory } from '../../harness/linearizable.ts'
+import { formatOperation, type Operation } from '../../harness/operation.ts'
 import type { Check } from './checker.ts'
 
 export const linearizable: Check = fail => {
@@ -9,11 +9,11 @@ export const linearizable: Check = fail => {
     name: 'linearizable',
     operated: operation => void history.push(operation),
     atEnd() {
-      const verdict = judgeHistory(history)
+      const verdict = checkHistory(history)
       if (verdict.type === 'undecided') fail(`the search for an order of ${verdict.key} was aborted`)
       if (verdict.type === 'violated')
         fail(
-          `no order explains, in milliseconds:\n${verdict.witness.map(operation => tellOperation(operation, 0)).join('\n')}`,
+          `no order explains, in milliseconds:\n${verdict.witness.map(operation => formatOperation(operation, 0)).join('\n')}`,
         )
     },
   }

@@ -4,8 +4,8 @@ import * as assert from 'uvu/assert'
 import type { Json, JsonMap } from '../../../node/api/manifests/json.ts'
 import { issueText, parseWorkload } from '../../../node/dialects/native/workload-file.ts'
 import type { WorkloadSpec } from '../../../scheduler/index.ts'
+import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { ask } from '../../harness/api/client.ts'
-import { closeAll, house } from '../../harness/api/house.ts'
 import { until } from '../../harness/run-command.ts'
 
 /** By what Docker, Kubernetes or both lack a word for. */
@@ -67,7 +67,7 @@ const FILES: Readonly<Record<string, object>> = {
   },
 }
 
-const one = await house(['ash', 'birch'])
+const one = await startApiCluster(['ash', 'birch'])
 test.after(closeAll)
 
 const started = (name: string, file: object): WorkloadSpec => {

@@ -4,18 +4,20 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../node/api/manifests/json.ts'
 import { restoreState, type State, snapshotOf } from '../../../scheduler/index.ts'
-import { ask, type Door } from '../../harness/api/client.ts'
-import { closeAll, house } from '../../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
+import { ask, type Endpoint } from '../../harness/api/client.ts'
 import { APPS, deployment } from './kubernetes/controllers/cluster.ts'
 
-const { world, directory } = await house(['ash', 'birch'])
-const [ash, birch] = ['ash', 'birch'].map((name): Door => ({ socketPath: join(directory, `${name}.sock`) }))
+const { world, directory } = await startApiCluster(['ash', 'birch'])
+const [ash, birch] = ['ash', 'birch'].map(
+  (name): Endpoint => ({ socketPath: join(directory, `${name}.sock`) }),
+)
 test.after(closeAll)
 
 const DEPLOYMENTS = `${APPS}/deployments`
 
 const send = async (
-  door: Door,
+  door: Endpoint,
   status: number,
   method: string,
   path: string,

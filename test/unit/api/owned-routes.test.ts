@@ -5,7 +5,7 @@ import type { Dialect, DialectFactory } from '../../../node/api/dialect.ts'
 import type { Route } from '../../../node/api/requests/route.ts'
 import { DIALECTS } from '../../../node/dialects/dialects.ts'
 import { createApi } from '../../../node/lifecycle/create-api.ts'
-import { optionsFor } from '../../harness/api/house.ts'
+import { optionsFor } from '../../harness/api/api-cluster.ts'
 import { apiWorld } from '../../harness/api/world.ts'
 
 /** Of an API that tells its requests from those of others by them. */

@@ -5,9 +5,9 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { isEnded, type Node, type NodeId, PROTOCOL, versionOfRows } from '../../../scheduler/index.ts'
+import { closeAll } from '../../harness/api/api-cluster.ts'
 import { ask } from '../../harness/api/client.ts'
-import { closeAll } from '../../harness/api/house.ts'
-import { CASES, type Case, type Sent } from '../../harness/api/whole-requests.ts'
+import { CASES, type Case, type Sent } from '../../harness/api/multi-write-requests.ts'
 import { dockerHouse } from './docker/house.ts'
 
 test.after(closeAll)

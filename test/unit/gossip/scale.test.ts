@@ -1,7 +1,7 @@
 // The protocol with many members, on virtual time. `npm run bench -- membership-scale` does the same with a thousand.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { acquaintances, alarms, detection, joining, median, traffic } from '../../harness/fleet/trials.ts'
+import { alarms, connectionCounts, detection, joining, median, traffic } from '../../harness/fleet/trials.ts'
 
 const SEEDS = [0, 1, 2, 3, 4]
 const MINUTE_MS = 60_000
@@ -52,7 +52,7 @@ for (const kind of ['late', 'standing'] as const)
   })
 
 test('in an idle cluster of two hundred a member sends to 2 log n others', () => {
-  const { most, dialled } = acquaintances({ size: 200, seed: 1, lossRate: 0 }, 30_000)
+  const { most, dialled } = connectionCounts({ size: 200, seed: 1, lossRate: 0 }, 30_000)
   assert.ok(most <= 16, `${most} connections`)
   assert.is(dialled, 0)
 })

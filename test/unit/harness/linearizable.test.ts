@@ -1,12 +1,12 @@
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { judgeHistory, type Verdict } from '../../harness/linearizable.ts'
+import { checkHistory, type Verdict } from '../../harness/linearizable.ts'
 import {
   type Act,
   effectOf,
+  formatOperation,
   type Operation,
-  tellOperation,
   type Value,
   writtenBy,
 } from '../../harness/operation.ts'
@@ -24,19 +24,19 @@ const historyOf = (lines: readonly Line[], key = 'x'): readonly Operation[] =>
   lines.map(([calledAt, answeredAt, act], client) => ({ client, key, calledAt, answeredAt, act }))
 
 const check = (...lines: readonly Line[]): Verdict['type'] => {
-  const verdict = judgeHistory(historyOf(lines))
+  const verdict = checkHistory(historyOf(lines))
   assert.is(verdict.type === 'linearizable', hasOrder(historyOf(lines)), 'the reference checker agrees')
   return verdict.type
 }
 
 const witnessOf = (history: readonly Operation[]): readonly string[] => {
-  const verdict = judgeHistory(history)
+  const verdict = checkHistory(history)
   if (verdict.type !== 'violated') throw new Error(`expected a violation, got ${verdict.type}`)
-  return verdict.witness.map(operation => tellOperation(operation, 0))
+  return verdict.witness.map(operation => formatOperation(operation, 0))
 }
 
 test('an empty history and reads of an unwritten key are linearizable', () => {
-  assert.is(judgeHistory([]).type, 'linearizable')
+  assert.is(checkHistory([]).type, 'linearizable')
   assert.is(check([1, 2, read(null)], [1, 3, read(null)]), 'linearizable')
 })
 
@@ -141,7 +141,7 @@ test('keys are checked independently, and the earliest violation is reported', (
     ],
     'c',
   )
-  const verdict = judgeHistory([...good, ...late, ...early])
+  const verdict = checkHistory([...good, ...late, ...early])
   assert.is(verdict.type, 'violated')
   if (verdict.type === 'violated') assert.equal(verdict.culprit, early[1])
 })
@@ -241,7 +241,7 @@ const mutated = fc.tuple(smallHistory, fc.nat(), fc.integer({ min: 0, max: 4 }))
 
 test('a history of a real register is accepted, however its responses overlap or get lost', () => {
   fc.assert(
-    fc.property(smallHistory, history => judgeHistory(history).type === 'linearizable'),
+    fc.property(smallHistory, history => checkHistory(history).type === 'linearizable'),
     { numRuns: 2_000 },
   )
 })
@@ -252,7 +252,7 @@ test('a mutated history is rejected exactly when the reference checker rejects i
     fc.property(mutated, history => {
       const isOrdered = hasOrder(history)
       if (!isOrdered) rejected++
-      assert.is(judgeHistory(history).type, isOrdered ? 'linearizable' : 'violated')
+      assert.is(checkHistory(history).type, isOrdered ? 'linearizable' : 'violated')
     }),
     { numRuns: 4_000 },
   )
@@ -262,7 +262,7 @@ test('a mutated history is rejected exactly when the reference checker rejects i
 test('the reference checker rejects a witness too, and its culprit is the first operation to violate', () => {
   fc.assert(
     fc.property(mutated, history => {
-      const verdict = judgeHistory(history)
+      const verdict = checkHistory(history)
       if (verdict.type !== 'violated') return
       assert.not(hasOrder(verdict.witness))
       const at = verdict.culprit.answeredAt as number
@@ -285,13 +285,13 @@ test('a history of 200,000 operations on 200 keys is checked, with and without a
   const history = Array.from({ length: 200 }, (_, key) =>
     sequential(rng, 1_000).map(operation => ({ ...operation, key: `k${key}` })),
   ).flat()
-  assert.is(judgeHistory(history).type, 'linearizable')
+  assert.is(checkHistory(history).type, 'linearizable')
   const bad = history.map((operation, position) =>
     position === 100_500
       ? { ...operation, answeredAt: 1_000_000, act: read('nobody wrote this') }
       : operation,
   )
-  assert.is(judgeHistory(bad).type, 'violated')
+  assert.is(checkHistory(bad).type, 'violated')
 })
 
 test('a history of 50,000 operations on one key is checked', () => {

@@ -3,14 +3,14 @@ import * as assert from 'uvu/assert'
 import {
   endOf,
   formatUnavailable,
-  outcomesOf,
+  parseOutcomes,
   skipIfUnavailable,
   startOf,
 } from '../../harness/runner/outcomes.ts'
 
 const counts = (total: number, passed: number): string => `\n  Total:     ${total}\n  Passed:    ${passed}\n`
 const countsOf = (output: string) =>
-  outcomesOf(['/a', '/b'], output, { hasEndedWell: false, seconds: 9 }).map(
+  parseOutcomes(['/a', '/b'], output, { hasEndedWell: false, seconds: 9 }).map(
     ({ passed, failed, seconds, cpuSeconds }) => [passed, failed, seconds, cpuSeconds],
   )
 
@@ -45,7 +45,7 @@ test('a missing prerequisite skips the tests of its own file that did not pass, 
     '',
   )
   assert.equal(
-    outcomesOf(['/a', '/b'], output, { hasEndedWell: false, seconds: 9 })
+    parseOutcomes(['/a', '/b'], output, { hasEndedWell: false, seconds: 9 })
       .map(skipIfUnavailable)
       .map(({ passed, failed, skipped, unavailable }) => [passed, failed, skipped, unavailable]),
     [
@@ -57,7 +57,7 @@ test('a missing prerequisite skips the tests of its own file that did not pass, 
 
 test('a test that catches the error of a missing prerequisite does not pass silently', () => {
   const output = `${startOf('/a')}${formatUnavailable('it needs root')}\n${counts(1, 1)}${endOf('/a', 1, 1)}`
-  assert.is(outcomesOf(['/a'], output, { hasEndedWell: true, seconds: 1 })[0]?.failed, 1)
+  assert.is(parseOutcomes(['/a'], output, { hasEndedWell: true, seconds: 1 })[0]?.failed, 1)
 })
 
 test.run()

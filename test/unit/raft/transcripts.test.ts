@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { RaftConversation } from '../../harness/raft/conversation.ts'
+import { RaftScript } from '../../harness/raft/script.ts'
 import { playTranscript } from '../../harness/transcript.ts'
 
 const folder = new URL('./transcripts/', import.meta.url)
@@ -15,7 +15,7 @@ test('there are transcripts', () => {
 
 for (const file of files)
   test(`the transcript replays as recorded: ${file.replace('.txt', '').replaceAll('-', ' ')}`, () => {
-    const conversation = new RaftConversation()
+    const conversation = new RaftScript()
     const difference = playTranscript(new URL(file, folder).pathname, line => conversation.run(line))
     assert.is(difference, null, difference ?? '')
   })

@@ -3,7 +3,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { allObjects } from '../../../../scheduler/state/object-table.ts'
-import { closeAll } from '../../../harness/api/house.ts'
+import { closeAll } from '../../../harness/api/api-cluster.ts'
 import { AT_MS, spec } from '../../../harness/api/world.ts'
 import { expectStatus, startMarathon } from './marathon-api.ts'
 

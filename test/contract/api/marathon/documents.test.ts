@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
 import { APPS } from '../../../../node/dialects/marathon/apps/translation.ts'
 import { marathonVariables } from '../../../../node/dialects/marathon/variables.ts'
-import { closeAll } from '../../../harness/api/house.ts'
+import { closeAll } from '../../../harness/api/api-cluster.ts'
 import { AT_MS } from '../../../harness/api/world.ts'
 import { type Call, expectStatus, startMarathon } from './marathon-api.ts'
 

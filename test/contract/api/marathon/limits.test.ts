@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { APPS } from '../../../../node/dialects/marathon/apps/translation.ts'
-import { closeAll } from '../../../harness/api/house.ts'
+import { closeAll } from '../../../harness/api/api-cluster.ts'
 import { AT_MS } from '../../../harness/api/world.ts'
 import { expectStatus, startMarathon } from './marathon-api.ts'
 

@@ -3,18 +3,18 @@ import * as assert from 'uvu/assert'
 import type { ApiDeps } from '../../../../node/api/deps.ts'
 import type { TokenRequest } from '../../../../node/dialects/native/schema/access.ts'
 import type { WorkloadSpec } from '../../../../scheduler/index.ts'
-import { type Answer, ask } from '../../../harness/api/client.ts'
-import { bearer, house } from '../../../harness/api/house.ts'
+import { bearer, startApiCluster } from '../../../harness/api/api-cluster.ts'
+import { type ApiResponse, ask } from '../../../harness/api/client.ts'
 
-export type Call = (method: string, path: string, body?: unknown) => Promise<Answer>
+export type Call = (method: string, path: string, body?: unknown) => Promise<ApiResponse>
 
-export const expectStatus = (answer: Answer, status: number): Answer => {
+export const expectStatus = (answer: ApiResponse, status: number): ApiResponse => {
   assert.is(answer.status, status, answer.text.slice(0, 500))
   return answer
 }
 
 export const startMarathon = async (changes: Partial<ApiDeps> = {}) => {
-  const { world, local, remote, consensus, tokenFor } = await house(['ash'], changes)
+  const { world, local, remote, consensus, tokenFor } = await startApiCluster(['ash'], changes)
   const { state } = world.log
   const admin: Call = (method, path, body) => ask(local, path, { method, body })
   return {
@@ -29,7 +29,7 @@ export const startMarathon = async (changes: Partial<ApiDeps> = {}) => {
       return (method, path, body) => ask(remote, path, { method, body, headers: json })
     },
     /** With `force`, because no leader ends the deployments here. */
-    put: async (path: string, body: unknown): Promise<Answer> => {
+    put: async (path: string, body: unknown): Promise<ApiResponse> => {
       const answer = await admin('PUT', `${path}?force=true`, body)
       assert.ok(answer.status < 300, answer.text)
       return answer

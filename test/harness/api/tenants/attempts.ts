@@ -2,8 +2,8 @@
 import { type Agent, request as httpRequest } from 'node:http'
 import { SESSION_PROTOCOL, TERMINAL_PROTOCOL } from '../../../../node/dialects/native/schema/sessions.ts'
 import { inNamespace } from '../../../../scheduler/index.ts'
-import type { Door } from '../client.ts'
-import type { NotedRoute } from '../leaving/routes.ts'
+import type { Endpoint } from '../client.ts'
+import type { TrackedRoute } from '../disconnects/routes.ts'
 import type { Victim } from './victim.ts'
 
 export type Attempt = {
@@ -40,14 +40,14 @@ const thingOf = (path: string): string =>
 /** By a pattern for the path: the ids by which its routes find the victim's things. */
 export type KnownIds = readonly (readonly [RegExp, readonly string[]])[]
 
-export const fetchIds = async ({ admin, house }: Victim): Promise<KnownIds> => {
+export const fetchIds = async ({ admin, cluster }: Victim): Promise<KnownIds> => {
   const idsAt = async (path: string, method = 'GET', body?: object): Promise<readonly string[]> => {
     const { text } = await admin.must(method, path, body)
     const found = [...text.matchAll(/"(?:Id|ID|id)":"([^"/]+)"/g)].map(([, id]) => id!)
     return [...new Set([found[0]!, found.at(-1)!])]
   }
   const containers = await idsAt('/containers/json')
-  const [pod] = house.world.log.state.pods.keys()
+  const [pod] = cluster.world.log.state.pods.keys()
   return [
     [/^\/tutti/, [pod!]],
     [/\/exec\/:id/, await idsAt(`/containers/${containers[0]}/exec`, 'POST', { Cmd: ['env'] })],
@@ -75,7 +75,7 @@ const UPGRADES: readonly (readonly [RegExp, Readonly<Record<string, string>>])[]
 ]
 
 /** A valid body, so that the route gets as far as looking for the thing. */
-const bodyFor = ({ dialect, method, path }: NotedRoute, name: string): unknown => {
+const bodyFor = ({ dialect, method, path }: TrackedRoute, name: string): unknown => {
   const bodies: readonly (readonly [RegExp, unknown])[] = [
     [/^\/tutti.*\/scale$/, { count: 3 }],
     [/^\/tutti.*\/rollout$/, { action: 'pause' }],
@@ -111,7 +111,7 @@ const QUERY = 'stdout=1&command=env&port=80&ports=80&path=/&force=true&all=1&ver
 
 type Target = { readonly victim: string; readonly attacker: string; readonly ids: KnownIds }
 
-export const attemptsFor = (route: NotedRoute, { victim, attacker, ids }: Target): readonly Attempt[] => {
+export const attemptsFor = (route: TrackedRoute, { victim, attacker, ids }: Target): readonly Attempt[] => {
   const { method, dialect, access } = route
   const pattern = route.path.replace(VERSIONED, '')
   const thing = thingOf(pattern)
@@ -169,13 +169,13 @@ const HEAD_MS_MAX = 10_000
 
 /** The status, the headers and the body. Status 0: no answer has come. */
 export const sendAttempt = (
-  door: Door,
+  endpoint: Endpoint,
   agent: Agent,
   { method, path, body, headers }: Attempt,
 ): Promise<{ readonly status: number; readonly text: string }> =>
   new Promise(resolve => {
     const answer = { status: 0, text: '' }
-    const sent = httpRequest({ ...door, method, path, headers, agent })
+    const sent = httpRequest({ ...endpoint, method, path, headers, agent })
     let timer = setTimeout(() => sent.destroy(), HEAD_MS_MAX)
     sent.on('error', () => undefined)
     sent.on('upgrade', (_, socket) => {

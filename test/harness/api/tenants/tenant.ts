@@ -1,22 +1,26 @@
 /** Clients of a house for tests of tenancy: the local admin, and operators that are bound to a namespace. */
 import * as assert from 'uvu/assert'
 import type { Grant } from '../../../../scheduler/index.ts'
-import { type Answer, ask, type Door } from '../client.ts'
-import { bearer, type House } from '../house.ts'
+import { type ApiCluster, bearer } from '../api-cluster.ts'
+import { type ApiResponse, ask, type Endpoint } from '../client.ts'
 
 export type Client = {
   readonly headers: Readonly<Record<string, string>>
-  send(method: string, path: string, body?: unknown): Promise<Answer>
+  send(method: string, path: string, body?: unknown): Promise<ApiResponse>
   /** Fails the test unless the status is below 300. */
-  must(method: string, path: string, body?: unknown): Promise<Answer>
+  must(method: string, path: string, body?: unknown): Promise<ApiResponse>
   /** Fails the test unless the status is 403, and returns the text. */
   isRefused(method: string, path: string, body?: unknown): Promise<string>
 }
 
-export const clientOf = (door: Door, headers: Readonly<Record<string, string>> = {}): Client => {
+export const clientOf = (endpoint: Endpoint, headers: Readonly<Record<string, string>> = {}): Client => {
   const send: Client['send'] = (method, path, body) => {
     const type = method === 'PATCH' && path.startsWith('/api') ? 'merge-patch+json' : 'json'
-    return ask(door, path, { method, body, headers: { 'content-type': `application/${type}`, ...headers } })
+    return ask(endpoint, path, {
+      method,
+      body,
+      headers: { 'content-type': `application/${type}`, ...headers },
+    })
   }
   return {
     headers,
@@ -35,7 +39,7 @@ export const clientOf = (door: Door, headers: Readonly<Record<string, string>> =
 }
 
 export const tenantOf = async (
-  made: House,
+  made: ApiCluster,
   namespace: string,
   grants: readonly Grant[] = [],
 ): Promise<Client> =>

@@ -13,8 +13,8 @@ import {
   sitesOf,
 } from '../../../../scheduler/index.ts'
 import { allObjects } from '../../../../scheduler/state/object-table.ts'
-import { type House, house } from '../house.ts'
-import { type NotedRoute, noteRoutes } from '../leaving/routes.ts'
+import { type ApiCluster, startApiCluster } from '../api-cluster.ts'
+import { type TrackedRoute, trackRoutes } from '../disconnects/routes.ts'
 import { AT_MS, nodeFacts } from '../world.ts'
 import { type Client, clientOf, configOf, tenantOf, WORKLOADS, workloadOf } from './tenant.ts'
 
@@ -27,8 +27,8 @@ export const HOST = 'crimson.test'
 
 export type Victim = {
   readonly namespace: string
-  readonly house: House
-  readonly routes: readonly NotedRoute[]
+  readonly cluster: ApiCluster
+  readonly routes: readonly TrackedRoute[]
   readonly admin: Client
   /** An operator of the namespace. */
   readonly owner: Client
@@ -137,9 +137,9 @@ const snapshotOf = (state: State, namespace: string): ReadonlySet<string> => {
 }
 
 export const buildVictim = async (namespace: string): Promise<Victim> => {
-  const noted = noteRoutes(DIALECTS)
+  const noted = trackRoutes(DIALECTS)
   const reached: string[] = []
-  const made = await house(
+  const made = await startApiCluster(
     ['ash'],
     {
       async openSession({ pod }, { signal }) {
@@ -196,5 +196,5 @@ export const buildVictim = async (namespace: string): Promise<Victim> => {
   }
   world.settle()
   const snapshot = () => snapshotOf(world.log.state, namespace)
-  return { namespace, house: made, routes: await noted.all(), admin, owner, reached, snapshot }
+  return { namespace, cluster: made, routes: await noted.all(), admin, owner, reached, snapshot }
 }

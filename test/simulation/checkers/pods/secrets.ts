@@ -4,12 +4,12 @@
  */
 import type { ContainerRun } from '../../../../node/runtime/runtime.ts'
 import type { ObjectSpec, State } from '../../../../scheduler/index.ts'
-import { contains, formsOf } from '../../../harness/find-value.ts'
+import { contains, encodingsOf } from '../../../harness/find-value.ts'
 import { SECRET, SECRET_MARK } from '../../writes/secrets.ts'
 import type { Check } from '../checker.ts'
 import { isUpToDate } from './configs.ts'
 
-const FORMS = formsOf(SECRET_MARK)
+const FORMS = encodingsOf(SECRET_MARK)
 
 export const secrets: Check = fail => {
   /** The numbers of the values, oldest first. */

@@ -6,7 +6,7 @@ import { parseDetachKeys, untilDetached } from '../../../../node/dialects/docker
 import type { SessionRequest } from '../../../../node/runtime/session.ts'
 import { scriptedSession } from '../../../../node/runtime/sessions/scripted-session.ts'
 import type { ContainerSpec } from '../../../../scheduler/index.ts'
-import { closeAll, house } from '../../../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../../../harness/api/api-cluster.ts'
 import { AT_MS, spec } from '../../../harness/api/world.ts'
 
 test.after(closeAll)
@@ -24,7 +24,7 @@ const withoutFrames = (output: Buffer): string => {
 const attachable = async (container: Partial<ContainerSpec> = {}) => {
   const asked: SessionRequest[] = []
   const written: string[] = []
-  const { world, local } = await house(['ash'], {
+  const { world, local } = await startApiCluster(['ash'], {
     openSession: async (request, { signal }) => {
       asked.push(request)
       return scriptedSession(async function* (input) {

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
-import { closeAll } from '../../../harness/api/house.ts'
+import { closeAll } from '../../../harness/api/api-cluster.ts'
 import { create, type DockerHouse, dockerHouse } from './house.ts'
 
 let one: DockerHouse

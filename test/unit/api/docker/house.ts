@@ -1,8 +1,8 @@
 /** A node with its real HTTP server and a container engine that has one image, for requests as Docker's clients send them. */
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
 import type { EngineProxy, EngineRequest } from '../../../../node/runtime/engine-proxy.ts'
-import { type Answer, ask, type Sent } from '../../../harness/api/client.ts'
-import { type House, house } from '../../../harness/api/house.ts'
+import { type ApiCluster, startApiCluster } from '../../../harness/api/api-cluster.ts'
+import { type ApiResponse, ask, type RequestOptions } from '../../../harness/api/client.ts'
 import { AT_MS, nodeFacts } from '../../../harness/api/world.ts'
 
 /** As engines of API 1.41 show it. */
@@ -56,11 +56,11 @@ const ANSWERS: readonly (readonly [path: RegExp, document: unknown])[] = [
   [/^\/networks\?/, [{ Name: 'tutti-c1-in-engine' }]],
 ]
 
-export type DockerHouse = House & {
+export type DockerHouse = ApiCluster & {
   /** What the engine was asked. */
   readonly asked: readonly EngineRequest[]
   /** `path`: with the version, if any. */
-  call(path: string, sent?: Sent): Promise<Answer>
+  call(path: string, sent?: RequestOptions): Promise<ApiResponse>
   get<Value = JsonMap>(path: string): Promise<Value>
 }
 
@@ -80,7 +80,7 @@ export const engineWithImage = (asked: EngineRequest[] = []): EngineProxy => ({
 export const dockerHouse = async (): Promise<DockerHouse> => {
   const asked: EngineRequest[] = []
   const engine = engineWithImage(asked)
-  const one = await house(['ash'], {
+  const one = await startApiCluster(['ash'], {
     engine,
     // At once, and not with the next ones.
     note: event =>
@@ -92,7 +92,7 @@ export const dockerHouse = async (): Promise<DockerHouse> => {
       }),
   })
   one.world.log.commit({ type: 'node/Update', node: { ...nodeFacts('ash'), runtime: 'docker' }, atMs: AT_MS })
-  const call = (path: string, sent?: Sent): Promise<Answer> => ask(one.local, path, sent)
+  const call = (path: string, sent?: RequestOptions): Promise<ApiResponse> => ask(one.local, path, sent)
   return {
     ...one,
     asked,

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DockerEvent } from '../../../../node/dialects/docker/events/view-events.ts'
-import { closeAll } from '../../../harness/api/house.ts'
+import { closeAll } from '../../../harness/api/api-cluster.ts'
 import { type DockerHouse, dockerHouse } from './house.ts'
 
 const ID = `sha256:${'1'.repeat(64)}`

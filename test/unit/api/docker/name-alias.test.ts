@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { bearer, closeAll } from '../../../harness/api/api-cluster.ts'
 import { ask } from '../../../harness/api/client.ts'
-import { bearer, closeAll } from '../../../harness/api/house.ts'
 import { spec } from '../../../harness/api/world.ts'
 import { type DockerHouse, dockerHouse } from './house.ts'
 

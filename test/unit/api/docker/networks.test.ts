@@ -3,7 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
 import { escapeName, unescapeName } from '../../../../node/dialects/docker/networks/names.ts'
-import { closeAll } from '../../../harness/api/house.ts'
+import { closeAll } from '../../../harness/api/api-cluster.ts'
 import { create, type DockerHouse, dockerHouse } from './house.ts'
 
 test.after.each(closeAll)

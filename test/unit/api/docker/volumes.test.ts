@@ -1,7 +1,7 @@
 /** Which volumes `docker volume prune` removes. Their data is gone then, on all nodes. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { closeAll } from '../../../harness/api/house.ts'
+import { closeAll } from '../../../harness/api/api-cluster.ts'
 import { create, type DockerHouse, dockerHouse } from './house.ts'
 
 const UNNAMED = 'a'.repeat(64)

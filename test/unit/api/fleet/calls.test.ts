@@ -1,8 +1,8 @@
 /** `/fleet/v1` as its clients rely on it: statuses, pages and errors. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { closeAll, startApiCluster } from '../../../harness/api/api-cluster.ts'
 import { ask } from '../../../harness/api/client.ts'
-import { closeAll, house } from '../../../harness/api/house.ts'
 import { spec } from '../../../harness/api/world.ts'
 
 test.after(closeAll)
@@ -10,7 +10,7 @@ test.after(closeAll)
 const options = [{ section: 'Service', name: 'ExecStart', value: '/bin/sleep 9' }]
 
 test('a unit is created, changed and removed with the statuses that clients know', async () => {
-  const { local } = await house(['ash'])
+  const { local } = await startApiCluster(['ash'])
   const call = async (method: string, path: string, body?: object): Promise<number> => {
     const answer = await ask(local, `/fleet/v1/${path}`, { method, ...(body === undefined ? {} : { body }) })
     if (answer.status >= 400) assert.is(answer.json<{ error: { code: number } }>().error.code, answer.status)
@@ -33,7 +33,7 @@ test('a unit is created, changed and removed with the statuses that clients know
 })
 
 test('a service keeps the sockets that are left when one of its socket units ends', async () => {
-  const { world, local } = await house(['ash'])
+  const { world, local } = await startApiCluster(['ash'])
   const put = async (name: string, body: object): Promise<void> => {
     const answer = await ask(local, `/fleet/v1/units/${name}`, { method: 'PUT', body })
     assert.ok(answer.status < 300, `${name}: ${answer.status} ${answer.text}`)
@@ -58,7 +58,7 @@ test('a service keeps the sockets that are left when one of its socket units end
 })
 
 test('long lists come in pages, and nodes tell their labels', async () => {
-  const { world, local } = await house(['ash', 'birch'])
+  const { world, local } = await startApiCluster(['ash', 'birch'])
   for (let at = 0; at < 130; at++) world.apply(spec(`web-${at}`, { count: 0 }))
   type Page = { readonly units: readonly { readonly name: string }[]; readonly nextPageToken?: string }
   const first = (await ask(local, '/fleet/v1/units')).json<Page>()

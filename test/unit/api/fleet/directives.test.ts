@@ -7,8 +7,8 @@ import { rowsOf } from '../../../../node/api/manifests/paths.ts'
 import { readUnitFile } from '../../../../node/dialects/fleet/units/syntax/file.ts'
 import { UNITS } from '../../../../node/dialects/fleet/units/translation.ts'
 import type { WorkloadSpec } from '../../../../scheduler/index.ts'
+import { closeAll, startApiCluster } from '../../../harness/api/api-cluster.ts'
 import { ask } from '../../../harness/api/client.ts'
-import { closeAll, house } from '../../../harness/api/house.ts'
 import { acceptUnit } from './run-unit.ts'
 
 test.after(closeAll)
@@ -86,7 +86,7 @@ test('tutti apply tells the warnings of a service and its socket, and rejects th
 })
 
 const openApi = async () => {
-  const { world, local } = await house(['ash'])
+  const { world, local } = await startApiCluster(['ash'])
   const call = (method: string, name: string, body?: object) =>
     ask(local, `/fleet/v1/units/${name}`, { method, ...(body && { body }) })
   return { world, call }

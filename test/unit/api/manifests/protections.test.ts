@@ -6,8 +6,8 @@ import { acceptDocument, reviewManifest } from '../../../../node/api/manifests/s
 import { DEPLOYMENTS } from '../../../../node/dialects/kubernetes/kinds/controllers/deployments/translation.ts'
 import type { ExplainView } from '../../../../node/dialects/native/schema/api.ts'
 import { classifyUnknown } from '../../../../scheduler/index.ts'
+import { closeAll } from '../../../harness/api/api-cluster.ts'
 import { ask } from '../../../harness/api/client.ts'
-import { closeAll } from '../../../harness/api/house.ts'
 import { APPS, deployment, KubernetesCluster } from '../kubernetes/controllers/cluster.ts'
 
 const cluster = await KubernetesCluster.start(['ash'])

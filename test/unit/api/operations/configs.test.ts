@@ -3,8 +3,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { WriteResult } from '../../../../node/dialects/native/schema/api.ts'
 import type { ConfigView } from '../../../../node/dialects/native/schema/configs.ts'
-import { type Answer, ask } from '../../../harness/api/client.ts'
-import { bearer, closeAll, type House, house, post } from '../../../harness/api/house.ts'
+import { type ApiCluster, bearer, closeAll, post, startApiCluster } from '../../../harness/api/api-cluster.ts'
+import { type ApiResponse, ask } from '../../../harness/api/client.ts'
 import { spec } from '../../../harness/api/world.ts'
 
 const test = suite('configs')
@@ -13,19 +13,19 @@ test.after.each(closeAll)
 const VALUE = 'correct horse battery staple'
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
-const write = async (made: House, kind: 'configs' | 'secrets', body: unknown): Promise<string> => {
+const write = async (made: ApiCluster, kind: 'configs' | 'secrets', body: unknown): Promise<string> => {
   const answer = await post(made.local, `/${kind}`, body)
   assert.is(answer.status, 200, answer.text)
   return answer.json<WriteResult>().message
 }
-const read = async (made: House, path: string): Promise<ConfigView> => {
+const read = async (made: ApiCluster, path: string): Promise<ConfigView> => {
   const answer = await ask(made.local, `/tutti/v1${path}`)
   assert.is(answer.status, 200, answer.text)
   return answer.json<{ readonly items: readonly ConfigView[] }>().items[0] as ConfigView
 }
 
 test('a config is created, changed by key, and goes back to an earlier version', async () => {
-  const made = await house()
+  const made = await startApiCluster()
   const create = { name: 'app', create: true, data: { a: base64('1'), b: base64('1') } }
   assert.is(await write(made, 'configs', create), 'config app is created')
   assert.is((await post(made.local, '/configs', create)).error().code, 'E_CONFLICT')
@@ -48,7 +48,7 @@ test('a config is created, changed by key, and goes back to an earlier version',
 })
 
 test('an equal value changes nothing, also of a secret', async () => {
-  const made = await house()
+  const made = await startApiCluster()
   const db = { name: 'db', data: { password: base64(VALUE), user: base64('me') } }
   await write(made, 'secrets', { ...db, create: true })
   const [container] = spec('web').pod.containers
@@ -68,7 +68,7 @@ test('an equal value changes nothing, also of a secret', async () => {
 })
 
 test('no answer contains a secret, neither in clear nor encrypted', async () => {
-  const made = await house()
+  const made = await startApiCluster()
   await write(made, 'secrets', { name: 'db', create: true, data: { password: base64(VALUE) } })
   await write(made, 'secrets', { name: 'db', data: { password: base64(`${VALUE}!`) } })
   const row = made.world.log.state.objects.get('config/db')
@@ -90,7 +90,7 @@ test('no answer contains a secret, neither in clear nor encrypted', async () => 
     'doctor',
     'raft',
   ]
-  const answers: Answer[] = [await ask(made.local, '/tutti/v1/configs/db')]
+  const answers: ApiResponse[] = [await ask(made.local, '/tutti/v1/configs/db')]
   for (const path of paths) answers.push(await ask(made.local, `/tutti/v1/${path}`))
   for (const body of [
     { name: 'db', data: { password: `${base64(VALUE)}?` } },
@@ -104,7 +104,7 @@ test('no answer contains a secret, neither in clear nor encrypted', async () => 
 })
 
 test('names are those of the namespace of the caller, and a config is no secret', async () => {
-  const made = await house()
+  const made = await startApiCluster()
   const token = bearer(await made.tokenFor('operator', { namespace: 'prod', grants: ['secrets'] }))
   const create = { name: 'db', create: true, data: {} }
   const answer = await post(made.remote, '/secrets', create, token.headers)

@@ -3,8 +3,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ServiceTargetView, ServiceView } from '../../../../node/dialects/native/schema/services.ts'
 import { NETWORK_DEFAULT, type ServicePort } from '../../../../scheduler/index.ts'
+import { type ApiCluster, bearer, closeAll, post, startApiCluster } from '../../../harness/api/api-cluster.ts'
 import { ask } from '../../../harness/api/client.ts'
-import { bearer, closeAll, type House, house, post } from '../../../harness/api/house.ts'
 import { AT_MS, nodeFacts, spec } from '../../../harness/api/world.ts'
 
 const test = suite('services')
@@ -12,13 +12,13 @@ test.after.each(closeAll)
 
 const HTTP: ServicePort = { name: 'http', port: 80, targetPort: 80, protocol: 'tcp', nodePort: 8080 }
 
-const houseWithNetwork = async (): Promise<House> => {
-  const made = await house(['ash', 'birch'])
+const houseWithNetwork = async (): Promise<ApiCluster> => {
+  const made = await startApiCluster(['ash', 'birch'])
   made.world.log.commit({ type: 'cluster/SetNetwork', network: NETWORK_DEFAULT, atMs: AT_MS })
   return made
 }
 
-const applyWeb = ({ world }: House): void => {
+const applyWeb = ({ world }: ApiCluster): void => {
   const plain = spec('web', { count: 2, service: { ports: [HTTP] } })
   const port = { name: 'http', container: 80, host: null, protocol: 'tcp' } as const
   const containers = [{ ...plain.pod.containers[0]!, ports: [port] }]
@@ -26,7 +26,7 @@ const applyWeb = ({ world }: House): void => {
   world.settle()
 }
 
-const listOf = async <Item>({ local }: House, path: string): Promise<readonly Item[]> => {
+const listOf = async <Item>({ local }: ApiCluster, path: string): Promise<readonly Item[]> => {
   const answer = await ask(local, `/tutti/v1/${path}`)
   assert.is(answer.status, 200, answer.text)
   return answer.json<{ readonly items: readonly Item[] }>().items

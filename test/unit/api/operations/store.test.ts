@@ -9,9 +9,9 @@ import { DIALECTS } from '../../../../node/dialects/dialects.ts'
 import type { KubernetesObject } from '../../../../node/dialects/kubernetes/core/object.ts'
 import { defineKind } from '../../../../scheduler/index.ts'
 import { allObjects } from '../../../../scheduler/state/object-table.ts'
+import { type ApiCluster, bearer, closeAll, startApiCluster } from '../../../harness/api/api-cluster.ts'
 import { ask } from '../../../harness/api/client.ts'
-import { bearer, closeAll, type House, house } from '../../../harness/api/house.ts'
-import { addWidget, houseWithWidgets, REQUESTS } from '../../../harness/api/many-objects.ts'
+import { addWidget, REQUESTS, startWithWidgets } from '../../../harness/api/many-objects.ts'
 
 test.after(closeAll)
 
@@ -42,7 +42,7 @@ const shipsDialect: DialectFactory = ({ operations }) => ({
 })
 
 test('a dialect stores a new kind by defining it, and tenants reach only their own objects', async () => {
-  const { local, remote, world, tokenFor } = await house(['ash'], {}, [...DIALECTS, shipsDialect])
+  const { local, remote, world, tokenFor } = await startApiCluster(['ash'], {}, [...DIALECTS, shipsDialect])
   const tenant = bearer(await tokenFor('operator', { namespace: 'shop' }))
   await ask(local, '/ships/berths/north/argo', { method: 'PUT' })
   await ask(remote, '/ships/berths/north/beagle', { method: 'PUT', ...tenant })
@@ -56,7 +56,7 @@ test('a dialect stores a new kind by defining it, and tenants reach only their o
 })
 
 /** Counts reads of the existing rows of a kind, and walks of the whole table. */
-const countReadsOf = (one: House, kind: string): (() => number) => {
+const countReadsOf = (one: ApiCluster, kind: string): (() => number) => {
   const table = allObjects(one.world.log.state)
   let readCount = 0
   const countReads = (target: object, field: PropertyKey): void => {
@@ -75,7 +75,7 @@ const countReadsOf = (one: House, kind: string): (() => number) => {
 }
 
 test('requests read no object of another kind, and never walk the table', async () => {
-  const one = await houseWithWidgets(50)
+  const one = await startWithWidgets(50)
   // The first use of an index builds it.
   for (const round of [0, 1]) for (const request of Object.values(REQUESTS)) await request(one, round)
   const readCount = countReadsOf(one, 'widgets')
@@ -87,7 +87,7 @@ test('requests read no object of another kind, and never walk the table', async 
 })
 
 test('a cascading delete reads no object but the owner and its dependents', async () => {
-  const one = await house()
+  const one = await startApiCluster()
   const core = '/api/v1/namespaces/default'
   const create = async (path: string, name: string, ownerReferences: readonly object[] = []) => {
     const { status, json } = await ask(one.local, path, {

@@ -3,7 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { BODIES } from '../../../../../node/dialects/docker/protocol/body-fields.ts'
 import { caseNormalizer } from '../../../../../node/dialects/docker/protocol/field-case.ts'
-import { closeAll } from '../../../../harness/api/house.ts'
+import { closeAll } from '../../../../harness/api/api-cluster.ts'
 import { create, dockerHouse } from '../house.ts'
 
 const spell = (path: string, body: unknown): unknown => caseNormalizer(BODIES[path]!)(body)

@@ -1,7 +1,7 @@
 /** `docker build --network NAME` with a network of the cluster. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { closeAll } from '../../../../harness/api/house.ts'
+import { closeAll } from '../../../../harness/api/api-cluster.ts'
 import { spec } from '../../../../harness/api/world.ts'
 import { type DockerHouse, dockerHouse } from '../house.ts'
 

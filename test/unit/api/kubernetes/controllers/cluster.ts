@@ -2,8 +2,8 @@
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
 import type { State, WorkloadSpec } from '../../../../../scheduler/index.ts'
+import { type ApiCluster, startApiCluster } from '../../../../harness/api/api-cluster.ts'
 import { ask } from '../../../../harness/api/client.ts'
-import { type House, house } from '../../../../harness/api/house.ts'
 
 export const APPS = '/apis/apps/v1/namespaces/default'
 
@@ -18,19 +18,19 @@ export type Shown = {
 }
 
 export class KubernetesCluster {
-  readonly house: House
+  readonly api: ApiCluster
 
-  private constructor(started: House) {
-    this.house = started
+  private constructor(started: ApiCluster) {
+    this.api = started
   }
 
   static async start(names = ['ash', 'birch', 'cedar']): Promise<KubernetesCluster> {
-    return new KubernetesCluster(await house(names))
+    return new KubernetesCluster(await startApiCluster(names))
   }
 
   /** Its status must be this one. */
   async send(status: number, method: string, path: string, body?: unknown): Promise<Shown> {
-    const answer = await ask(this.house.local, path, { method, ...(body === undefined ? {} : { body }) })
+    const answer = await ask(this.api.local, path, { method, ...(body === undefined ? {} : { body }) })
     assert.is(answer.status, status, `${method} ${path} answers ${answer.text}`)
     return answer.json<Shown>()
   }
@@ -42,21 +42,21 @@ export class KubernetesCluster {
   /** A merge patch. */
   async patch(path: string, body: unknown): Promise<Shown> {
     const headers = { 'content-type': 'application/merge-patch+json' }
-    const answer = await ask(this.house.local, path, { method: 'PATCH', headers, body })
+    const answer = await ask(this.api.local, path, { method: 'PATCH', headers, body })
     assert.is(answer.status, 200, `PATCH ${path} answers ${answer.text}`)
-    this.house.world.settle()
+    this.api.world.settle()
     return answer.json<Shown>()
   }
 
   /** Creates it, and lets its pods run. */
   async create(path: string, body: unknown): Promise<Shown> {
     const shown = await this.send(201, 'POST', path, body)
-    this.house.world.settle()
+    this.api.world.settle()
     return shown
   }
 
   get state(): State {
-    return this.house.world.log.state
+    return this.api.world.log.state
   }
 
   specOf(name: string): WorkloadSpec | undefined {

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
 import { merge } from '../../../../../node/api/manifests/merge.ts'
 import { podsOfWorkload } from '../../../../../scheduler/index.ts'
-import { closeAll } from '../../../../harness/api/house.ts'
+import { closeAll } from '../../../../harness/api/api-cluster.ts'
 import { AT_MS, spec } from '../../../../harness/api/world.ts'
 import { APPS, deployment, KubernetesCluster, type Shown, template } from './cluster.ts'
 
@@ -49,8 +49,8 @@ test('a client reads back what it wrote, with the defaults of Kubernetes', async
 })
 
 test('a service of another client is a Deployment, too, and Kubernetes changes and removes it', async () => {
-  cluster.house.world.apply(spec('api', { count: 2 }))
-  cluster.house.world.settle()
+  cluster.api.world.apply(spec('api', { count: 2 }))
+  cluster.api.world.settle()
   const shown = await cluster.get(`${DEPLOYMENTS}/api`)
   assert.is(shown.spec.replicas, 2)
   await cluster.send(200, 'PUT', `${DEPLOYMENTS}/api`, { ...shown, spec: { ...shown.spec, replicas: 4 } })
@@ -69,7 +69,7 @@ test('a deletion in the foreground takes until the pods have ended', async () =>
   await cluster.send(404, 'GET', path)
   assert.not.ok(isOver)
   for (const { id } of podsOfWorkload(cluster.state, 'web'))
-    cluster.house.world.report({ id, state: 'stopped' })
+    cluster.api.world.report({ id, state: 'stopped' })
   await deletion
 })
 
@@ -87,13 +87,13 @@ test('what the common check of specs refuses has the field of the document', asy
 
 test('a pod that moves to another node is one replica, and starts no rollout', async () => {
   await cluster.create(DEPLOYMENTS, deployment({ replicas: 2 }, 'moving'))
-  const { log } = cluster.house.world
+  const { log } = cluster.api.world
   const live = podsOfWorkload(cluster.state, 'moving')
   const [pod] = live
   const free = [...cluster.state.nodes.keys()].find(id => live.every(({ node }) => node !== id))!
   const changes = [{ type: 'move', pod: pod!.id, to: free }] as const
   log.commit({ type: 'plan/Apply', plan: { basedOnIndex: cluster.state.index, changes }, atMs: AT_MS })
-  cluster.house.world.settle()
+  cluster.api.world.settle()
   const running = podsOfWorkload(cluster.state, 'moving').filter(({ desired }) => desired === 'running')
   assert.is(running.length, 3, 'the successor runs beside the pod')
   const { status } = await cluster.get(`${DEPLOYMENTS}/moving`)

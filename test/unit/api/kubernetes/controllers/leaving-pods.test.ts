@@ -2,8 +2,8 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { isEnded } from '../../../../../scheduler/index.ts'
+import { closeAll } from '../../../../harness/api/api-cluster.ts'
 import { ask, follow } from '../../../../harness/api/client.ts'
-import { closeAll } from '../../../../harness/api/house.ts'
 import { APPS, document, KubernetesCluster, type Shown, template } from './cluster.ts'
 
 const cluster = await KubernetesCluster.start()
@@ -22,22 +22,22 @@ const eventNames = async (): Promise<readonly string[]> => {
 
 const endPods = (): void => {
   for (const { id, state, desired } of cluster.state.pods.values())
-    if (desired === 'stopped' && !isEnded(state)) cluster.house.world.report({ id, state: 'stopped' })
+    if (desired === 'stopped' && !isEnded(state)) cluster.api.world.report({ id, state: 'stopped' })
 }
 
 test('pods keep their names, labels and owner when their workload is removed, and so do their events', async () => {
   await cluster.create(`${APPS}/statefulsets`, document('StatefulSet', 'db', { replicas: 2 }))
-  cluster.house.world.settle()
+  cluster.api.world.settle()
   await cluster.create(`${CORE}/pods`, { metadata: { name: 'lone' }, spec: template().spec })
   const before = await cluster.get(`${CORE}/pods`)
   const names = ['db-0', 'db-1', 'lone']
   assert.equal(namesIn(before.items), names)
   assert.equal(await eventNames(), names)
   const version = before.metadata.resourceVersion
-  const watch = await follow(cluster.house.local, `${CORE}/pods?watch=true&resourceVersion=${version}`)
+  const watch = await follow(cluster.api.local, `${CORE}/pods?watch=true&resourceVersion=${version}`)
 
   await cluster.send(200, 'DELETE', `${APPS}/statefulsets/db`)
-  assert.is((await ask(cluster.house.local, '/tutti/v1/workloads/lone', { method: 'DELETE' })).status, 200)
+  assert.is((await ask(cluster.api.local, '/tutti/v1/workloads/lone', { method: 'DELETE' })).status, 200)
   const leaving = await cluster.get(`${CORE}/pods`)
   assert.equal(namesIn(leaving.items), names)
   for (const { metadata } of leaving.items) {
@@ -67,7 +67,7 @@ test('the pods of a new workload get the names, and no name is there twice', asy
   assert.ok(together.includes('db-0'), together.join())
   assert.is(new Set(together).size, together.length, together.join())
   endPods()
-  cluster.house.world.settle()
+  cluster.api.world.settle()
   const { items } = await cluster.get(`${CORE}/pods`)
   assert.equal(
     items.map(({ metadata }) => [metadata.name, metadata.deletionTimestamp]),

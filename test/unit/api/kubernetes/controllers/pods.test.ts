@@ -8,8 +8,8 @@ import { renderDocument } from '../../../../../node/api/manifests/shared-workloa
 import { STATEFUL_SETS } from '../../../../../node/dialects/kubernetes/kinds/controllers/statefulsets/translation.ts'
 import { nameFilesOf } from '../../../../../node/runtime/docker/pod/dns-files.ts'
 import { type Pod, podsOfWorkload, revisionOf } from '../../../../../scheduler/index.ts'
+import { closeAll } from '../../../../harness/api/api-cluster.ts'
 import { ask } from '../../../../harness/api/client.ts'
-import { closeAll } from '../../../../harness/api/house.ts'
 import { APPS, deployment, document, KubernetesCluster } from './cluster.ts'
 
 const cluster = await KubernetesCluster.start()
@@ -160,7 +160,7 @@ test('a client is warned of what its pods do not get', async () => {
     dnsPolicy: 'Default',
     containers: [{ name: 'main', image: 'busybox' }],
   }
-  const { headers } = await ask(cluster.house.local, PODS, { method: 'POST', body: pod('warned', spec) })
+  const { headers } = await ask(cluster.api.local, PODS, { method: 'POST', body: pod('warned', spec) })
   const text = String(headers.warning)
   for (const field of ['dnsPolicy', 'priorityClassName']) assert.match(text, `spec.${field} has no effect`)
 })

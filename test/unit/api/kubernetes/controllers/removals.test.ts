@@ -3,12 +3,12 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
 import { isEnded, podsOfWorkload } from '../../../../../scheduler/index.ts'
+import { closeAll } from '../../../../harness/api/api-cluster.ts'
 import { follow } from '../../../../harness/api/client.ts'
-import { closeAll } from '../../../../harness/api/house.ts'
 import { APPS, document, KubernetesCluster, type Shown, template } from './cluster.ts'
 
 const cluster = await KubernetesCluster.start()
-const { world } = cluster.house
+const { world } = cluster.api
 const PODS = '/api/v1/namespaces/default/pods'
 const JOBS = '/apis/batch/v1/namespaces/default/jobs'
 
@@ -150,7 +150,7 @@ test('the ended pod of a Job can be removed, and the Job stays complete', async 
   finish('once')
   const [pod] = await podsOf('once')
   const { resourceVersion } = (await cluster.get(PODS)).metadata
-  const watch = await follow(cluster.house.local, `${PODS}?watch=true&resourceVersion=${resourceVersion}`)
+  const watch = await follow(cluster.api.local, `${PODS}?watch=true&resourceVersion=${resourceVersion}`)
   await remove(`${PODS}/${pod!.metadata.name}`)
   await cluster.send(404, 'GET', `${PODS}/${pod!.metadata.name}`)
   settle()

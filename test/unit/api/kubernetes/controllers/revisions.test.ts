@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ownerOfPod } from '../../../../../node/dialects/kubernetes/kinds/controllers/pod-owner.ts'
 import { podsOfWorkload } from '../../../../../scheduler/index.ts'
-import { closeAll } from '../../../../harness/api/house.ts'
+import { closeAll } from '../../../../harness/api/api-cluster.ts'
 import { APPS, deployment, document, KubernetesCluster, type Shown, template } from './cluster.ts'
 
 const cluster = await KubernetesCluster.start()

@@ -1,12 +1,12 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { closeAll, startApiCluster } from '../../../../harness/api/api-cluster.ts'
 import { ask } from '../../../../harness/api/client.ts'
-import { closeAll, house } from '../../../../harness/api/house.ts'
 
 test.after.each(closeAll)
 
 test('a client that does not know a kind learns that nobody has defined it', async () => {
-  const { local } = await house()
+  const { local } = await startApiCluster()
   const path = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
   assert.equal((await ask(local, path)).json<{ items: unknown }>().items, [])
   assert.is((await ask(local, path, { method: 'POST', body: {} })).status, 405)

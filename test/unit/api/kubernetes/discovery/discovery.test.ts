@@ -2,10 +2,10 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
+import { type ApiCluster, closeAll, startApiCluster } from '../../../../harness/api/api-cluster.ts'
 import { ask } from '../../../../harness/api/client.ts'
-import { closeAll, type House, house } from '../../../../harness/api/house.ts'
 
-const get = async (from: House, path: string, headers: Readonly<Record<string, string>> = {}) => {
+const get = async (from: ApiCluster, path: string, headers: Readonly<Record<string, string>> = {}) => {
   const answer = await ask(from.local, path, { headers })
   assert.is(answer.status, 200, `${path} answers ${answer.text}`)
   return answer
@@ -16,7 +16,7 @@ type ResourceList = { readonly resources: readonly (JsonMap & { readonly name: s
 test.after.each(closeAll)
 
 test('each group names its kinds, with their short names and verbs', async () => {
-  const one = await house()
+  const one = await startApiCluster()
   const apps = (await get(one, '/apis/apps')).json<{ versions: JsonMap[]; preferredVersion: JsonMap }>()
   assert.equal(apps.preferredVersion, { groupVersion: 'apps/v1', version: 'v1' })
   const { resources } = (await get(one, '/apis/apps/v1')).json<ResourceList>()
@@ -35,7 +35,7 @@ test('each group names its kinds, with their short names and verbs', async () =>
 })
 
 test('a client that takes all groups at once gets them', async () => {
-  const one = await house()
+  const one = await startApiCluster()
   for (const version of ['v2', 'v2beta1']) {
     const accept = `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`
     const answer = await get(one, '/apis', { accept: `${accept},application/json` })
@@ -52,7 +52,7 @@ test('a client that takes all groups at once gets them', async () => {
 })
 
 test('a client that has a document is told that it is still good', async () => {
-  const one = await house()
+  const one = await startApiCluster()
   const path = '/openapi/v3/apis/apps/v1'
   const { headers } = await get(one, path)
   const again = await ask(one.local, path, { headers: { 'if-none-match': String(headers.etag) } })
@@ -60,7 +60,7 @@ test('a client that has a document is told that it is still good', async () => {
 })
 
 test('each group has an OpenAPI document in which every reference leads somewhere', async () => {
-  const one = await house()
+  const one = await startApiCluster()
   const { paths } = (await get(one, '/openapi/v3')).json<{
     paths: Record<string, { serverRelativeURL: string }>
   }>()
@@ -82,7 +82,7 @@ test('each group has an OpenAPI document in which every reference leads somewher
 })
 
 test('every patch takes fieldValidation, because kubectl looks at any one of a kind', async () => {
-  const one = await house()
+  const one = await startApiCluster()
   for (const group of ['api/v1', 'apis/apps/v1', 'apis/batch/v1']) {
     const { text } = await get(one, `/openapi/v3/${group}`)
     const { paths } = JSON.parse(text) as {
@@ -99,7 +99,7 @@ test('every patch takes fieldValidation, because kubectl looks at any one of a k
 })
 
 test('older clients get OpenAPI 2 as protobuf', async () => {
-  const one = await house()
+  const one = await startApiCluster()
   const accept = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf'
   const answer = await get(one, '/openapi/v2', { accept })
   assert.match(String(answer.headers['content-type']), /v2\.v1\.0\+protobuf/)
@@ -109,7 +109,7 @@ test('older clients get OpenAPI 2 as protobuf', async () => {
 })
 
 test('each client gets the version in the form of its own API', async () => {
-  const one = await house()
+  const one = await startApiCluster()
   const versionFor = async (headers: Readonly<Record<string, string>>) =>
     (await get(one, '/version', headers)).json<{ gitVersion?: string; ApiVersion?: string }>()
   const kubernetes = [
@@ -129,7 +129,7 @@ test('each client gets the version in the form of its own API', async () => {
 })
 
 test('a node without a majority is alive, but not ready', async () => {
-  const one = await house()
+  const one = await startApiCluster()
   assert.is((await get(one, '/readyz')).text, 'ok')
   one.consensus.pretend({ hasQuorum: false })
   assert.is((await get(one, '/livez')).text, 'ok')

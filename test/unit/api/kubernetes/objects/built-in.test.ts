@@ -1,11 +1,11 @@
 /** What each cluster has from the start. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { closeAll, startApiCluster } from '../../../../harness/api/api-cluster.ts'
 import { ask } from '../../../../harness/api/client.ts'
-import { closeAll, house } from '../../../../harness/api/house.ts'
 import { sender } from './core.ts'
 
-const made = await house()
+const made = await startApiCluster()
 const send = sender(made)
 const RBAC = '/apis/rbac.authorization.k8s.io/v1'
 

@@ -4,11 +4,11 @@ import { X509Certificate } from 'node:crypto'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { allObjects } from '../../../../../scheduler/state/object-table.ts'
+import { bearer, closeAll, post, startApiCluster } from '../../../../harness/api/api-cluster.ts'
 import { ask } from '../../../../harness/api/client.ts'
-import { bearer, closeAll, house, post } from '../../../../harness/api/house.ts'
 import { CORE, object, sender } from './core.ts'
 
-const made = await house()
+const made = await startApiCluster()
 const send = sender(made)
 const APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 

@@ -1,8 +1,8 @@
 /** Requests to the core group of Kubernetes' API of a small cluster. */
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
+import type { ApiCluster } from '../../../../harness/api/api-cluster.ts'
 import { ask } from '../../../../harness/api/client.ts'
-import type { House } from '../../../../harness/api/house.ts'
 
 export const CORE = '/api/v1/namespaces/default'
 
@@ -26,7 +26,7 @@ export type Send = (status: number, method: string, path: string, body?: unknown
 
 /** The answer must have the status. A path without `/api` is within the default namespace. */
 export const sender =
-  ({ local }: House): Send =>
+  ({ local }: ApiCluster): Send =>
   async (status, method, path, body) => {
     const whole = path.startsWith('/api') ? path : CORE + path
     const answer = await ask(local, whole, { method, ...(body === undefined ? {} : { body }) })

@@ -2,11 +2,11 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
-import { closeAll, house } from '../../../../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../../../../harness/api/api-cluster.ts'
 import { spec } from '../../../../harness/api/world.ts'
 import { sender } from './core.ts'
 
-const made = await house()
+const made = await startApiCluster()
 const send = sender(made)
 const EVENTS = '/apis/events.k8s.io/v1/namespaces/default/events'
 

@@ -2,11 +2,11 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { servicesOf } from '../../../../../scheduler/index.ts'
-import { closeAll, house } from '../../../../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../../../../harness/api/api-cluster.ts'
 import { spec } from '../../../../harness/api/world.ts'
 import { object, sender } from './core.ts'
 
-const made = await house(['ash', 'birch'])
+const made = await startApiCluster(['ash', 'birch'])
 const send = sender(made)
 const { world } = made
 const service = (name: string, fields: object) => object('Service', name, { spec: fields })

@@ -1,11 +1,11 @@
 /** The status of kinds that are only kept: a controller of the user's own writes it. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { closeAll, startApiCluster } from '../../../../harness/api/api-cluster.ts'
 import { ask } from '../../../../harness/api/client.ts'
-import { closeAll, house } from '../../../../harness/api/house.ts'
 import { sender } from './core.ts'
 
-const made = await house()
+const made = await startApiCluster()
 const send = sender(made)
 const WAYS = '/apis/networking.k8s.io/v1/namespaces/default/ingresses'
 const way = {

@@ -1,12 +1,12 @@
 /** PersistentVolumeClaims: the volumes of the cluster, and the nodes that have their files. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { closeAll, house } from '../../../../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../../../../harness/api/api-cluster.ts'
 import { spec } from '../../../../harness/api/world.ts'
 import { until } from '../../../../harness/run-command.ts'
 import { object, sender } from './core.ts'
 
-const made = await house(['ash', 'birch'])
+const made = await startApiCluster(['ash', 'birch'])
 const send = sender(made)
 const { world } = made
 const CLAIMS = '/persistentvolumeclaims'

@@ -3,8 +3,8 @@ import * as assert from 'uvu/assert'
 import type { ApiDeps } from '../../../../../node/api/deps.ts'
 import type { KubernetesObject } from '../../../../../node/dialects/kubernetes/core/object.ts'
 import { CHANGES_KEPT_BYTES_MAX } from '../../../../../scheduler/state/changes.ts'
+import { type ApiCluster, startApiCluster } from '../../../../harness/api/api-cluster.ts'
 import { ask, follow, type Stream } from '../../../../harness/api/client.ts'
-import { type House, house } from '../../../../harness/api/house.ts'
 
 export const INGRESSES = '/apis/networking.k8s.io/v1/ingresses'
 const ofNamespace = (namespace: string): string =>
@@ -28,14 +28,14 @@ export type Listed = {
 export type WatchEvent = { readonly type: string; readonly object: KubernetesObject & Listed }
 
 export class ObjectCluster {
-  readonly house: House
+  readonly api: ApiCluster
 
-  private constructor(started: House) {
-    this.house = started
+  private constructor(started: ApiCluster) {
+    this.api = started
   }
 
   static async start(changes: Partial<ApiDeps> = {}): Promise<ObjectCluster> {
-    return new ObjectCluster(await house(['ash'], changes))
+    return new ObjectCluster(await startApiCluster(['ash'], changes))
   }
 
   async put(name: string, labels: Readonly<Record<string, string>> = {}, namespace = 'default') {
@@ -51,22 +51,22 @@ export class ObjectCluster {
       },
     }
     const path = ofNamespace(namespace)
-    const changed = await ask(this.house.local, `${path}/${name}`, { method: 'PUT', body })
+    const changed = await ask(this.api.local, `${path}/${name}`, { method: 'PUT', body })
     if (changed.status === 200) return
     const space = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }
-    await ask(this.house.local, '/api/v1/namespaces', { method: 'POST', body: space })
-    const created = await ask(this.house.local, path, { method: 'POST', body })
+    await ask(this.api.local, '/api/v1/namespaces', { method: 'POST', body: space })
+    const created = await ask(this.api.local, path, { method: 'POST', body })
     assert.is(created.status, 201, created.text)
   }
 
   async remove(name: string, namespace = 'default') {
-    const answer = await ask(this.house.local, `${ofNamespace(namespace)}/${name}`, { method: 'DELETE' })
+    const answer = await ask(this.api.local, `${ofNamespace(namespace)}/${name}`, { method: 'DELETE' })
     assert.is(answer.status, 200, answer.text)
   }
 
   /** The log keeps so many bytes of changes only. */
   forgetChanges() {
-    const { log } = this.house.world
+    const { log } = this.api.world
     const changes = log.consensus('reader').changes()
     const note = { index: log.state.index, command: { type: 'audit/Note' }, changes: [] } as never
     changes.add(note, CHANGES_KEPT_BYTES_MAX * 1.2)
@@ -74,13 +74,13 @@ export class ObjectCluster {
   }
 
   async read(path: string, { status = 200, accept = 'application/json' } = {}): Promise<Listed> {
-    const answer = await ask(this.house.local, path, { headers: { accept } })
+    const answer = await ask(this.api.local, path, { headers: { accept } })
     assert.is(answer.status, status, `${path} answers ${answer.text}`)
     return answer.json<Listed>()
   }
 
   watch(query: string, { accept = 'application/json', path = INGRESSES } = {}): Promise<Stream> {
-    return follow(this.house.local, `${path}?watch=true&${query}`, { headers: { accept } })
+    return follow(this.api.local, `${path}?watch=true&${query}`, { headers: { accept } })
   }
 }
 

@@ -1,7 +1,7 @@
 /** Lists of objects: order, selectors, chunks, versions, and the forms in which clients want them. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { closeAll } from '../../../../harness/api/house.ts'
+import { closeAll } from '../../../../harness/api/api-cluster.ts'
 import { INGRESSES, namesOf, ObjectCluster } from './cluster.ts'
 
 const TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json'
@@ -22,7 +22,7 @@ test('a list is in the order of namespaces and names', async () => {
   const list = await cluster.read(INGRESSES)
   assert.is(list.kind, 'IngressList')
   assert.equal(namesOf(list), ['alpha/c', 'default/a', 'default/b', 'prod/d'])
-  assert.is(list.metadata.resourceVersion, String(cluster.house.world.log.state.index))
+  assert.is(list.metadata.resourceVersion, String(cluster.api.world.log.state.index))
 })
 
 test('selectors choose objects by their labels and fields', async () => {

@@ -3,7 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../../node/async/clock.ts'
 import { indexOfVersion, nextIndexOf } from '../../../../../node/dialects/kubernetes/core/row-metadata.ts'
-import { closeAll } from '../../../../harness/api/house.ts'
+import { closeAll } from '../../../../harness/api/api-cluster.ts'
 import { spec } from '../../../../harness/api/world.ts'
 import { INGRESSES, ObjectCluster, type WatchEvent } from './cluster.ts'
 
@@ -72,7 +72,7 @@ test('a bookmark ends the present objects when the client asks for it', async ()
   const { type, object } = await nextOf(stream)
   assert.is(type, 'BOOKMARK')
   assert.equal(object.metadata.annotations, { 'k8s.io/initial-events-end': 'true' })
-  assert.is(object.metadata.resourceVersion, String(cluster.house.world.log.state.index))
+  assert.is(object.metadata.resourceVersion, String(cluster.api.world.log.state.index))
   stream.close()
 })
 
@@ -95,7 +95,7 @@ test('a watch ends after the time that the client chose', async () => {
 
 test('a watch waits for a version that is still to come', async () => {
   const cluster = await ObjectCluster.start()
-  const { index } = cluster.house.world.log.state
+  const { index } = cluster.api.world.log.state
   const stream = await cluster.watch(`resourceVersion=${index + 1}`)
   await cluster.put('a')
   await cluster.put('b')
@@ -121,7 +121,7 @@ test('one object can be watched, and a table names its columns once', async () =
 
 test('a client that loses its connection between two changes of one entry gets both again', async () => {
   const cluster = await ObjectCluster.start()
-  const { world } = cluster.house
+  const { world } = cluster.api
   const path = '/api/v1/pods'
   const { metadata } = await cluster.read(path)
   const from = (version: string) => cluster.watch(`resourceVersion=${version}`, { path })
@@ -145,9 +145,9 @@ test('a silent watch names the newest version now and then', async () => {
   const clock = systemClock()
   const fast = { ...clock, after: (ms: number, act: () => void) => clock.after(ms / 100, act) }
   const cluster = await ObjectCluster.start({ clock: fast })
-  const { log } = cluster.house.world
+  const { log } = cluster.api.world
   const stream = await cluster.watch(`resourceVersion=${log.state.index}&allowWatchBookmarks=true`)
-  cluster.house.world.apply(spec('web'))
+  cluster.api.world.apply(spec('web'))
   const { index } = log.state
   const bookmarks: WatchEvent[] = []
   for (let count = 0; count < 3; count++) bookmarks.push(await nextOf(stream))

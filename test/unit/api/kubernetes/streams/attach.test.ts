@@ -4,9 +4,9 @@ import * as assert from 'uvu/assert'
 import type { SessionRequest } from '../../../../../node/runtime/session.ts'
 import { scriptedSession } from '../../../../../node/runtime/sessions/scripted-session.ts'
 import type { ContainerStatus } from '../../../../../scheduler/index.ts'
+import { bearer, closeAll, startApiCluster } from '../../../../harness/api/api-cluster.ts'
 import { ask } from '../../../../harness/api/client.ts'
-import { bearer, closeAll, house } from '../../../../harness/api/house.ts'
-import { FORMS } from '../../../../harness/api/leaving/requests.ts'
+import { UPGRADE_HEADERS } from '../../../../harness/api/disconnects/requests.ts'
 
 test.after(closeAll)
 
@@ -15,7 +15,7 @@ const ATTACH = `${PODS}/box/attach?stdout=1&stderr=1`
 
 const withPod = async () => {
   const asked: SessionRequest[] = []
-  const { local, remote, world, tokenFor } = await house(['ash'], {
+  const { local, remote, world, tokenFor } = await startApiCluster(['ash'], {
     openSession: async (request, { signal }) => {
       asked.push(request)
       return scriptedSession(async function* () {
@@ -49,7 +49,7 @@ const withPod = async () => {
 test('attaching to a container that does not run is an error, so that kubectl reads its logs', async () => {
   const { local, world, pod, asked, is } = await withPod()
   const refusal = async (): Promise<readonly [number, string]> => {
-    const { status, text } = await ask(local, ATTACH, { headers: FORMS.at(-1)! })
+    const { status, text } = await ask(local, ATTACH, { headers: UPGRADE_HEADERS.at(-1)! })
     return [status, (JSON.parse(text) as { readonly message: string }).message]
   }
   const expected = [404, 'container main not found in pod box_default']

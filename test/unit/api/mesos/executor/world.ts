@@ -10,7 +10,7 @@ import { DIALECTS } from '../../../../../node/dialects/dialects.ts'
 import { executorMessages } from '../../../../../node/dialects/mesos/executor/messages.ts'
 import { executorTasks } from '../../../../../node/dialects/mesos/executor/tasks.ts'
 import type { Task } from '../../../../../node/dialects/mesos/model/task.ts'
-import { closeAll, house } from '../../../../harness/api/house.ts'
+import { closeAll, startApiCluster } from '../../../../harness/api/api-cluster.ts'
 
 const folders: string[] = []
 
@@ -43,7 +43,7 @@ export const start = async (names: readonly string[] = ['ash']) => {
     seen.push(deps)
     return { name: 'witness', owns: () => false, mount() {}, errorReply: () => empty(500) }
   }
-  const { world, apis, remote, tokenFor } = await house(
+  const { world, apis, remote, tokenFor } = await startApiCluster(
     [...names],
     name => {
       const dataDirectory = join(folder, name)

@@ -4,11 +4,11 @@ import { dataFrames } from '../../../../node/runtime/sessions/frames.ts'
 import { type Script, scriptedSession } from '../../../../node/runtime/sessions/scripted-session.ts'
 import { isEnded } from '../../../../scheduler/index.ts'
 import type { Prng } from '../../prng.ts'
+import { type ApiCluster, bearer, startApiCluster } from '../api-cluster.ts'
 import { ask } from '../client.ts'
-import { bearer, type House, house } from '../house.ts'
 import { AT_MS, spec } from '../world.ts'
 import { watchOpenFiles } from './open-files.ts'
-import { type NotedRoute, noteRoutes } from './routes.ts'
+import { type TrackedRoute, trackRoutes } from './routes.ts'
 
 /** Soon more than a connection holds, so that the node waits for its client. */
 const OUTPUT_BYTES = 200_000
@@ -17,9 +17,9 @@ const PODS = 4
 /** Of Kubernetes, and so its name is known. */
 const BOX = { metadata: { name: 'box' }, spec: { containers: [{ name: 'main', image: 'nginx' }] } }
 
-export type Site = {
-  readonly house: House
-  readonly routes: readonly NotedRoute[]
+export type LeakFixture = {
+  readonly cluster: ApiCluster
+  readonly routes: readonly TrackedRoute[]
   /** For requests over TCP. */
   readonly headers: Readonly<Record<string, string>>
   /** Makes what requests are about, after others have removed it: containers that run, and one that has ended. */
@@ -28,11 +28,11 @@ export type Site = {
   open(): Readonly<Record<string, unknown>>
 }
 
-export const buildSite = async (dice: Prng): Promise<Site> => {
+export const buildLeakFixture = async (dice: Prng): Promise<LeakFixture> => {
   const sessions = new Set<object>()
   const play = playing(sessions, dice)
-  const noted = noteRoutes(DIALECTS)
-  const built = await house(
+  const noted = trackRoutes(DIALECTS)
+  const built = await startApiCluster(
     ['ash', 'birch'],
     {
       openSession: async (_, { signal }) => scriptedSession(play, signal),
@@ -93,7 +93,7 @@ export const buildSite = async (dice: Prng): Promise<Site> => {
   const newFiles = watchOpenFiles()
   const followersBefore = world.log.subscriberCount()
   return {
-    house: built,
+    cluster: built,
     routes,
     headers,
     populate,

@@ -1,6 +1,6 @@
 /** A client that opens a request and leaves in its middle, without a word. */
 import { connect, type Socket } from 'node:net'
-import type { Door } from '../client.ts'
+import type { Endpoint } from '../client.ts'
 
 export const MOMENTS = [
   'in the head',
@@ -14,11 +14,11 @@ export const MOMENTS = [
 export type Moment = (typeof MOMENTS)[number]
 
 /** `end`: it closes the connection. `half`: it ends its side some time before. `reset`: as when its machine has forgotten it; only over TCP. */
-export const WAYS = ['end', 'half', 'reset'] as const
+export const CLOSE_MODES = ['end', 'half', 'reset'] as const
 
-export type Way = (typeof WAYS)[number]
+export type CloseMode = (typeof CLOSE_MODES)[number]
 
-export type LeftRequest = {
+export type RawRequest = {
   readonly method: string
   readonly path: string
   readonly headers: Readonly<Record<string, string>>
@@ -29,9 +29,9 @@ export type LeftRequest = {
 const REPLY_WITHIN_MS = 200
 
 /** Resolves when the client has left. `restMs`: how long it stays at that moment. `replyWithinMs`: how long it waits for a reply. */
-export const leave = async (
-  door: Door,
-  request: LeftRequest,
+export const disconnect = async (
+  endpoint: Endpoint,
+  request: RawRequest,
   {
     moment,
     way,
@@ -39,12 +39,12 @@ export const leave = async (
     replyWithinMs = REPLY_WITHIN_MS,
   }: {
     readonly moment: Moment
-    readonly way: Way
+    readonly way: CloseMode
     readonly restMs: number
     readonly replyWithinMs?: number | undefined
   },
 ): Promise<void> => {
-  const socket = 'socketPath' in door ? connect({ path: door.socketPath }) : connect(door)
+  const socket = 'socketPath' in endpoint ? connect({ path: endpoint.socketPath }) : connect(endpoint)
   // The server may refuse the request and close the connection first.
   socket.on('error', () => undefined)
   const { method, path, headers, body } = request
@@ -74,7 +74,7 @@ export const leave = async (
     await wait(restMs)
   }
   // Node leaks the descriptor of a socket that is reset during its shutdown.
-  if (way === 'reset' && !('socketPath' in door) && !socket.writableEnded) socket.resetAndDestroy()
+  if (way === 'reset' && !('socketPath' in endpoint) && !socket.writableEnded) socket.resetAndDestroy()
   else socket.destroy()
   if (!socket.closed) await new Promise(done => socket.once('close', done))
 }

@@ -9,7 +9,7 @@ import {
   type SavedState,
 } from '../../../raft/index.ts'
 import { RaftNode } from './node.ts'
-import { printEnvelope, printReady, printStatus } from './text.ts'
+import { printEnvelope, printReady, printStatus } from './print.ts'
 
 /** Random numbers that make `a` campaign first, then `b`, and so on. */
 const DICE: Readonly<Record<string, number>> = { a: 0, b: 0.15, c: 0.3, d: 0.45, e: 0.6, f: 0.75, g: 0.9 }
@@ -18,7 +18,7 @@ const OPTIONS: Options = { ...defaultOptions(50), snapshotChunkBytes: 16 }
 
 type Arguments = { readonly words: readonly string[]; readonly named: Readonly<Record<string, string>> }
 
-export class RaftConversation {
+export class RaftScript {
   private readonly nodes = new Map<string, RaftNode>()
   private network: Envelope[] = []
   private readonly cuts = new Set<string>()

@@ -5,23 +5,23 @@ import type { Route } from '../../../../node/api/requests/route.ts'
 
 type Factories = readonly [DialectFactory, ...DialectFactory[]]
 
-export type NotedRoute = Pick<Route, 'method' | 'path' | 'access'> & {
+export type TrackedRoute = Pick<Route, 'method' | 'path' | 'access'> & {
   readonly dialect: string
   /** Whether it has taken a connection over. */
   hasTakenOver: boolean
 }
 
-export type NotedRoutes = {
+export type TrackedRoutes = {
   /** The same dialects. */
   readonly factories: Factories
   /** Also those that are loaded late. */
-  all(): Promise<readonly NotedRoute[]>
+  all(): Promise<readonly TrackedRoute[]>
   /** Those that still write a stream. */
   streaming(): readonly string[]
 }
 
-export const noteRoutes = (factories: Factories): NotedRoutes => {
-  const routes = new Map<string, NotedRoute>()
+export const trackRoutes = (factories: Factories): TrackedRoutes => {
+  const routes = new Map<string, TrackedRoute>()
   const late: (() => AsyncIterable<Route>)[] = []
   const streams = new Set<{ readonly name: string }>()
 

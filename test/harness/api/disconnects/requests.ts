@@ -1,10 +1,10 @@
 /** A request for any route that reaches what the route does, as far as a path tells. */
 import { SESSION_PROTOCOL, TERMINAL_PROTOCOL } from '../../../../node/dialects/native/schema/sessions.ts'
 import type { Prng } from '../../prng.ts'
+import type { ApiCluster } from '../api-cluster.ts'
 import { ask } from '../client.ts'
-import type { House } from '../house.ts'
-import type { LeftRequest } from './client.ts'
-import type { NotedRoute } from './routes.ts'
+import type { RawRequest } from './client.ts'
+import type { TrackedRoute } from './routes.ts'
 
 const upgrade = (protocol: string, headers: Readonly<Record<string, string>> = {}) => ({
   connection: 'Upgrade',
@@ -13,7 +13,7 @@ const upgrade = (protocol: string, headers: Readonly<Record<string, string>> = {
 })
 
 /** How clients of all kinds ask for a connection of their own. The first one does not. */
-export const FORMS: readonly Readonly<Record<string, string>>[] = [
+export const UPGRADE_HEADERS: readonly Readonly<Record<string, string>>[] = [
   {},
   upgrade('tcp'),
   upgrade(SESSION_PROTOCOL),
@@ -43,10 +43,10 @@ const BODIES: Readonly<Record<string, object>> = {
 const BODY_BYTES_MAX = 100_000
 
 export const requestFor = async (
-  { local }: House,
-  { method, path, dialect }: NotedRoute,
+  { local }: ApiCluster,
+  { method, path, dialect }: TrackedRoute,
   { form, dice }: { readonly form: Readonly<Record<string, string>>; readonly dice: Prng },
-): Promise<LeftRequest> => {
+): Promise<RawRequest> => {
   /** `kind`: the part of the path before the name. */
   const nameOf = async (kind: string): Promise<string> => {
     if (kind === 'exec' && dialect === 'docker') {

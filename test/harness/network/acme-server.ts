@@ -15,7 +15,7 @@ import { need, needRoot } from '../prerequisites/prerequisite.ts'
 import { attempt, must, until } from '../run-command.ts'
 import { hasOwnNetwork } from '../runner/own-network.ts'
 
-export type WebAuthority = {
+export type AcmeServer = {
   /** Makes a cluster order its certificates here. */
   readonly command: readonly string[]
   /** The URL of the ACME directory. */
@@ -44,7 +44,7 @@ type PebbleOptions = {
   readonly badNoncePercent?: number
 }
 
-export type Pebble = Pick<WebAuthority, 'directory' | 'serverCertificate' | 'root' | 'stop'>
+export type Pebble = Pick<AcmeServer, 'directory' | 'serverCertificate' | 'root' | 'stop'>
 
 export const startPebble = async ({
   address,
@@ -94,10 +94,7 @@ export const startPebble = async ({
 }
 
 /** Its certificates are valid for `validSeconds`. Both servers listen on `address`. */
-export const startWebAuthority = async (
-  validSeconds: number,
-  address = '127.0.78.1',
-): Promise<WebAuthority> => {
+export const startAcmeServer = async (validSeconds: number, address = '127.0.78.1'): Promise<AcmeServer> => {
   const pebble = await startPebble({ address, config: { certificateValidityPeriod: validSeconds } })
   const off = ['-http01', '', '-https01', '', '-tlsalpn01', '', '-defaultIPv4', '', '-defaultIPv6', '']
   const names = startProgram([

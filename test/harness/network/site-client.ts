@@ -2,13 +2,13 @@
 import { Agent, request } from 'node:https'
 import type { TLSSocket } from 'node:tls'
 
-export type Seen = {
+export type SiteResponse = {
   readonly text: string
   /** Of the certificate. */
   readonly serial: string
 }
 
-export type Looking = {
+export type SiteRequest = {
   readonly host: string
   /** PEM. */
   readonly ca: Buffer
@@ -20,7 +20,7 @@ export type Looking = {
 
 const WITHIN_MS = 40_000
 
-export const look = ({ host, ca, address, agent }: Looking): Promise<Seen> =>
+export const fetchSite = ({ host, ca, address, agent }: SiteRequest): Promise<SiteResponse> =>
   new Promise((resolve, reject) => {
     const options = { host: address, servername: host, headers: { host }, ca, timeout: WITHIN_MS }
     const asked = request({ ...options, agent: agent ?? false }, answer => {
@@ -42,9 +42,9 @@ export const look = ({ host, ca, address, agent }: Looking): Promise<Seen> =>
   })
 
 /** Looks again and again at these nodes, on new and on kept connections. The returned function ends it, and tells what went wrong. */
-export const keepLooking = (
+export const pollSite = (
   addresses: readonly string[],
-  site: Pick<Looking, 'host' | 'ca'>,
+  site: Pick<SiteRequest, 'host' | 'ca'>,
 ): (() => Promise<{ readonly failures: readonly string[]; readonly count: number }>) => {
   const failures: string[] = []
   let count = 0
@@ -52,7 +52,7 @@ export const keepLooking = (
   const visitors = addresses.flatMap(address =>
     [new Agent({ keepAlive: true }), undefined].map(async agent => {
       while (!isOver)
-        await look({ ...site, address, ...(agent === undefined ? {} : { agent }) }).then(
+        await fetchSite({ ...site, address, ...(agent === undefined ? {} : { agent }) }).then(
           () => count++,
           error => failures.push(`${address}: ${error.message}`),
         )

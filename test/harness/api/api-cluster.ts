@@ -9,16 +9,16 @@ import { DIALECTS } from '../../../node/dialects/dialects.ts'
 import type { TokenCreated, TokenRequest } from '../../../node/dialects/native/schema/access.ts'
 import { createApi } from '../../../node/lifecycle/create-api.ts'
 import type { FakeConsensus } from '../fake-consensus.ts'
-import { type Answer, ask, type Door } from './client.ts'
+import { type ApiResponse, ask, type Endpoint } from './client.ts'
 import { ACCESS } from './native-access.ts'
 import { type ApiWorld, apiWorld } from './world.ts'
 
-export type House = {
+export type ApiCluster = {
   readonly world: ApiWorld
   readonly directory: string
   readonly consensus: FakeConsensus
   /** The unix socket and the TCP address of the first node. */
-  readonly local: Door
+  readonly local: Endpoint
   readonly remote: { readonly host: string; readonly port: number }
   readonly apis: readonly ApiServer[]
   tokenFor(role: string, more?: Partial<TokenRequest>): Promise<string>
@@ -27,12 +27,12 @@ export type House = {
 const open: { close(): Promise<void> }[] = []
 
 /** Starts a node for each name. The first one also listens on TCP. */
-export const house = async (
+export const startApiCluster = async (
   names = ['ash'],
   /** For all nodes, or by the name of each. */
   changes: Partial<ApiDeps> | ((name: string) => Partial<ApiDeps>) = {},
   dialects = DIALECTS,
-): Promise<House> => {
+): Promise<ApiCluster> => {
   const world = apiWorld(names)
   const directory = mkdtempSync(join(tmpdir(), 'tutti-api-'))
   const apis: ApiServer[] = []
@@ -194,7 +194,7 @@ const SAMPLES: { readonly [Route in keyof typeof ACCESS]: Sample } = {
 }
 
 /** Routes that refuse every caller on TCP, whatever its role. */
-export const NEVER_FROM_AFAR: ReadonlySet<string> = new Set(['POST /recovery', 'POST /readmission'])
+export const LOCAL_ONLY_ROUTES: ReadonlySet<string> = new Set(['POST /recovery', 'POST /readmission'])
 
 export type RouteSample = {
   readonly route: keyof typeof ACCESS
@@ -215,8 +215,8 @@ export const ROUTES: readonly RouteSample[] = Object.entries(SAMPLES).map(
 )
 
 export const post = (
-  door: Door,
+  endpoint: Endpoint,
   path: string,
   body: unknown,
   headers: Readonly<Record<string, string>> = {},
-): Promise<Answer> => ask(door, `/tutti/v1${path}`, { method: 'POST', body, headers })
+): Promise<ApiResponse> => ask(endpoint, `/tutti/v1${path}`, { method: 'POST', body, headers })
