@@ -25,7 +25,7 @@ const worldOf = (seed: number, lossRate: number): World => {
     if (by === liar || !(fact.type === 'member-dead' || fact.type === 'member-left')) return
     falseDeaths.push(`${by.index} sees ${fact.member.id} as ${fact.member.state} at ${fleet.nowMs}`)
   }
-  return { fleet, liar, condemned: falseDeaths }
+  return { fleet, liar, falseDeaths }
 }
 
 /** The true claim about a member, with changes. */
@@ -33,7 +33,7 @@ const falsify = (truth: Member, change: Partial<Member>): Member => ({ ...truth,
 
 for (const seed of [1, 2, 3])
   test(`false claims of one member make no healthy one dead (seed ${seed})`, () => {
-    const { fleet, liar, condemned: falseDeaths } = worldOf(seed, 0.05)
+    const { fleet, liar, falseDeaths } = worldOf(seed, 0.05)
     const rng = prng(seed, 'lies')
     for (let spentMs = 0; spentMs < LIES_MS; spentMs += LIE_EVERY_MS) {
       const victim = rng.pick(fleet.members.slice(1))
@@ -52,7 +52,7 @@ for (const seed of [1, 2, 3])
   })
 
 test('a member that one peer accuses continuously is never declared dead', () => {
-  const { fleet, liar, condemned: falseDeaths } = worldOf(4, 0.1)
+  const { fleet, liar, falseDeaths } = worldOf(4, 0.1)
   const victim = fleet.members[7]!
   for (let spentMs = 0; spentMs < LIES_MS; spentMs += LIE_EVERY_MS) {
     const member = falsify(victim.swim.status().self, { state: 'dead', addresses: ['evil:1'] })
@@ -103,7 +103,7 @@ test('after a single accusation each node probes the suspect itself, even if no 
 })
 
 test('a helper that sends false nacks causes no death', () => {
-  const { fleet, liar, condemned: falseDeaths } = worldOf(5, 0.1)
+  const { fleet, liar, falseDeaths } = worldOf(5, 0.1)
   for (let spentMs = 0; spentMs < LIES_MS; spentMs += LIE_EVERY_MS) {
     for (const to of fleet.members.slice(1))
       fleet.forge(liar, to, { type: 'nack', sequence: spentMs, rumors: [] })

@@ -1,6 +1,6 @@
 /**
- * Brute-force reference linearizability checker for a small history of one key. It tries every order, and every choice
- * of unacknowledged writes that never took effect.
+ * Brute-force reference linearizability checker for a small history of one key.
+ * It tries every order, and every choice of unacknowledged writes that never took effect.
  */
 import { effectOf, type Operation, responseTimeOf, type Value, writtenBy } from '../../harness/operation.ts'
 
