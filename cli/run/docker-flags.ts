@@ -154,23 +154,8 @@ const directoryName = (path: string): string =>
   path.replace(/[^A-Za-z0-9]+/g, '-').replace(/^-|-$/g, '') || 'root'
 
 const parseMount = (text: string): Record<string, unknown> => {
-  const {
-    type = 'volume',
-    source,
-    src,
-    target,
-    destination,
-    dst,
-    readonly,
-    ro,
-    ...others
-  } = parseFields(text)
-  const {
-    'bind-propagation': propagation,
-    'volume-subpath': subPath,
-    'tmpfs-size': size,
-    ...unknown
-  } = others
+  const { type = 'volume', source, src, target, destination, dst, readonly, ro, ...rest } = parseFields(text)
+  const { 'bind-propagation': propagation, 'volume-subpath': subPath, 'tmpfs-size': size, ...unknown } = rest
   const path = target ?? destination ?? dst
   const from = source ?? src
   const [unknownKey] = Object.keys(unknown)

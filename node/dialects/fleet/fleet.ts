@@ -21,9 +21,7 @@ export const fleetDialect = (deps: DialectDeps): Dialect => ({
   errorReply({ message, why, hint, code }, _request, status) {
     // fleet clients expect status 400 for an invalid unit.
     const httpStatus = code === 'E_INVALID' ? 400 : status
-    return json(
-      { error: { code: httpStatus, message: [message, why, hint].filter(Boolean).join(': ') } },
-      httpStatus,
-    )
+    const text = [message, why, hint].filter(Boolean).join(': ')
+    return json({ error: { code: httpStatus, message: text } }, httpStatus)
   },
 })

@@ -165,10 +165,7 @@ export const passiveUnits = (deps: DialectDeps) => {
     // running service.
     if (kind !== workload.spec.kind) {
       if (!workload.stopped && isOn)
-        throw conflict({
-          message: `${service.full} is already running`,
-          try: `fleetctl stop ${service.full}`,
-        })
+        throw conflict({ message: `${service.full} is running`, try: `fleetctl stop ${service.full}` })
       await workloads.remove.run(request, { name: service.workload })
     }
     const { warnings } = await workloads.applyDocument.run(request, {

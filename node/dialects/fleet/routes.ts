@@ -1,5 +1,5 @@
 /** The routes under `/fleet/v1`: units, unit states and machines. */
-import { inNamespace, namespaceOf, type Workload } from '../../../scheduler/index.ts'
+import { inNamespace, isSame, namespaceOf, type Workload } from '../../../scheduler/index.ts'
 import type { DialectDeps } from '../../api/dialect.ts'
 import { isMap, type JsonMap, mapOf } from '../../api/manifests/json.ts'
 import { formatValue } from '../../api/manifests/quantities.ts'
@@ -15,7 +15,7 @@ import { DISCOVERY } from './discovery.ts'
 import { isPassive, passiveStates, passiveUnits, triggersOf, viewPassive } from './passive-units.ts'
 import { stopUnit } from './stop.ts'
 import { usesEarlierRules, withCurrentRules } from './units/earlier-rules.ts'
-import { readOptions, STATES, toDocument, type UnitOption, type UnitState } from './units/syntax/document.ts'
+import { readOptions, STATES, toDocument, type UnitState } from './units/syntax/document.ts'
 import { machineOf, nodeOf, parseUnitName, type UnitName } from './units/syntax/names.ts'
 import { UNITS } from './units/translation.ts'
 import { desiredOf, optionsOfWorkload, viewStates, viewUnit } from './view.ts'
@@ -38,10 +38,6 @@ const writeReply = (isNew: boolean, warnings: readonly string[]): Reply => ({
 })
 
 const isState = (value: unknown): value is UnitState => (STATES as readonly unknown[]).includes(value)
-
-const isSameUnit = (a: readonly UnitOption[], b: readonly UnitOption[]): boolean =>
-  JSON.stringify(a.map(each => [each.section, each.name, each.value])) ===
-  JSON.stringify(b.map(each => [each.section, each.name, each.value]))
 
 export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
   const { gateway, operations, clock } = deps
@@ -133,7 +129,7 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
     const before = workloadOf(name, request)
     if (before === undefined && given === null) throw conflict('unit does not exist and options field empty')
     const current = before === undefined ? null : optionsOfWorkload(before)
-    const options = given === null || (current && isSameUnit(current, given)) ? current! : given
+    const options = given === null || (current && isSame(current, given)) ? current! : given
     if (options === current && state === undefined)
       throw conflict('unit exists, and neither desiredState nor its options would change')
     const desired = state ?? (before === undefined ? 'inactive' : desiredOf(before))
@@ -224,9 +220,7 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
         const [, id, key] = /^\/([^/]+)\/metadata\/([^/]+)$/.exec(typeof path === 'string' ? path : '') ?? []
         const isKnown = op === 'remove' || ((op === 'add' || op === 'replace') && typeof value !== 'object')
         if (id === undefined || key === undefined || !isKnown)
-          throw invalid(
-            'a change must have the form {"op": "add", "path": "/MACHINE/metadata/KEY", "value": "…"}',
-          )
+          throw invalid('each change must be {"op": "add", "path": "/MACHINE/metadata/KEY", "value": "…"}')
         return { name: nodeOf(id), labels: { [key]: op === 'remove' ? null : String(value) } }
       })
       for (const [at, change] of changes.entries())

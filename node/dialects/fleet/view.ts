@@ -7,7 +7,7 @@ import { optionsOf, type UnitOption, type UnitState } from './units/syntax/docum
 import { machineOf } from './units/syntax/names.ts'
 import { UNITS } from './units/translation.ts'
 
-export const unitNameOf = ({ spec }: Workload): string => `${spec.name}.service`
+const unitNameOf = ({ spec }: Workload): string => `${spec.name}.service`
 
 const isTerminated = ({ state }: Pod): boolean => /^(?:succeeded|failed|stopped|lost)$/.test(state)
 
@@ -72,11 +72,7 @@ export const viewUnit = (state: State, workload: Workload, nowMs: number): JsonM
  * Maps a pod to systemd's active state and substate. `isHeld` marks a oneshot whose pod keeps running after its
  * commands, so that a stop can run ExecStop.
  */
-const systemdStateOf = (
-  pod: Pod,
-  remains: boolean,
-  isHeld: boolean,
-): readonly [active: string, sub: string] => {
+const toSystemd = (pod: Pod, remains: boolean, isHeld: boolean): readonly [active: string, sub: string] => {
   switch (pod.state) {
     case 'assigned':
     case 'preparing':
@@ -117,7 +113,7 @@ export const viewStates = (state: State, workload: Workload): readonly JsonMap[]
     !options.some(({ name }) => name === 'ExecStart')
   const isHeld = remains && isOneshot && workload.spec.pod.containers[0]?.hooks?.postStart !== undefined
   return pods.map(pod => {
-    const [systemdActiveState, systemdSubState] = systemdStateOf(pod, remains, isHeld)
+    const [systemdActiveState, systemdSubState] = toSystemd(pod, remains, isHeld)
     return { ...common, machineID: machineOf(pod.node), systemdActiveState, systemdSubState }
   })
 }

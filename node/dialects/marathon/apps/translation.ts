@@ -10,26 +10,12 @@ import { isShellForm } from '../../../api/manifests/shell-form.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { assertAtMost, ID_LENGTH_MAX } from '../limits.ts'
 import { appOfWorkload, workloadOfApp } from '../names.ts'
-import {
-  declaredPortsOf,
-  readHealth,
-  readReadiness,
-  writeHealth,
-  writeReadiness,
-} from '../settings/checks.ts'
+import { declaredPorts, readHealth, readReadiness, writeHealth, writeReadiness } from '../settings/checks.ts'
 import { readConstraints, writeConstraints } from '../settings/constraints.ts'
 import { readDownloads, writeDownloads } from '../settings/downloads.ts'
 import { networkWarnings } from '../settings/host-network.ts'
 import { networkModeOf, readPorts, writePorts } from '../settings/ports.ts'
-import {
-  MEGABYTE,
-  MILLIS,
-  plainEnv,
-  readLimits,
-  secretEnv,
-  writeLimits,
-  writeSecretEnv,
-} from '../settings/program.ts'
+import { MEGABYTE, plainEnv, readLimits, secretEnv, writeEnvFrom, writeLimits } from '../settings/program.ts'
 import { reviewApp } from '../settings/review.ts'
 import { readUnreachable, readUpdate, writeUnreachable, writeUpdate } from '../settings/strategies.ts'
 import {
@@ -45,6 +31,7 @@ import { APP_FIELDS } from './fields.ts'
 import { isSingleInstance } from './normalize.ts'
 
 const SECOND = 1_000
+const MILLIS = 1_000
 const DEFAULTS = { cpus: 1, mem: 128, backoff: 1, backoffMax: 300, containerName: 'main' } as const
 
 const readApp = (document: Json, current: WorkloadSpec | null): WorkloadSpec => {
@@ -186,7 +173,7 @@ const writeApp = (spec: WorkloadSpec): Json => {
   const id = appOfWorkload({ spec })
   if (container === undefined) return { id }
   const { image, resources, readiness, mounts, security } = container
-  const ports = declaredPortsOf(container)
+  const ports = declaredPorts(container)
   const seconds = (ms: number, fallback: number) => omitDefault(ms / SECOND, fallback)
   const isHost = image === null
   const [credentials] = container.registryCredentials ?? []
@@ -205,7 +192,7 @@ const writeApp = (spec: WorkloadSpec): Json => {
     id,
     ...omitEmpty<Json>({
       ...writeCommand(container),
-      env: { ...container.env, ...writeSecretEnv(container) },
+      env: { ...container.env, ...writeEnvFrom(container) },
       secrets: writeSecrets(container),
       instances: kind === 'global' ? null : omitDefault(count, 1),
       cpus: omitDefault(resources.cpuMillis / MILLIS, DEFAULTS.cpus),

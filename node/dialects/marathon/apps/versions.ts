@@ -15,10 +15,8 @@ const timeOf = ({ origin, endedAtMs }: Version): string => isoTime(origin?.atMs 
 
 /** The version of the pods of a generation. */
 export const versionAt = (workload: Workload, generation: number): string => {
-  const previous = workload.versions?.find(each => each.generation >= generation)
-  return previous === undefined || generation === workload.generation
-    ? configuredAt(workload)
-    : timeOf(previous)
+  const past = workload.versions?.find(each => each.generation >= generation)
+  return past === undefined || generation === workload.generation ? configuredAt(workload) : timeOf(past)
 }
 
 /** All known versions, newest first. */
@@ -33,7 +31,7 @@ export const findVersion = (
   workload: Workload,
   time: string,
 ): Pick<Workload, 'spec' | 'manifests'> | null => {
-  const requested = isoTime(Date.parse(time) || 0)
-  if (requested === versionOf(workload) || requested === configuredAt(workload)) return workload
-  return workload.versions?.find(each => timeOf(each) === requested) ?? null
+  const version = isoTime(Date.parse(time) || 0)
+  if (version === versionOf(workload) || version === configuredAt(workload)) return workload
+  return workload.versions?.find(each => timeOf(each) === version) ?? null
 }

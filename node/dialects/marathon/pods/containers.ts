@@ -8,17 +8,10 @@ import { invalid } from '../../../diagnostics/errors.ts'
 import { readTimes, writeTimes } from '../settings/checks.ts'
 import { readDownloads, writeDownloads } from '../settings/downloads.ts'
 import { isInternalPort } from '../settings/ports.ts'
-import {
-  MEGABYTE,
-  MILLIS,
-  plainEnv,
-  readLimits,
-  secretEnv,
-  writeLimits,
-  writeSecretEnv,
-} from '../settings/program.ts'
+import { MEGABYTE, plainEnv, readLimits, secretEnv, writeEnvFrom, writeLimits } from '../settings/program.ts'
 import { nameOfSecret, secretAt, sourceOfSecret } from '../settings/volumes.ts'
 
+const MILLIS = 1_000
 const DEFAULTS = { cpus: 0.1, mem: 32 } as const
 
 /** `pod` is the whole pod document, which has the shared variables, secrets and volumes. */
@@ -159,7 +152,7 @@ export const writePodContainer = (container: ContainerSpec): JsonMap => {
               forcePull: container.pullPolicy === 'always' ? true : null,
               pullConfig: credentials === undefined ? null : { secret: nameOfSecret(credentials) },
             }),
-      environment: { ...container.env, ...writeSecretEnv(container) },
+      environment: { ...container.env, ...writeEnvFrom(container) },
       user: container.user ?? null,
       tty: container.tty ?? null,
       endpoints: ports.map(port =>

@@ -121,7 +121,7 @@ const checksOf = ({ health, extraHealth = {} }: Checks): readonly HealthCheck[] 
 ]
 
 /** The container's ports, except those that were added only for health checks. */
-export const declaredPortsOf = (container: Checks): readonly Port[] =>
+export const declaredPorts = (container: Checks): readonly Port[] =>
   container.ports.filter(
     ({ name, container: number }) =>
       name !== checkPortName(number) ||
@@ -140,7 +140,7 @@ const writeCheck = (health: HealthCheck, container: Checks): readonly JsonMap[] 
     return [omitEmpty({ protocol: 'COMMAND', command: { value }, ...common }) as JsonMap]
   }
   const isChecked = ({ name }: Port): boolean => name === health.port
-  const at = declaredPortsOf(container).findIndex(isChecked)
+  const at = declaredPorts(container).findIndex(isChecked)
   const portFields =
     at < 0 ? { port: container.ports.find(isChecked)?.container ?? null } : { portIndex: omitDefault(at, 0) }
   const isHttp = health.type === 'http'

@@ -27,7 +27,7 @@ export const secretEnv = (env: DocumentReader, document: DocumentReader): readon
       ...secretAt(sourceOfSecret(document, env.map(name).text('secret'))),
     }))
 
-export const writeSecretEnv = ({ envFrom = [] }: ContainerSpec): JsonMap =>
+export const writeEnvFrom = ({ envFrom = [] }: ContainerSpec): JsonMap =>
   Object.fromEntries(
     envFrom.flatMap(source =>
       'config' in source && source.name !== undefined
