@@ -1,4 +1,4 @@
-/** Real nodes whose addresses have all changed, and real nodes whose seed is gone for ever. */
+/** Real nodes find each other after all their addresses have changed, and after their seed node is lost permanently. */
 import { rmSync } from 'node:fs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -23,12 +23,12 @@ const started = async (count: number): Promise<LocalCluster> => {
 
 const killed = async (nodes: readonly DemoNode[]): Promise<void> => {
   for (const node of nodes) node.kill()
-  await until('the nodes to be gone', 10_000, () => (nodes.every(node => node.hasEnded()) ? true : null))
+  await until('the nodes to exit', 10_000, () => (nodes.every(node => node.hasEnded()) ? true : null))
 }
 
-/** Until each of them holds exactly the others for members, all alive and connected, where they are now. */
-const areTogether = async (nodes: readonly DemoNode[]): Promise<void> => {
-  const wanted = nodes.map(node => `${node.name} alive ${node.peerAddress}`).sort()
+/** Waits until each node lists exactly these nodes as members, all alive and at their current addresses. */
+const untilConverged = async (nodes: readonly DemoNode[]): Promise<void> => {
+  const expected = nodes.map(node => `${node.name} alive ${node.peerAddress}`).sort()
   for (const node of nodes) {
     let seen: readonly string[] = []
     await until(
@@ -41,7 +41,7 @@ const areTogether = async (nodes: readonly DemoNode[]): Promise<void> => {
           .filter(member => member.state !== 'left')
           .map(member => `${member.name} ${member.state} ${member.addresses[0]}`)
           .sort()
-        return seen.join() === wanted.join() ? true : null
+        return seen.join() === expected.join() ? true : null
       },
       () => seen.join(', '),
       100,
@@ -49,33 +49,33 @@ const areTogether = async (nodes: readonly DemoNode[]): Promise<void> => {
   }
 }
 
-const isHeldForDead = (dead: DemoNode, witness: DemoNode): Promise<true> =>
-  until(`${dead.name} to be held for dead`, WITHIN_MS, async () => {
+const untilDead = (dead: DemoNode, witness: DemoNode): Promise<true> =>
+  until(`${dead.name} to be declared dead`, WITHIN_MS, async () => {
     const members = await witness.client(AbortSignal.timeout(5_000)).members()
     return members.find(member => member.name === dead.name)?.state === 'dead' ? true : null
   })
 
-test('all nodes come back under other addresses, and nobody is told where the others are', async () => {
+test('the cluster re-forms when all nodes restart with new addresses and without a join address', async () => {
   const cluster = await started(4)
-  await areTogether(cluster.nodes)
+  await untilConverged(cluster.nodes)
   await killed(cluster.nodes)
   for (const [position, node] of [...cluster.nodes].entries())
     cluster.move(node, `${OTHER_NETWORK}.${position + 1}`)
   for (const node of cluster.nodes) cluster.restart(node)
   for (const node of cluster.nodes) await node.ready(AbortSignal.timeout(WITHIN_MS))
-  await areTogether(cluster.nodes)
+  await untilConverged(cluster.nodes)
 })
 
-test('the node through which all joined is gone for ever: they start without it, and others join', async () => {
+test('after the seed node is lost, the others restart without it and a new node can join', async () => {
   const cluster = await started(4)
   const [seed, ...others] = cluster.nodes as [DemoNode, ...DemoNode[]]
   await killed([seed])
   rmSync(seed.directory, { recursive: true, force: true })
-  await isHeldForDead(seed, others[0] as DemoNode)
+  await untilDead(seed, others[0] as DemoNode)
   await killed(others)
   for (const node of others) cluster.restart(node)
   for (const node of others) await node.ready(AbortSignal.timeout(WITHIN_MS))
-  await isHeldForDead(seed, others[0] as DemoNode)
+  await untilDead(seed, others[0] as DemoNode)
   const removed = await cluster.tutti(others[0] as DemoNode, ['node', 'rm', seed.name])
   assert.is(removed.code, 0, removed.stderr)
 
@@ -83,7 +83,7 @@ test('the node through which all joined is gone for ever: they start without it,
   const newcomer = cluster.prepare()
   newcomer.start({ runtime: 'process', join: last.peerAddress, token: await cluster.createToken(1, last) })
   await newcomer.ready(AbortSignal.timeout(WITHIN_MS))
-  await areTogether([...others, newcomer])
+  await untilConverged([...others, newcomer])
 })
 
 test.run()

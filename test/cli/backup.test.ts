@@ -1,4 +1,4 @@
-/** A backup of real nodes, what is wrong with a spoilt one, and two ways back: on a machine that the cluster knows, and on a new one. */
+/** Backups of real nodes: verification, detection of corruption, and restores on a known machine and on a new one. */
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -27,15 +27,16 @@ const runningOn = async (node: DemoNode): Promise<readonly PodView[]> =>
 
 const VALUE = 'correct horse battery staple'
 
-/** A node compares a new value with the one that it has, so it must read that. */
+/** Checks that the node can decrypt the secret: `secret set` compares the new value with the stored one. */
 const readsSecret = async (cluster: LocalCluster, node: DemoNode): Promise<void> => {
   const done = await cluster.tutti(node, ['secret', 'set', 'db', '-'], VALUE)
   assert.match(done.stderr, /secret db has these values already/)
 }
 
-const drills = (): readonly string[] => readdirSync(tmpdir()).filter(name => name.startsWith('tutti-drill-'))
+const verifyDirectories = (): readonly string[] =>
+  readdirSync(tmpdir()).filter(name => name.startsWith('tutti-drill-'))
 
-test('any node writes one, for its owner only, and a drill proves that it restores', async context => {
+test('any node writes a backup with mode 0600, and restore --verify proves that it restores', async context => {
   const { cluster, backup } = context
   const [, birch] = cluster.nodes as [DemoNode, DemoNode, DemoNode]
   const deployed = await cluster.tutti(birch, 'run --name web --count 3 -- sleep 1000'.split(' '))
@@ -48,25 +49,25 @@ test('any node writes one, for its owner only, and a drill proves that it restor
   assert.is(done.code, 0, done.stderr)
   assert.match(done.stderr, /contains the cluster key/)
   assert.is(statSync(backup).mode & 0o777, 0o600)
-  const before = drills()
-  const proven = await cluster.tutti(birch, ['restore', '--verify', backup])
-  assert.is(proven.code, 0, proven.stderr)
-  assert.match(proven.stderr, /✔ backup verified: a node started from it and returned the same state/)
-  assert.match(proven.stdout, /nodes +3 {2}\(ash, birch, cedar\)/)
-  assert.match(proven.stdout, /workloads +1 {2}\(web\)/)
-  assert.equal(drills(), before, 'nothing of the drill is left')
+  const before = verifyDirectories()
+  const verified = await cluster.tutti(birch, ['restore', '--verify', backup])
+  assert.is(verified.code, 0, verified.stderr)
+  assert.match(verified.stderr, /✔ backup verified: a node started from it and returned the same state/)
+  assert.match(verified.stdout, /nodes +3 {2}\(ash, birch, cedar\)/)
+  assert.match(verified.stdout, /workloads +1 {2}\(web\)/)
+  assert.equal(verifyDirectories(), before, 'the verification leaves no temporary directory')
 })
 
-test('a flipped byte anywhere, a cut and a foreign version are found, and nothing is restored from them', async context => {
+test('a backup with a flipped bit, a truncation or an unknown format is rejected, and nothing is restored', async context => {
   const { cluster, backup } = context
   const node = cluster.node(0)
   const good = readFileSync(backup)
-  const spoilt = join(cluster.directory, 'spoilt.tutti')
+  const corrupt = join(cluster.directory, 'spoilt.tutti')
   const verify = async (bytes: Buffer, what: RegExp, code: number) => {
-    writeFileSync(spoilt, bytes)
+    writeFileSync(corrupt, bytes)
     for (const argv of [
-      ['restore', '--verify', spoilt],
-      ['restore', spoilt, '--data', join(cluster.directory, 'never')],
+      ['restore', '--verify', corrupt],
+      ['restore', corrupt, '--data', join(cluster.directory, 'never')],
     ]) {
       const done = await cluster.tutti(node, argv)
       assert.is(done.code, code, done.stderr)
@@ -89,14 +90,14 @@ test('a flipped byte anywhere, a cut and a foreign version are found, and nothin
   assert.not.ok(readdirSync(cluster.directory).includes('never'))
 })
 
-test('a node that the cluster knows founds it from the backup, and the others rejoin with their identities', async context => {
+test('a former member restores the cluster from a backup, and the others rejoin with their identities', async context => {
   const { cluster, backup } = context
   const [ash, birch, cedar] = cluster.nodes as [DemoNode, DemoNode, DemoNode]
   const { clusterId } = await clientOf(ash).status()
   const used = await cluster.tutti(ash, ['restore', backup, '--data', ash.directory])
   assert.is(used.code, 4)
   assert.match(used.stderr, /already contains a node/)
-  // Forgotten by the backup: it is taken back to what it was.
+  // This workload is not in the backup, so the restore must discard it.
   await cluster.tutti(ash, 'run --name later --count 0 --detach -- true'.split(' '))
   for (const node of [ash, birch, cedar]) node.kill()
 
@@ -129,11 +130,11 @@ test('a node that the cluster knows founds it from the backup, and the others re
   }
   for (const node of [restored, birch]) await readsSecret(cluster, node)
   const token = await clientOf(birch).createToken({ kind: 'join', uses: 1 })
-  assert.ok(token.token, 'the key of the cluster is there: it makes tokens')
+  assert.ok(token.token, 'the cluster key was restored, so tokens can be created')
   for (const node of [restored, birch, cedar]) node.kill()
 })
 
-test('on a new machine, workloads are placed again', async context => {
+test('after a restore on a new machine, pods are rescheduled, secrets unlock and an old node rejoins', async context => {
   const { cluster, backup } = context
   const fresh = new DemoNode('fresh', '127.0.77.9', join(cluster.directory, 'elsewhere'))
   const taken = await cluster.tutti(fresh, ['restore', backup, '--data', fresh.directory, '--name', 'birch'])
@@ -145,7 +146,7 @@ test('on a new machine, workloads are placed again', async context => {
   cluster.nodes.push(fresh)
   fresh.start({ runtime: 'process', join: null, token: null })
   await fresh.ready(AbortSignal.timeout(30_000))
-  await until('the work to be here', 60_000, async () =>
+  await until('the pods to run on the new node', 60_000, async () =>
     (await runningOn(fresh)).length === 3 ? true : null,
   )
   const key = `file:${join(cluster.directory, 'secrets.key')}`
@@ -156,10 +157,10 @@ test('on a new machine, workloads are placed again', async context => {
   const cedar = cluster.node(2)
   const { token } = await clientOf(fresh).createToken({ kind: 'join', uses: 1 })
   const seed = ['--join', fresh.peerAddress, '--token', token]
-  const told = await cluster.tutti(cedar, ['repair', '--force', '--data', cedar.directory, ...seed])
-  assert.is(told.code, 0, told.stderr)
+  const repaired = await cluster.tutti(cedar, ['repair', '--force', '--data', cedar.directory, ...seed])
+  assert.is(repaired.code, 0, repaired.stderr)
   cedar.start({ runtime: 'process', join: null, token: null })
-  await until('an old node to be back under its name', 60_000, async () => {
+  await until('an old node to rejoin under its name', 60_000, async () => {
     const nodes = await clientOf(fresh).nodes()
     const status = await clientOf(cedar)
       .status()

@@ -1,4 +1,4 @@
-/** Bad input of every kind against real nodes: a clear error, nothing changed, nobody harmed. */
+/** Bad input against a real node: each case gives a clear error, changes nothing and leaves the node running. */
 import { connect } from 'node:net'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -18,7 +18,7 @@ test.after(async context => {
   await context.cluster?.stop()
 })
 
-/** What a node measures of itself changes by itself. */
+/** Fields that a node measures. They vary over time, so comparisons ignore them. */
 const MEASURES: ReadonlySet<string> = new Set(['diskMs', 'skewMs', 'health', 'ailments'])
 
 const digest = async (cluster: LocalCluster): Promise<string> => {
@@ -30,22 +30,22 @@ const digest = async (cluster: LocalCluster): Promise<string> => {
 const itemsOf = ({ stdout }: Finished): unknown =>
   (JSON.parse(stdout, (key, value) => (MEASURES.has(key) ? undefined : value)) as { items: unknown }).items
 
-/** The command fails with this exit code and says all of these; the cluster is as before and still answers. */
-const refused = async (
+/** Asserts that the command fails with this exit code and these messages, and that the cluster is unchanged. */
+const assertRejected = async (
   cluster: LocalCluster,
   exit: number,
-  says: readonly RegExp[],
+  patterns: readonly RegExp[],
   act: () => Promise<Finished>,
 ): Promise<void> => {
   const before = await digest(cluster)
   const done = await act()
   assert.is(done.code, exit, `exit ${done.code}: ${done.stdout}${done.stderr}`)
-  for (const pattern of says) assert.match(done.stderr, pattern)
+  for (const pattern of patterns) assert.match(done.stderr, pattern)
   assert.is(await digest(cluster), before, 'nothing changed')
 }
 
-test('an unknown field is refused with its place and a guess', ({ cluster, first }) =>
-  refused(cluster, 2, [/:5:\d+/, /imagee/, /did you mean "image"/], () =>
+test('an unknown field is rejected with its position and a suggestion', ({ cluster, first }) =>
+  assertRejected(cluster, 2, [/:5:\d+/, /imagee/, /did you mean "image"/], () =>
     cluster.tutti(
       first,
       ['apply', '-f', '-'],
@@ -53,8 +53,8 @@ test('an unknown field is refused with its place and a guess', ({ cluster, first
     ),
   ))
 
-test('a wrong type is refused with its place', ({ cluster, first }) =>
-  refused(cluster, 2, [/:2:\d+/, /count/], () =>
+test('a value of the wrong type is rejected with its position', ({ cluster, first }) =>
+  assertRejected(cluster, 2, [/:2:\d+/, /count/], () =>
     cluster.tutti(
       first,
       ['apply', '-f', '-'],
@@ -62,7 +62,7 @@ test('a wrong type is refused with its place', ({ cluster, first }) =>
     ),
   ))
 
-test('an impossible constraint is refused in time with the reason, and takes nothing away', async ({
+test('an unsatisfiable constraint exits with 7 and the reason, and leaves the pod pending', async ({
   cluster,
   first,
 }) => {
@@ -87,7 +87,7 @@ test('an impossible constraint is refused in time with the reason, and takes not
   assert.is((await cluster.tutti(first, ['rm', 'picky'])).code, 0)
 })
 
-test('a command that does not exist gives its reason in ps', async ({ cluster, first }) => {
+test('ps and explain name a command that does not exist', async ({ cluster, first }) => {
   await cluster.tutti(first, ['run', '--name', 'ghost', '--timeout', '6s', '--', '/no/such/program'])
   const pods = await cluster.tutti(first, ['ps', '-o', 'json'])
   const reasons = (JSON.parse(pods.stdout) as { items: { name: string; reason: string | null }[] }).items.map(
@@ -97,8 +97,8 @@ test('a command that does not exist gives its reason in ps', async ({ cluster, f
     reasons.some(reason => /\/no\/such\/program/.test(reason)),
     JSON.stringify(reasons),
   )
-  const told = await cluster.tutti(first, ['explain', 'ghost.1'])
-  assert.match(told.stdout, /\/no\/such\/program/)
+  const explained = await cluster.tutti(first, ['explain', 'ghost.1'])
+  assert.match(explained.stdout, /\/no\/such\/program/)
   assert.is((await cluster.tutti(first, ['rm', 'ghost'])).code, 0)
 })
 
@@ -127,32 +127,32 @@ const joinWith = (cluster: LocalCluster, token: string, name: string): Promise<F
     },
   )
 
-test('a malformed token is refused before anything is sent', ({ cluster }) =>
-  refused(cluster, 2, [/token/i, /E_JOIN_TOKEN_MALFORMED/], () =>
+test('a malformed join token is rejected before anything is sent', ({ cluster }) =>
+  assertRejected(cluster, 2, [/token/i, /E_JOIN_TOKEN_MALFORMED/], () =>
     joinWith(cluster, 'tutti1_not-a-token', 'stranger'),
   ))
 
-test('a token of another cluster is refused by the joiner itself', async ({ cluster }) => {
+test('the joining node rejects a token of another cluster', async ({ cluster }) => {
   const token = await cluster.createToken(1)
   const [version, id, , secret] = token.split('_')
-  await refused(cluster, 5, [/E_JOIN_WRONG_CLUSTER/], () =>
+  await assertRejected(cluster, 5, [/E_JOIN_WRONG_CLUSTER/], () =>
     joinWith(cluster, [version, id, 'a'.repeat(26), secret].join('_'), 'stranger'),
   )
 })
 
-test('a wrong secret, a spent token and a revoked token are refused', async ({ cluster, first }) => {
+test('a join token with a wrong secret and a revoked one are rejected', async ({ cluster, first }) => {
   const token = await cluster.createToken(1)
   const parts = token.split('_')
   const last = parts[3] as string
   const wrong = [...parts.slice(0, 3), (last.startsWith('a') ? 'b' : 'a') + last.slice(1)].join('_')
-  await refused(cluster, 5, [/E_JOIN_TOKEN_UNKNOWN/], () => joinWith(cluster, wrong, 'stranger'))
+  await assertRejected(cluster, 5, [/E_JOIN_TOKEN_UNKNOWN/], () => joinWith(cluster, wrong, 'stranger'))
   assert.is((await cluster.tutti(first, ['token', 'revoke', parts[1] as string])).code, 0)
-  await refused(cluster, 5, [/E_JOIN_TOKEN_REVOKED/, /token create/], () =>
+  await assertRejected(cluster, 5, [/E_JOIN_TOKEN_REVOKED/, /token create/], () =>
     joinWith(cluster, token, 'stranger'),
   )
 })
 
-test('a port in use and a used data directory are told apart, and the running node lives on', async ({
+test('a port in use and a data directory in use give different errors, and the running node is unaffected', async ({
   cluster,
   first,
 }) => {
@@ -175,14 +175,14 @@ test('a port in use and a used data directory are told apart, and the running no
       ],
       { timeoutMs: 30_000 },
     )
-  await refused(cluster, 1, [/E_PORT_IN_USE/, /7701/], () =>
+  await assertRejected(cluster, 1, [/E_PORT_IN_USE/, /7701/], () =>
     start(`${cluster.directory}/twin`, first.peerAddress),
   )
-  await refused(cluster, 4, [/data directory/], () => start(first.directory, '127.0.77.9:7701'))
+  await assertRejected(cluster, 4, [/data directory/], () => start(first.directory, '127.0.77.9:7701'))
 })
 
-test('a dead Docker socket is named', ({ cluster }) =>
-  refused(cluster, 1, [/E_RUNTIME_UNAVAILABLE/, /no-such\.sock/], () =>
+test('the error names a Docker socket that does not exist', ({ cluster }) =>
+  assertRejected(cluster, 1, [/E_RUNTIME_UNAVAILABLE/, /no-such\.sock/], () =>
     run(
       process.execPath,
       [
@@ -203,26 +203,29 @@ test('a dead Docker socket is named', ({ cluster }) =>
     ),
   ))
 
-test('malformed frames and strangers on the peer port harm nobody', async ({ cluster, first }) => {
+test('random bytes on the peer port neither crash the node nor change its state', async ({
+  cluster,
+  first,
+}) => {
   const before = await digest(cluster)
-  const dice = prng(8)
-  for (let round = 0; round < 12; round++) await throwGarbage(first.address, 7701, dice)
+  const random = prng(8)
+  for (let round = 0; round < 12; round++) await throwGarbage(first.address, 7701, random)
   assert.is(first.hasEnded(), false)
   assert.is(await digest(cluster), before)
 })
 
-const throwGarbage = (host: string, port: number, dice: ReturnType<typeof prng>): Promise<void> =>
+const throwGarbage = (host: string, port: number, random: ReturnType<typeof prng>): Promise<void> =>
   new Promise(resolve => {
     const socket = connect(port, host)
-    const bytes = Buffer.from(Array.from({ length: dice.between(1, 4_096) }, () => dice.between(0, 255)))
+    const bytes = Buffer.from(Array.from({ length: random.between(1, 4_096) }, () => random.between(0, 255)))
     socket.on('error', () => resolve())
     socket.on('close', () => resolve())
-    socket.write(dice.chance(0.3) ? Buffer.concat([Buffer.from('\x13/multistream/1.0.0\n'), bytes]) : bytes)
+    socket.write(random.chance(0.3) ? Buffer.concat([Buffer.from('\x13/multistream/1.0.0\n'), bytes]) : bytes)
     socket.end()
     socket.setTimeout(500, () => socket.destroy())
   })
 
-test('the API on TCP answers nobody without a token', async ({ cluster, first }) => {
+test('the TCP API rejects requests without a token', async ({ cluster, first }) => {
   const connection = `http://${first.address}:7700`
   const done = await run(process.execPath, ['cli/bin.mjs', 'ps'], {
     timeoutMs: 20_000,

@@ -1,4 +1,4 @@
-/** Tab in real shells: names of the cluster, names of files, and never a command that was typed. */
+/** Tab completion in real shells offers cluster objects and files, and never executes typed text. */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -37,16 +37,16 @@ test.after(async context => {
   rmSync(context.directory, { recursive: true })
 })
 
-/** What the line is after Tab; the line is cleared then. */
-const completed = async (shell: Tmux, line: string, wanted: RegExp): Promise<void> => {
+/** Types the line, presses Tab, waits for the expected text and clears the line. */
+const completed = async (shell: Tmux, line: string, expected: RegExp): Promise<void> => {
   shell.type(line)
   shell.press('Tab')
-  await shell.see(wanted)
+  await shell.see(expected)
   shell.press('C-u')
   await shell.see(EMPTY_LINE)
 }
 
-test('zsh completes verbs, live names, values of flags and files, and runs nothing', async ({
+test('zsh completes commands, live names, flag values and files, and executes nothing', async ({
   directory,
   environment,
 }) => {
@@ -61,7 +61,7 @@ test('zsh completes verbs, live names, values of flags and files, and runs nothi
     await completed(shell, 'tutti ps --output=y', /^% tutti ps --output=yaml$/m)
     await completed(shell, 'tutti apply -f wo', /^% tutti apply -f workload\\ one\.yaml$/m)
     await completed(shell, 'tutti apply --file=wo', /^% tutti apply --file=workload\\ one\.yaml$/m)
-    // Zsh itself runs an unquoted $(…) in the word at the cursor, for any program. All others are ours to leave alone.
+    // Zsh itself runs an unquoted $(…) in the word at the cursor, for any program. Tutti must run none of the others.
     for (const [position, text] of [
       "ps --x='$(touch ran-0)'",
       'logs $(touch ran-1) w',
@@ -72,7 +72,7 @@ test('zsh completes verbs, live names, values of flags and files, and runs nothi
       shell.type(`tutti ${text}`)
       shell.press('Tab')
       shell.press('C-u')
-      // The answer to this one proves that the one before has been looked at.
+      // Once this completion appears, the previous one has been processed.
       await completed(shell, 'tutti sca', /^% tutti scale$/m)
       assert.is(existsSync(join(directory, `ran-${position}`)), false, text)
     }
@@ -81,8 +81,8 @@ test('zsh completes verbs, live names, values of flags and files, and runs nothi
   }
 })
 
-test('fish completes names and files, and runs nothing', async ({ directory, environment }) => {
-  const ask = async (line: string): Promise<string> => {
+test('fish completes names and files, and executes nothing', async ({ directory, environment }) => {
+  const complete = async (line: string): Promise<string> => {
     const script = `cd ${directory}; tutti completion fish | source; complete -C "$argv[1]"`
     const done = await run('fish', ['--no-config', '-c', script, line], {
       timeoutMs: 20_000,
@@ -90,11 +90,11 @@ test('fish completes names and files, and runs nothing', async ({ directory, env
     })
     return done.stdout + done.stderr
   }
-  assert.match(await ask('tutti sca'), /^scale\t/)
-  assert.match(await ask('tutti scale w'), /^web=\t/)
-  assert.match(await ask('tutti apply -f wo'), /^workload one\.yaml/)
-  await ask("tutti logs --x='(touch ran)'")
-  await ask('tutti logs (touch ran) ')
+  assert.match(await complete('tutti sca'), /^scale\t/)
+  assert.match(await complete('tutti scale w'), /^web=\t/)
+  assert.match(await complete('tutti apply -f wo'), /^workload one\.yaml/)
+  await complete("tutti logs --x='(touch ran)'")
+  await complete('tutti logs (touch ran) ')
   assert.is(existsSync(join(directory, 'ran')), false)
 })
 

@@ -1,4 +1,7 @@
-/** `tutti config` and `tutti secret` against the real API: where values come from, and that those of secrets never come back. */
+/**
+ * `tutti config` and `tutti secret` against the real API: the sources of values, and that secrets are never printed.
+ */
+
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
@@ -14,22 +17,22 @@ const VALUE = 'correct horse battery staple'
 
 const open = async () => {
   const { world, directory } = await startApiCluster()
-  const ask = (argv: readonly string[], options?: TuttiOptions): Promise<CliResult> =>
+  const cli = (argv: readonly string[], options?: TuttiOptions): Promise<CliResult> =>
     tutti(join(directory, 'ash.sock'), argv, options)
   const done = async (argv: readonly string[], options?: TuttiOptions): Promise<CliResult> => {
-    const told = await ask(argv, options)
-    assert.is(told.code, 0, told.err)
-    return told
+    const result = await cli(argv, options)
+    assert.is(result.code, 0, result.err)
+    return result
   }
   const file = (name: string, text: string): string => {
     writeFileSync(join(directory, name), text)
     return join(directory, name)
   }
-  return { world, ask, done, file }
+  return { world, ask: cli, done, file }
 }
 
-test('a config takes files, variables and literals, is shown, changed and set back', async () => {
-  const { done, ask, file } = await open()
+test('a config is created from files, variables and literals, then shown, changed and rolled back', async () => {
+  const { done, ask: cli, file } = await open()
   const conf = file('nginx.conf', 'server {}\n')
   const variables = file('app.env', '# none\nMODE=fast\n')
   const sources = ['--from-file', conf, '--from-env-file', variables, '--from-env', 'KEY=HOME_OF_KEY']
@@ -45,11 +48,11 @@ test('a config takes files, variables and literals, is shown, changed and set ba
   assert.is((await done(['config', 'show', 'app', '--key', 'MODE'])).out, 'fast')
   assert.is((await done(['config', 'ls', '-q'])).out, 'app\n')
   await done(['config', 'rm', 'app'])
-  assert.is((await ask(['config', 'show', 'app'])).code, 3)
+  assert.is((await cli(['config', 'show', 'app'])).code, 3)
 })
 
-test('a secret comes from standard input, and no command prints it', async () => {
-  const { world, done, ask } = await open()
+test('a secret is read from stdin, and no command prints it', async () => {
+  const { world, done, ask: cli } = await open()
   await done(['secret', 'create', 'db', '-'], { input: VALUE })
   const [container] = spec('web').pod.containers
   const envFrom = [{ name: 'PASSWORD', config: 'db', key: 'content' }]
@@ -69,18 +72,18 @@ test('a secret comes from standard input, and no command prints it', async () =>
   ])
     for (const format of ['table', 'wide', 'json', 'yaml'])
       told.push(await done([...verb.split(' '), '-o', format]))
-  const refused = await ask(['secret', 'rm', 'db'])
+  const refused = await cli(['secret', 'rm', 'db'])
   assert.is(refused.code, 4)
   assert.match(refused.err, 'config/db is used by web')
-  for (const { out, err } of [...told, refused, await ask(['config', 'show', 'db'])]) {
+  for (const { out, err } of [...told, refused, await cli(['config', 'show', 'db'])]) {
     assert.not.match(out + err, VALUE)
     assert.not.match(out + err, Buffer.from(VALUE).toString('base64').slice(0, -4))
     assert.not.match(out + err, 'VFMx')
   }
 })
 
-test('what is missing or given twice is refused, and nothing is written', async () => {
-  const { world, ask, file } = await open()
+test('missing, duplicate and invalid sources are rejected, and nothing is written', async () => {
+  const { world, ask: cli, file } = await open()
   const conf = file('a.conf', 'x')
   const cases: readonly (readonly string[])[] = [
     ['config', 'create', 'app'],
@@ -91,8 +94,8 @@ test('what is missing or given twice is refused, and nothing is written', async 
     ['config', 'create', 'a/b/c', conf],
     ['secret', 'create', 'db', '--from-file', '-'],
   ]
-  for (const argv of cases) assert.is((await ask(argv)).code, 2, argv.join(' '))
-  assert.is((await ask(['config', 'set', 'app', conf])).code, 3)
+  for (const argv of cases) assert.is((await cli(argv)).code, 2, argv.join(' '))
+  assert.is((await cli(['config', 'set', 'app', conf])).code, 3)
   assert.is(world.log.state.objects.size, 0)
 })
 

@@ -1,4 +1,4 @@
-/** `npm start` as a new user runs it: three nodes, a healthy sample, an address that answers, and nothing left after Ctrl-C. */
+/** `npm start` as a new user runs it: three nodes, a healthy and reachable sample, and a full cleanup after Ctrl-C. */
 import { createServer } from 'node:net'
 import { fileURLToPath } from 'node:url'
 import { test } from 'uvu'
@@ -15,7 +15,7 @@ const DEMO = {
   directory: fileURLToPath(new URL('../..', import.meta.url)),
 }
 
-/** It listens on all addresses, as most programs do that know only PORT. */
+/** A server that listens on all addresses, like most programs that only read PORT. */
 const LISTENER = 'require("node:http").createServer((_, answer) => answer.end()).listen(process.env.PORT)'
 
 const clientOf = (directory: string): Client => {
@@ -23,21 +23,21 @@ const clientOf = (directory: string): Client => {
   return new Client({ target, node: null, signal: AbortSignal.timeout(HEALTHY_WITHIN_MS) })
 }
 
-/** With a count from 0, no pod runs until somebody connects. */
-const oneSleeps = async (directory: string): Promise<void> => {
+/** Checks scale to zero: an idle workload has no pod until a client connects. */
+const checkScaleToZero = async (directory: string): Promise<void> => {
   const client = clientOf(directory)
   const container = { command: [process.execPath, '-e', LISTENER] }
   const service = { ports: [{ port: 80, published: true }] }
   const spec = { name: 'idle', count: '0..1', sleepAfter: '1s', service, pod: { containers: [container] } }
   await client.apply({ spec })
-  const port = await until('the workload to sleep', HEALTHY_WITHIN_MS, async () => {
+  const port = await until('the workload to scale to zero', HEALTHY_WITHIN_MS, async () => {
     const idle = (await client.services()).find(({ name }) => name === 'idle')
     return idle?.isAsleep ? (idle.ports[0]?.nodePort ?? null) : null
   })
   assert.is((await fetch(`http://127.0.0.1:${port}`)).status, 200)
 }
 
-const fourListen = async (directory: string): Promise<void> => {
+const checkPortAllocation = async (directory: string): Promise<void> => {
   const client = clientOf(directory)
   const used = (await client.pods()).flatMap(pod => pod.ports.map(({ host }) => host))
   const next = Math.max(...used) + 1
@@ -61,16 +61,16 @@ const fourListen = async (directory: string): Promise<void> => {
   }
 }
 
-test('the sample answers on every printed address, and Ctrl-C leaves nothing behind', () =>
+test('the demo serves its sample on every printed address, and Ctrl-C leaves nothing behind', () =>
   withDemo(DEMO, async ({ directory, urls, said }) => {
-    assert.match(said, /^ {3}\.\/cli\/bin\.mjs ps /m, 'its commands work in a clone')
+    assert.match(said, /^ {3}\.\/cli\/bin\.mjs ps /m, 'the printed commands work in a clone')
     for (const url of urls) {
       const response = await fetch(url)
       assert.is(response.status, 200)
       assert.match(await response.text(), /hello from web\.\d on (ash|birch|cedar)/)
     }
-    await fourListen(directory)
-    await oneSleeps(directory)
+    await checkPortAllocation(directory)
+    await checkScaleToZero(directory)
   }))
 
 test('Ctrl-C leaves nothing behind even when a node was killed', () =>

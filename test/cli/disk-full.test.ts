@@ -1,4 +1,7 @@
-/** A leader whose disk is full steps back and says so; the cluster goes on, and with room again so does the node. */
+/**
+ * A leader with a full disk steps down and reports it. The cluster keeps working, and the node recovers once space is
+ * free.
+ */
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
@@ -14,7 +17,7 @@ const DISK = '24m'
 
 test.before(async context => {
   needRoot()
-  // The first node founds the cluster and so leads it; its data directory is a small disk of its own.
+  // The first node founds the cluster, so it is the leader. Its data directory is a small tmpfs.
   context.cluster = LocalCluster.create()
   const first = context.cluster.prepare()
   mkdirSync(first.directory)
@@ -28,7 +31,7 @@ test.after(async context => {
   await context.cluster?.stop()
 })
 
-/** Writes until there is no byte left; the returned function makes room again. */
+/** Fills the disk. The returned function frees the space. */
 const fill = (directory: string): (() => void) => {
   const path = join(directory, 'ballast')
   const file = openSync(path, 'w')
@@ -72,13 +75,16 @@ const workloads = async (cluster: LocalCluster, node: DemoNode): Promise<readonl
     : []
 }
 
-test('the cluster goes on without the full node, and takes it back', async ({ cluster, disk }) => {
+test('the cluster accepts writes while a node has a full disk, and the node catches up once space is free', async ({
+  cluster,
+  disk,
+}) => {
   const [first, second] = [cluster.node(0), cluster.node(1)]
   assert.is(await write(cluster, second, 'before'), true)
   assert.is(await leaderSeenBy(first), first.name)
-  const makeRoom = fill(disk)
+  const freeSpace = fill(disk)
   const acknowledged: string[] = ['before']
-  // The last write that still found room may have been one of these.
+  // The first of these writes may still fit on the disk.
   await until('another node to lead', 60_000, async () => {
     const name = `during-${acknowledged.length}`
     if (await write(cluster, second, name)) acknowledged.push(name)
@@ -91,17 +97,21 @@ test('the cluster goes on without the full node, and takes it back', async ({ cl
     if (await write(cluster, second, name)) acknowledged.push(name)
     return acknowledged.length >= others + 3 ? true : null
   })
-  assert.is(first.hasEnded(), false, 'the full node lives on')
-  assert.is.not(await leaderSeenBy(second), first.name, 'and leads no more')
-  await says(cluster, first)
-  await isNamedElsewhere(cluster, first, second)
-  assert.equal(await nodesOfPods(cluster, second, 4), ['birch', 'cedar'], 'new pods run where there is room')
-  makeRoom()
+  assert.is(first.hasEnded(), false, 'the node with the full disk keeps running')
+  assert.is.not(await leaderSeenBy(second), first.name, 'the node with the full disk is no longer the leader')
+  await assertReportedLocally(cluster, first)
+  await assertReportedByPeer(cluster, first, second)
+  assert.equal(
+    await nodesOfPods(cluster, second, 4),
+    ['birch', 'cedar'],
+    'new pods avoid the node with the full disk',
+  )
+  freeSpace()
   await until('the node to have every acknowledged write', 60_000, async () => {
     const known = await workloads(cluster, first)
     return acknowledged.every(name => known.includes(name)) ? true : null
   })
-  await until('the node to take pods again', 20_000, async () =>
+  await until('the node to accept pods again', 20_000, async () =>
     (await second.client(AbortSignal.timeout(3_000)).nodes()).every(node => node.diskProblem === null)
       ? true
       : null,
@@ -109,7 +119,7 @@ test('the cluster goes on without the full node, and takes it back', async ({ cl
   assert.equal(await nodesOfPods(cluster, second, 8), ['ash', 'birch', 'cedar'])
 })
 
-test('a node that stops and starts with a full disk keeps its pods', async ({ cluster, disk }) => {
+test('a node that restarts with a full disk keeps its pods', async ({ cluster, disk }) => {
   const [full, other] = [cluster.node(0), cluster.node(1)]
   const runs = join(cluster.directory, 'runs')
   const command = JSON.stringify(['sh', '-c', `echo run >> ${runs}; exec sleep 600`])
@@ -122,26 +132,26 @@ test('a node that stops and starts with a full disk keeps its pods', async ({ cl
   const podsKeptMs = async () => (await client().nodes()).find(node => node.name === full.name)?.podsKeptMs
   const before = await podOf()
   assert.is(before?.node, full.name)
-  const makeRoom = fill(disk)
+  const freeSpace = fill(disk)
   await until('raft to stop on the full node', 20_000, async () => {
     await write(cluster, other, `filler-${Date.now()}`)
     const [raft] = await full.client(AbortSignal.timeout(3_000)).raft()
     return raft?.fatal == null ? null : true
   })
   await full.stop()
-  assert.ok((await podsKeptMs()) ?? 0, 'the stop is announced though its disk takes no entry')
+  assert.ok((await podsKeptMs()) ?? 0, 'the stop is announced although the node cannot write its log')
   cluster.restart(full)
-  await until('the others to know that it runs again', 20_000, async () =>
+  await until('the other nodes to see the restart', 20_000, async () =>
     (await podsKeptMs()) === null ? true : null,
   )
-  await until('it to say that it waits for space', 20_000, () =>
+  await until('the node to log that it waits for its disk', 20_000, () =>
     /this node waits for its disk/.test(readFileSync(`${full.directory}.log`, 'utf8')) ? true : null,
   )
   assert.is(full.hasEnded(), false)
-  makeRoom()
+  freeSpace()
   await full.ready(AbortSignal.timeout(20_000))
   assert.is((await podOf())?.id, before?.id)
-  assert.is(readFileSync(runs, 'utf8'), 'run\n', 'the program was started once')
+  assert.is(readFileSync(runs, 'utf8'), 'run\n', 'the container was started once')
 })
 
 test('a node that starts with a read-only disk waits for it, and keeps its pods', async ({
@@ -159,7 +169,7 @@ test('a node that starts with a read-only disk waits for it, and keeps its pods'
   }
   const before = await podOf()
   await first.stop()
-  await until('the stop to be known', 10_000, announcedAtMs)
+  await until('the stop to be announced', 10_000, announcedAtMs)
   must('mount', ['--bind', disk, disk])
   must('mount', ['-o', 'remount,bind,ro', disk])
   try {
@@ -168,44 +178,44 @@ test('a node that starts with a read-only disk waits for it, and keeps its pods'
     await until('the others to keep the pods for longer', 20_000, async () =>
       ((await announcedAtMs()) ?? 0) > restartedAtMs ? true : null,
     )
-    assert.is(first.hasEnded(), false, 'it waits')
+    assert.is(first.hasEnded(), false, 'the node keeps running')
     assert.match(readFileSync(`${first.directory}.log`, 'utf8'), /is read-only/)
   } finally {
     must('umount', ['-l', disk])
   }
   await first.ready(AbortSignal.timeout(20_000))
   assert.is((await podOf())?.id, before?.id)
-  assert.is(readFileSync(join(cluster.directory, 'runs'), 'utf8'), 'run\n', 'the program was started once')
+  assert.is(readFileSync(join(cluster.directory, 'runs'), 'utf8'), 'run\n', 'the container was started once')
 })
 
-/** Every node tells of it, not only the one whose disk is full. */
-const isNamedElsewhere = async (cluster: LocalCluster, full: DemoNode, asked: DemoNode): Promise<void> => {
+/** Asserts that another node reports the full disk too. */
+const assertReportedByPeer = async (cluster: LocalCluster, full: DemoNode, via: DemoNode): Promise<void> => {
   await until('the others to know of the full disk', 20_000, async () => {
-    const { stdout } = await cluster.tutti(asked, ['explain', full.name])
+    const { stdout } = await cluster.tutti(via, ['explain', full.name])
     return stdout.includes('It gets no new pods for now: its disk is full.') ? true : null
   })
-  assert.match((await cluster.tutti(asked, ['nodes'])).stdout, new RegExp(`${full.name} .*disk full`))
-  assert.match((await cluster.tutti(asked, ['doctor'])).stdout, new RegExp(`${full.name}: its disk is full`))
+  assert.match((await cluster.tutti(via, ['nodes'])).stdout, new RegExp(`${full.name} .*disk full`))
+  assert.match((await cluster.tutti(via, ['doctor'])).stdout, new RegExp(`${full.name}: its disk is full`))
 }
 
-/** The nodes on which that many pods of one service come to run. */
+/** Scales a service to `count` pods, and returns the nodes that run them. */
 const nodesOfPods = async (
   cluster: LocalCluster,
-  asked: DemoNode,
+  via: DemoNode,
   count: number,
 ): Promise<readonly (string | null)[]> => {
   const spec = `name: work\ncount: ${count}\npod: { containers: [{ command: [sleep, "600"] }] }\n`
-  assert.is((await cluster.tutti(asked, ['apply', '--detach', '-f', '-'], spec)).code, 0)
+  assert.is((await cluster.tutti(via, ['apply', '--detach', '-f', '-'], spec)).code, 0)
   const pods = await until(`${count} pods to run`, 20_000, async () => {
-    const all = await asked.client(AbortSignal.timeout(3_000)).pods()
+    const all = await via.client(AbortSignal.timeout(3_000)).pods()
     const running = all.filter(pod => pod.workload === 'work' && pod.state === 'running')
     return running.length === count ? running : null
   })
   return [...new Set(pods.map(({ node }) => node))].sort()
 }
 
-/** In its log and to whoever asks it. */
-const says = async (cluster: LocalCluster, node: DemoNode): Promise<void> => {
+/** Asserts that the node reports its full disk in its log and in `tutti doctor`. */
+const assertReportedLocally = async (cluster: LocalCluster, node: DemoNode): Promise<void> => {
   const log = readFileSync(`${node.directory}.log`, 'utf8')
   assert.match(log, /raft stopped after a disk error/)
   assert.match(log, /E_DISK_FULL/)
@@ -214,7 +224,7 @@ const says = async (cluster: LocalCluster, node: DemoNode): Promise<void> => {
   const { items } = JSON.parse(done.stdout) as { items: { check: string; state: string; text: string }[] }
   const find = (name: string) => items.find(({ check }) => check === name)
   assert.equal([find('space')?.state, find('space')?.text], ['failure', '0 MiB free for the data directory'])
-  // Each retry of Raft may fit into space that the log has already. Then Raft runs until its next write fails.
+  // A Raft retry may fit into space that the log has already allocated. Raft then runs until its next write fails.
   if (find('disk')?.text.startsWith('the disk failed')) assert.match(done.stdout, /no space left to write/)
 }
 

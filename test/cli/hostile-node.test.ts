@@ -1,4 +1,4 @@
-/** A node that means harm puts control characters into every answer; none of them reaches the terminal. */
+/** A malicious node puts control characters into every response. None of them may reach the terminal. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -10,7 +10,7 @@ import { FakeApi } from '../harness/api/fake-api.ts'
 import { tutti } from '../harness/fake-terminal.ts'
 
 const EVIL = '\u001b]0;owned\u0007\r\u202e'
-/** Programs decide by these: a node gains nothing from changing them. */
+/** Fields that the CLI branches on. They stay intact, because a node gains nothing by changing them. */
 const DECISIVE = /^(apiVersion|code|state|health|kind|type|changed)$|At$/
 
 const test = suite<{ api: FakeApi }>('hostile node')
@@ -29,7 +29,7 @@ const checkHarmless = (text: string, what: string): void => {
   assert.not.match(text, /[\u001b\u0007\r\u202e]/, what)
 }
 
-test('no command shows the text of a node as it came', async ({ api }) => {
+test('every command escapes control characters in responses', async ({ api }) => {
   const lines = ['status', 'nodes -o wide', 'ps -o wide', 'jobs', 'members', 'raft', 'actors', 'doctor']
   const more = ['events', 'logs web', 'explain web.2', 'token ls', 'token create', 'version', 'scale web=3']
   let shown = 0
@@ -39,10 +39,10 @@ test('no command shows the text of a node as it came', async ({ api }) => {
     shown += Number(/\\x1b/.test(out + err))
     checkHarmless(out + err, line)
   }
-  assert.ok(shown >= 12, `only ${shown} commands showed what the node said`)
+  assert.ok(shown >= 12, `only ${shown} commands printed the escaped text`)
 })
 
-test('neither does login', async ({ api }) => {
+test('login escapes control characters in responses', async ({ api }) => {
   const directory = mkdtempSync(join(tmpdir(), 'tutti-login-'))
   const server = createServer(socket => socket.pipe(connect(api.socket)).pipe(socket))
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))

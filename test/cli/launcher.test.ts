@@ -1,4 +1,4 @@
-/** The launcher under an old Node and a new one: arguments, exit codes, signals, kind words, and what it loads. */
+/** The launcher under an old and a new Node.js: arguments, exit codes, signals, error messages and loaded modules. */
 import { spawn } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,10 +9,10 @@ import { FakeApi } from '../harness/api/fake-api.ts'
 import { LAUNCHER } from '../harness/program/launcher.ts'
 import { type Finished, run, until } from '../harness/run-command.ts'
 
-/** Debian's Node when there is one, which is older than Tutti needs; the launcher must also work on the right one. */
+/** The current Node.js, and the system's if installed. Debian's is older than Tutti requires. */
 const NODES = [process.execPath, ...['/usr/bin/node', '/usr/local/bin/node'].filter(path => existsSync(path))]
 const ROOT = new URL('../../', import.meta.url).href
-/** Prints the address of each module that the process loads. */
+/** Prints the URL of each module that the process loads. */
 const LIST_MODULES = `data:text/javascript,${encodeURIComponent(`
   import { writeSync } from 'node:fs'
   import { registerHooks } from 'node:module'
@@ -22,10 +22,10 @@ const LIST_MODULES = `data:text/javascript,${encodeURIComponent(`
       return next(url, context)
     },
   })`)}`
-/** The cores, the parts of a node, and all packages but one. An import of node:http also loads Node's WebSocket. */
+/** The cores, the daemon, and all packages except commander. Importing node:http also loads Node's WebSocket. */
 const SLOW_TO_LOAD =
   /^(raft|gossip|scheduler\/(?!names\/namespace\.ts|rules\/network\/ranges\.ts)|node\/(main|agent|consensus|runtime)|node_modules\/(?!commander\/)|node:http$)/
-/** It needs 47. The index of the scheduler alone would add 160. */
+/** `tutti ps` loads 47 files. The scheduler's entry file alone would add 160. */
 const PS_FILES_MAX = 60
 
 const test = suite<{ api: FakeApi }>('launcher')
@@ -48,7 +48,7 @@ const launch = (node: string, api: FakeApi, argv: readonly string[]): Promise<Fi
     },
   })
 
-test('the output and the exit code are those of the program, under any Node', async ({ api }) => {
+test('the launcher passes output and exit code through, under any Node.js', async ({ api }) => {
   for (const node of NODES) {
     const listed = await launch(node, api, ['ps', '-q'])
     assert.equal(listed, { code: 0, stdout: 'web.1\nweb.2\nweb.3\n', stderr: '' }, node)
@@ -58,7 +58,7 @@ test('the output and the exit code are those of the program, under any Node', as
   }
 })
 
-test('it can be run by its own path', async ({ api }) => {
+test('the launcher is directly executable', async ({ api }) => {
   const done = await run(LAUNCHER, ['nodes', '-q'], {
     timeoutMs: 20_000,
     env: { PATH: process.env.PATH, TUTTI_CONNECT: `unix:${api.socket}` },
@@ -66,7 +66,7 @@ test('it can be run by its own path', async ({ api }) => {
   assert.is(done.stdout, 'ash\nbirch\ncedar\n')
 })
 
-test('SIGINT and SIGTERM reach the program, and its exit code comes back', async ({ api }) => {
+test('the launcher forwards SIGINT and SIGTERM, and returns the exit code', async ({ api }) => {
   for (const node of NODES) {
     for (const [signal, code] of [
       ['SIGINT', 130],
@@ -85,7 +85,7 @@ test('SIGINT and SIGTERM reach the program, and its exit code comes back', async
   }
 })
 
-test('killing the launcher ends the program behind it', async ({ api }) => {
+test('killing the launcher terminates its child process', async ({ api }) => {
   for (const node of NODES) {
     const child = spawn(node, [LAUNCHER, 'events', '-f'], {
       stdio: 'ignore',
@@ -93,11 +93,11 @@ test('killing the launcher ends the program behind it', async ({ api }) => {
     })
     await until('following', 10_000, () => (api.followers === 1 ? true : null))
     child.kill('SIGKILL')
-    await until('the end of the program', 10_000, () => (api.followers === 0 ? true : null))
+    await until('the child process to exit', 10_000, () => (api.followers === 0 ? true : null))
   }
 })
 
-test('a node gets flags of its own, and its words and its exit code are not lost with them', async ({
+test('tutti start keeps its arguments and exit code although it gets extra Node.js flags', async ({
   api,
 }) => {
   for (const node of NODES) {
@@ -107,7 +107,7 @@ test('a node gets flags of its own, and its words and its exit code are not lost
   }
 })
 
-test('what is missing is said kindly', async () => {
+test('missing packages are reported with the command that installs them', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tutti-launcher-'))
   try {
     mkdirSync(join(directory, 'cli'))
@@ -126,7 +126,7 @@ test('what is missing is said kindly', async () => {
   }
 })
 
-test('a closed pipe ends the program quietly', async ({ api }) => {
+test('the CLI exits quietly when its output pipe is closed', async ({ api }) => {
   const done = await run('/bin/sh', ['-c', `"${process.execPath}" "${LAUNCHER}" ps -o json | head -c 1`], {
     timeoutMs: 10_000,
     env: { PATH: process.env.PATH, TUTTI_CONNECT: `unix:${api.socket}` },
@@ -153,7 +153,7 @@ test('tutti ps loads only a small part of the program', async ({ api }) => {
   assert.ok(files.length <= PS_FILES_MAX, `${files.length} files:\n${files.join('\n')}`)
 })
 
-test('completion is answered with live names, and silently when nobody answers', async ({ api }) => {
+test('completion offers live names, and prints no error when no node responds', async ({ api }) => {
   const done = await launch(process.execPath, api, ['complete', '--', 'scale', 'w'])
   assert.is(done.stdout, 'web=\t3/3 healthy\n:6\n')
   const dead = await run(process.execPath, [LAUNCHER, 'complete', '--', 'scale', ''], {
@@ -163,8 +163,8 @@ test('completion is answered with live names, and silently when nobody answers',
   assert.equal(dead, { code: 0, stdout: ':4\n', stderr: '' })
 })
 
-test('the bash script completes verbs, live names and words with = in a real bash', async ({ api }) => {
-  const ask = async (line: string, words: string): Promise<string> => {
+test('the bash script completes commands, live names and --flag=value in a real bash', async ({ api }) => {
+  const complete = async (line: string, words: string): Promise<string> => {
     const script = `
       tutti() { "${process.execPath}" "${LAUNCHER}" "$@"; }
       command() { shift 0; "$@"; }
@@ -179,13 +179,13 @@ test('the bash script completes verbs, live names and words with = in a real bas
     })
     return done.stdout.trim() + done.stderr
   }
-  assert.is(await ask('tutti sca', 'tutti sca'), 'scale')
-  assert.is(await ask('tutti logs we', 'tutti logs we'), 'web\nweb.1\nweb.2\nweb.3')
-  assert.is(await ask('tutti ps --output=y', 'tutti ps --output = y'), 'yaml')
-  assert.is(await ask('tutti drain $(touch x)', `tutti drain '$(touch x)'`), '')
+  assert.is(await complete('tutti sca', 'tutti sca'), 'scale')
+  assert.is(await complete('tutti logs we', 'tutti logs we'), 'web\nweb.1\nweb.2\nweb.3')
+  assert.is(await complete('tutti ps --output=y', 'tutti ps --output = y'), 'yaml')
+  assert.is(await complete('tutti drain $(touch x)', `tutti drain '$(touch x)'`), '')
 })
 
-test('every shell has a script', async ({ api }) => {
+test('every supported shell has a completion script', async ({ api }) => {
   for (const shell of ['bash', 'zsh', 'fish', 'powershell']) {
     const done = await launch(process.execPath, api, ['completion', shell])
     assert.is(done.code, 0)

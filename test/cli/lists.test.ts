@@ -1,4 +1,4 @@
-/** Verbs that read, against a fake node: formats, streams, filters, hostile names. */
+/** Read commands against a fake node: formats, streams, filters and malicious names. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { NodeView } from '../../node/dialects/native/schema/api.ts'
@@ -28,7 +28,7 @@ test('ps is a table of pods, and nothing else goes to stdout', async ({ api }) =
   )
 })
 
-test('json, jsonl, yaml and name are the list as the API gives it', async ({ api }) => {
+test("the formats json, jsonl, yaml and name print the API's list unchanged", async ({ api }) => {
   const json = JSON.parse((await tutti(api.socket, ['ps', '-o', 'json'])).out)
   assert.equal(json, { apiVersion: 'tutti/v1', items: api.pods })
   const lines = (await tutti(api.socket, ['ps', '-o', 'jsonl'])).out.trimEnd().split('\n')
@@ -44,7 +44,7 @@ test('json, jsonl, yaml and name are the list as the API gives it', async ({ api
   assert.is((await tutti(api.socket, ['nodes', '-o', 'name'])).out, 'ash\nbirch\ncedar\n')
 })
 
-test('every list verb answers in every format', async ({ api }) => {
+test('every list command supports every output format', async ({ api }) => {
   for (const verb of [
     'ps',
     'jobs',
@@ -66,7 +66,7 @@ test('every list verb answers in every format', async ({ api }) => {
   }
 })
 
-test('targets choose pods, and --all asks for those that ended', async ({ api }) => {
+test('targets filter pods, and --all requests terminated pods too', async ({ api }) => {
   api.pods = [
     ...api.pods,
     pod(4, { state: 'stopped', node: 'ash' }),
@@ -82,16 +82,14 @@ test('targets choose pods, and --all asks for those that ended', async ({ api })
   assert.is(await names('node/cedar'), 'web.3')
 })
 
-test('an empty list says what to do on stderr and nothing on stdout', async ({ api }) => {
+test('an empty list prints a hint on stderr and nothing on stdout', async ({ api }) => {
   api.pods = []
   const { out, err } = await tutti(api.socket, ['ps'])
   assert.is(out, '')
   assert.match(err, /tutti run/)
 })
 
-test('command lines that are suggested work as they are, also where the shell finds no "tutti"', async ({
-  api,
-}) => {
+test('hints use the path of the launcher when tutti is not on the PATH', async ({ api }) => {
   api.workloads = []
   const environment = { PATH: '/nowhere' }
   for (const words of [['jobs'], ['context', 'ls']]) {
@@ -100,12 +98,12 @@ test('command lines that are suggested work as they are, also where the shell fi
   }
 })
 
-test('an IPv6 address stands in brackets before its port', async ({ api }) => {
+test('an IPv6 address is bracketed before its port', async ({ api }) => {
   api.pods = [pod(1, { address: 'fd00::11' })]
   assert.match((await tutti(api.socket, ['ps'])).out, / \[fd00::11\]:20001->80 /)
 })
 
-test('hostile names and reasons cannot move the cursor in any format', async ({ api }) => {
+test('control characters in names and reasons are escaped in every format', async ({ api }) => {
   api.pods = [pod(1, { name: 'web\u001b[2J.1', reason: '\u202eevil\r\u009b1A', state: 'failed' })]
   for (const format of ['table', 'wide', 'json', 'jsonl', 'yaml', 'name']) {
     const { out } = await tutti(api.socket, ['ps', '-o', format])
@@ -115,7 +113,7 @@ test('hostile names and reasons cannot move the cursor in any format', async ({ 
   }
 })
 
-test('status says who leads, how many failures it bears and how old it is', async ({ api }) => {
+test('status shows the leader, the fault tolerance and the staleness of reads', async ({ api }) => {
   const { out } = await tutti(api.socket, ['status'])
   assert.match(out, /leader\s+birch {2}term 8, index 241/)
   assert.match(out, /quorum\s+● ok · tolerates 1 failure/)
@@ -125,20 +123,20 @@ test('status says who leads, how many failures it bears and how old it is', asyn
   assert.match(lost.out, /reads\s+4000 ms old/)
 })
 
-test('data that may be old is shown, with its age beside it on stderr', async ({ api }) => {
+test('stale data is printed, with a warning about its age on stderr', async ({ api }) => {
   api.ageMs = 14_500
   const { code, out, err } = await tutti(api.socket, ['ps', 'web', '-o', 'json'])
   assert.is(code, 0)
   assert.is(JSON.parse(out).items.length, 3)
   assert.match(err, /^stale: data as of \d\d:\d\d:\d\d\.\d, 14s ago: birch has no leader\./)
-  assert.is(err.match(/stale:/g)?.length, 1, 'once, however many lists were read')
+  assert.is(err.match(/stale:/g)?.length, 1, 'one warning, however many lists were read')
   api.ageMs = null
   assert.match((await tutti(api.socket, ['ps'])).err, 'data of unknown age: birch has had no leader')
   api.ageMs = 900
-  assert.is((await tutti(api.socket, ['ps'])).err, '', 'an election is no news')
+  assert.is((await tutti(api.socket, ['ps'])).err, '', 'the duration of an election causes no warning')
 })
 
-test('--consistency is passed on with every read, and with a dry run', async ({ api }) => {
+test('--consistency is sent with every read, and with a dry run', async ({ api }) => {
   await tutti(api.socket, ['ps', '--consistency', 'linear'])
   await tutti(api.socket, ['--consistency', 'bounded:500ms', 'events'])
   await tutti(api.socket, ['run', '--name', 'x', '--dry-run', '--consistency', 'local', 'img'])
@@ -154,14 +152,14 @@ test('--consistency is passed on with every read, and with a dry run', async ({ 
   )
 })
 
-test('raft tells how far each follower trails', async ({ api }) => {
+test('raft shows the lag of each follower', async ({ api }) => {
   assert.match(
     (await tutti(api.socket, ['raft'])).out,
     /FOLLOWER[^\n]*TRAILS BY[^\n]*\n\s*ash\s+voter\s+replicate\s+239\s+2\s+40ms ago\s+~2ms/,
   )
 })
 
-test('explain tells the sentences and the candidates, and knows the error codes', async ({ api }) => {
+test('explain prints a summary and the candidate nodes, and describes error codes', async ({ api }) => {
   const live = await tutti(api.socket, ['explain', 'web.1'])
   assert.match(live.out, /^web\.1 runs on cedar and is healthy\.\n/)
   assert.match(live.out, /cedar\s+0\.71\s+spread 0\.50, fit 0\.21/)
@@ -172,20 +170,22 @@ test('explain tells the sentences and the candidates, and knows the error codes'
   assert.match(wrong.err, /did you mean E_PLACEMENT/)
 })
 
-test('doctor fails when a check does, and tells what it tried when no node answers', async ({ api }) => {
+test('doctor exits with 1 when a check fails, and names the address when no node responds', async ({
+  api,
+}) => {
   assert.is((await tutti(api.socket, ['doctor'])).code, 0)
   api.doctor = [
     { check: 'engine', state: 'failure', text: 'port 2375 is open to everybody', try: 'close it' },
   ]
-  const sick = await tutti(api.socket, ['doctor'])
-  assert.is(sick.code, 1)
-  assert.match(sick.out, /engine\s+✗ failure\s+port 2375/)
+  const failing = await tutti(api.socket, ['doctor'])
+  assert.is(failing.code, 1)
+  assert.match(failing.out, /engine\s+✗ failure\s+port 2375/)
   const dead = await tutti(`${api.directory}/none.sock`, ['doctor'])
   assert.is(dead.code, 1)
   assert.match(dead.out, /none\.sock: no such socket/)
 })
 
-test('--watch adds what changes and ends with 130', async ({ api }) => {
+test('--watch appends changes, and exits with 130 on Ctrl-C', async ({ api }) => {
   const controller = new AbortController()
   const terminal = new FakeTerminal()
   const watching = tutti(api.socket, ['ps', '-w', '-o', 'jsonl'], { terminal, signal: controller.signal })
@@ -203,7 +203,7 @@ test('--watch adds what changes and ends with 130', async ({ api }) => {
   assert.is((await watching).code, 130)
 })
 
-test('jobs says what is pending', async ({ api }) => {
+test('jobs shows pending pods and their reasons', async ({ api }) => {
   api.workloads = [
     workload('web', 3, {
       isConverged: false,
@@ -215,7 +215,7 @@ test('jobs says what is pending', async ({ api }) => {
   assert.match((await tutti(api.socket, ['jobs', '-o', 'wide'])).out, /web\.3: no node has zone moon/)
 })
 
-test('jobs tells what is over from what is on its way', async ({ api }) => {
+test('jobs distinguishes finished workloads from converging ones', async ({ api }) => {
   const stateWith = async (change: Parameters<typeof workload>[2]): Promise<string> => {
     api.workloads = [workload('sum', 2, change)]
     return (await tutti(api.socket, ['jobs', '--ascii'])).out.split('\n')[1]?.split(/\s+/)[3] ?? ''
@@ -223,20 +223,18 @@ test('jobs tells what is over from what is on its way', async ({ api }) => {
   assert.is(await stateWith({ isConverged: false, healthy: 1, failed: 0 }), 'converging')
   assert.is(await stateWith({ isConverged: false, healthy: 0, failed: 1 }), 'converging')
   assert.is(await stateWith({ isConverged: false, healthy: 1, failed: 1 }), 'failed')
-  assert.is(await stateWith({ failing: 1 }), 'restarting', 'also in the moments in which its pods run')
+  assert.is(await stateWith({ failing: 1 }), 'restarting', 'a crash loop shows even while its pods run')
   assert.is(await stateWith({ kind: 'batch', running: 1 }), 'converged')
   assert.is(await stateWith({ kind: 'batch', running: 0 }), 'succeeded')
 })
 
-test('a pod between two runs is restarting, and nothing is claimed of health that is not known', async ({
-  api,
-}) => {
+test('ps shows a pod between two runs as restarting, and unknown health as a dash', async ({ api }) => {
   const exited = { name: 'main', image: null, runtimeId: '1', state: 'exited', exitCode: 1 } as const
   api.pods = [
     pod(1, {
       health: 'unhealthy',
       containers: [exited],
-      reason: 'exited with code 1; tried again after 1 s',
+      reason: 'exited with code 1; retrying after 1 s',
     }),
     pod(2, { state: 'preparing', health: 'unknown', containers: [] }),
   ]
@@ -245,7 +243,9 @@ test('a pod between two runs is restarting, and nothing is claimed of health tha
   assert.match(out, /web\.2\s+birch\s+◐ preparing\s+-\s/)
 })
 
-test('a drained node is draining while it has pods, and one that left has no role', async ({ api }) => {
+test('an unschedulable node shows as draining while it has pods, and a node that left has no role', async ({
+  api,
+}) => {
   const [ash, birch, cedar] = api.nodes
   api.nodes = [
     { ...ash!, schedulable: false },
@@ -258,8 +258,8 @@ test('a drained node is draining while it has pods, and one that left has no rol
   assert.match(out, /cedar\s+○ left\s+-\s/)
 })
 
-test('a name that nothing has is an error, an idle workload or node is an empty list', async ({ api }) => {
-  const ask = (...argv: string[]) => tutti(api.socket, argv)
+test('an unknown name is an error, but a workload or node without pods is an empty list', async ({ api }) => {
+  const cli = (...argv: string[]) => tutti(api.socket, argv)
   for (const argv of [
     ['ps', 'wob'],
     ['ps', 'web', 'wob.2'],
@@ -268,27 +268,27 @@ test('a name that nothing has is an error, an idle workload or node is an empty 
     ['jobs', 'wob'],
     ['nodes', 'oak'],
   ]) {
-    const { code, out, err } = await ask(...argv)
+    const { code, out, err } = await cli(...argv)
     assert.is(code, 3, argv.join(' '))
     assert.is(out, '')
     assert.match(err, /error: there is no (workload wob|node oak)\n {3}try: /)
   }
-  assert.match((await ask('ps', 'wob')).err, /did you mean "web"/)
+  assert.match((await cli('ps', 'wob')).err, /did you mean "web"/)
   api.pods = []
   for (const target of ['web', 'web.7', 'web@ash', 'node/ash']) {
-    const { code, err } = await ask('ps', target)
+    const { code, err } = await cli('ps', target)
     assert.is(code, 0, target)
     assert.is(err, `no pods of ${target}\n`)
   }
 })
 
-test('another node is asked for by ?node=', async ({ api }) => {
+test('a request for another node has the parameter ?node=', async ({ api }) => {
   const { out } = await tutti(api.socket, ['status', '-o', 'json'], { node: 'cedar' })
   assert.is(JSON.parse(out).items[0].node, 'cedar')
   assert.is(api.asked.at(-1)?.query.get('node'), 'cedar')
 })
 
-test('members tells what each counts for, why as the leader knows it, and how many may be lost', async ({
+test("members shows each node's vote, the leader's reason for it, and the fault tolerance", async ({
   api,
 }) => {
   const member = (name: string, vote: 'counts' | 'missing' | 'learns', seat: string | null) => ({
@@ -305,7 +305,7 @@ test('members tells what each counts for, why as the leader knows it, and how ma
   api.members = [
     member('ash', 'counts', 'votes'),
     member('birch', 'counts', 'leads'),
-    member('cedar', 'missing', 'silent for 3 s: replaced after 5 s'),
+    member('cedar', 'missing', 'unreachable for 3 s: replaced after 5 s'),
   ]
   api.status = {
     ...api.status,
@@ -315,11 +315,11 @@ test('members tells what each counts for, why as the leader knows it, and how ma
     toleratesCount: 0,
   }
   const { out, err } = await tutti(api.socket, ['members'])
-  assert.match(out, /cedar +\S+ alive +yes +missing +silent for 3 s: replaced after 5 s +4ms/)
+  assert.match(out, /cedar +\S+ alive +yes +missing +unreachable for 3 s: replaced after 5 s +4ms/)
   assert.match(err, /3 voters, quorum is 2: you can lose none of them/)
   assert.ok(
     api.asked.some(({ path, query }) => path === 'members' && query.get('node') === 'birch'),
-    'the leader is asked why',
+    'the reasons are requested from the leader',
   )
   api.status = { ...api.status, toleratesCount: 1 }
   assert.match((await tutti(api.socket, ['members'])).err, /you can lose 1 more at once\n$/)
@@ -332,11 +332,9 @@ test('members tells what each counts for, why as the leader knows it, and how ma
   assert.match(warned, /a single small node in a third region makes this automatic/)
 })
 
-test('nodes -o wide says how well each machine is, and a node on probation is not just alive', async ({
-  api,
-}) => {
+test('nodes -o wide shows health, clock skew and probation', async ({ api }) => {
   const [ash, birch, cedar] = api.nodes as [NodeView, NodeView, NodeView]
-  const well = {
+  const healthy = {
     protocol: 2,
     probationMs: null,
     losses: 0,
@@ -346,11 +344,11 @@ test('nodes -o wide says how well each machine is, and a node on probation is no
     skewMs: 0,
   }
   api.nodes = [
-    { ...ash, ...well, diskMs: 2 },
-    { ...birch, ...well, health: 85, losses: 2, probationMs: 20_400, diskMs: 4, skewMs: -4_096 },
+    { ...ash, ...healthy, diskMs: 2 },
+    { ...birch, ...healthy, health: 85, losses: 2, probationMs: 20_400, diskMs: 4, skewMs: -4_096 },
     {
       ...cedar,
-      ...well,
+      ...healthy,
       health: 40,
       schedulable: false,
       pods: 0,
@@ -371,20 +369,22 @@ test('nodes -o wide says how well each machine is, and a node on probation is no
   assert.not.match((await tutti(api.socket, ['nodes'])).out, /HEALTH|CONDITION/)
 })
 
-test('nodes names a full disk', async ({ api }) => {
+test('nodes shows a full disk', async ({ api }) => {
   const [ash, birch] = api.nodes as [NodeView, NodeView]
   api.nodes = [ash, { ...birch, diskProblem: 'full' }]
   assert.match((await tutti(api.socket, ['nodes'])).out, /birch .*disk full/)
 })
 
-test('nodes tells which ones were stopped, and until when their pods are kept', async ({ api }) => {
+test('nodes shows a stopped node and how long its pods are retained', async ({ api }) => {
   const [ash, birch] = api.nodes as [NodeView, NodeView]
   api.nodes = [ash, { ...birch, state: 'suspect', podsKeptMs: 41_200 }]
   const [, , line = ''] = (await tutti(api.socket, ['nodes', '-o', 'wide'])).out.split('\n')
   assert.match(line, /birch .*stopped .*stopped: its pods are kept for 42s more/)
 })
 
-test('nodes -o wide bears a node one version back, which says nothing of all that', async ({ api }) => {
+test('nodes -o wide tolerates a node of the previous version, which sends no health fields', async ({
+  api,
+}) => {
   const { code, out } = await tutti(api.socket, ['nodes', '-o', 'wide'])
   assert.is(code, 0)
   assert.match(out.split('\n')[1] ?? '', /alive .* -( +-)+/)

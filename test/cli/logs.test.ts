@@ -1,4 +1,4 @@
-/** Logs and events against a fake node: merged, gutters, hostile bytes, following. */
+/** Logs and events against a fake node: merging, line prefixes, control characters and following. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { FakeApi } from '../harness/api/fake-api.ts'
@@ -15,14 +15,16 @@ test.after.each(async context => {
   await context.api.stop()
 })
 
-test('each line stands behind the name of its pod and node, as wide as the longest', async ({ api }) => {
+test('each log line is prefixed with its pod and node, padded to the longest prefix', async ({ api }) => {
   assert.is(
     (await tutti(api.socket, ['logs', 'web'])).out,
     'web.1@ash   │ hello from one\nweb.2@birch │ hello from two\n',
   )
 })
 
-test('without colour SGR is taken out, with colour it stays; other sequences never pass', async ({ api }) => {
+test('SGR sequences pass only with colour on, and other escape sequences only with --raw', async ({
+  api,
+}) => {
   api.logs = [log(1, '\u001b[31mred\u001b[0m \u001b[2J\u001b]52;c;eA==\u0007 \r back')]
   const plain = await tutti(api.socket, ['logs', 'web', '-q'])
   assert.is(plain.out, 'red \\x1b[2J\\x1b]52;c;eA==\\x07 \\x0d back\n')
@@ -32,12 +34,12 @@ test('without colour SGR is taken out, with colour it stays; other sequences nev
   assert.ok(raw.out.includes('\u001b[2J'))
 })
 
-test('a gap is told as one', async ({ api }) => {
+test('a gap in the logs is marked', async ({ api }) => {
   api.logs = [log(2, 'birch unreachable', { stream: 'gap' })]
   assert.match((await tutti(api.socket, ['logs', 'web'])).out, /web\.2@birch │ — birch unreachable —/)
 })
 
-test('-o jsonl is a value a line, --tail and --container are passed on', async ({ api }) => {
+test('-o jsonl prints one value per line, and --tail and --container are sent', async ({ api }) => {
   const { out } = await tutti(api.socket, ['logs', 'web', '-o', 'jsonl', '--tail', '5', '-c', 'main'])
   assert.equal(
     out
@@ -53,7 +55,7 @@ test('-o jsonl is a value a line, --tail and --container are passed on', async (
   )
 })
 
-test('--since takes an age or a time, and -n a number or all', async ({ api }) => {
+test('--since accepts a duration or a time, and -n a number or "all"', async ({ api }) => {
   const asked = async (...words: string[]) => {
     await tutti(api.socket, ['logs', 'web', ...words])
     return api.asked.findLast(each => each.path.startsWith('logs'))?.query
@@ -80,7 +82,7 @@ test('--since takes an age or a time, and -n a number or all', async ({ api }) =
   assert.match(wrong.err, /--since 10m/)
 })
 
-test('several targets are one request, and a pod in a pipe is its bare lines', async ({ api }) => {
+test('several targets are one request, and piped logs of one pod have no prefix', async ({ api }) => {
   await tutti(api.socket, ['logs', 'web.1', 'api'])
   const several = api.asked.find(each => each.path === 'logs')
   assert.equal(several?.query.getAll('target'), ['web.1', 'api'])
@@ -92,7 +94,7 @@ test('several targets are one request, and a pod in a pipe is its bare lines', a
   assert.equal([gap.out, gap.err], ['', '— birch unreachable —\n'])
 })
 
-test('a pod has its own colour, the same each time', async ({ api }) => {
+test('each pod has its own stable colour', async ({ api }) => {
   const coloured = async () =>
     (await tutti(api.socket, ['logs', 'web'], { environment: { FORCE_COLOR: '1' } })).out
   const first = await coloured()
@@ -105,9 +107,7 @@ test('a pod has its own colour, the same each time', async ({ api }) => {
   assert.equal((await coloured()).trimEnd().split('\n').reverse(), first.trimEnd().split('\n'))
 })
 
-test('--previous has a path of its own, and an older node that lacks it is named as the reason', async ({
-  api,
-}) => {
+test('--previous uses its own route, and the error says when an older node lacks it', async ({ api }) => {
   assert.match((await tutti(api.socket, ['logs', 'web', '--previous', '--tail', '5'])).out, /hello from one/)
   assert.is(api.asked.find(each => each.path === 'logs/web/previous')?.query.get('tail'), '5')
   api.missingPath = 'logs/web/previous'
@@ -116,7 +116,7 @@ test('--previous has a path of its own, and an older node that lacks it is named
   assert.match(refused.err, /older version/)
 })
 
-test('-f goes on until Ctrl-C', async ({ api }) => {
+test('-f follows until Ctrl-C', async ({ api }) => {
   const controller = new AbortController()
   const terminal = new FakeTerminal()
   const following = tutti(api.socket, ['logs', '-f', 'web'], { terminal, signal: controller.signal })
@@ -127,7 +127,7 @@ test('-f goes on until Ctrl-C', async ({ api }) => {
   assert.is((await following).code, 130)
 })
 
-test('events are told once, or followed', async ({ api }) => {
+test('events prints past events, and follows new ones with -f', async ({ api }) => {
   const { out } = await tutti(api.socket, ['events', '--from', '200'])
   assert.match(out, /240\s+node\/ash\s+✗ dead\s+no reply/)
   assert.is(api.asked[0]?.query.get('from'), '200')
@@ -136,7 +136,7 @@ test('events are told once, or followed', async ({ api }) => {
   const following = tutti(api.socket, ['events', '-f', '-o', 'json'], { terminal, signal: controller.signal })
   await until('the first events', 5000, () => (terminal.out.split('\n').length === 3 ? true : null))
   api.push(event('web.2', 'healthy'))
-  await until('the next one', 5000, () => (terminal.out.split('\n').length === 4 ? true : null))
+  await until('the next event', 5000, () => (terminal.out.split('\n').length === 4 ? true : null))
   assert.is(JSON.parse(terminal.out.trimEnd().split('\n')[2] ?? '').verb, 'healthy')
   controller.abort()
   assert.is((await following).code, 130)

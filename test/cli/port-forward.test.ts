@@ -1,4 +1,4 @@
-/** Ports of pods on this machine, through the command line and a node that does not run the pod. */
+/** `tutti port-forward` and published ports, through a node that does not run the pod. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
@@ -8,7 +8,7 @@ import { LocalCluster } from '../harness/local-cluster.ts'
 import { LAUNCHER } from '../harness/program/launcher.ts'
 import { until } from '../harness/run-command.ts'
 
-/** Answers with the number of bytes that came, once its client has ended its side. */
+/** A server that responds with the number of bytes received, once the client has half-closed. */
 const COUNT = `require('net').createServer({ allowHalfOpen: true }, socket => {
   let bytes = 0
   socket.on('data', chunk => (bytes += chunk.length))
@@ -16,7 +16,7 @@ const COUNT = `require('net').createServer({ allowHalfOpen: true }, socket => {
   socket.on('error', () => {})
 }).listen(process.env.PORT, process.env.HOST)`
 const WITHIN_MS = 20_000
-/** On every node. The cluster would choose from others. */
+/** The port that is published on every node. It is outside the range that the cluster allocates from. */
 const PUBLISHED = 18_737
 
 let cluster: LocalCluster
@@ -43,61 +43,63 @@ const forward = (...words: string[]) => {
     env: { ...process.env, TUTTI_CONNECT: cluster.node(0).connection, NO_COLOR: '1' },
   })
   running.push(child)
-  const told = { out: '', err: '' }
-  child.stdout.on('data', chunk => (told.out += chunk))
-  child.stderr.on('data', chunk => (told.err += chunk))
+  const output = { out: '', err: '' }
+  child.stdout.on('data', chunk => (output.out += chunk))
+  child.stderr.on('data', chunk => (output.err += chunk))
   const ports = (count: number) =>
     until(
       `${count} ports`,
       WITHIN_MS,
       () => {
-        const found = [...told.out.matchAll(/^localhost:(\d+)/gm)].map(([, port]) => Number(port))
+        const found = [...output.out.matchAll(/^localhost:(\d+)/gm)].map(([, port]) => Number(port))
         return found.length === count ? found : null
       },
-      () => told.err,
+      () => output.err,
     )
-  return { child, told, ports }
+  return { child, output, ports }
 }
 
-const answerOf = async (socket: Socket): Promise<string> => {
+const readAll = async (socket: Socket): Promise<string> => {
   let text = ''
   for await (const chunk of socket) text += chunk
   return text
 }
 
-/** Sends so many bytes, ends its side, and reads what comes back after that. */
+/** Sends this many bytes, half-closes, and returns the response. */
 const count = (port: number, bytes: number, host = '127.0.0.1'): Promise<string> => {
   const socket = connect({ port, host, allowHalfOpen: true })
   socket.end(Buffer.alloc(bytes))
-  return answerOf(socket)
+  return readAll(socket)
 }
 
-test('a published port leads to all pods on each node, and on localhost', async () => {
+test('a published port routes to all pods, on each node and on localhost', async () => {
   for (const host of ['127.0.0.1', ...cluster.nodes.map(({ address }) => address)]) {
-    const answers = new Set<string>()
-    await until(`both pods to answer at ${host}`, WITHIN_MS, async () => {
-      answers.add(await count(PUBLISHED, 5, host).catch(thrown => String(thrown)))
-      return answers.has('web.1 5') && answers.has('web.2 5') ? true : null
+    const responses = new Set<string>()
+    await until(`both pods to respond at ${host}`, WITHIN_MS, async () => {
+      responses.add(await count(PUBLISHED, 5, host).catch(thrown => String(thrown)))
+      return responses.has('web.1 5') && responses.has('web.2 5') ? true : null
     })
   }
 })
 
-test('many connections at once reach a pod of another node, and each direction ends by itself', async () => {
+test('concurrent connections reach a pod on another node, and half-close works', async () => {
   for (const pod of ['web.1', 'web.2']) {
-    const { told, ports } = forward(pod, ':80', ':http')
+    const { output, ports } = forward(pod, ':80', ':http')
     const [byNumber = 0, byName = 0] = await ports(2)
-    assert.match(told.out, new RegExp(`localhost:${byNumber} → port \\d+ of ${pod} on \\w+`))
+    assert.match(output.out, new RegExp(`localhost:${byNumber} → port \\d+ of ${pod} on \\w+`))
     const sizes = Array.from({ length: 40 }, (_, at) => at * 10_007)
-    const answers = await Promise.all(sizes.map((size, at) => count(at % 2 === 0 ? byNumber : byName, size)))
+    const responses = await Promise.all(
+      sizes.map((size, at) => count(at % 2 === 0 ? byNumber : byName, size)),
+    )
     assert.equal(
-      answers,
+      responses,
       sizes.map(size => `${pod} ${size}`),
     )
-    assert.is(told.err, '')
+    assert.is(output.err, '')
   }
 })
 
-test('a workload’s port goes on with the next pod, and that of one pod ends with it', async () => {
+test('forwarding to a workload continues with the next pod, and forwarding to one pod exits with it', async () => {
   const [pod] = await cluster.node(0).client(AbortSignal.timeout(WITHIN_MS)).pods({ workload: 'web' })
   const [whole, single] = [forward('web', ':80'), forward(pod?.id ?? '', ':80')]
   const [port = 0] = await whole.ports(1)
@@ -105,15 +107,17 @@ test('a workload’s port goes on with the next pod, and that of one pod ends wi
   assert.match(await count(port, 5), /^web\.\d 5$/)
   assert.is((await cluster.tutti(cluster.node(0), ['restart', 'web'])).code, 0)
   assert.match(await count(port, 7), /^web\.\d 7$/)
-  await until('the end', WITHIN_MS, () => (single.child.exitCode === null ? null : true))
-  assert.match(single.told.err, /has terminated[\s\S]*names this one pod/)
-  await until('the news', WITHIN_MS, () =>
-    /new connections go to web\.\d/.test(whole.told.err) ? true : null,
+  await until('the forwarding to one pod to exit', WITHIN_MS, () =>
+    single.child.exitCode === null ? null : true,
+  )
+  assert.match(single.output.err, /has terminated[\s\S]*names this one pod/)
+  await until('the notice about the new pod', WITHIN_MS, () =>
+    /new connections go to web\.\d/.test(whole.output.err) ? true : null,
   )
 })
 
-test('what cannot be forwarded is refused before a port opens', async () => {
-  const ask = (...words: string[]) => cluster.tutti(cluster.node(0), ['port-forward', ...words])
+test('an invalid forwarding is rejected before a port opens', async () => {
+  const cli = (...words: string[]) => cluster.tutti(cluster.node(0), ['port-forward', ...words])
   const { ports } = forward('web', ':80')
   const [taken] = await ports(1)
   for (const [words, code, why] of [
@@ -125,7 +129,7 @@ test('what cannot be forwarded is refused before a port opens', async () => {
     [['wbe', '80'], 3, /did you mean "web"/],
     [['web'], 2, /ports/],
   ] as const) {
-    const refused = await ask(...words)
+    const refused = await cli(...words)
     assert.match(refused.stderr, why)
     assert.is(refused.code, code, words.join(' '))
     assert.is(refused.stdout, '')

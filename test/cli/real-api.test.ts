@@ -1,4 +1,5 @@
-/** The command line against the real API server over a small cluster: both sides of the contract in one room. */
+/** The CLI against the real API server of a small in-process cluster, which tests both sides of the contract. */
+
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -11,16 +12,16 @@ test.after.each(closeAll)
 
 const open = async (): Promise<{
   readonly world: Awaited<ReturnType<typeof startApiCluster>>['world']
-  readonly ask: (...argv: string[]) => Promise<CliResult>
+  readonly cli: (...argv: string[]) => Promise<CliResult>
 }> => {
   const { world, directory } = await startApiCluster()
   world.apply(spec('web', { count: 2 }))
   world.settle()
-  return { world, ask: (...argv) => tutti(join(directory, 'ash.sock'), argv) }
+  return { world, cli: (...argv) => tutti(join(directory, 'ash.sock'), argv) }
 }
 
-test('every reading verb is answered in every format', async () => {
-  const { ask } = await open()
+test('every read command works in every output format', async () => {
+  const { cli } = await open()
   for (const verb of [
     'ps',
     'ps --all',
@@ -39,18 +40,18 @@ test('every reading verb is answered in every format', async () => {
     'explain node/ash',
   ]) {
     for (const format of ['table', 'wide', 'json', 'jsonl', 'yaml', 'name']) {
-      const { code, out, err } = await ask(...verb.split(' '), '-o', format)
+      const { code, out, err } = await cli(...verb.split(' '), '-o', format)
       assert.is(code, 0, `${verb} -o ${format}: ${err}`)
       assert.not.match(out, /undefined|NaN|\[object/, `${verb} -o ${format}`)
     }
   }
-  assert.is((await ask('ps', '-q')).out, 'web.1\nweb.2\n')
+  assert.is((await cli('ps', '-q')).out, 'web.1\nweb.2\n')
 })
 
-test('what json promises is there', async () => {
-  const { ask } = await open()
+test('JSON output has the documented fields', async () => {
+  const { cli } = await open()
   const first = async (verb: string): Promise<Record<string, unknown>> => {
-    const body = JSON.parse((await ask(verb, '-o', 'json')).out)
+    const body = JSON.parse((await cli(verb, '-o', 'json')).out)
     assert.is(body.apiVersion, 'tutti/v1')
     return body.items[0]
   }
@@ -65,10 +66,10 @@ test('what json promises is there', async () => {
   }
 })
 
-test('writes are understood, and what is refused says why', async () => {
-  const { world, ask } = await open()
+test('write commands are applied, and rejected ones give the reason', async () => {
+  const { world, cli } = await open()
   const ok = async (...argv: string[]): Promise<string> => {
-    const { code, err } = await ask(...argv)
+    const { code, err } = await cli(...argv)
     assert.is(code, 0, `${argv.join(' ')}: ${err}`)
     return err
   }
@@ -118,46 +119,46 @@ test('writes are understood, and what is refused says why', async () => {
   await ok('drain', 'ash', '-d')
   await ok('activate', 'node/ash')
   assert.match(await ok('voters', '7'), /at most 7 nodes vote/)
-  assert.match((await ask('voters', '4')).err, /count must be one of 3, 5, 7/)
+  assert.match((await cli('voters', '4')).err, /count must be one of 3, 5, 7/)
   assert.match(await ok('zone-loss', '90s'), /moves after 90 s/)
   assert.match(await ok('zone-loss', '90s'), /as before/)
   assert.match(await ok('zone-loss', 'never'), /waits until it is back/)
-  assert.match((await ask('zone-loss', 'soon')).err, /"soon" is not a valid duration/)
-  assert.match((await ask('zone-loss', '2d')).err, /up to a day/)
+  assert.match((await cli('zone-loss', 'soon')).err, /"soon" is not a valid duration/)
+  assert.match((await cli('zone-loss', '2d')).err, /up to a day/)
   assert.match(await ok('region-loss', '1m'), /work of a region that is lost as a whole moves after 60 s/)
-  assert.match((await ask('region-loss', '2d')).err, /up to a day/)
-  const missing = await ask('scale', 'wbe=3')
+  assert.match((await cli('region-loss', '2d')).err, /up to a day/)
+  const missing = await cli('scale', 'wbe=3')
   assert.is(missing.code, 3)
   assert.match(missing.err, /web/)
-  const wrong = await ask('run', '--name', 'api', '--cpu', 'lots', 'nginx')
+  const wrong = await cli('run', '--name', 'api', '--cpu', 'lots', 'nginx')
   assert.is(wrong.code, 2)
   assert.match(wrong.err, /pod\.containers\[0\]\.resources\.cpu: must be a number of cores/)
-  assert.is((await ask('run', '--name', 'web', '--check-index', '0', 'nginx')).code, 4)
+  assert.is((await cli('run', '--name', 'web', '--check-index', '0', 'nginx')).code, 4)
 })
 
-test('a file without a count leaves what scale asked for, and a rollback brings back the file before', async () => {
-  const { world, ask } = await open()
+test('an update without a count keeps the scaled count, and rollback restores the previous spec', async () => {
+  const { world, cli } = await open()
   const image = () => world.log.state.workloads.get('web')?.spec.pod.containers[0]?.image
   const before = image()
-  assert.is((await ask('scale', 'web=5', '-d')).code, 0)
-  const run = await ask('run', '--name', 'web', '-d', 'nginx:new')
+  assert.is((await cli('scale', 'web=5', '-d')).code, 0)
+  const run = await cli('run', '--name', 'web', '-d', 'nginx:new')
   assert.match(run.err, /web changed: 5 pods wanted/)
-  const back = await ask('rollback', 'web', '-d')
+  const back = await cli('rollback', 'web', '-d')
   assert.match(back.err, /web is rolling back, pod by pod/)
   assert.is(image(), before)
-  const unknown = await ask('rollback', 'web', '77')
+  const unknown = await cli('rollback', 'web', '77')
   assert.is(unknown.code, 3)
   assert.match(unknown.err, /web has no version 77; it knows 2/)
-  assert.is((await ask('rollback', 'web', 'first')).code, 2)
+  assert.is((await cli('rollback', 'web', 'first')).code, 2)
 })
 
-test('a file is read the same on both sides', async () => {
+test('an exported workload applies again without changes', async () => {
   const { directory } = await startApiCluster()
   const input =
     'name: web\ncount: 2\npod:\n  containers:\n    - image: nginx\n      ports: ["8080:80"]\n      health: {http: /}\n'
   const terminal = new FakeTerminal({ input })
-  const told = await tutti(join(directory, 'ash.sock'), ['apply', '-f', '-', '-d'], { terminal })
-  assert.is(told.code, 0, told.err)
+  const applied = await tutti(join(directory, 'ash.sock'), ['apply', '-f', '-', '-d'], { terminal })
+  assert.is(applied.code, 0, applied.err)
   const jobs = await tutti(join(directory, 'ash.sock'), ['jobs', '-o', 'json'])
   assert.is(JSON.parse(jobs.out).items[0].spec.pod.containers[0].ports[0].host, 8080)
   for (const format of ['json', 'yaml']) {
@@ -169,18 +170,18 @@ test('a file is read the same on both sides', async () => {
   }
 })
 
-test('what a cluster wrote of a stopped workload does not start it, and a refusal tells what was done before', async () => {
+test('applying an exported stopped workload does not start it, and an error lists what was already applied', async () => {
   const { world, directory } = await startApiCluster()
-  const ask = (argv: readonly string[], input = '') =>
+  const cli = (argv: readonly string[], input = '') =>
     tutti(join(directory, 'ash.sock'), argv, { terminal: new FakeTerminal({ input }) })
   const file = (name: string, kind: string) =>
     `name: ${name}\nkind: ${kind}\npod: { containers: [{ image: nginx }] }\n`
-  await ask(['apply', '-f', '-', '-d'], file('web', 'service'))
-  await ask(['stop', 'web'])
-  const { err } = await ask(['apply', '-f', '-', '-d'], (await ask(['jobs', '-o', 'yaml'])).out)
+  await cli(['apply', '-f', '-', '-d'], file('web', 'service'))
+  await cli(['stop', 'web'])
+  const { err } = await cli(['apply', '-f', '-', '-d'], (await cli(['jobs', '-o', 'yaml'])).out)
   assert.match(err, /web is skipped: the file has "stopped: true"/)
   assert.is(world.log.state.workloads.get('web')?.stopped, true)
-  const refused = await ask(
+  const refused = await cli(
     ['apply', '-f', '-', '-d'],
     `${file('api', 'service')}---\n${file('web', 'batch')}`,
   )
@@ -191,27 +192,27 @@ test('what a cluster wrote of a stopped workload does not start it, and a refusa
   )
 })
 
-test('tokens are made, listed and revoked', async () => {
-  const { ask } = await open()
-  const made = await ask('token', 'create', '--uses', '3')
-  assert.is(made.code, 0, made.err)
-  assert.match(made.out, /^ {2}TUTTI_TOKEN=tutti1_\S+ tutti start --join \S+:7701\n$/)
-  const id = /tutti1_([^_]+)_/.exec(made.out)?.[1] ?? ''
-  assert.match((await ask('token', 'ls')).out, new RegExp(`${id}\\s+join\\s+● valid\\s+3`))
-  assert.is((await ask('token', 'revoke', id)).code, 0)
-  assert.match((await ask('token', 'ls')).out, new RegExp(`${id}\\s+join\\s+✗ revoked`))
+test('tokens are created, listed and revoked', async () => {
+  const { cli } = await open()
+  const created = await cli('token', 'create', '--uses', '3')
+  assert.is(created.code, 0, created.err)
+  assert.match(created.out, /^ {2}TUTTI_TOKEN=tutti1_\S+ tutti start --join \S+:7701\n$/)
+  const id = /tutti1_([^_]+)_/.exec(created.out)?.[1] ?? ''
+  assert.match((await cli('token', 'ls')).out, new RegExp(`${id}\\s+join\\s+● valid\\s+3`))
+  assert.is((await cli('token', 'revoke', id)).code, 0)
+  assert.match((await cli('token', 'ls')).out, new RegExp(`${id}\\s+join\\s+✗ revoked`))
 })
 
-test('logs come through, merged', async () => {
-  const { world, ask } = await open()
+test('the logs of all pods are merged', async () => {
+  const { world, cli } = await open()
   for (const pod of world.log.state.pods.values()) {
     world.lines.set(pod.id, [{ atMs: 1_000, stream: 'stdout', line: `from ${pod.slot}`, container: 'main' }])
   }
-  const { code, out, err } = await ask('logs', 'web')
+  const { code, out, err } = await cli('logs', 'web')
   assert.is(code, 0, err)
   assert.match(out, /web\.1@\w+\s+│ from 1\n/)
   assert.match(out, /web\.2@\w+\s+│ from 2\n/)
-  assert.is((await ask('logs', 'nobody')).code, 3)
+  assert.is((await cli('logs', 'nobody')).code, 3)
 })
 
 test.run()

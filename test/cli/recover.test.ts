@@ -1,4 +1,7 @@
-/** Two of three nodes die for good: the third founds the cluster anew, and its pods do not notice. Then one comes back. */
+/**
+ * Quorum recovery: two of three nodes die, and the third re-forms the cluster without restarting its pods. Then the old
+ * voters return.
+ */
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -23,7 +26,7 @@ const clientOf = (node: DemoNode) => node.client(AbortSignal.timeout(20_000))
 const running = async (node: DemoNode): Promise<readonly PodView[]> =>
   (await clientOf(node).pods()).filter(pod => pod.state === 'running')
 
-/** The process behind each pod of the node: pid and start time, so a restart would show. */
+/** Returns the pid and start time of each container on the node, so that a restart would show. */
 const processesOn = async (node: DemoNode): Promise<readonly string[]> =>
   (await running(node))
     .filter(pod => pod.node === node.name)
@@ -36,7 +39,7 @@ const namesOf = async (node: DemoNode): Promise<readonly string[]> =>
 const write = (cluster: LocalCluster, node: DemoNode, name: string) =>
   cluster.tutti(node, ['run', '--name', name, '--count', '0', '--detach', '--', 'true'])
 
-test('nothing is recovered while a quorum lives, and the error says who leads', async ({ cluster }) => {
+test('recovery is rejected while there is a quorum, and the error names the leader', async ({ cluster }) => {
   const [, , cedar] = cluster.nodes as [DemoNode, DemoNode, DemoNode]
   const done = await cluster.tutti(cedar, [
     'run',
@@ -77,8 +80,8 @@ test('the survivor re-forms the cluster: same state, same processes, and writes 
   assert.match(dry.stdout, /ash +○ unreachable/)
   assert.match(dry.stderr, /may be lost +changes that ash and birch acknowledged and cedar never received/)
   assert.is((await clientOf(cedar).raft())[0]?.epoch, 0, 'nothing was changed')
-  const unasked = await cluster.tutti(cedar, ['recover'])
-  assert.is(unasked.code, 2, 'there is no terminal to ask on')
+  const unconfirmed = await cluster.tutti(cedar, ['recover'])
+  assert.is(unconfirmed.code, 2, 'the confirmation requires a terminal')
 
   const done = await cluster.tutti(cedar, ['recover', '--yes'])
   assert.is(done.code, 0, done.stderr)
@@ -94,7 +97,7 @@ test('the survivor re-forms the cluster: same state, same processes, and writes 
   for (const process of before) assert.ok(now.includes(process), `${process} was restarted`)
 })
 
-test('a second start by mistake is refused, and kill -9 after it loses no acknowledged write', async ({
+test('a second daemon on the same data is rejected, and a later kill -9 loses no acknowledged write', async ({
   cluster,
 }) => {
   const cedar = cluster.node(2)
@@ -102,7 +105,7 @@ test('a second start by mistake is refused, and kill -9 after it loses no acknow
   assert.is(
     findLockHolder(join(cedar.directory, 'raft.db')),
     pid,
-    'the recovery left the lock on the log alone',
+    'the daemon still holds the lock on the log after the recovery',
   )
   for (const name of ['one', 'two', 'three']) assert.is((await write(cluster, cedar, name)).code, 0)
   const again = await cluster.tutti(cedar, [
@@ -116,15 +119,17 @@ test('a second start by mistake is refused, and kill -9 after it loses no acknow
   assert.match(again.stderr, `is in use by process ${pid}`)
   assert.is((await write(cluster, cedar, 'four')).code, 0)
   cedar.kill()
-  await until('the node to be gone', 5_000, () => (cedar.hasEnded() ? true : null))
+  await until('the node to exit', 5_000, () => (cedar.hasEnded() ? true : null))
   cluster.restart(cedar)
   await cedar.ready(AbortSignal.timeout(30_000))
-  // The last ones are applied once this term has committed an entry.
-  await until('all six to be there', 10_000, async () => ((await namesOf(cedar)).length === 6 ? true : null))
+  // The last writes are applied once the new term has committed an entry.
+  await until('all six workloads to be listed', 10_000, async () =>
+    (await namesOf(cedar)).length === 6 ? true : null,
+  )
   assert.equal(await namesOf(cedar), ['after', 'four', 'one', 'three', 'two', 'web'])
 })
 
-test('an old voter comes back without harm, and votes again', async ({ cluster }) => {
+test('old voters rejoin without disrupting the leader, and vote again', async ({ cluster }) => {
   const [ash, birch, cedar] = cluster.nodes as [DemoNode, DemoNode, DemoNode]
   const { term } = await clientOf(cedar).status()
   const before = await processesOn(cedar)
@@ -144,7 +149,7 @@ test('an old voter comes back without harm, and votes again', async ({ cluster }
   const now = await processesOn(cedar)
   for (const process of before) assert.ok(now.includes(process), `${process} was restarted`)
   cedar.kill()
-  await until('the two old voters to take writes', 30_000, async () =>
+  await until('the two old voters to accept writes', 30_000, async () =>
     (await write(cluster, ash, 'without-cedar')).code === 0 ? true : null,
   )
   const view: RecoveryView = await clientOf(ash).recovery()

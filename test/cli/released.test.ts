@@ -1,4 +1,4 @@
-/** A node of the first released version is stopped, and today's program goes on with its data directory. */
+/** The current daemon starts from a data directory that the first released version wrote. */
 import { cpSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { suite } from 'uvu'
@@ -16,7 +16,9 @@ test.before(async context => {
 })
 test.after(({ cluster }) => cluster.stop())
 
-test('its workloads, nodes, tokens and records are there, and it takes new work', async ({ cluster }) => {
+test('a data directory of the first release keeps its workloads, nodes, tokens and audit trail', async ({
+  cluster,
+}) => {
   const ash = cluster.node(0)
   const names = async (...args: readonly string[]): Promise<readonly string[]> => {
     const done = await cluster.tutti(ash, [...args, '-q'])

@@ -1,4 +1,4 @@
-/** A node whose log is damaged in the middle, or gone, refuses to start, is repaired from its peers and votes again under its name. */
+/** A node with a corrupt or missing log does not start. After `tutti repair` it votes again under its name. */
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
@@ -22,7 +22,7 @@ const clientOf = (node: DemoNode) => node.client(AbortSignal.timeout(20_000))
 const repair = (cluster: LocalCluster, node: DemoNode, ...flags: readonly string[]) =>
   cluster.tutti(node, ['repair', '--data', node.directory, ...flags])
 
-const again = (node: DemoNode): void => node.start({ runtime: 'process', join: null, token: null })
+const restart = (node: DemoNode): void => node.start({ runtime: 'process', join: null, token: null })
 
 /** Flips a bit in the middle of the log, inside the entry that names this workload. */
 const damage = (node: DemoNode, workload: string): void => {
@@ -39,8 +39,8 @@ const damage = (node: DemoNode, workload: string): void => {
   throw new Error(`${workload} is in no file of the log`)
 }
 
-const wholeAgain = (cluster: LocalCluster, node: DemoNode, id: string): Promise<true> =>
-  until(`${node.name} to vote again, as the one it was`, 60_000, async () => {
+const untilRejoined = (cluster: LocalCluster, node: DemoNode, id: string): Promise<true> =>
+  until(`${node.name} to vote again under its old id`, 60_000, async () => {
     const [one] = await clientOf(node)
       .raft()
       .catch(() => [])
@@ -54,7 +54,7 @@ const wholeAgain = (cluster: LocalCluster, node: DemoNode, id: string): Promise<
     return one?.voters.length === 3 && status?.nodeId === id && names[0]?.name === first?.name ? true : null
   })
 
-test('an intact log is not given up by mistake, nor that of a node that runs', async ({ cluster }) => {
+test('repair rejects a running node and an intact log', async ({ cluster }) => {
   const [ash, , cedar] = cluster.nodes as [DemoNode, DemoNode, DemoNode]
   for (const name of ['early', 'marked-workload', 'late-1', 'late-2'])
     assert.is(
@@ -68,16 +68,18 @@ test('an intact log is not given up by mistake, nor that of a node that runs', a
   const intact = await repair(cluster, cedar)
   assert.is(intact.code, 4)
   assert.match(intact.stderr, /is intact/)
-  again(cedar)
+  restart(cedar)
   await cedar.ready(AbortSignal.timeout(30_000))
 })
 
-test('a damaged middle stops the node and names the command that brings it back', async ({ cluster }) => {
+test('a node with a corrupt log does not start, and votes again after the suggested repair', async ({
+  cluster,
+}) => {
   const [, birch, cedar] = cluster.nodes as [DemoNode, DemoNode, DemoNode]
   const { nodeId } = await clientOf(cedar).status()
   await cedar.stop()
   damage(cedar, 'marked-workload')
-  again(cedar)
+  restart(cedar)
   const refused = await cedar.ready(AbortSignal.timeout(30_000)).catch((thrown: unknown) => thrown)
   assert.match(String((refused as { why?: string }).why), /is damaged[\s\S]*try: \S+ repair/)
 
@@ -87,26 +89,26 @@ test('a damaged middle stops the node and names the command that brings it back'
   assert.match(done.stderr, /found: .* is damaged/)
   const aside = readdirSync(cedar.directory).find(name => name.startsWith('given-up-'))
   assert.ok(readdirSync(join(cedar.directory, aside ?? '')).includes('raft.db'))
-  again(cedar)
-  await wholeAgain(cluster, cedar, nodeId)
-  // Its vote counts: with another one gone, the two decide.
+  restart(cedar)
+  await untilRejoined(cluster, cedar, nodeId)
+  // The repaired node's vote counts: with another node down, the remaining two form a quorum.
   birch.kill()
-  await until('the two that are left to take a write', 30_000, async () => {
+  await until('the remaining two nodes to accept a write', 30_000, async () => {
     const argv = ['run', '--name', 'by-two', '--count', '0', '--detach', '--timeout', '5s', '--', 'true']
     return (await cluster.tutti(cedar, argv)).code === 0 ? true : null
   })
-  again(birch)
+  restart(birch)
   await birch.ready(AbortSignal.timeout(30_000))
 })
 
-test('a log that is gone is fetched again, also through a member that is named', async ({ cluster }) => {
+test('a missing log is repaired through the member that --join names', async ({ cluster }) => {
   const [ash, , cedar] = cluster.nodes as [DemoNode, DemoNode, DemoNode]
   const { nodeId } = await clientOf(cedar).status()
   await until('all three to vote', 30_000, async () =>
     (await clientOf(ash).raft())[0]?.voters.length === 3 ? true : null,
   )
   cedar.kill()
-  await until('it to be gone', 10_000, () => (cedar.hasEnded() ? true : null))
+  await until('the node to exit', 10_000, () => (cedar.hasEnded() ? true : null))
   for (const name of ['raft.db', 'raft.db-wal', 'addresses.json'])
     rmSync(join(cedar.directory, name), { force: true })
   const alone = await repair(cluster, cedar)
@@ -118,11 +120,11 @@ test('a log that is gone is fetched again, also through a member that is named',
   const done = await repair(cluster, cedar, '--join', node.peerAddress, '--token', token)
   assert.is(done.code, 0, done.stderr)
   assert.match(done.stderr, /found: the log is gone/)
-  again(cedar)
-  await wholeAgain(cluster, cedar, nodeId)
+  restart(cedar)
+  await untilRejoined(cluster, cedar, nodeId)
 })
 
-test('a voter of which nothing is left but its key is not let in with an empty log, and is repaired', async context => {
+test('a voter that lost everything but its key cannot rejoin with an empty log, but can be repaired', async context => {
   const { cluster } = context
   const [ash, , cedar] = cluster.nodes as [DemoNode, DemoNode, DemoNode]
   const { nodeId } = await clientOf(cedar).status()
@@ -140,8 +142,8 @@ test('a voter of which nothing is left but its key is not let in with an empty l
   assert.match(String((refused as { why?: string }).why), /already a member, but its Raft log is missing/)
   const done = await repair(cluster, cedar, '--join', node.peerAddress, '--token', token)
   assert.is(done.code, 0, done.stderr)
-  again(cedar)
-  await wholeAgain(cluster, cedar, nodeId)
+  restart(cedar)
+  await untilRejoined(cluster, cedar, nodeId)
 })
 
 test.run()

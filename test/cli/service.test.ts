@@ -1,4 +1,4 @@
-/** The unit file of the package, carried out as systemd does it: the node restarts, and its pods run on. */
+/** Runs the package's unit file as systemd would: the daemon restarts, and its pods keep running. */
 import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -13,7 +13,7 @@ import { until } from '../harness/run-command.ts'
 const fileOf = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url))
 const WITHIN_MS = 30_000
 
-test('pods run on while their node is restarted', async () => {
+test('pods keep running while the systemd service restarts', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tutti-service-'))
   symlinkSync(fileOf('cli/bin.mjs'), join(directory, 'tutti'))
   const data = join(directory, 'data')
@@ -25,7 +25,7 @@ test('pods run on while their node is restarted', async () => {
   const target = { addresses: [`unix:${join(data, 'tutti.sock')}`], token: null }
   const client = () => new Client({ target, node: null, signal: AbortSignal.timeout(WITHIN_MS) })
   const isReady = async () => ((await client().status()).hasQuorum ? true : null)
-  const isUp = () => until('the node to answer', WITHIN_MS, () => isReady().catch(() => null))
+  const isUp = () => until('the node to respond', WITHIN_MS, () => isReady().catch(() => null))
   const podOf = () =>
     until('the pod to run', WITHIN_MS, async () => {
       const [pod] = await client().pods()
@@ -38,7 +38,7 @@ test('pods run on while their node is restarted', async () => {
     await client().apply({ spec: { name: 'web', pod: { containers: [container] } } })
     const before = await podOf()
     assert.is(await service.stop(), 0)
-    assert.ok(service.members().length > 0, 'the pod outlives the node program')
+    assert.ok(service.members().length > 0, 'the pod outlives the daemon')
     service.start()
     await isUp()
     const after = await podOf()

@@ -1,4 +1,5 @@
-/** Work in containers through the command line, from a node that does not run the pod. */
+/** exec, attach, cp and logs through the CLI, from a node that does not run the pod. */
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -27,7 +28,7 @@ test.before(async () => {
 })
 test.after(() => cluster.stop())
 
-test('exec runs a command in a pod of another node, with its output, errors and exit code apart', async () => {
+test('exec runs a command in a pod on another node, with separate stdout, stderr and exit code', async () => {
   for (const pod of ['web.1', 'web.2']) {
     const done = await cluster.tutti(cluster.node(0), [
       'exec',
@@ -42,7 +43,7 @@ test('exec runs a command in a pod of another node, with its output, errors and 
   }
 })
 
-test('exec passes on input of any size and its end, and flags of the command stay its own', async () => {
+test("exec forwards large input and its EOF, and does not parse the command's flags", async () => {
   const input = 'line\n'.repeat(400_000)
   const { stdout } = await cluster.tutti(cluster.node(0), ['exec', '-i', 'web.2', 'wc', '-c'], input)
   assert.is(stdout.trim(), String(input.length))
@@ -50,7 +51,7 @@ test('exec passes on input of any size and its end, and flags of the command sta
   assert.match(help.stdout, /Usage: ls/)
 })
 
-test('a missing command, pod or container is named, and exec without a command says how', async () => {
+test('exec reports a missing command, pod or container', async () => {
   const ask = (...words: string[]) => cluster.tutti(cluster.node(0), ['exec', ...words])
   assert.is((await ask('web.1', 'no-such-program')).code, 127)
   assert.match((await ask('web.7', 'ls')).stderr, /there is no "web.7"/)
@@ -58,12 +59,12 @@ test('a missing command, pod or container is named, and exec without a command s
   assert.match((await ask('web.1')).stderr, /requires a command/)
 })
 
-test('a client that leaves a container leaves no process, connection or file on any node', async () => {
+test('a client that disconnects from a session leaks no process or file descriptor on any node', async () => {
   const nodes = [cluster.node(0), cluster.node(1)]
   const pids = nodes.map(({ pid }) => pid)
   const openFiles = () => pids.map(pid => readdirSync(`/proc/${pid}/fd`).length)
-  const door = { socketPath: nodes[0]!.connection.replace('unix:', '') }
-  // It ends with its input.
+  const endpoint = { socketPath: nodes[0]!.connection.replace('unix:', '') }
+  // This command exits when its stdin closes.
   const command = ['grep', `left-by-${process.pid}`]
   const before = openFiles()
   const ask = async (path: string, body: object, upgrade: string | null): Promise<void> => {
@@ -73,35 +74,35 @@ test('a client that leaves a container leaves no process, connection or file on 
     }
     const request = { method: 'POST', path, headers, body: Buffer.from(JSON.stringify(body)) }
     for (const moment of ['after the request', 'after the head of the reply'] as const)
-      await disconnect(door, request, { moment, way: 'end', restMs: 100 })
+      await disconnect(endpoint, request, { moment, way: 'end', restMs: 100 })
   }
   for (const pod of ['web.1', 'web.2']) {
     await ask(`/tutti/v1/exec/${pod}`, { command }, SESSION_PROTOCOL)
     for (const upgrade of ['tcp', null]) {
       await ask(`/containers/${pod}/attach?stream=1&stdout=1`, {}, upgrade)
       const exec = { Cmd: command, AttachStdin: true, AttachStdout: true }
-      const made = await askOnce(door, `/containers/${pod}/exec`, { method: 'POST', body: exec })
-      await ask(`/exec/${made.json<{ readonly Id: string }>().Id}/start`, {}, upgrade)
+      const created = await askOnce(endpoint, `/containers/${pod}/exec`, { method: 'POST', body: exec })
+      await ask(`/exec/${created.json<{ readonly Id: string }>().Id}/start`, {}, upgrade)
     }
   }
-  await until('nothing is left', 20_000, () => {
+  await until('all processes and file descriptors to be released', 20_000, () => {
     const isRunning = attempt('pgrep', ['--full', `^${command.join(' ')}`])
     return !isRunning && openFiles().every((count, at) => count <= before[at]!) ? true : null
   })
   assert.equal(
     nodes.map(({ pid }) => pid),
     pids,
-    'the nodes run on',
+    'the nodes keep running',
   )
 })
 
-test('debug is refused where there is no engine, with what to do instead', async () => {
+test('debug is rejected on a node without an engine, with an alternative', async () => {
   const refused = await cluster.tutti(cluster.node(0), ['debug', 'web.2'])
   assert.is(refused.code, 2)
   assert.match(refused.stderr, /no container can be started beside web\.2[\s\S]*exec -it web\.2 sh/)
 })
 
-test('cp copies files and folders in both directions, and - stands for a tar', async () => {
+test('cp copies files and directories in both directions, and - means a tar stream', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-cp-'))
   const copy = async (...words: string[]) => cluster.tutti(cluster.node(0), ['cp', ...words])
   try {
@@ -119,7 +120,7 @@ test('cp copies files and folders in both directions, and - stands for a tar', a
   }
 })
 
-test('logs -f goes on from pod to pod, and each line of each comes once, in order', async () => {
+test('logs -f follows replacement pods, and prints each line once and in order', async () => {
   const node = cluster.node(0)
   const count = 'i=0; while :; do echo $TUTTI_POD_ID line $i; i=$((i + 1)); sleep 0.02; done'
   const words = ['run', '--name', 'ticker', '--count', '2', '--', 'sh', '-c', count]
@@ -133,7 +134,7 @@ test('logs -f goes on from pod to pod, and each line of each comes once, in orde
   try {
     await until('two pods', 20_000, () => (pods().size === 2 ? true : null))
     assert.is((await cluster.tutti(node, ['restart', 'ticker'])).code, 0)
-    await until('the next two', 20_000, () => (pods().size === 4 ? true : null))
+    await until('the two replacement pods', 20_000, () => (pods().size === 4 ? true : null))
   } finally {
     follower.kill('SIGINT')
     await once(follower, 'exit')
@@ -146,7 +147,7 @@ test('logs -f goes on from pod to pod, and each line of each comes once, in orde
     )
 })
 
-test('exec -it gives a terminal that knows the size of the window, and ends with the exit code', async () => {
+test('exec -it allocates a TTY of the window size, and returns the exit code', async () => {
   const node = cluster.node(0)
   const tmux = Tmux.start(['sh', '-c', `${process.execPath} ${LAUNCHER} exec -it web.2 sh; echo ended: $?`], {
     PATH: process.env.PATH ?? '',

@@ -1,4 +1,4 @@
-/** Shares of the cluster through the command line and the real API. */
+/** Fair sharing and quotas through the CLI and the real API. */
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -25,41 +25,41 @@ const open = async (count = 2): Promise<(...argv: string[]) => Promise<CliResult
   return (...argv) => tutti(join(directory, 'ash.sock'), argv)
 }
 
-const listed = async (ask: Awaited<ReturnType<typeof open>>): Promise<readonly ShareView[]> =>
-  JSON.parse((await ask('shares', '-o', 'json')).out).items
+const listed = async (cli: Awaited<ReturnType<typeof open>>): Promise<readonly ShareView[]> =>
+  JSON.parse((await cli('shares', '-o', 'json')).out).items
 
-test('a namespace with settings has a share of its own, until they are removed', async () => {
-  const ask = await open()
-  const [all, ...none] = await listed(ask)
+test('a namespace has its own share until its settings are removed', async () => {
+  const cli = await open()
+  const [all, ...none] = await listed(cli)
   assert.equal([all?.tenant, all?.used.cpuMillis, all?.fairShare, none], ['default', 3_000, 1, []])
 
-  const set = await ask('shares', 'set', 'prod', '--weight', '3', '--guarantee', 'cpu=1,memory=1GiB')
+  const set = await cli('shares', 'set', 'prod', '--weight', '3', '--guarantee', 'cpu=1,memory=1GiB')
   assert.is(set.code, 0, set.err)
-  const limited = await ask('shares', 'set', 'prod', '--limit', 'cpu=6')
+  const limited = await cli('shares', 'set', 'prod', '--limit', 'cpu=6')
   assert.is(limited.code, 0, limited.err)
-  const [rest, prod] = await listed(ask)
+  const [rest, prod] = await listed(cli)
   assert.equal([rest?.used.cpuMillis, rest?.weight], [1_000, 1])
   assert.equal(
     [prod?.tenant, prod?.used.cpuMillis, prod?.weight, prod?.guarantee, prod?.limit],
     ['prod', 2_000, 3, { cpuMillis: 1_000, memoryBytes: 2 ** 30 }, { cpuMillis: 6_000 }],
   )
-  const table = await ask('shares')
+  const table = await cli('shares')
   assert.match(table.out, /NAMESPACE +SHARE +MAY HAVE/)
 
-  assert.is((await ask('shares', 'remove', 'prod')).code, 0)
-  assert.equal((await listed(ask)).length, 1)
+  assert.is((await cli('shares', 'remove', 'prod')).code, 0)
+  assert.equal((await listed(cli)).length, 1)
 })
 
-test('explain says who has the room that a pod waits for', async () => {
-  const ask = await open(9)
-  assert.is((await ask('shares', 'set', 'prod', '--weight', '3')).code, 0)
-  const { out } = await ask('explain', 'prod/web')
+test('explain shows which tenants use the capacity that a pending pod needs', async () => {
+  const cli = await open(9)
+  assert.is((await cli('shares', 'set', 'prod', '--weight', '3')).code, 0)
+  const { out } = await cli('explain', 'prod/web')
   assert.match(out, /The cluster is shared: prod \d+ % \(may have 75 %\), default \d+ % \(may have 25 %\)\./)
-  assert.not.match((await ask('explain', 'prod/web.1')).out, /is shared/, 'it has its pod')
+  assert.not.match((await cli('explain', 'prod/web.1')).out, /is shared/, 'a scheduled pod gets no such note')
 })
 
-test('a mistake is explained', async () => {
-  const ask = await open()
+test('invalid share settings are rejected with the reason', async () => {
+  const cli = await open()
   for (const [words, expected] of [
     [['set', 'prod'], /nothing to change/],
     [['set', 'prod', '--weight', '0'], /above 0/],
@@ -70,11 +70,11 @@ test('a mistake is explained', async () => {
     [['set', 'two words', '--weight', '2'], /neither a namespace nor a role/],
     [['remove', 'prod'], /prod has no settings of its own/],
   ] as const) {
-    const { code, err } = await ask('shares', ...words)
+    const { code, err } = await cli('shares', ...words)
     assert.is.not(code, 0, words.join(' '))
     assert.match(err, expected)
   }
-  const forced = await ask('shares', 'set', 'prod', '--guarantee', 'cpu=4000', '--force')
+  const forced = await cli('shares', 'set', 'prod', '--guarantee', 'cpu=4000', '--force')
   assert.is(forced.code, 0, forced.err)
 })
 

@@ -1,4 +1,4 @@
-/** The shell in a real terminal: prompt, completion, history, following and coming back. */
+/** `tutti shell` in a real terminal: prompt, completion, history and interrupted commands. */
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
@@ -32,14 +32,14 @@ test.after.each(async context => {
   await context.api.stop()
 })
 
-test('it greets with the cluster and the node, with a star on the leader', async ({ terminal }) => {
+test('the greeting names the cluster and the node, with a star on the leader', async ({ terminal }) => {
   assert.match(
     terminal.screen(),
     /tutti shell · cluster ash-quartet · you are viewing through birch\* \(leader\)/,
   )
 })
 
-test('Tab completes verbs, flags and live names', async ({ api, terminal }) => {
+test('Tab completes commands, flags and live names', async ({ api, terminal }) => {
   terminal.type('sca')
   terminal.press('Tab')
   await terminal.see(/birch\*> scale$/)
@@ -55,7 +55,9 @@ test('Tab completes verbs, flags and live names', async ({ api, terminal }) => {
   await terminal.see(/birch\*> drain cedar$/)
 })
 
-test('a verb that takes the whole terminal gets its keys alone, and gives it back', async ({ terminal }) => {
+test('a full-screen command receives all keys, and restores the prompt when it exits', async ({
+  terminal,
+}) => {
   terminal.enter('top')
   await terminal.see(/by cpu/)
   terminal.type('mq')
@@ -64,14 +66,14 @@ test('a verb that takes the whole terminal gets its keys alone, and gives it bac
   await terminal.see(/web\.1\nweb\.2/)
 })
 
-test('verbs run here, one after the other, and Up brings the last one back', async ({ terminal }) => {
+test('commands run in the shell, and Up recalls the last one', async ({ terminal }) => {
   terminal.enter('nodes -q')
   await terminal.see(/^ash\nbirch\ncedar\nbirch\*>$/m)
   terminal.press('Up')
   await terminal.see(/birch\*> nodes -q$/)
 })
 
-test('a line typed before the prompt is there runs, and is remembered', async ({ api }) => {
+test('a line typed before the first prompt runs, and enters the history', async ({ api }) => {
   const early = open(api)
   try {
     early.enter('nodes -q')
@@ -83,7 +85,7 @@ test('a line typed before the prompt is there runs, and is remembered', async ({
   }
 })
 
-test('logs -f ends with Ctrl-C and the shell lives on', async ({ api, terminal }) => {
+test('Ctrl-C stops logs -f but not the shell', async ({ api, terminal }) => {
   terminal.enter('logs -f web')
   await terminal.see(/web\.2@birch │ hello from two/)
   api.push(log(3, 'and \u001b]0;owned\u0007 later'))
@@ -97,7 +99,7 @@ test('logs -f ends with Ctrl-C and the shell lives on', async ({ api, terminal }
   assert.not.ok(terminal.hasEnded())
 })
 
-test('Ctrl-C on a line clears it, as often as one likes', async ({ terminal }) => {
+test('repeated Ctrl-C clears the line and never exits the shell', async ({ terminal }) => {
   terminal.type('rm web')
   terminal.press('C-c', 'C-c', 'C-c')
   await terminal.see(/\^C\nbirch\*>$/)
@@ -106,14 +108,14 @@ test('Ctrl-C on a line clears it, as often as one likes', async ({ terminal }) =
   await terminal.see(/cedar/)
 })
 
-test('.actors draws the tree, .help tells what there is', async ({ terminal }) => {
+test('.actors prints the actor tree, and .help lists the dot commands', async ({ terminal }) => {
   terminal.enter('.actors')
   await terminal.see(/agent\s+0\/1024\s+12[\s\S]*└─ web\.2/)
   terminal.enter('.help')
   await terminal.see(/\.watch SECONDS COMMAND/)
 })
 
-test('.on looks through another node, and guesses a mistyped one', async ({ api, terminal }) => {
+test('.on switches to another node, and suggests a name for a typo', async ({ api, terminal }) => {
   terminal.enter('.on ceder')
   await terminal.see(/why: did you mean cedar\?/)
   terminal.enter('.on cedar')
@@ -131,7 +133,7 @@ test('.on looks through another node, and guesses a mistyped one', async ({ api,
   await terminal.see(/birch\*>$/)
 })
 
-test('.watch repeats until Ctrl-C, .timing tells how long', async ({ terminal }) => {
+test('.watch repeats until Ctrl-C, and .timing reports on each command', async ({ terminal }) => {
   terminal.enter('.timing')
   await terminal.see(/timing is on/)
   terminal.enter('.watch 0.1 nodes -q')
@@ -141,7 +143,7 @@ test('.watch repeats until Ctrl-C, .timing tells how long', async ({ terminal })
   assert.match(terminal.screen(), /exit 0/)
 })
 
-test('mistakes are told and cost nothing', async ({ terminal }) => {
+test('errors are printed and do not exit the shell', async ({ terminal }) => {
   terminal.enter('scael web=3')
   await terminal.see(/did you mean "scale"/)
   terminal.enter(`run 'open`)
@@ -151,7 +153,10 @@ test('mistakes are told and cost nothing', async ({ terminal }) => {
   assert.not.ok(terminal.hasEnded())
 })
 
-test('Ctrl-D leaves; history is kept without secrets, for the owner alone', async ({ api, terminal }) => {
+test('Ctrl-D exits, and the history is saved without secrets in a private file', async ({
+  api,
+  terminal,
+}) => {
   terminal.enter('nodes -q')
   await terminal.see(/cedar\nbirch\*>$/)
   terminal.enter(' jobs')

@@ -1,4 +1,4 @@
-/** What containers and nodes use: tables, JSON, and the live view in a real terminal. */
+/** Resource usage of containers and nodes: tables, JSON, and the live view in a real terminal. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ContainerStatsView } from '../../node/dialects/native/schema/stats.ts'
@@ -51,9 +51,7 @@ test.before.each(async context => {
 })
 test.after.each(({ api }) => api.stop())
 
-test('stats is a table like that of docker, sorted by name, once where there is no terminal', async ({
-  api,
-}) => {
+test("without a TTY, stats prints one table like Docker's, sorted by name", async ({ api }) => {
   const { out, code } = await tutti(api.socket, ['stats', 'web'])
   assert.is(code, 0)
   assert.equal(
@@ -71,13 +69,13 @@ test('stats is a table like that of docker, sorted by name, once where there is 
   assert.equal(items.length, 3)
 })
 
-test('top is plain text where there is no terminal', async ({ api }) => {
+test('without a TTY, top prints plain text', async ({ api }) => {
   const { out } = await tutti(api.socket, ['top', '--sort', 'memory'])
   assert.match(out, /^NODE.*\nash +2 +150\.0% \/ 400\.0% +1G \/ 8G.*\n\nNAME.*\nweb\.2\/main/)
   assert.is((await tutti(api.socket, ['top', '-q'])).out.split('\n')[0], 'ash')
 })
 
-test('top follows the figures, sorts by a key, and gives the terminal back however it ends', async ({
+test('top refreshes, sorts on a key press, and restores the terminal on q and on SIGTERM', async ({
   api,
 }) => {
   const tmux = Tmux.start(

@@ -42,11 +42,14 @@ story.before(async context => {
 story.after(({ cluster }) => cluster?.stop())
 
 story(
-  'a volume is listed with its node, size and pods, and is not removed while one uses it',
+  'a volume is listed with its node, size and pods, and cannot be removed while in use',
   async context => {
     const volume = await volumeIn(context)
     assert.equal([volume.users, volume.movingTo, volume.shared], [['db.1'], null, false])
-    assert.ok(volume.node !== null && filesOn(context, volume.node).includes('visits'), 'the files are there')
+    assert.ok(
+      volume.node !== null && filesOn(context, volume.node).includes('visits'),
+      'the files exist on its node',
+    )
     assert.ok((volume.bytes ?? 0) > 0, 'its size is known')
     const refused = await tutti(context, 'volume', 'rm', '--yes', 'data')
     assert.is(refused.code, 4)
@@ -54,7 +57,7 @@ story(
   },
 )
 
-story('a volume moves with its files and its pods, and the old copy goes', async context => {
+story('a volume moves with its files and its pods, and the old copy is deleted', async context => {
   const { node: from } = await volumeIn(context)
   const to = ['ash', 'birch', 'cedar'].find(name => name !== from) as string
   const moved = await tutti(context, 'volume', 'move', 'data', to)
@@ -63,39 +66,36 @@ story('a volume moves with its files and its pods, and the old copy goes', async
     const { stdout } = await tutti(context, 'exec', 'db.1', 'cat', 'data/visits')
     return stdout === `${from}\n${to}\n` ? true : null
   })
-  await until('the end of the old copy', WITHIN_MS, async () =>
+  await until('the old copy to be deleted', WITHIN_MS, async () =>
     filesOn(context, from ?? '').length === 0 ? true : null,
   )
 })
 
-story(
-  'a node that ends during the move leaves the files where they were, and the move goes on later',
-  async context => {
-    const { cluster } = context
-    const { node: from } = await volumeIn(context)
-    const target = cluster.nodes.find(({ name }) => name !== from && name !== 'ash')
-    assert.ok(target)
-    const before = filesOn(context, from ?? '')
-    assert.is((await tutti(context, 'volume', 'move', '--detach', 'data', target!.name)).code, 0)
-    target!.kill()
-    assert.equal(filesOn(context, from ?? ''), before)
-    cluster.restart(target!)
-    await until('the move', WITHIN_MS, async () => {
-      const { node, movingTo } = await volumeIn(context)
-      return node === target!.name && movingTo === null ? true : null
-    })
-    assert.equal(filesOn(context, target!.name), before)
-  },
-)
+story('a move whose target node is killed keeps the source files, and resumes later', async context => {
+  const { cluster } = context
+  const { node: from } = await volumeIn(context)
+  const target = cluster.nodes.find(({ name }) => name !== from && name !== 'ash')
+  assert.ok(target)
+  const before = filesOn(context, from ?? '')
+  assert.is((await tutti(context, 'volume', 'move', '--detach', 'data', target!.name)).code, 0)
+  target!.kill()
+  assert.equal(filesOn(context, from ?? ''), before)
+  cluster.restart(target!)
+  await until('the move to complete', WITHIN_MS, async () => {
+    const { node, movingTo } = await volumeIn(context)
+    return node === target!.name && movingTo === null ? true : null
+  })
+  assert.equal(filesOn(context, target!.name), before)
+})
 
-story('removed volumes take their files along', async context => {
+story('removing a volume requires confirmation, and deletes its files', async context => {
   assert.is((await tutti(context, 'rm', 'db')).code, 0)
   const { node } = await volumeIn(context)
-  await until('the end of its pod', WITHIN_MS, async () =>
+  await until('the pod to stop', WITHIN_MS, async () =>
     (await volumeIn(context)).users.length === 0 ? true : null,
   )
-  const unasked = await tutti(context, 'volume', 'rm', 'data')
-  assert.equal([unasked.code, filesOn(context, node ?? '').length], [2, 1])
+  const unconfirmed = await tutti(context, 'volume', 'rm', 'data')
+  assert.equal([unconfirmed.code, filesOn(context, node ?? '').length], [2, 1])
   assert.is((await tutti(context, 'volume', 'rm', '--yes', 'data')).code, 0)
   assert.equal(filesOn(context, node ?? ''), [])
   assert.match((await tutti(context, 'volume', 'ls')).stderr, /no volumes/)

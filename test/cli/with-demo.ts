@@ -1,4 +1,4 @@
-/** Runs `tutti demo` as a new user does, until its sample is healthy; Ctrl-C must leave nothing of it. */
+/** Runs `tutti demo` as a new user does, until its sample is healthy, and checks that Ctrl-C cleans up everything. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { connect } from 'node:net'
@@ -13,16 +13,16 @@ export type DemoCommand = {
   readonly args: readonly string[]
   readonly directory: string
   readonly env?: NodeJS.ProcessEnv
-  /** The user and the group that it runs as; this process's own when not said. */
+  /** The uid and gid to run as. Defaults to those of this process. */
   readonly id?: number
 }
 
 export type Demo = {
-  /** Where its nodes keep their files. */
+  /** The parent of the nodes' data directories. */
   readonly directory: string
   readonly urls: readonly string[]
   readonly said: string
-  /** The process of a node; throws when it doesn't run. */
+  /** Returns the pid of a node's daemon. Throws if it is not running. */
   pidOf(node: string): number
 }
 
@@ -34,12 +34,12 @@ const start = (command: DemoCommand): { readonly child: ChildProcess; readonly s
     env,
     ...(id === undefined ? {} : { uid: id, gid: id }),
   })
-  let output = ''
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', chunk => (output += chunk))
-  return { child, said: () => output }
+  let text = ''
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', chunk => (text += chunk))
+  return { child, said: () => text }
 }
 
-/** Processes that work below the folder or name it on their command line. */
+/** Returns the processes whose working directory or command line is in the directory. */
 const processesOf = (directory: string): number[] =>
   readdirSync('/proc')
     .filter(name => /^\d+$/.test(name))
@@ -73,10 +73,7 @@ const pidIn = (directory: string, node: string): number => {
   return pid
 }
 
-export const withDemo = async (
-  command: DemoCommand,
-  meanwhile: (demo: Demo) => Promise<void>,
-): Promise<void> => {
+export const withDemo = async (command: DemoCommand, body: (demo: Demo) => Promise<void>): Promise<void> => {
   const { child, said } = start(command)
   const ended = new Promise<number | null>(resolve => child.once('exit', resolve))
   try {
@@ -84,19 +81,19 @@ export const withDemo = async (
       'the sample to be healthy',
       HEALTHY_WITHIN_MS,
       () => {
-        if (child.exitCode !== null) throw new Error(`the demo ended: ${said()}`)
+        if (child.exitCode !== null) throw new Error(`the demo exited: ${said()}`)
         return /Ctrl-C stops everything/.test(said()) ? true : null
       },
       said,
     )
     const directory = /unix:(\S+)\/ash\/tutti\.sock/.exec(said())?.[1] as string
-    // Not that of the dashboard, which has a path.
+    // Skips the dashboard's URL, which has a path.
     const urls = [...new Set(said().match(/http:\/\/127\.0\.0\.\d:\d+(?![\d/])/g))]
     assert.match(said(), /web {4}3\/3 healthy/)
     assert.is(urls.length, 4, `the service and its pods: ${said()}`)
-    await meanwhile({ directory, urls, said: said(), pidOf: node => pidIn(directory, node) })
+    await body({ directory, urls, said: said(), pidOf: node => pidIn(directory, node) })
     child.kill('SIGINT')
-    await until('the demo to end', GONE_WITHIN_MS, () => (child.exitCode === null ? null : true), said)
+    await until('the demo to exit', GONE_WITHIN_MS, () => (child.exitCode === null ? null : true), said)
     assert.is(await ended, 0, said())
     assert.is(existsSync(directory), false, 'its files are gone')
     assert.equal(processesOf(directory), [], 'its processes are gone')

@@ -1,4 +1,4 @@
-/** Verbs that write, against a fake node: what is sent, what is said, and the exit codes. */
+/** Write commands against a fake node: requests, output and exit codes. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { FakeApi } from '../harness/api/fake-api.ts'
@@ -17,7 +17,7 @@ test.after.each(async context => {
 
 const IMAGE_CHECK = { 'tutti.healthcheck': 'image' }
 
-test('run sends the workload with a request id, waits, and says where it runs', async ({ api }) => {
+test('run sends the workload with a request id, waits, and prints its nodes', async ({ api }) => {
   const { code, out, err } = await tutti(api.socket, ['run', '--name', 'web', '--count', '3', 'nginx:1.27'])
   assert.is(code, 0, err)
   assert.is(out, '')
@@ -30,7 +30,7 @@ test('run sends the workload with a request id, waits, and says where it runs', 
   assert.match(write?.requestId ?? '', /^[0-9a-f-]{36}$/)
 })
 
-test('run --dry-run and --check-index are passed on, and nothing is waited for', async ({ api }) => {
+test('run sends --dry-run and --check-index, and does not wait', async ({ api }) => {
   api.workloads = []
   const { code } = await tutti(api.socket, ['run', '--name', 'x', '--dry-run', '--check-index', '7', 'img'])
   assert.is(code, 0)
@@ -41,7 +41,7 @@ test('run --dry-run and --check-index are passed on, and nothing is waited for',
   })
 })
 
-test('where no node has a container engine, the error names the cure', async ({ api }) => {
+test('when no node has a container engine, the error suggests installing one', async ({ api }) => {
   api.pods = []
   const pending = [{ slot: 1, reason: 'no node fits: 3 nodes cannot run images' }]
   api.workloads = [workload('web', 1, { isConverged: false, running: 0, healthy: 0, pending })]
@@ -50,7 +50,7 @@ test('where no node has a container engine, the error names the cure', async ({ 
   assert.match(err, /try: install Docker or Podman on a node/)
 })
 
-test('when nothing fits, run ends with 7 and the reason', async ({ api }) => {
+test('when no node fits, run exits with 7 and the reason', async ({ api }) => {
   api.pods = []
   api.nodes = api.nodes.map(node => ({ ...node, runtime: 'docker' }))
   const reason = 'no node fits: 3 nodes lack zone==moon'
@@ -73,7 +73,7 @@ test('when nothing fits, run ends with 7 and the reason', async ({ api }) => {
   )
 })
 
-test('when a pod fails, run ends with 8 and the reason', async ({ api }) => {
+test('when a pod fails, run exits with 8 and the reason', async ({ api }) => {
   api.pods = [pod(1, { state: 'failed', health: 'none', reason: 'image nginx:9 not found' })]
   api.workloads = [workload('web', 1, { isConverged: false, healthy: 0 })]
   const { code, err } = await tutti(api.socket, ['run', '--name', 'web', 'nginx:9'])
@@ -82,7 +82,7 @@ test('when a pod fails, run ends with 8 and the reason', async ({ api }) => {
   assert.match(err, /code: E_DEPLOY_FAILED/)
 })
 
-test('after a failed update the way back is suggested, not the end of what still runs', async ({ api }) => {
+test('after a failed update the hint suggests a rollback, not removing the running pods', async ({ api }) => {
   api.pods = [pod(1, { generation: 2, failures: 3, reason: 'exited with code 1' }), pod(2), pod(3)]
   api.workloads = [workload('web', 3, { generation: 2, isConverged: false, previous: 1 })]
   const { code, err } = await tutti(api.socket, ['restart', 'web'])
@@ -97,9 +97,7 @@ test('a pod that keeps restarting is a failed deploy', async ({ api }) => {
   assert.is((await tutti(api.socket, ['run', '--name', 'web', '--', 'false'])).code, 8)
 })
 
-test('a first start is waited for as long as the cluster expects something of the next try', async ({
-  api,
-}) => {
+test('run waits through restarts of a new pod until the cluster gives up on it', async ({ api }) => {
   const restarting = {
     state: 'starting',
     health: 'unknown',
@@ -126,7 +124,7 @@ test('a command that can never be started is a failed deploy', async ({ api }) =
   assert.is((await tutti(api.socket, ['run', '--name', 'web', '--', '/no/such'])).code, 8)
 })
 
-test('an update is waited for until its last pod has stayed up, and ends with 8 when it does not', async ({
+test('an update waits until its last pod is available, and exits with 8 if it crash-loops', async ({
   api,
 }) => {
   api.pods = [pod(1, { health: 'none', generation: 2 })]
@@ -150,7 +148,7 @@ test('a pod without a health check is running, and never called healthy', async 
   assert.match(err, /✔ web 1\/1 running/)
 })
 
-test('--timeout ends with 124 and tells how far it came', async ({ api }) => {
+test('--timeout exits with 124 and reports the progress', async ({ api }) => {
   api.pods = [pod(1, { state: 'starting', health: 'starting' })]
   api.workloads = [workload('web', 3, { isConverged: false, healthy: 0 })]
   const { code, err } = await tutti(api.socket, ['run', '--name', 'web', '--timeout', '400ms', 'nginx'])
@@ -158,7 +156,7 @@ test('--timeout ends with 124 and tells how far it came', async ({ api }) => {
   assert.match(err, /web is not ready yet: 0 of 3 ready/)
 })
 
-test('Ctrl-C detaches and tells how to look again', async ({ api }) => {
+test('Ctrl-C detaches, and prints how to watch the workload', async ({ api }) => {
   api.pods = [pod(1, { state: 'starting', health: 'starting' })]
   api.workloads = [workload('web', 3, { isConverged: false, healthy: 0 })]
   const controller = new AbortController()
@@ -200,7 +198,7 @@ test('apply reads stdin and sends each document', async ({ api }) => {
   )
 })
 
-test('apply refuses two workloads of one name, in one file or in two, with both lines', async ({ api }) => {
+test('apply rejects two workloads with the same name, and gives both positions', async ({ api }) => {
   const input = `${FILE}---\n${FILE}`
   const { code, err } = await tutti(api.socket, ['apply', '-f', '-'], { input })
   assert.is(code, 2)
@@ -208,7 +206,7 @@ test('apply refuses two workloads of one name, in one file or in two, with both 
   assert.is(api.asked.length, 0)
 })
 
-test('apply refuses a wrong file with its place before it sends anything', async ({ api }) => {
+test('apply rejects an invalid file with the position before it sends anything', async ({ api }) => {
   const { code, err } = await tutti(api.socket, ['apply', '-f', '-'], {
     input: FILE.replace('image', 'imagee'),
   })
@@ -224,7 +222,7 @@ test('apply refuses a wrong file with its place before it sends anything', async
   assert.match(endless.err, /\/dev\/zero is larger than 1048576 bytes/)
 })
 
-test('what was written never looks undone, though another node answers that has not heard of it', async ({
+test('read-your-writes: a stale response after a write is followed by a linearizable read', async ({
   api,
 }) => {
   api.nodes = api.nodes.map(node => ({ ...node, pods: 0 }))
@@ -241,7 +239,7 @@ test('what was written never looks undone, though another node answers that has 
   )
 })
 
-test('a drain names what holds it', async ({ api }) => {
+test('drain reports the pods that block it', async ({ api }) => {
   const reason = 'no node fits: 1 node is drained'
   api.pods = [
     pod(1),
@@ -288,7 +286,7 @@ test('scale, stop, restart, rm, drain, activate, voters, zone-loss and region-lo
   assert.is(await sent('leave'), 'POST leave {}')
 })
 
-test('a dead node is removed without a question, whatever it was; whether one lives is for the node to judge', async ({
+test('removing a node needs no confirmation, and the server rejects it if the node is alive', async ({
   api,
 }) => {
   api.status = { ...api.status, toleratesCount: 0 }
@@ -307,7 +305,7 @@ test('a dead node is removed without a question, whatever it was; whether one li
   assert.match(refused.err, /try: on ash: tutti leave/)
 })
 
-test('leaving as the last voter that counts asks first', async ({ api }) => {
+test('leave requires confirmation when the cluster tolerates no failure', async ({ api }) => {
   api.status = { ...api.status, toleratesCount: 0 }
   assert.is((await tutti(api.socket, ['leave'])).code, 2)
   assert.is(api.writes.length, 0)
@@ -315,7 +313,7 @@ test('leaving as the last voter that counts asks first', async ({ api }) => {
 })
 
 test('token create prints the line to paste on stdout, -q the token alone', async ({ api }) => {
-  const made = await tutti(api.socket, [
+  const created = await tutti(api.socket, [
     'token',
     'create',
     '--uses',
@@ -325,7 +323,7 @@ test('token create prints the line to paste on stdout, -q the token alone', asyn
     '--label',
     'zone=eu',
   ])
-  assert.is(made.out.trim(), `TUTTI_TOKEN=${TOKEN} tutti start --join 10.0.0.11:7701`)
+  assert.is(created.out.trim(), `TUTTI_TOKEN=${TOKEN} tutti start --join 10.0.0.11:7701`)
   assert.equal(api.writes[0]?.body, { kind: 'join', uses: 5, ttlMs: 86_400_000, labels: { zone: 'eu' } })
   assert.is((await tutti(api.socket, ['token', 'create', '-q'])).out, `${TOKEN}\n`)
   assert.is((await tutti(api.socket, ['token', 'create', '--kind', 'join', '--role', 'admin'])).code, 2)
@@ -333,7 +331,7 @@ test('token create prints the line to paste on stdout, -q the token alone', asyn
   assert.equal(api.writes.at(-1)?.body, { kind: 'api', role: 'viewer', uses: null })
 })
 
-test('what the node refuses keeps its words, its code and its exit code', async ({ api }) => {
+test('an API error keeps its message and code, and sets the exit code', async ({ api }) => {
   api.refusal = {
     code: 'E_NO_QUORUM',
     message: '1 of 3 voters reachable',
@@ -352,7 +350,9 @@ test('what the node refuses keeps its words, its code and its exit code', async 
   assert.is((await tutti(api.socket, ['scale', 'nothing=1', '-d'])).code, 4)
 })
 
-test('without a node the addresses that were tried are named, exit 6', async ({ api }) => {
+test('when no node is reachable, the error lists the addresses tried and the exit code is 6', async ({
+  api,
+}) => {
   const environment = { TUTTI_CONNECT: 'unix:/no/such.sock,http://127.0.0.1:1' }
   const { code, err } = await tutti(api.socket, ['ps'], { environment })
   assert.is(code, 6)
@@ -366,7 +366,7 @@ test('without a node the addresses that were tried are named, exit 6', async ({ 
   assert.is(second.code, 0, 'the next address is tried')
 })
 
-test('the summary of a batch counts each slot once, and never speaks of health', async ({ api }) => {
+test('the summary of a batch counts each slot once, and does not mention health', async ({ api }) => {
   api.workloads = [workload('web', 2, { kind: 'batch', generation: 2, running: 0 })]
   const ended = { state: 'succeeded', health: 'none', workload: 'web' } as const
   api.pods = [
@@ -379,7 +379,7 @@ test('the summary of a batch counts each slot once, and never speaks of health',
   assert.match(err, /✔ web 2\/2 succeeded {2}\(ash, birch\)/)
 })
 
-test('where nobody can be asked, the danger is told once', async ({ api }) => {
+test('without a TTY for the confirmation, the risk is printed once', async ({ api }) => {
   api.status = { ...api.status, toleratesCount: 0 }
   const { code, err } = await tutti(api.socket, ['leave'])
   assert.is(code, 2)
@@ -387,7 +387,7 @@ test('where nobody can be asked, the danger is told once', async ({ api }) => {
   assert.is(err.match(/is a voter/g)?.length, 1)
 })
 
-test('a flag that cannot be read leads to the help of its verb', async ({ api }) => {
+test('an invalid flag value points to the help of its command', async ({ api }) => {
   const { code, err } = await tutti(api.socket, ['run', '--name', 'x', '--count', 'many', 'nginx'])
   assert.is(code, 2)
   assert.match(err, /try: tutti run --help/)

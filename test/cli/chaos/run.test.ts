@@ -1,4 +1,4 @@
-/** `tutti chaos run` on real nodes. What it reports is compared with what the test has seen itself. */
+/** `tutti chaos run` on real nodes. Its report is compared with the test's own measurements. */
 import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { createServer, request as httpRequest, type Server } from 'node:http'
@@ -29,7 +29,7 @@ const clientOf = (address: string, withinMs: number): Client =>
 
 const addresses = (): readonly string[] => cluster.nodes.map(({ address }) => `http://${address}:7700`)
 
-/** The longest time between two writes that any node took. */
+/** Writes until the signal aborts. Returns the longest time between two accepted writes. */
 const longestGap = async (signal: AbortSignal): Promise<number> => {
   let [lastMs, longestMs] = [performance.now(), 0]
   await clientOf(addresses()[0]!, 5_000).putConfig('config', { name: 'seen', create: true })
@@ -48,7 +48,7 @@ const longestGap = async (signal: AbortSignal): Promise<number> => {
   return longestMs
 }
 
-/** Those that the nodes have recorded themselves. */
+/** Returns the faults in the cluster's audit trail. */
 const recordedFaults = async (): Promise<readonly string[]> => {
   const records: AuditRecord[] = []
   for await (const line of clientOf(addresses()[1]!, 10_000).audit({ follow: false }))
@@ -59,7 +59,7 @@ const recordedFaults = async (): Promise<readonly string[]> => {
     .map(({ action, target }) => `${action.slice('chaos '.length)} ${target.slice('node/'.length)}`)
 }
 
-story('the report agrees with what others have seen of the run', async () => {
+story("the chaos report agrees with the audit trail and with the test's own writes", async () => {
   const file = join(cluster.directory, 'report.json')
   const over = new AbortController()
   const seen = longestGap(over.signal)
@@ -84,14 +84,14 @@ story('the report agrees with what others have seen of the run', async () => {
   assert.is(report.faults.length, 3)
   assert.equal(report.writes.lost, [])
   assert.ok(report.writes.tries > 20 && report.writes.failures < report.writes.tries / 2, ran.stdout)
-  // Both waited for the same elections, and each asks some nodes that do not answer.
+  // Both writers waited for the same elections, but each loses some time on unresponsive nodes.
   assert.ok(
     Math.abs(report.writes.longestGapMs - gapMs) < 5_000,
     `${report.writes.longestGapMs} and ${gapMs} ms`,
   )
 })
 
-/** Passes requests on to a node, but for one write: that it acknowledges itself. */
+/** A proxy to a node that acknowledges the third write without forwarding it. */
 const lyingNode = async (): Promise<Server> => {
   let writes = 0
   const server = createServer((incoming, outgoing) => {
@@ -113,7 +113,7 @@ const lyingNode = async (): Promise<Server> => {
   return server
 }
 
-story('an acknowledged write that no node has is told', async () => {
+story('the checker reports an acknowledged write that no node has as lost', async () => {
   const server = await lyingNode()
   const nodes = [{ name: 'liar', client: clientOf('http://127.0.0.1:7799', 30_000) }]
   await nodes[0]!.client.putConfig('config', { name: CONFIG, create: true })

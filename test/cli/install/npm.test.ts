@@ -35,8 +35,8 @@ const TEST_TOOLS = [
   'uvu',
 ]
 /**
- * What a person's shell has: the way to the registry, but neither what npm tells this process nor the Node that it has put
- * into the clone. An installed Tutti has to bring its own.
+ * The environment of a user's shell. It has the registry settings, but neither npm's variables nor the Node.js that npm
+ * installed into the clone, so an installed Tutti must bring its own.
  */
 const SHELL = {
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(npm_|TUTTI_)/i.test(name))),
@@ -44,7 +44,7 @@ const SHELL = {
     .split(delimiter)
     .filter(folder => !folder.includes('node_modules'))
     .join(delimiter),
-  // npm has most packages from the clone. Asking the registry whether they have changed takes a third of an installation.
+  // npm has cached most packages for the clone. Revalidating them would take a third of the installation time.
   npm_config_prefer_offline: 'true',
 }
 
@@ -75,7 +75,7 @@ const demoOf = (program: string, directory: string) => ({
   env: { ...SHELL, HOME: directory },
 })
 
-/** Each needs packages that are bundled in a way of their own. */
+/** Exercises `cp` and YAML output, whose dependencies are each bundled in a special way. */
 const copiesAndPrintsYaml =
   (tutti: string) =>
   async ({ directory }: Demo): Promise<void> => {
@@ -88,7 +88,7 @@ const copiesAndPrintsYaml =
     assert.match(await runIn(directory, tutti, ['ps', ...node, '-o', 'yaml']), /^ +(- )?name: web\.1$/m)
   }
 
-test('a packed Tutti is installed for all users, and its cluster survives kill -9', async ({ directory }) => {
+test('a packed Tutti installs globally, and its cluster survives kill -9', async ({ directory }) => {
   const packed = await runIn(ROOT, 'npm', ['pack', '--silent', '--pack-destination', directory])
   const prefix = join(directory, 'prefix')
   await runIn(join(directory, 'empty'), 'npm', [
@@ -124,7 +124,7 @@ test('a packed Tutti is installed for all users, and its cluster survives kill -
   })
 })
 
-test('a git repository of Tutti is installed beside other packages', async ({ directory }) => {
+test('Tutti installs from a git repository as a local dependency', async ({ directory }) => {
   need(GIT)
   const repository = join(directory, 'repository')
   const ignored = readFileSync(join(ROOT, '.gitignore'), 'utf8').split('\n')
@@ -132,7 +132,7 @@ test('a git repository of Tutti is installed beside other packages', async ({ di
     recursive: true,
     filter: path => ![...ignored, '.git/'].includes(`${relative(ROOT, path).split(sep)[0]}/`),
   })
-  // They would take half of the time, and none is needed to build the package.
+  // The test tools would take half of the time, and none is needed to build the package.
   const manifest = JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8'))
   for (const tool of TEST_TOOLS) delete manifest.devDependencies[tool]
   writeFileSync(join(repository, 'package.json'), JSON.stringify(manifest))

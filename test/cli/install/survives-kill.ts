@@ -1,11 +1,14 @@
-/** What Tutti is for: the work of a killed node goes on elsewhere. */
+/** The failover check of installation tests: the pod of a killed node is rescheduled. */
 import { join } from 'node:path'
 import { run, until } from '../../harness/run-command.ts'
 import type { Demo } from '../with-demo.ts'
 
 const HEALTHY_WITHIN_MS = 30_000
 
-/** Kills a node of the demo; its pod must be healthy elsewhere soon. `tutti`: the words that run the program. */
+/**
+ * Kills a node of the demo, and waits until its pod is healthy on another node. The first argument is the command that
+ * runs Tutti.
+ */
 export const survivesKill =
   ([program, ...words]: readonly [string, ...string[]], env?: NodeJS.ProcessEnv) =>
   async ({ directory, pidOf }: Demo): Promise<void> => {

@@ -1,4 +1,6 @@
-/** The test commands on a machine that lacks a prerequisite: they say so, and install nothing unasked. */
+/**
+ * The test commands on a machine that lacks a prerequisite: they report it, and install nothing without confirmation.
+ */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -26,7 +28,7 @@ test('a test without its prerequisite is skipped with the reason', async () => {
   assert.match(stdout, /\n\d+ passed, 0 failed, 1 skipped\n$/)
 })
 
-test('with --strict, it fails', async () => {
+test('with --strict, a test without its prerequisite fails', async () => {
   const { code, stdout } = await runScript('run.ts', ['--strict', NEEDS_KUBECTL, NEEDS_NOTHING])
   assert.is(code, 1, stdout)
   assert.match(stdout, /\n\d+ passed, 1 failed\n$/)
@@ -46,7 +48,7 @@ test('outside the system tier, a prerequisite is an error even where it is insta
   assert.match(stderr, 'a test that needs openssl belongs to the tier "system"')
 })
 
-test('a wrong command line is rejected', async () => {
+test('invalid arguments of the test commands are rejected', async () => {
   for (const [script, ...args] of [
     ['run.ts', '--tier', 'slow'],
     ['run.ts', '--jobs', '0'],

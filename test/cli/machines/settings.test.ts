@@ -1,4 +1,4 @@
-/** Machines for the cluster through the command line and the real API. */
+/** Cluster autoscaling settings through the CLI and the real API. */
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -14,26 +14,26 @@ const open = async (): Promise<(...argv: string[]) => Promise<CliResult>> => {
   return (...argv) => tutti(join(directory, 'ash.sock'), argv)
 }
 
-test('settings are changed one by one, and shown without the secret part of the URL', async () => {
-  const ask = await open()
-  assert.match((await ask('machines')).out, /cluster autoscaling is off/)
+test('autoscaling settings change individually, and are shown without the path of the webhook URL', async () => {
+  const cli = await open()
+  assert.match((await cli('machines')).out, /cluster autoscaling is off/)
   const url = 'https://machines.example.org/secret'
-  const set = await ask('machines', 'set', '--min', '3', '--max', '20', '--webhook', url)
+  const set = await cli('machines', 'set', '--min', '3', '--max', '20', '--webhook', url)
   assert.is(set.code, 0, set.err)
-  assert.is((await ask('machines', 'set', '--idle', '5m')).code, 0)
-  const [view] = JSON.parse((await ask('machines', '-o', 'json')).out).items as readonly MachinesView[]
+  assert.is((await cli('machines', 'set', '--idle', '5m')).code, 0)
+  const [view] = JSON.parse((await cli('machines', '-o', 'json')).out).items as readonly MachinesView[]
   const { min, max, hook, idleMs } = view!.settings!
   assert.equal([min, max, hook, idleMs], [3, 20, 'webhook https://machines.example.org', 300_000])
-  assert.match((await ask('machines')).out, /limits +3 to 20/)
-  assert.match((await ask('machines', 'set', '--idle', '5m')).err, /nothing has changed/)
-  assert.is((await ask('machines', 'off')).code, 0)
-  assert.match((await ask('machines')).out, /cluster autoscaling is off/)
+  assert.match((await cli('machines')).out, /limits +3 to 20/)
+  assert.match((await cli('machines', 'set', '--idle', '5m')).err, /nothing has changed/)
+  assert.is((await cli('machines', 'off')).code, 0)
+  assert.match((await cli('machines')).out, /cluster autoscaling is off/)
 })
 
-test('bad settings are refused with what, why and what to try', async () => {
-  const ask = await open()
+test('invalid autoscaling settings are rejected with a reason and a hint', async () => {
+  const cli = await open()
   const refused = async (what: RegExp, ...flags: string[]): Promise<void> => {
-    const { code, err } = await ask('machines', 'set', ...flags)
+    const { code, err } = await cli('machines', 'set', ...flags)
     assert.is(code, 2, err)
     assert.match(err, what)
     assert.match(err, /tutti machines set|such as/)
@@ -48,7 +48,7 @@ test('bad settings are refused with what, why and what to try', async () => {
   for (const url of ['https://me:secret@machines.example.org', 'https:///me:secret@machines.example.org'])
     await refused(/no password/, '--max', '5', '--webhook', url)
   await refused(/must be a duration/, '--idle', 'soon')
-  const both = await ask('machines', 'set', '--max', '5', '--command', '/bin/true', '--webhook', 'http://a')
+  const both = await cli('machines', 'set', '--max', '5', '--command', '/bin/true', '--webhook', 'http://a')
   assert.match(both.err, /mutually exclusive/)
 })
 

@@ -1,4 +1,4 @@
-/** Pods of several containers on real runtimes: the same workload on a node with an engine and on one without. */
+/** Multi-container pods on real runtimes: the same workload on a Docker node and on a process node. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
@@ -15,9 +15,9 @@ import { Tmux } from '../../harness/tmux.ts'
 
 const WITHIN_MS = 60_000
 const PASSWORD = 'correct-horse-battery'
-/** Prints the time, as all containers of a machine see it. */
+/** Prints the uptime, a clock that all containers of a machine share. */
 const NOW = 'read -r now rest < /proc/uptime; echo "$now"'
-/** Ends with an error when another container tells it, once. A command within it would be killed with it. */
+/** Fails once when another container creates /mnt/fail. An exec in this container would be killed with it. */
 const WORK = `${NOW}; while [ ! -e /mnt/fail ]; do sleep 0.1; done; rm /mnt/fail; exit 3`
 
 let cluster: LocalCluster
@@ -37,7 +37,7 @@ const fileOf = (name: string, node: string, image: string | null): string => {
     command: ['sh', '-c', text],
     ...over,
   })
-  // Both are on the machine and can be made in the image: a command of the host sees the directories of the host.
+  // /mnt and /media exist on the host and can be created in the image. A host process sees the host's directories.
   const shared = { path: '/mnt', emptyDir: 'shared' }
   const containers = [
     container(WORK, { name: 'worker', mounts: [shared] }),
@@ -65,14 +65,14 @@ const podOf = async (name: string): Promise<PodView | undefined> => {
   return pods.find(pod => pod.workload === name)
 }
 
-const podWhen = (name: string, what: string, isSo: (pod: PodView) => boolean): Promise<PodView> => {
+const podWhen = (name: string, what: string, predicate: (pod: PodView) => boolean): Promise<PodView> => {
   let last: PodView | undefined
   return until(
     `${name}: ${what}`,
     WITHIN_MS,
     async () => {
       last = await podOf(name)
-      return last !== undefined && isSo(last) ? last : null
+      return last !== undefined && predicate(last) ? last : null
     },
     () => JSON.stringify(last),
   )
@@ -108,7 +108,7 @@ test.after(async () => {
   engine?.close()
 })
 
-/** A rule that holds with and without an engine. */
+/** Declares a test that runs on both runtimes. */
 const both = (rule: string, check: (name: string) => Promise<void>): void => {
   test(rule, async () => {
     await Promise.all(['commands', 'images'].map(check))
@@ -116,26 +116,30 @@ const both = (rule: string, check: (name: string) => Promise<void>): void => {
 }
 
 both('a container waits for a missing secret, and the reason names it', async name => {
-  const pod = await podWhen(name, 'it waits', ({ reason }) => reason !== null && /waits/.test(reason))
+  const pod = await podWhen(
+    name,
+    'the pod to wait for the secret',
+    ({ reason }) => reason !== null && /waits/.test(reason),
+  )
   assert.is(pod.reason, 'web: waits: there is no config or secret "db"')
   assert.match(await tutti('explain', `${name}.1`), /there is no config or secret "db"/)
 })
 
-test('it starts once the secret is there, which only the container sees', async () => {
+test('the container starts once the secret exists, and only the container sees its value', async () => {
   const args = ['secret', 'create', 'db', '--from-file', 'password=-']
   const { code, stderr } = await cluster.tutti(ash, args, PASSWORD)
   assert.is(code, 0, stderr)
   for (const name of ['commands', 'images']) {
-    await podWhen(name, 'it runs', pod => pod.state === 'running')
-    const said = (await tutti('logs', `${name}.1`, '-c', 'web')).match(/\w+$/gm)
-    assert.equal(said, [String(PASSWORD.length + 1), String(PASSWORD.length), 'prepared'], name)
+    await podWhen(name, 'the pod to run', pod => pod.state === 'running')
+    const lines = (await tutti('logs', `${name}.1`, '-c', 'web')).match(/\w+$/gm)
+    assert.equal(lines, [String(PASSWORD.length + 1), String(PASSWORD.length), 'prepared'], name)
   }
   const shown = [await tutti('ps', '-o', 'json'), await tutti('events'), await tutti('explain', 'images.1')]
   const ids = engine.docker('ps', '-aq').trim().split('\n')
   assert.not.match([...shown, engine.docker('inspect', ...ids)].join(), PASSWORD)
 })
 
-both('init containers end one after the other, then the sidecar starts, then the others', async name => {
+both('init containers complete in order, then the sidecar starts, then the main containers', async name => {
   const at = async (container: string): Promise<number[]> =>
     (await tutti('logs', `${name}.1`, '-c', container)).match(/\d+\.\d+/g)?.map(Number) ?? []
   const [first, second, proxy, worker] = await Promise.all(['first', 'second', 'proxy', 'worker'].map(at))
@@ -147,17 +151,19 @@ both('init containers end one after the other, then the sidecar starts, then the
   )
 })
 
-both('a pod that is not ready says so, and nothing is restarted', async name => {
-  const pod = await podWhen(name, 'it is not ready', ({ reason }) => /not ready/.test(reason ?? ''))
+both('a failing readiness check is reported, and restarts nothing', async name => {
+  const pod = await podWhen(name, 'the pod to be reported as not ready', ({ reason }) =>
+    /not ready/.test(reason ?? ''),
+  )
   assert.is(containerOf(pod, 'web')?.ready, false)
   await tutti('exec', '-c', 'web', `${name}.1`, 'touch', 'ready')
-  const ready = await podWhen(name, 'it is ready', each => containerOf(each, 'web')?.ready === true)
+  const ready = await podWhen(name, 'the pod to be ready', each => containerOf(each, 'web')?.ready === true)
   assert.is(ready.restarts, 0)
   await tutti('exec', '-c', 'web', `${name}.1`, 'test', '-e', 'hooked')
 })
 
 both('a container that fails is restarted alone', async name => {
-  const before = await podWhen(name, 'it runs', pod => pod.state === 'running')
+  const before = await podWhen(name, 'the pod to run', pod => pod.state === 'running')
   await tutti('exec', '-c', 'web', `${name}.1`, 'touch', '/mnt/fail')
   const after = await podWhen(name, 'the worker runs again', pod => {
     const worker = containerOf(pod, 'worker')
@@ -173,21 +179,21 @@ const startClient = (args: readonly string[]) =>
   spawn(process.execPath, [LAUNCHER, ...args], { env: { ...process.env, TUTTI_CONNECT: ash.connection } })
 
 both(
-  'a one-off command has the secrets and files of its model, and its own streams and exit code',
+  'run --like has the secrets and files of the workload, and its own streams and exit code',
   async name => {
     const script = 'cat; echo "$PASSWORD $MODE" >&2; cat /media/key /mnt/page; exit 7'
-    const told = await cluster.tutti(
+    const result = await cluster.tutti(
       ash,
       [...likeWeb(name), '-e', 'MODE=once', '--', 'sh', '-c', script],
       'in ',
     )
-    assert.is(told.code, 7, told.stderr)
-    assert.is(told.stdout, `in ${PASSWORD}prepared\n`)
-    assert.is(told.stderr.replace(/^tutti: .*\n/gm, ''), `${PASSWORD} once\n`)
+    assert.is(result.code, 7, result.stderr)
+    assert.is(result.stdout, `in ${PASSWORD}prepared\n`)
+    assert.is(result.stderr.replace(/^tutti: .*\n/gm, ''), `${PASSWORD} once\n`)
   },
 )
 
-test('a one-off command loses no byte of binary output that exceeds the log of the engine', async () => {
+test("a one-off command loses no byte of binary output that exceeds the engine's log limit", async () => {
   const script = 'head -c 25000000 /dev/zero | tr "\\0" "\\377"'
   const client = startClient(['run', '--rm', '--tmpfs', '/mnt', TEST_IMAGE, 'sh', '-c', script])
   const [output, [code]] = await Promise.all([client.stdout.toArray(), once(client, 'close')])
@@ -195,7 +201,7 @@ test('a one-off command loses no byte of binary output that exceeds the log of t
   assert.ok(Buffer.concat(output).equals(Buffer.alloc(25_000_000, 0xff)), 'the bytes arrive unchanged')
 })
 
-test('Ctrl-C reaches a one-off command, and a killed client takes its command along', async () => {
+test('Ctrl-C reaches a one-off command, and killing the client removes the command', async () => {
   const script = 'trap "echo interrupted; exit 9" INT; echo begun; while :; do sleep 0.1; done'
   const end = async (signal: NodeJS.Signals): Promise<unknown> => {
     const client = startClient(['run', '--rm', TEST_IMAGE, 'sh', '-c', script])
@@ -213,7 +219,7 @@ test('Ctrl-C reaches a one-off command, and a killed client takes its command al
   })
 })
 
-test('a one-off command has a terminal with -it, and a missing one ends with 127', async () => {
+test('a one-off command has a TTY with -it, and a missing command exits with 127', async () => {
   const line = `${process.execPath} ${LAUNCHER} run --rm -it ${TEST_IMAGE} sh; echo ended: $?`
   const tmux = Tmux.start(['sh', '-c', line], { PATH: process.env.PATH ?? '', TUTTI_CONNECT: ash.connection })
   try {
@@ -227,7 +233,7 @@ test('a one-off command has a terminal with -it, and a missing one ends with 127
   }
 })
 
-test('the output of replaced pods stays readable from another node, also after a restart of theirs', async () => {
+test("logs of replaced pods stay readable from another node, even after the pods' node restarts", async () => {
   await tutti('restart', '--detach', 'commands', 'images')
   for (const name of ['commands', 'images'])
     await podWhen(name, 'the next pod runs', pod => pod.generation > 1 && pod.state === 'running')
@@ -241,12 +247,12 @@ test('the output of replaced pods stays readable from another node, also after a
     })
 })
 
-test('nothing of a removed pod stays', async () => {
+test('removing a workload removes its containers and archived logs', async () => {
   await tutti('rm', 'commands', 'images')
   const listed = () => engine.docker('ps', '-aq', '--filter', 'label=tutti.pod')
   await until('the engine has no container', WITHIN_MS, () => listed() === '' || null, listed)
   const archived = () => [ash, birch].flatMap(node => readdirSync(join(node.directory, 'archive'))).join()
-  await until('no output to be left', WITHIN_MS, () => archived() === '' || null, archived)
+  await until('the log archives to be empty', WITHIN_MS, () => archived() === '' || null, archived)
 })
 
 test.run()

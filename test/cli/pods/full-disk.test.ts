@@ -1,4 +1,7 @@
-/** An image that does not fit on the engine's disk: the pod says so, its neighbours run on, and it starts once there is room. */
+/**
+ * An image that does not fit on the engine's disk: the pod reports it, other pods keep running, and it starts once
+ * space is free.
+ */
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -18,9 +21,9 @@ import { must, until } from '../../harness/run-command.ts'
 
 const MEBIBYTE = 1024 * 1024
 const DISK_BYTES = 128 * MEBIBYTE
-/** It is on the disk twice while it is unpacked. */
+/** The image occupies twice this size while it is unpacked. */
 const IMAGE_BYTES = 16 * MEBIBYTE
-const ROOM_BYTES = 24 * MEBIBYTE
+const FREE_BYTES = 24 * MEBIBYTE
 const WITHIN_MS = 60_000
 
 let directory: string
@@ -36,7 +39,7 @@ const tutti = async (...args: readonly string[]): Promise<string> => {
   return stdout
 }
 
-const podWhen = (workload: string, what: string, isSo: (pod: PodView) => boolean): Promise<PodView> => {
+const podWhen = (workload: string, what: string, predicate: (pod: PodView) => boolean): Promise<PodView> => {
   let last: PodView | undefined
   return until(
     `${workload}: ${what}`,
@@ -44,17 +47,17 @@ const podWhen = (workload: string, what: string, isSo: (pod: PodView) => boolean
     async () => {
       const pods = await ash.client(AbortSignal.timeout(WITHIN_MS)).pods()
       last = pods.find(pod => pod.workload === workload)
-      return last !== undefined && isSo(last) ? last : null
+      return last !== undefined && predicate(last) ? last : null
     },
     () => JSON.stringify(last),
   )
 }
 
-/** In the registry, and no more on the engine. */
+/** Pushes the image to the registry, and removes it from the engine. */
 const pushLargeImage = (): void => {
   const layer = join(directory, 'layer')
   mkdirSync(layer)
-  // Random bytes do not get smaller.
+  // Random bytes do not compress.
   writeFileSync(join(layer, 'large'), randomBytes(IMAGE_BYTES))
   const archive = join(directory, 'large.tar')
   must('tar', ['c', '-f', archive, '-C', layer, 'large'])
@@ -86,26 +89,26 @@ test.after(async () => {
   rmSync(directory, { recursive: true, force: true })
 })
 
-test('a pull that fills the disk is told, harms nobody, and succeeds once there is room', async () => {
+test('a pull that fills the disk is reported, affects no other pod, and succeeds once space is free', async () => {
   await tutti('run', '--name', 'calm', TEST_IMAGE, '--', 'sleep', '1000')
   const { bavail, bsize } = statfsSync(engine.data)
   const filler = join(engine.data, 'filler')
-  writeFileSync(filler, Buffer.alloc(bavail * bsize - ROOM_BYTES, 1))
+  writeFileSync(filler, Buffer.alloc(bavail * bsize - FREE_BYTES, 1))
   await tutti('run', '--name', 'large', '--detach', image, '--', 'sleep', '1000')
-  const { reason } = await podWhen('large', 'is refused', pod => pod.reason?.includes('disk') === true)
-  const told = `The disk for images is full, so ${image} cannot be pulled: `
-  assert.is(reason?.slice(0, told.length), told)
+  const { reason } = await podWhen('large', 'the pull to fail', pod => pod.reason?.includes('disk') === true)
+  const message = `The disk for images is full, so ${image} cannot be pulled: `
+  assert.is(reason?.slice(0, message.length), message)
   await Promise.all([
-    // A later try may be under way.
+    // A retry of the pull may be in progress.
     ...[['ps'], ['explain', 'large'], ['explain', 'large.1']].map(command =>
-      until(`${command.join(' ')} tells of it`, WITHIN_MS, async () =>
-        (await tutti(...command)).includes(told) ? true : null,
+      until(`${command.join(' ')} to show the reason`, WITHIN_MS, async () =>
+        (await tutti(...command)).includes(message) ? true : null,
       ),
     ),
     tutti('run', '--name', 'next', TEST_IMAGE, '--', 'sleep', '1000'),
   ])
   const calm = await podWhen('calm', 'runs', ({ state }) => state === 'running')
-  assert.equal([calm.restarts, calm.reason], [0, null], 'a neighbour of the pull runs on')
+  assert.equal([calm.restarts, calm.reason], [0, null], 'the other pod keeps running')
 
   rmSync(filler)
   const { restarts } = await podWhen('large', 'runs', ({ state }) => state === 'running')

@@ -1,4 +1,4 @@
-/** Workloads that scale themselves, on real nodes. The load comes from a server that answers like Prometheus. */
+/** Workload autoscaling on real nodes. The metric comes from a fake Prometheus server. */
 import { createServer, type Server } from 'node:http'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -6,7 +6,7 @@ import { LocalCluster } from '../../harness/local-cluster.ts'
 import { until } from '../../harness/run-command.ts'
 
 const ADDRESS = { host: '127.0.77.50', port: 9090 }
-/** As promised to users. */
+/** The documented reaction times. */
 const MORE_WITHIN_MS = 30_000
 const FEWER_WITHIN_MS = 40_000
 
@@ -18,8 +18,8 @@ let load = 30
 story.before(async () => {
   server = createServer((request, response) => {
     const { pathname, searchParams } = new URL(request.url ?? '', 'http://p')
-    const isAsked = pathname === '/api/v1/query' && searchParams.get('query') === 'sum(jobs)'
-    const result = isAsked ? [{ metric: {}, value: [0, String(load)] }] : []
+    const isExpected = pathname === '/api/v1/query' && searchParams.get('query') === 'sum(jobs)'
+    const result = isExpected ? [{ metric: {}, value: [0, String(load)] }] : []
     response.end(JSON.stringify({ status: 'success', data: { resultType: 'vector', result } }))
   })
   await new Promise<void>(done => server.listen(ADDRESS, done))
@@ -45,7 +45,7 @@ const healthy = async (count: number, withinMs: number): Promise<void> => {
   })
 }
 
-story('a load that triples is met by more pods within 30 s, and given back after', async () => {
+story('a tripled load scales up within 30 s, and scales down afterwards', async () => {
   await tutti('run', '--name', 'worker', '--count', '3', '--', 'sleep', '600')
   const query = [
     '--prometheus',
@@ -68,14 +68,24 @@ story('a load that triples is met by more pods within 30 s, and given back after
   await healthy(3, FEWER_WITHIN_MS)
 })
 
-story('without autoscaling the number stays, and what cannot work is refused', async () => {
-  const before = await cluster.node(1).client(AbortSignal.timeout(10_000)).workload('worker')
-  await tutti('autoscale', 'worker', '--off')
-  const after = await cluster.node(1).client(AbortSignal.timeout(10_000)).workload('worker')
-  assert.equal([after.spec.autoscale, after.spec.count], [undefined, before.spec.count])
-  const wrong = await cluster.tutti(cluster.node(1), ['autoscale', 'worker', '--max', '5', '--memory', '80%'])
-  assert.is(wrong.code, 2)
-  assert.match(wrong.stderr, 'needs containers that reserve memory or have a limit')
-})
+story(
+  'autoscale --off keeps the count, and a memory target without a reservation or limit is rejected',
+  async () => {
+    const before = await cluster.node(1).client(AbortSignal.timeout(10_000)).workload('worker')
+    await tutti('autoscale', 'worker', '--off')
+    const after = await cluster.node(1).client(AbortSignal.timeout(10_000)).workload('worker')
+    assert.equal([after.spec.autoscale, after.spec.count], [undefined, before.spec.count])
+    const wrong = await cluster.tutti(cluster.node(1), [
+      'autoscale',
+      'worker',
+      '--max',
+      '5',
+      '--memory',
+      '80%',
+    ])
+    assert.is(wrong.code, 2)
+    assert.match(wrong.stderr, 'needs containers that reserve memory or have a limit')
+  },
+)
 
 story.run()

@@ -23,7 +23,9 @@ const itemsOf = async <Item>(cluster: LocalCluster, ...args: readonly string[]):
 const run = (cluster: LocalCluster, flags: string, script: string): Promise<Finished> =>
   on(cluster, 'run', '--batch', ...flags.split(' '), '--', 'sh', '-c', script)
 
-test('run --batch waits for the end, each pod knows its part, and the output stays', async ({ cluster }) => {
+test('run --batch waits for completion, each pod gets its index, and the logs are retained', async ({
+  cluster,
+}) => {
   const script = 'echo part $TUTTI_INDEX $JOB_COMPLETION_INDEX'
   const { code, stderr } = await run(cluster, '--name job --count 3 --parallelism 2', script)
   assert.is(code, 0, stderr)
@@ -52,9 +54,7 @@ test('the exit code of a single pod becomes that of the command, also after a si
   assert.is((await run(cluster, '--name killed --retries 0', 'kill -9 $$')).code, 137)
 })
 
-test('a batch that fails at its deadline stops its pods, and keeps what they printed', async ({
-  cluster,
-}) => {
+test('a batch that exceeds its deadline stops its pods and retains their logs', async ({ cluster }) => {
   const script = 'echo begun; exec sleep 1000'
   const { code, stderr } = await run(cluster, '--name slow --count 2 --deadline 3s', script)
   assert.is(code, 8, stderr)
@@ -63,13 +63,13 @@ test('a batch that fails at its deadline stops its pods, and keeps what they pri
   assert.match((await on(cluster, 'workloads', 'slow')).stdout, /failed.*its deadline of 3 s/)
 })
 
-test('flags that contradict each other are refused', async ({ cluster }) => {
+test('conflicting flags are rejected', async ({ cluster }) => {
   const both = await run(cluster, '--name job --retries 1 --restart never', 'true')
   assert.is(both.code, 2)
   assert.match(both.stderr, /--retries and --restart/)
 })
 
-test('flags for batches are refused without --batch', async ({ cluster }) => {
+test('batch flags are rejected without --batch', async ({ cluster }) => {
   const service = await on(cluster, 'run', '--name', 'web', '--parallelism', '2', '--', 'sleep', '9')
   assert.is(service.code, 2)
   assert.match(service.stderr, /--parallelism is only for batches/)

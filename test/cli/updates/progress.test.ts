@@ -1,4 +1,5 @@
-/** How commands that change a workload end when its update fails, goes back or waits, against a fake node. */
+/** Output and exit codes of commands whose update fails, rolls back or awaits promotion, against a fake node. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { WorkloadView } from '../../../node/dialects/native/schema/api.ts'
@@ -33,7 +34,7 @@ const updating = (update: Partial<UpdateView> = {}, more: Partial<WorkloadView> 
   },
 })
 
-/** Restarts the workload, and changes what the node answers once the first looks are taken. */
+/** Restarts the workload, and changes the node's responses after the first few polls. */
 const restart = async (api: FakeApi, change: () => void): Promise<CliResult> => {
   const running = tutti(api.socket, ['restart', 'web'], { terminal: new FakeTerminal() })
   await until('progress', 10_000, () => (api.asked.length > 5 ? true : null))
@@ -41,21 +42,21 @@ const restart = async (api: FakeApi, change: () => void): Promise<CliResult> => 
   return running
 }
 
-test('after an update that went back by itself, the command ends with 8, the reason and the last lines', async ({
+test('after an automatic rollback, the command exits with 8 and prints the reason and the last log lines', async ({
   api,
 }) => {
   api.pods = [pod(1, { generation: 5, failures: 3, reason: 'exited with code 1' }), pod(2), pod(3)]
   api.workloads = [updating()]
   api.logs = [log(1, 'no such table: users', { pod: 'pod1' })]
   const reason = 'web.1 has failed 3 times in a row: exited with code 1'
-  const back = (state: 'rolling back' | 'rolled back') =>
+  const rollback = (state: 'rolling back' | 'rolled back') =>
     updating({ state, version: 6, undone: 5, reason }, { generation: 6, isConverged: true })
   const { code, err } = await restart(api, () => {
     api.pods = [pod(1, { generation: 6 }), pod(2), pod(3)]
-    api.workloads = [back('rolling back')]
-    // All its pods are ready again before the cluster has said that it is over.
+    api.workloads = [rollback('rolling back')]
+    // All pods are ready again before the cluster reports the rollback as complete.
     setTimeout(() => {
-      api.workloads = [back('rolled back')]
+      api.workloads = [rollback('rolled back')]
     }, 1_500)
   })
   assert.is(code, 8)
@@ -65,7 +66,7 @@ test('after an update that went back by itself, the command ends with 8, the rea
   assert.match(err, /try: tutti diff web@5 · tutti history web\n/)
 })
 
-test('an update that stops at a failure ends with 8 as soon as the cluster says so', async ({ api }) => {
+test('the command exits with 8 as soon as the cluster reports the update as failed', async ({ api }) => {
   api.workloads = [updating()]
   const { code, err } = await restart(api, () => {
     api.workloads = [updating({ state: 'failed', reason: 'web.1 is not ready' })]
@@ -75,13 +76,15 @@ test('an update that stops at a failure ends with 8 as soon as the cluster says 
   assert.match(err, /try: tutti explain web · tutti rollback web\n/)
 })
 
-test('a failure of another update before this one is no failure of the command', async ({ api }) => {
+test('an earlier failed update does not fail the command', async ({ api }) => {
   const old = { state: 'rolled back', version: 5, undone: 4, reason: 'web.1 has failed' } as const
   api.workloads = [updating(old, { isConverged: true })]
   assert.is((await tutti(api.socket, ['scale', 'web=3'])).code, 0)
 })
 
-test('with a canary the command returns when the update waits, and says how it goes on', async ({ api }) => {
+test('with a canary, the command returns when the update awaits promotion, and prints the next step', async ({
+  api,
+}) => {
   api.workloads = [updating()]
   const { code, err } = await restart(api, () => {
     api.workloads = [updating({ state: 'waiting', ready: 1 })]
@@ -93,7 +96,7 @@ test('with a canary the command returns when the update waits, and says how it g
   )
 })
 
-test('lists say in a phrase what an update does', async ({ api }) => {
+test('workloads, status and top summarize the state of an update', async ({ api }) => {
   const reason = 'web.1 has failed'
   const cases: readonly (readonly [Partial<UpdateView>, RegExp])[] = [
     [

@@ -16,9 +16,11 @@ test.after(async ({ cluster }) => {
 const on = (cluster: LocalCluster, line: string, ...script: readonly string[]): Promise<Finished> =>
   cluster.tutti(cluster.node(0), [...line.split(' '), ...script])
 
-test('dispatch waits for the end of the run, and has the exit code of its only pod', async ({ cluster }) => {
-  const made = await on(cluster, 'run --name report --param CODE --retries 0 -- sh -c', 'exit $CODE')
-  assert.match(made.stderr, /report runs on demand: .*dispatch report/)
+test('dispatch waits for the run to complete, and returns the exit code of its only pod', async ({
+  cluster,
+}) => {
+  const created = await on(cluster, 'run --name report --param CODE --retries 0 -- sh -c', 'exit $CODE')
+  assert.match(created.stderr, /report runs on demand: .*dispatch report/)
   const incomplete = await on(cluster, 'dispatch report')
   assert.is(incomplete.code, 2)
   assert.match(incomplete.stderr, /report needs CODE=…/)
@@ -30,8 +32,8 @@ test('dispatch waits for the end of the run, and has the exit code of its only p
 })
 
 test('commands about pods of a schedule point to its runs', async ({ cluster }) => {
-  const made = await on(cluster, 'run --name backup --schedule PT30S -- true')
-  assert.match(made.stderr, /backup runs next at \d{4}-\d\d-\d\d \d\d:\d\d(:30)? /)
+  const created = await on(cluster, 'run --name backup --schedule PT30S -- true')
+  assert.match(created.stderr, /backup runs next at \d{4}-\d\d-\d\d \d\d:\d\d(:30)? /)
   for (const line of ['ps backup', 'logs backup', 'history backup'])
     assert.match((await on(cluster, line)).stderr, /backup has runs instead of pods: .*runs backup/, line)
   const stopped = await on(cluster, 'stop backup')
@@ -39,9 +41,7 @@ test('commands about pods of a schedule point to its runs', async ({ cluster }) 
   assert.match((await on(cluster, 'workloads backup')).stdout, /○ stopped/)
 })
 
-test('a batch without a schedule has no runs, and its restart tells how to follow it', async ({
-  cluster,
-}) => {
+test('a batch without a schedule has no runs, and restart prints how to watch it', async ({ cluster }) => {
   await on(cluster, 'run --name job --batch -- true')
   const runs = await on(cluster, 'runs job')
   assert.is(runs.code, 2)

@@ -46,7 +46,7 @@ const withImage = (image: string, env = {}): HistoryView['spec'] => {
   return { ...spec, pod: { labels: {}, containers: [{ ...container!, image, env }] } }
 }
 
-test('diff compares versions, hides values of variables and ends with 1 when there is a difference', async ({
+test('diff compares versions, hides the values of variables, and exits with 1 on a difference', async ({
   api,
 }) => {
   api.history = [
@@ -68,7 +68,7 @@ test('diff compares versions, hides values of variables and ends with 1 when the
   assert.is((await tutti(api.socket, ['diff', 'a', 'b', 'c'])).code, 2)
 })
 
-test('rollback takes a version after the name or in it', async ({ api }) => {
+test('rollback accepts NAME VERSION and NAME@VERSION', async ({ api }) => {
   api.workloads.push(workload('hello@1', 1))
   for (const words of [['web', '3'], ['web@3'], ['hello@1']])
     await tutti(api.socket, ['rollback', ...words, '--detach'])

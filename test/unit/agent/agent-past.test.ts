@@ -1,4 +1,4 @@
-/** What an agent makes of a pod's past: its own template during an update, and the reasons it tells. */
+/** How the agent handles a pod's history: older templates during an update, and the reasons of earlier failures. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { tablesOf } from '../../../scheduler/state/tables.ts'
@@ -22,7 +22,7 @@ const worldWith = (over: Parameters<typeof workloadSpec>[0] = {}) => {
   return world
 }
 
-test('in the middle of an update a restarted node checks and restarts older pods by their own template', async () => {
+test('during an update, a restarted node checks and restarts old pods with their own template', async () => {
   const world = worldWith(checked)
   world.boot()
   const id = world.assign('web')
@@ -46,7 +46,7 @@ test('in the middle of an update a restarted node checks and restarts older pods
   assert.equal(world.host.containers()[0]?.run.spec.command, ['serve'])
 })
 
-test('what was wrong is told as the past once the pod runs again, and forgotten when it has run well', async () => {
+test('a failure is reported as "last run" after the restart, and cleared once the pod is stable', async () => {
   const world = worldWith()
   world.boot()
   const id = world.assign('web')
@@ -60,7 +60,7 @@ test('what was wrong is told as the past once the pod runs again, and forgotten 
   assert.is(world.pod(id).reason, null)
 })
 
-test('why a pod is stopped is not hidden by what was wrong with it', async () => {
+test('the reason for stopping a pod takes precedence over its last failure', async () => {
   const world = worldWith()
   world.boot()
   const id = world.assign('web')
@@ -73,7 +73,7 @@ test('why a pod is stopped is not hidden by what was wrong with it', async () =>
   assert.is(world.pod(id).reason, 'scale')
 })
 
-test('a restarted node reports the end of a pod whose workload was removed while the node was down', async () => {
+test('a restarted node terminates a pod whose workload was removed while the node was down', async () => {
   const world = worldWith()
   world.boot()
   const id = world.assign('web')
@@ -83,10 +83,14 @@ test('a restarted node reports the end of a pod whose workload was removed while
   world.boot()
   await world.run(60_000)
   assert.equal(world.containers(), [])
-  assert.is(world.log.state().pods.get(id)?.state, undefined, 'the row is deleted when the pod has ended')
+  assert.is(
+    world.log.state().pods.get(id)?.state,
+    undefined,
+    'the row is deleted when the pod has terminated',
+  )
 })
 
-test('a pod that is taken over without its template is reported as running, and can be stopped', async () => {
+test('a pod that is adopted without its template is reported as running, and can be stopped', async () => {
   const world = worldWith()
   world.boot()
   const id = world.assign('web')

@@ -19,24 +19,24 @@ const health = {
   threshold: 2,
 } as const
 
-/** A world whose containers are slow, fail to start and end by themselves until `calm` is called. */
-const stormyWorld = (dice: Prng) => {
+/** A world whose containers are slow, fail to start and exit at random until `calm` is called. */
+const stormyWorld = (random: Prng) => {
   let isCalm = false
   const world = new AgentWorld(() => {
     if (isCalm) return steadyBehavior
     const refusal = {
-      at: dice.pick(['prepare', 'start'] as const),
+      at: random.pick(['prepare', 'start'] as const),
       code: 'E_PORT_IN_USE',
       message: 'taken',
     } as const
     return {
       ...steadyBehavior,
-      prepareMs: dice.between(1, 400),
-      startMs: dice.between(1, 400),
-      stopMs: dice.between(1, 1_500),
-      failure: dice.chance(0.2) ? refusal : null,
-      exit: dice.chance(0.4)
-        ? { afterMs: dice.between(0, 900), code: dice.between(0, 2), outOfMemory: false }
+      prepareMs: random.between(1, 400),
+      startMs: random.between(1, 400),
+      stopMs: random.between(1, 1_500),
+      failure: random.chance(0.2) ? refusal : null,
+      exit: random.chance(0.4)
+        ? { afterMs: random.between(0, 900), code: random.between(0, 2), outOfMemory: false }
         : null,
     }
   })
@@ -58,10 +58,10 @@ const liveIn = (world: AgentWorld, slot: number): PodId | null => {
   return pods.find(pod => pod.slot === slot && !isEnded(pod.state))?.id ?? null
 }
 
-const act = (world: AgentWorld, dice: Prng): void => {
-  const slot = dice.between(1, SLOTS)
+const act = (world: AgentWorld, random: Prng): void => {
+  const slot = random.between(1, SLOTS)
   const live = liveIn(world, slot)
-  switch (dice.between(0, 9)) {
+  switch (random.between(0, 9)) {
     case 0:
     case 1:
     case 8:
@@ -69,38 +69,38 @@ const act = (world: AgentWorld, dice: Prng): void => {
       if (live === null) world.assign('web', slot)
       return
     case 2:
-      if (live !== null && dice.chance(0.5) && world.pod(live).desired === 'running') world.stopPod(live)
+      if (live !== null && random.chance(0.5) && world.pod(live).desired === 'running') world.stopPod(live)
       return
     case 3: {
       const containers = world.host.containers()
-      if (containers.length > 0) world.host.kill(dice.pick(containers).state.key, 1)
+      if (containers.length > 0) world.host.kill(random.pick(containers).state.key, 1)
       return
     }
     case 4:
-      world.host.setAvailable(dice.chance(0.7))
+      world.host.setAvailable(random.chance(0.7))
       return
     case 5:
-      world.log.isReachable = dice.chance(0.7)
+      world.log.isReachable = random.chance(0.7)
       return
     case 6:
       if (world.system === null) world.boot()
-      else if (dice.chance(0.3)) world.kill()
+      else if (random.chance(0.3)) world.kill()
       return
     default:
-      if (dice.chance(0.2)) {
+      if (random.chance(0.2)) {
         world.kill()
         world.host.crash()
       }
   }
 }
 
-const expectPeace = (world: AgentWorld, seed: number): void => {
-  const wanted: string[] = []
+const assertConverged = (world: AgentWorld, seed: number): void => {
+  const desired: string[] = []
   for (const pod of world.log.state().pods.values()) {
     const name = `${pod.workload}.${pod.slot}`
     if (pod.desired === 'stopped') assert.is(pod.state, 'stopped', `seed ${seed}: ${name} has stopped`)
     if (isEnded(pod.state)) continue
-    wanted.push(`${name}/main running`, `${name}/side running`)
+    desired.push(`${name}/main running`, `${name}/side running`)
     assert.is(pod.state, 'running', `seed ${seed}: ${name} runs (${pod.reason})`)
     assert.is(pod.health, 'healthy', `seed ${seed}: ${name} is healthy (${pod.reason})`)
     const runtimeIds = world.host
@@ -111,24 +111,24 @@ const expectPeace = (world: AgentWorld, seed: number): void => {
     assert.equal(
       pod.containers.map(status => status.runtimeId).sort(),
       runtimeIds,
-      `seed ${seed}: ${name}’s row is true`,
+      `seed ${seed}: the row of ${name} matches the runtime`,
     )
   }
-  assert.equal(world.containers(), wanted.sort(), `seed ${seed}: exactly what is wanted runs`)
+  assert.equal(world.containers(), desired.sort(), `seed ${seed}: exactly the desired containers run`)
 }
 
-test('after any storm the node runs exactly what it was assigned, and its rows say so', async () => {
+test('after random faults, the node runs exactly its assigned pods and reports them correctly', async () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
-    const dice = prng(seed, 'agent-storm')
-    const { world, calm } = stormyWorld(dice)
+    const random = prng(seed, 'agent-storm')
+    const { world, calm } = stormyWorld(random)
     world.boot()
     for (let n = 0; n < ACTS; n++) {
-      act(world, dice)
-      await world.run(dice.between(1, 40) * 10)
+      act(world, random)
+      await world.run(random.between(1, 40) * 10)
     }
     calm()
     await world.run(50_000)
-    expectPeace(world, seed)
+    assertConverged(world, seed)
     world.kill()
   }
 })

@@ -47,7 +47,7 @@ test('an assigned pod is started and reported running', async () => {
   ])
 })
 
-test('a checked pod becomes healthy within a fraction of a second of being so', async () => {
+test('a pod is reported healthy within a fraction of a second after its check can pass', async () => {
   const world = worldWith(checked)
   world.boot()
   const id = world.assign('web')
@@ -57,7 +57,7 @@ test('a checked pod becomes healthy within a fraction of a second of being so', 
   assert.is(world.pod(id).health, 'healthy')
 })
 
-test('nothing is started or ended before the replica has caught up', async () => {
+test('nothing is started or stopped before the replica has caught up', async () => {
   const world = worldWith()
   world.isReady = false
   world.boot()
@@ -69,7 +69,7 @@ test('nothing is started or ended before the replica has caught up', async () =>
   assert.equal(world.containers(), ['web.1/main running'])
 })
 
-test('a restarted node adopts what runs, without a restart and without losing its health', async () => {
+test('a restarted node adopts running containers without a restart or a change of health', async () => {
   const world = worldWith(checked)
   world.boot()
   const id = world.assign('web')
@@ -106,7 +106,7 @@ test('an exit that happened while the node was down is found and followed by a r
   assert.equal(world.containers(), ['web.1/main running'])
 })
 
-test('a service that ends well is restarted all the same', async () => {
+test('a service container that exits with 0 is restarted', async () => {
   const behaviorOf = (_: unknown, startCount: number) =>
     startCount === 0
       ? { ...steadyBehavior, exit: { afterMs: 100, code: 0, outOfMemory: false } }
@@ -119,7 +119,7 @@ test('a service that ends well is restarted all the same', async () => {
   assert.is(world.pod(id).restarts, 1)
 })
 
-test('the reason says that memory ran out', async () => {
+test('the reason reports an out-of-memory kill', async () => {
   const behaviorOf = () => ({ ...steadyBehavior, exit: { afterMs: 100, code: 137, outOfMemory: true } })
   const world = worldWith({}, behaviorOf)
   world.boot()
@@ -144,7 +144,7 @@ test('a batch pod that exits 0 has succeeded and keeps its container for the log
   assert.equal(world.containers(), [])
 })
 
-test('after as many restarts as allowed the pod fails with the last reason', async () => {
+test('a pod that exhausts its restart attempts fails with the last reason', async () => {
   const behaviorOf = () => ({ ...steadyBehavior, exit: { afterMs: 50, code: 3, outOfMemory: false } })
   const restart = { policy: 'on-failure', backoffMs: 100, backoffMsMax: 1_000, attemptsMax: 2 } as const
   const world = worldWith({ restart }, behaviorOf)
@@ -157,7 +157,7 @@ test('after as many restarts as allowed the pod fails with the last reason', asy
   assert.is(pod.reason, 'exited with code 3')
 })
 
-test('a missing image is tried again, and the reason is visible all the while', async () => {
+test('a missing image is retried, and the reason stays visible', async () => {
   const failure = {
     at: 'prepare',
     code: 'E_IMAGE_MISSING',
@@ -180,7 +180,7 @@ test('a missing image is tried again, and the reason is visible all the while', 
   assert.is(world.pod(id).restarts, 0)
 })
 
-test('a port in use is told once it is no passing matter, and costs no attempt', async () => {
+test('a port in use is reported once it persists, and consumes no restart attempt', async () => {
   const failure = { at: 'start', code: 'E_PORT_IN_USE', message: 'The port is in use.' } as const
   const restart = { policy: 'never', backoffMs: 100, backoffMsMax: 1_000, attemptsMax: 0 } as const
   const port = { name: 'http', container: 80, host: null, protocol: 'tcp' } as const
@@ -200,7 +200,7 @@ test('a port in use is told once it is no passing matter, and costs no attempt',
   assert.is(world.pod(id).blockedPorts, undefined)
 })
 
-test('an engine that is away is waited for, which is no failure of the pod', async () => {
+test('an unavailable engine delays the pod, and does not count as a failure', async () => {
   const restart = { policy: 'on-failure', backoffMs: 100, backoffMsMax: 1_000, attemptsMax: 1 } as const
   const world = worldWith({ restart })
   world.host.setAvailable(false)
@@ -215,7 +215,7 @@ test('an engine that is away is waited for, which is no failure of the pod', asy
   assert.is(world.pod(id).restarts, 0)
 })
 
-test('an exit while the engine was away is noticed when it is back', async () => {
+test('an exit during an engine outage is noticed when the engine returns', async () => {
   const world = worldWith()
   world.boot()
   const id = world.assign('web')
@@ -229,7 +229,7 @@ test('an exit while the engine was away is noticed when it is back', async () =>
   assert.equal(world.containers(), ['web.1/main running'])
 })
 
-test('a container that fails its health check is restarted with the check’s own words', async () => {
+test("a container that fails its health check is restarted, with the check's output as the reason", async () => {
   const behaviorOf = (_: unknown, startCount: number) => ({
     ...steadyBehavior,
     isHealthy: (elapsedMs: number) => elapsedMs > 100 && (startCount > 0 || elapsedMs < 2_000),
@@ -248,17 +248,17 @@ test('a container that fails its health check is restarted with the check’s ow
   assert.is(world.pod(id).restarts, 1)
 })
 
-test('a container that ends before its check has passed is not told as proven', async () => {
+test('wasProven is not set for a container that exits before its check has passed', async () => {
   const exit = { afterMs: 200, code: 1, outOfMemory: false }
   const world = worldWith(checked, () => ({ ...steadyBehavior, exit, isHealthy: () => false }))
   world.boot()
   const id = world.assign('web')
   await world.run(2_000)
-  assert.ok((world.pod(id).failures ?? 0) > 0, 'it has failed')
+  assert.ok((world.pod(id).failures ?? 0) > 0, 'the pod has failed at least once')
   assert.is(world.pod(id).containers[0]?.wasProven, undefined)
 })
 
-test('a pod that is not wanted is stopped with grace, reported and removed', async () => {
+test('a pod that should stop is stopped gracefully, reported and removed', async () => {
   const world = worldWith({}, () => ({ ...steadyBehavior, stopMs: 400 }))
   world.boot()
   const id = world.assign('web')
@@ -295,7 +295,7 @@ test('a pod stopped while it is being started leaves nothing behind', async () =
   assert.equal(world.containers(), [])
 })
 
-test('a node that was dead ends what has been given to others meanwhile', async () => {
+test('a node that was declared dead removes its lost pods when it restarts', async () => {
   const world = worldWith()
   world.boot()
   const id = world.assign('web')
@@ -314,7 +314,7 @@ test('a node that was dead ends what has been given to others meanwhile', async 
   assert.is(world.pod(id).state, 'lost')
 })
 
-test('a pod declared lost while its node still runs is ended without a report', async () => {
+test('a pod declared lost while its node still runs is removed without a report', async () => {
   const world = worldWith()
   world.boot()
   const id = world.assign('web')
@@ -330,7 +330,7 @@ test('a pod declared lost while its node still runs is ended without a report', 
   assert.equal(world.log.submitted, [])
 })
 
-test('reports wait for a leader, and the latest one arrives', async () => {
+test('reports wait for a leader, and only the latest one is sent', async () => {
   const world = worldWith()
   world.boot()
   world.log.isReachable = false
@@ -346,7 +346,7 @@ test('reports wait for a leader, and the latest one arrives', async () => {
   assert.equal(states, ['running'])
 })
 
-test('a report that never reached the rows is sent again', async () => {
+test('a report that was never applied is sent again', async () => {
   const world = worldWith()
   world.boot()
   world.log.isForgetful = true
@@ -361,7 +361,7 @@ test('a report that never reached the rows is sent again', async () => {
   assert.equal(world.log.submitted, [])
 })
 
-test('a pod whose machine was restarted is started again in place and counts it', async () => {
+test('after a reboot a pod restarts in place, and its restart count increases', async () => {
   const world = worldWith()
   world.boot()
   const id = world.assign('web')
@@ -374,8 +374,8 @@ test('a pod whose machine was restarted is started again in place and counts it'
   assert.is(world.pod(id).restarts, 1)
 })
 
-test('the same story twice gives the same reports', async () => {
-  const tell = async () => {
+test('the same scenario produces the same reports', async () => {
+  const runScenario = async () => {
     const world = worldWith(checked, (_, startCount) => ({
       ...steadyBehavior,
       exit: startCount < 2 ? { afterMs: 700, code: 1, outOfMemory: false } : null,
@@ -385,7 +385,7 @@ test('the same story twice gives the same reports', async () => {
     await world.run(6_000)
     return world.log.submitted
   }
-  assert.equal(await tell(), await tell())
+  assert.equal(await runScenario(), await runScenario())
 })
 
 test.run()

@@ -1,4 +1,4 @@
-/** Startup, readiness and liveness checks, hooks, and the time that a pod has. */
+/** Startup, readiness and liveness checks, lifecycle hooks, and the active deadline of a pod. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Prober } from '../../../node/agent/prober/prober.ts'
@@ -8,7 +8,7 @@ import { AgentWorld, containerSpec, workloadSpec } from '../../harness/agent-wor
 
 const httpPort = { name: 'http', container: 80, host: null, protocol: 'tcp' } as const
 
-/** Named by its path, so that the test can answer each check. */
+/** An HTTP check. Its path identifies it, so that a test can set the result of each check. */
 const check = (path: string, over: Partial<HealthCheck> = {}): HealthCheck =>
   ({
     type: 'http',
@@ -21,61 +21,61 @@ const check = (path: string, over: Partial<HealthCheck> = {}): HealthCheck =>
     ...over,
   }) as HealthCheck
 
-/** A world whose checks find what `isWell` says, and that notes what hooks did. */
+/** A world in which `passes` decides the results of checks and hooks, and `calls` records them. */
 const worldWith = (
   containers: readonly ContainerSpec[],
-  isWell: (path: string) => boolean = () => true,
+  passes: (path: string) => boolean = () => true,
   over: Parameters<typeof workloadSpec>[0] = {},
   pod = {},
 ) => {
   const world = new AgentWorld(() => ({ ...steadyBehavior, stopMs: 100 }))
   const spec = workloadSpec({ ...over, pod: { labels: {}, containers, ...pod } })
   world.must({ type: 'workload/Apply', spec, checkIndex: null })
-  const acts: string[] = []
+  const calls: string[] = []
   const prober: Prober = {
-    async probe(asked) {
-      const path = asked.type === 'http' ? asked.path : ''
-      acts.push(`check ${path}`)
-      return { ok: isWell(path), text: `GET ${path}: ${isWell(path) ? 'fine' : 'status 503'}` }
+    async probe(probed) {
+      const path = probed.type === 'http' ? probed.path : ''
+      calls.push(`check ${path}`)
+      return { ok: passes(path), text: `GET ${path}: ${passes(path) ? 'fine' : 'status 503'}` }
     },
     async runHook(hook) {
       const name = 'command' in hook ? hook.command.join(' ') : hook.path
       const [container] = world.host.containers()
-      acts.push(`hook ${name} while ${container?.state.state}`)
-      return { ok: isWell(name), text: `${name}: exit code ${isWell(name) ? 0 : 1}` }
+      calls.push(`hook ${name} while ${container?.state.state}`)
+      return { ok: passes(name), text: `${name}: exit code ${passes(name) ? 0 : 1}` }
     },
   }
   world.boot(undefined, prober)
-  return { world, acts }
+  return { world, calls }
 }
 
 const withPort = (over: Partial<ContainerSpec>): ContainerSpec =>
   containerSpec({ ports: [httpPort], ...over })
 
 test('a container with several liveness checks is healthy when all pass, and is restarted when one fails', async () => {
-  let isWell = false
+  let passes = false
   const second = check('/second', { startPeriodMs: 5_000 })
   const spec = withPort({ health: check('/first'), extraHealth: { second } })
-  const { world } = worldWith([spec], path => path === '/first' || isWell)
+  const { world } = worldWith([spec], path => path === '/first' || passes)
   const id = world.assign('web')
   await world.run(2_000)
   assert.is(world.pod(id).health, 'starting')
-  isWell = true
+  passes = true
   await world.run(1_500)
   assert.equal([world.pod(id).health, world.pod(id).restarts], ['healthy', 0])
-  isWell = false
+  passes = false
   await world.run(5_000)
   assert.is(world.pod(id).restarts, 1)
 })
 
 test('a pod that is not ready gets no traffic and is not restarted for it', async () => {
-  let isWell = true
+  let passes = true
   const spec = withPort({ health: check('/live'), readiness: check('/ready') })
-  const { world } = worldWith([spec], path => path === '/live' || isWell)
+  const { world } = worldWith([spec], path => path === '/live' || passes)
   const id = world.assign('web')
   await world.run(500)
   assert.ok(isReady(world.pod(id)))
-  isWell = false
+  passes = false
   await world.run(4_000)
   const pod = world.pod(id)
   assert.is(pod.health, 'healthy')
@@ -85,32 +85,32 @@ test('a pod that is not ready gets no traffic and is not restarted for it', asyn
   const trouble = { type: 'readiness', text: 'GET /ready: status 503 (2 times)' }
   assert.equal(pod.containers[0]?.trouble, trouble)
   await world.run(20_000)
-  assert.match(world.pod(id).reason ?? '', /^not ready/, 'the reason stays while it holds')
-  isWell = true
+  assert.match(world.pod(id).reason ?? '', /^not ready/, 'the reason stays while the check fails')
+  passes = true
   await world.run(1_500)
   assert.ok(isReady(world.pod(id)))
   assert.is(world.pod(id).reason, null)
   assert.is(world.pod(id).restarts, 0)
 })
 
-test('a pod with a readiness check only is starting until it was ready once', async () => {
-  let isWell = false
-  const { world } = worldWith([withPort({ readiness: check('/ready') })], () => isWell)
+test('a pod with only a readiness check is "starting" until it is first ready', async () => {
+  let passes = false
+  const { world } = worldWith([withPort({ readiness: check('/ready') })], () => passes)
   const id = world.assign('web')
   await world.run(3_000)
   assert.is(world.pod(id).health, 'starting')
   assert.is(world.pod(id).containers[0]?.ready, false)
-  isWell = true
+  passes = true
   await world.run(1_500)
   assert.is(world.pod(id).health, 'healthy')
-  isWell = false
+  passes = false
   await world.run(3_000)
   assert.is(world.pod(id).health, 'healthy')
   assert.not(isReady(world.pod(id)))
   assert.is(world.pod(id).restarts, 0)
 })
 
-test('the other checks wait for the startup check, and so does what starts after a sidecar', async () => {
+test('a startup check delays the other checks, and the containers that start after a sidecar', async () => {
   let isUp = false
   const sidecar = withPort({
     name: 'proxy',
@@ -118,22 +118,26 @@ test('the other checks wait for the startup check, and so does what starts after
     startup: check('/up', { threshold: 50 }),
     health: check('/live'),
   })
-  const { world, acts } = worldWith(
+  const { world, calls } = worldWith(
     [sidecar, containerSpec({ name: 'web' })],
     path => path === '/live' || isUp,
   )
   const id = world.assign('web')
   await world.run(2_000)
-  assert.equal([...new Set(acts)], ['check /up'])
+  assert.equal([...new Set(calls)], ['check /up'])
   assert.equal(world.containers(), ['web.1/proxy running'])
   assert.match(world.pod(id).reason ?? '', /^proxy: not started yet: GET \/up/)
   isUp = true
   await world.run(1_500)
   assert.equal(world.containers(), ['web.1/proxy running', 'web.1/web running'])
   assert.is(world.pod(id).health, 'healthy')
-  const askedCount = acts.filter(act => act === 'check /up').length
+  const probeCount = calls.filter(act => act === 'check /up').length
   await world.run(3_000)
-  assert.is(acts.filter(act => act === 'check /up').length, askedCount, 'it is not asked again')
+  assert.is(
+    calls.filter(act => act === 'check /up').length,
+    probeCount,
+    'the startup check does not run again',
+  )
 })
 
 test('a startup check that never passes restarts the container, and the reason says so', async () => {
@@ -144,7 +148,7 @@ test('a startup check that never passes restarts the container, and the reason s
   assert.ok(world.pod(id).restarts > 0)
 })
 
-test('a check that only reports restarts nothing', async () => {
+test('a check with onFailure: report restarts nothing', async () => {
   const { world } = worldWith([withPort({ health: check('/live', { onFailure: 'report' }) })], () => false)
   const id = world.assign('web')
   await world.run(10_000)
@@ -153,12 +157,12 @@ test('a check that only reports restarts nothing', async () => {
   assert.is(world.pod(id).restarts, 0)
 })
 
-test('a check begins after its delay, and counts as passed after as many successes as asked', async () => {
+test('a check starts after its initial delay, and passes after successThreshold successes', async () => {
   const over = { initialDelayMs: 2_000, successThreshold: 3 }
-  const { world, acts } = worldWith([withPort({ health: check('/live', over) })])
+  const { world, calls } = worldWith([withPort({ health: check('/live', over) })])
   const id = world.assign('web')
   await world.run(1_900)
-  assert.equal(acts, [])
+  assert.equal(calls, [])
   await world.run(1_500)
   assert.is(world.pod(id).health, 'starting')
   await world.run(1_500)
@@ -173,7 +177,7 @@ test('a check that does not delay readiness only restarts its container', async 
     ['with a startup check', { startup: check('/up', { initialDelayMs: 2_000 }) }, 2_500],
     ['with all', { startup: check('/up'), readiness: check('/ready', { initialDelayMs: 3_000 }) }, 3_500],
   ] as const) {
-    const { world, acts } = worldWith([withPort({ health: live, ...more })], path => path !== '/live')
+    const { world, calls } = worldWith([withPort({ health: live, ...more })], path => path !== '/live')
     const id = world.assign('web')
     if (readyAfterMs > 500) {
       await world.run(readyAfterMs - 700)
@@ -181,16 +185,16 @@ test('a check that does not delay readiness only restarts its container', async 
       await world.run(700)
     } else await world.run(readyAfterMs)
     assert.ok(isReady(world.pod(id)), `${name}: ready`)
-    assert.not.ok(acts.includes('check /live'), `${name}: not asked yet`)
+    assert.not.ok(calls.includes('check /live'), `${name}: not probed yet`)
     await world.run(5_300 - readyAfterMs)
-    assert.ok(acts.includes('check /live'), `${name}: its delay counts from the start of the container`)
-    assert.ok(isReady(world.pod(id)), `${name}: one failure is none`)
+    assert.ok(calls.includes('check /live'), `${name}: its delay counts from the start of the container`)
+    assert.ok(isReady(world.pod(id)), `${name}: one failure is below the threshold`)
     await world.run(2_000)
     assert.ok(world.pod(id).restarts > 0, `${name}: restarted`)
   }
 })
 
-test('each container is ready by its own checks', async () => {
+test('readiness is tracked per container', async () => {
   const slow = withPort({ name: 'slow', readiness: check('/ready') })
   const { world } = worldWith([slow, containerSpec({ name: 'quick' })], () => false)
   const id = world.assign('web')
@@ -205,15 +209,15 @@ test('each container is ready by its own checks', async () => {
   )
 })
 
-test('the hook after the start runs in the container, and its failure ends the run', async () => {
-  let isWell = false
+test('the postStart hook runs in the container, and its failure causes a restart', async () => {
+  let passes = false
   const hooks = { postStart: { command: ['warm', 'up'] } }
-  const { world, acts } = worldWith([containerSpec({ hooks })], () => isWell)
+  const { world, calls } = worldWith([containerSpec({ hooks })], () => passes)
   const id = world.assign('web')
   await world.run(500)
-  assert.equal(acts, ['hook warm up while running'])
+  assert.equal(calls, ['hook warm up while running'])
   assert.match(world.pod(id).reason ?? '', /postStart hook failed: warm up: exit code 1; retrying after 1 s/)
-  isWell = true
+  passes = true
   await world.run(2_000)
   assert.is(world.pod(id).state, 'running')
   assert.is(world.pod(id).health, 'none')
@@ -221,10 +225,10 @@ test('the hook after the start runs in the container, and its failure ends the r
   world.kill()
   world.boot()
   await world.run(500)
-  assert.is(acts.length, 2, 'a run that is taken over has had its hook')
+  assert.is(calls.length, 2, 'the hook does not run again for an adopted container')
 })
 
-test('the hook before the stop runs within the grace, before the signal', async () => {
+test('the preStop hook runs within the grace period, before the stop signal', async () => {
   const hooks = { preStop: { sleepMs: 3_000 } }
   const { world } = worldWith([containerSpec({ hooks })], undefined, {}, { stopGraceMs: 5_000 })
   const id = world.assign('web')
@@ -240,10 +244,10 @@ test('the hook before the stop runs within the grace, before the signal', async 
   await world.run(950)
   assert.equal(world.containers(), ['web.2/main running'])
   await world.run(400)
-  assert.equal(world.containers(), [], 'a hook has no more time than the whole stop')
+  assert.equal(world.containers(), [], 'the grace period limits the hook')
 })
 
-test('a container that ends during its hook is not waited for', async () => {
+test('a stop does not wait for the preStop hook of a container that has exited', async () => {
   const hooks = { preStop: { sleepMs: 60_000 } }
   const { world } = worldWith([containerSpec({ hooks })], undefined, {}, { stopGraceMs: 90_000 })
   const id = world.assign('web')
@@ -255,7 +259,7 @@ test('a container that ends during its hook is not waited for', async () => {
   assert.is(world.pod(id).state, 'stopped')
 })
 
-test('a pod that runs longer than it may has failed', async () => {
+test('a pod that exceeds its active deadline fails, even across a node restart', async () => {
   const { world } = worldWith([containerSpec()], undefined, { kind: 'batch' }, { activeDeadlineMs: 3_000 })
   const id = world.assign('web')
   await world.run(2_000)

@@ -31,7 +31,7 @@ const filesOf = (run: ContainerRun): Record<string, [string, number]> =>
     ),
   )
 
-test('a container waits for a missing config and for a missing key, and starts once they are there', async () => {
+test('a container waits for a missing config and for a missing key, and starts once they exist', async () => {
   const world = worldWith({ envFrom: [{ name: 'URL', config: 'db', key: 'url' }] })
   const id = world.assign('web')
   await world.run(1_000)
@@ -54,7 +54,7 @@ test('a container waits for a missing config and for a missing key, and starts o
   assert.is(runIn(world).env.URL, 'db:5432')
 })
 
-test('what is optional is left out when it is missing', async () => {
+test('a missing optional config or key is omitted', async () => {
   const world = worldWith({
     envFrom: [
       { name: 'URL', config: 'db', key: 'url', optional: true },
@@ -71,7 +71,7 @@ test('what is optional is left out when it is missing', async () => {
   assert.equal(mounts, [{ path: '/etc/db', source: { type: 'files', files: [] } }])
 })
 
-test('a mount may have the files of several sources', async () => {
+test('a projected mount combines the files of several sources', async () => {
   const projected = [
     { config: 'db' },
     { config: 'key', keys: { value: 'key.txt' } },
@@ -89,7 +89,7 @@ test('a mount may have the files of several sources', async () => {
   assert.equal(files, { user: ['shop', 0o444], port: ['web.1', 0o444], 'key.txt': ['k1', 0o400] })
 })
 
-test('what is known only at the start is filled in, and other references in files stay', async () => {
+test('values known only at start time are expanded, and escaped references in files are not', async () => {
   const texts = { cores: '$(TUTTI_NODE_CPU_1m)', note: 'costs $$(X) $$5' }
   const world = worldWith({
     expandVariables: true,
@@ -118,7 +118,7 @@ test('a new pod waits for its service account', async () => {
   assert.is(world.pod(id).state, 'running')
 })
 
-test('values of secrets are only where nobody else looks', async () => {
+test('secret values appear only in secretEnv and mounted files, never in the spec or the log', async () => {
   const value = 'hunter2-very-secret'
   const world = worldWith({
     expandVariables: true,
@@ -140,7 +140,7 @@ test('values of secrets are only where nobody else looks', async () => {
   assert.not.match(JSON.stringify([world.pod(id), world.log.submitted]), value)
 })
 
-test('a secret in a command is refused, because everybody could read it there', async () => {
+test('a secret in a command is rejected, because all users could read it there', async () => {
   const world = worldWith({
     expandVariables: true,
     command: ['serve', '--password=$(PASSWORD)'],
@@ -157,7 +157,7 @@ test('a secret in a command is refused, because everybody could read it there', 
   assert.not.match(JSON.stringify([world.pod(id), world.log.submitted]), 'hunter2')
 })
 
-test('variables are expanded where it is asked for, also in entrypoint and command', async () => {
+test('with expandVariables, variables are expanded in env, entrypoint and command', async () => {
   const port = { name: 'http', container: 8080, host: null, protocol: 'tcp' } as const
   const env = { GREETING: 'hello $(WHO)', WHO: '$(TUTTI_POD)', SELF: '$(SELF)', PRICE: '$$(WHO)' }
   const over = { env, ports: [port], entrypoint: ['sh', '$(WHO)'], command: ['$(PORT)', '$(NOBODY)', '$5'] }
@@ -167,11 +167,7 @@ test('variables are expanded where it is asked for, also in entrypoint and comma
   const { spec } = runIn(world)
   assert.equal(spec.env, { GREETING: 'hello web.1', WHO: 'web.1', SELF: '$(SELF)', PRICE: '$(WHO)' })
   assert.equal(spec.entrypoint, ['sh', 'web.1'])
-  assert.equal(
-    spec.command,
-    ['20100', '$(NOBODY)', '$5'],
-    'a command of the host listens on the port of its node',
-  )
+  assert.equal(spec.command, ['20100', '$(NOBODY)', '$5'], 'a host process listens on the host port')
   const plain = worldWith(over)
   plain.assign('web')
   await plain.run(300)
@@ -179,7 +175,7 @@ test('variables are expanded where it is asked for, also in entrypoint and comma
   assert.equal(runIn(plain).spec.command, over.command)
 })
 
-test('pod info comes as variables and files', async () => {
+test('pod info is available as variables and files', async () => {
   const podInfo = { name: 'pod.name', labels: 'pod.labels', app: 'pod.labels.app', none: 'pod.labels.none' }
   const world = worldWith(
     {

@@ -29,7 +29,7 @@ const view = (over: Partial<ContainerView> = {}): ContainerView => ({
   ...over,
 })
 
-test('a pod runs when all its containers have, and has come as far as the best of them before', () => {
+test('a pod is running once all containers have started, and until then follows the most advanced one', () => {
   assert.is(stateOf([view({ phase: 'waiting' })]), 'assigned')
   assert.is(stateOf([view({ phase: 'preparing' }), view({ phase: 'waiting' })]), 'preparing')
   assert.is(stateOf([view(), view({ phase: 'waiting' })]), 'starting')
@@ -38,13 +38,13 @@ test('a pod runs when all its containers have, and has come as far as the best o
   assert.is(stateOf([view({ phase: 'delayed' })]), 'running')
 })
 
-test('a state never goes back', () => {
+test('the state of a pod never regresses', () => {
   assert.is(laterState('running', 'preparing'), 'running')
   assert.is(laterState('assigned', 'running'), 'running')
   assert.is(laterState('stopped', 'running'), 'stopped')
 })
 
-test('the pod is as healthy as its sickest container', () => {
+test('the health of a pod is that of its least healthy container', () => {
   assert.is(healthOf([view(), view()]), 'none')
   assert.is(healthOf([view(), view({ health: 'healthy' })]), 'healthy')
   assert.is(healthOf([view({ health: 'healthy' }), view({ health: 'starting' })]), 'starting')
@@ -58,7 +58,7 @@ test('containers are named in the reason only where there are several', () => {
   assert.is(reasonOf(several), 'main: one; log: two')
 })
 
-test('a report sums the restarts and shows what each container is', () => {
+test('a report sums the restarts and has the state of each container', () => {
   const views = [
     view({ restarts: 2 }),
     view({ name: 'side', phase: 'delayed', exitCode: 3, restarts: 1 }),
@@ -76,7 +76,7 @@ test('a report sums the restarts and shows what each container is', () => {
   )
 })
 
-test('however much an engine says, a report stays short', () => {
+test('the reason in a report is truncated to 1,000 characters', () => {
   const { reason } = buildReport({ id: 'p1' as PodId, state: 'failed', reason: 'no '.repeat(100_000) }, [])
   assert.is(reason?.length, 1_000)
 })

@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { AgentWorld, workloadSpec } from '../../harness/agent-world.ts'
 
-test('a bug met by a container’s actor costs a moment, not the pod', async () => {
+test('a pod still starts after its container actor has crashed', async () => {
   const world = new AgentWorld()
   world.must({ type: 'workload/Apply', spec: workloadSpec(), checkIndex: null })
   let bugs = 1

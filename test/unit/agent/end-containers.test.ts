@@ -5,7 +5,7 @@ import { silentLog } from '../../../node/diagnostics/log.ts'
 import { createFakeRuntime } from '../../../node/runtime/fake/fake.ts'
 import { AgentWorld, workloadSpec } from '../../harness/agent-world.ts'
 
-test('a node that is no member any more ends its containers, and keeps nothing of their pods', async () => {
+test('a node that is no longer a member stops its containers and removes their sandboxes', async () => {
   const world = new AgentWorld()
   world.must({ type: 'workload/Apply', spec: workloadSpec(), checkIndex: null })
   world.boot()
@@ -17,7 +17,7 @@ test('a node that is no member any more ends its containers, and keeps nothing o
   const ended = endContainers(runtime, { graceMs: 100, log: silentLog })
   await world.run(1_000)
   await ended
-  assert.equal(world.containers(), ['web.1/main exited'], 'its logs can be read')
+  assert.equal(world.containers(), ['web.1/main exited'], 'the container stays for its logs')
   assert.equal(world.host.sandboxes(), [])
 })
 

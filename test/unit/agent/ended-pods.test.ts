@@ -1,4 +1,4 @@
-/** What a node keeps of ended pods for their output. */
+/** Which containers of terminated pods a node retains for their logs. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ENDED_PODS_KEPT_MAX, surplusPods } from '../../../node/agent/sweep.ts'
@@ -23,7 +23,7 @@ test('a stopped pod of a batch keeps its container for the logs until the batch 
   assert.is(world.pod(id).state, 'stopped')
   assert.equal(world.containers(), ['web.1/main exited'])
   await world.run(60_000)
-  assert.equal(world.containers(), ['web.1/main exited'], 'patrols leave it')
+  assert.equal(world.containers(), ['web.1/main exited'], 'periodic sweeps do not remove it')
   world.must({ type: 'workload/Remove', name: 'web' })
   await world.run(200)
   assert.equal(world.containers(), [])
@@ -40,7 +40,7 @@ test('a batch that is removed while it runs leaves no container', async () => {
   assert.equal(world.containers(), [])
 })
 
-test('beyond the limit, the pods that ended first lose their output', () => {
+test('beyond the limit, the pods that terminated first lose their logs', () => {
   const rows = Array.from({ length: ENDED_PODS_KEPT_MAX + 3 }, (_, at) => {
     const pod = { id: `p${at}`, state: at === 0 ? 'running' : 'failed', stateChangedAtMs: at }
     return [pod.id as PodId, pod as Pod] as const

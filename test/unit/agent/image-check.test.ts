@@ -1,4 +1,4 @@
-/** The HEALTHCHECK of an image: for which workloads it runs, with which times, and what a failure does. */
+/** The HEALTHCHECK of an image: for which workloads it runs, with which timings, and what a failure does. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { steadyBehavior } from '../../../node/runtime/fake/host.ts'
@@ -6,7 +6,7 @@ import type { ImageFacts } from '../../../node/runtime/runtime.ts'
 import { type HealthCheck, isReady, type WorkloadSpec } from '../../../scheduler/index.ts'
 import { AgentWorld, containerSpec, workloadSpec } from '../../harness/agent-world.ts'
 
-const ASKED = { 'tutti.healthcheck': 'image' }
+const ENABLED = { 'tutti.healthcheck': 'image' }
 const CHECKED: ImageFacts = { health: { command: ['check'], intervalMs: 200, threshold: 2 } }
 const POD = { labels: {}, containers: [containerSpec({ image: 'app' })] }
 
@@ -19,7 +19,7 @@ const swarm = (Healthcheck?: object): Written => ({
 const started = (written: Written, image = CHECKED) => {
   const world = new AgentWorld(() => ({ ...steadyBehavior, image }))
   const probes: HealthCheck[] = []
-  const answer = { ok: false, text: 'check: exit code 1' }
+  const result = { ok: false, text: 'check: exit code 1' }
   const write = ({ documents = {}, ...over }: Written): void => {
     const apply = {
       type: 'workload/Apply',
@@ -34,31 +34,31 @@ const started = (written: Written, image = CHECKED) => {
     world.boot(undefined, {
       async probe(check) {
         probes.push(check)
-        return { ...answer }
+        return { ...result }
       },
-      runHook: async () => answer,
+      runHook: async () => result,
     })
   write(written)
   boot()
   const id = world.assign('web')
-  return { world, probes, answer, write, boot, pod: () => world.pod(id) }
+  return { world, probes, result, write, boot, pod: () => world.pod(id) }
 }
 
 test('the pod is ready only while the check passes, and a failure restarts nothing', async () => {
-  const { world, answer, pod } = started({ labels: ASKED })
+  const { world, result, pod } = started({ labels: ENABLED })
   await world.run(300)
   assert.equal([pod().state, pod().health, isReady(pod())], ['running', 'starting', false])
-  answer.ok = true
+  result.ok = true
   await world.run(300)
   assert.ok(isReady(pod()), 'the check has passed')
-  answer.ok = false
+  result.ok = false
   await world.run(700)
   assert.equal([pod().health, pod().restarts], ['unhealthy', 0])
   assert.match(pod().reason ?? '', 'health check failed: check: exit code 1')
 })
 
-test('each time comes from the workload, else from the image, else from Dockerâ€™s defaults', async () => {
-  const labels = { ...ASKED, 'tutti.healthcheck.timeout': '1m30s', 'tutti.healthcheck.retries': '0' }
+test("each timing comes from the workload, else from the image, else from Docker's defaults", async () => {
+  const labels = { ...ENABLED, 'tutti.healthcheck.timeout': '1m30s', 'tutti.healthcheck.retries': '0' }
   const { world, probes } = started(
     { labels },
     { health: { command: ['check'], timeoutMs: 1, threshold: 7 } },
@@ -70,7 +70,7 @@ test('each time comes from the workload, else from the image, else from Dockerâ€
 
 test('in the start period, probes follow the start interval and failures do not count', async () => {
   const labels = {
-    ...ASKED,
+    ...ENABLED,
     'tutti.healthcheck.start-period': '2s',
     'tutti.healthcheck.start-interval': '500ms',
   }
@@ -81,7 +81,7 @@ test('in the start period, probes follow the start interval and failures do not 
   assert.is(pod().health, 'unhealthy')
 })
 
-test('a Swarm service restarts after as many intervals as Docker gives it', async () => {
+test('a Swarm service restarts after as many failed checks as in Docker', async () => {
   const { world, pod } = started(swarm({ Interval: 500e6 }))
   await world.run(950)
   assert.is(pod().health, 'starting')
@@ -89,7 +89,7 @@ test('a Swarm service restarts after as many intervals as Docker gives it', asyn
   assert.is(pod().restarts, 1)
 })
 
-test('the check does not run unless the workload asks for it', async () => {
+test("the image's check runs only if the workload enables it", async () => {
   const others: readonly Written[] = [
     {},
     { labels: { 'tutti.healthcheck': 'none' } },
@@ -105,10 +105,10 @@ test('the check does not run unless the workload asks for it', async () => {
   }
 })
 
-test('a run that began without the check stays in service until its next start', async () => {
+test('a container that started without the check stays ready until its next start', async () => {
   const { world, probes, write, boot, pod } = started({})
   await world.run(200)
-  write({ labels: ASKED })
+  write({ labels: ENABLED })
   await world.run(100)
   world.kill()
   boot()
@@ -120,8 +120,8 @@ test('a run that began without the check stays in service until its next start',
 })
 
 test('a healthy pod stays ready through a restart of its node', async () => {
-  const { world, answer, boot, pod } = started({ labels: ASKED })
-  answer.ok = true
+  const { world, result, boot, pod } = started({ labels: ENABLED })
+  result.ok = true
   await world.run(300)
   const { modifiedIndex } = pod()
   world.kill()
@@ -130,8 +130,8 @@ test('a healthy pod stays ready through a restart of its node', async () => {
   assert.equal([pod().health, pod().modifiedIndex], ['healthy', modifiedIndex])
 })
 
-test('turning a failing check off brings the running pod into service', async () => {
-  const { world, write, pod } = started({ labels: ASKED })
+test('disabling a failing check makes the running pod ready', async () => {
+  const { world, write, pod } = started({ labels: ENABLED })
   await world.run(800)
   assert.is(pod().health, 'unhealthy')
   write({})
@@ -139,10 +139,10 @@ test('turning a failing check off brings the running pod into service', async ()
   assert.equal([pod().health, pod().reason, pod().restarts], ['none', null, 0])
 })
 
-test('a pod that others await as healthy says when it has no check', async () => {
-  const { world, pod } = started({ labels: { ...ASKED, 'tutti.healthcheck.required': 'true' } }, {})
+test('a pod that others await as healthy reports that it has no check', async () => {
+  const { world, pod } = started({ labels: { ...ENABLED, 'tutti.healthcheck.required': 'true' } }, {})
   await world.run(200)
-  assert.ok(isReady(pod()), 'nothing waits for ever')
+  assert.ok(isReady(pod()), 'dependents do not wait forever')
   assert.match(pod().reason ?? '', 'runs without a health check')
 })
 

@@ -9,7 +9,7 @@ const worldWith = (behaviorOf: BehaviorOf) => {
   return world
 }
 
-test('what is to be known of a run is its reason until it has run well', async () => {
+test("a runtime's remark is the pod's reason until the pod is stable", async () => {
   const world = worldWith(() => ({ ...steadyBehavior, remark: 'the image may be old' }))
   world.boot()
   const id = world.assign('web')
@@ -19,7 +19,7 @@ test('what is to be known of a run is its reason until it has run well', async (
   assert.is(world.pod(id).reason, null)
 })
 
-test('a runtime hears when something new begins: a change, a restart, another workload of the name', async () => {
+test('the revision that the runtime gets changes on a restart and when the workload is recreated', async () => {
   const revisions: (string | undefined)[] = []
   const world = worldWith(({ revision }) => {
     revisions.push(revision)
@@ -33,7 +33,7 @@ test('a runtime hears when something new begins: a change, a restart, another wo
     return revisions[0]
   }
   const first = await begin(1)
-  assert.is(await begin(2), first, 'a further pod is nothing new')
+  assert.is(await begin(2), first, 'another pod has the same revision')
   world.must({ type: 'workload/Restart', name: 'web' })
   const second = await begin(3)
   assert.is.not(second, first)
@@ -43,7 +43,7 @@ test('a runtime hears when something new begins: a change, a restart, another wo
   assert.not.ok([first, second].includes(await begin(1)))
 })
 
-test('credentials come from configs and secrets, and a missing one keeps no container waiting', async () => {
+test('registry credentials come from configs and secrets, and a missing one does not block the start', async () => {
   const world = new AgentWorld()
   const container = containerSpec({ registryCredentials: ['login', 'lost', 'other'] })
   const spec = workloadSpec({ pod: { labels: {}, containers: [container] } })

@@ -19,7 +19,7 @@ const stoppedOnce = async () => {
   return { world, first }
 }
 
-test('a stopped pod leaves its container, and its row has the exit code', async () => {
+test('with keepContainers, a stopped pod retains its container and reports the exit code', async () => {
   const { world, first } = await stoppedOnce()
   const { state, containers } = world.pod(first)
   assert.equal([state, containers[0]?.state, containers[0]?.exitCode], ['stopped', 'exited', 143])
@@ -27,7 +27,7 @@ test('a stopped pod leaves its container, and its row has the exit code', async 
   assert.equal(world.containers(), ['web.1/main exited'], 'no sweep removes it')
 })
 
-test('the next pod goes on with the container of the one before', async () => {
+test('the next pod reuses the container of the previous pod', async () => {
   const { world, first } = await stoppedOnce()
   const second = world.assign('web')
   await world.run(200)
@@ -37,7 +37,7 @@ test('the next pod goes on with the container of the one before', async () => {
   assert.is.not(world.pod(second).containers[0]?.runtimeId, world.pod(first).containers[0]?.runtimeId)
 })
 
-test('an end of the container is that of the present pod, also after a restart of the node', async () => {
+test('an exit of a reused container counts for the current pod, even after a node restart', async () => {
   const { world, first } = await stoppedOnce()
   const second = world.assign('web')
   await world.run(200)
@@ -51,14 +51,14 @@ test('an end of the container is that of the present pod, also after a restart o
   assert.equal([world.pod(first).state, world.pod(first).restarts], ['stopped', 0])
 })
 
-test('the container of a stopped pod goes with its workload', async () => {
+test('a retained container is removed with its workload', async () => {
   const { world } = await stoppedOnce()
   world.must({ type: 'workload/Remove', name: 'web' })
   await world.run(200)
   assert.equal(world.containers(), [])
 })
 
-test('a container is removed once another template has taken its place', async () => {
+test('a retained container is removed once a pod with another template replaces it', async () => {
   const { world } = await stoppedOnce()
   const pod = { ...spec.pod, containers: [containerSpec({ command: ['other'] })] }
   world.must({ type: 'workload/Apply', spec: { ...spec, pod }, checkIndex: null })

@@ -1,4 +1,6 @@
-/** A node without contact ends its pods with a lease by itself, and starts none. */
+/**
+ * Self-fencing: a node that loses contact with the cluster stops its pods that have a lease, and starts none of them.
+ */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { isEnded } from '../../../scheduler/index.ts'
@@ -17,7 +19,7 @@ const started = async () => {
   return { world, db }
 }
 
-test('a pod with a lease ends when its node had no contact for that time, and the others run on', async () => {
+test('a pod with a lease stops when its node has no contact for that long, and other pods keep running', async () => {
   const { world, db } = await started()
   world.log.isReachable = false
   await world.run(3_500)
@@ -25,8 +27,8 @@ test('a pod with a lease ends when its node had no contact for that time, and th
   await world.run(1_600)
   assert.equal(world.containers(), ['web.1/main running'])
   await world.run(60_000)
-  assert.equal(world.containers(), ['web.1/main running'], 'it is not started again')
-  assert.not.ok(isEnded(world.pod(db).state), 'nobody knows yet')
+  assert.equal(world.containers(), ['web.1/main running'], 'the pod is not restarted')
+  assert.not.ok(isEnded(world.pod(db).state), 'the cluster does not know yet')
   world.log.isReachable = true
   await world.run(5_000)
   assert.is(world.pod(db).state, 'stopped')
@@ -34,7 +36,7 @@ test('a pod with a lease ends when its node had no contact for that time, and th
   assert.equal(world.containers(), ['web.1/main running'])
 })
 
-test('a short loss of contact ends nothing', async () => {
+test('a short loss of contact stops nothing', async () => {
   const { world, db } = await started()
   for (let loss = 0; loss < 5; loss++) {
     world.log.isReachable = false
@@ -46,7 +48,7 @@ test('a short loss of contact ends nothing', async () => {
   assert.is(world.pod(db).restarts, 0)
 })
 
-test('a node that the cluster holds dead has no contact', async () => {
+test('a node that is declared dead stops its pods with a lease', async () => {
   const { world } = await started()
   const { id } = [...world.log.state().nodes.values()][0]!
   world.must({ type: 'node/Verdict', id, state: 'dead', reason: 'no answer' })

@@ -36,7 +36,7 @@ const started = async (mounts = MOUNTS, dialect = 'kubernetes') => {
   return { world, updates, engine, put, boot, generation }
 }
 
-test('a whole mount follows its config; a subPath and variables do not, and nothing is replaced', async () => {
+test('a directory mount follows its config, a subPath and variables do not, and no pod is replaced', async () => {
   const { world, updates, put, generation } = await started()
   put({ b: '2' })
   put({ unused: '1' }, 'other')

@@ -7,7 +7,7 @@ import { emptyState, type Pod, type PodId, type State } from '../../../scheduler
 import { virtualClock } from '../../harness/virtual-clock.ts'
 
 const POD = 'p1' as PodId
-type Wanted = Parameters<Runtime['logs']>[1]
+type LogOptions = Parameters<Runtime['logs']>[1]
 
 const container = (name: string, runtimeId: string): ContainerState => ({
   key: { cluster: 'c', node: 'n', pod: POD, podName: 'web.1', container: name },
@@ -30,27 +30,30 @@ const stateWith = (over: Partial<Pod> | null): State => {
 const lines = (...all: [atMs: number, line: string][]): LogLine[] =>
   all.map(([atMs, line]) => ({ atMs, stream: 'stdout', line }))
 
-/** `outputs` by run, oldest first; a run is named `CONTAINER` or `CONTAINER#NUMBER`, and the last of each runs now. */
+/**
+ * `outputs` has the lines of each run, oldest first. A run is named `CONTAINER` or `CONTAINER#NUMBER`, and the last run
+ * of each container is the current one.
+ */
 const world = (outputs: Record<string, LogLine[]>) => {
   const clock = virtualClock()
   const runsOf = (name: string) => Object.keys(outputs).filter(run => run.split('#')[0] === name)
   const names = [...new Set(Object.keys(outputs).map(run => run.split('#')[0] ?? run))]
   const containers = names.map(name => container(name, runsOf(name).at(-1) ?? name))
-  const shown = { state: stateWith({}), containers, asked: [] as Wanted[] }
+  const fake = { state: stateWith({}), containers, requests: [] as LogOptions[] }
   const runtime: Pick<Runtime, 'list' | 'runs' | 'logs'> = {
-    list: async () => shown.containers,
+    list: async () => fake.containers,
     runs: async key => {
-      const current = shown.containers.find(other => other.key.container === key.container)
+      const current = fake.containers.find(other => other.key.container === key.container)
       const runs = runsOf(key.container)
       return current === undefined || runs.includes(current.runtimeId) ? runs : [...runs, current.runtimeId]
     },
-    async *logs(_key, wanted) {
-      shown.asked.push(wanted)
-      const lines = outputs[wanted.run ?? ''] ?? []
-      yield* wanted.tail === null ? lines : lines.slice(Math.max(0, lines.length - wanted.tail))
+    async *logs(_key, options) {
+      fake.requests.push(options)
+      const lines = outputs[options.run ?? ''] ?? []
+      yield* options.tail === null ? lines : lines.slice(Math.max(0, lines.length - options.tail))
     },
   }
-  return { clock, shown, logsOf: createLogsOf({ runtime, clock, state: () => shown.state }) }
+  return { clock, fake, logsOf: createLogsOf({ runtime, clock, state: () => fake.state }) }
 }
 
 const signal = new AbortController().signal
@@ -62,22 +65,22 @@ const read = async (source: AsyncIterable<{ container: string; line: string }>):
   return all
 }
 
-test('the containers of a pod are read as one story in the order of time', async () => {
+test("the logs of a pod's containers are merged by time", async () => {
   const { logsOf } = world({ main: lines([1, 'a'], [4, 'd'], [5, 'e']), side: lines([2, 'b'], [3, 'c']) })
   assert.equal(await read(logsOf(POD, null, past)), ['main a', 'side b', 'side c', 'main d', 'main e'])
 })
 
-test('one container may be chosen, and the wishes are handed on', async () => {
-  const { logsOf, shown } = world({ main: lines([1, 'a']), side: lines([2, 'b']) })
+test('one container can be selected, and the options are passed to the runtime', async () => {
+  const { logsOf, fake } = world({ main: lines([1, 'a']), side: lines([2, 'b']) })
   assert.equal(await read(logsOf(POD, 'side', { ...past, tail: 7 })), ['side b'])
   assert.equal(
-    shown.asked.map(({ tail, follow }) => [tail, follow]),
+    fake.requests.map(({ tail, follow }) => [tail, follow]),
     [[7, false]],
   )
 })
 
-test('a pod or container that is not here is a clear failure', async () => {
-  const { logsOf, shown } = world({ main: [] })
+test('an unknown pod or container fails with E_NOT_FOUND', async () => {
+  const { logsOf, fake } = world({ main: [] })
   const failureOf = async (source: AsyncIterable<unknown>): Promise<Failure> => {
     try {
       for await (const _ of source);
@@ -89,13 +92,13 @@ test('a pod or container that is not here is a clear failure', async () => {
   const wrong = await failureOf(logsOf(POD, 'nobody', past))
   assert.is(wrong.code, 'E_NOT_FOUND')
   assert.is(wrong.hint, 'one of main')
-  shown.containers = []
-  shown.state = stateWith(null)
+  fake.containers = []
+  fake.state = stateWith(null)
   assert.instance(await failureOf(logsOf(POD, null, past)), Failure)
 })
 
-test('a follower goes on with the next run of a container and ends with the pod', async () => {
-  const { logsOf, shown, clock } = world({ 'main#1': lines([1, 'first']) })
+test('following continues with the next run of a container, and stops when the pod terminates', async () => {
+  const { logsOf, fake, clock } = world({ 'main#1': lines([1, 'first']) })
   const outputs = read(logsOf(POD, null, { follow: true, tail: 1, signal }))
   const turn = async () => {
     for (let n = 0; n < 5; n++) await new Promise(resolve => setImmediate(resolve))
@@ -103,14 +106,14 @@ test('a follower goes on with the next run of a container and ends with the pod'
   }
   await turn()
   await turn()
-  shown.containers = [container('main', 'main#2')]
+  fake.containers = [container('main', 'main#2')]
   await turn()
   await turn()
-  shown.state = stateWith({ state: 'failed' })
+  fake.state = stateWith({ state: 'failed' })
   await turn()
   assert.equal(await outputs, ['main first'])
   assert.equal(
-    shown.asked.map(({ tail }) => tail),
+    fake.requests.map(({ tail }) => tail),
     [1, null],
   )
 })
@@ -121,12 +124,12 @@ const twoRuns = {
   side: lines([2, 'x']),
 }
 
-test('what earlier runs printed comes before the output of the present one', async () => {
+test('the logs of earlier runs come before those of the current run', async () => {
   const { logsOf } = world(twoRuns)
   assert.equal(await read(logsOf(POD, 'main', past)), ['main a', 'main b', 'main c', 'main d'])
 })
 
-test('the last lines are counted over all runs', async () => {
+test('tail counts lines across all runs', async () => {
   for (const [tail, expected] of [
     [0, []],
     [1, ['main d']],
@@ -138,33 +141,33 @@ test('the last lines are counted over all runs', async () => {
   }
 })
 
-test('the previous run is the last one that has ended, alone', async () => {
-  const { logsOf, shown } = world(twoRuns)
+test('isPrevious returns only the last run that has exited', async () => {
+  const { logsOf, fake } = world(twoRuns)
   const previous = { ...past, isPrevious: true }
   assert.equal(await read(logsOf(POD, null, previous)), ['main a', 'main b', 'main c'])
   assert.equal(await read(logsOf(POD, null, { ...previous, tail: 1 })), ['main c'])
-  shown.containers = shown.containers.map(each => ({ ...each, state: 'exited' }))
+  fake.containers = fake.containers.map(each => ({ ...each, state: 'exited' }))
   assert.equal(
     await read(logsOf(POD, 'main', previous)),
     ['main d'],
-    'a crashed one that waits for its restart',
+    'a crashed container that waits for its restart',
   )
 })
 
-test('where nothing has been restarted there is no previous run', async () => {
+test('isPrevious fails with E_NOT_FOUND if no container has restarted', async () => {
   const { logsOf } = world({ main: lines([1, 'a']) })
   const failure = await read(logsOf(POD, null, { ...past, isPrevious: true })).catch(thrown => thrown)
   assert.is(failure.code, 'E_NOT_FOUND')
 })
 
-test('a follower of a pod that is only being prepared waits, and may give up', async () => {
-  const { logsOf, shown } = world({})
+test('following a pod without containers waits, and can be aborted', async () => {
+  const { logsOf, fake } = world({})
   const abort = new AbortController()
   const outputs = read(logsOf(POD, null, { follow: true, tail: null, signal: abort.signal }))
   await new Promise(resolve => setImmediate(resolve))
   abort.abort()
   assert.equal(await outputs, [])
-  assert.equal(shown.asked, [])
+  assert.equal(fake.requests, [])
 })
 
 test.run()

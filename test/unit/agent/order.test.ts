@@ -1,4 +1,4 @@
-/** In which order the containers of a pod begin and end, and what a restart of one means for the others. */
+/** The order in which a pod's containers start and stop, and how the restart of one affects the others. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { restoreOutcome } from '../../../node/agent/pod/pod-order.ts'
@@ -21,7 +21,7 @@ const worldWith = (
   return world
 }
 
-/** Init containers end with this code, the others run on. */
+/** Init containers exit with this code, and the other containers keep running. */
 const initsEnd =
   (codeOf: (startCount: number) => number = () => 0): BehaviorOf =>
   (run, startCount) =>
@@ -43,7 +43,7 @@ const batch = {
   restart: { policy: 'on-failure', backoffMs: 100, backoffMsMax: 1_000, attemptsMax: 1 },
 } as const
 
-test('init containers end one after the other, then a sidecar starts, then the others together', async () => {
+test('init containers complete in order, then a sidecar starts, then the main containers together', async () => {
   const containers = [
     named('web'),
     named('fetch', 'init'),
@@ -75,7 +75,7 @@ test('init containers end one after the other, then a sidecar starts, then the o
   assert.is(world.pod(id).restarts, 0)
 })
 
-test('an init container that fails is tried again, and nothing else starts before it has ended well', async () => {
+test('a failed init container is retried, and nothing else starts before it succeeds', async () => {
   const containers = [named('migrate', 'init'), named('web')]
   const world = worldWith(
     containers,
@@ -91,7 +91,7 @@ test('an init container that fails is tried again, and nothing else starts befor
   assert.equal(world.containers(), ['web.1/migrate exited', 'web.1/web running'])
   assert.is(world.pod(id).containers[0]?.restarts, 2)
   assert.is(world.pod(id).containers[1]?.restarts, undefined)
-  assert.is(world.pod(id).failures, undefined, 'what has done its work is no failure of the pod')
+  assert.is(world.pod(id).failures, undefined, 'failures are reset once the init container has succeeded')
 })
 
 test('an init container without attempts left fails the pod, and the reason names it', async () => {
@@ -109,7 +109,7 @@ test('an init container without attempts left fails the pod, and the reason name
   assert.equal(world.containers(), ['web.1/migrate exited'])
 })
 
-test('a container that restarts disturbs no other, and has its own count', async () => {
+test('a container restarts independently of the others, and has its own restart count', async () => {
   const world = worldWith([named('web'), named('worker'), named('proxy', 'sidecar')])
   world.boot()
   const id = world.assign('web')
@@ -137,11 +137,11 @@ test('a container that restarts disturbs no other, and has its own count', async
   world.kill()
   world.boot()
   await world.run(500)
-  assert.is(world.pod(id).restarts, 3, 'a restarted node goes on counting')
+  assert.is(world.pod(id).restarts, 3, 'the count survives a node restart')
   assert.equal(runIds(world), after)
 })
 
-test('the main containers end before the sidecars, and those in reverse', async () => {
+test('main containers stop first, then the sidecars in reverse order', async () => {
   const containers = [named('first', 'sidecar'), named('second', 'sidecar'), named('web'), named('worker')]
   const world = worldWith(containers, () => ({ ...steadyBehavior, stopMs: 100 }))
   world.boot()
@@ -159,10 +159,10 @@ test('the main containers end before the sidecars, and those in reverse', async 
   await world.run(200)
   assert.equal(world.containers(), [])
   assert.is(world.pod(id).state, 'stopped')
-  assert.equal(world.host.sandboxes(), [], 'what the containers shared is gone with them')
+  assert.equal(world.host.sandboxes(), [], 'the sandbox is removed with the containers')
 })
 
-test('a sidecar does not keep a batch from ending, and is up until then', async () => {
+test('a sidecar runs until the batch completes, and does not block the completion', async () => {
   const behaviorOf: BehaviorOf = run =>
     run.spec.role === 'sidecar'
       ? steadyBehavior
@@ -177,13 +177,13 @@ test('a sidecar does not keep a batch from ending, and is up until then', async 
   await world.run(1_500)
   assert.is(world.pod(id).state, 'succeeded')
   assert.equal(world.containers(), ['web.1/job exited', 'web.1/proxy exited'], 'their logs are kept')
-  assert.equal(world.host.sandboxes(), [], 'an ended pod holds no port')
+  assert.equal(world.host.sandboxes(), [], 'a terminated pod holds no port')
   world.must({ type: 'workload/Remove', name: 'web' })
   await world.run(500)
   assert.equal(world.containers(), [])
 })
 
-test('a pod ends when what it held is released, with the reason of its failure', async () => {
+test('a pod terminates only after its sandbox is released, and keeps the reason of its failure', async () => {
   const behaviorOf: BehaviorOf = () => ({
     ...steadyBehavior,
     exit: { afterMs: 300, code: 3, outOfMemory: false },
@@ -210,7 +210,7 @@ test('a pod ends when what it held is released, with the reason of its failure',
   assert.equal(world.host.sandboxes(), [])
 })
 
-test('init containers run again when nothing of the pod was left running, and not otherwise', async () => {
+test('init containers run again only if no container of the pod is still running', async () => {
   const world = worldWith([named('migrate', 'init'), named('web')], initsEnd())
   world.boot()
   world.assign('web')
@@ -224,7 +224,7 @@ test('init containers run again when nothing of the pod was left running, and no
   world.host.forget(stateOf(world, 'migrate')!.key)
   world.boot()
   await world.run(1_000)
-  assert.equal(world.containers(), ['web.1/web running'], 'someone removed the ended container')
+  assert.equal(world.containers(), ['web.1/web running'], 'a removed init container does not run again')
   assert.is(stateOf(world, 'web')?.runtimeId, before.web)
   world.kill()
   kill(world, 'web')
@@ -235,7 +235,7 @@ test('init containers run again when nothing of the pod was left running, and no
   assert.equal(world.containers(), ['web.1/migrate exited', 'web.1/web running'])
 })
 
-test('a pod that was ending by itself when its node program was killed ends the same way', async () => {
+test('a pod that was terminating when the daemon was killed reaches the same final state', async () => {
   for (const [code, state, restarts] of [
     [0, 'succeeded', 0],
     [3, 'failed', 1],
@@ -260,7 +260,7 @@ test('a pod that was ending by itself when its node program was killed ends the 
   }
 })
 
-test('a pod past its limit has failed, whatever its containers say as they end', () => {
+test('a pod past its deadline has failed, whatever the exit codes of its containers', () => {
   const { pod, restart } = workloadSpec({ pod: { labels: {}, containers: [named('job')] } })
   const containers = [{ name: 'job', image: null, runtimeId: 'a', state: 'exited', exitCode: 0 }]
   const row = { state: 'stopping', createdAtMs: 0, stateChangedAtMs: 900, reason: 'why', containers } as never
@@ -270,7 +270,7 @@ test('a pod past its limit has failed, whatever its containers say as they end',
   assert.equal(endOf(900), { end: 'failed', reason: 'why' })
 })
 
-test('an engine that ended all of a pod has it prepared again', async () => {
+test('init containers run again if all containers exited during an engine outage', async () => {
   const world = worldWith([named('migrate', 'init'), named('web'), named('worker')], initsEnd())
   world.boot()
   const id = world.assign('web')
@@ -285,14 +285,14 @@ test('an engine that ended all of a pod has it prepared again', async () => {
     assert.equal(world.containers(), ['web.1/migrate exited', 'web.1/web running', 'web.1/worker running'])
   }
   await outage('web')
-  assert.is(runIds(world).migrate, before.migrate, 'a part of it still ran')
+  assert.is(runIds(world).migrate, before.migrate, 'another container was still running')
   await outage('web', 'worker')
   assert.is.not(runIds(world).migrate, before.migrate)
   assert.is(world.pod(id).state, 'running')
   assert.is(world.pod(id).id, id)
 })
 
-test('what a pod left behind is removed also when its node was down meanwhile', async () => {
+test('the sandbox of a pod that was lost while its node was down is removed', async () => {
   const world = worldWith([named('web')])
   world.boot()
   const id = world.assign('web')
@@ -313,13 +313,13 @@ test('what a pod left behind is removed also when its node was down meanwhile', 
   assert.equal(world.host.sandboxes(), [])
 })
 
-/** Its pods are as they were before they had a sandbox: the first container owns the network. */
+/** Starts pods as versions before sandboxes did: the first container owns the network. */
 const withoutSandboxes = (runtime: Runtime): Runtime => ({
   ...runtime,
   start: ({ pod: { sandbox: _sandbox, ...pod }, ...run }) => runtime.start({ ...run, pod }),
 })
 
-test('in a pod from before the upgrade, the others restart with the first container until the pod ends', async () => {
+test('in a pod without a sandbox, the other containers restart with the first one', async () => {
   const world = worldWith([named('web'), named('side')])
   world.boot(withoutSandboxes)
   world.assign('web')

@@ -26,26 +26,26 @@ const checkWith = (over: Partial<HealthCheck> = {}): HealthCheck =>
 
 const flush = () => new Promise(resolve => setImmediate(resolve))
 
-/** Runs a check for `forMs` against a truth over time; returns when it was asked and what was told. */
+/** Runs a check for `forMs`, with results that depend on time. Returns the times of the probes, and the verdicts. */
 const watch = async (
   check: HealthCheck,
-  isWell: (atMs: number) => boolean,
+  passes: (atMs: number) => boolean,
   forMs: number,
-  isAsked: (atMs: number) => boolean = () => true,
+  canProbe: (atMs: number) => boolean = () => true,
 ) => {
   const clock = virtualClock()
-  const asked: number[] = []
-  const told: string[] = []
+  const probedAt: number[] = []
+  const verdicts: string[] = []
   const prober = {
     async probe(): Promise<ProbeResult> {
-      asked.push(clock.monotonicMs())
-      const result = { ok: isWell(clock.monotonicMs()), text: 'no answer' }
-      return isAsked(clock.monotonicMs()) ? result : { ...result, isSkipped: true }
+      probedAt.push(clock.monotonicMs())
+      const result = { ok: passes(clock.monotonicMs()), text: 'no answer' }
+      return canProbe(clock.monotonicMs()) ? result : { ...result, isSkipped: true }
     },
   }
   const owner = {
     path: 'owner',
-    send: (fact: ProbeEvent) => void told.push(`${clock.monotonicMs()} ${fact.verdict}`),
+    send: (fact: ProbeEvent) => void verdicts.push(`${clock.monotonicMs()} ${fact.verdict}`),
   }
   const system = createActorSystem({ clock, random: () => 0, log: silentLog })
   system.spawn('probe', () => probeActor({ check, target, runtimeId: 'r1', ageMs: 0, prober, owner }))
@@ -54,67 +54,67 @@ const watch = async (
     clock.advance(10)
   }
   system.stop()
-  return { asked, told }
+  return { probedAt, verdicts }
 }
 
-test('the first question comes at once, and the next ones quickly until the first success', async () => {
-  const { asked, told } = await watch(checkWith({ intervalMs: 10_000 }), atMs => atMs >= 700, 1_500)
-  assert.is(asked[0], 0)
-  assert.ok(asked.every((atMs, n) => n === 0 || atMs - (asked[n - 1] ?? 0) <= 150))
-  assert.is(told.at(-1), '750 healthy')
+test('the first probe runs at once, and probes repeat quickly until the first success', async () => {
+  const { probedAt, verdicts } = await watch(checkWith({ intervalMs: 10_000 }), atMs => atMs >= 700, 1_500)
+  assert.is(probedAt[0], 0)
+  assert.ok(probedAt.every((atMs, n) => n === 0 || atMs - (probedAt[n - 1] ?? 0) <= 150))
+  assert.is(verdicts.at(-1), '750 healthy')
 })
 
-test('after the first success questions keep to the interval', async () => {
-  const { asked } = await watch(checkWith({ intervalMs: 1_000 }), () => true, 3_500)
-  assert.equal(asked, [0, 1_000, 2_000, 3_000])
+test('after the first success, probes follow the interval', async () => {
+  const { probedAt } = await watch(checkWith({ intervalMs: 1_000 }), () => true, 3_500)
+  assert.equal(probedAt, [0, 1_000, 2_000, 3_000])
 })
 
 test('failures within the start period do not count', async () => {
   const check = checkWith({ startPeriodMs: 5_000, intervalMs: 500, threshold: 2 })
-  const { told } = await watch(check, () => false, 4_900)
-  assert.equal(told, ['0 failing'])
+  const { verdicts } = await watch(check, () => false, 4_900)
+  assert.equal(verdicts, ['0 failing'])
 })
 
-test('after the start period as many failures as the threshold, an interval apart, are the verdict', async () => {
+test('after the start period, `threshold` failures an interval apart make the container unhealthy', async () => {
   const check = checkWith({ startPeriodMs: 3_000, intervalMs: 1_000, threshold: 3 })
-  const { told } = await watch(check, () => false, 5_500)
-  assert.equal(told, ['0 failing', '5100 unhealthy'])
+  const { verdicts } = await watch(check, () => false, 5_500)
+  assert.equal(verdicts, ['0 failing', '5100 unhealthy'])
 })
 
-test('quick questions do not make failures count faster', async () => {
+test('quick initial probes do not reach the threshold sooner', async () => {
   const check = checkWith({ startPeriodMs: 0, intervalMs: 2_000, threshold: 3 })
-  const { told } = await watch(check, () => false, 4_500)
-  assert.equal(told, ['0 failing', '4200 unhealthy'])
+  const { verdicts } = await watch(check, () => false, 4_500)
+  assert.equal(verdicts, ['0 failing', '4200 unhealthy'])
 })
 
 test('a success ends the start period early', async () => {
   const check = checkWith({ startPeriodMs: 60_000, intervalMs: 1_000, threshold: 2 })
-  const { told } = await watch(check, atMs => atMs < 1_500, 4_000)
-  assert.equal(told, ['0 healthy', '3000 unhealthy'])
+  const { verdicts } = await watch(check, atMs => atMs < 1_500, 4_000)
+  assert.equal(verdicts, ['0 healthy', '3000 unhealthy'])
 })
 
-test('while the engine is away, a command that could not be run says nothing of the container', async () => {
+test('probes that are skipped during an engine outage do not count as failures', async () => {
   const check = checkWith({ intervalMs: 1_000, threshold: 2 })
-  const isAway = (atMs: number) => atMs >= 1_500 && atMs < 9_500
-  const { told } = await watch(
+  const isEngineDown = (atMs: number) => atMs >= 1_500 && atMs < 9_500
+  const { verdicts } = await watch(
     check,
     atMs => atMs < 1_500,
     12_000,
-    atMs => !isAway(atMs),
+    atMs => !isEngineDown(atMs),
   )
-  assert.equal(told, ['0 healthy', '11000 unhealthy'])
+  assert.equal(verdicts, ['0 healthy', '11000 unhealthy'])
 })
 
-test('a success between failures starts the count anew', async () => {
+test('a success resets the failure count', async () => {
   const check = checkWith({ intervalMs: 1_000, threshold: 2 })
-  const { told } = await watch(check, atMs => Math.floor(atMs / 1_000) % 2 === 0, 8_000)
-  assert.equal(told, ['0 healthy'])
+  const { verdicts } = await watch(check, atMs => Math.floor(atMs / 1_000) % 2 === 0, 8_000)
+  assert.equal(verdicts, ['0 healthy'])
 })
 
-test('a recovery after the verdict is told', async () => {
+test('an unhealthy container that recovers is reported healthy', async () => {
   const check = checkWith({ intervalMs: 1_000, threshold: 2 })
-  const { told } = await watch(check, atMs => atMs < 500 || atMs >= 3_000, 4_000)
-  assert.equal(told, ['0 healthy', '2000 unhealthy', '3000 healthy'])
+  const { verdicts } = await watch(check, atMs => atMs < 500 || atMs >= 3_000, 4_000)
+  assert.equal(verdicts, ['0 healthy', '2000 unhealthy', '3000 healthy'])
 })
 
 test.run()

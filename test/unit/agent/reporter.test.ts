@@ -18,7 +18,7 @@ const reportOf = (id: string): PodReport => ({
   containers: [],
 })
 
-test('reports that are too large for one entry of the log are written in parts', async () => {
+test('reports that are too large for one log entry are split', async () => {
   const written: number[] = []
   const consensus: Pick<Consensus, 'state' | 'submit'> = {
     state: emptyState,

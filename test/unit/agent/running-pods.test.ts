@@ -1,4 +1,4 @@
-/** Pods whose engine gives them their addresses: they follow the networks of their workloads while they run. */
+/** Running pods on engine networks follow changes to the networks of their workloads. */
 import { setImmediate as turn } from 'node:timers/promises'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -12,7 +12,7 @@ const settled = async (): Promise<void> => {
   for (let n = 0; n < 10; n++) await turn()
 }
 
-test('a running pod joins and leaves networks with its workload, and a failure is tried again', async () => {
+test('a running pod joins and leaves networks with its workload, and a failure is retried', async () => {
   const world = new World().init('ash', 'birch')
   world.apply({ count: 1 }).step()
   const pod = world.slot('web.1')
@@ -60,7 +60,7 @@ test('a running pod joins and leaves networks with its workload, and a failure i
   assert.equal(calls, [])
   clock.advance(5_000)
   await settled()
-  assert.equal(calls, [[]], 'it has left all of them')
+  assert.equal(calls, [[]], 'the pod has left all networks')
   follower.stop()
 })
 

@@ -55,7 +55,7 @@ const codeOf = (opening: Promise<Session>): Promise<string> =>
     (thrown: Failure) => thrown.code,
   )
 
-story('the first container is meant when none is named', async () => {
+story('a session defaults to the first container', async () => {
   const { open, exec, opened } = onePod()
   for (const container of [null, 'log']) await open(exec(container), { signal })
   assert.equal(
@@ -67,28 +67,29 @@ story('the first container is meant when none is named', async () => {
   )
 })
 
-story(
-  'an unknown pod or container, one that has not started, and one that has ended are told apart',
-  async () => {
-    const { world, pod, open, exec } = onePod()
-    assert.is(await codeOf(open(exec(null, 'other' as PodId), { signal })), 'E_NOT_FOUND')
-    assert.is(await codeOf(open(exec('side'), { signal })), 'E_NOT_FOUND')
-    const early = onePod([])
-    assert.is(await codeOf(early.open(early.exec(), { signal })), 'E_CONFLICT')
-    world.report({ id: pod, state: 'succeeded' })
-    assert.is(await codeOf(open(exec(), { signal })), 'E_CONFLICT')
-    const attach: SessionRequest = { pod, container: null, type: 'attach', fromStart: true }
-    assert.is(await codeOf(open(attach, { signal })), 'opened', 'its output may still be there')
-    const archive: SessionRequest = { pod, container: null, type: 'archive', path: '/' }
-    assert.is(await codeOf(open(archive, { signal })), 'E_CONFLICT', 'its files are not')
-  },
-)
+story('an unknown pod or container is E_NOT_FOUND, and one that is not running is E_CONFLICT', async () => {
+  const { world, pod, open, exec } = onePod()
+  assert.is(await codeOf(open(exec(null, 'other' as PodId), { signal })), 'E_NOT_FOUND')
+  assert.is(await codeOf(open(exec('side'), { signal })), 'E_NOT_FOUND')
+  const early = onePod([])
+  assert.is(await codeOf(early.open(early.exec(), { signal })), 'E_CONFLICT')
+  world.report({ id: pod, state: 'succeeded' })
+  assert.is(await codeOf(open(exec(), { signal })), 'E_CONFLICT')
+  const attach: SessionRequest = { pod, container: null, type: 'attach', fromStart: true }
+  assert.is(
+    await codeOf(open(attach, { signal })),
+    'opened',
+    'the output of a terminated pod may still exist',
+  )
+  const archive: SessionRequest = { pod, container: null, type: 'archive', path: '/' }
+  assert.is(await codeOf(open(archive, { signal })), 'E_CONFLICT', 'the files of a terminated pod do not')
+})
 
-story('who attaches to a plain container while it starts gets its output once it has begun', async () => {
+story('attaching to a starting pod with keepContainers waits for its container', async () => {
   const { world, pod, open } = onePod([])
   const { spec: service } = world.log.state.workloads.get('web')!
   const attach: SessionRequest = { pod, container: null, type: 'attach', fromStart: true }
-  assert.is(await codeOf(open(attach, { signal })), 'E_CONFLICT', 'those of other workloads do not wait')
+  assert.is(await codeOf(open(attach, { signal })), 'E_CONFLICT', 'attaching to other pods does not wait')
   world.apply({ ...service, name: 'db', pod: { ...service.pod, keepContainers: true } })
   world.settle()
   const [plain] = [...world.log.state.pods.values()].filter(({ workload }) => workload === 'db')
@@ -96,13 +97,13 @@ story('who attaches to a plain container while it starts gets its output once it
   const leaving = new AbortController()
   const left = codeOf(open({ ...attach, pod: plain!.id }, leaving))
   leaving.abort()
-  assert.is(await left, 'E_CONFLICT', 'a client that goes away is not waited for')
+  assert.is(await left, 'E_CONFLICT', 'a client that disconnects ends the wait')
   const status = { name: 'main', image: null, runtimeId: '1', exitCode: 0 }
   world.report({ id: plain!.id, state: 'succeeded', containers: [{ ...status, state: 'exited' }] })
   assert.is(await opening, 'opened')
 })
 
-story('a pod of which another node has heard first is no unknown one', async () => {
+story('the node catches up with the log before it reports a pod as unknown', async () => {
   const { world, pod, open, exec, late } = onePod()
   const pods = world.log.state.pods as Map<PodId, Pod>
   const row = pods.get(pod)!
@@ -111,7 +112,7 @@ story('a pod of which another node has heard first is no unknown one', async () 
   assert.is(await codeOf(open(exec(), { signal })), 'opened')
 })
 
-story('sessions have a limit, and each makes room when it ends, closes or fails', async () => {
+story('sessions are limited, and each frees its slot when it completes, closes or fails', async () => {
   const { open, exec } = onePod()
   const controller = new AbortController()
   const fill = async () => {

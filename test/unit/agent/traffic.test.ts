@@ -4,27 +4,27 @@ import { steadyBehavior } from '../../../node/runtime/fake/host.ts'
 import type { PodId } from '../../../scheduler/index.ts'
 import { AgentWorld, workloadSpec } from '../../harness/agent-world.ts'
 
-/** A pod whose clients are served until `end` is called. */
+/** A pod whose connections drain until `end` is called. */
 const busyPod = async (behaviorOf?: ConstructorParameters<typeof AgentWorld>[0]) => {
   const world = new AgentWorld(behaviorOf)
   const { promise, resolve: end } = Promise.withResolvers<void>()
-  const asked: PodId[] = []
+  const drained: PodId[] = []
   world.endTraffic = pod => {
-    asked.push(pod.id)
+    drained.push(pod.id)
     return promise
   }
   world.must({ type: 'workload/Apply', spec: workloadSpec(), checkIndex: null })
   world.boot()
   const id = world.assign('web')
   await world.run(500)
-  return { world, id, end, asked }
+  return { world, id, end, drained }
 }
 
-test('a container runs until the clients of its pod have been served', async () => {
-  const { world, id, end, asked } = await busyPod()
+test('a stopping container runs until its connections have drained', async () => {
+  const { world, id, end, drained } = await busyPod()
   world.stopPod(id)
   await world.run(3_000)
-  assert.equal(asked, [id], 'asked once')
+  assert.equal(drained, [id], 'draining is requested once')
   assert.equal(world.containers(), ['web.1/main running'])
   assert.is(world.pod(id).state, 'stopping')
   assert.is(world.pod(id).containers[0]?.state, 'running')
@@ -34,7 +34,7 @@ test('a container runs until the clients of its pod have been served', async () 
   assert.equal(world.containers(), [])
 })
 
-test('a stop with a time of its own gives clients no longer than that', async () => {
+test('a stop with its own grace period limits the draining', async () => {
   const { world, id } = await busyPod()
   world.stopPod(id, 300)
   await world.run(200)
@@ -43,7 +43,7 @@ test('a stop with a time of its own gives clients no longer than that', async ()
   assert.is(world.pod(id).state, 'stopped')
 })
 
-test('a pod that ends by itself meanwhile, or was replaced, waits for nobody', async () => {
+test('draining is cut short when the container exits or the pod is lost', async () => {
   const ended = await busyPod()
   ended.world.stopPod(ended.id)
   await ended.world.run(200)
@@ -65,7 +65,7 @@ test('a pod that ends by itself meanwhile, or was replaced, waits for nobody', a
   assert.equal(world.containers(), [])
 })
 
-test('a restarted node goes on waiting for the clients of a pod that is to stop', async () => {
+test('a restarted node continues to drain a stopping pod', async () => {
   const { world, id, end } = await busyPod()
   world.stopPod(id)
   await world.run(200)
@@ -80,11 +80,11 @@ test('a restarted node goes on waiting for the clients of a pod that is to stop'
 
 test('a pod that does not run is stopped at once', async () => {
   const failure = { at: 'start', code: 'E_IMAGE_MISSING', message: 'The image is not there.' } as const
-  const { world, id, asked } = await busyPod(() => ({ ...steadyBehavior, failure }))
+  const { world, id, drained } = await busyPod(() => ({ ...steadyBehavior, failure }))
   world.stopPod(id)
   await world.run(200)
   assert.is(world.pod(id).state, 'stopped')
-  assert.equal(asked, [])
+  assert.equal(drained, [])
 })
 
 test.run()

@@ -22,7 +22,7 @@ test('actors are drawn below their parents, in order of their names', () => {
   assert.equal(labels, ['agent', '├─ web.1', '│  └─ probe', '└─ web.2', 'raft'])
 })
 
-test('a parent that is not listed is skipped over', () => {
+test('an actor whose parent is not listed is drawn below its nearest ancestor', () => {
   assert.equal(
     treeOf(['a', 'a/b/c'].map(actor), true).map(row => row.label),
     ['a', '`- b/c'],

@@ -1,4 +1,4 @@
-/** The reader's side of the chain, against every way in which a node could lie about a record. */
+/** Client-side verification of the audit hash chain, against each way in which a node could tamper with a record. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { followTrails } from '../../../cli/client/audit-trail.ts'
@@ -26,7 +26,7 @@ const read = (lines: readonly AuditLine[]) => {
   return { items, follower }
 }
 
-test('an honest trail is read whole, and ends with its head', async () => {
+test('an intact audit trail is read completely, and ends with its head', async () => {
   const { lines, head } = await linesOf()
   const { items, follower } = read(lines)
   assert.equal(
@@ -38,7 +38,7 @@ test('an honest trail is read whole, and ends with its head', async () => {
   assert.is(follower.hashOf('done', 6), null)
 })
 
-test('a record that is changed, left out, repeated, moved or made up is found', async () => {
+test('a changed, omitted, repeated, reordered or forged record is detected', async () => {
   const { lines } = await linesOf()
   const [begin, one, two, three, ...rest] = lines as [
     AuditLine,

@@ -18,7 +18,7 @@ test('npm pack installs the packages first when they are older than the lockfile
       cpSync(join(CLI, file), join(clone, 'cli', file))
     writeFileSync(join(clone, 'package-lock.json'), '{}')
     writeFileSync(join(clone, 'node_modules', '.tutti-lock'), 'of an older lockfile')
-    // Stands in for npm: says that it was called, and has no registry.
+    // A fake npm that prints its command and fails.
     const npm = join(clone, 'bin', 'npm')
     writeFileSync(npm, '#!/bin/sh\necho "npm $1" >&2\nexit 7\n')
     chmodSync(npm, 0o755)
@@ -31,7 +31,7 @@ test('npm pack installs the packages first when they are older than the lockfile
   }
 })
 
-test('the dashboard is built again after a change of what it shares with the command line', async () => {
+test('the dashboard is rebuilt after a change to code that it shares with the CLI', async () => {
   const clone = mkdtempSync(join(tmpdir(), 'tutti-clone-'))
   try {
     const [built, own, shared] = [

@@ -14,7 +14,7 @@ const live: LiveNames = async kind => [
 const valuesOf = async (words: readonly string[], current: string): Promise<readonly string[]> =>
   (await complete(words, current, { verbs: VERBS, live })).map(each => each.value)
 
-test('first words are verbs and nouns', async () => {
+test('commands and subcommands are completed', async () => {
   assert.equal(await valuesOf([], 'sc'), ['scale'])
   assert.equal(await valuesOf([], 'tok'), ['token'])
   assert.ok((await valuesOf([], '')).includes('ps'))
@@ -22,12 +22,12 @@ test('first words are verbs and nouns', async () => {
   assert.equal(await valuesOf(['help'], 'lo'), ['logs', 'login'])
 })
 
-test('words that were finished before are skipped, with the values of their flags', async () => {
+test('earlier flags and their values are skipped', async () => {
   assert.equal(await valuesOf(['-o', 'json', '--connect', 'x'], 'node'), ['nodes', 'node'])
   assert.equal(await valuesOf(['--ascii', 'stop'], ''), ['workload-1'])
 })
 
-test('places are completed with what is live there', async () => {
+test('positional arguments are completed with live names of the right kind', async () => {
   assert.equal(await valuesOf(['stop', 'web'], ''), ['workload-1'])
   assert.equal(await valuesOf(['scale'], 'w'), ['web='])
   assert.equal(await valuesOf(['logs', '-f'], ''), ['target-1'])
@@ -45,13 +45,13 @@ test('flags and their choices are completed', async () => {
   assert.equal(await valuesOf(['completion'], 'z'), ['zsh'])
 })
 
-test('nothing is offered for unknown verbs, or when the cluster cannot be asked', async () => {
+test('nothing is offered for an unknown command, or when the cluster is unreachable', async () => {
   assert.equal(await valuesOf(['nonsense'], ''), [])
   const dead: LiveNames = () => Promise.reject(new Error('nobody there'))
   assert.equal(await complete(['stop'], '', { verbs: VERBS, live: dead }), [])
 })
 
-test('files are offered where a file belongs, and for the command after --', async () => {
+test('files are offered for file arguments, and for the command after --', async () => {
   assert.equal(await valuesOf(['apply', '-f'], ''), ['file-1'])
   assert.equal(await valuesOf(['apply'], '--file=f'), ['--file=file-1'])
   assert.equal(await valuesOf(['restore'], ''), ['file-1'])
@@ -76,7 +76,7 @@ test('files are completed folder by folder', async () => {
   }
 })
 
-test('a name that an outer shell would run is never offered', async () => {
+test('a name with shell metacharacters is never offered', async () => {
   assert.not.ok((await valuesOf(['stop'], '')).some(value => value.includes('$')))
 })
 

@@ -66,7 +66,7 @@ const refusal = async (work: Promise<void>): Promise<string> => {
   throw new Error('it was copied')
 }
 
-test('a file from a container gets its own name in a folder, and the given name elsewhere', () =>
+test('a file copied from a container keeps its name in a directory, and otherwise gets the given name', () =>
   withFolders(async (here, there, container) => {
     await copyFrom(container, '/etc/hosts', here)
     await copyFrom(container, '/etc/hosts', join(here, 'copy'))
@@ -80,7 +80,7 @@ test('a file from a container gets its own name in a folder, and the given name 
     assert.match(await refusal(copyFrom(container, '/etc', join(here, 'hosts'))), /is a file/)
   }))
 
-test('a folder to a container becomes a new folder, lands in one that is there, or gives its contents', () =>
+test('a directory copied to a container is created, nested or merged, as with docker cp', () =>
   withFolders(async (here, there, container) => {
     const site = join(here, 'site')
     await copyTo(container, site, '/www')
@@ -92,7 +92,7 @@ test('a folder to a container becomes a new folder, lands in one that is there, 
     assert.is(readFileSync(join(there, 'etc/css/main.css'), 'utf8'), 'style')
   }))
 
-test('links from a container stay links, wherever they lead', () =>
+test('symlinks from a container are copied as symlinks, whatever their target', () =>
   withFolders(async (here, there, container) => {
     symlinkSync('/dev/stdout', join(there, 'etc/access.log'))
     await copyFrom(container, '/etc', here)
@@ -100,7 +100,7 @@ test('links from a container stay links, wherever they lead', () =>
     assert.is(readFileSync(join(here, 'etc/hosts'), 'utf8'), 'hosts', 'the other files are copied, too')
   }))
 
-test('a link from a container never leads a file out of the folder', () =>
+test('a symlink from a container cannot redirect a file out of the destination', () =>
   withFolders(async (here, _there, container) => {
     const copyOut = async (): Promise<Readable> => {
       const archive = packTar()
@@ -116,7 +116,7 @@ test('a link from a container never leads a file out of the folder', () =>
 
 type Entry = { readonly name: string; readonly type?: 'symlink' | 'link'; readonly linkname?: string }
 
-test('what a container sends stays in the copy, whatever its names and links are', () =>
+test("no name or link in a container's archive writes outside the destination", () =>
   withFolders(async (here, there, container) => {
     const corpus: Readonly<Record<string, readonly Entry[]>> = {
       'a name with dots': [{ name: '../outside' }],
@@ -168,7 +168,7 @@ test('what a container sends stays in the copy, whatever its names and links are
     }
   }))
 
-test('a single file from a container is no way to another one, and an old link is none either', () =>
+test('neither a single-file archive nor an existing symlink can redirect a write', () =>
   withFolders(async (here, there, container) => {
     writeFileSync(join(here, 'own'), 'mine')
     const sent = (entries: readonly Entry[]) => async (): Promise<Readable> => {
@@ -190,10 +190,10 @@ test('a single file from a container is no way to another one, and an old link i
     symlinkSync(there, join(here, 'etc'))
     await copyFrom(container, '/etc', here)
     assert.is(readFileSync(join(here, 'etc/hosts'), 'utf8'), 'hosts')
-    assert.equal(readdirSync(there), ['etc'], 'the folder behind the link is as before')
+    assert.equal(readdirSync(there), ['etc'], 'the target of the symlink is unchanged')
   }))
 
-test('a file with two names, as Docker packs it, keeps both in the copy', () =>
+test('a hard link in a Docker archive is copied', () =>
   withFolders(async (here, _there, container) => {
     const copyOut = async (): Promise<Readable> => {
       const archive = packTar()

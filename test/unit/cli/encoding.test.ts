@@ -7,7 +7,7 @@ const TEXT = 'name: web\nowner: Zoë – 東京\n'
 
 const bigEndian = (text: string): Buffer => Buffer.from(text, 'utf16le').swap16()
 
-test('UTF-8 and UTF-16 are read, with a mark and without, with any line ends', () => {
+test('UTF-8 and UTF-16 are decoded, with or without a BOM, and with any line endings', () => {
   const windows = TEXT.replaceAll('\n', '\r\n')
   for (const [kind, bytes] of Object.entries({
     'UTF-8': Buffer.from(TEXT),
@@ -22,7 +22,7 @@ test('UTF-8 and UTF-16 are read, with a mark and without, with any line ends', (
   assert.is(textOf(Buffer.alloc(0), 'web.yaml'), '')
 })
 
-test('a text in another encoding is refused with its first such line and the cure', () => {
+test('another encoding is rejected with the first invalid line and a conversion command', () => {
   const bytes = Buffer.from('name: web\r\n# Grüße\r\n# Zoë\r\n', 'latin1')
   try {
     textOf(bytes, 'web.yaml')

@@ -7,7 +7,7 @@ import { Failure } from '../../../node/diagnostics/errors.ts'
 
 const style = makeStyle({ hasColour: false, isAscii: false })
 
-test('an error has four parts', () => {
+test('an error prints its message, reason, hint and code', () => {
   const failure = new Failure('E_JOIN_TOKEN_EXPIRED', {
     message: 'ash refused the join: token expired 14 min ago',
     why: 'token id b7k was created with a ttl of 1h',
@@ -23,20 +23,20 @@ test('an error has four parts', () => {
   )
 })
 
-test('advice comes from the code when the error brings none', () => {
+test('an error without a hint gets the default hint of its code', () => {
   assert.match(errorText(new Failure('E_NO_QUORUM', 'no quorum'), style), /try: start the missing nodes/)
 })
 
-test('hostile text cannot leave its line', () => {
+test('an error message has control characters escaped and further lines indented', () => {
   const text = errorText(new Failure('E_INTERNAL', 'a\u001b[2J\nb'), style)
   assert.match(text, /^error: a\\x1b\[2J\n {8}b\n/)
 })
 
-test('every code has a meaning that is a sentence', () => {
+test('the explanation of every error code is a sentence', () => {
   for (const code of errorCodes()) assert.match(meaningOf(code).means, /^[A-Z].*\.$/, code)
 })
 
-test('no quorum means no majority, and a node whose disk was full needs no start', () => {
+test('E_NO_QUORUM explains the majority, and E_DISK_FULL suggests no restart', () => {
   const quorum = meaningOf('E_NO_QUORUM').means
   assert.match(quorum, 'more than half of the voters')
   const full = meaningOf('E_DISK_FULL')
@@ -44,7 +44,7 @@ test('no quorum means no majority, and a node whose disk was full needs no start
   assert.not.match(full.try ?? '', 'start')
 })
 
-test('exit codes are those of the contract', () => {
+test('error codes map to the documented exit codes', () => {
   const exits = {
     E_USAGE: 2,
     E_NOT_FOUND: 3,
@@ -60,7 +60,7 @@ test('exit codes are those of the contract', () => {
     assert.is(exitCodeOf(new Failure(code as keyof typeof exits, '')), exit)
 })
 
-test('advice names the program as the person has to type it', () => {
+test('hints name the command as the user must type it', () => {
   const failure = new Failure('E_USAGE', {
     message: 'no',
     try: 'tutti ps    or: tutti start --data /var/lib/tutti',

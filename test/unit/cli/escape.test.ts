@@ -32,7 +32,7 @@ const FORBIDDEN =
   // biome-ignore lint/suspicious/noControlCharactersInRegex: this is the class that must never come out
   /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\ufeff]/
 
-test('nothing that moves a cursor, hides or reorders text passes', () => {
+test('characters that move the cursor, hide text or reorder it are escaped', () => {
   for (const text of HOSTILE) {
     assert.ok(isDangerous(text), JSON.stringify(text))
     assert.not.ok(isDangerous(escapeText(text)), JSON.stringify(text))
@@ -40,13 +40,13 @@ test('nothing that moves a cursor, hides or reorders text passes', () => {
   }
 })
 
-test('what was hidden is shown by its number', () => {
+test('an escaped character is shown as its code point', () => {
   assert.is(escapeLine('\u001b[2Jx'), '\\x1b[2Jx')
   assert.is(escapeLine('\u202eevil'), '\\u202eevil')
   assert.is(escapeLine('\u{e0041}'), '\\u{e0041}')
 })
 
-test('newlines and tabs stay in text and are written out in one line', () => {
+test('escapeText keeps newlines and tabs, and escapeLine escapes them', () => {
   assert.is(escapeText('a\n\tb'), 'a\n\tb')
   assert.is(escapeLine('a\n\tb'), 'a\\n\\tb')
 })
@@ -55,7 +55,7 @@ test('ordinary text of any language stays as it is', () => {
   for (const text of ['plain', 'naïve', '日本語', 'שלום', 'a🎻b', '✔ ● │']) assert.is(escapeLine(text), text)
 })
 
-test('joined emoji and joined letters stay whole, in JSON too', () => {
+test('joiners within emoji and words are preserved, in JSON too', () => {
   const words = [
     '👩\u200d💻',
     '👨🏽\u200d🚀',
@@ -76,7 +76,7 @@ test('a log line keeps its colours, closed at the end, and no other sequence', (
   assert.is(escapeLog('plain', true), 'plain')
 })
 
-test('whatever comes in, no forbidden character comes out', () => {
+test('no input produces a forbidden character', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary' }), text => {
       assert.not.ok(FORBIDDEN.test(escapeText(text)))
@@ -88,7 +88,7 @@ test('whatever comes in, no forbidden character comes out', () => {
   )
 })
 
-test('escaped JSON is the same value to a parser', () => {
+test('escaped JSON parses to the same value', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary' }), text => {
       const json = escapeJson(JSON.stringify({ text }))

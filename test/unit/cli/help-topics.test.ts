@@ -18,7 +18,7 @@ test('each page has a title, and only images shares its name with a command', ()
   for (const { name, title } of topics()) assert.ok(title.length > 2, `${name}.md begins with its title`)
 })
 
-test('help TOPIC asks for the page, help COMMAND for the command', () => {
+test('help TOPIC shows the manual page, and help COMMAND the usage', () => {
   assert.equal(readRequest(['help', 'access']), { type: 'topic', verb: null, topic: 'access' })
   assert.is(readRequest(['help', 'apply']).verb?.name, 'apply')
   assert.is(readRequest(['help', 'images']).type, 'topic')
@@ -27,7 +27,7 @@ test('help TOPIC asks for the page, help COMMAND for the command', () => {
   assert.is(pageOf('../../README'), null)
 })
 
-test('pages keep to the width of the terminal, but for examples', () => {
+test('manual pages wrap at the terminal width, except for examples', () => {
   for (const name of topicNames()) {
     const lines = renderPage(pageOf(name) ?? '', PLAIN, 80).split('\n')
     const isExample = (line: string) => (pageOf(name) ?? '').includes(`\n${line.slice(2)}\n`)
@@ -39,7 +39,7 @@ test('pages keep to the width of the terminal, but for examples', () => {
   }
 })
 
-test('marks become words and columns', () => {
+test('Markdown is rendered as plain text and aligned columns', () => {
   const page = [
     '# Title',
     '',

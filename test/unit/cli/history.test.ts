@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { isSaved } from '../../../cli/shell/history.ts'
 
-test('lines are kept, unless they begin with a space or hold a secret', () => {
+test('the history saves a line unless it begins with a space or contains a secret', () => {
   for (const line of ['ps', 'logs -f web', 'token ls', 'scale web=5', '.on cedar'])
     assert.ok(isSaved(line), line)
   for (const line of [

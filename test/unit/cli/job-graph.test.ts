@@ -1,4 +1,4 @@
-/** The graph of batches that follow each other, as the terminal draws it. */
+/** The dependency graph of batches, as the CLI draws it. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { jobsOf, relatedJobs, treeOf } from '../../../cli/output/job-graph.ts'
@@ -33,7 +33,7 @@ const drawn = (names: readonly string[] = []): readonly string[] => {
   )
 }
 
-test('each batch stands once, below one that it follows, and services are left out', () => {
+test('each batch is drawn once, below one of its predecessors, and services are omitted', () => {
   assert.equal(drawn(), [
     'extract',
     '├─ clean',
@@ -47,11 +47,11 @@ test('each batch stands once, below one that it follows, and services are left o
   ])
 })
 
-test('one batch is drawn with all that it follows and that follow it', () => {
+test('a selected batch is drawn with its ancestors and descendants', () => {
   assert.equal(drawn(['costs']), ['import', '└─ costs', '   └─ report', '      └─ mail'])
 })
 
-test('a batch that also follows others is drawn below the one that was asked for', () => {
+test('a batch with several predecessors is drawn below the selected one', () => {
   const late = [job('a'), job('b', ['a']), job('c', ['b']), job('asked'), job('last', ['c', 'asked'])]
   const rows = treeOf(relatedJobs(jobsOf(late), ['asked']))
   assert.equal(
@@ -60,7 +60,7 @@ test('a batch that also follows others is drawn below the one that was asked for
   )
 })
 
-test('a batch that follows one that is gone has a place, too', () => {
+test('a batch whose predecessor was removed is drawn as a root', () => {
   const [only] = jobsOf([job('report', ['gone'])])
   assert.is(only?.level, 0)
   assert.is(treeOf([only!]).length, 1)

@@ -14,32 +14,32 @@ const { text } = createToken(generateCluster(0).publicKey)
 const file = join(directory, 'token')
 writeFileSync(file, `${text}\n`)
 
-/** A command that takes the token and then finds no node in the directory. */
+/** Runs a command that reads the token and then fails, because the directory has no node. */
 const repair = async (token: readonly string[], options: Parameters<typeof tutti>[2] = {}) => {
-  const told = await tutti(
+  const result = await tutti(
     join(directory, 'no.sock'),
     ['repair', '--data', directory, '--join', '127.0.0.1:1', ...token],
     options,
   )
-  assert.is(told.code, 3, told.err)
-  assert.not(`${told.out}${told.err}`.includes(text), 'it is not repeated')
-  return told.err
+  assert.is(result.code, 3, result.err)
+  assert.not(`${result.out}${result.err}`.includes(text), 'the token is not printed')
+  return result.err
 }
 
-test('a token on the command line is taken, with a warning that names the better ways', async () => {
-  const told = await repair(['--token', text])
-  assert.match(told, 'warning: a token on the command line')
-  for (const better of ['TUTTI_TOKEN=', 'file:PATH', '--token -']) assert.match(told, better)
+test('a token on the command line is accepted, with a warning that names safer alternatives', async () => {
+  const stderr = await repair(['--token', text])
+  assert.match(stderr, 'warning: a token on the command line')
+  for (const better of ['TUTTI_TOKEN=', 'file:PATH', '--token -']) assert.match(stderr, better)
 })
 
-test('from a file, standard input or the environment it is taken without a word', async () => {
-  for (const told of [
+test('a token from a file, stdin or the environment is accepted without a warning', async () => {
+  for (const stderr of [
     await repair(['--token', `file:${file}`]),
     await repair(['--token', '-'], { input: `${text}\n` }),
     await repair([], { environment: { TUTTI_TOKEN: text } }),
     await repair([], { environment: { TUTTI_TOKEN: `file:${file}` } }),
   ])
-    assert.not(told.includes('careful'))
+    assert.not(stderr.includes('warning'))
 })
 
 test.run()

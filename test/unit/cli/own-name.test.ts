@@ -8,7 +8,7 @@ import { LAUNCHER } from '../../harness/program/launcher.ts'
 
 const CLONE = dirname(dirname(LAUNCHER))
 
-test('the program is called as the shell of the person finds it', () => {
+test('hints name the command as the user can run it: tutti, npx tutti or a path', () => {
   const directory = mkdtempSync(join(tmpdir(), 'tutti-name-'))
   const bin = join(directory, 'node_modules', '.bin')
   try {

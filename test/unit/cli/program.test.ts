@@ -18,16 +18,16 @@ const refusalOf = async (argv: readonly string[]): Promise<Failure> => {
   } catch (thrown) {
     return thrown as Failure
   }
-  throw new Error(`${argv.join(' ')} was understood`)
+  throw new Error(`${argv.join(' ')} was accepted`)
 }
 
 const callOf = async (argv: readonly string[]): Promise<ReturnType<typeof readCall>> => {
   const request = readRequest(argv)
-  if (request.type !== 'call') throw new Error('it asks for help')
+  if (request.type !== 'call') throw new Error('the arguments request help')
   return readCall(request.verb, (await request.verb.load()).command, request.words)
 }
 
-test('global flags may stand before and after the verb', () => {
+test('global flags may come before and after the command', () => {
   assert.equal(wordsOf(['-o', 'json', 'ps', 'web']), ['ps', ['-o', 'json', 'web']])
   assert.equal(wordsOf(['--ascii', 'ps', '-q']), ['ps', ['--ascii', '-q']])
   assert.equal(wordsOf(['--connect', 'unix:/x', 'token', '-q', 'ls']), [
@@ -36,7 +36,7 @@ test('global flags may stand before and after the verb', () => {
   ])
 })
 
-test('no words, help and --version are understood', () => {
+test('no arguments, help and --version are recognized', () => {
   assert.equal(readRequest([]), { type: 'help', verb: null })
   assert.equal(readRequest(['--help']), { type: 'help', verb: null })
   assert.is(readRequest(['help', 'ps']).verb?.name, 'ps')
@@ -44,7 +44,7 @@ test('no words, help and --version are understood', () => {
   assert.is(readRequest(['--version']).verb?.name, 'version')
 })
 
-test('a mistyped verb, subcommand or flag is guessed', async () => {
+test('a mistyped command, subcommand or flag gets a suggestion', async () => {
   assert.match((await refusalOf(['scael', 'web=5'])).why ?? '', /did you mean "scale"/)
   assert.match((await refusalOf(['token'])).message, /requires a subcommand: create, ls, revoke/)
   assert.match((await refusalOf(['token', 'creat'])).message, /requires a subcommand/)
@@ -54,7 +54,7 @@ test('a mistyped verb, subcommand or flag is guessed', async () => {
   assert.is(flag.code, 'E_USAGE')
 })
 
-test('habits from docker and kubectl get what does the same here', async () => {
+test('docker and kubectl commands get their Tutti equivalent as a hint', async () => {
   for (const [line, same] of [
     ['get services', 'tutti services'],
     ['get nodes', 'tutti nodes'],
@@ -72,14 +72,14 @@ test('habits from docker and kubectl get what does the same here', async () => {
   assert.is(readRequest(['-v']).verb?.name, 'version')
 })
 
-test('a flag gets the advice that fits its command', async () => {
+test('the hint for an unknown flag depends on the command', async () => {
   assert.is((await refusalOf(['rm', '-f', 'web'])).hint, 'tutti rm NAME')
   assert.is((await refusalOf(['run', '-f', 'web.yaml'])).hint, 'tutti apply -f FILE')
   assert.is((await refusalOf(['ps', '-f'])).hint, 'tutti ps --help')
   assert.is((await refusalOf(['ps', '-v'])).why, undefined)
 })
 
-test('advice for commands of docker and kubectl names commands that exist, and only where Tutti has none', async () => {
+test('hints for docker and kubectl commands are valid, and shadow no Tutti command', async () => {
   for (const [theirs, command] of COMMANDS) {
     assert.is(verbNamed(theirs), undefined, `${theirs} is a command of Tutti`)
     const words = command.replace(/^tutti /, '').split(' ')
@@ -87,7 +87,7 @@ test('advice for commands of docker and kubectl names commands that exist, and o
   }
 })
 
-test('no example holds what the shell of a person would expand', async () => {
+test('no example has an unquoted character that a shell would expand', async () => {
   for (const verb of VERBS) {
     const { command } = await verb.load()
     for (const example of command.examples)
@@ -95,14 +95,14 @@ test('no example holds what the shell of a person would expand', async () => {
   }
 })
 
-test('missing and excess words and wrong choices are refused', async () => {
+test('missing arguments, excess arguments and invalid choices are rejected', async () => {
   assert.match((await refusalOf(['scale'])).message, /missing required argument/)
   assert.match((await refusalOf(['nodes', '-o', 'xml'])).message, /Allowed choices are table, wide/)
   assert.match((await refusalOf(['status', 'web'])).message, /too many arguments/)
   assert.match((await refusalOf(['ps', '-o'])).message, /argument missing/)
 })
 
-test('words after -- belong to run untouched, flags and all', async () => {
+test('run passes on all arguments after -- unchanged', async () => {
   const call = await callOf(['run', '--name', 'web', 'nginx', '--', '-x', '--help', '--'])
   assert.equal(call.args, ['nginx'])
   assert.equal(call.rest, ['-x', '--help', '--'])
@@ -110,7 +110,7 @@ test('words after -- belong to run untouched, flags and all', async () => {
   assert.is((await callOf(['run', '--name', 'web', 'nginx'])).rest, null)
 })
 
-test('repeatable flags add up, and pairs and numbers are checked', async () => {
+test('repeatable flags accumulate, and pairs and numbers are validated', async () => {
   const { flags } = await callOf(['run', '--name', 'w', '-e', 'A=1', '-e', 'B=x=y', '--count', 'x', 'img'])
   assert.equal(flags.pairs('env'), { A: '1', B: 'x=y' })
   assert.throws(
@@ -124,7 +124,7 @@ test('repeatable flags add up, and pairs and numbers are checked', async () => {
   )
 })
 
-test('every verb loads, has help with its examples, and clashes with no global flag', async () => {
+test('every command loads, has help with examples, and clashes with no global flag', async () => {
   for (const verb of VERBS) {
     const { command } = await verb.load()
     const text = helpText(verb, command)

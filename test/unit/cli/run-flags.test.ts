@@ -17,7 +17,7 @@ const specOf = (words: readonly string[]): WorkloadSpec => {
   return parsed.spec
 }
 
-test('an image and its arguments', () => {
+test('run accepts an image and its arguments', () => {
   assert.equal(fileOf(['--name', 'web', '--count', '3', 'nginx:1.27', '--', '-g', 'daemon off;']), {
     name: 'web',
     count: 3,
@@ -31,7 +31,7 @@ test('a command without an image runs in the process runtime', () => {
   assert.equal(spec.pod.containers[0]?.command, ['node', 'server.js', '--port', '$PORT'])
 })
 
-test('a check that needs a shell is given one', () => {
+test('a health command with shell syntax runs in sh -c', () => {
   const checkOf = (check: string): unknown => {
     const { health } = specOf(['--name', 'web', '--health-cmd', check, 'nginx']).pod.containers[0]!
     return health?.type === 'exec' && health.command
@@ -40,7 +40,7 @@ test('a check that needs a shell is given one', () => {
   assert.equal(checkOf('redis-cli ping'), ['redis-cli', 'ping'])
 })
 
-test('every flag ends in the spec', () => {
+test('every flag is translated into the spec', () => {
   const spec = specOf([
     '--name',
     'web',
@@ -121,10 +121,10 @@ test('every flag ends in the spec', () => {
   )
 })
 
-/** Words in one text, split at blanks. */
+/** Returns the spec for flags that are separated by spaces. */
 const run = (flags: string): WorkloadSpec => specOf(['--name', 'web', ...flags.split(' '), 'nginx'])
 
-test('flags of docker run mean the same', () => {
+test('the flags of docker run have the same meaning', () => {
   const { pod, restart } = run(
     '-v data:/data -v /srv:/www:ro --mount type=bind,src=/etc,dst=/host,readonly --tmpfs /run:size=64m ' +
       '--secret db --config source=app,target=/etc/app.conf,key=conf,mode=0400 -w /srv -u 1000:1000 --group-add audio ' +
@@ -176,7 +176,7 @@ test('flags of docker run mean the same', () => {
   assert.equal(run('--network host --pid host').pod.hostNamespaces, ['network', 'pid'])
 })
 
-test('wrong values of these flags are refused with what to write', () => {
+test('invalid values of docker run flags are rejected with the expected format', () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ['--mount type=bind,target=/x', /needs a source/],
     ['--mount src=a,target=/x,mood=1', /does not support "mood"/],
@@ -193,7 +193,7 @@ test('wrong values of these flags are refused with what to write', () => {
     )
 })
 
-test('nothing to run, no name and two images are refused', () => {
+test('a missing image or command, a missing name and two images are rejected', () => {
   assert.throws(
     () => fileOf(['--name', 'web']),
     (thrown: Error) => /nothing to run/.test(thrown.message),
@@ -208,7 +208,7 @@ test('nothing to run, no name and two images are refused', () => {
   )
 })
 
-test('scale understands web=5 and web 5', () => {
+test('scale accepts web=5 and web 5', () => {
   assert.equal(parseCounts(['web=5', 'api=0']), [
     ['web', 5],
     ['api', 0],
@@ -218,7 +218,7 @@ test('scale understands web=5 and web 5', () => {
     assert.throws(() => parseCounts([wrong]), undefined, wrong)
 })
 
-test('one port of a pod may be open as several ports of the nodes', () => {
+test('one container port may be published on several node ports', () => {
   const { service, pod } = run('-p 8080:80 -p 8081:80 --sleep-after 5m')
   assert.equal(
     service?.ports?.map(({ port, targetPort, nodePort }) => [port, targetPort, nodePort]),

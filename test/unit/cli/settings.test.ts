@@ -10,7 +10,7 @@ const addressesOf = (
   isRoot = false,
 ): readonly string[] => readSettings(environment, { connect, context: null, isDebug: false }, isRoot).connect
 
-test('the flag is stronger than the environment, and the environment than the default', () => {
+test('--connect takes precedence over TUTTI_CONNECT, and that over the default', () => {
   const environment = { TUTTI_CONNECT: 'http://a:1', HOME: '/home/x' }
   assert.equal(addressesOf(environment, 'unix:/s'), ['unix:/s'])
   assert.equal(addressesOf(environment), ['http://a:1'])
@@ -39,7 +39,7 @@ test('addresses are sockets or HOST:PORT over http or https', () => {
     assert.throws(() => parseAddress(wrong), undefined, wrong)
 })
 
-test('a cut connection hints at TLS only where plain HTTP was spoken', () => {
+test('a connection reset hints at TLS only if the address uses plain HTTP', () => {
   const cut = Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' })
   assert.match(reasonOf(cut, 'http://127.0.0.1:7700'), /write https/)
   assert.match(reasonOf(cut, '127.0.0.1:7700'), /write https/)

@@ -12,13 +12,13 @@ const order = (dependencies: Readonly<Record<string, string | readonly string[]>
     })),
   ).map(({ name }) => name)
 
-test('a workload comes after those that it depends on, and else in the order of the file', () => {
+test('a workload comes after its dependencies, and otherwise in file order', () => {
   const files = { 'shop/web': ['api', 'cache'], 'shop/api': 'db', other: [], 'shop/db': [], 'shop/cache': [] }
   assert.equal(order(files), ['shop/db', 'shop/api', 'shop/cache', 'shop/web', 'other'])
   assert.equal(order({ web: 'elsewhere' }), ['web'])
 })
 
-test('workloads that would wait for each other are refused', () => {
+test('a dependency cycle is rejected', () => {
   assert.throws(() => order({ a: 'b', b: 'c', c: 'b' }), /b depends on c depends on b; nothing was changed/)
 })
 

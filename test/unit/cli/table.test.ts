@@ -29,24 +29,24 @@ test('an empty list has no header', () => {
   assert.equal(table(columns, [], { style: plain }), [])
 })
 
-test('wide columns come only when asked for', () => {
+test('wide columns appear only on request', () => {
   assert.match(table(columns, rows, { style: plain, isWide: true })[0] ?? '', /STATE\s+ID\s+REASON/)
 })
 
-test('on a terminal the text column is cut to fit, in a pipe nothing is', () => {
+test('a text column is truncated to fit the terminal', () => {
   const cut = table(columns, rows, { style: plain, widthMax: 40 })
   assert.ok(cut.every(line => widthOf(line) <= 40))
   assert.match(cut[2] ?? '', /…$/)
 })
 
-test('of several text columns the widest is cut first', () => {
+test('the widest text column is truncated first', () => {
   const both: readonly Column<Row>[] = [...columns, { title: 'WHY', cell: () => 'short', as: 'text' }]
   const [, , line = ''] = table(both, rows, { style: plain, widthMax: 50 })
   assert.is(widthOf(line), 50)
   assert.match(line, /… {2}short$/)
 })
 
-test('a lesser text column is cut before the others', () => {
+test('a column with isCutFirst is truncated before the others', () => {
   const lesser: Column<Row> = { title: 'RUNS', cell: () => 'x'.repeat(30), as: 'text', isCutFirst: true }
   const whole = table(columns, rows, { style: plain })[1] ?? ''
   const [, line = ''] = table([lesser, ...columns], rows, { style: plain, widthMax: widthOf(whole) + 40 })
@@ -65,13 +65,13 @@ test('a state is a glyph and a word in ASCII too', () => {
   assert.match(ascii[2] ?? '', /x failed/)
 })
 
-test('wide and combining characters count as the columns they take', () => {
+test('wide and combining characters count by their display width', () => {
   assert.is(widthOf('日本'), 4)
   assert.is(widthOf('e\u0301'), 1)
   assert.is(widthOf('\u001b[31mred\u001b[0m'), 3)
 })
 
-test('hostile cells are escaped', () => {
+test('control characters in cells are escaped', () => {
   const lines = table(columns, [{ name: 'a\u001b[2J', state: 'running', text: 'x\ny' }], { style: plain })
   assert.match(lines[1] ?? '', /a\\x1b\[2J\s+● running\s+x\\ny/)
 })

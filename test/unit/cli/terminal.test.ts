@@ -3,7 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { makeTerminal } from '../../../cli/output/terminal.ts'
 
-const person = () => {
+const fakeTty = () => {
   const [input, output, error] = [new PassThrough(), new PassThrough(), new PassThrough()]
   Object.assign(input, { isTTY: true })
   let shown = ''
@@ -16,24 +16,24 @@ const person = () => {
 
 const never = new AbortController().signal
 
-test('a secret that is typed does not show, and is read whole', async () => {
-  const { terminal, input, shown } = person()
-  const asked = terminal.ask('token (not shown): ', never, { isHidden: true })
+test('hidden input is read completely and not echoed', async () => {
+  const { terminal, input, shown } = fakeTty()
+  const reading = terminal.ask('token (not shown): ', never, { isHidden: true })
   setImmediate(() => input.write('tutti1_secret\n'))
-  assert.is(await asked, 'tutti1_secret')
+  assert.is(await reading, 'tutti1_secret')
   assert.match(shown(), 'token (not shown): ')
   assert.not.match(shown(), 'secret')
 })
 
-test('any other answer is asked for in the open', async () => {
-  const { terminal, input, shown } = person()
-  const asked = terminal.ask('type web to continue: ', never)
+test('a normal prompt is printed and returns the input', async () => {
+  const { terminal, input, shown } = fakeTty()
+  const reading = terminal.ask('type web to continue: ', never)
   setImmediate(() => input.write('web\n'))
-  assert.is(await asked, 'web')
+  assert.is(await reading, 'web')
   assert.match(shown(), 'type web to continue: ')
 })
 
-test('nobody is asked where nobody sits', async () => {
+test('a prompt returns null without a TTY', async () => {
   const { input, output, error } = {
     input: new PassThrough(),
     output: new PassThrough(),

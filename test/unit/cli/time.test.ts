@@ -21,13 +21,13 @@ test('durations are read with their unit, a bare number is seconds', () => {
   for (const [text, ms] of cases) assert.is(parseDuration(text), ms, text)
 })
 
-test('what took long is told in minutes', () => {
+test('a long elapsed time is formatted in minutes', () => {
   assert.is(elapsed(350), '0.3s')
   assert.is(elapsed(14_240), '14.2s')
   assert.is(elapsed(125_000), '2m05s')
 })
 
-test('a span is told in the largest unit that says it', () => {
+test('a span is formatted in the largest unit that divides it', () => {
   const minute = 60_000
   assert.equal(
     [45_000, 90_000, 5 * minute, 3_599_950, 90 * minute, 24 * 60 * minute, 10_080 * minute].map(span),
@@ -46,7 +46,7 @@ test('an age has one unit', () => {
   ])
 })
 
-test('sizes are binary and cores are short', () => {
+test('sizes use binary units, and cores have at most two decimals', () => {
   assert.equal([0, 1023, 1024, 1536, 128 * 2 ** 20, 7.6 * 2 ** 30].map(bytes), [
     '0B',
     '1023B',
@@ -58,7 +58,7 @@ test('sizes are binary and cores are short', () => {
   assert.equal([0, 500, 4000, 1234].map(cores), ['0', '0.5', '4', '1.23'])
 })
 
-test('a time of another day has its day', () => {
+test('a time on another day includes the date', () => {
   const now = new Date()
   assert.match(clock(now.toISOString()), /^\d\d:\d\d:\d\d\.\d$/)
   const longAgo = new Date(2026, 0, 31, 12, 0, 1, 250)

@@ -31,7 +31,7 @@ test('other machines are reached by the address of their node', () => {
   assert.throws(() => shellOf('-oProxyCommand=x:7701'), /invalid host/)
 })
 
-test('a shell reads a quoted text as it is', () => {
+test('quoted() protects a string from shell expansion', () => {
   const text = `it's "$HOME" \\ \`x\`\n`
   assert.is(spawnSync('sh', ['-c', `printf %s ${quoted(text)}`], { encoding: 'utf8' }).stdout, text)
 })
@@ -45,12 +45,12 @@ test('problems from before the upgrade do not stop it', () => {
   assert.equal(worsened(before, after), ['ash is dead'])
 })
 
-/** A machine where Tutti came as one file, with this in place of systemctl. */
+/** A fake machine with a single-file installation, and this script in place of systemctl. */
 const withMachine = async (
   systemctl: string,
-  meanwhile: (
+  body: (
     folder: string,
-    run: (script: string, input?: string) => { code: number | null; said: string },
+    run: (script: string, input?: string) => { code: number | null; stderr: string },
   ) => Promise<void>,
 ): Promise<void> => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-machine-'))
@@ -58,29 +58,29 @@ const withMachine = async (
   writeFileSync(join(folder, 'systemctl'), `#!/bin/sh\n${systemctl}\n`, { mode: 0o755 })
   const env = { ...process.env, PATH: `${folder}:${process.env.PATH}` }
   try {
-    await meanwhile(folder, (script, input = '') => {
+    await body(folder, (script, input = '') => {
       const { status, stderr } = spawnSync('sh', ['-c', script], { env, input, encoding: 'utf8' })
-      return { code: status, said: stderr }
+      return { code: status, stderr }
     })
   } finally {
     rmSync(folder, { recursive: true })
   }
 }
 
-test('a package that arrives in part is not installed', () =>
+test('a truncated package is not installed', () =>
   withMachine('', async (folder, run) => {
     const text = '#!/bin/sh\n# new\n'
     writeFileSync(join(folder, 'package'), text)
     const { install } = scriptsFor(await readPackage(join(folder, 'package')), 'true')
     const cut = run(install, text.slice(0, -3))
     assert.is(cut.code, 1)
-    assert.match(cut.said, /is truncated/)
+    assert.match(cut.stderr, /is truncated/)
     assert.match(readFileSync(join(folder, 'tutti'), 'utf8'), /old/)
     assert.is(run(install, text).code, 0)
     assert.is(readFileSync(join(folder, 'tutti'), 'utf8'), text)
   }))
 
-test('a service that crashes again and again can be upgraded, and one that was never started cannot', async () => {
+test('a crash-looping service can be upgraded, and one that was never started cannot', async () => {
   const { check } = scriptsFor({ kind: 'file', bytes: 1 }, null)
   const codes: (number | null)[] = []
   for (const state of ['active', 'activating', 'failed', 'inactive'])
@@ -93,7 +93,7 @@ test('a service that crashes again and again can be upgraded, and one that was n
 test('a copy to another machine can be interrupted', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-copy-'))
   const path = join(folder, 'package')
-  // More than a pipe holds.
+  // The file is larger than a pipe buffer.
   writeFileSync(path, Buffer.alloc(1024 * 1024))
   const interruption = new AbortController()
   const unhandled: unknown[] = []

@@ -5,7 +5,7 @@ import { readWorkloads } from '../../../cli/workload-yaml.ts'
 import { FIELDS } from '../../../node/dialects/native/manifest/workload-fields.ts'
 import { parseWorkload } from '../../../node/dialects/native/workload-file.ts'
 
-test('what the API and "-o yaml" tell of a workload is a file that asks for the same', async () => {
+test('a workload from the API or from -o yaml parses back to the same spec', async () => {
   const text = `
 name: trip
 kind: service
@@ -193,7 +193,7 @@ schedule: { cron: [0 3 * * *, 30 7 * * SAT], initialDelay: 3m, interval: 1h, del
 pod: { containers: [{ image: shop }] }
 `
   const unmentioned = Object.values(FIELDS).flatMap(names => names.filter(name => !text.includes(`${name}:`)))
-  assert.equal(unmentioned, [], 'each field stands in the file above')
+  assert.equal(unmentioned, [], 'the file above uses every field')
   const specOf = (value: unknown): unknown => {
     const parsed = parseWorkload(value)
     return parsed.ok ? parsed.spec : parsed.issues

@@ -13,12 +13,12 @@ const refusalOf = (text: string): string => {
     assert.instance(thrown, Failure)
     return (thrown as Failure).message
   }
-  throw new Error('it was not refused')
+  throw new Error('it was not rejected')
 }
 
 const GOOD = 'name: web\npod:\n  containers:\n    - image: nginx\n'
 
-test('several documents are several workloads, empty ones are none', () => {
+test('each YAML document is a workload, and empty documents are skipped', () => {
   const found = readWorkloads(`${GOOD}---\n---\n${GOOD.replace('web', 'api')}`, 'web.yaml')
   assert.equal(
     found.map(each => each.name),
@@ -26,14 +26,14 @@ test('several documents are several workloads, empty ones are none', () => {
   )
 })
 
-test('JSON is YAML', () => {
+test('a JSON file is accepted', () => {
   assert.is(
     readWorkloads('{"name":"web","pod":{"containers":[{"image":"nginx"}]}}', 'x.json')[0]?.name,
     'web',
   )
 })
 
-test('an unknown field is told with line, column and a guess', () => {
+test('an unknown field is reported with its line, column and a suggestion', () => {
   const text = 'name: web\npod:\n  containers:\n    - image: nginx\n      commnd: [a]\n'
   assert.match(
     refusalOf(text),
@@ -41,29 +41,29 @@ test('an unknown field is told with line, column and a guess', () => {
   )
 })
 
-test('a wrong value is told where the value stands', () => {
+test('an invalid value is reported at the position of the value', () => {
   assert.match(
     refusalOf(`${GOOD}count: lots\n`),
     /web\.yaml:5:8 {2}count: must be an integer from 0 to 100000, got "lots"/,
   )
 })
 
-test('mistakes are told in the order of the file', () => {
+test('errors are reported in file order', () => {
   const text =
     'name: web\ncuont: 3\npod:\n  containers:\n    - image: nginx\n      prots: [80]\n      command: a && b\n'
   const places = refusalOf(text).match(/web\.yaml:\d+/g)
   assert.equal(places, ['web.yaml:2', 'web.yaml:6', 'web.yaml:7'])
 })
 
-test('a missing field is told where it is missing', () => {
+test('a missing field is reported at its parent', () => {
   assert.match(refusalOf('name: web\n'), /web\.yaml:1:1 {2}pod: is missing/)
 })
 
-test('the second document has lines of the file, not of its own', () => {
+test('line numbers in a later document count from the start of the file', () => {
   assert.match(refusalOf(`${GOOD}---\n${GOOD}count: lots\n`), /web\.yaml:10:8 {2}count/)
 })
 
-test('broken YAML, keys said twice and alias bombs are refused', () => {
+test('invalid YAML, duplicate keys and alias bombs are rejected', () => {
   assert.match(refusalOf('name: [web\n'), /web\.yaml:\d+:\d+ /)
   assert.match(refusalOf(`${GOOD}name: api\n`), /web\.yaml:5:1 {2}Map keys must be unique/)
   const bomb = ['a: &a [x,x,x,x,x,x,x,x,x]']
@@ -80,7 +80,7 @@ test('broken YAML, keys said twice and alias bombs are refused', () => {
   assert.match(refusalOf([...lists, '<<: *i'].join('\n')), /more than 20000 values/)
 })
 
-/** The first container of a file that gives it these lines, and the pod's labels. */
+/** Parses a file with these container lines and labels. Returns the first container, with the pod's labels. */
 const podOf = (container: string, labels = ''): { env?: object; command?: unknown; labels?: object } => {
   const text = `name: web\npod:\n  labels: {${labels}}\n  containers:\n    - image: nginx\n${container}`
   const { pod } = readWorkloads(text, 'web.yaml')[0]!.value as {
@@ -94,7 +94,7 @@ const SPELLINGS = [
   ...['yes', 'on', 'null', '~', 'True', 'NO', '2024-01-02', '12:30:45', '.inf', '.nan'],
 ]
 
-test('text is the characters that stand in the file', () => {
+test('string fields keep their literal spelling, without YAML type coercion', () => {
   const names = SPELLINGS.map((_, at) => `v${at}`)
   const pairs = SPELLINGS.map((text, at) => `v${at}: ${text}`)
   const expected = Object.fromEntries(names.map((name, at) => [name, SPELLINGS[at]]))
@@ -113,7 +113,7 @@ test('text is the characters that stand in the file', () => {
   assert.equal(podOf('', '1.10: a, 0755: b').labels, { '1.10': 'a', '0755': 'b' })
 })
 
-test('numbers and switches are what YAML makes of them', () => {
+test('number and boolean fields are parsed as YAML defines', () => {
   const text = `${GOOD}count: 0x3\nplace: { constraints: [{ match: zone==1.10, soft: true, weight: 1e1 }], maxPerNode: ~ }\n`
   const { value } = readWorkloads(text, 'web.yaml')[0]!
   assert.equal((value as { count: number }).count, 3)
@@ -123,7 +123,7 @@ test('numbers and switches are what YAML makes of them', () => {
   })
 })
 
-test('merge keys and fields for parts of the file itself are taken as Compose takes them', () => {
+test('merge keys and x- extension fields work as in Compose', () => {
   const text = `
 x-env: &env { VERSION: 1.10, MODE: base }
 name: web
@@ -151,7 +151,7 @@ pod:
   assert.match(refusalOf(`${GOOD}<<: 5\n`), /<< requires a map or a list of maps/)
 })
 
-test('a command may go over several lines, as in a shell', () => {
+test('a command may span several lines, as in a shell', () => {
   const expected = ['server', '--bind', '0.0.0.0', '--workers', '2']
   const lines = (indent: string) => ['server \\', '--bind 0.0.0.0 \\', '--workers 2'].join(`\n${indent}`)
   for (const sign of ['|\n          ', '>\n          ', '']) {
@@ -161,7 +161,7 @@ test('a command may go over several lines, as in a shell', () => {
   }
 })
 
-test('whatever is too large or too deep is refused in no time', () => {
+test('input that is too large or too deeply nested is rejected quickly', () => {
   const many = (count: number, text: (at: number) => string): string =>
     Array.from({ length: count }, (_, at) => text(at)).join('')
   const cases: readonly (readonly [string, RegExp])[] = [
@@ -178,11 +178,11 @@ test('whatever is too large or too deep is refused in no time', () => {
     const before = process.cpuUsage()
     assert.match(refusalOf(text), pattern)
     const { user } = process.cpuUsage(before)
-    assert.ok(user < 3_000_000, `${pattern} took ${user / 1000} ms of processor time`)
+    assert.ok(user < 3_000_000, `${pattern} took ${user / 1000} ms of CPU time`)
   }
 })
 
-test('text that needs quotes is told so', () => {
+test('a string that needs quotes gets an error that says so', () => {
   for (const text of ['a: b', '@home', '`x`', '*.example.com', '!secret'])
     assert.match(
       refusalOf(`${GOOD}      env:\n        A: ${text}\n`),
@@ -191,7 +191,7 @@ test('text that needs quotes is told so', () => {
     )
 })
 
-test('files of other tools and characters that hardly show are told first', () => {
+test('files of other tools and look-alike characters are reported first', () => {
   assert.match(
     refusalOf('services:\n  web: { image: nginx }\n'),
     /changed\nweb\.yaml:1:1 {2}belongs to a Compose file/,
@@ -213,12 +213,12 @@ test('files of other tools and characters that hardly show are told first', () =
   assert.match(refusalOf(`${GOOD}# 5\u00a0“x”\ncount: lots\n`), /changed\nweb\.yaml:6:8 {2}count/)
 })
 
-test('an empty file and one that is too large are refused', () => {
+test('an empty file and an oversized file are rejected', () => {
   assert.match(refusalOf('# nothing\n'), /contains no workload/)
   assert.match(refusalOf(`# ${'x'.repeat(1024 * 1024)}`), /larger than/)
 })
 
-test('the manual has each field, and its examples are right', () => {
+test('the manual documents every field, and its examples are valid', () => {
   const read = (page: string) =>
     readFileSync(new URL(`../../../cli/docs/${page}.md`, import.meta.url), 'utf8')
   const manual = read('workload-file')

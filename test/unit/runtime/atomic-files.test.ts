@@ -45,7 +45,7 @@ const names = (): readonly string[] =>
     .filter(name => name !== version())
     .sort()
 
-test('files change together, keys come and go, and the old version is removed', async () => {
+test('files change atomically, keys are added and removed, and the old version is deleted', async () => {
   await swap({ a: '1', b: '1', 'sub/c': '1' })
   await swap({ a: '2', 'sub/d': '2', e: '2' }, () =>
     assert.is(read('a'), '1', 'nothing shows before the swap'),
@@ -72,7 +72,7 @@ test('the plain files of an earlier version are converted by their first change'
   assert.equal([names(), read('a'), read('sub/c')], [['..data', 'a', 'sub'], '2', '2'])
 })
 
-test('a failed write leaves the old files, and the next one removes its remains', async () => {
+test('a failed write keeps the old files, and the next write cleans up after it', async () => {
   await swap({ a: '1' })
   await swap({ a: '2' }, () => assert.unreachable('the disk is full')).catch(() => undefined)
   assert.is(read('a'), '1')

@@ -91,7 +91,7 @@ test("a tenant's download does not reach the node's loopback in any spelling", a
   }
   assert.equal(seen, [])
   await downloadAll(folder, [{ url: `http://127.0.0.1:${port}/?to=/file`, name: 'file' }])
-  assert.is(readFileSync(join(folder, 'file'), 'utf8'), 'private', 'a download with the permission does')
+  assert.is(readFileSync(join(folder, 'file'), 'utf8'), 'private', 'a download with the permission succeeds')
 })
 
 test('a name is resolved once, and the checked address is dialled', async () => {
@@ -105,7 +105,7 @@ test('a name is resolved once, and the checked address is dialled', async () => 
   assert.match(String(await fetchText(`http://files.invalid:${port}/`, denyNodeLocal())), /loopback/)
 })
 
-test('each redirect passes the guard, and takes no credentials to another origin', async () => {
+test('each redirect is checked by the guard, and sends no credentials to another origin', async () => {
   const url = `http://a.invalid:${port}/?to=http://b.invalid:${port}/file`
   let checks = 0
   assert.is(await fetchText(url, () => (++checks === 1 ? null : 'denied')), 'denied')
@@ -122,7 +122,7 @@ test('a Prometheus server or registry is on loopback only if its URL says so', (
   const verdict = (url: string) => guardBySpelling(new URL(url))('127.0.0.1')
   assert.equal(['http://localhost:9090', 'http://127.1', 'http://[::1]'].map(verdict), [null, null, null])
   for (const url of ['http://registry.example', 'http://0.0.0.0', 'http://localhost.'])
-    assert.ok(verdict(url), `${url} may not lead there`)
+    assert.ok(verdict(url), `${url} may not resolve to loopback`)
 })
 
 test.run()

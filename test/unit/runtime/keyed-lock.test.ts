@@ -4,11 +4,11 @@ import { createKeyedLock } from '../../../node/runtime/keyed-lock.ts'
 
 const flush = () => new Promise(resolve => setImmediate(resolve))
 
-/** Acts that end when told, and what was going on. */
+/** Tasks that finish when the test calls `end`, and the set of those that are running. */
 const stage = () => {
   const running = new Set<string>()
   const ends = new Map<string, (failure?: Error) => void>()
-  const act = (name: string) => () =>
+  const task = (name: string) => () =>
     new Promise<string>((resolve, reject) => {
       running.add(name)
       ends.set(name, failure => {
@@ -17,15 +17,15 @@ const stage = () => {
         else reject(failure)
       })
     })
-  return { running, act, end: (name: string, failure?: Error) => ends.get(name)?.(failure) }
+  return { running, task, end: (name: string, failure?: Error) => ends.get(name)?.(failure) }
 }
 
-test('acts of one key wait for each other, also after a failure; other keys do not', async () => {
-  const { running, act, end } = stage()
-  const turns = createKeyedLock({ concurrencyMax: 9 })
-  const first = turns.withLock('k', act('first')).catch((thrown: Error) => thrown.message)
-  const second = turns.withLock('k', act('second'))
-  void turns.withLock('other', act('free'))
+test('tasks with the same key run serially, even after a failure, and other keys run concurrently', async () => {
+  const { running, task, end } = stage()
+  const lock = createKeyedLock({ concurrencyMax: 9 })
+  const first = lock.withLock('k', task('first')).catch((thrown: Error) => thrown.message)
+  const second = lock.withLock('k', task('second'))
+  void lock.withLock('other', task('free'))
   await flush()
   assert.equal([...running].sort(), ['first', 'free'])
   end('first', new Error('broken'))
@@ -36,10 +36,10 @@ test('acts of one key wait for each other, also after a failure; other keys do n
   assert.is(await second, 'second')
 })
 
-test('limited acts share their places, and a failure gives its place back', async () => {
-  const { running, act, end } = stage()
-  const turns = createKeyedLock({ concurrencyMax: 2 })
-  const all = ['a', 'b', 'c', 'd'].map(name => turns.limited(name, act(name)).catch(() => 'failed'))
+test('limited tasks share the concurrency limit, and a failed task frees its slot', async () => {
+  const { running, task, end } = stage()
+  const lock = createKeyedLock({ concurrencyMax: 2 })
+  const all = ['a', 'b', 'c', 'd'].map(name => lock.limited(name, task(name)).catch(() => 'failed'))
   await flush()
   assert.equal([...running], ['a', 'b'])
   end('a', new Error('broken'))

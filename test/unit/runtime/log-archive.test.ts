@@ -23,19 +23,19 @@ const keyOf = (pod: string): ContainerKey => ({
   container: 'main',
 })
 
-/** `outputs`: by pod, of the containers that exist. */
+/** `outputs` has the log lines of the existing containers, by pod. */
 const open = (
   directory: string,
   outputs: Record<string, readonly string[]>,
   isReadable: (pod: string) => boolean | null = () => true,
 ) => {
-  const present = new Map(Object.entries(outputs))
+  const existing = new Map(Object.entries(outputs))
   const inner: Pick<Runtime, 'remove' | 'list' | 'runs' | 'logs'> = {
-    remove: async ({ pod }) => void present.delete(pod),
+    remove: async ({ pod }) => void existing.delete(pod),
     list: async () => [],
-    runs: async ({ pod }) => (present.has(pod) ? ['run/1'] : []),
+    runs: async ({ pod }) => (existing.has(pod) ? ['run/1'] : []),
     async *logs({ pod }) {
-      yield* (present.get(pod) ?? []).map((line, atMs) => ({ atMs, stream: 'stdout' as const, line }))
+      yield* (existing.get(pod) ?? []).map((line, atMs) => ({ atMs, stream: 'stdout' as const, line }))
     },
   }
   const runtime = withLogArchive(inner as Runtime, { directory, log: silentLog, isReadable, limits: LIMITS })
@@ -50,24 +50,24 @@ const open = (
     })
     return (await Array.fromAsync(lines)).map(({ stream, line }) => (stream === 'gap' ? 'GAP' : line))
   }
-  return { runtime, read, present }
+  return { runtime, read, existing }
 }
 
-test('the output outlives its container, a second removal and the program', async ({ directory }) => {
+test('archived logs survive the container, a second removal and a daemon restart', async ({ directory }) => {
   const { runtime } = open(directory, { p1: ['one', 'two'] })
   await runtime.remove(keyOf('p1'))
   await runtime.remove(keyOf('p1'))
   assert.equal(await open(directory, {}).read('p1'), ['one', 'two'])
 })
 
-test('lines, bytes and files are limited, and the oldest go first', async ({ directory }) => {
+test('the archive limits lines, bytes and files, and drops the oldest first', async ({ directory }) => {
   const { runtime, read } = open(directory, { p1: ['one'], p2: [...'abcde'], p3: ['x'.repeat(95), 'end'] })
   for (const pod of ['p1', 'p2', 'p3']) await runtime.remove(keyOf(pod))
   assert.equal(await Promise.all(['p1', 'p2', 'p3'].map(read)), [[], ['GAP', 'c', 'd', 'e'], ['GAP', 'end']])
   assert.is(readdirSync(join(directory, 'archive')).length, 2)
 })
 
-test('the output goes when the cluster forgets its pod, and not while that is unknown', async ({
+test('archived logs are deleted when the cluster forgets their pod, but not while that is unknown', async ({
   directory,
 }) => {
   await open(directory, { p1: ['one'] }).runtime.remove(keyOf('p1'))
@@ -81,11 +81,11 @@ test('the output goes when the cluster forgets its pod, and not while that is un
   assert.equal(readdirSync(join(directory, 'archive')), [])
 })
 
-test('a container is removed although its output cannot be written', async ({ directory }) => {
+test('a container is removed even if its logs cannot be archived', async ({ directory }) => {
   writeFileSync(join(directory, 'archive'), '')
-  const { runtime, present } = open(directory, { p1: ['one'] })
+  const { runtime, existing } = open(directory, { p1: ['one'] })
   await runtime.remove(keyOf('p1'))
-  assert.is(present.size, 0)
+  assert.is(existing.size, 0)
 })
 
 test.run()

@@ -1,4 +1,4 @@
-/** Networks of pods on an engine that makes two of one name when it is asked twice at once, as Docker does. */
+/** Pod networks on an engine that, like Docker, creates duplicate networks on concurrent requests. */
 import { setImmediate as turn } from 'node:timers/promises'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -45,7 +45,7 @@ test('pods that start at the same moment get one network', async () => {
   )
 })
 
-test('of two networks that two nodes of one engine have made, the older one stays', async () => {
+test('when two nodes on one engine create duplicate networks, the older network stays', async () => {
   const networks: { Name: string; Id: string; Created: string }[] = []
   const engine = engineWith(networks)
   await Promise.all([1, 2].map(() => createNetworks(engine).join(KEY as never, HOME as never)))

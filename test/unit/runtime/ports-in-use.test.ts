@@ -37,7 +37,7 @@ test('ports of other programs are found at any address, for TCP and UDP', async 
 
 const PORT = { name: 'http', container: 80, host: null, protocol: 'tcp' } as const
 
-/** A start on a node whose first ports, but for those of pods, other programs have. */
+/** Returns the blocked ports after a start that failed with a port in use, while these ports are listening. */
 const refusedStart = async (listening: readonly string[]): Promise<readonly string[]> => {
   const world = new World().init('ash').apply({ count: 2 }, { ports: [PORT] })
   world.step()
@@ -55,7 +55,7 @@ const refusedStart = async (listening: readonly string[]): Promise<readonly stri
   return blockedPortsOf(thrown, ports)
 }
 
-test('a start that meets a port in use tells of all that are taken in the range, but not of those of pods', async () => {
+test('a port conflict reports all ports in use in the range, except those of other pods', async () => {
   const listening = ['20050/tcp', '20003/udp', '20002/tcp', '20002/tcp', '20001/tcp', '80/tcp', '20000/tcp']
   assert.equal(await refusedStart(listening), ['20000/tcp', '20002/tcp', '20003/udp', '20050/tcp'])
   assert.equal(await refusedStart([]), ['20000/tcp'])

@@ -22,9 +22,9 @@ const isSettled = async (settled: Promise<void>): Promise<boolean> => {
   return is
 }
 
-test('a container is removed after its output is read, or when the client goes away', async () => {
+test('removal of a container waits until its output is read or the client disconnects', async () => {
   const readers = createReaders(virtualClock())
-  assert.ok(await isSettled(readers.settled('db')), 'nobody reads')
+  assert.ok(await isSettled(readers.settled('db')), 'there is no reader')
   const [first, second] = [await readers.add('db', output), await readers.add('db', output)]
   const settled = readers.settled('db')
   for await (const _ of first.frames);
@@ -33,7 +33,7 @@ test('a container is removed after its output is read, or when the client goes a
   assert.ok(await isSettled(settled))
 })
 
-test('a session that does not open, and a client that never reads, hold no container for ever', async () => {
+test('neither a session that fails to open nor a stalled client blocks removal forever', async () => {
   const clock = virtualClock()
   const readers = createReaders(clock)
   await readers.add('db', () => Promise.reject(new Error('no such container'))).catch(() => undefined)

@@ -4,7 +4,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { digestFromRegistry } from '../../../node/runtime/images/registry.ts'
 
-test('a registry that wants a token gets one from the place that it names', async () => {
+test("a bearer token is fetched from the realm in the registry's challenge", async () => {
   const seen: string[] = []
   const server = createServer((request, response) => {
     const { method, url = '', headers } = request

@@ -8,7 +8,7 @@ async function* records(megabytes: number, firstAtMs: number, everyMs: number) {
   for (let n = 0; n < megabytes * 10; n++) yield { atMs: firstAtMs + n * everyMs, payload }
 }
 
-test('what is left begins too late when a whole file was printed before', async () => {
+test('rotation loss is detected when a whole log file could have been written before the first record', async () => {
   assert.is(await lacksBeginning(records(15, 60_000, 600), 0), true, 'a minute for each file')
   assert.is(await lacksBeginning(records(15, 200, 600), 0), false, 'from the first line on')
   assert.is(await lacksBeginning(records(5, 3_600_000, 600), 0), false, 'it printed nothing for an hour')

@@ -7,7 +7,7 @@ import { parseWorkload } from '../../../../node/dialects/native/workload-file.ts
 type Files = Readonly<Record<string, readonly string[]>>
 
 /** Workloads by name, with ports such as `8601:80`, as a compose file has them. */
-const wantedFrom = (files: Files) =>
+const desiredFrom = (files: Files) =>
   parseDesired(
     Object.entries(files).map(([name, ports]) => ({
       name,
@@ -19,25 +19,25 @@ const wantedFrom = (files: Files) =>
   )
 
 const stepsOf = (before: Files, after: Files, leaving: readonly string[] = []) => {
-  const present = [...wantedFrom(before)].map(([name, { spec }]) => ({ name, spec }))
-  return planHandover(wantedFrom(after), present, new Set(leaving))
+  const current = [...desiredFrom(before)].map(([name, { spec }]) => ({ name, spec }))
+  return planHandover(desiredFrom(after), current, new Set(leaving))
 }
 
-/** The ports of the nodes that a step has. */
+/** Returns the node ports that are published in a step. */
 const openIn = (steps: Steps | undefined, step: 'before' | 'between' | 'after') => {
   const parsed = parseWorkload(steps?.[step])
   assert.ok(parsed.ok, `${step} is a workload: ${JSON.stringify(parsed)}`)
   return (parsed.spec.service?.ports ?? []).flatMap(({ nodePort }) => nodePort ?? [])
 }
 
-test('a service takes the port of one that leaves when that is ready to give it', () => {
+test('a service takes over the port of a removed service in the last step', () => {
   const steps = stepsOf({ web: ['8601:80'] }, { frontend: ['8601:80', '8602:81'] }, ['web'])
   assert.equal([...steps.keys()], ['frontend'])
-  const taker = steps.get('frontend')
-  assert.equal([openIn(taker, 'before'), openIn(taker, 'after')], [[8602], [8601, 8602]])
+  const frontend = steps.get('frontend')
+  assert.equal([openIn(frontend, 'before'), openIn(frontend, 'after')], [[8602], [8601, 8602]])
 })
 
-test('two services swap their ports, and each serves on its own until then', () => {
+test('two services swap their ports, and each keeps its own until the handover', () => {
   const steps = stepsOf(
     { a: ['8601:80'], b: ['8602:80', '8603:80'] },
     { a: ['8602:80'], b: ['8601:80', '8603:80'] },
@@ -48,14 +48,14 @@ test('two services swap their ports, and each serves on its own until then', () 
   assert.equal([openIn(a, 'after'), openIn(b, 'after')], [[8602], [8601, 8603]])
 })
 
-test('nothing passes while the owner of a port keeps it, nor when no port moves', () => {
+test('there is no handover while the owner keeps its port, or when no port moves', () => {
   const files: Files = { web: ['8601:80'], api: ['8602:80'] }
   assert.is(stepsOf(files, files).size, 0)
   assert.is(stepsOf(files, { frontend: ['8601:80'] }).size, 0, 'web is not to be removed')
   assert.is(stepsOf(files, { ...files, other: ['8601:80'] }).size, 0, 'web is in the file, with its port')
 })
 
-test('a service that leaves ends first when the new one needs its volume, or a port of its node', () => {
+test('a removed service stops first if the new one needs its volume or host port', () => {
   const podOf = (fields: object) => {
     const parsed = parseWorkload({
       name: 'db',

@@ -1,4 +1,4 @@
-/** `tutti chaos run` against a node that only pretends to be broken. */
+/** `tutti chaos run` against a fake node. */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -11,7 +11,7 @@ import { seededRandom } from '../../../../cli/chaos/random.ts'
 import { buildSchedule } from '../../../../cli/chaos/schedule.ts'
 import { tutti } from '../../../harness/fake-terminal.ts'
 
-/** As nodes do. Beside it, the cluster has one that died long ago. */
+/** Starts a fake node. Its cluster also has a node that was dead before the run. */
 const startNode = async (
   onFault: (() => void) | 'refuse',
   others: readonly string[] = [],
@@ -23,7 +23,7 @@ const startNode = async (
     const what = `${method} ${new URL(url, 'http://node').pathname.replace('/tutti/v1/', '')}`
     const id = String(headers['tutti-request-id'])
     const labels = { chaos: 'allowed' }
-    const answers: Readonly<Record<string, () => unknown>> = {
+    const responses: Readonly<Record<string, () => unknown>> = {
       'GET status': () => ({ term: 1, leader: 'ash', hasQuorum: true, nodes: { alive: 1, total: 2 } }),
       'GET nodes': () => ({
         items: [
@@ -47,13 +47,13 @@ const startNode = async (
           : { message: 'done' }
       },
     }
-    request.resume().on('end', () => response.end(`${JSON.stringify(answers[what]?.() ?? {})}\n`))
+    request.resume().on('end', () => response.end(`${JSON.stringify(responses[what]?.() ?? {})}\n`))
   })
   await new Promise<void>(done => server.listen(0, '127.0.0.1', done))
   return server
 }
 
-test('a run that is interrupted reports at once what it has seen', async () => {
+test('an interrupted run prints its report at once', async () => {
   const interruption = new AbortController()
   const server = await startNode(() => setTimeout(() => interruption.abort(), 300))
   const { port } = server.address() as AddressInfo
@@ -69,14 +69,14 @@ test('a run that is interrupted reports at once what it has seen', async () => {
     assert.is(code, 130)
     assert.ok(performance.now() - startedMs < 20_000, 'it does not wait for the end of the minute')
     assert.match(out, /^1 faults/)
-    assert.not.match(out, /not all nodes have recovered/, 'a node that was dead before is no part of the run')
+    assert.not.match(out, /not all nodes have recovered/, 'a node that was already dead is ignored')
   } finally {
     server.closeAllConnections()
     server.close()
   }
 })
 
-test('a run without a fault proves nothing', async () => {
+test('a run in which no fault was injected fails', async () => {
   const server = await startNode('refuse')
   const { port } = server.address() as AddressInfo
   try {
@@ -91,13 +91,13 @@ test('a run without a fault proves nothing', async () => {
   }
 })
 
-test('a flag of another fault is refused', async () => {
+test('a flag of another fault is rejected', async () => {
   const { code, err } = await tutti('', ['chaos', 'break', 'kill', 'ash', '--from', 'birch'])
   assert.is(code, 2)
   assert.match(err, /kill does not accept --from/)
 })
 
-test('nodes whose API is open on their own loopback are not taken for the one on this machine', async () => {
+test('a run is rejected when several nodes advertise a loopback API address', async () => {
   const server = await startNode(() => undefined, ['cedar'])
   const { port } = server.address() as AddressInfo
   try {
@@ -110,7 +110,7 @@ test('nodes whose API is open on their own loopback are not taken for the one on
   }
 })
 
-test('what cannot work is refused before anything is broken', async () => {
+test('invalid flags are rejected before any fault is injected', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-chaos-'))
   const refusalOf = async (...flags: string[]) => {
     const { code, err } = await tutti(join(folder, 'none.sock'), ['chaos', 'run', ...flags])
@@ -135,11 +135,11 @@ test('no fault is longer than nodes allow', () => {
   )
 })
 
-test('the first writes of a long run count although newer ones have displaced them from the audit trail', () => {
-  const judge = new Checker(0)
-  for (const id of ['displaced', 'never there', 'kept', 'gone again', 'newest']) judge.write(id, true, 1)
-  judge.recorded(new Set(['displaced', 'gone again']))
-  assert.equal(judge.verdict(new Set(['kept', 'newest']), 2).writes.lost, ['never there', 'gone again'])
+test('early writes are not reported lost after newer ones have displaced them from the audit trail', () => {
+  const checker = new Checker(0)
+  for (const id of ['displaced', 'never there', 'kept', 'gone again', 'newest']) checker.write(id, true, 1)
+  checker.recorded(new Set(['displaced', 'gone again']))
+  assert.equal(checker.verdict(new Set(['kept', 'newest']), 2).writes.lost, ['never there', 'gone again'])
 })
 
 test.run()

@@ -34,13 +34,13 @@ const settings = (environment: object, flags: object = {}) =>
     { connect: null, context: null, isDebug: false, ...flags },
     false,
   )
-const placeOf = (environment: object, flags: object = {}) => {
+const targetOf = (environment: object, flags: object = {}) => {
   const { connect, token, authority, context: name } = settings(environment, flags)
   return [connect[0], token, authority, name]
 }
 const isUsage = (thrown: unknown): boolean => thrown instanceof Failure && thrown.code === 'E_USAGE'
 
-test('the file is its owner’s alone, and comes back as it was', () => {
+test('the contexts file round-trips, and must be private to its owner', () => {
   const path = contextsPath({ HOME: home })
   assert.equal(readContexts(path), { current: null, contexts: [] })
   writeContexts(path, KNOWN)
@@ -51,7 +51,7 @@ test('the file is its owner’s alone, and comes back as it was', () => {
   assert.throws(() => readContexts(path), isUsage)
 })
 
-test('a file that something else wrote is refused, and left as it is', () => {
+test('a malformed contexts file is rejected', () => {
   const path = contextsPath({ XDG_CONFIG_HOME: home })
   mkdirSync(join(path, '..'))
   for (const text of [
@@ -66,30 +66,30 @@ test('a file that something else wrote is refused, and left as it is', () => {
   }
 })
 
-test('what is said for one command is stronger than what is said for all', () => {
+test('flags take precedence over environment variables, and those over the current context', () => {
   writeContexts(contextsPath({ HOME: home }), KNOWN)
   const prod = ['https://prod:7700', 'token of prod', 'authority of prod', 'prod']
   const other = ['https://test:7700', 'token of test', 'authority of test', 'test']
-  assert.equal(placeOf({}), prod)
-  assert.equal(placeOf({ TUTTI_CONTEXT: 'test' }), other)
-  assert.equal(placeOf({ TUTTI_CONTEXT: 'prod', TUTTI_CONNECT: 'http://x:1' }, { context: 'test' }), other)
-  assert.equal(placeOf({ TUTTI_CONTEXT: 'test', TUTTI_CONNECT: 'http://x:1' }), [
+  assert.equal(targetOf({}), prod)
+  assert.equal(targetOf({ TUTTI_CONTEXT: 'test' }), other)
+  assert.equal(targetOf({ TUTTI_CONTEXT: 'prod', TUTTI_CONNECT: 'http://x:1' }, { context: 'test' }), other)
+  assert.equal(targetOf({ TUTTI_CONTEXT: 'test', TUTTI_CONNECT: 'http://x:1' }), [
     'http://x:1',
     null,
     null,
     null,
   ])
-  assert.equal(placeOf({ TUTTI_CONTEXT: 'test' }, { connect: 'unix:/s' }), ['unix:/s', null, null, null])
-  assert.is(placeOf({ TUTTI_TOKEN: 'mine' })[1], 'mine')
+  assert.equal(targetOf({ TUTTI_CONTEXT: 'test' }, { connect: 'unix:/s' }), ['unix:/s', null, null, null])
+  assert.is(targetOf({ TUTTI_TOKEN: 'mine' })[1], 'mine')
 })
 
-test('without a context in use the local sockets are meant', () => {
+test('without a current context, the local sockets are used', () => {
   writeContexts(contextsPath({ HOME: home }), { ...KNOWN, current: null })
-  assert.match(String(placeOf({})[0]), /^unix:/)
-  assert.is(placeOf({})[1], null)
+  assert.match(String(targetOf({})[0]), /^unix:/)
+  assert.is(targetOf({})[1], null)
 })
 
-test('an unknown context is told with a guess', () => {
+test('an unknown context is rejected with a suggestion', () => {
   writeContexts(contextsPath({ HOME: home }), KNOWN)
   try {
     settings({}, { context: 'prid' })

@@ -1,4 +1,4 @@
-/** A cluster is put into the user's kubeconfig beside others. */
+/** Merging a cluster into the user's kubeconfig. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parse } from 'yaml'
@@ -12,7 +12,7 @@ const CONTEXT = {
   namespace: 'prod',
 }
 
-test('a new file has the context, and it is in use', () => {
+test('a new kubeconfig has the context as its current one', () => {
   for (const text of ['', ' \n', '# mine\n'])
     assert.equal(parse(withContext(text, 'config', CONTEXT)), {
       apiVersion: 'v1',
@@ -55,12 +55,12 @@ current-context: other
   assert.is(contexts.length, 1)
 })
 
-test('a file that is no kubeconfig is refused', () => {
+test('an invalid kubeconfig is rejected', () => {
   for (const text of ['- a\n', 'a: [\n', 'clusters: 3\n'])
     assert.throws(() => withContext(text, '/home/me/.kube/config', CONTEXT), /is not a valid kubeconfig/)
 })
 
-test('it is the first file of KUBECONFIG, or the one below the home directory', () => {
+test('the path is the first file of KUBECONFIG, and defaults to ~/.kube/config', () => {
   assert.is(kubeconfigPath({ HOME: '/home/me', KUBECONFIG: ':/a:/b' }), '/a')
   assert.is(kubeconfigPath({ HOME: '/home/me' }), '/home/me/.kube/config')
 })

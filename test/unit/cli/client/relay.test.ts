@@ -1,4 +1,4 @@
-/** `tutti proxy`: requests of local programs on their way to a node. */
+/** `tutti proxy` relays requests of local programs to a node. */
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type IncomingMessage, type RequestOptions, request, type Server } from 'node:http'
@@ -35,15 +35,15 @@ test.before(async () => {
     const length = Number(message.headers['content-length'] ?? 0)
     socket.write('HTTP/1.1 101 UPGRADED\r\nconnection: Upgrade\r\nupgrade: tcp\r\n\r\n')
     let text = head.toString()
-    const answer = () => {
+    const respond = () => {
       if (text.length < length + 4) return
       socket.end(`${text.slice(0, length)}|${text.slice(length)}`)
     }
     socket.on('data', (part: Buffer) => {
       text += part
-      answer()
+      respond()
     })
-    answer()
+    respond()
   })
   await once(node.listen(join(folder, 'node')), 'listening')
   const addresses = [
@@ -66,9 +66,9 @@ test.after(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-type Answer = { readonly status: number | undefined; readonly text: string; readonly isCut: boolean }
+type Result = { readonly status: number | undefined; readonly text: string; readonly isCut: boolean }
 
-const ask = async (path: string, options: RequestOptions = {}, body = ''): Promise<Answer> => {
+const send = async (path: string, options: RequestOptions = {}, body = ''): Promise<Result> => {
   const { port } = listener.address() as AddressInfo
   const outgoing = request({ host: '127.0.0.1', port, path, agent: false, ...options })
   outgoing.end(body)
@@ -82,17 +82,17 @@ const ask = async (path: string, options: RequestOptions = {}, body = ''): Promi
   }
 }
 
-test('requests and refusals pass as they are, and credentials of the program stay behind', async () => {
+test("requests and errors are relayed unchanged, without the client's credentials", async () => {
   const headers = { authorization: 'Basic eDp5', cookie: 'a=b', 'x-own': 'yes' }
-  assert.is((await ask('/a?b=c', { method: 'POST', headers }, 'text')).text, 'POST text')
+  assert.is((await send('/a?b=c', { method: 'POST', headers }, 'text')).text, 'POST text')
   assert.is(seen[0]?.url, '/a?b=c')
   assert.is(seen[0]?.headers['x-own'], 'yes')
   assert.is(seen[0]?.headers.authorization, undefined)
   assert.is(seen[0]?.headers.cookie, undefined)
-  assert.equal(await ask('/refused'), { status: 404, text: 'no such thing', isCut: false })
+  assert.equal(await send('/refused'), { status: 404, text: 'no such thing', isCut: false })
 })
 
-test('web pages are refused, by their origin and by a name that leads here', async () => {
+test('cross-origin and DNS rebinding requests are rejected', async () => {
   const { port } = listener.address() as AddressInfo
   for (const headers of [
     { host: 'evil.example' },
@@ -102,30 +102,30 @@ test('web pages are refused, by their origin and by a name that leads here', asy
     { origin: 'http://localhost:3000' },
     { 'sec-fetch-site': 'cross-site' },
   ])
-    assert.is((await ask('/', { headers })).status, 403, JSON.stringify(headers))
+    assert.is((await send('/', { headers })).status, 403, JSON.stringify(headers))
   assert.is(seen.length, 0)
   const own = `localhost:${port}`
-  assert.is((await ask('/', { headers: { host: own, origin: `http://${own}` } })).status, 200)
+  assert.is((await send('/', { headers: { host: own, origin: `http://${own}` } })).status, 200)
 })
 
-test('a request that a node has got goes to no other one', async () => {
-  const { status, text } = await ask('/cut', { method: 'POST' }, 'once')
+test('a request that reached a node is not retried on another', async () => {
+  const { status, text } = await send('/cut', { method: 'POST' }, 'once')
   assert.is(status, 503)
   assert.match(text, 'without a response')
   assert.is(seen.length, 1)
 })
 
-test('a call of a Mesos framework goes to the next node when one dies with it', async () => {
-  assert.is((await ask('/api/v1/scheduler', { method: 'POST' }, 'call')).text, 'POST call')
+test('a Mesos scheduler call is retried on the next node when the connection breaks', async () => {
+  assert.is((await send('/api/v1/scheduler', { method: 'POST' }, 'call')).text, 'POST call')
   assert.is(seen.length, 2)
 })
 
-test('a stream that is cut stays cut; that of a Mesos framework ends, so that every client subscribes again', async () => {
-  assert.equal(await ask('/stream'), { status: 200, text: 'onetwo', isCut: true })
-  assert.equal(await ask('/mesos/stream'), { status: 200, text: 'onetwo', isCut: false })
+test('a broken stream is aborted, but a Mesos stream ends cleanly so that clients resubscribe', async () => {
+  assert.equal(await send('/stream'), { status: 200, text: 'onetwo', isCut: true })
+  assert.equal(await send('/mesos/stream'), { status: 200, text: 'onetwo', isCut: false })
 })
 
-test('a connection goes on with another protocol, after the body of its request', async () => {
+test('an upgraded connection is relayed after the body of its request', async () => {
   const { port } = listener.address() as AddressInfo
   const headers = { connection: 'Upgrade', upgrade: 'tcp', 'content-length': 4 }
   const outgoing = request({ host: '127.0.0.1', port, path: '/exec', method: 'POST', headers })

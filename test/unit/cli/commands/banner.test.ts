@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import { writeBanner } from '../../../../cli/output/banner.ts'
 import { FakeTerminal } from '../../../harness/fake-terminal.ts'
 
-test('in a file no log line comes between the sentences, and a person does not wait for the first', async () => {
+test('the banner is written in one piece to a file, and its first lines at once to a TTY', async () => {
   for (const [isTTY, expected] of [
     [false, '{}\njoined\nadvice\n'],
     [true, 'joined\n{}\nadvice\n'],

@@ -5,7 +5,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { tutti } from '../../../harness/fake-terminal.ts'
 
-test('a folder that takes no files is refused before the cluster is asked for a token', async () => {
+test('an unwritable directory is rejected before a token is created', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tutti-monitoring-'))
   try {
     writeFileSync(join(directory, 'file'), '')

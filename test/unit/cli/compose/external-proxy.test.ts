@@ -24,7 +24,7 @@ const rejectionsBeside = (image: string): number => {
     .rejections.length
 }
 
-test('among older nodes, a protective label is accepted beside Traefik itself, and beside nothing else', () => {
+test('with older nodes, a protective label is accepted only if the project runs Traefik', () => {
   assert.equal(
     ['traefik:v3', 'docker.io/library/traefik', 'traefik/whoami', 'redis'].map(rejectionsBeside),
     [0, 0, 1, 1],

@@ -24,7 +24,7 @@ const folderWith = (...names: readonly string[]): string => {
 const foundIn = (folder: string, environment = {}): readonly string[] =>
   [...findProject({ ...SOURCES, environment }, folder).files.keys()].map(path => relative(folder, path))
 
-test('the first of four names is taken, with any override file, from the nearest folder above', () => {
+test('the first of four file names is used, with any override file, from the nearest parent directory', () => {
   const names = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml']
   for (const [at, name] of names.entries()) assert.equal(foundIn(folderWith(...names.slice(at))), [name])
   const below = join(folderWith('compose.yaml', 'docker-compose.override.yml'), 'a/b')
@@ -46,7 +46,7 @@ test('COMPOSE_FILE, also from .env, names all files', () => {
   )
 })
 
-test('an override file that -f leaves out is named', () => {
+test('a note names an override file that -f omits', () => {
   const folder = folderWith('compose.yaml', 'compose.override.yaml', 'other.yaml')
   const notesFor = (...names: readonly string[]) =>
     describeOmittedOverrides(names.map(name => join(folder, name)))

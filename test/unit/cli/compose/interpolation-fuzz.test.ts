@@ -19,12 +19,12 @@ const piece = fc.constantFrom(
 const text = (maxLength: number): fc.Arbitrary<string> =>
   fc.array(piece, { maxLength }).map(pieces => pieces.join(''))
 
-/** A short part many times, which is how super-linear work shows. */
+/** Repeats a short part many times, which exposes super-linear work. */
 const pumped = fc
   .tuple(text(3), text(4), text(3))
   .map(([start, part, end]) => `${start}${part.repeat(PUMPED_LENGTH / Math.max(1, part.length))}${end}`)
 
-/** The length of the output; 0: the text is refused. */
+/** Each reader returns the length of its output, or 0 if it rejects the input. */
 const READERS: Readonly<Record<string, (input: string) => number>> = {
   interpolation(input) {
     const result = interpolate(input, VARIABLES, () => {})
@@ -51,10 +51,10 @@ for (const [name, read] of Object.entries(READERS)) {
       `the output has ${length} characters`,
     )
   }
-  test(`${name} accepts or refuses any text`, () =>
+  test(`${name} accepts or rejects any input without crashing`, () =>
     fc.assert(fc.property(text(30), check), { numRuns: 1_000 }))
 
-  test(`${name} has bounded time and output for long texts`, () => {
+  test(`${name} has bounded time and output for long input`, () => {
     const examples = ['${A:-{}\n', '$LONG', '${UNSET:-', 'A=$LONG\n'].map((part): [string] => [
       part.repeat(20_000),
     ])
@@ -62,7 +62,7 @@ for (const [name, read] of Object.entries(READERS)) {
   })
 }
 
-test('a text with every $ doubled is read as the text itself', () => {
+test('doubling every $ escapes any string', () => {
   fc.assert(
     fc.property(text(30), input => {
       assert.equal(
@@ -73,14 +73,14 @@ test('a text with every $ doubled is read as the text itself', () => {
   )
 })
 
-test('lines of an .env file that double each other are refused', () => {
+test('exponential expansion in an .env file is rejected', () => {
   assert.throws(
     () => readDotEnv(`B=x\n${'B=$B$B\n'.repeat(28)}`, {}),
     /line 2\d has \$B, with which variables expand/,
   )
 })
 
-test('the texts of a Compose file share one limit on expansion', () => {
+test('the strings of a Compose file share one limit on expansion', () => {
   const file = `services:\n  web:\n    command:\n${`      - ${'$LONG'.repeat(100)}\n`.repeat(20)}`
   const files = createComposeFiles(new Map([['compose.yaml', file]]), name => name)
   files.tree('compose.yaml', VARIABLES)

@@ -1,4 +1,4 @@
-/** How files, documents and services change each other. */
+/** Merging of Compose files, of YAML documents, and of services with `extends`. */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -14,7 +14,7 @@ test.before.each(context => {
 })
 test.after.each(({ directory }) => rmSync(dirname(directory), { recursive: true }))
 
-test('later files change earlier ones, and services extend others', ({ directory }) => {
+test('later files override earlier ones, and services extend others', ({ directory }) => {
   const project = read(directory, {
     'a.yml': `
 services:
@@ -41,7 +41,7 @@ services:
   assert.equal([worker.image, worker.command], ['nginx', ['work']])
 })
 
-test('the documents of one file change each other in order, as files do', ({ directory }) => {
+test('the documents of one file are merged in order, like files', ({ directory }) => {
   const project = read(directory, {
     'compose.yml': `
 include: [part/included.yaml]
@@ -65,7 +65,7 @@ services:
   assert.is(specOf(project, 'db').pod.containers[0]?.image, 'postgres')
 })
 
-test('!reset drops what earlier files say of a field, and !override replaces it', ({ directory }) => {
+test('!reset removes a field of earlier files, and !override replaces it', ({ directory }) => {
   const project = read(directory, {
     'a.yml': `
 services:
@@ -100,11 +100,11 @@ services:
   assert.equal(web?.env, { BAR: '2', BAZ: '3' })
   assert.not.ok(project.workloads.some(({ name }) => name === 'shop/old'))
   const more = specOf(project, 'more').pod
-  assert.equal(more.dns?.servers, ['10.0.0.2'], 'the tag also holds for what a service extends')
+  assert.equal(more.dns?.servers, ['10.0.0.2'], 'the tag also applies to fields inherited with extends')
   assert.is(more.containers[0]?.user ?? null, null)
 })
 
-test('a tag that replaces no field is refused', ({ directory }) => {
+test('!reset on a list item is rejected', ({ directory }) => {
   const message = refusalOf(() =>
     read(directory, { 'compose.yml': 'services: { web: { image: nginx, ports: [!reset "80:80"] } }' }),
   )

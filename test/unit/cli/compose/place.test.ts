@@ -18,20 +18,20 @@ const NODES = [
   { name: 'doug', state: 'dead', schedulable: true, runtime: 'docker', pods: 0 },
 ]
 
-/** `present`: the node that the project has already. */
+/** `current` is the node that the project already runs on. */
 const session = (
   connect: string,
-  present: string | null = null,
+  current: string | null = null,
   here = 'birch',
   nodes: readonly object[] = NODES,
 ): Session => {
-  const constraints = present === null ? [] : [{ attribute: 'node.name', operator: '==', values: [present] }]
+  const constraints = current === null ? [] : [{ attribute: 'node.name', operator: '==', values: [current] }]
   const client = {
     status: async () => ({ node: here }),
     nodes: async () => nodes,
     workloads: async () => [{ name: 'shop/db', spec: { place: { constraints }, pod: { containers: [] } } }],
     config: async () => ({}),
-    // As a node of the former version, which does not tell where pods would start.
+    // Like a node of the previous version, which does not report where pods would start.
     apply: async () => ({}),
   }
   return { client, settings: { connect: [connect] } } as unknown as Session
@@ -61,7 +61,7 @@ const nodesOf = async (services: string, at: Session): Promise<readonly unknown[
 
 const TWO = 'web: { image: a }\ndb: { image: b }'
 
-test('services that find each other by name share the node with the fewest pods, and keep it', async () => {
+test('services that resolve each other by name share the node with the fewest pods, and stay there', async () => {
   assert.equal(await nodesOf(TWO, session(REMOTE)), ['node.name==cedar', 'node.name==cedar'])
   assert.equal(await nodesOf(TWO, session(REMOTE, 'doug')), ['node.name==doug', 'node.name==doug'])
   assert.equal(await nodesOf('web: { image: a }', session(REMOTE)), [null])
@@ -78,7 +78,7 @@ test('services run anywhere when the pods of all nodes have addresses of their o
   assert.equal(await on([...able.slice(1), NODES[1]!]), ['node.name==birch', 'node.name==birch'])
 })
 
-test('a service with constraints of its own, or on every node, is placed as the file says', async () => {
+test('a service with its own constraints or in global mode is placed as the file says', async () => {
   const more = `${TWO}
 gpu: { image: c, deploy: { placement: { constraints: [node.labels.gpu == yes] } } }
 agent: { image: d, deploy: { mode: global } }`
@@ -88,7 +88,7 @@ agent: { image: d, deploy: { mode: global } }`
   assert.match(notes.join('\n'), /shop\/gpu: has constraints of its own/)
 })
 
-test('files of this machine bind a service to the node here, and to none from elsewhere', async () => {
+test('a bind mount pins a service to the local node, but not over a remote connection', async () => {
   const mounted = 'web: { image: a, volumes: ["./www:/www"] }'
   assert.equal(await nodesOf(mounted, session(LOCAL)), ['node.name==birch'])
   assert.equal(await nodesOf(mounted, session('http://127.0.0.1:7700')), ['node.name==birch'])

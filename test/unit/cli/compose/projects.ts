@@ -1,4 +1,4 @@
-/** Compose projects in a folder of their own, as workloads. */
+/** Writes Compose projects to a directory, and reads them as workloads. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import * as assert from 'uvu/assert'
@@ -13,7 +13,7 @@ import type { ContainerSpec, WorkloadSpec } from '../../../../scheduler/index.ts
 
 const OPTIONS: ComposeOptions = { projectName: null, profiles: [], envFiles: [], environment: {} }
 
-/** `files`: texts by name; those that end with `.yml` are the project. */
+/** `files` maps names to contents. The files that end in `.yml` form the project. */
 export const read = (
   directory: string,
   files: Readonly<Record<string, string>>,
@@ -51,5 +51,5 @@ export const refusalOf = (act: () => unknown): string => {
     assert.instance(thrown, Failure)
     return (thrown as Failure).message
   }
-  throw new Error('it was not refused')
+  throw new Error('it was not rejected')
 }

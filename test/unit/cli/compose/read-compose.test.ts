@@ -16,7 +16,7 @@ test.before.each(context => {
 })
 test.after.each(({ directory }) => rmSync(dirname(directory), { recursive: true }))
 
-test('a compose file is known by its services, not by its name', () => {
+test('a Compose file is recognized by its services key', () => {
   for (const text of ['services:\n  web: {}', 'name: x\nservices: {}', '{"name": "x", "services": {}}'])
     assert.ok(isCompose(text), text)
   for (const text of ['name: services', 'name: web\npod:\n  services: 1', '{"name": "web", "pod": {}}'])
@@ -119,7 +119,7 @@ test('short and long forms mean the same', ({ directory }) => {
   }
 })
 
-test('several ports of the host may lead to one of the container', ({ directory }) => {
+test('several host ports may map to one container port, but not the reverse', ({ directory }) => {
   const ports = (list: string) =>
     read(directory, { 'compose.yml': `services: { web: { image: x, ports: [${list}] } }` }).workloads.length
   assert.is(ports('"8601:80", "8602:80", "8602:80/udp"'), 1)
@@ -129,7 +129,7 @@ test('several ports of the host may lead to one of the container', ({ directory 
   )
 })
 
-test('all that a container may have is taken over', ({ directory }) => {
+test('all supported container fields are translated', ({ directory }) => {
   const container = containerOf(
     directory,
     `
@@ -195,7 +195,7 @@ volumes: [/cache]`,
   })
 })
 
-test('a service waits for the success of another where the file says so', ({ directory }) => {
+test('service_completed_successfully becomes dependsOnSuccess', ({ directory }) => {
   const shop = (dependencies: string) =>
     read(directory, {
       'compose.yml': `
@@ -229,7 +229,7 @@ services:
   )
 })
 
-test('services of a profile run when it is asked for', ({ directory }) => {
+test('profiles and the project name come from options or environment variables', ({ directory }) => {
   const file = { 'compose.yml': 'services:\n  web: { image: a }\n  debug: { image: b, profiles: [dev] }\n' }
   const namesOf = (options: Partial<ComposeOptions>) =>
     read(directory, file, options).workloads.map(({ name }) => name)
@@ -240,7 +240,7 @@ test('services of a profile run when it is asked for', ({ directory }) => {
   assert.equal(namesOf({ environment: { COMPOSE_PROJECT_NAME: 'third' } }), ['third/web'])
 })
 
-test('each field that cannot be done is named with its place, and nothing is dropped silently', ({
+test('each invalid or unsupported field is reported with its position, and none is dropped silently', ({
   directory,
 }) => {
   const refusal = refusalOf(() =>
@@ -336,9 +336,7 @@ test('update_config has the meaning and the defaults of Docker', ({ directory })
   )
 })
 
-test('a service that mounts the engine’s socket gets that of the API, but not on every node', ({
-  directory,
-}) => {
+test("a mount of the Docker socket gets Tutti's API socket, except in global mode", ({ directory }) => {
   const socket = '/var/run/docker.sock'
   const project = read(directory, {
     'compose.yml': `

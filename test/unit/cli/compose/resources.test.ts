@@ -4,7 +4,7 @@ import { toDockerOptions } from '../../../../cli/compose/reader/docker-options.t
 import { readResources } from '../../../../cli/compose/reader/resources.ts'
 import { type Tree, TreeReader } from '../../../../cli/compose/reader/values.ts'
 
-/** All values of a compose file are texts. `resources`: what stands below `deploy`. */
+/** All scalars of a Compose file are strings. `resources` is the value of `deploy.resources`. */
 const read = (service: Tree, resources: Tree | null = null) => {
   const refused: string[] = []
   const warned: string[] = []
@@ -22,7 +22,7 @@ const read = (service: Tree, resources: Tree | null = null) => {
   return { limits: amounts.limits, resources: amounts.resources, options, refused, warned }
 }
 
-test('a quota of processor time is a limit', () => {
+test('cpu_quota becomes a CPU limit', () => {
   const cases: readonly (readonly [Tree, string | undefined])[] = [
     [{ cpu_quota: '50000' }, '0.5'],
     [{ cpu_quota: '50000', cpu_period: '100000' }, '0.5'],
@@ -41,7 +41,7 @@ test('a quota of processor time is a limit', () => {
   assert.equal(read({ cpu_period: '1000' }).warned, ['cpu_period has no effect without cpu_quota'])
 })
 
-test('a reservation limits nothing', () => {
+test('a reservation sets no limit', () => {
   const amounts = { cpu: '2', memory: '1g' }
   const below = read({}, { reservations: { cpus: '2', memory: '1g' } })
   assert.equal([below.resources, below.limits], [amounts, { cpu: 0, memory: 0 }])
@@ -49,7 +49,7 @@ test('a reservation limits nothing', () => {
   assert.equal([old.resources, old.limits], [{ memory: '1g' }, { memory: '2g' }])
 })
 
-test('an amount may stand at two places when it is the same', () => {
+test('a limit may be given in the service and under deploy if both are equal', () => {
   const { limits, options, refused } = read(
     { cpus: '0.5', mem_limit: '512m', pids_limit: '20' },
     { limits: { cpus: '0.50', memory: '0.5g', pids: '20' } },
@@ -61,7 +61,7 @@ test('an amount may stand at two places when it is the same', () => {
   assert.equal(read({}, { limits: { pids: '20' } }).options, { PidsLimit: 20 })
 })
 
-test('what only an engine has is handed to it in its units', () => {
+test("engine-specific options are passed on in the engine's units", () => {
   const { options, refused } = read({
     mem_limit: '1g',
     memswap_limit: '2g',
@@ -98,7 +98,7 @@ test('what only an engine has is handed to it in its units', () => {
   })
 })
 
-test('amounts that an engine would refuse are refused before anything runs', () => {
+test('values that an engine would reject are rejected before anything runs', () => {
   const cases: readonly (readonly [Tree, string])[] = [
     [{ memswap_limit: '1g' }, 'memswap_limit needs mem_limit, which it includes'],
     [{ mem_limit: '2g', memswap_limit: '1g' }, 'memswap_limit must be at least mem_limit, which it includes'],

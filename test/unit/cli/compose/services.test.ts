@@ -35,7 +35,7 @@ db: { image: b }`,
   assert.equal(webWith('network_mode: none').pod.networks, [])
 })
 
-test('a service in the network of another one is a container of its pod', () => {
+test('network_mode: service:NAME makes a service a container in the pod of that service', () => {
   const project = projectOf(`vpn: { image: a, healthcheck: { test: up }, ports: ["80"] }
 My_app: { image: b, network_mode: "service:vpn", depends_on: { vpn: { condition: service_healthy }, db: {} } }
 db: { image: c }
@@ -90,7 +90,7 @@ test('gpus, reserved devices and CDI names become device requests of the engine'
   )
 })
 
-test('labels ask for the check and the port of the image', () => {
+test("labels enable the image's health check and port", () => {
   const labelsOf = (fields: string) =>
     Object.entries(webWith(fields).labels ?? {}).flatMap(([name, value]) =>
       name.startsWith('tutti.') ? `${name}=${value}` : [],

@@ -21,7 +21,7 @@ secrets:
 `,
   })
 
-test('x-tutti-sites has the fields of sites, the first port, and the secrets of the file', () => {
+test("x-tutti-sites accepts site fields, defaults to the first port, and can use the file's secrets", () => {
   const project = projectWith(
     '[{ host: www.a.org, redirect: a.org }, a.org, { host: b.org, hsts: true, basicAuth: { secret: staff } }]',
   )
@@ -40,7 +40,7 @@ test('x-tutti-sites has the fields of sites, the first port, and the secrets of 
   assert.not.ok(port?.internal, 'nodes without pod addresses can reach the port')
 })
 
-test('a wrong rule rejects the file', () => {
+test('an invalid site rule rejects the file', () => {
   assert.match(
     refusalOf(() => projectWith('[{ host: a.org, basicAuth: "me:secret" }]')),
     'NAME:HASH',

@@ -12,7 +12,7 @@ const filled = (text: string): string => {
   return result.ok ? result.value : `refused: ${result.message}`
 }
 
-test('variables are filled in as the Compose Specification has it', () => {
+test('variables are interpolated as the Compose Specification defines', () => {
   const cases: readonly (readonly [string, string])[] = [
     ['plain', 'plain'],
     ['$SET and ${SET}', 'yes and yes'],
@@ -48,7 +48,7 @@ test('a $ that begins no variable stays as it is', () => {
   assert.is(filled('$(date) ${NONE:-$(id)} $$(x)'), '$(date) $(id) $(x)')
 })
 
-test('braces that hold no variable are refused with the way to write them', () => {
+test('an invalid variable in braces is rejected with a hint on escaping', () => {
   const cases: readonly (readonly [string, string])[] = [
     ['${SET', 'refused: has ${SET without a closing brace'],
     ['${SET!x}', 'refused: has ${SET!x}, which is not a valid variable: write $$ for a literal $'],
@@ -58,13 +58,13 @@ test('braces that hold no variable are refused with the way to write them', () =
   for (const [text, expected] of cases) assert.is(filled(text), expected, text)
 })
 
-test('a variable without a value or default is told', () => {
+test('a variable without a value or default is reported', () => {
   const missing: string[] = []
   interpolate('$A ${B} ${C:-c} $SET', VARIABLES, name => missing.push(name))
   assert.equal(missing, ['A', 'B'])
 })
 
-test('files of variables are read as Compose reads them', () => {
+test('.env files are parsed as Compose parses them', () => {
   const cases: readonly (readonly [string, Readonly<Record<string, string>>])[] = [
     ['# a comment\n\n  # more\nA=1', { A: '1' }],
     // A comment begins with a space, and never at the start of a value.
@@ -78,7 +78,7 @@ test('files of variables are read as Compose reads them', () => {
     ["A='it\\'s'\nB='C:\\new'\nC=it's\nD=a \"b\"", { A: "it's", B: 'C:\\new', C: "it's", D: 'a "b"' }],
     ['A=$SET\nB="${SET}"\nC=\'$SET\'\nD=$$SET', { A: 'yes', B: 'yes', C: '$SET', D: '$SET' }],
     ['A=p$1w $(date)\nB=${NONE:-x}\nC=$NONE', { A: 'p$1w $(date)', B: 'x', C: '' }],
-    // What is set outside takes precedence over earlier lines.
+    // The environment takes precedence over earlier lines.
     ['A=1\nB=${A}2\nSET=no\nC=$SET', { A: '1', B: '12', SET: 'no', C: 'yes' }],
     ['SET\nNONE\nEMPTY\nOTHER', { SET: 'yes', EMPTY: '', OTHER: 'more' }],
     [
@@ -90,7 +90,7 @@ test('files of variables are read as Compose reads them', () => {
   assert.equal(readDotEnv('B=$A', {}, { A: '1' }), { A: '1', B: '1' })
 })
 
-test('a file of variables is refused with the line and the reason', () => {
+test('an invalid .env file is rejected with the line and the reason', () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ['A=1\n\nnot a pair', /^line 3 is not NAME=VALUE: "not a pair" may contain only letters/],
     ['A+B=1', /^line 1 is not NAME=VALUE: "A\+B"/],
@@ -108,7 +108,7 @@ test('a file of variables is refused with the line and the reason', () => {
     )
 })
 
-test('files of docker run have values as they stand in their lines', () => {
+test('values in an --env-file are literal, as in docker run', () => {
   const text = '# c\n #d\n\nA="$x" # y \n  B= x\nSET\nNONE\nC=\nD:E=1\nexport F=1'
   assert.equal(readEnvFile(text, VARIABLES), {
     A: '"$x" # y ',

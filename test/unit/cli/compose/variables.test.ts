@@ -19,7 +19,7 @@ test.after.each(({ directory }) => rmSync(dirname(directory), { recursive: true 
 
 type Files = Readonly<Record<string, string | Buffer>>
 
-/** `mains`: the files of the project, from which others are included. */
+/** `mains` are the project's top-level files, which may include the others. */
 const read = (
   directory: string,
   files: Files,
@@ -57,7 +57,7 @@ const refusalOf = (act: () => unknown): string => {
     assert.instance(thrown, Failure)
     return (thrown as Failure).message
   }
-  throw new Error('it was not refused')
+  throw new Error('it was not rejected')
 }
 
 test('a variable comes from the shell, else from the last file that sets it', ({ directory }) => {
@@ -77,7 +77,7 @@ test('a variable comes from the shell, else from the last file that sets it', ({
   assert.is(imageOf({ environment: { COMPOSE_DISABLE_ENV_FILE: 'true' } }), 'x:-')
 })
 
-test('files of variables are read in the encodings in which people save them', ({ directory }) => {
+test('env files may be UTF-8, with or without a BOM, or UTF-16', ({ directory }) => {
   const text = 'A=é\r\nB="x"\r\n'
   const utf16 = Buffer.concat([Buffer.from([0xff, 0xfe]), Buffer.from(text, 'utf16le')])
   const compose = 'services: { web: { image: x, env_file: a.env } }'
@@ -88,12 +88,12 @@ test('files of variables are read in the encodings in which people save them', (
     })
 })
 
-test('a folder with the name .env holds no variables', ({ directory }) => {
+test('a directory named .env is ignored', ({ directory }) => {
   const files = { 'compose.yml': 'services: { web: { image: x } }', '.env/pyvenv.cfg': 'home = /usr/bin' }
   assert.is(containerOf(read(directory, files)).image, 'x')
 })
 
-test('the name of the project is a variable', ({ directory }) => {
+test('the project name is available as COMPOSE_PROJECT_NAME', ({ directory }) => {
   const imageOf = (head: string, options: Partial<ComposeOptions> = {}) =>
     containerOf(
       read(
@@ -135,7 +135,9 @@ services:
   })
 })
 
-test('an included project has its own folder and .env, below the variables of the whole', ({ directory }) => {
+test("an included project has its own directory and .env, and the parent's variables take precedence", ({
+  directory,
+}) => {
   const project = read(directory, {
     'compose.yml': `
 include:
@@ -170,7 +172,7 @@ services:
   )
 })
 
-test('paths of all files begin at the folder of the first one', ({ directory }) => {
+test('relative paths in all files resolve against the directory of the first file', ({ directory }) => {
   const files = {
     'compose.yml': 'services: { web: { image: x } }',
     'prod/compose.yml': 'services: { web: { env_file: a.env, volumes: ["./data:/d"] } }',
@@ -180,7 +182,7 @@ test('paths of all files begin at the folder of the first one', ({ directory }) 
   assert.equal([env, mounts?.[0]?.hostPath], [{ A: '1' }, join(directory, 'data')])
 })
 
-test('files of variables that are missing or wrong are refused with their place', ({ directory }) => {
+test('missing or invalid env files are rejected with their position', ({ directory }) => {
   const refusal = refusalOf(() =>
     read(directory, {
       'compose.yml': `

@@ -1,4 +1,4 @@
-/** The questions before changes. */
+/** The dashboard's confirmation dialogs. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { WorkloadView } from '../../../../node/dialects/native/schema/api.ts'
@@ -6,58 +6,58 @@ import type { UpdateView } from '../../../../node/dialects/native/schema/updates
 import { type Answer, list, openPage, type Page, refusal, stream } from './page.ts'
 import { live, workload } from './views.ts'
 
-const openWeb = (view: Partial<WorkloadView> = {}, answer: Answer = () => list()): Promise<Page> =>
-  openPage('#/workloads/web', asked =>
-    asked.path.startsWith('live')
+const openWeb = (view: Partial<WorkloadView> = {}, respond: Answer = () => list()): Promise<Page> =>
+  openPage('#/workloads/web', request =>
+    request.path.startsWith('live')
       ? stream(live({ workloads: { web: { workload: workload(view), pods: [] } } })).response
-      : answer(asked),
+      : respond(request),
   )
 
-const ask = async (page: Page, button: string): Promise<void> => {
+const openDialog = async (page: Page, button: string): Promise<void> => {
   await page.shows(button)
   page.click('button', button)
   await page.shows('Cancel')
 }
 
-test('a late answer closes only its own question', async () => {
-  let answer: ((response: Response) => void) | undefined
+test('a late response closes only its own dialog', async () => {
+  let respond: ((response: Response) => void) | undefined
   const page = await openWeb({}, ({ path }) =>
     path === 'workloads/web/restart'
       ? new Promise<Response>(resolve => {
-          answer = resolve
+          respond = resolve
         })
       : list(),
   )
-  await ask(page, 'Restart')
+  await openDialog(page, 'Restart')
   await page.submit()
   page.click('button', 'Cancel')
   await page.hides('Cancel')
-  await ask(page, 'Stop')
-  answer?.(Response.json({ message: 'web restarts' }))
+  await openDialog(page, 'Stop')
+  respond?.(Response.json({ message: 'web restarts' }))
   await page.shows('web restarts')
   assert.match(page.text(), 'tutti stop web')
 })
 
-test('a change that fails after its question was closed is told', async () => {
-  let answer: ((response: Response) => void) | undefined
+test('a change that fails after its dialog was closed shows the error', async () => {
+  let respond: ((response: Response) => void) | undefined
   const page = await openWeb({}, ({ path }) =>
     path === 'workloads/web/restart'
       ? new Promise<Response>(resolve => {
-          answer = resolve
+          respond = resolve
         })
       : list(),
   )
-  await ask(page, 'Restart')
+  await openDialog(page, 'Restart')
   await page.submit()
   page.click('button', 'Cancel')
   await page.hides('Cancel')
-  answer?.(refusal(503, 'there is no leader'))
+  respond?.(refusal(503, 'there is no leader'))
   await page.shows('Restart web: there is no leader')
 })
 
-test('a change that is tried again after it had no answer is applied once', async () => {
+test('a retry after a lost response reuses the request id', async () => {
   const ids: (string | null)[] = []
-  const answers = [
+  const responses = [
     () => null,
     () => refusal(400, 'not now'),
     () => Response.json({ message: 'web restarts' }),
@@ -65,9 +65,9 @@ test('a change that is tried again after it had no answer is applied once', asyn
   const page = await openWeb({}, ({ path, requestId }) => {
     if (path !== 'workloads/web/restart') return list()
     ids.push(requestId)
-    return answers[ids.length - 1]?.() ?? null
+    return responses[ids.length - 1]?.() ?? null
   })
-  await ask(page, 'Restart')
+  await openDialog(page, 'Restart')
   await page.submit()
   await page.shows('does not respond')
   await page.submit()
@@ -77,17 +77,17 @@ test('a change that is tried again after it had no answer is applied once', asyn
   const [first, second, third] = ids
   assert.ok(first)
   assert.is(second, first)
-  assert.is.not(third, first, 'a refusal is no answer to the next try')
+  assert.is.not(third, first, 'a retry after a rejection has a new request id')
 })
 
 test('a stopped workload is started, not restarted', async () => {
   const page = await openWeb({ stopped: true })
-  await ask(page, 'Start')
+  await openDialog(page, 'Start')
   await page.shows('Start web')
   assert.not.match(page.text(), 'a few at a time')
 })
 
-test('an update that goes on can be paused', async () => {
+test('an update in progress can be paused', async () => {
   const update: UpdateView = {
     state: 'updating',
     version: 2,
@@ -100,7 +100,7 @@ test('an update that goes on can be paused', async () => {
     waitsFor: null,
   }
   const page = await openWeb({ update })
-  await ask(page, 'Pause')
+  await openDialog(page, 'Pause')
   await page.shows('tutti pause web')
 })
 

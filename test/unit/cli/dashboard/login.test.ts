@@ -1,57 +1,61 @@
-/** Who is in, and what address shows what. */
+/** The dashboard's login and routing. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Answer, Channel, list, openPage, refusal, stream } from './page.ts'
 import { live, node } from './views.ts'
 
-const usual: Answer = ({ path }) => (path.startsWith('live') ? stream(live()).response : list())
+const respondByDefault: Answer = ({ path }) => (path.startsWith('live') ? stream(live()).response : list())
 
-test('an address with a lone percent sign shows a page', async () => {
-  const page = await openPage('#/workloads/100%', usual)
+test('a URL with invalid percent-encoding still shows a page', async () => {
+  const page = await openPage('#/workloads/100%', respondByDefault)
   await page.shows('There is no workload 100%.')
   page.location.hash = '#/nodes/%E0%A4%A'
   await page.shows('There is no node %E0%A4%A.')
 })
 
-test('another page begins at its top, and another part of it stays where it is', async () => {
-  const page = await openPage('', usual)
+test('a shortcut to another page scrolls to the top, and history navigation does not scroll', async () => {
+  const page = await openPage('', respondByDefault)
   await page.shows('as ash sees it')
   page.press('4')
   assert.equal([page.location.hash, page.scrolledTo], ['#/events', [0]])
   page.location.hash = '#/logs'
-  assert.equal(page.scrolledTo, [0], 'the way back leads to where its reader was')
+  assert.equal(page.scrolledTo, [0], 'going back keeps the scroll position')
 })
 
-test('an answer that is not from a node is told by its status', async () => {
-  const page = await openPage('#/events', asked =>
-    asked.path.startsWith('events') ? new Response('<html>', { status: 431 }) : usual(asked),
+test('a response that is not from a node is reported by its status', async () => {
+  const page = await openPage('#/events', request =>
+    request.path.startsWith('events') ? new Response('<html>', { status: 431 }) : respondByDefault(request),
   )
   await page.shows('the response has status 431')
 })
 
-test('the title of the page has no characters that turn its direction', async () => {
-  const page = await openPage(`#/workloads/${encodeURIComponent('\u202egnp')}`, usual)
+test('bidirectional control characters are escaped in the page title', async () => {
+  const page = await openPage(`#/workloads/${encodeURIComponent('\u202egnp')}`, respondByDefault)
   await page.shows('There is no workload')
   assert.is(page.title(), '\\u202egnp · workloads · trio')
 })
 
-test('a login link that is pasted into an open tab lets its reader in', async () => {
-  const page = await openPage('', asked => (asked.path === '/ui/login' ? newSession() : usual(asked)), {
-    session: null,
-  })
+test('a login link pasted into an open tab logs the user in', async () => {
+  const page = await openPage(
+    '',
+    request => (request.path === '/ui/login' ? newSession() : respondByDefault(request)),
+    {
+      session: null,
+    },
+  )
   await page.shows('Or enter a token')
   page.location.hash = '#code=abc'
   await page.shows('as ash sees it')
-  assert.is(page.location.hash, '', 'the code leaves the address')
+  assert.is(page.location.hash, '', 'the code is removed from the URL')
 })
 
-test('when the node does not answer to a login link, the page says so', async () => {
+test('the page shows an error when the node does not respond to a login link', async () => {
   const page = await openPage('#code=abc', () => null, { session: null })
   await page.shows('does not respond')
 })
 
-test('text that can be no token is refused at once', async () => {
-  const page = await openPage('', usual, { session: null })
+test('a malformed token is rejected at once', async () => {
+  const page = await openPage('', respondByDefault, { session: null })
   await page.shows('Or enter a token')
   page.type(page.find('input'), 'tutti1_abc…')
   await page.submit()
@@ -59,7 +63,7 @@ test('text that can be no token is refused at once', async () => {
 })
 
 test('a log-out ends the session in all tabs', async () => {
-  const page = await openPage('', usual)
+  const page = await openPage('', respondByDefault)
   await page.shows('as ash sees it')
   const other = new Channel('tutti sessions')
   const heard: unknown[] = []
@@ -72,8 +76,8 @@ test('a log-out ends the session in all tabs', async () => {
   await page.shows('as ash sees it')
 })
 
-test('the next reader sees nothing of the one before', async () => {
-  const answer: Answer = ({ path, token }) => {
+test('the next user sees no data of the previous user', async () => {
+  const respond: Answer = ({ path, token }) => {
     if (!path.startsWith('live')) return list()
     if (token === 'Bearer old') return refusal(401, 'the session has ended')
     const isBound = token === 'Bearer bound'
@@ -81,8 +85,8 @@ test('the next reader sees nothing of the one before', async () => {
       .response
   }
   let isOver = false
-  const page = await openPage('', asked =>
-    answer({ ...asked, token: isOver && asked.token === 'Bearer tutti' ? 'Bearer old' : asked.token }),
+  const page = await openPage('', request =>
+    respond({ ...request, token: isOver && request.token === 'Bearer tutti' ? 'Bearer old' : request.token }),
   )
   await page.shows('birch')
   isOver = true

@@ -1,4 +1,4 @@
-/** The dashboard in Node, with just enough of a browser to draw a page, and a node whose answers the test gives. */
+/** Runs the dashboard in Node.js, with a minimal fake DOM and a fake node whose responses the test provides. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,7 +9,7 @@ import { build } from 'esbuild'
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url))
 const WITHIN_MS = 5_000
 
-/** An element, or a text when it has no name. Properties that Preact sets become attributes. */
+/** A fake DOM element, or a text node if it has no name. Properties that Preact sets become attributes. */
 export class Part extends EventTarget {
   readonly localName: string | undefined
   readonly nodeType: number
@@ -69,7 +69,7 @@ export class Part extends EventTarget {
     this.scrollTop = top
   }
   showModal(): void {}
-  /** Itself and all below it. */
+  /** Returns this node and all its descendants. */
   all(): readonly Part[] {
     return [this, ...this.childNodes.flatMap(part => part.all())]
   }
@@ -114,8 +114,8 @@ export type Asked = {
   readonly signal: AbortSignal | null | undefined
 }
 
-/** Null: the node does not answer. */
-export type Answer = (asked: Asked) => Response | Promise<Response> | null
+/** Handles a request of the page. Null means that the node does not respond. */
+export type Answer = (request: Asked) => Response | Promise<Response> | null
 
 export type Page = {
   readonly body: Part
@@ -124,29 +124,29 @@ export type Page = {
   /** Waits for a text on the page. */
   shows(text: string): Promise<void>
   hides(text: string): Promise<void>
-  /** The first element of that name with exactly this text. */
+  /** Returns the first element with this tag name and exactly this text. */
   find(name: string, text?: string): Part
   click(name: string, text: string): void
   type(field: Part, value: string): void
-  /** Sends the form of the page, when what was typed has been drawn. */
+  /** Submits the page's form, after typed text has been rendered. */
   submit(): Promise<void>
   title(): string
   press(key: string): void
-  /** As when its reader opens another tab, or comes back. */
+  /** Changes the page's visibility, as when the user switches tabs. */
   hide(isHidden: boolean): void
-  /** Where the page has scrolled itself. */
+  /** The positions that the page has scrolled to. */
   readonly scrolledTo: readonly number[]
 }
 
 const until = async (what: string, isTrue: () => boolean, seen: () => string): Promise<void> => {
   const deadlineMs = performance.now() + WITHIN_MS
   while (!isTrue()) {
-    if (performance.now() > deadlineMs) throw new Error(`waited in vain for ${what}; the page: ${seen()}`)
+    if (performance.now() > deadlineMs) throw new Error(`timed out waiting for ${what}; the page: ${seen()}`)
     await pause(10)
   }
 }
 
-/** Between tabs. The test may open one, too. */
+/** A fake BroadcastChannel. A test opens one to act as another tab. */
 export class Channel extends EventTarget {
   static readonly #open = new Set<Channel>()
 
@@ -175,17 +175,20 @@ const bundle = async (): Promise<string> => {
     platform: 'browser',
     jsx: 'automatic',
     jsxImportSource: 'preact',
-    // It needs more of a browser, and is loaded only for a terminal.
+    // This module needs a real browser, and is loaded only for a terminal.
     external: ['./cli/dashboard/pages/screen.ts'],
     logLevel: 'warning',
   })
   return outputFiles[0]?.text ?? ''
 }
 
-/** One page at a time: it takes the global names of a browser. Its timers don't keep the process alive. */
+/**
+ * Opens the dashboard. Only one page can be open, because it replaces browser globals. Its timers do not keep the
+ * process alive.
+ */
 export const openPage = async (
   hash: string,
-  answer: Answer,
+  respond: Answer,
   { session = 'tutti' as string | null } = {},
 ): Promise<Page> => {
   Channel.closeAll()
@@ -245,19 +248,19 @@ export const openPage = async (
     setTimeout: unref(ownSetTimeout),
     setInterval: unref(ownSetInterval),
     async fetch(path: string, { body: sent, headers, signal }: RequestInit = {}): Promise<Response> {
-      const told = new Headers(headers)
-      const answered = await answer({
+      const requestHeaders = new Headers(headers)
+      const response = await respond({
         path: path.replace('/tutti/v1/', ''),
         body: sent === undefined ? null : JSON.parse(String(sent)),
-        token: told.get('authorization'),
-        requestId: told.get('tutti-request-id'),
+        token: requestHeaders.get('authorization'),
+        requestId: requestHeaders.get('tutti-request-id'),
         signal,
       })
       signal?.throwIfAborted()
-      if (answered === null) throw new TypeError('Failed to fetch')
-      const { body: given } = answered
-      if (!signal || given === null) return answered
-      return new Response(given.pipeThrough(new TransformStream(), { signal }), answered)
+      if (response === null) throw new TypeError('Failed to fetch')
+      const { body: given } = response
+      if (!signal || given === null) return response
+      return new Response(given.pipeThrough(new TransformStream(), { signal }), response)
     },
   }
   for (const [name, value] of Object.entries(globals))
@@ -274,21 +277,21 @@ export const openPage = async (
     rmSync(folder, { recursive: true })
   }
   const text = (): string => body.textContent
-  const find = (name: string, wanted?: string): Part => {
+  const find = (name: string, expected?: string): Part => {
     const found = body
       .all()
-      .find(part => part.localName === name && (wanted === undefined || part.textContent === wanted))
-    if (found === undefined) throw new Error(`there is no ${name} "${wanted}" on the page: ${text()}`)
+      .find(part => part.localName === name && (expected === undefined || part.textContent === expected))
+    if (found === undefined) throw new Error(`there is no ${name} "${expected}" on the page: ${text()}`)
     return found
   }
   return {
     body,
     location,
     text,
-    shows: wanted => until(`"${wanted}"`, () => text().includes(wanted), text),
-    hides: wanted => until(`no "${wanted}"`, () => !text().includes(wanted), text),
+    shows: expected => until(`"${expected}"`, () => text().includes(expected), text),
+    hides: expected => until(`no "${expected}"`, () => !text().includes(expected), text),
     find,
-    click: (name, wanted) => void find(name, wanted).dispatchEvent(new Event('click')),
+    click: (name, expected) => void find(name, expected).dispatchEvent(new Event('click')),
     type(field, value) {
       field.value = value
       field.dispatchEvent(new Event('input'))

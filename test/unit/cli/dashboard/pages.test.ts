@@ -1,4 +1,4 @@
-/** What the pages tell of pods, nodes and workloads. */
+/** What the dashboard's pages show about pods, nodes and workloads. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { NodeView, WorkloadView } from '../../../../node/dialects/native/schema/api.ts'
@@ -6,16 +6,16 @@ import type { LiveUpdate } from '../../../../node/dialects/native/schema/live.ts
 import { type Answer, list, openPage, refusal, type Stream, stream } from './page.ts'
 import { live, node, pod, status, workload } from './views.ts'
 
-const told =
-  (changes: Partial<LiveUpdate>, answer: Answer = () => list()): Answer =>
-  asked =>
-    asked.path.startsWith('live') ? stream(live(changes)).response : answer(asked)
+const serving =
+  (changes: Partial<LiveUpdate>, respond: Answer = () => list()): Answer =>
+  request =>
+    request.path.startsWith('live') ? stream(live(changes)).response : respond(request)
 
 const only = (view: Partial<WorkloadView>): Partial<LiveUpdate> => ({
   workloads: { [view.name ?? 'web']: { workload: workload(view), pods: [] } },
 })
 
-test('a pod has its age, however long ago the page has heard of it', async () => {
+test("a pod's age advances without an update of the pod", async () => {
   let updates: Stream | undefined
   const page = await openPage('#/events', ({ path }) => {
     if (!path.startsWith('live')) return list()
@@ -35,7 +35,7 @@ test('a pod has its age, however long ago the page has heard of it', async () =>
   }
 })
 
-test('a node has the state that the command line tells', async () => {
+test('a node shows the same state as in the CLI', async () => {
   const cases: readonly (readonly [Partial<NodeView>, string])[] = [
     [{}, 'alive'],
     [{ diskProblem: 'full' }, 'disk full'],
@@ -46,31 +46,31 @@ test('a node has the state that the command line tells', async () => {
     [{ state: 'dead', diskProblem: 'full' }, 'dead'],
   ]
   for (const [changes, state] of cases) {
-    const page = await openPage('', told({ nodes: [node(changes)] }))
+    const page = await openPage('', serving({ nodes: [node(changes)] }))
     await page.shows(`★ leader`)
     assert.match(page.text(), new RegExp(`★ leader. ${state}`))
   }
 })
 
-test('why the cluster has drained a node stands on its page', async () => {
+test("a node's page shows why the cluster drained it", async () => {
   const page = await openPage(
     '#/nodes/ash',
-    told({ nodes: [node({ schedulable: false, ailing: 'slow disk' })] }),
+    serving({ nodes: [node({ schedulable: false, ailing: 'slow disk' })] }),
   )
   await page.shows('slow disk')
 })
 
-test('a reader who is bound to a namespace sees its pods first', async () => {
+test('a user who is restricted to a namespace starts at its pods', async () => {
   const page = await openPage(
     '',
-    told({ status: null, nodes: null, workloads: { web: { workload: workload(), pods: [pod()] } } }),
+    serving({ status: null, nodes: null, workloads: { web: { workload: workload(), pods: [pod()] } } }),
   )
   await page.shows('web.1')
   page.location.hash = '#/consensus'
   await page.shows('covers the whole cluster')
 })
 
-test('a schedule tells its next run, and lists the others', async () => {
+test('a schedule shows its next run, and lists past runs', async () => {
   const template = { state: 'scheduled', nextRunAt: '2030-01-31T12:00:00.000Z', lastRun: null } as const
   const run = {
     name: 'backup-7',
@@ -84,7 +84,7 @@ test('a schedule tells its next run, and lists the others', async () => {
   }
   const page = await openPage(
     '#/workloads/backup',
-    told(only({ name: 'backup', kind: 'batch', template }), ({ path }) =>
+    serving(only({ name: 'backup', kind: 'batch', template }), ({ path }) =>
       path === 'workloads/backup/runs' ? list(run) : list(),
     ),
   )
@@ -93,24 +93,24 @@ test('a schedule tells its next run, and lists the others', async () => {
   page.find('button', 'Run now')
 })
 
-test('ports that are open on every node stand apart, and only those of TCP are links', async () => {
+test('node ports are listed separately, and only TCP ports are links', async () => {
   const ports = [
     { name: 'a', port: 80, protocol: 'tcp', targetPort: 80, nodePort: 30_080 },
     { name: 'b', port: 53, protocol: 'udp', targetPort: 53, nodePort: 30_053 },
   ]
   const page = await openPage(
     '#/workloads/web',
-    told(only({}), ({ path }) => (path === 'services' ? list({ name: 'web', ports }) : list())),
+    serving(only({}), ({ path }) => (path === 'services' ? list({ name: 'web', ports }) : list())),
   )
   await page.shows('port 30080 port 30053 (udp)')
   assert.throws(() => page.find('a', 'port 30053 (udp)'))
 })
 
-test('the access page says what went wrong, and goes on', async () => {
+test('the access page shows an error, and retries', async () => {
   let isBack = false
   const page = await openPage(
     '#/access',
-    told({}, ({ path }) => {
+    serving({}, ({ path }) => {
       if (path !== 'whoami') return list()
       return isBack
         ? list({ name: 'token/x', role: 'viewer', namespace: null, grants: [] })
@@ -122,15 +122,15 @@ test('the access page says what went wrong, and goes on', async () => {
   await page.shows('token/x')
 })
 
-test('a terminal that cannot be loaded says so', async () => {
+test('a terminal that cannot be loaded shows an error', async () => {
   const page = await openPage(
     '#/pods/web.1?tab=terminal',
-    told({ workloads: { web: { workload: workload(), pods: [pod()] } } }),
+    serving({ workloads: { web: { workload: workload(), pods: [pod()] } } }),
   )
   await page.shows('could not be loaded')
 })
 
-test('a page whose node is gone leads only to nodes that this machine can reach', async () => {
+test('after losing its node, the page links only to nodes that the browser can reach', async () => {
   let first: Stream | undefined
   const nodes = [
     node(),

@@ -1,4 +1,4 @@
-/** Events, logs and the audit trail come by streams, which end when their node stops. */
+/** The dashboard's streams of events, logs and audit records, which end when their node stops. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { EventView, LogView } from '../../../../node/dialects/native/schema/api.ts'
@@ -25,17 +25,17 @@ const log = (line: string, changes: Partial<LogView> = {}): LogView => ({
 
 const workloads = { web: { workload: workload(), pods: [pod()] } }
 
-/** Each request for the path gets the next of the answers, and the last one again and again. */
-const nodeWith = (path: string, answers: readonly (() => Response | null)[]): Answer => {
+/** Each request for the path gets the next response, and the last response repeats. */
+const nodeWith = (path: string, responses: readonly (() => Response | null)[]): Answer => {
   let next = 0
-  return asked => {
-    if (asked.path.startsWith('live')) return stream(live({ workloads })).response
-    if (!asked.path.startsWith(path)) return list()
-    return (answers[next++] ?? answers.at(-1))?.() ?? null
+  return request => {
+    if (request.path.startsWith('live')) return stream(live({ workloads })).response
+    if (!request.path.startsWith(path)) return list()
+    return (responses[next++] ?? responses.at(-1))?.() ?? null
   }
 }
 
-test('events go on when their node is back, and none is shown twice', async () => {
+test('the event stream reconnects, and shows no event twice', async () => {
   let first: Stream | undefined
   const page = await openPage(
     '#/events',
@@ -58,11 +58,11 @@ test('events go on when their node is back, and none is shown twice', async () =
   assert.is(page.text().split('old news').length, 2, page.text())
 })
 
-test('events make room for other tabs while nobody sees them', async () => {
+test('a hidden tab closes its event stream, which frees a connection for other tabs', async () => {
   const signals: AbortSignal[] = []
-  const page = await openPage('#/events', asked => {
-    if (asked.path.startsWith('events') && asked.signal) signals.push(asked.signal)
-    return nodeWith('events', [() => stream(event(`news ${signals.length}`)).response])(asked)
+  const page = await openPage('#/events', request => {
+    if (request.path.startsWith('events') && request.signal) signals.push(request.signal)
+    return nodeWith('events', [() => stream(event(`news ${signals.length}`)).response])(request)
   })
   await page.shows('news 1')
   page.hide(true)
@@ -75,7 +75,7 @@ test('events make room for other tabs while nobody sees them', async () => {
   assert.not.match(page.text(), 'does not respond')
 })
 
-test('logs go on after their node has ended them', async () => {
+test('the log stream reconnects after the node has closed it', async () => {
   const page = await openPage(
     '#/workloads/web?tab=logs',
     nodeWith('logs', [
@@ -91,7 +91,7 @@ test('logs go on after their node has ended them', async () => {
   await page.shows('after')
 })
 
-test('a filter finds text in any case', async () => {
+test('the log filter is case-insensitive', async () => {
   const page = await openPage(
     '#/workloads/web?tab=logs',
     nodeWith('logs', [() => stream(log('An ERROR'), log('a joy')).response]),
@@ -102,7 +102,7 @@ test('a filter finds text in any case', async () => {
   assert.match(page.text(), 'An ERROR')
 })
 
-test('an event of another day is told with its day', async () => {
+test('an event of another day is shown with its date', async () => {
   const old = { ...event('long ago'), at: '2026-01-31T12:00:00.000Z' }
   const page = await openPage('#/events', nodeWith('events', [() => stream(old).response]))
   await page.shows('long ago')
@@ -129,13 +129,13 @@ const record = (number: number, action: string) => ({
   }),
 })
 
-test('an audit trail that begins anew is shown once', async () => {
+test('an audit trail that restarts from the beginning shows no record twice', async () => {
   const trail = { type: 'trail', trail: 'done', anchor: '', next: 1, head: '' }
   const audit = stream(trail, record(1, 'workload/Apply'))
-  const page = await openPage('#/access', asked => {
-    if (asked.path.startsWith('whoami'))
+  const page = await openPage('#/access', request => {
+    if (request.path.startsWith('whoami'))
       return list({ name: 'local', role: 'admin', namespace: null, grants: [] })
-    return nodeWith('audit', [() => audit.response])(asked)
+    return nodeWith('audit', [() => audit.response])(request)
   })
   await page.shows('workload/Apply')
   for (const line of [trail, record(1, 'workload/Apply'), record(2, 'workload/Remove')]) audit.send(line)

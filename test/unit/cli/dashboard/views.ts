@@ -1,4 +1,4 @@
-/** What a node tells the dashboard, with usual values. */
+/** Builders for the API views that a node sends to the dashboard. */
 
 import type {
   NodeView,

@@ -1,4 +1,4 @@
-/** The files that an image is built from. */
+/** The build context of an image. */
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -31,7 +31,7 @@ test.before.each(() => {
 })
 test.after.each(() => rmSync(folder, { recursive: true }))
 
-test('.dockerignore leaves files out, except for those that it takes back and the Dockerfile', () => {
+test('.dockerignore excludes files, except for negated patterns and the Dockerfile', () => {
   write({
     '.dockerignore':
       '\ufeff# none of these\r\nnode_modules\r\n**/*.test.js\r\nDockerfile\r\n/docs/*\r\n!docs/README.md',
@@ -40,13 +40,13 @@ test('.dockerignore leaves files out, except for those that it takes back and th
   assert.equal(pathsOf(), ['.dockerignore', 'Dockerfile', 'app/main.js', 'docs/README.md'])
 })
 
-test('a Dockerfile may have rules of its own', () => {
+test('a Dockerfile may have its own .dockerignore', () => {
   write({ 'web.Dockerfile': '', 'web.Dockerfile.dockerignore': 'app', '.dockerignore': 'node_modules' })
   assert.ok(!pathsOf('web.Dockerfile').includes('app/main.js'))
   assert.ok(pathsOf('web.Dockerfile').includes('node_modules/a/b.js'))
 })
 
-test('the digest changes with names and contents, and not with the time of writing', async () => {
+test('the context digest depends on names and contents, not on modification times', async () => {
   const digest = () => hashContext(scanContext(folder, 'Dockerfile'))
   const first = await digest()
   utimesSync(join(folder, 'app/main.js'), 1, 1)
@@ -58,7 +58,7 @@ test('the digest changes with names and contents, and not with the time of writi
   assert.is.not(await digest(), second)
 })
 
-test('the tar has all files as those of root', async () => {
+test('the tar contains all files, owned by root', async () => {
   symlinkSync('main.js', join(folder, 'app/link.js'))
   const found = new Map<string, string>()
   const reader = extract()

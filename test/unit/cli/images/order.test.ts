@@ -23,7 +23,7 @@ const orderOf = (
     .join(' ')
 }
 
-test('each way to name a base puts it first', () => {
+test('a base image is built first, however the Dockerfile refers to it', () => {
   for (const text of [
     'FROM base',
     'FROM docker.io/library/base:latest AS one\nFROM one',
@@ -40,7 +40,7 @@ test('each way to name a base puts it first', () => {
   assert.is(orderOf(files, tagged), 'base app')
 })
 
-test('an own name, a stage, an unused stage and a here-document make no cycle', () => {
+test('a self-reference, a stage name, an unused stage and a heredoc are not cycles', () => {
   assert.is(orderOf({ nginx: 'FROM nginx' }), 'nginx')
   assert.is(orderOf({ a: 'FROM scratch AS b\nFROM b', b: 'FROM a' }), 'a b')
   assert.is(orderOf({ a: 'FROM scratch\nRUN python <<EOF\nfrom b import c\nEOF', b: 'FROM a' }), 'a b')
@@ -49,7 +49,7 @@ test('an own name, a stage, an unused stage and a here-document make no cycle', 
   assert.is(orderOf({ c: shared, b: shared, a: shared }, targets), 'a b c')
 })
 
-test('a cycle is refused with its members, and a context without a build with its name', () => {
+test('a dependency cycle and a context that is not built are rejected by name', () => {
   assert.throws(
     () => orderOf({ web: 'FROM a', a: 'FROM b', b: 'FROM scratch\nCOPY --from=a / /' }),
     (thrown: { why: string }) => thrown.why === 'a needs b needs a',

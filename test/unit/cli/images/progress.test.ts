@@ -5,9 +5,9 @@ import { messageOf } from '../../../../node/encoding/protobuf.ts'
 
 const bytes = (text: string) => Buffer.from(text)
 
-type Told = { readonly steps?: readonly object[]; readonly logs?: readonly (readonly [string, string])[] }
+type Trace = { readonly steps?: readonly object[]; readonly logs?: readonly (readonly [string, string])[] }
 
-const trace = ({ steps = [], logs = [] }: Told) => {
+const trace = ({ steps = [], logs = [] }: Trace) => {
   const begun = messageOf([{ field: 1, value: 1 }])
   const parts = [
     ...steps.map(step => {
@@ -37,7 +37,7 @@ const trace = ({ steps = [], logs = [] }: Told) => {
   return { id: 'moby.buildkit.trace', aux: Buffer.from(messageOf(parts)).toString('base64') }
 }
 
-test('BuildKit tells each step once, when it begins, and its output by whole lines', () => {
+test('BuildKit progress prints each step once, when it starts, and its output in complete lines', () => {
   const progress = new BuildProgress()
   const step = { digest: 'a', name: '[1/2] RUN make' }
   const own = { digest: 'b', name: '[internal] load build definition', hasBegun: true }
@@ -52,7 +52,7 @@ test('BuildKit tells each step once, when it begins, and its output by whole lin
   ])
 })
 
-test('the classic builder and Podman tell lines', () => {
+test('progress of the classic builder and Podman is printed line by line', () => {
   const progress = new BuildProgress()
   assert.equal(progress.read({ stream: 'Step 1/2 : FROM a\n' }), ['Step 1/2 : FROM a'])
   assert.equal(progress.read({ id: 'moby.image.id', aux: { ID: 'sha256:1' } }), [])

@@ -1,4 +1,4 @@
-/** The program in one file, with a small script in place of Node.js. */
+/** The single-file executable, with a small script in place of Node.js. */
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { run } from '../../../harness/run-command.ts'
 
 const MAKER = new URL('../../../../cli/packaging/single-file.mjs', import.meta.url).href
 
-test('what a start has left that was killed while it unpacked the program does not stop the next one', async () => {
+test('leftovers of a start that was killed while unpacking do not break the next start', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-single-'))
   try {
     const program = join(folder, 'program')

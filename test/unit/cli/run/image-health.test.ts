@@ -1,4 +1,4 @@
-/** How the flags of `tutti run` ask for the HEALTHCHECK of the image. */
+/** How the flags of `tutti run` enable the HEALTHCHECK of the image. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Flags } from '../../../../cli/command.ts'
@@ -7,7 +7,7 @@ import { withImageHealth } from '../../../../cli/run/image-health.ts'
 const [ON, OFF] = [new Flags({ healthcheck: true }), new Flags({ healthcheck: false })]
 const workload = (container: object = {}) => ({ pod: { containers: [{ image: 'app', ...container }] } })
 
-test('times without a check are those of the image’s check', () => {
+test("timings without a check apply to the image's check", () => {
   const labels = { 'tutti.healthcheck': 'image', 'tutti.healthcheck.interval': '2s' }
   assert.equal(withImageHealth(workload({ health: { interval: '2s' } }), ON), { ...workload(), labels })
 })

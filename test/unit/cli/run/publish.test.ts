@@ -1,4 +1,4 @@
-/** Ports of `tutti run` and compose files: open on every node, or as older clusters have them. */
+/** Ports of `tutti run` and Compose files: published on every node, or only on the pod's node as in older clusters. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Client } from '../../../../cli/client/client.ts'
@@ -9,7 +9,7 @@ const web = (ports: readonly unknown[], pod: object = {}, image: string | null =
   pod: { ...pod, containers: [{ image, ports }] },
 })
 
-test('a port with a number for the host is open on every node, unless it has an address', () => {
+test('a host port is published on every node, unless it has a host address', () => {
   const plain = web(['80', '127.0.0.1:8080:80', { container: 9000, internal: true }, 'what'])
   assert.is(openOnEveryNode(plain), plain)
   const texts = openOnEveryNode(web(['8080:80', '8081:80', '53:5353/udp', '9090'])) as Record<string, unknown>
@@ -19,7 +19,7 @@ test('a port with a number for the host is open on every node, unless it has an 
   assert.equal(map.service, { ports: ['8080:80'] })
 })
 
-test('a command that takes its port itself keeps it', () => {
+test('a port that the process binds on the host itself is not published on every node', () => {
   const own = web(['8080:8080'], {}, null)
   assert.is(openOnEveryNode(own), own)
   const shared = web(['8080:8080'], { hostNamespaces: ['network'] })
@@ -29,7 +29,7 @@ test('a command that takes its port itself keeps it', () => {
   })
 })
 
-test('a workload is applied with its ports open on every node', async () => {
+test('a workload is applied with its ports published on every node', async () => {
   const specs: unknown[] = []
   const client = {
     async apply({ spec }: { readonly spec: unknown }) {

@@ -8,7 +8,7 @@ import { issueText, parseWorkload } from '../../../../node/dialects/native/workl
 
 const COMMAND = { options: SITE_OPTIONS, examples: [], run: async () => 0 }
 
-/** Each site with the types of its rules, or the issues. */
+/** Returns each site with the types of its rules, or the validation errors. */
 const outline = (words: string): readonly string[] => {
   const sites = readSites(readCall(verbNamed('run')!, COMMAND, words.split(' ')).flags)
   const parsed = parseWorkload({ name: 'web', sites, pod: { containers: [{ image: 'nginx' }] } })

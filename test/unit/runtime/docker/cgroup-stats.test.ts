@@ -17,7 +17,7 @@ const USE = {
   processes: 2,
 }
 
-test('the figures of a container are those of its group, also when its programs have groups of their own', async () => {
+test("a container's stats come from its own cgroup, even when its processes are in child cgroups", async () => {
   const group = `/sys/fs/cgroup/system.slice/docker-${ID}.scope`
   const read = kernel({
     '/proc/7/cgroup': `0::/system.slice/docker-${ID}.scope/init.scope\n`,
@@ -31,7 +31,7 @@ test('the figures of a container are those of its group, also when its programs 
   assert.equal(await readCgroupUsage(7, ID, read), USE)
 })
 
-test('with version 1 of control groups, each controller has its own tree', async () => {
+test('with cgroup v1, each controller has its own hierarchy', async () => {
   const at = (controller: string): string => `/sys/fs/cgroup/${controller}/docker/${ID}`
   const read = kernel({
     '/proc/7/cgroup': `5:pids:/docker/${ID}\n4:blkio:/docker/${ID}\n3:memory:/docker/${ID}\n2:cpu,cpuacct:/docker/${ID}\n0::/\n`,
@@ -46,7 +46,7 @@ test('with version 1 of control groups, each controller has its own tree', async
   assert.equal(await readCgroupUsage(7, ID, read), USE)
 })
 
-test('the process of another container or machine has no figures', async () => {
+test('a process of another container or machine yields no stats', async () => {
   assert.is(await readCgroupUsage(7, ID, kernel({ '/proc/7/cgroup': '0::/user.slice\n' })), null)
   assert.is(await readCgroupUsage(7, ID, kernel({})), null)
 })

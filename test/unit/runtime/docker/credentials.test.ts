@@ -1,4 +1,4 @@
-/** Which credentials are tried for an image. The cases of keys are those of Kubernetes' own keyring. */
+/** Which registry credentials are tried for an image. The cases of key matching are those of Kubernetes' keyring. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,14 +13,14 @@ test.before.each(context => {
 })
 test.after.each(({ directory }) => rmSync(directory, { recursive: true, force: true }))
 
-/** Each key has its own name as the user. */
+/** Builds a Docker config in which the user name of each entry is its key. */
 const authsOf = (keys: readonly string[]): string =>
   JSON.stringify({ auths: Object.fromEntries(keys.map(key => [key, { username: key, password: 'x' }])) })
 
 const usersOf = ({ auth, others = [] }: FoundAuth): readonly (string | undefined)[] =>
   [auth, ...others].flatMap(one => (one === null ? [] : [one.username]))
 
-/** By the pull secrets of a workload, on a machine without credentials. */
+/** Returns the users that a workload's pull secrets yield, on a machine without credentials. */
 const usersBySecrets = async (image: string, ...secrets: readonly (readonly string[])[]) =>
   usersOf(
     await findAuth(
@@ -45,7 +45,7 @@ test('keys of Docker Hub are found however they are written', async () => {
   assert.equal(await usersBySecrets('nginx', ['index.docker.io', 'docker.io']), ['docker.io'])
 })
 
-test('the key with the longest path comes first, and all that fit are tried', async () => {
+test('the key with the longest path comes first, and all matching keys are tried', async () => {
   const keys = ['ghcr.io', 'ghcr.io/team-a', 'ghcr.io/team-b', 'ghcr.io/team-b/app']
   assert.equal(await usersBySecrets('ghcr.io/team-a/app:1', keys), ['ghcr.io/team-a', 'ghcr.io'])
   assert.equal(await usersBySecrets('ghcr.io/team-b/app/x', keys), [
@@ -60,12 +60,12 @@ test('the key with the longest path comes first, and all that fit are tried', as
   ])
 })
 
-test('keys of several secrets are compared with each other', async () => {
+test('keys are ranked across secrets', async () => {
   const found = await usersBySecrets('ghcr.io/team/app', ['*.io', 'ghcr.io'], ['ghcr.io/team'], ['quay.io'])
   assert.equal(found, ['ghcr.io/team', 'ghcr.io', '*.io'])
 })
 
-test('a key may have patterns in its host, part by part', async () => {
+test('the host of a key may have a glob pattern in each label', async () => {
   for (const [key, image, fits] of [
     ['*.kubernetes.io', 'prefix.kubernetes.io/a', true],
     ['prefix.*.io', 'prefix.kubernetes.io/a', true],
@@ -100,7 +100,7 @@ test("the machine's own credentials come after those of the workload", async ({ 
   )
 })
 
-test('a secret of the oldest form has its keys at the top, and a broken one hides no other', async () => {
+test('a legacy secret with top-level keys is read, and an invalid secret hides no other', async () => {
   const given = [
     { name: 'broken', text: '{' },
     { name: 'old', text: '{"ghcr.io": {"username": "ann", "password": "x"}}' },
@@ -110,7 +110,7 @@ test('a secret of the oldest form has its keys at the top, and a broken one hide
   assert.match((await find('quay.io/a')).lookupError ?? '', /"broken" is not valid JSON/)
 })
 
-test('a helper for Docker Hub is asked whichever name of the hub it has', async ({ directory }) => {
+test('a credential helper for Docker Hub is found under any name of Docker Hub', async ({ directory }) => {
   const helper = join(directory, 'docker-credential-shelf')
   writeFileSync(
     helper,
@@ -125,7 +125,7 @@ test('a helper for Docker Hub is asked whichever name of the hub it has', async 
   }
 })
 
-test('the next credentials are tried when the registry refuses the first', async () => {
+test('the next credentials are tried when the registry rejects the first', async () => {
   const auth = (username: string) => ({ serveraddress: 'ghcr.io', username })
   const found = { auth: auth('old'), others: [auth('new'), auth('spare')], lookupError: null }
   const tried: (string | undefined)[] = []

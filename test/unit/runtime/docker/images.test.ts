@@ -44,7 +44,7 @@ story('the registry is the first part of a name if that is a host', () => {
     assert.is(registryOf(image), registry, image)
 })
 
-story('credentials of the file are found under a host or an old address', async ({ directory }) => {
+story('credentials in config.json are found by host or by legacy URL', async ({ directory }) => {
   const config = {
     auths: {
       'https://ghcr.io/v1/': auth('ann:se:same'),
@@ -62,7 +62,7 @@ story('credentials of the file are found under a host or an old address', async 
   assert.is((await find(directory, 'ghcr.io/a', config, { DOCKER_AUTH_CONFIG })).auth?.username, 'bob')
 })
 
-story('engines write the repository of an image in several ways', () => {
+story('a digest is found however the engine spells the repository', () => {
   const digests = ['ghcr.io/a/nginx@sha256:00', 'docker.io/library/nginx@sha256:01']
   for (const image of [
     'nginx',
@@ -82,7 +82,7 @@ story('engines write the repository of an image in several ways', () => {
   assert.is(exactName('registry:5000/a:1', 'sha256:00'), 'registry:5000/a:1@sha256:00')
 })
 
-story('the progress of a pull is the part of the layers that is here', () => {
+story('pull progress sums the downloaded bytes of all layers', () => {
   const progress = createPullProgress()
   const layer = (id: string, status: string, current?: number, total?: number) =>
     progress.add({ id, status, progressDetail: total === undefined ? {} : { current: current ?? 0, total } })
@@ -98,7 +98,7 @@ story('the progress of a pull is the part of the layers that is here', () => {
   assert.is(progress.text(), 'unpacking')
 })
 
-story('what is wrong with the credentials is told without them', async ({ directory }) => {
+story('a credential lookup error does not contain the credentials', async ({ directory }) => {
   const broken = await find(directory, 'nginx', '{"auths": {"x": {"auth": "c2VjcmV0"}')
   assert.match(broken.lookupError ?? '', /config\.json is not valid JSON$/)
   const lost = await find(directory, 'nginx', { credsStore: 'lost' })
@@ -116,7 +116,7 @@ const pulling = (...lines: readonly object[]): Engine => {
   return { call: refuse, stream: async () => Readable.from([text]) } as unknown as Engine
 }
 
-story('a pull that fails on its way is refused with the detail of its error', async () => {
+story('a pull that fails midway reports the detail of its error', async () => {
   const options = { signal: new AbortController().signal, progress() {}, revision: null }
   for (const [line, reason] of [
     [{ errorDetail: { message: 'toomanyrequests' } }, 'toomanyrequests'],
@@ -132,79 +132,87 @@ story('a pull that fails on its way is refused with the detail of its error', as
   }
 })
 
-story('a pull that finds the disk full is tried again when room was made, and else says so', async () => {
-  const name = 'nowhere.example/a'
-  const options = { signal: new AbortController().signal, progress() {}, revision: null }
-  for (const hasRoom of [true, false]) {
-    let pulls = 0
-    let isHere = false
-    const full = pulling({ errorDetail: { message: 'write /var/lib: no space left on device' } })
-    const images = createImages({
-      async call(what: string) {
-        if (what === 'list images') return []
-        if (isHere) return { Id: 'sha256:1' }
-        throw new EngineRefusal(404, 'no such image')
-      },
-      async stream() {
-        if (++pulls === 1) return full.stream({ what: 'pull', withinMs: 0 }, undefined as never)
-        isHere = true
-        return Readable.from([])
-      },
-    } as unknown as Engine)
-    const asked: boolean[] = []
-    images.connect({
-      copyOf: async () => null,
-      async makeRoom({ isFull }) {
-        asked.push(isFull)
-        return isFull && hasRoom
-      },
-      variantsOf: () => null,
-      measureDisk: async () => null,
-      isBuilt: () => false,
-    })
-    const failure = await images.ensure({ image: name }, options).catch(thrown => thrown)
-    assert.equal(asked, [false, true])
-    if (hasRoom) assert.equal([failure, pulls], [undefined, 2])
-    else assert.is(failure.message, `The disk for images is full, so ${name} cannot be pulled.`)
-  }
-})
-
-story('a node with another version asks the registry, which sends less, before other nodes', async () => {
-  const image = 'nowhere.example/a:1'
-  for (const [known, expected] of [
-    ['nowhere.example/a@sha256:00', ['pull', 'copy, waiting']],
-    ['nowhere.example/b@sha256:00', ['copy', 'pull']],
-  ] as const) {
-    const steps: string[] = []
-    const refusing = pulling({ error: 'away' })
-    const images = createImages({
-      async call(what: string) {
-        if (what === 'list images') return [{ RepoDigests: [known] }]
-        if (what === 'get its version') return { Os: 'linux', Arch: 'amd64' }
-        throw new EngineRefusal(404, 'no such image')
-      },
-      stream(...call: Parameters<Engine['stream']>) {
-        steps.push('pull')
-        return refusing.stream(...call)
-      },
-    } as unknown as Engine)
-    images.connect({
-      async copyOf(_, { waits }) {
-        steps.push(waits ? 'copy, waiting' : 'copy')
-        return null
-      },
-      makeRoom: async () => false,
-      variantsOf: () => null,
-      measureDisk: async () => null,
-      isBuilt: () => false,
-    })
+story(
+  'a pull that fills the disk is retried if space was freed, and otherwise reports the full disk',
+  async () => {
+    const name = 'nowhere.example/a'
     const options = { signal: new AbortController().signal, progress() {}, revision: null }
-    const failure = await images.ensure({ image, imageDigest: 'sha256:01' }, options).catch(thrown => thrown)
-    assert.equal([failure.code, steps], ['E_IMAGE_MISSING', expected])
-  }
-})
+    for (const canFreeSpace of [true, false]) {
+      let pulls = 0
+      let isHere = false
+      const full = pulling({ errorDetail: { message: 'write /var/lib: no space left on device' } })
+      const images = createImages({
+        async call(what: string) {
+          if (what === 'list images') return []
+          if (isHere) return { Id: 'sha256:1' }
+          throw new EngineRefusal(404, 'no such image')
+        },
+        async stream() {
+          if (++pulls === 1) return full.stream({ what: 'pull', withinMs: 0 }, undefined as never)
+          isHere = true
+          return Readable.from([])
+        },
+      } as unknown as Engine)
+      const cleanups: boolean[] = []
+      images.connect({
+        copyOf: async () => null,
+        async makeRoom({ isFull }) {
+          cleanups.push(isFull)
+          return isFull && canFreeSpace
+        },
+        variantsOf: () => null,
+        measureDisk: async () => null,
+        isBuilt: () => false,
+      })
+      const failure = await images.ensure({ image: name }, options).catch(thrown => thrown)
+      assert.equal(cleanups, [false, true])
+      if (canFreeSpace) assert.equal([failure, pulls], [undefined, 2])
+      else assert.is(failure.message, `The disk for images is full, so ${name} cannot be pulled.`)
+    }
+  },
+)
 
-story('what stays beside a pod that runs names the cause in a few words', async () => {
+story(
+  'a node with another version of the image tries the registry, which sends less, before peers',
+  async () => {
+    const image = 'nowhere.example/a:1'
+    for (const [known, expected] of [
+      ['nowhere.example/a@sha256:00', ['pull', 'copy, waiting']],
+      ['nowhere.example/b@sha256:00', ['copy', 'pull']],
+    ] as const) {
+      const steps: string[] = []
+      const refusing = pulling({ error: 'away' })
+      const images = createImages({
+        async call(what: string) {
+          if (what === 'list images') return [{ RepoDigests: [known] }]
+          if (what === 'get its version') return { Os: 'linux', Arch: 'amd64' }
+          throw new EngineRefusal(404, 'no such image')
+        },
+        stream(...call: Parameters<Engine['stream']>) {
+          steps.push('pull')
+          return refusing.stream(...call)
+        },
+      } as unknown as Engine)
+      images.connect({
+        async copyOf(_, { waits }) {
+          steps.push(waits ? 'copy, waiting' : 'copy')
+          return null
+        },
+        makeRoom: async () => false,
+        variantsOf: () => null,
+        measureDisk: async () => null,
+        isBuilt: () => false,
+      })
+      const options = { signal: new AbortController().signal, progress() {}, revision: null }
+      const failure = await images
+        .ensure({ image, imageDigest: 'sha256:01' }, options)
+        .catch(thrown => thrown)
+      assert.equal([failure.code, steps], ['E_IMAGE_MISSING', expected])
+    }
+  },
+)
+
+story('the remark after a failed refresh of an image names the cause briefly', async () => {
   const ensured = async (message: string): Promise<string | undefined> => {
     const present = async (what: string) =>
       what === 'list images' ? [] : { RepoDigests: ['registry.example/a@sha256:00'] }
@@ -219,7 +227,7 @@ story('what stays beside a pod that runs names the cause in a few words', async 
   assert.ok(((await ensured(`toomanyrequests: ${'very '.repeat(100)}`)) ?? '').length <= 100)
 })
 
-story('no registry is asked for an image that was built in the cluster', async () => {
+story('an image that was built in the cluster is never pulled from a registry', async () => {
   const steps: string[] = []
   const images = createImages({
     async call(what: string) {

@@ -37,7 +37,7 @@ test('a container’s address is reachable when its network is one of this machi
   assert.is(canReach({ OperatingSystem: 'Docker Desktop' }, '172.17.0.9'), false)
 })
 
-test('a container in a shared network has the address of its first', () => {
+test('a container in a shared network has the address of the first container', () => {
   const first = container('a', 'default', '172.17.0.2')
   const second = container('b', 'container:a', '')
   const addressOf = (listed: readonly ContainerInfo[], info: ContainerInfo) =>

@@ -7,7 +7,7 @@ import type { Engine } from '../../../../node/runtime/engine/client.ts'
 const NEVER = '0001-01-01T00:00:00Z'
 const at = (seconds: number): string => new Date(seconds * 1_000).toISOString()
 
-/** Tells this state of its only container, and these lines of output. */
+/** A fake engine with one container, whose state and log lines the test sets. */
 const engineWith = () => {
   const state = { Running: false, StartedAt: NEVER, FinishedAt: NEVER }
   const lines: string[] = []
@@ -20,16 +20,16 @@ const engineWith = () => {
   return { state, lines, engine: engine as unknown as Engine }
 }
 
-test('output that a busy engine notes before the start belongs to the run', async () => {
+test('output that a busy engine timestamps before the start belongs to the run', async () => {
   const { state, engine } = engineWith()
   await recordLastExit(engine, 'db', true)
   Object.assign(state, { Running: true, StartedAt: at(100) })
   assert.is((await fetchCurrentRun(engine, 'db')).fromMs, 0)
   Object.assign(state, { Running: false, FinishedAt: at(101) })
-  assert.is((await fetchCurrentRun(engine, 'db')).fromMs, 0, 'also after its end')
+  assert.is((await fetchCurrentRun(engine, 'db')).fromMs, 0, 'also after the run has exited')
 })
 
-test('the output of the run before is left out, also after the end of the present one', async () => {
+test('output of the previous run is excluded, even after the current run has exited', async () => {
   const { state, engine } = engineWith()
   Object.assign(state, { StartedAt: at(100), FinishedAt: at(101) })
   await recordLastExit(engine, 'db', false)
@@ -37,7 +37,7 @@ test('the output of the run before is left out, also after the end of the presen
   assert.equal(await fetchCurrentRun(engine, 'db'), { startedAtMs: 200_000, fromMs: 101_001 })
 })
 
-test('output that a busy engine notes after the end belongs to the run that ended', async () => {
+test('output that a busy engine timestamps after the exit belongs to the run that exited', async () => {
   const { state, lines, engine } = engineWith()
   Object.assign(state, { StartedAt: at(100), FinishedAt: at(101) })
   lines.push(`${at(101.02)} hello`)
@@ -45,7 +45,7 @@ test('output that a busy engine notes after the end belongs to the run that ende
   Object.assign(state, { Running: true, StartedAt: at(102) })
   assert.is((await fetchCurrentRun(engine, 'db')).fromMs, 101_021)
   Object.assign(state, { Running: false, FinishedAt: at(103) })
-  assert.is((await fetchCurrentRun(engine, 'db')).fromMs, 101_021, 'also after its end')
+  assert.is((await fetchCurrentRun(engine, 'db')).fromMs, 101_021, 'also after the next run has exited')
 })
 
 test.run()

@@ -23,7 +23,7 @@ const cut = (bytes: Buffer, sizes: readonly number[]): Buffer[] => {
   return pieces
 }
 
-test('frames come out whole, however the bytes were cut', async () => {
+test('frames are reassembled, however the bytes are chunked', async () => {
   const message = fc.record({
     stream: fc.constantFrom(1 as const, 2 as const),
     text: fc.string({ maxLength: 40 }),
@@ -45,7 +45,7 @@ test('frames come out whole, however the bytes were cut', async () => {
   await fc.assert(property, { numRuns: 100 })
 })
 
-test('a line in parts is one, with the time of its first; the two streams do not mix', async () => {
+test('a split line is joined with the timestamp of its first part, separately for each stream', async () => {
   const bytes = [
     frame(1, '2026-01-01T00:00:01.5Z one\n'),
     frame(1, '2026-01-01T00:00:02Z tw'),
@@ -66,7 +66,7 @@ test('a line in parts is one, with the time of its first; the two streams do not
   ])
 })
 
-test('records before a certain one are left out', async () => {
+test('records before a given timestamp are skipped', async () => {
   const bytes = [1, 2, 3].map(second => frame(1, `2026-01-01T00:00:0${second}.000000000Z ${second}\n`))
   const seen: string[] = []
   for await (const { line } of linesOf(Readable.from(bytes), '2026-01-01T00:00:02.000000000Z '))
@@ -74,25 +74,25 @@ test('records before a certain one are left out', async () => {
   assert.equal(seen, ['2', '3'])
 })
 
-test('the records that hold the last lines are found, or more is asked for', () => {
+test('recordsOfTail finds the records of the last lines, or returns null if it needs more', () => {
   const records = (text: string): RecordEnd[] =>
     text
       .split(' ')
       .map(record => ({ stream: record[0] === 'o' ? 'stdout' : 'stderr', isEnd: record[1] === '.' }))
   const all = records('o. o- e. o- o. o. e-')
   const isAll = true
-  assert.equal(recordsOfTail(all, 1, isAll), { count: 1, surplus: 0 }, 'an open line counts')
+  assert.equal(recordsOfTail(all, 1, isAll), { count: 1, surplus: 0 }, 'an unterminated line counts')
   assert.equal(recordsOfTail(all, 2, isAll), { count: 2, surplus: 0 })
   assert.equal(recordsOfTail(all, 3, isAll), { count: 6, surplus: 1 }, 'another line ended within this one')
   assert.equal(recordsOfTail(all, 4, isAll), { count: 6, surplus: 0 })
   assert.equal(recordsOfTail(all, 9, isAll), { count: null, surplus: 0 })
   assert.is(recordsOfTail(all, 9, false), null)
-  assert.is(recordsOfTail(records('o- o- o.'), 1, false), null, 'where the line begins is not known')
+  assert.is(recordsOfTail(records('o- o- o.'), 1, false), null, 'the start of the line is unknown')
   const many = Array<RecordEnd>(200).fill({ stream: 'stdout', isEnd: true })
   assert.equal(recordsOfTail(many, 5, false), { count: 5, surplus: 0 })
 })
 
-test('who stops reading closes the stream', async () => {
+test('the stream is closed when its reader stops', async () => {
   const source = Readable.from([frame(1, 'a'), frame(1, 'b')])
   for await (const _ of framesOf(source)) break
   assert.ok(source.destroyed)

@@ -9,10 +9,10 @@ const refusalOf = (text: string, environment = {}): Failure => {
   } catch (thrown) {
     return thrown as Failure
   }
-  throw new Error(`${text} was taken`)
+  throw new Error(`${text} was accepted`)
 }
 
-test('an engine listens on a socket or on TCP', () => {
+test('an engine address is a Unix socket or a TCP address', () => {
   assert.equal(engineAddressOf('/run/engine.sock').target, { socketPath: '/run/engine.sock' })
   assert.equal(engineAddressOf('unix:///run/engine.sock').text, '/run/engine.sock')
   assert.equal(engineAddressOf('tcp://10.0.0.9').target, { host: '10.0.0.9', port: 2_375 })
@@ -21,7 +21,7 @@ test('an engine listens on a socket or on TCP', () => {
   assert.is(isLocalEngine(engineAddressOf('tcp://build.example:99')), false)
 })
 
-test('an address that cannot work is refused with what to do', () => {
+test('an unusable engine address is rejected with a hint', () => {
   const ssh = refusalOf('ssh://me@build')
   assert.is(ssh.code, 'E_INVALID')
   assert.match(ssh.hint ?? '', 'ssh -N -L /run/engine.sock:/var/run/docker.sock me@build')
@@ -31,7 +31,7 @@ test('an address that cannot work is refused with what to do', () => {
   assert.match(keys.message, '/no/such/folder/ca.pem')
 })
 
-test('an engine that DOCKER_HOST names elsewhere is used when told to', () => {
+test('for a remote DOCKER_HOST, the hint says how to use it explicitly', () => {
   assert.is(engineElsewhere('tcp://build:2376').hint, '--docker-socket tcp://build:2376')
   assert.match(engineElsewhere('ssh://me@build').hint ?? '', 'ssh -N -L')
 })

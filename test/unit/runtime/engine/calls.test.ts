@@ -1,4 +1,4 @@
-/** Reads of containers outlast an engine's race with a container's exit. */
+/** Reads of containers are retried when the engine races with a container's exit. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { inspectContainer, listContainers } from '../../../../node/runtime/engine/calls.ts'

@@ -26,7 +26,7 @@ test('the system’s engine comes first, then those of the user', () => {
   )
 })
 
-test('the context that was chosen for docker names a socket too', () => {
+test('the socket of the current Docker context is a candidate too', () => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-context-'))
   const meta = join(folder, 'contexts', 'meta', createHash('sha256').update('mine').digest('hex'))
   mkdirSync(meta, { recursive: true })
@@ -35,7 +35,7 @@ test('the context that was chosen for docker names a socket too', () => {
   try {
     const has = (environment: object) =>
       defaultSockets({ DOCKER_CONFIG: folder, ...environment }, 0).includes('/run/mine.sock')
-    assert.is(has({}), false, 'nobody chose it')
+    assert.is(has({}), false, 'the context is not selected')
     assert.is(has({ DOCKER_CONTEXT: 'mine' }), true)
     writeFileSync(join(folder, 'config.json'), JSON.stringify({ currentContext: 'mine' }))
     assert.is(has({}), true)

@@ -6,12 +6,12 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { connectEngine } from '../../../../node/runtime/engine/client.ts'
 
-test('the parameters of a call arrive whole, whoever puts them into the address', async () => {
+test('query parameters reach the engine, whether they are in the path or in the options', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tutti-dial-'))
   const socket = join(directory, 'engine.sock')
-  const asked: string[] = []
+  const urls: string[] = []
   const server = createServer((request, reply) => {
-    asked.push(request.url ?? '')
+    urls.push(request.url ?? '')
     reply.end('[]')
   })
   await new Promise<void>(done => void server.listen(socket, done))
@@ -25,7 +25,7 @@ test('the parameters of a call arrive whole, whoever puts them into the address'
     )
     await engine.docker.listContainers({ all: true })
     await engine.docker.listContainers()
-    assert.equal(asked.slice(1), [
+    assert.equal(urls.slice(1), [
       '/v1.25/system/df?type=volume',
       '/v1.25/containers/json?all=true',
       '/v1.25/containers/json',

@@ -17,7 +17,7 @@ const messageFrom = (work: Promise<unknown>): Promise<string> =>
     thrown => thrown.message,
   )
 
-test('a stream ends with a failure when its engine stops answering', async () => {
+test('a stream fails when its engine stops responding', async () => {
   let isHanging = false
   let pings = 0
   const guard = createStreamGuard(async () => {

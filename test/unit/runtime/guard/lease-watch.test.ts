@@ -21,24 +21,24 @@ const watched = () => {
   return { watch, at }
 }
 
-test('a pod gets the rest of its grace when the program does not end it, and is killed afterwards', async () => {
+test('a pod that the daemon does not stop gets the rest of its grace period, and is then killed', async () => {
   const { watch, at } = watched()
   watch.hold([pod])
-  assert.equal(await at(10_400), [], 'the program may still begin')
+  assert.equal(await at(10_400), [], 'the daemon may still start the stop')
   assert.equal(await at(10_500), [4_500])
-  assert.equal(await at(14_999), [], 'it is asked once')
+  assert.equal(await at(14_999), [], 'the graceful stop is requested once')
   assert.equal(await at(15_000), [0])
-  assert.equal(await at(15_250), [0], 'a frozen program may have started it again')
+  assert.equal(await at(15_250), [0], 'a frozen daemon may have restarted the pod')
 })
 
-test('a pod that the program ends is only killed', async () => {
+test('a pod that the daemon is already stopping is only killed', async () => {
   const { watch, at } = watched()
   watch.hold([{ ...pod, isEnding: true }])
   assert.equal(await at(14_999), [])
   assert.equal(await at(15_000), [0])
 })
 
-test('a renewed lease begins anew, and a pod without one is left alone', async () => {
+test('a renewed lease resets the deadline, and a pod without a lease is left alone', async () => {
   const { watch, at } = watched()
   watch.hold([pod])
   await at(10_500)
@@ -49,13 +49,13 @@ test('a renewed lease begins anew, and a pod without one is left alone', async (
   assert.equal(await at(60_000), [])
 })
 
-test('a pod of a machine that wakes up too late is killed at once', async () => {
+test('a pod is killed at once when its machine resumes after the deadline', async () => {
   const { watch, at } = watched()
   watch.hold([pod])
   assert.equal(await at(3_600_000), [0])
 })
 
-test('an engine that does not answer is asked again', async () => {
+test('an unresponsive engine is retried', async () => {
   let count = 0
   const watch = new LeaseWatch(async () => {
     count++

@@ -36,7 +36,7 @@ story.after.each(({ directory }) => rmSync(directory, { recursive: true }))
 
 const { signal } = new AbortController()
 
-/** `copied`, or the code of the failure. */
+/** Returns `copied`, or the error code. */
 const extract = async (root: string, path: string, archive: Uint8Array): Promise<string> => {
   async function* input(): AsyncGenerator<Frame> {
     yield { type: 'data', stream: 'stdin', bytes: archive }
@@ -101,20 +101,23 @@ story('no archive writes outside the folder, by its names or by its links', asyn
   }
 })
 
-story('links that the process itself has made lead no copy out of the folder', async ({ root, outside }) => {
-  symlinkSync(outside, join(root, 'way'))
-  symlinkSync(join(outside, 'secret'), join(root, 'file'))
-  assert.is(await extract(root, 'way', await packed([file('new')])), 'E_FORBIDDEN')
-  assert.is(await extract(root, '/', await packed([file('way/new')])), 'E_INVALID')
-  assert.is(await extract(root, '/', await packed([file('file')])), 'copied', 'the link itself is replaced')
-  assert.equal(readdirSync(outside), ['secret'])
-  assert.is(readFileSync(join(outside, 'secret'), 'utf8'), 'secret')
-  for (const path of ['way/', 'way/.', 'way/secret'])
-    assert.is(await codeOf(archive(root, path)), 'E_FORBIDDEN')
-  assert.equal(await archive(root, 'way'), { way: { type: 'symlink', text: '', link: outside } })
-})
+story(
+  'symlinks that the process created cannot redirect a copy out of its folder',
+  async ({ root, outside }) => {
+    symlinkSync(outside, join(root, 'way'))
+    symlinkSync(join(outside, 'secret'), join(root, 'file'))
+    assert.is(await extract(root, 'way', await packed([file('new')])), 'E_FORBIDDEN')
+    assert.is(await extract(root, '/', await packed([file('way/new')])), 'E_INVALID')
+    assert.is(await extract(root, '/', await packed([file('file')])), 'copied', 'the link itself is replaced')
+    assert.equal(readdirSync(outside), ['secret'])
+    assert.is(readFileSync(join(outside, 'secret'), 'utf8'), 'secret')
+    for (const path of ['way/', 'way/.', 'way/secret'])
+      assert.is(await codeOf(archive(root, path)), 'E_FORBIDDEN')
+    assert.equal(await archive(root, 'way'), { way: { type: 'symlink', text: '', link: outside } })
+  },
+)
 
-story('paths have the folder as their root, whatever they look like', async ({ root, outside }) => {
+story("every path resolves with the process's folder as its root", async ({ root, outside }) => {
   writeFileSync(join(root, 'own'), 'mine')
   const own = { own: { type: 'file', text: 'mine', link: null } }
   for (const path of ['own', '/own', './own', '../own', '/../../own', join(root, 'own')])
@@ -124,7 +127,7 @@ story('paths have the folder as their root, whatever they look like', async ({ r
   assert.is(await extract(root, 'own', await packed([file('new')])), 'E_INVALID')
 })
 
-story('the names in an archive are those that Docker gives', async ({ root }) => {
+story("archive entries are named as in Docker's archives", async ({ root }) => {
   mkdirSync(join(root, 'a/b'), { recursive: true })
   writeFileSync(join(root, 'a/b/file'), '')
   linkSync(join(root, 'a/b/file'), join(root, 'a/b/twin'))
@@ -135,7 +138,7 @@ story('the names in an archive are those that Docker gives', async ({ root }) =>
   assert.equal(await names('/'), ['.', 'a', 'a/b', 'a/b/file', 'a/b/twin'])
 })
 
-story('an archive that is cut short, or is none, is refused', async ({ root }) => {
+story('a truncated or invalid archive is rejected', async ({ root }) => {
   const whole = await packed([{ name: 'large', text: 'x'.repeat(10_000) }])
   assert.is(await extract(root, '/', whole.subarray(0, 5_000)), 'E_INVALID')
   assert.is(await extract(root, '/', Buffer.from('no tar at all'.repeat(100))), 'E_INVALID')

@@ -1,4 +1,4 @@
-/** Paths of the node that are mounted, and made when they are missing. */
+/** Host paths that are mounted, and created if they are missing. */
 import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,7 +6,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ensurePath } from '../../../../node/runtime/host/mount-sources.ts'
 
-test('a missing path is made as asked, and one that is there stays what it is', async () => {
+test('a missing host path is created with the requested type, and an existing one is unchanged', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tutti-paths-'))
   try {
     await ensurePath(join(directory, 'a/b'), 'directory')

@@ -33,7 +33,7 @@ const runWith = (protocol: 'tcp' | 'udp', host: number): ContainerRun =>
   }) as unknown as ContainerRun
 
 for (const protocol of ['tcp', 'udp'] as const)
-  test(`a ${protocol} port that a program has at any address is not given to a command`, async () => {
+  test(`a ${protocol} port that another process has bound on any address is reported as in use`, async () => {
     for (const host of ['127.0.0.1', '127.0.0.2', '0.0.0.0', '::1', '::']) {
       const { port, close } = await hold(protocol, host)
       const thrown = await assertPortsFree(runWith(protocol, port)).then(() => null, failureOf)

@@ -29,7 +29,7 @@ const row = (pid: number, over: Partial<ProcessRow> = {}): ProcessRow => ({
 
 const membersAmong = (rows: readonly ProcessRow[]): number[] => membersOf(rows, lineage).map(({ pid }) => pid)
 
-story('the leader’s session, marked processes and all their children belong to it', () => {
+story("a process tree has the leader's session, marked processes and all their descendants", () => {
   const rows = [
     row(100),
     row(101, { session: 100 }),
@@ -42,29 +42,29 @@ story('the leader’s session, marked processes and all their children belong to
   assert.equal(membersAmong(rows), [100, 101, 200, 201, 202])
 })
 
-story('a pid that another program has by now leads nobody', () => {
+story("a reused pid is not taken for the container's leader", () => {
   assert.equal(membersAmong([row(100, { startTicks: 9 }), row(101, { session: 100 })]), [])
 })
 
-story('a session whose leader has ended belongs to it as a whole', () => {
+story('a marked session whose leader has exited is included completely', () => {
   assert.equal(membersAmong([row(201, { session: 200, mark: MARK }), row(202, { session: 200 })]), [201, 202])
 })
 
-story('a terminal in which the container’s environment was taken over does not', () => {
+story("a user's terminal session is not included because one process inherited the mark", () => {
   const rows = [row(200), row(201, { session: 200, parent: 200, mark: MARK }), row(202, { session: 200 })]
   assert.equal(membersAmong(rows), [201])
 })
 
-story('without its environment a process is known by its working folder', () => {
+story('a process without an environment is identified by its working directory', () => {
   const rows = [row(200, { folder: '/pods/1/work' }), row(300, { folder: '/pods/11/work' })]
   assert.equal(membersAmong(rows), [200])
 })
 
-story('what has ended and waits to be reaped is no member', () => {
+story('zombies are excluded', () => {
   assert.equal(membersAmong([row(100, { state: 'Z' }), row(101, { session: 100 })]), [101])
 })
 
-story('a row is read whatever the program is called', () => {
+story('a stat line is parsed whatever the process name contains', () => {
   const stat = `42 (a) b (c) S 7 40 39 0 -1 4194304 98 0 0 0 0 0 0 0 20 0 1 0 44368 3133440`
   const folder = () => '/pods/1/work'
   assert.equal(parseRow(stat, `PATH=/bin\0TUTTI_RUN=${MARK}\0`, folder), {
@@ -83,7 +83,7 @@ story('a row is read whatever the program is called', () => {
   assert.is(parseRow('', '', folder), null)
 })
 
-story('their time to end begins with the signal, however long the search for them takes', async () => {
+story('the grace period starts with the signal, however long the process scan takes', async () => {
   const mark = `family-test/main/${process.pid}`
   const script = `trap 'sleep 0.2; exit 0' TERM; echo ready; while :; do sleep 0.05; done`
   const child = spawn('sh', ['-c', script], { detached: true, env: { ...process.env, TUTTI_RUN: mark } })

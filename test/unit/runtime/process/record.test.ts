@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert'
 import { folderOf, removeFolder } from '../../../../node/runtime/host/container-folders.ts'
 import { writeRecord } from '../../../../node/runtime/process/record.ts'
 
-test('the folder of a pod goes with its last container', async () => {
+test('the folder of a pod is removed with its last container', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tutti-record-'))
   const key = { cluster: 'c', node: 'n', pod: 'p1', podName: 'web.1', container: 'main' }
   const side = { ...key, container: 'side' }

@@ -31,7 +31,7 @@ const failureOf = (act: () => unknown): Failure => {
   throw new Error('it should have failed')
 }
 
-test('a process sees its ports, where to bind, and four variables of the host', () => {
+test('a process gets its ports, its bind address, and only allowlisted host variables', () => {
   const host = { PATH: '/bin', HOME: '/root', LANG: 'C', SECRET: 'x' }
   assert.equal(environmentOf(runWith({ env: { TUTTI_NODE: 'mine' } }), host), {
     PATH: '/bin',
@@ -46,7 +46,7 @@ test('a process sees its ports, where to bind, and four variables of the host', 
   })
 })
 
-test('commands are looked for in the process’s own PATH, and must be executable', () => {
+test("commands are resolved in the process's own PATH, and must be executable", () => {
   assert.is(resolveCommand(runWith({ command: ['sh'] }), { PATH: '/nowhere:/bin' }), '/bin/sh')
   assert.is(resolveCommand(runWith({ command: ['/bin/sh', '-c'] }), {}), '/bin/sh')
   const absent = failureOf(() => resolveCommand(runWith({ command: ['sh'] }), { PATH: '/nowhere' }))
@@ -57,19 +57,19 @@ test('commands are looked for in the process’s own PATH, and must be executabl
   assert.is(failureOf(() => resolveCommand(runWith({ command: [] }), {})).code, 'E_COMMAND_INVALID')
 })
 
-test('an image is refused kindly', () => {
+test('the process runtime rejects an image with an explanation', () => {
   const failure = failureOf(() => resolveCommand(runWith({ image: 'nginx' }), {}))
   assert.is(failure.code, 'E_IMAGE_MISSING')
   assert.match(failure.why ?? '', /process runtime/)
 })
 
-test('no id climbs out of the data directory', () => {
+test('no pod or container name can escape the data directory', () => {
   for (const name of ['..', '.', '../../etc', 'a/b', '...'])
     assert.match(folderOf('/data', { ...key, pod: name, container: name }), /^\/data\/pods\/[^/]+\/[^/]+$/)
   assert.not.match(folderOf('/data', { ...key, pod: '..' }), /\/\.\.?\//)
 })
 
-test('a process’s name may hold brackets, spaces and numbers', () => {
+test('a process name may contain parentheses, spaces and numbers', () => {
   const fields = Array.from({ length: 49 }, (_, n) => String(n + 4)).join(' ')
   assert.equal(parseStat(`42 (a) b (1 2) S ${fields}`), { pid: 42, startTicks: 22, state: 'S' })
   for (const line of ['', '42', '42 (x', 'x (y) S 1 2']) assert.is(parseStat(line), null)
