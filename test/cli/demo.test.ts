@@ -62,8 +62,8 @@ const checkPortAllocation = async (directory: string): Promise<void> => {
 }
 
 test('the demo serves its sample on every printed address, and Ctrl-C leaves nothing behind', () =>
-  withDemo(DEMO, async ({ directory, urls, said }) => {
-    assert.match(said, /^ {3}\.\/cli\/bin\.mjs ps /m, 'the printed commands work in a clone')
+  withDemo(DEMO, async ({ directory, urls, output }) => {
+    assert.match(output, /^ {3}\.\/cli\/bin\.mjs ps /m, 'the printed commands work in a clone')
     for (const url of urls) {
       const response = await fetch(url)
       assert.is(response.status, 200)

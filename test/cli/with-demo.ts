@@ -21,12 +21,12 @@ export type Demo = {
   /** The parent of the nodes' data directories. */
   readonly directory: string
   readonly urls: readonly string[]
-  readonly said: string
+  readonly output: string
   /** Returns the pid of a node's daemon. Throws if it is not running. */
   pidOf(node: string): number
 }
 
-const start = (command: DemoCommand): { readonly child: ChildProcess; readonly said: () => string } => {
+const start = (command: DemoCommand): { readonly child: ChildProcess; readonly output: () => string } => {
   const { program, args, directory, env = process.env, id } = command
   const child = spawn(program, args, {
     cwd: directory,
@@ -36,7 +36,7 @@ const start = (command: DemoCommand): { readonly child: ChildProcess; readonly s
   })
   let text = ''
   for (const stream of [child.stdout, child.stderr]) stream.on('data', chunk => (text += chunk))
-  return { child, said: () => text }
+  return { child, output: () => text }
 }
 
 /** Returns the processes whose working directory or command line is in the directory. */
@@ -74,27 +74,27 @@ const pidIn = (directory: string, node: string): number => {
 }
 
 export const withDemo = async (command: DemoCommand, body: (demo: Demo) => Promise<void>): Promise<void> => {
-  const { child, said } = start(command)
+  const { child, output } = start(command)
   const ended = new Promise<number | null>(resolve => child.once('exit', resolve))
   try {
     await until(
       'the sample to be healthy',
       HEALTHY_WITHIN_MS,
       () => {
-        if (child.exitCode !== null) throw new Error(`the demo exited: ${said()}`)
-        return /Ctrl-C stops everything/.test(said()) ? true : null
+        if (child.exitCode !== null) throw new Error(`the demo exited: ${output()}`)
+        return /Ctrl-C stops everything/.test(output()) ? true : null
       },
-      said,
+      output,
     )
-    const directory = /unix:(\S+)\/ash\/tutti\.sock/.exec(said())?.[1] as string
+    const directory = /unix:(\S+)\/ash\/tutti\.sock/.exec(output())?.[1] as string
     // Skips the dashboard's URL, which has a path.
-    const urls = [...new Set(said().match(/http:\/\/127\.0\.0\.\d:\d+(?![\d/])/g))]
-    assert.match(said(), /web {4}3\/3 healthy/)
-    assert.is(urls.length, 4, `the service and its pods: ${said()}`)
-    await body({ directory, urls, said: said(), pidOf: node => pidIn(directory, node) })
+    const urls = [...new Set(output().match(/http:\/\/127\.0\.0\.\d:\d+(?![\d/])/g))]
+    assert.match(output(), /web {4}3\/3 healthy/)
+    assert.is(urls.length, 4, `the service and its pods: ${output()}`)
+    await body({ directory, urls, output: output(), pidOf: node => pidIn(directory, node) })
     child.kill('SIGINT')
-    await until('the demo to exit', GONE_WITHIN_MS, () => (child.exitCode === null ? null : true), said)
-    assert.is(await ended, 0, said())
+    await until('the demo to exit', GONE_WITHIN_MS, () => (child.exitCode === null ? null : true), output)
+    assert.is(await ended, 0, output())
     assert.is(existsSync(directory), false, 'its files are gone')
     assert.equal(processesOf(directory), [], 'its processes are gone')
     for (const address of ['127.0.0.1:7700', '127.0.0.1:7701', '127.0.0.2:7701', '127.0.0.3:7701'])

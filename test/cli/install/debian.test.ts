@@ -98,7 +98,7 @@ test('the Debian package runs a node as a service, and its pods keep running dur
 test('the single file runs the demo, whose cluster survives kill -9', async ({ machine, file }) => {
   const [program, ...args] = machine.command([file, 'demo', '--runtime', 'process'])
   await withDemo({ program, args, directory: machine.root }, async demo => {
-    assert.match(demo.said, new RegExp(`^ +\\.${file} ps `, 'm'), 'its hints name the file')
+    assert.match(demo.output, new RegExp(`^ +\\.${file} ps `, 'm'), 'its hints name the file')
     assert.match(
       await (await fetch('http://127.0.0.1:7700/')).text(),
       /<title>/,

@@ -149,7 +149,7 @@ test('Tutti installs from a git repository as a local dependency', async ({ dire
   )
   const tutti = join(project, 'node_modules', '.bin', 'tutti')
   await withDemo(demoOf(tutti, project), async demo => {
-    assert.match(demo.said, /^ {3}npx tutti ps /m)
+    assert.match(demo.output, /^ {3}npx tutti ps /m)
     await survivesKill([tutti], SHELL)(demo)
   })
 })

@@ -3,10 +3,10 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { WorkloadView } from '../../../../node/dialects/native/schema/api.ts'
 import type { UpdateView } from '../../../../node/dialects/native/schema/updates.ts'
-import { type Answer, list, openPage, type Page, refusal, stream } from './page.ts'
+import { list, openPage, type Page, type Responder, refusal, stream } from './page.ts'
 import { live, workload } from './views.ts'
 
-const openWeb = (view: Partial<WorkloadView> = {}, respond: Answer = () => list()): Promise<Page> =>
+const openWeb = (view: Partial<WorkloadView> = {}, respond: Responder = () => list()): Promise<Page> =>
   openPage('#/workloads/web', request =>
     request.path.startsWith('live')
       ? stream(live({ workloads: { web: { workload: workload(view), pods: [] } } })).response

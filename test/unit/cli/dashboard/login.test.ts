@@ -1,10 +1,10 @@
 /** The dashboard's login and routing. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Answer, Channel, list, openPage, refusal, stream } from './page.ts'
+import { Channel, list, openPage, type Responder, refusal, stream } from './page.ts'
 import { live, node } from './views.ts'
 
-const respondByDefault: Answer = ({ path }) => (path.startsWith('live') ? stream(live()).response : list())
+const respondByDefault: Responder = ({ path }) => (path.startsWith('live') ? stream(live()).response : list())
 
 test('a URL with invalid percent-encoding still shows a page', async () => {
   const page = await openPage('#/workloads/100%', respondByDefault)
@@ -77,7 +77,7 @@ test('a log-out ends the session in all tabs', async () => {
 })
 
 test('the next user sees no data of the previous user', async () => {
-  const respond: Answer = ({ path, token }) => {
+  const respond: Responder = ({ path, token }) => {
     if (!path.startsWith('live')) return list()
     if (token === 'Bearer old') return refusal(401, 'the session has ended')
     const isBound = token === 'Bearer bound'

@@ -10,14 +10,14 @@ const ROOT = fileURLToPath(new URL('../../../..', import.meta.url))
 const WITHIN_MS = 5_000
 
 /** A fake DOM element, or a text node if it has no name. Properties that Preact sets become attributes. */
-export class Part extends EventTarget {
+export class FakeElement extends EventTarget {
   readonly localName: string | undefined
   readonly nodeType: number
-  readonly childNodes: Part[] = []
+  readonly childNodes: FakeElement[] = []
   readonly attributes = new Map<string, string>()
   readonly style = { setProperty() {} }
   readonly dataset: Record<string, string> = {}
-  parentNode: Part | null = null
+  parentNode: FakeElement | null = null
   data = ''
   value = ''
   checked = false
@@ -29,17 +29,17 @@ export class Part extends EventTarget {
     this.localName = localName
     this.nodeType = localName === undefined ? 3 : 1
   }
-  get firstChild(): Part | null {
+  get firstChild(): FakeElement | null {
     return this.childNodes[0] ?? null
   }
-  get nextSibling(): Part | null {
+  get nextSibling(): FakeElement | null {
     const { childNodes = [] } = this.parentNode ?? {}
     return childNodes[childNodes.indexOf(this) + 1] ?? null
   }
   get textContent(): string {
     return this.data + this.childNodes.map(({ textContent }) => textContent).join('')
   }
-  insertBefore(part: Part, before: Part | null): void {
+  insertBefore(part: FakeElement, before: FakeElement | null): void {
     part.remove()
     part.parentNode = this
     this.childNodes.splice(
@@ -70,7 +70,7 @@ export class Part extends EventTarget {
   }
   showModal(): void {}
   /** Returns this node and all its descendants. */
-  all(): readonly Part[] {
+  all(): readonly FakeElement[] {
     return [this, ...this.childNodes.flatMap(part => part.all())]
   }
 }
@@ -106,7 +106,7 @@ export const list = (...items: readonly unknown[]): Response => Response.json({ 
 export const refusal = (status: number, message: string): Response =>
   Response.json({ error: { code: 'E_TEST', message } }, { status })
 
-export type Asked = {
+export type PageRequest = {
   readonly path: string
   readonly body: unknown
   readonly token: string | null
@@ -115,19 +115,19 @@ export type Asked = {
 }
 
 /** Handles a request of the page. Null means that the node does not respond. */
-export type Answer = (request: Asked) => Response | Promise<Response> | null
+export type Responder = (request: PageRequest) => Response | Promise<Response> | null
 
 export type Page = {
-  readonly body: Part
+  readonly body: FakeElement
   readonly location: { hash: string }
   text(): string
   /** Waits for a text on the page. */
   shows(text: string): Promise<void>
   hides(text: string): Promise<void>
   /** Returns the first element with this tag name and exactly this text. */
-  find(name: string, text?: string): Part
+  find(name: string, text?: string): FakeElement
   click(name: string, text: string): void
-  type(field: Part, value: string): void
+  type(field: FakeElement, value: string): void
   /** Submits the page's form, after typed text has been rendered. */
   submit(): Promise<void>
   title(): string
@@ -188,12 +188,12 @@ const bundle = async (): Promise<string> => {
  */
 export const openPage = async (
   hash: string,
-  respond: Answer,
+  respond: Responder,
   { session = 'tutti' as string | null } = {},
 ): Promise<Page> => {
   Channel.closeAll()
   const window = new EventTarget()
-  const body = new Part('body')
+  const body = new FakeElement('body')
   const stored = new Map<string, string>(session === null ? [] : [['tutti session', session]])
   const storage = {
     getItem: (key: string) => stored.get(key) ?? null,
@@ -232,16 +232,16 @@ export const openPage = async (
       title: '',
       body,
       hidden: false,
-      documentElement: new Part('html'),
-      createElement: (name: string) => new Part(name),
-      createElementNS: (_: string, name: string) => new Part(name),
-      createTextNode: (data: string) => Object.assign(new Part(), { data }),
+      documentElement: new FakeElement('html'),
+      createElement: (name: string) => new FakeElement(name),
+      createElementNS: (_: string, name: string) => new FakeElement(name),
+      createTextNode: (data: string) => Object.assign(new FakeElement(), { data }),
       querySelector: () => null,
     }),
     scrollTo(_: number, y: number) {
       scrolledTo.push(y)
     },
-    Element: Part,
+    Element: FakeElement,
     matchMedia: () => ({ matches: true }),
     addEventListener: window.addEventListener.bind(window),
     BroadcastChannel: Channel,
@@ -277,7 +277,7 @@ export const openPage = async (
     rmSync(folder, { recursive: true })
   }
   const text = (): string => body.textContent
-  const find = (name: string, expected?: string): Part => {
+  const find = (name: string, expected?: string): FakeElement => {
     const found = body
       .all()
       .find(part => part.localName === name && (expected === undefined || part.textContent === expected))

@@ -3,11 +3,11 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { NodeView, WorkloadView } from '../../../../node/dialects/native/schema/api.ts'
 import type { LiveUpdate } from '../../../../node/dialects/native/schema/live.ts'
-import { type Answer, list, openPage, refusal, type Stream, stream } from './page.ts'
+import { list, openPage, type Responder, refusal, type Stream, stream } from './page.ts'
 import { live, node, pod, status, workload } from './views.ts'
 
 const serving =
-  (changes: Partial<LiveUpdate>, respond: Answer = () => list()): Answer =>
+  (changes: Partial<LiveUpdate>, respond: Responder = () => list()): Responder =>
   request =>
     request.path.startsWith('live') ? stream(live(changes)).response : respond(request)
 

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { EventView, LogView } from '../../../../node/dialects/native/schema/api.ts'
-import { type Answer, list, openPage, refusal, type Stream, stream } from './page.ts'
+import { list, openPage, type Responder, refusal, type Stream, stream } from './page.ts'
 import { live, pod, workload } from './views.ts'
 
 const event = (text: string): EventView => ({
@@ -26,7 +26,7 @@ const log = (line: string, changes: Partial<LogView> = {}): LogView => ({
 const workloads = { web: { workload: workload(), pods: [pod()] } }
 
 /** Each request for the path gets the next response, and the last response repeats. */
-const nodeWith = (path: string, responses: readonly (() => Response | null)[]): Answer => {
+const nodeWith = (path: string, responses: readonly (() => Response | null)[]): Responder => {
   let next = 0
   return request => {
     if (request.path.startsWith('live')) return stream(live({ workloads })).response
