@@ -53,8 +53,8 @@ ${SETS.filter(name => hasPolicies || !POLICY_SETS.has(name))
     ${isEncrypted ? `iifname != "${WIREGUARD}" udp dport ${INNER_PORT} drop` : `udp dport ${TUNNEL_ID} ip saddr != @members drop`}
 ${hasZones ? ZONES : ''}  }
 
-  # Pods and services are for members and pods, not for whoever has a route to them. A pod can't pretend to be a node or another pod. A client
-  # outside whose connection came by another node gets its replies by that node.
+  # Only members and pods may reach pods and services, even if other hosts have a route. A pod can't spoof a node or another pod. An external
+  # client whose connection came through another node gets its replies through that node.
   chain guard {
     type filter hook prerouting priority mangle;
     iifname != "tutti*" iifname != "lo" ip daddr { ${pods}, ${services} } drop
