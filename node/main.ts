@@ -147,7 +147,7 @@ const run = async (resources: NodeResources, ended: RunningNode['ended']): Promi
     leave,
     note: notes.note,
     loopLagMs: () => lag.maxMs(),
-    answerVolume: volumes.answer,
+    handleVolume: volumes.answer,
     networkProblems: network.problems,
     chaos,
     clock,

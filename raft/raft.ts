@@ -10,7 +10,7 @@ import { grantApplied, startRead, tickReads } from './reads/read-index.ts'
 import type { Ready } from './ready.ts'
 import { receive } from './receive.ts'
 import { tickPulling, upstreamFailed } from './relay/pull.ts'
-import { answerPulls, tickDownstreams } from './relay/serve.ts'
+import { servePulls, tickDownstreams } from './relay/serve.ts'
 import { suspectLoss } from './replication.ts'
 import { countOwnVote, startPreVote, tickCandidate } from './roles/candidate.ts'
 import { maybeCommit, pumpReads, tickLeader } from './roles/leader.ts'
@@ -37,7 +37,7 @@ export class Raft {
    */
   step(input: Input): Ready {
     handleInput(this.core, input)
-    answerPulls(this.core)
+    servePulls(this.core)
     return this.core.takeReady()
   }
 

@@ -24,7 +24,7 @@ export const receive = (core: Core, envelope: Envelope): void => {
     return
   }
   if (to !== core.id || from === core.id) return core.drop(envelope, 'misaddressed')
-  if (message.term < core.term) return answerOldTerm(core, from, message)
+  if (message.term < core.term) return rejectOldTerm(core, from, message)
   if (message.term > core.term && !enterTerm(core, envelope)) return
   dispatch(core, envelope)
 }
@@ -96,7 +96,7 @@ const becomeNewerFollower = (core: Core, term: number, leader: string | null): v
 }
 
 /** Sends the current term to a stale leader or candidate, which would otherwise never step down. */
-const answerOldTerm = (core: Core, to: string, message: Message): void => {
+const rejectOldTerm = (core: Core, to: string, message: Message): void => {
   const { term } = core
   switch (message.type) {
     case 'append':

@@ -65,7 +65,7 @@ export type * from './model/policy.ts'
 export type * from './model/security.ts'
 export type * from './model/service.ts'
 export type * from './model/site.ts'
-export { isTemplate, isWantedSlot, wantedSlots } from './model/slots.ts'
+export { desiredSlots, isDesiredSlot, isTemplate } from './model/slots.ts'
 export type * from './model/volume.ts'
 export type * from './model/workload.ts'
 export type * from './model/workload-parts/autoscale.ts'
@@ -92,7 +92,7 @@ export { guessAttribute } from './place/attributes.ts'
 export { CANDIDATES_KEPT_MAX } from './place/decision.ts'
 export { place } from './place/place.ts'
 export type * from './place/placement.ts'
-export { whyNotDrainable } from './plan/drain-check.ts'
+export { findDrainBlocker } from './plan/drain-check.ts'
 export { PlanMemory } from './plan/memory.ts'
 export { PENDING_KEPT_MAX } from './plan/pending.ts'
 export { plan, planPods } from './plan/plan.ts'
@@ -105,7 +105,7 @@ export type * from './reconcile/action.ts'
 export { countDesired, type SlotEnd, slotEndsOf } from './reconcile/desired.ts'
 export { watchedUntilMs } from './reconcile/min-ready.ts'
 export { isGivenUp } from './reconcile/new-pod.ts'
-export { whyUpdateWaits } from './reconcile/prerequisites.ts'
+export { updateBlocker } from './reconcile/prerequisites.ts'
 export { reconcile } from './reconcile/reconcile.ts'
 export { FINISH_MS_MAX } from './reconcile/slot-actions.ts'
 export { NODE_PORTS } from './rules/network/node-ports.ts'
@@ -182,9 +182,9 @@ export {
   volumesOfOthers,
 } from './rules/workloads/volumes.ts'
 export {
-  asksForImagePort,
   IMAGE_PORT_LABELS,
   listeningPortsOf,
+  requestsImagePort,
   SITE_PORT_DEFAULT,
   withImagePort,
 } from './services/image-port.ts'

@@ -5,7 +5,7 @@ import { Failure } from '../../node/diagnostics/errors.ts'
 import { textOf } from '../yaml/encoding.ts'
 
 /** `isHidden` disables echo, for secrets. */
-export type AskOptions = { readonly isHidden: boolean }
+export type PromptOptions = { readonly isHidden: boolean }
 
 export type Terminal = {
   readonly isInputTTY: boolean
@@ -23,7 +23,7 @@ export type Terminal = {
    */
   readAll(bytesMax: number): Promise<string>
   /** Prompts for one line. Null if stdin is not a terminal or is closed. */
-  ask(question: string, signal: AbortSignal, options?: AskOptions): Promise<string | null>
+  ask(question: string, signal: AbortSignal, options?: PromptOptions): Promise<string | null>
   /** The raw streams, for binary data. */
   readonly streams: Streams
 }

@@ -6,7 +6,7 @@ import { isEnded, type NodeId, type Pod, type PodId, type State } from '../../sc
 import { messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
 import type { ContainerState, PodKey, Runtime } from '../runtime/runtime.ts'
-import { areContainersKept } from './assignments/holders.ts'
+import { retainsContainers } from './assignments/holders.ts'
 
 /** `keep` applies if a live pod manages the container, or it has exited and is retained for its logs or for reuse. */
 export type Fate = 'keep' | 'stop' | 'remove'
@@ -94,7 +94,7 @@ export const findRetention = (
 ): 'live' | 'reuse' | 'logs' | null => {
   if (pod.node !== node) return null
   if (!isEnded(pod.state)) return 'live'
-  if (container.isKept) return areContainersKept(state, pod) ? 'reuse' : null
+  if (container.isKept) return retainsContainers(state, pod) ? 'reuse' : null
   if (surplus.has(pod.id) || pod.state === 'lost') return null
   return pod.state === 'stopped' && !keepsOutput(state, pod) ? null : 'logs'
 }

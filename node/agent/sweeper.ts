@@ -7,7 +7,7 @@ import type { ActorContext } from '../actor/actor.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import { messageOf } from '../diagnostics/errors.ts'
 import type { ContainerState, Runtime } from '../runtime/runtime.ts'
-import { areContainersKept, holdersIn } from './assignments/holders.ts'
+import { holdersIn, retainsContainers } from './assignments/holders.ts'
 import { type Fate, findRetention, type Sweep, surplusPods, sweepUp } from './sweep.ts'
 
 /** The agent forwards these messages to `Sweeper.receive`. */
@@ -55,7 +55,7 @@ export class Sweeper {
     const state = this.#deps.consensus.state()
     const row = state.pods.get(id)
     if (row === undefined) this.isDue = true
-    else this.#retained[areContainersKept(state, row) ? 'reuse' : 'logs'].add(id)
+    else this.#retained[retainsContainers(state, row) ? 'reuse' : 'logs'].add(id)
   }
 
   followState(ctx: Context): void {
@@ -64,7 +64,7 @@ export class Sweeper {
     for (const id of logs) if (!state.pods.has(id)) this.isDue = logs.delete(id)
     for (const id of reuse) {
       const row = state.pods.get(id)
-      if (row === undefined || !areContainersKept(state, row)) this.isDue = reuse.delete(id)
+      if (row === undefined || !retainsContainers(state, row)) this.isDue = reuse.delete(id)
     }
     if (this.isDue) this.sweep(ctx)
   }

@@ -14,11 +14,11 @@ import type { Chaos } from '../chaos/fault.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import type { Log } from '../diagnostics/log.ts'
 import type { FindDigests } from '../images/names.ts'
-import type { ImagesHere } from '../peers/answer-image.ts'
-import type { AnswerVolume } from '../peers/answer-volume.ts'
+import type { ImagesHere } from '../peers/image-handler.ts'
 import type { LocalLogs } from '../peers/local-logs.ts'
 import type { OpenSession } from '../peers/session-open.ts'
 import type { NodeUse } from '../peers/stats-message.ts'
+import type { VolumeHandler } from '../peers/volume-handler.ts'
 import type { EngineProxy } from '../runtime/engine-proxy.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import type { Vault } from '../secrets/vault.ts'
@@ -58,7 +58,7 @@ export type ApiDeps = {
   /** The local image store. Absent if this node does not run images. */
   readonly images?: ImagesHere &
     Pick<NonNullable<Runtime['images']>, 'copyHere'> &
-    Partial<Pick<NonNullable<Runtime['images']>, 'makeRoom' | 'measureDisk'>>
+    Partial<Pick<NonNullable<Runtime['images']>, 'freeSpace' | 'measureDisk'>>
   /** Proxies requests to the local container engine. Absent if this node has no engine. */
   readonly engine?: EngineProxy
   /** Resolves image names to digests. Absent if this node does not run images, and so cannot look them up. */
@@ -72,7 +72,7 @@ export type ApiDeps = {
   /** Reads configs, and encrypts secrets. */
   readonly vault: Vault
   /** Handles volume requests for this node. Absent or null if this node has no volumes. */
-  readonly answerVolume?: AnswerVolume | null
+  readonly handleVolume?: VolumeHandler | null
   /** Opens a session (exec, attach, port-forward and so on) with a container on any node. */
   readonly openSession: OpenSession
   /**

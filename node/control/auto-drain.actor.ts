@@ -6,10 +6,10 @@ import type { Member } from '../../gossip/index.ts'
 import {
   type Command,
   type DiskProblem,
+  findDrainBlocker,
   isDrainOverridden,
   type NodeId,
   type State,
-  whyNotDrainable,
 } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
 import { pipeEnd } from '../actor/pipe-end.ts'
@@ -53,7 +53,7 @@ export const autoDrainActor = ({ consensus, members }: AutoDrainDeps): Behavior<
     const atMs = ctx.wallMs()
     const drain = autoDrain.check(listConditions(state, members(), atMs), {
       nowMs: ctx.monotonicMs(),
-      whyNot: id => whyNotDrainable(state, id as NodeId, atMs),
+      whyNot: id => findDrainBlocker(state, id as NodeId, atMs),
     })
     if (drain === null) return
     const { id, reason } = drain

@@ -35,7 +35,7 @@ export const connectImages = ({ runtime, directory, transport, ...parts }: Image
   const gc = directory === null ? null : createImageGc({ ...parts, images, directory })
   images.connect({
     copyOf,
-    makeRoom: gc?.makeRoom ?? (async () => false),
+    freeSpace: gc?.freeSpace ?? (async () => false),
     measureDisk: gc?.measureDisk ?? (async () => null),
     isBuilt: (image, id) => isBuilt(parts.state(), image, id),
     variantsOf(image, id) {

@@ -60,7 +60,7 @@ export type ImageGcDeps = {
   readonly measure?: typeof measureDisk
 }
 
-export type ImageGc = Pick<ImagePeers, 'makeRoom' | 'measureDisk'> & {
+export type ImageGc = Pick<ImagePeers, 'freeSpace' | 'measureDisk'> & {
   hasEvicted(id: string): boolean
   stop(): void
 }
@@ -106,7 +106,7 @@ export const createImageGc = (deps: ImageGcDeps): ImageGc => {
     await evict('unused', lacksForUnused)
     removed.push(
       ...(await images.removeUnused({
-        isWanted: name => wantedImages(state(), self).has(name),
+        isWanted: name => requiredImages(state(), self).has(name),
         isEnough: async () => !(await lacksForUnused()),
       })),
     )
@@ -127,7 +127,7 @@ export const createImageGc = (deps: ImageGcDeps): ImageGc => {
   /** Collections run one at a time. Callers with the same request share the next one (single-flight). */
   let last: Promise<unknown> = Promise.resolve()
   const waiting = new Map<string, Promise<boolean>>()
-  const makeRoom: ImagePeers['makeRoom'] = async need => {
+  const freeSpace: ImagePeers['freeSpace'] = async need => {
     const { isFull, imageBytes } = need
     if (!isFull && !(await isShort(FOR_UNUSED.low, PEAK_FACTOR * (imageBytes ?? 0)))) return false
     const key = `${isFull} ${imageBytes}`
@@ -150,12 +150,12 @@ export const createImageGc = (deps: ImageGcDeps): ImageGc => {
   let cancel = (): void => undefined
   let isStopped = false
   const check = async (): Promise<void> => {
-    await makeRoom({ isFull: false })
+    await freeSpace({ isFull: false })
     if (!isStopped) cancel = clock.after(CHECK_MS, () => void check())
   }
   void check()
   return {
-    makeRoom,
+    freeSpace,
     async measureDisk() {
       const room = await measure(directory)
       return (
@@ -179,7 +179,7 @@ export const createImageGc = (deps: ImageGcDeps): ImageGc => {
  * replaced, and the replicas that this node holds. A built image cannot be pulled again, so it is also retained for a
  * stopped workload and for a rollback.
  */
-const wantedImages = (state: ReturnType<ImageGcDeps['state']>, self: NodeId): ReadonlySet<string> => {
+const requiredImages = (state: ReturnType<ImageGcDeps['state']>, self: NodeId): ReadonlySet<string> => {
   const replicas = namedImages(state).filter(({ keepers }) => keepers.includes(self))
   const retained = new Set(replicas.map(({ name, id }) => exactName(name, id)))
   for (const { workload, image, imageDigest, role } of listImageUses(state)) {

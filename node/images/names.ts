@@ -99,7 +99,7 @@ export const idsOfName = ({ id, variants = {} }: NamedImage): readonly string[] 
   ...Object.values(variants),
 ]
 
-const FORMER = 'former@'
+const PREVIOUS_PREFIX = 'former@'
 
 /**
  * Builds a tombstone, which records that the tag once referred to this built image while a workload version still pins
@@ -108,14 +108,14 @@ const FORMER = 'former@'
 export const tombstoneSpec = (image: string, id: string): ObjectSpec => ({
   type: 'stored',
   kind: IMAGE_KIND.name,
-  name: `${FORMER}${hash('sha256', `${familiarName(image)} ${id}`)}`,
+  name: `${PREVIOUS_PREFIX}${hash('sha256', `${familiarName(image)} ${id}`)}`,
 })
 
 export const tombstoneKey = (image: string, id: string): string => objectKey(tombstoneSpec(image, id))
 
 export const listTombstones = (state: Objects): readonly string[] =>
   IMAGE_KIND.list(state).flatMap(({ spec }) =>
-    spec.name.startsWith(FORMER) && !spec.name.includes(':') ? objectKey(spec) : [],
+    spec.name.startsWith(PREVIOUS_PREFIX) && !spec.name.includes(':') ? objectKey(spec) : [],
   )
 
 /**

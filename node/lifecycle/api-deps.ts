@@ -22,7 +22,7 @@ import type { AssembledNode } from './node-parts.ts'
 
 export type ApiParts = Pick<
   ApiDeps,
-  'clock' | 'log' | 'leave' | 'note' | 'loopLagMs' | 'answerVolume' | 'networkProblems' | 'stats'
+  'clock' | 'log' | 'leave' | 'note' | 'loopLagMs' | 'handleVolume' | 'networkProblems' | 'stats'
 > & {
   readonly transport: Transport
   readonly node: AssembledNode
@@ -67,7 +67,7 @@ const buildDeps = ({ dataDirectory }: NodeConfig, parts: ApiParts): ApiDeps => {
     voteReasons: node.voteReasons,
     offers: node.offers,
     vault: node.vault,
-    answerVolume: parts.answerVolume ?? null,
+    handleVolume: parts.handleVolume ?? null,
     localLogs: createLogsOf({ runtime, clock, state }),
     stats: parts.stats,
     isPortRefused,

@@ -20,13 +20,13 @@ import { createRequestCounter } from '../api/requests/counts.ts'
 import { DIALECTS } from '../dialects/dialects.ts'
 import { appOfWorkload, taskOf } from '../dialects/marathon/names.ts'
 import { listIgnoredSettings } from '../dialects/stored-settings.ts'
-import { createAnswerImage } from '../peers/answer-image.ts'
-import { noVolumes } from '../peers/answer-volume.ts'
 import { createConnectivityCheck } from '../peers/connectivity.ts'
 import type { IncomingRequest } from '../peers/forwarding.ts'
+import { createImageHandler } from '../peers/image-handler.ts'
 import { createPeerApi } from '../peers/peer-api.ts'
 import { createResponder } from '../peers/responder.ts'
 import { stateDigest } from '../peers/state-digest.ts'
+import { noVolumes } from '../peers/volume-handler.ts'
 
 /** Requests from peers are served immediately. Client requests are served after `start`. */
 export const createApi = (options: ApiOptions, deps: ApiDeps, factories = DIALECTS): ApiServer => {
@@ -51,11 +51,11 @@ export const createApi = (options: ApiOptions, deps: ApiDeps, factories = DIALEC
   const dispatch = createDispatch({ router, errorReply, gateway, peers, node, log, note })
   const answer = (request: IncomingRequest) => dispatch(buildForwardedRequest(request, clock))
   const digest = () => stateDigest(gateway.state(), clock)
-  const answerImage = createAnswerImage(deps.images ?? null)
-  const answerVolume = deps.answerVolume ?? noVolumes
+  const handleImage = createImageHandler(deps.images ?? null)
+  const handleVolume = deps.handleVolume ?? noVolumes
   transport.onCall(
     'api',
-    createResponder({ answer, answerImage, answerVolume, peers, localLogs, stats, digest, survey, clock }),
+    createResponder({ answer, handleImage, handleVolume, peers, localLogs, stats, digest, survey, clock }),
   )
   const authenticateOthers: Authenticate = proof => {
     for (const { authenticate } of dialects) {

@@ -20,7 +20,7 @@ export type SurveyDeps = {
 }
 
 /** The maximum number of peers that are probed. */
-export const PEERS_ASKED_MAX = 16
+export const PEERS_QUERIED_MAX = 16
 const SMALL_MS = 1_000
 const LARGE_MS = 1_000
 /** Large enough to fill many packets at any MTU. */
@@ -41,7 +41,7 @@ export const createConnectivityCheck = (deps: SurveyDeps): (() => Promise<Connec
 const othersOf = (state: State, self: string): readonly Peer[] =>
   [...state.nodes.values()]
     .filter(node => node.id !== self && node.state === 'alive')
-    .slice(0, PEERS_ASKED_MAX)
+    .slice(0, PEERS_QUERIED_MAX)
     .map(({ id, name }) => ({ id, name }))
 
 const survey = async (deps: SurveyDeps): Promise<ConnectivityReport> => {

@@ -14,13 +14,7 @@ import { forward } from './forward.ts'
 import type { ForwardReply, OutgoingRequest } from './forwarding.ts'
 import type { LocalLogLine, LogOptions } from './local-logs.ts'
 import { type CallPeer, cutShort, type Peer, silent, unreachable } from './peer.ts'
-import {
-  type ImageAnswer,
-  type ImageCall,
-  type PeerCall,
-  type PeerReply,
-  parseReply,
-} from './peer-message.ts'
+import { type ImageCall, type ImageReply, type PeerCall, type PeerReply, parseReply } from './peer-message.ts'
 import type { StateDigest } from './state-digest.ts'
 import type { NodeUse } from './stats-message.ts'
 import { createUploads, type UploadPart, type Uploads } from './uploads.ts'
@@ -47,7 +41,7 @@ export type PeerApi = {
     peer: Peer,
     call: Omit<ImageCall, 'type'>,
     signal: AbortSignal,
-  ): Promise<Omit<ImageAnswer, 'type'> & { readonly archive: AsyncIterable<Uint8Array> }>
+  ): Promise<Omit<ImageReply, 'type'> & { readonly archive: AsyncIterable<Uint8Array> }>
   /** Sends a volume request, and streams the responses. */
   volume(peer: Peer, call: VolumeQuestion, signal: AbortSignal): AsyncIterable<PeerReply>
   /** Streams the log lines of one of the peer's pods. */

@@ -121,7 +121,7 @@ const response = messages({
 export type PeerCall = ShapeOf<typeof call>
 export type PeerReply = ShapeOf<typeof response>
 export type ImageCall = Extract<PeerCall, { readonly type: 'image' }>
-export type ImageAnswer = Extract<PeerReply, { readonly type: 'image' }>
+export type ImageReply = Extract<PeerReply, { readonly type: 'image' }>
 export type VolumeCall = Extract<PeerCall, { readonly type: 'volume' }>
 
 /**

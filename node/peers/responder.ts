@@ -5,24 +5,24 @@ import type { PodId } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import { withHeartbeats } from '../async/stream.ts'
 import type { Call, Responder } from '../transport/transport.ts'
-import { answerForward, type ForwardAnswerDeps, piecesOf } from './answer-forward.ts'
-import type { AnswerImage } from './answer-image.ts'
-import type { AnswerVolume } from './answer-volume.ts'
 import type { ConnectivityReport } from './connectivity-message.ts'
+import { answerForward, type ForwardHandlerDeps, piecesOf } from './forward-handler.ts'
+import type { ImageHandler } from './image-handler.ts'
 import type { LocalLogs } from './local-logs.ts'
 import type { PeerApi } from './peer-api.ts'
 import { type PeerCall, type PeerReply, parseCall } from './peer-message.ts'
 import type { StateDigest } from './state-digest.ts'
 import type { NodeUse } from './stats-message.ts'
+import type { VolumeHandler } from './volume-handler.ts'
 
 const BEAT_MS = 5_000
 
-export type ResponderDeps = ForwardAnswerDeps & {
+export type ResponderDeps = ForwardHandlerDeps & {
   readonly peers: Pick<PeerApi, 'uploads' | 'readUpload'>
   readonly localLogs: LocalLogs
-  readonly answerImage: AnswerImage
+  readonly handleImage: ImageHandler
   stats(): Promise<NodeUse>
-  readonly answerVolume: AnswerVolume
+  readonly handleVolume: VolumeHandler
   digest(): Promise<StateDigest>
   survey(): Promise<ConnectivityReport>
   readonly clock: Clock
@@ -58,13 +58,13 @@ async function* dispatch(
       return
     }
     case 'image':
-      yield* deps.answerImage(call, signal)
+      yield* deps.handleImage(call, signal)
       return
     case 'stats':
       yield { type: 'stats', ...(await deps.stats()) }
       return
     case 'volume':
-      yield* deps.answerVolume(call, from, signal)
+      yield* deps.handleVolume(call, from, signal)
       return
     case 'clock':
       yield { type: 'time', wallMs: deps.clock.wallMs() }

@@ -76,7 +76,7 @@ export type ImagePeers = {
    * Evicts images and build cache if disk space is low, or the disk was just found full. Returns whether anything was
    * removed.
    */
-  makeRoom(need: SpaceNeed): Promise<boolean>
+  freeSpace(need: SpaceNeed): Promise<boolean>
   /** Returns null if the engine is on another machine. */
   measureDisk(): Promise<ImageDisk | null>
   /** Whether the image was built or loaded in the cluster, so that no registry has it. */
@@ -87,7 +87,7 @@ export type ImagePeers = {
   variantsOf(image: string, id: string): Readonly<Record<string, string>> | null
 }
 
-export type ImageStore = Pick<ImagePeers, 'makeRoom' | 'measureDisk'> & {
+export type ImageStore = Pick<ImagePeers, 'freeSpace' | 'measureDisk'> & {
   readonly builds: BuildStore
   /**
    * Resolves a name to its current registry digest (`sha256:…`), or to the local image's digest if the registry is

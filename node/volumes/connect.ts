@@ -7,13 +7,13 @@ import type { NodeId } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import type { Log } from '../diagnostics/log.ts'
-import type { AnswerVolume } from '../peers/answer-volume.ts'
 import { createPeerApi } from '../peers/peer-api.ts'
+import type { VolumeHandler } from '../peers/volume-handler.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import type { Transport } from '../transport/transport.ts'
 import { openCopies } from './copies.ts'
 import { startVolumeMover } from './mover.ts'
-import { createAnswerVolume } from './responder.ts'
+import { createVolumeHandler } from './responder.ts'
 
 export type VolumeParts = {
   readonly self: NodeId
@@ -31,11 +31,11 @@ export const connectVolumes = async ({
   dataDirectory,
   transport,
   ...parts
-}: VolumeParts): Promise<{ readonly answer: AnswerVolume | null; stop(): void }> => {
+}: VolumeParts): Promise<{ readonly answer: VolumeHandler | null; stop(): void }> => {
   if (store === undefined) return { answer: null, stop: () => undefined }
   const { consensus, clock } = parts
   const copies = await openCopies(dataDirectory)
-  const answer = createAnswerVolume({
+  const answer = createVolumeHandler({
     ...parts,
     store,
     copies,

@@ -6,9 +6,9 @@
 import { createHash } from 'node:crypto'
 import { isEnded, type NodeId, type State, volumeKey } from '../../scheduler/index.ts'
 import { Failure } from '../diagnostics/errors.ts'
-import { piecesOf } from '../peers/answer-forward.ts'
-import type { AnswerVolume } from '../peers/answer-volume.ts'
+import { piecesOf } from '../peers/forward-handler.ts'
 import type { PeerReply } from '../peers/peer-message.ts'
+import type { VolumeHandler } from '../peers/volume-handler.ts'
 import type { VolumeStore } from '../runtime/pod-sandbox.ts'
 import type { Copies } from './copies.ts'
 
@@ -35,7 +35,7 @@ const volumeOf = ({ objects }: Pick<State, 'objects'>, name: string) => {
   return spec?.type === 'volume' ? spec : null
 }
 
-export const createAnswerVolume = (deps: VolumesHereDeps): AnswerVolume => {
+export const createVolumeHandler = (deps: VolumesHereDeps): VolumeHandler => {
   const { self, store, copies } = deps
 
   const refuse = (name: string, why: string): Failure =>

@@ -40,7 +40,7 @@ export type Downstream = {
   isAnswered: boolean
   ticks: number
   /** Ticks since the last response to this downstream node. */
-  ticksSinceAnswer: number
+  ticksSinceReply: number
 }
 
 export const startPull = (assignment: AssignUpstreams, requested: ReplicationPosition): PullState => ({
@@ -58,12 +58,12 @@ export const startPull = (assignment: AssignUpstreams, requested: ReplicationPos
 
 export const startDownstream = (
   { term, commit, round }: Pull,
-  ticksSinceAnswer = Number.POSITIVE_INFINITY,
+  ticksSinceReply = Number.POSITIVE_INFINITY,
 ): Downstream => ({
   requested: { term, commit, round },
   isAnswered: false,
   ticks: 0,
-  ticksSinceAnswer,
+  ticksSinceReply,
 })
 
 /** Whether `own` is ahead of `requested` in term, commit index or heartbeat round. */

@@ -10,11 +10,11 @@ import { type Downstream, hasNewsFor, type ReplicationPosition, startDownstream 
 export const onPull = (core: Core, from: NodeId, message: Pull): void => {
   const refusal = checkPull(core, from)
   if (refusal !== null) return refuse(core, from, refusal)
-  core.downstreams.set(from, startDownstream(message, core.downstreams.get(from)?.ticksSinceAnswer))
+  core.downstreams.set(from, startDownstream(message, core.downstreams.get(from)?.ticksSinceReply))
 }
 
 /** Responds to the pulls for which there is something new. Called at the end of each step. */
-export const answerPulls = (core: Core): void => {
+export const servePulls = (core: Core): void => {
   if (core.downstreams.size === 0) return
   const { replicationPosition } = core
   for (const [id, downstream] of core.downstreams)
@@ -26,7 +26,7 @@ export const answerPulls = (core: Core): void => {
 export const tickDownstreams = (core: Core): void => {
   for (const [id, downstream] of core.downstreams) {
     downstream.ticks += 1
-    downstream.ticksSinceAnswer += 1
+    downstream.ticksSinceReply += 1
     if (downstream.ticks >= core.options.electionTicksMax) core.downstreams.delete(id)
   }
 }
@@ -35,8 +35,8 @@ export const tickDownstreams = (core: Core): void => {
  * Ticks until the next heartbeat may be forwarded. Forwarding is limited to the rate of heartbeats to learners, because
  * many reads can cause thousands of rounds.
  */
-export const ticksToHeartbeat = ({ options }: Core, { ticksSinceAnswer }: Downstream): number =>
-  Math.max(0, options.idleHeartbeatTicks - options.heartbeatTicks / 2 - ticksSinceAnswer)
+export const ticksToHeartbeat = ({ options }: Core, { ticksSinceReply }: Downstream): number =>
+  Math.max(0, options.idleHeartbeatTicks - options.heartbeatTicks / 2 - ticksSinceReply)
 
 /** New commits are forwarded at once, but heartbeats alone are rate-limited. */
 const isResponseDue = (core: Core, downstream: Downstream, own: ReplicationPosition): boolean => {
@@ -52,7 +52,7 @@ const serve = (core: Core, to: NodeId, downstream: Downstream): void => {
   const prevTerm = core.log.termAt(prevIndex)
   if (prevTerm === null) return refuse(core, to, 'compacted')
   downstream.isAnswered = true
-  downstream.ticksSinceAnswer = 0
+  downstream.ticksSinceReply = 0
   core.send(to, {
     type: 'pulled',
     term: core.term,

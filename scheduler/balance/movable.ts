@@ -4,7 +4,7 @@
  */
 import { isEnded, isOwner, isReady } from '../model/lifecycle.ts'
 import type { Pod } from '../model/pod.ts'
-import { isResting, isWantedSlot } from '../model/slots.ts'
+import { isDesiredSlot, isDormant } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { hasRegions } from '../rules/nodes/region-ranks.ts'
 import { isMisplaced, isOutdated } from '../rules/pods/replacement.ts'
@@ -21,7 +21,7 @@ export const mayRebalance = (workload: Workload): boolean => {
     ordered !== true &&
     pod.keepContainers !== true &&
     place.podAffinity === undefined &&
-    !isResting(workload)
+    !isDormant(workload)
   )
 }
 
@@ -39,7 +39,7 @@ export const settledPods = (state: State, workload: Workload): Settled | null =>
   const pods = live.filter(({ slot }) => !movingSlots.has(slot))
   const slots = new Set([...movingSlots, ...pods.map(({ slot }) => slot)])
   if (slots.size !== workload.spec.count || slots.size !== moving.length + pods.length) return null
-  if ([...slots].some(slot => !isWantedSlot(workload, slot))) return null
+  if ([...slots].some(slot => !isDesiredSlot(workload, slot))) return null
   return pods.every(pod => isSettled(state, workload, pod)) ? { pods, moving } : null
 }
 

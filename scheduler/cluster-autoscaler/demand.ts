@@ -8,7 +8,7 @@ import { isEnded } from '../model/lifecycle.ts'
 import type { Labels } from '../model/meta.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import type { PodId } from '../model/pod.ts'
-import { isResting } from '../model/slots.ts'
+import { isDormant } from '../model/slots.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
 import { place } from '../place/place.ts'
 import { withinLimits } from '../plan/fair-starts.ts'
@@ -58,7 +58,7 @@ export const isElastic = ({ labels }: Pick<Node, 'labels'>): boolean => ELASTIC 
 const waitingStarts = (state: State, nowMs: number): readonly StartAction[] => {
   const starts = [...state.workloads.values()].flatMap(workload => {
     const { kind, priority = 0 } = workload.spec
-    if (workload.pending.length === 0 || isResting(workload) || kind === 'global' || priority < 0) return []
+    if (workload.pending.length === 0 || isDormant(workload) || kind === 'global' || priority < 0) return []
     return startsOf(state, workload, nowMs).filter(
       ({ node, isMove, replaces }) => node === null && !isMove && mustMove(state, replaces?.pod),
     )

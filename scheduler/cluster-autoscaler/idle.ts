@@ -5,7 +5,7 @@ import { isEnded } from '../model/lifecycle.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import { VOLUME_KIND } from '../objects/kinds.ts'
 import { isNeededForStandby } from '../place/standby.ts'
-import { whyNotDrainable } from '../plan/drain-check.ts'
+import { findDrainBlocker } from '../plan/drain-check.ts'
 import { compareText } from '../primitives/canonical.ts'
 import { reservedOn, takesNewPods } from '../rules/nodes/capacity.ts'
 import { add, NOTHING } from '../share/amount.ts'
@@ -40,7 +40,7 @@ export const idleNodes = (state: State, nowMs: number): readonly NodeId[] => {
       if (node.state === 'dead') return podsOfNode(state, id).length === 0
       if (isNeededForStandby(free, node)) return false
       if (isEmpty(free, id)) return true
-      return mayFit(node) && checks++ < CHECKS_MAX && whyNotDrainable(free, id, nowMs) === null
+      return mayFit(node) && checks++ < CHECKS_MAX && findDrainBlocker(free, id, nowMs) === null
     })
     .map(({ id }) => id)
 }

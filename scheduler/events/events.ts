@@ -15,7 +15,7 @@ import type { Workload } from '../model/workload.ts'
 import { isSame } from '../primitives/canonical.ts'
 import { diskMessage } from '../rules/nodes/disk.ts'
 import { durationOf } from '../rules/nodes/zone-loss.ts'
-import { batchPhrase, whyRemoved } from '../rules/workloads/batch-phrases.ts'
+import { batchPhrase, removalReason } from '../rules/workloads/batch-phrases.ts'
 import type { EntryChanges, RowChange } from '../state/changes.ts'
 import type { ClusterEvent, Command } from '../state/commands.ts'
 import type { State } from '../state/state.ts'
@@ -80,7 +80,7 @@ const workloadPhrases = (
   if (after === null)
     return command.type === 'workload/Rename'
       ? []
-      : [{ subject: `workload/${before!.spec.name}`, verb: 'removed', text: whyRemoved(before!, command) }]
+      : [{ subject: `workload/${before!.spec.name}`, verb: 'removed', text: removalReason(before!, command) }]
   const { spec, generation, pending } = after
   const subject = `workload/${spec.name}`
   if (before === null && command.type === 'workload/Rename')

@@ -8,7 +8,7 @@
 import { isEnded, isReady, isRestarting } from '../model/lifecycle.ts'
 import type { Node } from '../model/node.ts'
 import type { Pod, PodId } from '../model/pod.ts'
-import { isResting, wantedSlots } from '../model/slots.ts'
+import { desiredSlots, isDormant } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { findTarget } from '../names/namespace.ts'
 import { checkFeasibility } from '../place/place.ts'
@@ -29,7 +29,7 @@ import {
   nodeWarnings,
   restText,
 } from './sentences.ts'
-import { explainSlot, livePodOf, type Moment, whyVacant } from './slot.ts'
+import { explainSlot, explainVacancy, livePodOf, type Moment } from './slot.ts'
 import { standbySentences } from './standby.ts'
 
 /**
@@ -74,7 +74,7 @@ const explainWorkload = ({ state, nowMs }: Moment, workload: Workload): Workload
   const wantedCount = countDesired(state, workload)
   const numbers = new Set(live.map(pod => pod.slot))
   if (spec.kind !== 'global')
-    for (const slot of isResting(workload) || workload.batch?.end ? [] : wantedSlots(workload))
+    for (const slot of isDormant(workload) || workload.batch?.end ? [] : desiredSlots(workload))
       numbers.add(slot)
   for (const { slot } of workload.pending) numbers.add(slot)
   let feasibility: Feasibility | null = null
@@ -86,7 +86,7 @@ const explainWorkload = ({ state, nowMs }: Moment, workload: Workload): Workload
     .sort((a, b) => a - b)
     .map(slot => {
       const pod = livePodOf(podsOfSlot(state, spec.name, slot))
-      return { slot, pod, reason: pod ? null : whyVacant(state, workload, slot, checkOnce) }
+      return { slot, pod, reason: pod ? null : explainVacancy(state, workload, slot, checkOnce) }
     })
   const isUnknown = (pod: Pod): boolean => state.nodes.get(pod.node)!.state === 'dead'
   const readyCount = live.filter(pod => isReady(pod) && !isUnknown(pod)).length

@@ -3,7 +3,7 @@
 import { isEnded, isRestarting } from '../model/lifecycle.ts'
 import type { Node } from '../model/node.ts'
 import type { Pod, PodState } from '../model/pod.ts'
-import { isWantedSlot } from '../model/slots.ts'
+import { isDesiredSlot } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { diskMessage } from '../rules/nodes/disk.ts'
 import { lossesOf, probationLeftMs } from '../rules/nodes/probation.ts'
@@ -109,12 +109,16 @@ export const autoscaleSentences = ({ spec, autoscaled }: Workload, nowMs: number
  * Returns why a slot needs no pod, or null if it needs one. The slots of a global workload are tied to nodes, which the
  * caller must check.
  */
-export const whyUnwanted = (workload: Workload | undefined, name: string, slot: number): string | null => {
+export const explainUndesired = (
+  workload: Workload | undefined,
+  name: string,
+  slot: number,
+): string | null => {
   if (!workload) return `there is no workload ${name} any more`
   const { kind, count } = workload.spec
   if (workload.pending.some(other => other.slot === slot)) return null
   if (workload.stopped) return `${name} is stopped`
   if (workload.isAsleep) return `${name} is asleep until its next connection`
   if (kind === 'global') return `${name} runs one pod on each matching node, and none has this number`
-  return isWantedSlot(workload, slot) ? null : `${name} is scaled to ${counted(count, 'pod')}`
+  return isDesiredSlot(workload, slot) ? null : `${name} is scaled to ${counted(count, 'pod')}`
 }

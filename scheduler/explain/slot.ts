@@ -2,23 +2,23 @@
 
 import { isEnded } from '../model/lifecycle.ts'
 import type { Candidate, Decision, Pod } from '../model/pod.ts'
-import { isResting, isWantedSlot } from '../model/slots.ts'
+import { isDesiredSlot, isDormant } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { checkFeasibility } from '../place/place.ts'
 import type { Feasibility } from '../place/placement.ts'
 import { desiredNodes } from '../reconcile/desired.ts'
-import { whyQueued } from '../reconcile/parallelism.ts'
+import { queuedReason } from '../reconcile/parallelism.ts'
 import { diskMessage, isStranded } from '../rules/nodes/disk.ts'
 import { explainFencing, waitsForSilence } from '../rules/pods/lease.ts'
 import { mayRunOn } from '../rules/pods/stopped-node.ts'
 import { nextStartOf } from '../rules/slots/next-start.ts'
 import { viewSlot } from '../rules/slots/slot-view.ts'
-import { whyOver } from '../rules/workloads/batch-phrases.ts'
+import { describeEnd } from '../rules/workloads/batch-phrases.ts'
 import { waitsForNode } from '../rules/workloads/volumes.ts'
 import type { State } from '../state/state.ts'
 import { podsOfSlot, slotKey } from '../state/tables.ts'
 import type { PastPod, SlotExplanation } from './explanation.ts'
-import { describePod, nodeSentence, whyUnwanted } from './sentences.ts'
+import { describePod, explainUndesired, nodeSentence } from './sentences.ts'
 
 type SlotQuery = {
   readonly workload: string
@@ -47,9 +47,9 @@ export const explainSlot = ({ state, nowMs }: Moment, query: SlotQuery): SlotExp
   const workload = state.workloads.get(name)
   const now = workload ? checkFeasibility(state, { workload: name, slot, nowMs }) : null
   const waits = live ? workload?.pending.find(other => other.slot === slot) : undefined
-  const pendingReason = workload && !live ? whyVacant(state, workload, slot, () => now) : null
+  const pendingReason = workload && !live ? explainVacancy(state, workload, slot, () => now) : null
   const past = pods.filter(other => other !== pod && isEnded(other.state)).toReversed()
-  const unwanted = live || isDue(state, workload, pods) ? null : whyUnwanted(workload, name, slot)
+  const unwanted = live || isDue(state, workload, pods) ? null : explainUndesired(workload, name, slot)
   const wouldChange = pod && !isEnded(pod.state) ? whatWouldMove(pod.decision) : unwanted ? [] : remedies(now)
   const candidatesNow = now?.candidates ?? []
   return {
@@ -105,14 +105,14 @@ const isDue = (state: State, workload: Workload | undefined, pods: readonly Pod[
 /**
  * Returns why a slot has no live pod. Returns null if it needs none, because the slot is not desired or has completed.
  */
-export const whyVacant = (
+export const explainVacancy = (
   state: State,
   workload: Workload,
   slot: number,
   feasibilityOf: (slot: number) => Feasibility | null,
 ): string | null => {
   const { name, kind } = workload.spec
-  if (isResting(workload) || (kind !== 'global' && !isWantedSlot(workload, slot))) return null
+  if (isDormant(workload) || (kind !== 'global' && !isDesiredSlot(workload, slot))) return null
   const pending = workload.pending.find(other => other.slot === slot)
   if (pending) return pending.reason
   const pods = podsOfSlot(state, name, slot)
@@ -122,11 +122,11 @@ export const whyVacant = (
   const endedAtMs = pods.at(-1)?.stateChangedAtMs ?? 0
   const view = viewSlot(state, workload, { slot, pin: null, pods })
   const vacancy = nextStartOf(state, view.version, view, endedAtMs)
-  if (end && vacancy.type !== 'done') return whyOver(end)
+  if (end && vacancy.type !== 'done') return describeEnd(end)
   if (vacancy.type === 'later')
     return `its last pod ${pods.at(-1)?.state}; the next starts ${seconds(vacancy.atMs - endedAtMs)} after that`
   if (vacancy.type === 'due') {
-    const turn = whyQueued(state, workload)
+    const turn = queuedReason(state, workload)
     if (turn !== null) return turn
     return (kind === 'global' ? null : feasibilityOf(slot)?.reason) ?? 'the leader is about to start one'
   }

@@ -217,7 +217,7 @@ export type ContainerSpec = {
  * Why a container is not running (its waiting reason), or which of its checks is failing. `text` is a message for
  * users.
  */
-export type Trouble =
+export type WaitReason =
   /** The container cannot start. `creation` covers every runtime error that is not about the image or the command. */
   | { readonly type: 'image-name' | 'image-never' | 'image' | 'command' | 'creation'; readonly text: string }
   | { readonly type: 'startup' | 'health' | 'readiness'; readonly text: string }
@@ -257,7 +257,7 @@ export type ContainerStatus = {
    */
   readonly refusedFor?: 'image' | 'command'
   /** The waiting reason or failing check. Absent if there is none, or if the node runs an older version. */
-  readonly trouble?: Trouble
+  readonly trouble?: WaitReason
   /** Set while a client has paused (frozen) the container's processes. */
   readonly isPaused?: true
   /**

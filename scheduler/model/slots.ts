@@ -14,7 +14,7 @@ export const isTemplate = ({ schedule, parameters }: WorkloadSpec): boolean =>
  * Whether the workload currently desires no pods, although it keeps its count: it is stopped, a job template, or scaled
  * to zero while idle.
  */
-export const isResting = ({
+export const isDormant = ({
   spec,
   stopped,
   isAsleep,
@@ -24,11 +24,11 @@ export const isResting = ({
 /** Returns the highest desired slot. All excluded slots are below it (apply/workloads/resize.ts). */
 const highestSlot = ({ spec, excludedSlots = [] }: Sized): number => spec.count + excludedSlots.length
 
-export const isWantedSlot = (workload: Sized, slot: number): boolean =>
+export const isDesiredSlot = (workload: Sized, slot: number): boolean =>
   slot >= 1 && slot <= highestSlot(workload) && workload.excludedSlots?.includes(slot) !== true
 
 /** Returns the desired slots in ascending order. */
-export const wantedSlots = (workload: Sized): readonly number[] => {
+export const desiredSlots = (workload: Sized): readonly number[] => {
   const excluded = new Set(workload.excludedSlots)
   const slots: number[] = []
   for (let slot = 1; slot <= highestSlot(workload); slot++) if (!excluded.has(slot)) slots.push(slot)

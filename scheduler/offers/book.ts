@@ -288,11 +288,11 @@ export class OfferBook {
       awaited = [],
       pods = [],
       frameworks = [],
-    } = Object.groupBy(shares, ({ taker, isAwaited }) =>
-      isAwaited ? 'awaited' : waiting.has(taker) ? 'pods' : 'frameworks',
+    } = Object.groupBy(shares, ({ consumer, isAwaited }) =>
+      isAwaited ? 'awaited' : waiting.has(consumer) ? 'pods' : 'frameworks',
     )
-    this.#granted = pods.filter(({ taker, pod = 0 }) => !waiting.get(taker)?.[pod]?.isBound)
-    this.#awaited = new Map(awaited.map(({ taker, node }) => [taker, node]))
+    this.#granted = pods.filter(({ consumer, pod = 0 }) => !waiting.get(consumer)?.[pod]?.isBound)
+    this.#awaited = new Map(awaited.map(({ consumer, node }) => [consumer, node]))
     this.#unused.note(pods, context.nowMs, startsByTenant(context.state))
     this.#offer(context, frameworks)
   }

@@ -29,9 +29,9 @@ export const heldCapacity = (
 ): HeldCapacity => {
   const held = new Map(offered)
   const heldFor = new Map<string, Map<NodeId, Amount>>()
-  for (const { taker, node, resources } of granted) {
-    const own = heldFor.get(taker) ?? new Map<NodeId, Amount>()
-    heldFor.set(taker, own)
+  for (const { consumer, node, resources } of granted) {
+    const own = heldFor.get(consumer) ?? new Map<NodeId, Amount>()
+    heldFor.set(consumer, own)
     own.set(node, sumOf(own.get(node), resources))
     held.set(node, sumOf(held.get(node), resources))
   }

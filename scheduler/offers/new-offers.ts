@@ -56,7 +56,7 @@ export const newOffers = (
   }
 
   for (const share of shares) {
-    const [framework = '', role = ''] = share.taker.split(' ')
+    const [framework = '', role = ''] = share.consumer.split(' ')
     // Other pods may have taken these resources since the allocation cycle began.
     const isLeft =
       takesNewPods(state.nodes.get(share.node)) && fits(share.resources, capacity.on(share.node).free)

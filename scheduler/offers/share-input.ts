@@ -7,7 +7,7 @@ import { add, NOTHING, subtract } from '../share/amount.ts'
 import { lastStarts, useByNamespace } from '../share/namespace-use.ts'
 import { usableOf } from '../share/offer-size.ts'
 import { reservationsOf } from '../share/reservations.ts'
-import type { ShareInput, Taker, Tenant } from '../share/tenant.ts'
+import type { Consumer, ShareInput, Tenant } from '../share/tenant.ts'
 import { tenantOfRole, tenantsOf } from '../share/tenants.ts'
 import type { State } from '../state/state.ts'
 import { endingOn } from './ending-pods.ts'
@@ -87,8 +87,8 @@ const frameworkTakers = (
   context: OfferContext,
   { subscribers, awaited }: Demand,
   used: ReadonlyMap<string, Resources>,
-): readonly Taker[] => {
-  const takers: Taker[] = []
+): readonly Consumer[] => {
+  const takers: Consumer[] = []
   const starts = lastStarts(context.state)
   for (const [framework, subscriber] of subscribers) {
     const last = starts.get(framework)
@@ -113,7 +113,7 @@ const podTakers = (
   { state, nowMs }: OfferContext,
   { subscribers, waiting, awaited, unused }: Demand,
   tenants: readonly Tenant[],
-): readonly Taker[] =>
+): readonly Consumer[] =>
   [...waiting].map(([tenant, pods]) => {
     const own = { ...(tenants.find(({ name }) => name === tenant)?.used ?? NOTHING) }
     for (const [framework, { roles }] of subscribers)

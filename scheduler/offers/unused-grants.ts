@@ -21,7 +21,7 @@ export class UnusedGrants {
    * counts as a use of its grants.
    */
   note(shares: readonly Share[], nowMs: number, startedAtMs: ReadonlyMap<string, number>): void {
-    const left = new Map(shares.map(({ taker, node }) => [keyOf(taker, node), taker]))
+    const left = new Map(shares.map(({ consumer, node }) => [keyOf(consumer, node), consumer]))
     for (const key of this.#left.keys()) if (!left.has(key)) this.#left.delete(key)
     for (const [key, tenant] of left) {
       const sinceMs = Math.max(this.#left.get(key) ?? nowMs, startedAtMs.get(tenant) ?? 0)

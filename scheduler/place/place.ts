@@ -245,7 +245,7 @@ const explainAll = ({ columns, volumes }: Context, refused: readonly Refused[]):
   return refused.map(({ group, action }) => {
     if (action.isMove) return { action, reason: 'the target node of the move is full' }
     const { spec } = group.request.workload
-    const ofVolume = volumes.sentence(spec, action, row => whyRefused(group, row))
+    const ofVolume = volumes.sentence(spec, action, row => filterReason(group, row))
     if (ofVolume !== null) return { action, reason: ofVolume }
     if (action.node !== null) return { action, reason: pinnedSentence(columns, group, action.node) }
     let reason = reasons.get(group)
@@ -260,7 +260,7 @@ const explainAll = ({ columns, volumes }: Context, refused: readonly Refused[]):
 const pinnedSentence = (columns: NodeColumns, group: Group, node: NodeId): string => {
   const row = columns.rowOf.get(node)
   assert(row !== undefined, 'a pod is only pinned to a cluster member')
-  const why = whyRefused(group, row)
+  const why = filterReason(group, row)
   assert(why !== null, 'an unplaced pod was rejected by a filter')
   const { name } = columns.nodes[row]!
   return group.request.resumes
@@ -269,7 +269,7 @@ const pinnedSentence = (columns: NodeColumns, group: Group, node: NodeId): strin
 }
 
 /** Returns why a row was rejected, as a phrase such as `is dead`. Returns null if the row is feasible. */
-const whyRefused = ({ ruledOut, checks }: Group, row: number): string | null => {
+const filterReason = ({ ruledOut, checks }: Group, row: number): string | null => {
   const refused = [...ruledOut, ...sift([row], checks).refused].find(({ rows }) => rows.includes(row))
   return refused?.check.phrase([row])[0] ?? null
 }
@@ -314,7 +314,7 @@ export const checkFeasibility = (
   const checks = volumeCheck ? [volumeCheck, ...group.checks] : group.checks
   const { fitting, refused } = siftTrusted(context, checks, group.eligible)
   const all = [...group.ruledOut, ...refused]
-  const ofVolume = context.volumes.sentence(spec, { slot, node: null }, row => whyRefused(group, row))
+  const ofVolume = context.volumes.sentence(spec, { slot, node: null }, row => filterReason(group, row))
   return {
     candidates: candidatesOf(context.columns, rank(rankingOf(context, group, slot, fitting)), all),
     consideredCount: context.columns.nodes.length,

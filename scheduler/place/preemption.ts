@@ -7,7 +7,7 @@ import type { Resources } from '../model/container.ts'
 import { isOwner } from '../model/lifecycle.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import type { Pod, PodId, PodPort } from '../model/pod.ts'
-import { isWantedSlot } from '../model/slots.ts'
+import { isDesiredSlot } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { compareText } from '../primitives/canonical.ts'
 import type { StartAction, StopAction } from '../reconcile/action.ts'
@@ -95,7 +95,7 @@ export const preempt = (
     stops,
     unplaced: unplaced.map(one => ({
       ...one,
-      reason: reasons.get(one) ?? `${whyStopped(state, one.action)}${one.reason}`,
+      reason: reasons.get(one) ?? `${preemptionReason(state, one.action)}${one.reason}`,
     })),
   }
 }
@@ -104,7 +104,7 @@ export const preempt = (
  * Returns a prefix for a victim's pending reason, such as `web.2 was preempted by db.1, which has priority 10; `. Empty
  * if the slot was not preempted.
  */
-const whyStopped = (state: State, { workload, slot }: StartAction): string => {
+const preemptionReason = (state: State, { workload, slot }: StartAction): string => {
   const last = podsOfSlot(state, workload, slot).at(-1)
   if (last?.gaveWayTo === undefined || isOwner(last)) return ''
   const by = last.gaveWayTo
@@ -274,7 +274,7 @@ class Search {
     if (this.#gone.has(id)) return true
     if (desired === 'running') return false
     const workload = this.#state.workloads.get(name)
-    const isRefilled = workload !== undefined && !workload.stopped && isWantedSlot(workload, slot)
+    const isRefilled = workload !== undefined && !workload.stopped && isDesiredSlot(workload, slot)
     return !isRefilled || priorityOf(this.#state, name) < priority
   }
 

@@ -7,7 +7,7 @@
 import type { Resources } from '../model/container.ts'
 import { isEnded } from '../model/lifecycle.ts'
 import type { Node, NodeId } from '../model/node.ts'
-import { isResting } from '../model/slots.ts'
+import { isDormant } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { compareText } from '../primitives/canonical.ts'
 import { amount, cores } from '../primitives/phrases.ts'
@@ -49,7 +49,7 @@ const isPreemptible = (workload: Workload, priority: number): boolean =>
 const standbyOwners = ({ workloads }: Pick<State, 'workloads'>): readonly Workload[] => {
   const owners: Workload[] = []
   for (const workload of workloads.values())
-    if (workload.spec.place.standbyPercent !== undefined && !isResting(workload)) owners.push(workload)
+    if (workload.spec.place.standbyPercent !== undefined && !isDormant(workload)) owners.push(workload)
   return owners.sort((a, b) => priorityOf(b) - priorityOf(a) || compareText(a.spec.name, b.spec.name))
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { isEnded, isOwner } from '../model/lifecycle.ts'
-import { isResting, isWantedSlot } from '../model/slots.ts'
+import { isDesiredSlot, isDormant } from '../model/slots.ts'
 import type { StartAction, StopAction } from '../reconcile/action.ts'
 import type { Budgets } from '../reconcile/budget.ts'
 import { nodeOfReused } from '../rules/pods/container-reuse.ts'
@@ -88,10 +88,10 @@ const endingClaims = (state: State): readonly StartAction[] =>
     if (isEnded(pod.state) || pod.desired !== 'stopped' || state.nodes.get(pod.node)!.state !== 'alive')
       return []
     const workload = state.workloads.get(pod.workload)
-    if (workload === undefined || isResting(workload) || workload.spec.kind === 'global') return []
+    if (workload === undefined || isDormant(workload) || workload.spec.kind === 'global') return []
     const { id, workload: name, slot } = pod
     const pods = podsOfSlot(state, name, slot)
-    if (!isWantedSlot(workload, slot) || pods.some(isOwner)) return []
+    if (!isDesiredSlot(workload, slot) || pods.some(isOwner)) return []
     const replaces = { pod: id, reason: '' }
     const version = versionOfSlot(state, workload, slot, pods)
     const { generation } = version

@@ -4,10 +4,10 @@
  */
 
 import { isEnded } from '../model/lifecycle.ts'
-import { isResting } from '../model/slots.ts'
+import { isDormant } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import type { BatchStep } from '../model/workload-parts/batch.ts'
-import { whyDependent } from '../reconcile/dependencies.ts'
+import { dependencyReason } from '../reconcile/dependencies.ts'
 import { endOfKeptMs } from '../rules/slots/service-completion.ts'
 import { spanOf } from '../rules/workloads/batch-phrases.ts'
 import { type BatchProgress, type FailedSlot, progressOf } from '../rules/workloads/batch-progress.ts'
@@ -26,13 +26,13 @@ export const batchSteps = (state: State, nowMs: number, memory?: PlanMemory): re
     const step =
       workload.spec.kind === 'batch'
         ? nextStep(state, workload, nowMs, memory)
-        : removalOfKept(state, workload, nowMs)
+        : planTtlRemoval(state, workload, nowMs)
     if (step !== null) steps.push({ type: 'batch', workload: workload.spec.name, step })
   }
   return steps
 }
 
-const removalOfKept = (state: State, workload: Workload, nowMs: number): BatchStep | null => {
+const planTtlRemoval = (state: State, workload: Workload, nowMs: number): BatchStep | null => {
   const endedAtMs = workload.spec.ttlAfterEndMs === undefined ? null : endOfKeptMs(state, workload)
   return endedAtMs !== null && isExpired(workload, endedAtMs, nowMs) ? { type: 'expire' } : null
 }
@@ -45,9 +45,9 @@ const nextStep = (
 ): BatchStep | null => {
   const { batch } = workload
   if (batch?.end) return isExpired(workload, batch.end.atMs, nowMs) ? { type: 'expire' } : null
-  if (isResting(workload)) return null
+  if (isDormant(workload)) return null
   const { activeDeadlineMs = Number.POSITIVE_INFINITY, count } = workload.spec
-  if (batch === undefined) return whyDependent(state, workload) === null ? { type: 'begin' } : null
+  if (batch === undefined) return dependencyReason(state, workload) === null ? { type: 'begin' } : null
   // A start time this far ahead comes from clock skew. Reset it, or the deadline might never be reached.
   if (batch.startedAtMs - nowMs > activeDeadlineMs) return { type: 'begin' }
   const isLate = nowMs - batch.startedAtMs >= activeDeadlineMs
@@ -58,9 +58,9 @@ const nextStep = (
   // A failed slot does not stop the other slots, because their work may be needed anyway. The batch fails only when all
   // slots have finished.
   if (succeededCount + failed.length === count)
-    return { type: 'end', as: 'failed', succeededCount, reason: whyFailed(workload, failed) }
+    return { type: 'end', as: 'failed', succeededCount, reason: failureReason(workload, failed) }
   if (!isLate) return null
-  return { type: 'end', as: 'failed', succeededCount, reason: whyLate(workload, progress) }
+  return { type: 'end', as: 'failed', succeededCount, reason: deadlineReason(workload, progress) }
 }
 
 /**
@@ -80,14 +80,14 @@ export const batchDueMs = (state: State, workload: Workload): number | null => {
   if (batch === undefined) return null
   const fromMs = batch.end?.atMs ?? batch.startedAtMs
   const waitMs = batch.end ? spec.ttlAfterEndMs : spec.activeDeadlineMs
-  return waitMs === undefined || (!batch.end && isResting(workload)) ? null : fromMs + waitMs
+  return waitMs === undefined || (!batch.end && isDormant(workload)) ? null : fromMs + waitMs
 }
 
 /**
  * Formats the failure reason, such as `job.3 has failed 4 times, most recently: exited with code 1` or `job.3, job.5
  * and 7 others have failed; job.3 4 times, most recently: …`.
  */
-const whyFailed = ({ spec }: Workload, failed: readonly FailedSlot[]): string => {
+const failureReason = ({ spec }: Workload, failed: readonly FailedSlot[]): string => {
   const names = failed.slice(0, FAILED_NAMED_MAX).map(({ slot }) => slotKey(spec.name, slot))
   const { attempts, last } = failed[0]!
   const times = attempts === 1 ? '' : ` ${attempts} times`
@@ -103,10 +103,10 @@ const whyFailed = ({ spec }: Workload, failed: readonly FailedSlot[]): string =>
  * Formats the reason for a missed deadline. It names a failed slot or a pod that never started running, since that is
  * the likely cause.
  */
-const whyLate = (workload: Workload, { succeededCount, failed, live }: BatchProgress): string => {
+const deadlineReason = (workload: Workload, { succeededCount, failed, live }: BatchProgress): string => {
   const { spec } = workload
   const done = `its deadline of ${spanOf(spec.activeDeadlineMs!)} has passed, with ${succeededCount} of ${spec.count} succeeded`
-  if (failed.length > 0) return `${done}; ${whyFailed(workload, failed)}`
+  if (failed.length > 0) return `${done}; ${failureReason(workload, failed)}`
   if (live === null || isEnded(live.state) || live.state === 'running') return done
   const why = live.reason === null ? '' : ` (${live.reason})`
   return `${done}; ${slotKey(spec.name, live.slot)} was still ${live.state}${why}`

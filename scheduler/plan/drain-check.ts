@@ -16,7 +16,7 @@ import { podsOfNode, podsOfSlot, slotKey } from '../state/tables.ts'
  * Returns why the node cannot be drained, or null if it can. Pods of global workloads just stop with the drain, and
  * need no other node.
  */
-export const whyNotDrainable = (state: State, id: NodeId, nowMs: number): string | null => {
+export const findDrainBlocker = (state: State, id: NodeId, nowMs: number): string | null => {
   const node = state.nodes.get(id)
   if (node === undefined) return 'it is not known'
   const drained: State = { ...state, nodes: new Map(state.nodes).set(id, { ...node, schedulable: false }) }

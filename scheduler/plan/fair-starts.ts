@@ -41,14 +41,18 @@ export const withinLimits = (
     if (!group || start.waitsFor !== undefined) return start
     const pod = requestOf(state, start)
     const isExempt = start.replaces || start.hasMadeRoom || offered?.isOwn(start.workload)
-    const waitsFor = isExempt ? null : whyOverLimit(groups, group, pod)
+    const waitsFor = isExempt ? null : overLimitReason(groups, group, pod)
     if (waitsFor !== null) return { ...start, waitsFor }
     count(group, pod, pod)
     return start
   })
 }
 
-const whyOverLimit = (groups: ReadonlyMap<string, Group>, tenant: Group, pod: Resources): string | null => {
+const overLimitReason = (
+  groups: ReadonlyMap<string, Group>,
+  tenant: Group,
+  pod: Resources,
+): string | null => {
   for (let group: Group | null = tenant; group; group = group.parent) {
     const { limit, used } = group
     const key = limit && KEYS.find(each => pod[each] > 0 && used[each] + pod[each] > limit[each])
@@ -112,6 +116,6 @@ const firstByShares = (
   const shares = shareOut({ total, nodes, tenants, takers, seed })
   return new Set([
     ...starts.filter(isUrgent),
-    ...shares.flatMap(({ taker, pod = 0 }) => waiting.get(taker)?.[pod] ?? []),
+    ...shares.flatMap(({ consumer, pod = 0 }) => waiting.get(consumer)?.[pod] ?? []),
   ])
 }

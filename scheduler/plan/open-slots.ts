@@ -2,7 +2,7 @@
  * Tracks the slots of a batch that have no result yet. Each plan rechecks only the slots whose pods changed since the
  * previous plan.
  */
-import { isWantedSlot, wantedSlots } from '../model/slots.ts'
+import { desiredSlots, isDesiredSlot } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { hasResult } from '../rules/workloads/batch-progress.ts'
 import type { State } from '../state/state.ts'
@@ -16,13 +16,13 @@ export class OpenSlots {
   /** The instance is valid only for this version of the workload's state row. */
   constructor(workload: Workload) {
     this.workload = workload
-    this.#open = new Set(wantedSlots(workload))
+    this.#open = new Set(desiredSlots(workload))
     this.#changed = new Set(this.#open)
   }
 
   /** Marks a slot for rechecking, because one of its pods has changed. */
   change(slot: number): void {
-    if (isWantedSlot(this.workload, slot)) this.#changed.add(slot)
+    if (isDesiredSlot(this.workload, slot)) this.#changed.add(slot)
   }
 
   hasAny(state: State): boolean {

@@ -1,7 +1,7 @@
 /** Maintains the `pending` list of each workload: which slots are waiting for a pod, and why. */
 
 import { isEnded, isOwner } from '../model/lifecycle.ts'
-import { isResting, isWantedSlot } from '../model/slots.ts'
+import { isDesiredSlot, isDormant } from '../model/slots.ts'
 import type { PendingSlot, Workload } from '../model/workload.ts'
 import { isSame } from '../primitives/canonical.ts'
 import { fencingReason, waitsForSilence } from '../rules/pods/lease.ts'
@@ -59,7 +59,7 @@ export const pendingChanges = (
  */
 const isHeldBack = (state: State, workload: Workload, slot: number): boolean => {
   const { kind, name } = workload.spec
-  if (isResting(workload) || (kind !== 'global' && !isWantedSlot(workload, slot))) return false
+  if (isDormant(workload) || (kind !== 'global' && !isDesiredSlot(workload, slot))) return false
   return podsOfSlot(state, name, slot).some(pod => {
     const node = state.nodes.get(pod.node)!
     if (!isOwner(pod) || node.state !== 'alive') return false
@@ -92,15 +92,15 @@ export const heldSlots = (state: State): readonly WaitingSlot[] => {
     if (node.state === 'alive') continue
     for (const pod of podsOfNode(state, node.id)) {
       const workload = state.workloads.get(pod.workload)
-      if (workload === undefined || isResting(workload) || workload.spec.kind === 'global') continue
-      if (isEnded(pod.state) || !isWantedSlot(workload, pod.slot)) continue
+      if (workload === undefined || isDormant(workload) || workload.spec.kind === 'global') continue
+      if (isEnded(pod.state) || !isDesiredSlot(workload, pod.slot)) continue
       const isStored = waitsForNode(state, pod)
       if (!isStored && !waitsForSilence(state, pod)) continue
       held.set(`${pod.workload}.${pod.slot}`, {
         workload: pod.workload,
         slot: pod.slot,
         reason: isStored
-          ? whyHeld(node.name, movedVolume(state, pod), pod.volumes![0]!)
+          ? heldVolumeReason(node.name, movedVolume(state, pod), pod.volumes![0]!)
           : fencingReason(state, pod),
       })
     }
@@ -108,7 +108,7 @@ export const heldSlots = (state: State): readonly WaitingSlot[] => {
   return [...held.values()]
 }
 
-const whyHeld = (node: string, moved: string | null, volume: string): string =>
+const heldVolumeReason = (node: string, moved: string | null, volume: string): string =>
   moved === null
     ? `its volume ${volume} is on node ${node}, which is dead: it waits for that node`
     : `its volume ${moved} must move, but node ${node} is dead and may still write to it: it waits until ${node} is back or removed`

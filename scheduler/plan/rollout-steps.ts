@@ -5,11 +5,11 @@
 
 import { isRestarting } from '../model/lifecycle.ts'
 import type { Pod } from '../model/pod.ts'
-import { isResting } from '../model/slots.ts'
+import { isDormant } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import type { Rollout, RolloutStep } from '../model/workload-parts/rollout.ts'
 import { shortened } from '../primitives/phrases.ts'
-import { whyUpdateWaits } from '../reconcile/prerequisites.ts'
+import { updateBlocker } from '../reconcile/prerequisites.ts'
 import { reviewWorkload } from '../reconcile/reconcile.ts'
 import { progressTimeoutMs, type Tally, tallyOf } from '../reconcile/rollout-tally.ts'
 import type { Review } from '../reconcile/slot-actions.ts'
@@ -38,8 +38,8 @@ export const rolloutSteps = (state: State, moment: Moment): readonly PlanChange[
 
 const nextStep = (review: Review & Moment, workload: Workload, rollout: Rollout): RolloutStep | null => {
   // The workload needs no pods, so the rollout is done. A workload falls asleep only after all its new pods are ready.
-  if (isResting(workload)) return { type: 'finish' }
-  const held = whyUpdateWaits(review.state, workload)
+  if (isDormant(workload)) return { type: 'finish' }
+  const held = updateBlocker(review.state, workload)
   if (held?.hasFailed && workload.spec.update.onFailure !== 'wait' && !workload.isPaused)
     return { type: 'fail', reason: held.text }
   const tally = tallyOf(review, workload, reviewWorkload(review, workload, review.memory).needs)
@@ -48,7 +48,7 @@ const nextStep = (review: Review & Moment, workload: Workload, rollout: Rollout)
   const isFailing = failed.length > maxFailureRatio * total
   const neverFails = onFailure === 'wait'
   if (isFailing && !neverFails && !workload.isPaused && (onFailure !== 'continue' || isComplete))
-    return { type: 'fail', reason: whyFailed(tally) }
+    return { type: 'fail', reason: failureReason(tally) }
   const deadlineMs = progressTimeoutMs(workload)
   const waitedMs = review.nowMs - rollout.progressedAtMs
   // A progress time far in the future comes from clock skew. Recording progress resets it.
@@ -67,7 +67,7 @@ const nextStep = (review: Review & Moment, workload: Workload, rollout: Rollout)
   if (neverFails) return { type: 'wait' }
   return {
     type: 'fail',
-    reason: `no new pod became available within ${minutes(deadlineMs)}${whyOpen(workload, tally)}`,
+    reason: `no new pod became available within ${minutes(deadlineMs)}${stallReason(workload, tally)}`,
   }
 }
 
@@ -84,14 +84,14 @@ const isPromotable = (workload: Workload, { readyCount, isTried }: Tally): boole
 
 const REASON_LENGTH_MAX = 300
 
-const whyFailed = ({ failed, total }: Tally): string => {
+const failureReason = ({ failed, total }: Tally): string => {
   const [first] = failed
   const many = failed.length > 1 ? `${failed.length} of ${total} new pods have failed, such as ` : ''
   return `${many}${describe(first!)}`
 }
 
 /** Describes what the rollout is waiting for: a slot that cannot be placed, or a pod that is not ready. */
-const whyOpen = ({ pending, spec }: Workload, { open }: Tally): string => {
+const stallReason = ({ pending, spec }: Workload, { open }: Tally): string => {
   const [waiting] = pending
   if (waiting) return `: ${slotKey(spec.name, waiting.slot)} waits: ${waiting.reason}`
   const [first] = open
@@ -99,7 +99,7 @@ const whyOpen = ({ pending, spec }: Workload, { open }: Tally): string => {
 }
 
 const describe = (pod: Pod): string => {
-  const why = whyNotUp(pod)
+  const why = unavailableReason(pod)
   const text = `${slotKey(pod.workload, pod.slot)} ${conditionOf(pod)}${why === null ? '' : `: ${why}`}`
   return shortened(text, REASON_LENGTH_MAX)
 }
@@ -108,7 +108,7 @@ const describe = (pod: Pod): string => {
  * Returns the pod's reason. For a pod in restart backoff, drops the last clause, which only says when the restart is
  * due.
  */
-const whyNotUp = (pod: Pod): string | null =>
+const unavailableReason = (pod: Pod): string | null =>
   pod.reason !== null && isRestarting(pod) ? pod.reason.replace(/; [^;]*$/, '') : pod.reason
 
 const conditionOf = ({ state, health, failures = 0 }: Pod): string => {

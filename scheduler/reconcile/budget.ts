@@ -6,7 +6,7 @@
 import { isEnded, isOwner, isReady } from '../model/lifecycle.ts'
 import type { NodeId } from '../model/node.ts'
 import type { Pod, PodId } from '../model/pod.ts'
-import { isResting, wantedSlots } from '../model/slots.ts'
+import { desiredSlots, isDormant } from '../model/slots.ts'
 import type { Workload, WorkloadSpec } from '../model/workload.ts'
 import { mustHurry } from '../rules/pods/termination-notice.ts'
 import { nextStartOf } from '../rules/slots/next-start.ts'
@@ -160,10 +160,10 @@ export class Budgets {
 const replicaOf = ({ spec }: Workload, { slot, node }: Pod): Replica => (spec.kind === 'global' ? node : slot)
 
 const desiredReplicas = (state: State, workload: Workload): readonly Replica[] => {
-  if (isResting(workload)) return []
+  if (isDormant(workload)) return []
   return workload.spec.kind === 'global'
     ? desiredNodes(state, workload).map(({ id }) => id)
-    : wantedSlots(workload)
+    : desiredSlots(workload)
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import { isOwner } from '../model/lifecycle.ts'
 import type { Workload } from '../model/workload.ts'
-import { whyOver } from '../rules/workloads/batch-phrases.ts'
+import { describeEnd } from '../rules/workloads/batch-phrases.ts'
 import { isOver } from '../rules/workloads/rollout.ts'
 import { hasVolumes } from '../rules/workloads/volumes.ts'
 import { PLAN_CHANGES_MAX } from '../state/plan-changes.ts'
@@ -30,7 +30,7 @@ export const reviewCounted = (
   const whyAtRest = stopped
     ? `workload ${spec.name} is stopped`
     : end
-      ? whyOver(end)
+      ? describeEnd(end)
       : `${spec.name} is idle: it is asleep`
   const reason = known.isOver ? whyAtRest : `scaled down to ${spec.count}`
   const excess = known

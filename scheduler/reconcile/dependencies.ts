@@ -5,7 +5,7 @@
  */
 
 import { isEnded, isOwner, isReady } from '../model/lifecycle.ts'
-import { wantedSlots } from '../model/slots.ts'
+import { desiredSlots } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { inNamespace, namespaceOf } from '../names/namespace.ts'
 import { dependenciesOf, dependencyCycle } from '../rules/workloads/dependencies.ts'
@@ -14,16 +14,16 @@ import { podsOfWorkload } from '../state/tables.ts'
 import { IMAGE_HEALTH_LABEL, isHealthRequired } from '../validate/image-health.ts'
 import type { ReconcileAction } from './action.ts'
 import { countDesired, slotEndsOf } from './desired.ts'
-import { prerequisitesOf, whyNotDone } from './prerequisites.ts'
+import { findUnfinished, prerequisitesOf } from './prerequisites.ts'
 import { stopAction } from './slot-actions.ts'
 
 /**
  * Returns which dependency the workload is waiting for, or null. After its first start a workload does not wait again
  * until it is stopped, unless it has `stopsWith`.
  */
-export const whyDependent = (state: State, workload: Workload): string | null => {
+export const dependencyReason = (state: State, workload: Workload): string | null => {
   const { name, dependsOn, dependsOnOptional = [], stopsWith } = workload.spec
-  const unbound = whyUnbound(state, workload)
+  const unbound = stopsWithReason(state, workload)
   if (unbound !== null) return unbound
   if (dependsOn === undefined || (workload.hasStarted && stopsWith === undefined)) return null
   if (podsOfWorkload(state, name).some(isOwner)) return null
@@ -34,7 +34,9 @@ export const whyDependent = (state: State, workload: Workload): string | null =>
   for (const other of dependenciesOf(workload)) {
     const row = state.workloads.get(other)
     if (optional.has(other) && (row === undefined || hasEnded(state, row))) continue
-    const why = mustSucceed.has(other) ? (whyNotDone(state, other)?.text ?? null) : whyNotReady(state, other)
+    const why = mustSucceed.has(other)
+      ? (findUnfinished(state, other)?.text ?? null)
+      : notReadyReason(state, other)
     if (why !== null) return `it waits for ${other}, which ${why}`
   }
   return null
@@ -42,7 +44,7 @@ export const whyDependent = (state: State, workload: Workload): string | null =>
 
 /** Returns stops for all pods of a workload if one of its `stopsWith` workloads is down. */
 export const stopsOfUnbound = (state: State, workload: Workload): readonly ReconcileAction[] => {
-  const reason = workload.stopped ? null : whyUnbound(state, workload)
+  const reason = workload.stopped ? null : stopsWithReason(state, workload)
   if (reason === null) return []
   return podsOfWorkload(state, workload.spec.name)
     .filter(pod => isOwner(pod) && state.nodes.get(pod.node)!.state === 'alive')
@@ -50,7 +52,7 @@ export const stopsOfUnbound = (state: State, workload: Workload): readonly Recon
 }
 
 /** Returns which `stopsWith` workload is down, or null if all are up. */
-const whyUnbound = (state: State, { spec: { name, stopsWith } }: Workload): string | null => {
+const stopsWithReason = (state: State, { spec: { name, stopsWith } }: Workload): string | null => {
   if (stopsWith === undefined) return null
   for (const reference of stopsWith) {
     const other = inNamespace(namespaceOf(name), reference)
@@ -96,7 +98,7 @@ const hasUnawaitedImageCheck = ({ spec: { labels = {}, pod } }: Workload): boole
   !isHealthRequired(labels) &&
   pod.containers.every(({ health }) => health === null)
 
-const whyNotReady = (state: State, name: string): string | null => {
+const notReadyReason = (state: State, name: string): string | null => {
   const workload = state.workloads.get(name)
   if (workload === undefined) return 'does not exist yet'
   if (workload.stopped) return 'is stopped'
@@ -121,7 +123,7 @@ const whyNotReady = (state: State, name: string): string | null => {
   }
   const wanted = countDesired(state, workload)
   const ready =
-    workload.spec.kind === 'global' ? done.size : wantedSlots(workload).filter(slot => done.has(slot)).length
+    workload.spec.kind === 'global' ? done.size : desiredSlots(workload).filter(slot => done.has(slot)).length
   if (ready >= wanted) return null
   const what = workload.spec.kind === 'batch' ? 'succeeded' : 'ready'
   if (wanted === 1) return workload.spec.kind === 'batch' ? 'has not succeeded yet' : 'is not ready yet'

@@ -3,7 +3,7 @@
 import { isEnded, isOwner } from '../model/lifecycle.ts'
 import type { Node } from '../model/node.ts'
 import type { Pod } from '../model/pod.ts'
-import { isResting, isWantedSlot } from '../model/slots.ts'
+import { isDesiredSlot, isDormant } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { compareText } from '../primitives/canonical.ts'
 import { nodeMatcher } from '../rules/nodes/match.ts'
@@ -33,7 +33,7 @@ export const countDesired = (
   state: State,
   workload: Pick<Workload, 'spec' | 'stopped' | 'isAsleep'>,
 ): number => {
-  if (isResting(workload)) return 0
+  if (isDormant(workload)) return 0
   return workload.spec.kind === 'global' ? desiredNodes(state, workload).length : workload.spec.count
 }
 
@@ -43,12 +43,12 @@ export type SlotEnd = { readonly as: 'succeeded' | 'failed'; readonly last: Pod 
 /** Returns the results of the desired slots that stay vacant because the restart policy allows no more pods. */
 export const slotEndsOf = (state: State, workload: Workload): readonly SlotEnd[] => {
   const { kind, name } = workload.spec
-  if (isResting(workload)) return []
+  if (isDormant(workload)) return []
   const nodes = kind === 'global' ? new Set(desiredNodes(state, workload).map(({ id }) => id)) : null
   const ends: SlotEnd[] = []
   for (const [slot, pods] of groupBySlot(podsOfWorkload(state, name))) {
     const last = pods.at(-1)!
-    const isWanted = nodes === null ? isWantedSlot(workload, slot) : nodes.has(last.node)
+    const isWanted = nodes === null ? isDesiredSlot(workload, slot) : nodes.has(last.node)
     if (!isWanted || pods.some(pod => !isEnded(pod.state))) continue
     const view = viewSlot(state, workload, { slot, pin: null, pods })
     const next = nextStartOf(state, view.version, view, 0)

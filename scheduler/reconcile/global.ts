@@ -24,7 +24,7 @@ export const reviewGlobal = (review: Review, workload: Workload): WorkloadNeeds 
   const isInPlace = (pod: Pod): boolean => slots.get(pod.node) === pod.slot
   const excess = pods
     .filter(pod => isLiveOwner(review, pod) && !isInPlace(pod))
-    .map(pod => stopAction(pod, whyUnwanted(state, workload, pod)))
+    .map(pod => stopAction(pod, undesiredReason(state, workload, pod)))
   const groups = groupBySlot(pods)
   const needs = desired.map(node => {
     const slot = slots.get(node.id)!
@@ -75,7 +75,7 @@ const assignSlots = (
 const lastSlots = (pods: readonly Pod[]): ReadonlyMap<NodeId, number> =>
   new Map(pods.map(pod => [pod.node, pod.slot]))
 
-const whyUnwanted = (state: State, workload: Workload, pod: Pod): string => {
+const undesiredReason = (state: State, workload: Workload, pod: Pod): string => {
   const node = state.nodes.get(pod.node)!
   if (workload.stopped) return `workload ${workload.spec.name} is stopped`
   if (!node.schedulable) return `node ${node.name} is drained`

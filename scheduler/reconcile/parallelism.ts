@@ -16,7 +16,7 @@ export const limitParallelism = ({ spec }: Workload, needs: readonly SlotNeed[])
 }
 
 /** Returns the pending reason if `parallelism` keeps a vacant slot from starting, or null otherwise. */
-export const whyQueued = (state: State, { spec }: Workload): string | null => {
+export const queuedReason = (state: State, { spec }: Workload): string | null => {
   if (spec.kind !== 'batch' || spec.parallelism === undefined) return null
   const liveCount = podsOfWorkload(state, spec.name).filter(pod => !isEnded(pod.state)).length
   return liveCount < spec.parallelism ? null : `it is queued, because parallelism is ${spec.parallelism}`

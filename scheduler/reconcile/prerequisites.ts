@@ -20,7 +20,7 @@ export const prerequisitesOf = ({ spec: { name, dependsOnSuccess = [] } }: Pick<
   dependsOnSuccess.map(other => inNamespace(namespaceOf(name), other))
 
 /** Returns why the named workload has not succeeded, or null if all its pods have. */
-export const whyNotDone = (state: State, name: string): Unfinished | null => {
+export const findUnfinished = (state: State, name: string): Unfinished | null => {
   const workload = state.workloads.get(name)
   if (workload === undefined) return { text: 'does not exist yet' }
   const { spec, stopped, batch, runs } = workload
@@ -49,7 +49,7 @@ const failedWith = (reason: string | null = null): Unfinished => ({
  * Returns the prerequisite that blocks an update, or null. Rollbacks and restarts never wait, and no update waits for a
  * prerequisite that is not going to complete.
  */
-export const whyUpdateWaits = (state: State, workload: Workload): Unfinished | null => {
+export const updateBlocker = (state: State, workload: Workload): Unfinished | null => {
   const { rollout, spec } = workload
   if (spec.dependsOnSuccess === undefined || rollout === undefined) return null
   if (rollout.endedAtMs !== undefined || rollout.undoes || rollout.isRestart) return null
@@ -58,7 +58,7 @@ export const whyUpdateWaits = (state: State, workload: Workload): Unfinished | n
     const other = state.workloads.get(name)
     if (other === undefined || other.stopped || isTemplate(other.spec)) continue
     if (other.spec.kind !== 'batch' && other.spec.restart.policy === 'always') continue
-    const why = whyNotDone(state, name)
+    const why = findUnfinished(state, name)
     if (why !== null) return { ...why, text: `it waits for ${name}, which ${why.text}` }
   }
   return null

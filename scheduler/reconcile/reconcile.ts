@@ -5,20 +5,20 @@
  * act now. It is a pure function of the state and the time, so a new leader simply continues. Placement (place/) then
  * chooses the nodes.
  */
-import { isResting } from '../model/slots.ts'
+import { isDormant } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { compareText } from '../primitives/canonical.ts'
 import { lossReason, mayHaveLost } from '../rules/pods/lost-pods.ts'
-import { isPresent } from '../rules/slots/slot-view.ts'
+import { isCurrent } from '../rules/slots/slot-view.ts'
 import { hasVolumes } from '../rules/workloads/volumes.ts'
 import { PLAN_CHANGES_MAX } from '../state/plan-changes.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode } from '../state/tables.ts'
 import type { ReconcileAction, StartAction } from './action.ts'
 import { reviewCounted, type WorkloadNeeds } from './counted.ts'
-import { isStillNeeded, stopsOfUnbound, whyDependent } from './dependencies.ts'
+import { dependencyReason, isStillNeeded, stopsOfUnbound } from './dependencies.ts'
 import { reviewGlobal } from './global.ts'
-import { whyUpdateWaits } from './prerequisites.ts'
+import { updateBlocker } from './prerequisites.ts'
 import { rolloutDueMs } from './rollout-tally.ts'
 import { sleepDueMs } from './sleep.ts'
 import type { Review, SlotNeed } from './slot-actions.ts'
@@ -64,10 +64,10 @@ const actionsOf = (
   workload: Workload,
   needs: readonly SlotNeed[],
 ): readonly ReconcileAction[] => {
-  const waitsFor = whyDependent(state, workload)
-  const held = whyUpdateWaits(state, workload)?.text
+  const waitsFor = dependencyReason(state, workload)
+  const held = updateBlocker(state, workload)?.text
   return withoutSurplus(workload, needs).flatMap(({ view, actions }) => {
-    const why = waitsFor ?? (isPresent(view, workload) ? held : undefined)
+    const why = waitsFor ?? (isCurrent(view, workload) ? held : undefined)
     if (why === undefined) return actions
     return actions.map(action => (action.type === 'start' ? { ...action, waitsFor: why } : action))
   })
@@ -144,7 +144,7 @@ const activeWorkloads = (state: State, nowMs: number, memory?: ReconcileMemory):
 const isQuiet = ({ podsByWorkload }: State, workload: Workload): boolean => {
   const { spec } = workload
   return (
-    (isResting(workload) || (spec.kind !== 'global' && spec.count === 0)) && !podsByWorkload.has(spec.name)
+    (isDormant(workload) || (spec.kind !== 'global' && spec.count === 0)) && !podsByWorkload.has(spec.name)
   )
 }
 

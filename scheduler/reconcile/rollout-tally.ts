@@ -2,7 +2,7 @@
 import type { Pod } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
 import { isDrained, isMisplaced, isOutdated } from '../rules/pods/replacement.ts'
-import { isPresent, type SlotView } from '../rules/slots/slot-view.ts'
+import { isCurrent, type SlotView } from '../rules/slots/slot-view.ts'
 import { delayEndMs, isOver } from '../rules/workloads/rollout.ts'
 import type { State } from '../state/state.ts'
 import { MIN_READY_MS_DEFAULT } from './min-ready.ts'
@@ -53,7 +53,7 @@ export const tallyOf = ({ state, nowMs }: Review, workload: Workload, needs: rea
     open: open.flatMap(one => one.pod ?? []),
     isTried: open.length === 0,
     isComplete:
-      desired.every(({ view }) => isPresent(view, workload)) &&
+      desired.every(({ view }) => isCurrent(view, workload)) &&
       results.every(
         ({ type }, number) => type === 'failed' || (type === 'ready' && !hasOldPod(workload, views[number]!)),
       ),

@@ -2,7 +2,7 @@
 import { isReady } from '../model/lifecycle.ts'
 import type { Workload } from '../model/workload.ts'
 import { canRunAlongside, isDrained, isMisplaced, isOutdated } from '../rules/pods/replacement.ts'
-import { isPresent } from '../rules/slots/slot-view.ts'
+import { isCurrent } from '../rules/slots/slot-view.ts'
 import {
   canaryCountOf,
   delayEndMs,
@@ -15,7 +15,7 @@ import {
 import { movedVolume } from '../rules/workloads/volumes.ts'
 import type { StartAction } from './action.ts'
 import { failingPodOf } from './new-pod.ts'
-import { whyUpdateWaits } from './prerequisites.ts'
+import { updateBlocker } from './prerequisites.ts'
 import { type Review, type SlotNeed, startActionOf, startWhenDue, stopAction } from './slot-actions.ts'
 
 /**
@@ -42,7 +42,7 @@ export const rollOut = (
       movedVolume(state, outgoing!) !== null
     return !mustLeave && isOutdated(outgoing!, workload)
   }
-  const isHeldUp = isHalted(workload) || whyUpdateWaits(state, workload) !== null
+  const isHeldUp = isHalted(workload) || updateBlocker(state, workload) !== null
   const outdated = needs.filter(
     need => need.phase === 'outdated' && !(isOldOnly(need) && (isHeldUp || need.view.slot <= partition)),
   )
@@ -81,7 +81,7 @@ const budgetOf = (review: Review, workload: Workload, needs: readonly SlotNeed[]
   if (isBesideOld(workload)) return needs.length
   if (delayEndMs(workload, nowMs) !== null) return 0
   const { partition = 0 } = workload.spec.update
-  const reached = needs.filter(({ phase, view }) => phase !== 'outdated' && isPresent(view, workload))
+  const reached = needs.filter(({ phase, view }) => phase !== 'outdated' && isCurrent(view, workload))
   const moving = reached.filter(({ phase }) => phase === 'moving')
   const failing = moving.filter(({ view }) => failingPodOf(state, workload, view) !== null)
   const excused = Math.min(failing.length, toleratedFailuresOf(workload.spec, needs.length - partition))

@@ -3,7 +3,7 @@
  * service.
  */
 import { isOwner, isReady } from '../model/lifecycle.ts'
-import { isResting, wantedSlots } from '../model/slots.ts'
+import { desiredSlots, isDormant } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { isOutdated } from '../rules/pods/replacement.ts'
 import type { PlanChange } from '../state/plan-changes.ts'
@@ -20,9 +20,9 @@ const SLEEPS_MAX = 50
  */
 export const sleepDueMs = (state: State, workload: Workload, nowMs: number): number | null => {
   const { name, sleepAfterMs } = workload.spec
-  if (sleepAfterMs === undefined || isResting(workload)) return null
+  if (sleepAfterMs === undefined || isDormant(workload)) return null
   const times = [workload.usedAtMs ?? 0]
-  for (const slot of wantedSlots(workload)) {
+  for (const slot of desiredSlots(workload)) {
     const pod = podsOfSlot(state, name, slot).find(
       one => isOwner(one) && isReady(one) && !isOutdated(one, workload),
     )

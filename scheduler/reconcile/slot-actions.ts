@@ -77,7 +77,7 @@ const needOfOccupied = (
   const movedMs = view.outgoing?.movesTo === undefined ? null : moveOverlapEndMs(current, review.nowMs)
   if (serves && movedMs !== null) return { view, phase, actions: surplus, dueMs: movedMs }
   if (!serves || !view.outgoing || mustWait) return { view, phase, actions: surplus, dueMs }
-  const reason = whyReplaced(review.state, workload, view.outgoing)
+  const reason = replaceReason(review.state, workload, view.outgoing)
   return { view, phase, actions: [...surplus, stopAction(view.outgoing, reason)], dueMs: null }
 }
 
@@ -227,13 +227,13 @@ export const startActionOf = (
     node: view.pin ?? reusedNode,
     cause: losesFiles(state, workload, slot) ? `${cause}; the files in its containers are lost` : cause,
     ...(reusedNode === null ? {} : { resumes: true }),
-    ...(outgoing ? { replaces: { pod: outgoing.id, reason: whyReplaced(state, workload, outgoing) } } : {}),
+    ...(outgoing ? { replaces: { pod: outgoing.id, reason: replaceReason(state, workload, outgoing) } } : {}),
     ...(outgoing && !canRunAlongside(outgoing, workload, state.nodes) ? { isStopFirst: true } : {}),
-    ...(!outgoing && hasMadeRoom(state, workload, view) ? { hasMadeRoom: true } : {}),
+    ...(!outgoing && hasVacated(state, workload, view) ? { hasMadeRoom: true } : {}),
   }
 }
 
-const hasMadeRoom = ({ nodes }: State, workload: Workload, { past }: SlotView): boolean => {
+const hasVacated = ({ nodes }: State, workload: Workload, { past }: SlotView): boolean => {
   const last = past.at(-1)
   if (last?.state !== 'stopped') return false
   return isOutdated(last, workload) || isMisplaced(workload, nodes.get(last.node)!)
@@ -252,7 +252,7 @@ export const stopAction = (pod: Pod, reason: string): ReconcileAction => ({
   reason,
 })
 
-const whyReplaced = ({ nodes }: State, workload: Workload, leaving: Pod): string => {
+const replaceReason = ({ nodes }: State, workload: Workload, leaving: Pod): string => {
   if (isOutdated(leaving, workload)) return `replaced by generation ${workload.generation}`
   const node = nodes.get(leaving.node)!
   const target = targetOfMove(leaving, workload, node)

@@ -6,7 +6,7 @@
 import { isOwner } from '../model/lifecycle.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import type { Pod } from '../model/pod.ts'
-import { isResting, isWantedSlot, wantedSlots } from '../model/slots.ts'
+import { desiredSlots, isDesiredSlot, isDormant } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { isBlocked } from '../rules/network/blocked-ports.ts'
 import { isMisplaced, isOutdated } from '../rules/pods/replacement.ts'
@@ -35,7 +35,7 @@ export class SlotNeeds {
 
   constructor({ state, nowMs }: Review, workload: Workload) {
     this.workload = workload
-    this.isOver = isResting(workload) || workload.batch?.end !== undefined
+    this.isOver = isDormant(workload) || workload.batch?.end !== undefined
     this.#atMs = nowMs
     for (const slot of this.#desired()) this.#vacant.add(slot)
     for (const pod of podsOfWorkload(state, workload.spec.name))
@@ -110,11 +110,11 @@ export class SlotNeeds {
   }
 
   #desired(): readonly number[] {
-    return this.isOver ? [] : wantedSlots(this.workload)
+    return this.isOver ? [] : desiredSlots(this.workload)
   }
 
   #isWanted(slot: number): boolean {
-    return !this.isOver && isWantedSlot(this.workload, slot)
+    return !this.isOver && isDesiredSlot(this.workload, slot)
   }
 
   /**

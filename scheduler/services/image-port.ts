@@ -10,7 +10,7 @@ import type { Pod, PodPort } from '../model/pod.ts'
 export const SITE_PORT_DEFAULT = 80
 export const IMAGE_PORT_LABELS = { 'tutti.port': 'image' } as const
 
-export const asksForImagePort = (labels: Labels = {}): boolean =>
+export const requestsImagePort = (labels: Labels = {}): boolean =>
   labels['tutti.port'] === IMAGE_PORT_LABELS['tutti.port']
 
 /** Returns the port that replaces the default. Null if the image exposes several TCP ports, or none. */

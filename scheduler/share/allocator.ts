@@ -1,6 +1,6 @@
 /**
  * The mutable state of one fair-share allocation (`shareOut`): what is still free, and what each consumer has received.
- * A consumer (`Taker`) is a Mesos framework, or the pending pods of a tenant.
+ * A consumer (`Consumer`) is a Mesos framework, or the pending pods of a tenant.
  */
 
 import type { Resources } from '../model/container.ts'
@@ -10,7 +10,7 @@ import { type Amount, add, fits, NOTHING } from './amount.ts'
 import { FreeNodes, isWorthOffering } from './free-nodes.ts'
 import { count, groupsOf, guaranteeLeft, headroomOf } from './groups.ts'
 import { pieceOf, piecesOf, usableOf } from './offer-size.ts'
-import type { Share, ShareInput, Taker, WaitingPod } from './tenant.ts'
+import type { Consumer, Share, ShareInput, WaitingPod } from './tenant.ts'
 import type { Claim } from './turns.ts'
 
 /** A consumer that declines this many nodes in a row is deferred until the other consumers have been served. */
@@ -27,10 +27,10 @@ const TOO_LARGE_MAX = 20
 /** After this many pods of a consumer fit nowhere, its remaining pods wait for the next allocation. */
 const MISSES_MAX = 100
 
-type Offer = { readonly taker: string; readonly node: NodeId; readonly resources: Amount }
+type Offer = { readonly consumer: string; readonly node: NodeId; readonly resources: Amount }
 
 export type Claimant = Claim & {
-  readonly taker: Taker
+  readonly consumer: Consumer
   readonly counted: Amount
   /** The search cursor. All nodes before this position are full, declined, or too small for `sought`. */
   at: number
@@ -70,11 +70,11 @@ export class Allocator {
     this.#total = input.total
     this.#nodes = new FreeNodes(input.nodes, input.seed)
     this.#awaited = new Set(input.takers.map(({ awaits }) => awaits))
-    this.#claimants = input.takers.map(taker => ({
-      taker,
-      group: groups.get(taker.tenant)!,
-      counted: { ...taker.used },
-      order: hashText(taker.id, input.seed),
+    this.#claimants = input.takers.map(consumer => ({
+      consumer,
+      group: groups.get(consumer.tenant)!,
+      counted: { ...consumer.used },
+      order: hashText(consumer.id, input.seed),
       part: 1,
       at: 0,
       sought: NOTHING,
@@ -105,11 +105,11 @@ export class Allocator {
   }
 
   serve(claimant: Claimant): Result {
-    const { group, taker } = claimant
+    const { group, consumer } = claimant
     const quota = this.#isGuaranteed ? guaranteeLeft(group) : headroomOf(group)
     if (!quota) return 'done'
-    return taker.waiting
-      ? this.#servePod(claimant, taker.waiting, quota)
+    return consumer.waiting
+      ? this.#servePod(claimant, consumer.waiting, quota)
       : this.#serveFramework(claimant, quota)
   }
 
@@ -126,13 +126,13 @@ export class Allocator {
   }
 
   #serveFramework(claimant: Claimant, quota: Resources): Result {
-    const { part, taker } = claimant
-    const { needs } = taker
+    const { part, consumer } = claimant
+    const { needs } = consumer
     if (!fits(needs ?? NOTHING, quota) || !isWorthOffering(quota)) return 'done'
     return this.#search(claimant, needs ?? NOTHING, (free, node) => {
       let pieces = piecesOf(free, this.#total, part, needs)
       // The framework may have declined a piece because it was too small, so try larger pieces.
-      while (pieces > 1 && taker.refuses?.(node, pieceOf(free, pieces, quota))) pieces >>= 1
+      while (pieces > 1 && consumer.refuses?.(node, pieceOf(free, pieces, quota))) pieces >>= 1
       return pieceOf(free, pieces, quota)
     })
   }
@@ -144,13 +144,13 @@ export class Allocator {
     amountOf: (free: Resources, node: NodeId) => Resources,
   ): Result {
     const nodes = this.#nodes
-    const { taker } = claimant
+    const { consumer } = claimant
     if (!fits(claimant.sought, needs)) claimant.at = 0
     claimant.sought = needs
     const isTooLarge = this.#tooLarge.some(other => fits(other, needs))
     let isFullScan = claimant.at === 0 && !isTooLarge
     if (isTooLarge) claimant.at = nodes.count
-    const mayBeFull = taker.waiting !== undefined && !isWorthOffering(needs)
+    const mayBeFull = consumer.waiting !== undefined && !isWorthOffering(needs)
     const lastRefusal = this.#refusals + REFUSALS_PER_TURN_MAX
     for (; ; claimant.at++) {
       if (!mayBeFull) claimant.at = nodes.nextFrom(claimant.at)
@@ -162,8 +162,8 @@ export class Allocator {
       const { id } = nodes.nodeAt(at)
       const resources = amountOf(nodes.freeAt(at), id)
       // Skip an empty offer. The tenant's limit may leave only memory, while the node has only CPU free.
-      if (!taker.waiting && fits(resources, NOTHING)) continue
-      if (!taker.refuses?.(id, resources)) {
+      if (!consumer.waiting && fits(resources, NOTHING)) continue
+      if (!consumer.refuses?.(id, resources)) {
         this.#give(claimant, id, resources)
         return 'served'
       }
@@ -177,17 +177,19 @@ export class Allocator {
   }
 
   #give(claimant: Claimant, node: NodeId, resources: Resources): void {
-    const { taker, last, pod } = claimant
+    const { consumer, last, pod } = claimant
     this.#nodes.take(claimant.at, resources)
-    const counted = taker.waiting ? resources : usableOf(resources, taker.needs ?? taker.used, this.#total)
+    const counted = consumer.waiting
+      ? resources
+      : usableOf(resources, consumer.needs ?? consumer.used, this.#total)
     add(claimant.counted, counted)
     count(claimant.group, resources, counted)
-    if (taker.waiting) {
-      this.shares.push({ taker: taker.id, node, resources, pod })
+    if (consumer.waiting) {
+      this.shares.push({ consumer: consumer.id, node, resources, pod })
       return
     }
     if (last?.node === node) return add(last.resources, resources)
-    claimant.last = { taker: taker.id, node, resources: { ...resources } }
+    claimant.last = { consumer: consumer.id, node, resources: { ...resources } }
     this.shares.push(claimant.last)
   }
 
@@ -196,20 +198,21 @@ export class Allocator {
    * would take resources as they become free, and a large task would never start.
    */
   #holdNode(claimant: Claimant, needs: Resources): void {
-    if (claimant.isAwaited || claimant.taker.waiting?.[claimant.pod]?.isBound) return
+    if (claimant.isAwaited || claimant.consumer.waiting?.[claimant.pod]?.isBound) return
     const nodes = this.#nodes
-    const { taker } = claimant
-    const known = taker.awaits === undefined ? -1 : nodes.positionOf(taker.awaits)
-    const best = known >= 0 && this.#mayWait(taker, known, needs) ? known : this.#closestFit(taker, needs)
+    const { consumer } = claimant
+    const known = consumer.awaits === undefined ? -1 : nodes.positionOf(consumer.awaits)
+    const best =
+      known >= 0 && this.#mayWait(consumer, known, needs) ? known : this.#closestFit(consumer, needs)
     if (best < 0) return
     const { id: node } = nodes.nodeAt(best)
-    this.shares.push({ taker: taker.id, node, resources: needs, isAwaited: true })
+    this.shares.push({ consumer: consumer.id, node, resources: needs, isAwaited: true })
     nodes.keep(best)
     claimant.isAwaited = true
   }
 
   /** Returns the position of the node that comes closest to fitting `needs`, or -1 if no node can be held. */
-  #closestFit(taker: Taker, needs: Resources): number {
+  #closestFit(consumer: Consumer, needs: Resources): number {
     const nodes = this.#nodes
     const end = Math.min(nodes.count, HOLD_CHECKS_MAX)
     let best = -1
@@ -219,7 +222,7 @@ export class Allocator {
       const cpu = needs.cpuMillis > 0 ? free.cpuMillis / needs.cpuMillis : 1
       const memory = needs.memoryBytes > 0 ? free.memoryBytes / needs.memoryBytes : 1
       const filled = Math.min(cpu, memory)
-      if (filled <= most || this.#awaited.has(nodes.nodeAt(at).id) || !this.#mayWait(taker, at, needs))
+      if (filled <= most || this.#awaited.has(nodes.nodeAt(at).id) || !this.#mayWait(consumer, at, needs))
         continue
       best = at
       most = filled
@@ -228,8 +231,8 @@ export class Allocator {
     return best
   }
 
-  #mayWait(taker: Taker, at: number, needs: Resources): boolean {
+  #mayWait(consumer: Consumer, at: number, needs: Resources): boolean {
     const { id, freeLater } = this.#nodes.nodeAt(at)
-    return freeLater !== undefined && fits(needs, freeLater) && !taker.refuses?.(id, needs)
+    return freeLater !== undefined && fits(needs, freeLater) && !consumer.refuses?.(id, needs)
   }
 }

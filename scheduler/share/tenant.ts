@@ -31,7 +31,7 @@ export type WaitingPod = Resources & {
 }
 
 /** A consumer of resources within a tenant: a Mesos framework, or the pending pods of the tenant's workloads. */
-export type Taker = {
+export type Consumer = {
   readonly id: string
   readonly tenant: string
   /** The consumer's usage, including the usable part of its outstanding offers. */
@@ -62,7 +62,7 @@ export type Taker = {
  * `isAwaited`.
  */
 export type Share = {
-  readonly taker: string
+  readonly consumer: string
   readonly node: NodeId
   readonly resources: Resources
   /** The index of the pod in the consumer's `waiting` list. Absent for a framework. */
@@ -84,7 +84,7 @@ export type ShareInput = {
     readonly freeLater?: Resources
   }[]
   readonly tenants: readonly Tenant[]
-  readonly takers: readonly Taker[]
+  readonly takers: readonly Consumer[]
   /** Should differ on each call, so that nodes are offered to different consumers in turn. */
   readonly seed: number
 }

@@ -14,13 +14,13 @@ export type Claim = {
   part: number
 }
 
-/** A tree node: either a tenant with its consumers and child tenants, or a single consumer (`taker`) as a leaf. */
+/** A tree node: either a tenant with its consumers and child tenants, or a single consumer (`consumer`) as a leaf. */
 type Branch<Taker> = {
   level: number
   readonly order: number
   readonly weight: number
   readonly counted: Resources
-  readonly taker: Taker | null
+  readonly consumer: Taker | null
   /** The children, as a binary min-heap. */
   readonly parts: Branch<Taker>[]
 }
@@ -52,21 +52,21 @@ export class Turns<Taker extends Claim> {
   constructor(takers: Iterable<Taker>, total: Resources) {
     this.#total = total
     const nothing = { cpuMillis: 0, memoryBytes: 0 }
-    this.#root = { level: 0, order: 0, weight: 1, counted: nothing, taker: null, parts: [] }
+    this.#root = { level: 0, order: 0, weight: 1, counted: nothing, consumer: null, parts: [] }
     const branches = new Map<Group, Branch<Taker>>()
     const branchOf = (group: Group, order: number): Branch<Taker> => {
       const known = branches.get(group)
       if (known) return known
       const { weight, counted, parent } = group
-      const branch: Branch<Taker> = { level: 0, order, weight, counted, taker: null, parts: [] }
+      const branch: Branch<Taker> = { level: 0, order, weight, counted, consumer: null, parts: [] }
       branches.set(group, branch)
       const above = parent ? branchOf(parent, order) : this.#root
       above.parts.push(branch)
       return branch
     }
-    for (const taker of takers) {
-      const { group, order, counted } = taker
-      branchOf(group, order).parts.push({ level: 0, order, weight: 1, counted, taker, parts: [] })
+    for (const consumer of takers) {
+      const { group, order, counted } = consumer
+      branchOf(group, order).parts.push({ level: 0, order, weight: 1, counted, consumer, parts: [] })
     }
     this.#arrange(this.#root, 1)
   }
@@ -74,8 +74,8 @@ export class Turns<Taker extends Claim> {
   /** The consumer whose turn it is, or null if all are done. */
   get next(): Taker | null {
     let branch: Branch<Taker> | undefined = this.#root
-    while (branch && !branch.taker) branch = branch.parts[0]
-    return branch?.taker ?? null
+    while (branch && !branch.consumer) branch = branch.parts[0]
+    return branch?.consumer ?? null
   }
 
   /** Ends the turn of `next`, and reorders the queue. If `isDone`, that consumer is removed. */
@@ -88,7 +88,7 @@ export class Turns<Taker extends Claim> {
   }
 
   #arrange(branch: Branch<Taker>, share: number): void {
-    if (branch.taker) branch.taker.part = share
+    if (branch.consumer) branch.consumer.part = share
     const weights = branch.parts.reduce((sum, { weight }) => sum + weight, 0)
     for (const part of branch.parts) this.#arrange(part, (share * part.weight) / weights)
     for (let at = (branch.parts.length >> 1) - 1; at >= 0; at--) siftDown(branch.parts, at)
@@ -100,7 +100,7 @@ export class Turns<Taker extends Claim> {
    * suffices, because shares only grow, and only at the top of each heap.
    */
   #update(branch: Branch<Taker>, isDone: boolean): boolean {
-    const { parts, taker } = branch
+    const { parts, consumer } = branch
     const first = parts[0]
     if (first) {
       if (!this.#update(first, isDone)) {
@@ -110,6 +110,6 @@ export class Turns<Taker extends Claim> {
       siftDown(parts, 0)
     }
     this.#measure(branch)
-    return taker ? !isDone : parts.length > 0
+    return consumer ? !isDone : parts.length > 0
   }
 }

@@ -5,7 +5,7 @@ import type { Cluster, Token } from '../model/access.ts'
 import { isEnded } from '../model/lifecycle.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import type { Pod, PodId } from '../model/pod.ts'
-import { isWantedSlot } from '../model/slots.ts'
+import { isDesiredSlot } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { emptyTrails, type WritableTrails } from './audit-trail.ts'
 import { ChangeRecorder, type RowChange, Table } from './changes.ts'
@@ -181,7 +181,7 @@ const pruneRevision = (tables: Tables, { workload: name, generation }: Pod): voi
 const pruneEnded = (tables: Tables, ended: Pod): void => {
   const workload = tables.workloads.get(ended.workload)
   if (!workload) return deletePod(tables, ended)
-  const isDesired = workload.spec.kind === 'global' || isWantedSlot(workload, ended.slot)
+  const isDesired = workload.spec.kind === 'global' || isDesiredSlot(workload, ended.slot)
   const keptMax = isDesired ? ENDED_KEPT_PER_SLOT : 1
   const retained = podsOfSlot(tables, ended.workload, ended.slot).filter(pod => isEnded(pod.state))
   for (const pod of retained.slice(0, Math.max(0, retained.length - keptMax))) deletePod(tables, pod)

@@ -78,7 +78,7 @@ const checkMachines = async (
     machines.map(machine => runOn(machine, check, { input: null, signal })),
   )
   const reasons = results.flatMap((result, position) =>
-    result.status === 'fulfilled' ? [] : [`${machines[position]?.node}: ${whyOf(result.reason)}`],
+    result.status === 'fulfilled' ? [] : [`${machines[position]?.node}: ${describeFailure(result.reason)}`],
   )
   if (reasons.length === 0) return
   throw new Failure('E_CONFLICT', {
@@ -88,7 +88,7 @@ const checkMachines = async (
   })
 }
 
-const whyOf = (thrown: unknown): string =>
+const describeFailure = (thrown: unknown): string =>
   thrown instanceof Failure ? (thrown.why ?? thrown.message) : String(thrown)
 
 const namesOf = (machines: readonly Machine[]): string => machines.map(({ node }) => node).join(', ')
@@ -169,7 +169,7 @@ const stopped = (thrown: unknown, { node, shell }: Machine, others: readonly Mac
   const left = namesOf(others)
   return new Failure('E_DEPLOY_FAILED', {
     message: `the upgrade has stopped at ${node}${left === '' ? '' : `; ${left} not touched`}`,
-    why: whyOf(thrown),
+    why: describeFailure(thrown),
     // // This command cannot downgrade the node that it is connected to while that node is down.
     try:
       shell.length === 0

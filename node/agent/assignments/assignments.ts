@@ -1,6 +1,5 @@
 /** Builds the runtime's run request for a container from the pod's record and its workload's template. Pure. */
 import {
-  asksForImagePort,
   type ContainerSpec,
   filledName,
   inNamespace,
@@ -12,6 +11,7 @@ import {
   type PodId,
   type PodNetwork,
   type PodTemplate,
+  requestsImagePort,
 } from '../../../scheduler/index.ts'
 import type { PodSandbox } from '../../runtime/pod-sandbox.ts'
 import type { ContainerKey, ContainerRun, PodKey } from '../../runtime/runtime.ts'
@@ -81,7 +81,7 @@ export const buildRun = (source: RunSource, spec: ContainerSpec): ContainerRun =
  * to start publishes the ports of all, and no `keepContainers`, because a retained container cannot change its ports.
  */
 const usesImagePort = ({ labels, containers, keepContainers }: PodTemplate): boolean =>
-  asksForImagePort(labels) && containers.length === 1 && !keepContainers
+  requestsImagePort(labels) && containers.length === 1 && !keepContainers
 
 /** The pod's environment variables. Retained containers get none, because the next pod could not update them. */
 const podVariables = ({ node, pod, isBatch }: RunSource): Readonly<Record<string, string>> => ({

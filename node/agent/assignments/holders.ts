@@ -19,7 +19,7 @@ export const holdersIn = ({ pods }: Pick<State, 'pods'>): HolderOf => {
 }
 
 /** Whether a terminated pod's containers are retained for the next pod of its slot, or already belong to that pod. */
-export const areContainersKept = (state: State, pod: Pod): boolean => {
+export const retainsContainers = (state: State, pod: Pod): boolean => {
   const workload = state.workloads.get(pod.workload)
   const owner = workload === undefined ? null : reusablePodOf(state, workload, pod.slot)
   return owner !== null && keyIdOf(owner) === keyIdOf(pod)

@@ -11,9 +11,9 @@ import {
   type FileSource,
   type Mount,
   type State,
-  type Trouble,
   volumeKey,
   volumeNameOf,
+  type WaitReason,
 } from '../../../scheduler/index.ts'
 import { Failure, messageOf } from '../../diagnostics/errors.ts'
 import type { MountedFile, RunMount, VolumeOptions } from '../../runtime/pod-sandbox.ts'
@@ -38,7 +38,7 @@ export type ConfigReader = {
  */
 export type Assignment =
   | { readonly type: 'ready'; readonly run: ContainerRun }
-  | { readonly type: 'waits'; readonly reason: string; readonly trouble?: Trouble }
+  | { readonly type: 'waits'; readonly reason: string; readonly trouble?: WaitReason }
 
 export type Sources = {
   readonly state: () => State
@@ -118,7 +118,7 @@ type Opened = { readonly isSecret: boolean; readonly values: ReadonlyMap<string,
 
 class Resolver {
   /** The missing dependencies that block the container's start. */
-  readonly missing: { readonly text: string; readonly trouble?: Trouble }[] = []
+  readonly missing: { readonly text: string; readonly trouble?: WaitReason }[] = []
   readonly source: RunSource
   readonly spec: ContainerSpec
   readonly #sources: Sources

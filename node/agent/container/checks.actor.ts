@@ -7,7 +7,7 @@ import {
   type Health,
   type HealthCheck,
   isSame,
-  type Trouble,
+  type WaitReason,
 } from '../../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior } from '../../actor/actor.ts'
 import type { ContainerKey, ContainerState } from '../../runtime/runtime.ts'
@@ -26,7 +26,7 @@ export type RunHealth = {
   /** A human-readable description of the failing checks. */
   readonly text: string | null
   /** The first failing check, as a structured reason. */
-  readonly trouble?: Trouble | undefined
+  readonly trouble?: WaitReason | undefined
 }
 
 export type ChecksEvent = {
@@ -110,7 +110,7 @@ export const checksActor = (deps: ChecksDeps): Behavior<ChecksMessage> => {
   let hasBeenReady = now.health === 'healthy'
   /** The messages and structured reasons of failing probes, both keyed by probe name. */
   const messages = new Map<string, string>()
-  const failing = new Map<string, Trouble>()
+  const failing = new Map<string, WaitReason>()
   /** The liveness probes that have not passed yet, or whose last verdict was `unhealthy`. */
   const unproven = new Set(now.health === 'healthy' ? [] : liveness.map(({ name }) => name))
   let startupProbe: ActorRef<never> | null = null

@@ -9,7 +9,7 @@ import { blockedPortsOf, CONFLICTS_MIN } from './blocked-ports.ts'
 import type { RunHealth } from './checks.actor.ts'
 import type { ContainerDeps } from './container-message.ts'
 import { type ContainerPhase, type ContainerView, runFactsOf } from './container-view.ts'
-import { formatError, formatRetry, lastRunText, refusedRunOf, troubleOf } from './reasons.ts'
+import { formatError, formatRetry, lastRunText, refusedRunOf, waitReasonOf } from './reasons.ts'
 import { engineDelayMs, exitActionOf, isFinalRefusal, restartDelayMs } from './restart.ts'
 
 export type Transition = Pick<ContainerView, 'phase' | 'reason'> & { readonly retryAfterMs?: number }
@@ -123,7 +123,7 @@ export class ContainerRecord {
     const failure = failureOf(thrown)
     const created = refusedRunOf(failure)
     const why = created?.message ?? formatError(failure)
-    this.trouble = troubleOf(failure)
+    this.trouble = waitReasonOf(failure)
     if (failure.code === 'E_RUNTIME_UNAVAILABLE') return this.retryEngine('waiting', why)
     if (failure.code === 'E_PORT_IN_USE') {
       const isBlocked = ++this.#portConflicts >= CONFLICTS_MIN

@@ -10,7 +10,7 @@ import {
   type PodId,
   type PodReport,
   type PodState,
-  type Trouble,
+  type WaitReason,
 } from '../../../scheduler/index.ts'
 import type { ContainerState } from '../../runtime/runtime.ts'
 
@@ -54,7 +54,7 @@ export type ContainerView = {
   readonly endedAtMs: number | null
   readonly outOfMemory: boolean
   /** The structured reason why the container waits or fails a check. See `ContainerStatus`. */
-  readonly trouble?: Trouble | undefined
+  readonly trouble?: WaitReason | undefined
   /** A client has paused the container. */
   readonly isPaused?: boolean
   /**
@@ -151,7 +151,7 @@ export const statusOf = (view: ContainerView, all: readonly ContainerView[] = [v
   ...(view.restarts > 0 ? { restarts: view.restarts } : {}),
   ...(view.wasProven && view.failures > 0 ? { wasProven: true } : {}),
   ...(view.outOfMemory ? { outOfMemory: true } : {}),
-  ...troubleOf(view),
+  ...waitStatusOf(view),
   ...(view.isPaused && runStateOf(view) === 'running' ? { isPaused: true } : {}),
   ...(view.exposedPorts === undefined ? {} : { exposedPorts: view.exposedPorts }),
 })
@@ -160,7 +160,7 @@ export const statusOf = (view: ContainerView, all: readonly ContainerView[] = [v
  * The structured waiting reason with a truncated message, and `refusedFor`: whether the image or the command made the
  * start fail.
  */
-const troubleOf = ({ trouble }: ContainerView): Pick<ContainerStatus, 'trouble' | 'refusedFor'> => {
+const waitStatusOf = ({ trouble }: ContainerView): Pick<ContainerStatus, 'trouble' | 'refusedFor'> => {
   if (trouble === undefined) return {}
   const isTooLong = 'text' in trouble && trouble.text.length > REASON_LENGTH_MAX
   const reported = isTooLong ? { ...trouble, text: truncate(trouble.text) ?? '' } : trouble

@@ -1,5 +1,5 @@
 /** Formats the status messages that say how a container exited and when it is retried. Pure. */
-import type { Trouble } from '../../../scheduler/index.ts'
+import type { WaitReason } from '../../../scheduler/index.ts'
 import type { Failure } from '../../diagnostics/errors.ts'
 
 /** The conventional meanings of exit codes in shells and init systems. */
@@ -22,9 +22,9 @@ export const formatError = ({ message, why }: Pick<Failure, 'message' | 'why'>):
   why === undefined ? message : `${message.replace(/\.$/, '')}: ${why}`
 
 /** Classifies a failed start as a structured waiting reason. Returns undefined if the container is not at fault. */
-export const troubleOf = (
+export const waitReasonOf = (
   failure: Pick<Failure, 'code' | 'facts' | 'message' | 'why'>,
-): Trouble | undefined => {
+): WaitReason | undefined => {
   const { code, facts } = failure
   const text = formatError(failure)
   if (code === 'E_RUNTIME_UNAVAILABLE' || code === 'E_PORT_IN_USE') return undefined

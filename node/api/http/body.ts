@@ -54,9 +54,9 @@ async function* reserialize(parsed: Promise<unknown>): AsyncGenerator<Uint8Array
 
 /** Returns the parsed JSON, or undefined for an empty body. Throws E_TOO_LARGE, E_INVALID or E_REQUEST_TIMEOUT. */
 export const readJson = async (body: RequestBody, clock: Clock): Promise<unknown> =>
-  parseBody(await readWhole(body, clock))
+  parseBody(await readAll(body, clock))
 
-const readWhole = async (body: RequestBody, clock: Clock): Promise<Uint8Array> => {
+const readAll = async (body: RequestBody, clock: Clock): Promise<Uint8Array> => {
   const timeout = Promise.withResolvers<never>()
   const cancel = clock.after(BODY_TIMEOUT_MS, () => timeout.reject(tooSlow()))
   try {

@@ -13,7 +13,7 @@ import type { Gateway } from '../gateway/gateway.ts'
 import { checkAccess } from '../requests/access.ts'
 import { requireNode } from '../requests/names.ts'
 import { type ApiRequest, authorOf, queryTimeout } from '../requests/request.ts'
-import type { Answer, Params, Route } from '../requests/route.ts'
+import type { Params, Route, RouteResult } from '../requests/route.ts'
 import type { ErrorReplies } from './errors.ts'
 import type { Router } from './router.ts'
 
@@ -36,12 +36,12 @@ export type DispatchDeps = {
 }
 
 /** Never throws: failures become replies. */
-export type Dispatch = (request: ApiRequest) => Promise<Answer>
+export type Dispatch = (request: ApiRequest) => Promise<RouteResult>
 
 export const createDispatch = (deps: DispatchDeps): Dispatch => {
   const { router, errorReply, gateway, peers, node, log, note } = deps
 
-  const handle = async (request: ApiRequest): Promise<Answer> => {
+  const handle = async (request: ApiRequest): Promise<RouteResult> => {
     const match = await router.match(request)
     if (match.type === 'none') throw unknownPath(request)
     if (match.type === 'wrong-method') {
@@ -71,7 +71,7 @@ export const createDispatch = (deps: DispatchDeps): Dispatch => {
     }
   }
 
-  const handleLocally = async (request: ApiRequest, route: Route, params: Params): Promise<Answer> => {
+  const handleLocally = async (request: ApiRequest, route: Route, params: Params): Promise<RouteResult> => {
     const isRead = route.method === 'GET' || route.method === 'HEAD'
     if (router.dialectOf(request).freshness === 'client') {
       const consistency = readConsistency(request, 'local')
@@ -91,7 +91,7 @@ export const createDispatch = (deps: DispatchDeps): Dispatch => {
     request: ApiRequest,
     { handler }: Route,
     params: Params,
-  ): Promise<Answer> => {
+  ): Promise<RouteResult> => {
     const { index } = gateway.state()
     const first = await Promise.try(handler, request, params).catch(asClientError)
     if (!(first instanceof Failure) && first.status !== NOT_MODIFIED) return first

@@ -5,7 +5,7 @@ import type { Log } from '../../diagnostics/log.ts'
 import type { Caller } from '../../peers/caller.ts'
 import type { Impersonate } from '../dialect.ts'
 import { isStream, isTakeover, type Reply } from '../requests/reply.ts'
-import type { Answer } from '../requests/route.ts'
+import type { RouteResult } from '../requests/route.ts'
 import type { ClientConnection } from './client-connection.ts'
 import { clientKeyOf, closeSoon, TAKEOVER_CLOSE_DELAY_MS } from './connections.ts'
 import type { Dispatch } from './dispatch.ts'
@@ -84,7 +84,7 @@ export const createExchanges = (deps: ExchangeDeps): Exchanges => {
     client: ClientConnection,
     policy: ListenerPolicy,
     exchange: InFlight,
-  ): Promise<Answer> => {
+  ): Promise<RouteResult> => {
     const { message, body } = client
     policy.check(message)
     const publicReply = await policy.servePublic(message, body)
@@ -104,7 +104,10 @@ export const createExchanges = (deps: ExchangeDeps): Exchanges => {
    * Converts errors raised before dispatch into replies. These omit the cluster status headers, because the caller may
    * be unauthenticated.
    */
-  const attempt = async (message: IncomingMessage, answer: () => Promise<Answer>): Promise<Answer> => {
+  const attempt = async (
+    message: IncomingMessage,
+    answer: () => Promise<RouteResult>,
+  ): Promise<RouteResult> => {
     try {
       return await answer()
     } catch (thrown) {

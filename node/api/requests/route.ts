@@ -6,9 +6,9 @@ import type { ApiRequest } from './request.ts'
 /** Path parameters, percent-decoded. */
 export type Params = Readonly<Record<string, string>>
 
-export type Answer = Reply | Takeover
+export type RouteResult = Reply | Takeover
 
-export type Handler = (request: ApiRequest, params: Params) => Answer | Promise<Answer>
+export type Handler = (request: ApiRequest, params: Params) => RouteResult | Promise<RouteResult>
 
 export type Method = 'GET' | 'HEAD' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
 

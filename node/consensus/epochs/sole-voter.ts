@@ -12,7 +12,7 @@ import { isOnlyVoter } from '../raft-status.ts'
  * dial and its backoff. The wait must be bounded, because the sole voter must start even if the other members never
  * return.
  */
-export const ASK_MS_MAX = 4_000
+export const QUERY_MS_MAX = 4_000
 /** The retry interval. Queries are lost until the nodes are connected. */
 const RETRY_MS = 100
 
@@ -51,7 +51,7 @@ export class SoleVoterCheck {
     if (!this.isOpen) return
     const nowMs = now.monotonicMs()
     this.#sinceMs ??= nowMs
-    if (nowMs - this.#sinceMs >= ASK_MS_MAX) {
+    if (nowMs - this.#sinceMs >= QUERY_MS_MAX) {
       now.log.warn('the only voter starts, although not all members have answered', {
         silent: [...this.#pending],
       })

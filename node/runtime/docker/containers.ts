@@ -126,7 +126,7 @@ export const isSandbox = ({ Labels }: ContainerInfo): boolean =>
   Labels[LABEL.pod] !== undefined
 
 /** Whether the container is kept: each start reuses it, and it stays until it is explicitly removed. */
-export const isKept = (labels: Labels): boolean => Boolean(labels[LABEL.kept])
+export const isRetained = (labels: Labels): boolean => Boolean(labels[LABEL.kept])
 
 /** False for a container that was created but never started. Such a container has no logs. */
 export const hasRun = ({ State }: ContainerInfo): boolean => State !== 'created'
@@ -165,12 +165,12 @@ const imageFactsOf = (labels: Labels): Pick<ContainerState, 'image'> => {
 
 const ownership = (labels: Labels): Pick<ContainerState, 'ownsNetwork' | 'isKept'> => ({
   ...(labels[LABEL.network] ? {} : { ownsNetwork: true }),
-  ...(isKept(labels) ? { isKept: true } : {}),
+  ...(isRetained(labels) ? { isKept: true } : {}),
 })
 
 /** A kept container has several runs, so its run ID includes the start time. */
 const runIdOf = (labels: Labels, id: string, startedAtMs: number): string =>
-  isKept(labels) ? `${id}-${startedAtMs}` : id
+  isRetained(labels) ? `${id}-${startedAtMs}` : id
 
 /** Returns 0 if the container has never started. */
 export const startedAtMsOf = ({ State }: Pick<ContainerInspectInfo, 'State'>): number =>

@@ -12,7 +12,7 @@ import { failureOf } from '../../diagnostics/errors.ts'
 import { jsonLines } from '../engine/calls.ts'
 import { type Engine, unavailable } from '../engine/client.ts'
 import type { ContainerKey } from '../runtime.ts'
-import { isKept, keyOfLabels, LABEL, ownerFilter } from './containers.ts'
+import { isRetained, keyOfLabels, LABEL, ownerFilter } from './containers.ts'
 
 /**
  * An `oom` event means that the container exceeded its memory limit. It may arrive before or after the `died` event.
@@ -191,7 +191,7 @@ const parseEvent = (event: EngineEvent): WatchEvent | null => {
     type: 'died',
     key,
     id,
-    isKept: isKept(attributes),
+    isKept: isRetained(attributes),
     atMs,
     exitCode: Number.isInteger(exitCode) ? exitCode : null,
   }

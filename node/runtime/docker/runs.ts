@@ -7,7 +7,7 @@ import { inspectContainer } from '../engine/calls.ts'
 import type { Engine } from '../engine/client.ts'
 import { lastOf } from '../logs/text-lines.ts'
 import type { LogLine, Runtime } from '../runtime.ts'
-import { isKept, startedAtMsOf } from './containers.ts'
+import { isRetained, startedAtMsOf } from './containers.ts'
 import { logsFrom } from './output.ts'
 
 const QUERY_DEADLINE_MS = 10_000
@@ -76,7 +76,7 @@ export const fetchCurrentRun = async (
 
 /** The IDs of the container's runs that have logs, oldest first. */
 export const runsOf = async (engine: Engine, { Id, Labels }: ContainerInfo): Promise<readonly string[]> => {
-  if (!isKept(Labels)) return [Id]
+  if (!isRetained(Labels)) return [Id]
   const { startedAtMs, fromMs } = await fetchCurrentRun(engine, Id)
   const current = `${Id}-${startedAtMs}`
   const signal = new AbortController().signal

@@ -9,8 +9,8 @@ import { type Engine, failureOfRefusal, isStatus } from '../engine/client.ts'
 import type { ContainerKey, ContainerState } from '../runtime.ts'
 import {
   exitedState,
-  isKept,
   isLive,
+  isRetained,
   keyOfLabels,
   mayBeOom,
   portsOf,
@@ -76,7 +76,7 @@ export class ContainerStates {
     if (isLive(info) && hasLostSandbox(info, listed)) await this.#deps.teardown.stop(info.Id, 0)
     else if (isLive(info)) return this.running(key, info, listed)
     if (info.State === 'created' && this.#deps.isBeingStarted(key)) return null
-    if (info.State === 'created' && !isKept(info.Labels)) return this.#removeUnstarted(info.Id)
+    if (info.State === 'created' && !isRetained(info.Labels)) return this.#removeUnstarted(info.Id)
     return this.ended(key, info.Id)
   }
 
@@ -87,7 +87,7 @@ export class ContainerStates {
   ): Promise<ContainerState> {
     const isProbed = Object.keys(portsOf(info.Labels)).length > 0
     const canReach = isProbed ? (await this.#deps.abilities()).canReach : () => true
-    const startedAtMs = isKept(info.Labels) ? await this.#startOf(info.Id) : undefined
+    const startedAtMs = isRetained(info.Labels) ? await this.#startOf(info.Id) : undefined
     return runningState(key, info, probeOf(listed, info, canReach), startedAtMs)
   }
 
@@ -128,18 +128,18 @@ export class ContainerStates {
    * Returns the exit status for a `died` event. Returns null if the next run has already begun, which makes the event
    * stale.
    */
-  async endOf({ key, id, isKept, atMs, exitCode }: WatchEvent & { readonly type: 'died' }) {
+  async endOf({ key, id, isKept: isRetained, atMs, exitCode }: WatchEvent & { readonly type: 'died' }) {
     const startedAtMs = this.#startedAtMs.get(id) ?? this.#ended.get(id)?.startedAtMs ?? 0
-    if (isKept && startedAtMs > atMs) return null
+    if (isRetained && startedAtMs > atMs) return null
     // Another client of the engine may have restarted the container.
-    if (isKept) this.forget(id)
+    if (isRetained) this.forget(id)
     // Only the inspect data has the OOM flag. If it is unavailable, the event's exit code is used.
     const state = await this.ended(key, id).catch(() => null)
     if (state === null) {
-      const runtimeId = isKept && startedAtMs > 0 ? `${id}-${startedAtMs}` : id
+      const runtimeId = isRetained && startedAtMs > 0 ? `${id}-${startedAtMs}` : id
       return { runtimeId, exitCode, outOfMemory: false }
     }
-    if (isKept && state.startedAtMs > atMs) return null
+    if (isRetained && state.startedAtMs > atMs) return null
     const { runtimeId, outOfMemory } = state
     return { runtimeId, exitCode: state.exitCode ?? exitCode, outOfMemory }
   }

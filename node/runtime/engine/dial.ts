@@ -25,7 +25,7 @@ export const versionedDial = (dial: Dial): Dial => {
 
   const send = (request: DialRequest): Promise<unknown> =>
     new Promise((done, failed) => {
-      const path = wholePath(request)
+      const path = pathWithQuery(request)
       dial({ ...request, path, isStream: true, statusCodes: EVERY_STATUS }, (error, response) =>
         error ? failed(error) : done(response),
       )
@@ -75,7 +75,7 @@ export const versionedDial = (dial: Dial): Dial => {
  * dockerode appends options after the `?`. If there are none, it drops the path's last character, so this adds a spare
  * one.
  */
-const wholePath = ({ path, options }: DialRequest): string =>
+const pathWithQuery = ({ path, options }: DialRequest): string =>
   path.includes('?') && Object.keys(options ?? {}).length === 0 && !path.endsWith('?') ? `${path}&` : path
 
 /**

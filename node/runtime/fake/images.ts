@@ -14,7 +14,7 @@ export class FakeImages implements Pick<ImageStore, 'removeUnused'> {
   readonly #isUsed: (name: string) => boolean
   /** In LRU order, least recently used first. */
   readonly #names = new Set<string>()
-  makeRoom: ImagePeers['makeRoom'] = async () => false
+  freeSpace: ImagePeers['freeSpace'] = async () => false
   onRemoved: (name: string) => void = () => undefined
 
   /** `isUsed` returns whether a container uses the image, in which case an engine would not remove it. */
@@ -34,7 +34,7 @@ export class FakeImages implements Pick<ImageStore, 'removeUnused'> {
   }
 
   async pull(image: Named): Promise<void> {
-    if (!this.has(image)) await this.makeRoom({ isFull: false })
+    if (!this.has(image)) await this.freeSpace({ isFull: false })
     this.#names.delete(imageOf(image))
     this.#names.add(imageOf(image))
   }

@@ -29,7 +29,7 @@ import { createMonitor } from './monitor.ts'
 import { updateMount } from './mounts.ts'
 import { createOwnNetworks, within } from './network-namespace.ts'
 import { createProcessTrees } from './process-tree.ts'
-import { type FoundProcess, hasKept, lineageOf, readFound } from './record.ts'
+import { type FoundProcess, hasRetained, lineageOf, readFound } from './record.ts'
 import { checkRun, type Host } from './run-plan.ts'
 import { openSession } from './sessions/session.ts'
 import { createSockets } from './sockets/sockets.ts'
@@ -133,7 +133,7 @@ export const createProcessRuntime = (options: ProcessRuntimeOptions): Runtime =>
     async closePod(key) {
       sockets.close(key.pod)
       await networks.close(key)
-      if (!(await hasKept(directory, key))) await directories.close(key)
+      if (!(await hasRetained(directory, key))) await directories.close(key)
     },
     openPods: async () => (await directories.pods()).map(pod => ({ ...owner, pod, podName: pod })),
     async connections({ pod }, ports) {

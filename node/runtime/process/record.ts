@@ -143,7 +143,7 @@ export const readExitCode = async (folder: string): Promise<number | null> => {
 }
 
 /** Whether the pod has kept containers, which the next pod will reuse. */
-export const hasKept = async (directory: string, key: PodKey): Promise<boolean> => {
+export const hasRetained = async (directory: string, key: PodKey): Promise<boolean> => {
   const folder = podFolderOf(directory, key)
   const texts = (await readFolder(folder)).map(name => readText(join(folder, name, RECORD_FILE)))
   return (await Promise.all(texts)).some(text => parseRecord(text)?.isKept === true)

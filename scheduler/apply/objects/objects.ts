@@ -3,7 +3,7 @@
 import type { Config } from '../../model/config.ts'
 import type { ClusterObject, ObjectSpec } from '../../model/object.ts'
 import { objectKey } from '../../model/object-key.ts'
-import { isResting } from '../../model/slots.ts'
+import { isDormant } from '../../model/slots.ts'
 import { isSame } from '../../primitives/canonical.ts'
 import { pastSpecs, workloadsWithKeys } from '../../rules/workloads/config-users.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
@@ -82,7 +82,7 @@ const replaceUsers = (
   if (keys.size === 0) return
   const change = { keys, isNew: before === undefined, updatesInPlace: updatesInPlace === true }
   for (const workload of workloadsWithKeys(tables, name, change))
-    if (workload.spec.kind !== 'batch' && !isResting(workload)) replacePods(tables, workload, step)
+    if (workload.spec.kind !== 'batch' && !isDormant(workload)) replacePods(tables, workload, step)
   // Pods of an earlier version may still be running. Marks them as stale, so that a rollback to their template does not
   // keep them.
   for (const workload of workloadsWithKeys(tables, name, change, pastSpecs))

@@ -4,7 +4,7 @@
  */
 import { isOwner, isReady } from '../../model/lifecycle.ts'
 import type { Pod, PodState } from '../../model/pod.ts'
-import { isResting, isWantedSlot } from '../../model/slots.ts'
+import { isDesiredSlot, isDormant } from '../../model/slots.ts'
 import { podsOfSlot, podsOfWorkload, type Tables } from '../../state/tables.ts'
 import { isOldEntry } from '../protocol.ts'
 
@@ -26,8 +26,8 @@ export const findLost = (
   const workload = tables.workloads.get(name)
   const serves = (one: Pod): boolean =>
     isOwner(one) && isReady(one) && tables.nodes.get(one.node)!.state === 'alive'
-  if (isOldEntry(tables) || workload === undefined || isResting(workload) || !serves(pod)) return undefined
-  if (workload.spec.kind !== 'global' && !isWantedSlot(workload, slot)) return undefined
+  if (isOldEntry(tables) || workload === undefined || isDormant(workload) || !serves(pod)) return undefined
+  if (workload.spec.kind !== 'global' && !isDesiredSlot(workload, slot)) return undefined
   if (podsOfSlot(tables, name, slot).some(other => other !== pod && serves(other))) return undefined
   if (!cache.has(name)) {
     const isLost = (other: Pod): boolean =>

@@ -8,7 +8,7 @@ import type { Resources } from '../../model/container.ts'
 import { canTransition, isEnded, isOwner } from '../../model/lifecycle.ts'
 import type { Node, NodeId } from '../../model/node.ts'
 import type { Pod, PodId } from '../../model/pod.ts'
-import { isWantedSlot } from '../../model/slots.ts'
+import { isDesiredSlot } from '../../model/slots.ts'
 import type { Workload } from '../../model/workload.ts'
 import type { BatchStep } from '../../model/workload-parts/batch.ts'
 import type { DueRun } from '../../model/workload-parts/schedule.ts'
@@ -175,7 +175,7 @@ export class PlanCheck {
     if (current.isAsleep) return this.#stale(`workload ${pod.workload} is asleep`, facts)
     if (current.batch?.end) return this.#stale(`the batch ${pod.workload} has ended`, facts)
     if (pod.generation !== workload?.generation) return this.#stale('another generation is wanted', facts)
-    if (workload.spec.kind !== 'global' && !isWantedSlot(workload, pod.slot))
+    if (workload.spec.kind !== 'global' && !isDesiredSlot(workload, pod.slot))
       return this.#stale('the slot is not wanted', facts)
     if (!node) return refuse('E_INVALID', 'a pod starts on a known node', facts)
     const refusal =

@@ -1,7 +1,7 @@
 /** Stops and deletes individual pods. */
 import { isEnded } from '../../model/lifecycle.ts'
 import type { Pod } from '../../model/pod.ts'
-import { isWantedSlot } from '../../model/slots.ts'
+import { isDesiredSlot } from '../../model/slots.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
 import { deletePod, type Tables, updatePod } from '../../state/tables.ts'
 import { modifiedMeta } from '../meta.ts'
@@ -42,7 +42,7 @@ export const removePod = (tables: Tables, command: Remove, step: ApplyContext): 
       `${name} would run again what this pod has done: remove the whole batch`,
       facts,
     )
-  if (scalesDown && workload && isWantedSlot(workload, pod.slot)) {
+  if (scalesDown && workload && isDesiredSlot(workload, pod.slot)) {
     const smaller = excludeSlot(workload, pod.slot)
     tables.workloads.set(pod.workload, { ...smaller, ...modifiedMeta(tables, workload, step) })
   }

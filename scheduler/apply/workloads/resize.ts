@@ -4,7 +4,7 @@
  */
 import { isOwner, isReady } from '../../model/lifecycle.ts'
 import type { Pod } from '../../model/pod.ts'
-import { wantedSlots } from '../../model/slots.ts'
+import { desiredSlots } from '../../model/slots.ts'
 import type { Workload } from '../../model/workload.ts'
 import { attributeOf } from '../../rules/nodes/match.ts'
 import { podsOfSlot, type Tables } from '../../state/tables.ts'
@@ -23,7 +23,7 @@ export const resize = (tables: Tables, workload: Workload, count: number): Workl
 /** Returns the workload without this slot. The count decreases by one, and the other slots keep their numbers. */
 export const excludeSlot = (workload: Workload, slot: number): Workload => {
   const { excludedSlots: _former, ...rest } = workload
-  const excludedSlots = gapsIn(wantedSlots(workload).filter(other => other !== slot))
+  const excludedSlots = gapsIn(desiredSlots(workload).filter(other => other !== slot))
   const spec = { ...workload.spec, count: workload.spec.count - 1 }
   return { ...rest, spec, ...(excludedSlots.length > 0 ? { excludedSlots } : {}) }
 }
@@ -39,7 +39,7 @@ const gapsIn = (slots: readonly number[]): readonly number[] => {
 type SlotPod = { readonly slot: number; readonly pod: Pod | undefined }
 
 const chooseSlots = (tables: Tables, workload: Workload, count: number): readonly number[] => {
-  const slots = wantedSlots(workload)
+  const slots = desiredSlots(workload)
   const { kind, place, ordered } = workload.spec
   if (kind !== 'service' || ordered || place.strategy !== 'spread' || isOldEntry(tables))
     return slots.slice(0, count)

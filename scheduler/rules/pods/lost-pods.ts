@@ -14,7 +14,8 @@ import { mayRunOn, mustRunOnce } from './stopped-node.ts'
 /** Returns why the pod should be marked as lost, or null if it should not. */
 export const lossReason = (state: State, pod: Pod): string | null => {
   const node = state.nodes.get(pod.node)!
-  if (node.state === 'alive') return isStranded(pod, node) && !mustStay(state, pod) ? whyStranded(node) : null
+  if (node.state === 'alive')
+    return isStranded(pod, node) && !mustStay(state, pod) ? strandedReason(node) : null
   if (waitsForNode(state, pod) || waitsForSilence(state, pod)) return null
   if (pod.lease === undefined && mayRunOn(state, pod)) return null
   return `node ${node.name} ${node.state === 'left' ? 'has left' : 'is dead'}`
@@ -27,7 +28,7 @@ export const lossReason = (state: State, pod: Pod): string | null => {
 const mustStay = (state: State, pod: Pod): boolean =>
   pod.volumes !== undefined || pod.resumes !== undefined || pod.lease !== undefined || mustRunOnce(state, pod)
 
-const whyStranded = ({ name, diskProblem }: Node): string =>
+const strandedReason = ({ name, diskProblem }: Node): string =>
   `node ${name} could not start it: ${diskMessage(diskProblem!)}`
 
 /** Whether the node can have pods that should be marked as lost. */

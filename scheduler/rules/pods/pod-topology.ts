@@ -6,7 +6,7 @@ import { isEnded, isOwner } from '../../model/lifecycle.ts'
 import type { Node, NodeId } from '../../model/node.ts'
 import type { PodAffinity } from '../../model/placement.ts'
 import type { Pod } from '../../model/pod.ts'
-import { isResting } from '../../model/slots.ts'
+import { isDormant } from '../../model/slots.ts'
 import type { Workload, WorkloadSpec } from '../../model/workload.ts'
 import type { State } from '../../state/state.ts'
 import { podsOfSlot, podsOfWorkload } from '../../state/tables.ts'
@@ -54,7 +54,7 @@ export class PodTopology {
   /** Whether the workload should have pods now. */
   isWanted(workload: string): boolean {
     const row = this.#state.workloads.get(workload)
-    return row !== undefined && !isResting(row) && (row.spec.kind === 'global' || row.spec.count > 0)
+    return row !== undefined && !isDormant(row) && (row.spec.kind === 'global' || row.spec.count > 0)
   }
 
   /** Returns the cached counts for an affinity term. `owner` is the workload that declares the affinity. */

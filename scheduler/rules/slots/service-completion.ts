@@ -3,7 +3,7 @@
  * `kubectl delete pod`).
  */
 import { isEnded } from '../../model/lifecycle.ts'
-import { isWantedSlot } from '../../model/slots.ts'
+import { isDesiredSlot } from '../../model/slots.ts'
 import type { Workload } from '../../model/workload.ts'
 import type { State } from '../../state/state.ts'
 import { podsOfWorkload } from '../../state/tables.ts'
@@ -21,7 +21,7 @@ export const endOfKeptMs = (state: State, workload: Workload): number | null => 
   // Pods of an earlier workload with this name may still be stopping.
   const pods = podsOfWorkload(state, spec.name).filter(pod => pod.createdIndex > createdIndex)
   if (pods.length === 0 || pods.some(pod => !isEnded(pod.state))) return null
-  const bySlot = [...groupBySlot(pods)].filter(([slot]) => isWantedSlot(workload, slot))
+  const bySlot = [...groupBySlot(pods)].filter(([slot]) => isDesiredSlot(workload, slot))
   const isOver = bySlot.every(([slot, own]) => {
     const view = viewSlot(state, workload, { slot, pin: null, pods: own })
     return nextStartOf(state, view.version, view, 0).type === 'done'

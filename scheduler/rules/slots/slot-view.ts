@@ -39,7 +39,7 @@ export type SlotView = {
 }
 
 /** Whether the slot should run the workload's current template, not an older one. */
-export const isPresent = ({ version }: SlotView, { generation }: Workload): boolean =>
+export const isCurrent = ({ version }: SlotView, { generation }: Workload): boolean =>
   version.generation === generation
 
 /** Picks the oldest ready pod, or else the oldest pod. Null if the list is empty. */

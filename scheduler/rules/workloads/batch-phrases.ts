@@ -17,7 +17,7 @@ export const spanOf = (ms: number): string => {
 }
 
 /** The reason that is given for stopping the pods of a finished batch, and for starting no others. */
-export const whyOver = ({ as, reason }: BatchEnd): string =>
+export const describeEnd = ({ as, reason }: BatchEnd): string =>
   reason === undefined ? `the batch has ${as}` : `the batch has ended: ${reason}`
 
 /** Formats a summary such as `job has succeeded after 62 s: 4 of 4 pods`. Null if the batch has not finished. */
@@ -43,7 +43,7 @@ export const batchPhrase = (
 /**
  * Returns why the leader removed a workload automatically. Empty if a client removed it, or if its owner has expired.
  */
-export const whyRemoved = ({ spec, batch, owner }: Workload, command: Command): string => {
+export const removalReason = ({ spec, batch, owner }: Workload, command: Command): string => {
   if (command.type !== 'plan/Apply') return ''
   const expired = command.plan.changes.flatMap(change =>
     change.type === 'batch' && change.step.type === 'expire' ? [change.workload] : [],

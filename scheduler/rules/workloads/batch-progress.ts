@@ -4,7 +4,7 @@
  */
 import { isEnded } from '../../model/lifecycle.ts'
 import type { Pod } from '../../model/pod.ts'
-import { wantedSlots } from '../../model/slots.ts'
+import { desiredSlots } from '../../model/slots.ts'
 import type { Workload } from '../../model/workload.ts'
 import type { State } from '../../state/state.ts'
 import { ENDED_KEPT_PER_SLOT, podsOfWorkload } from '../../state/tables.ts'
@@ -59,7 +59,7 @@ export const progressOf = (state: State, workload: Workload): BatchProgress => {
   let succeededCount = 0
   const failed: FailedSlot[] = []
   let live: Pod | null = null
-  for (const slot of wantedSlots(workload)) {
+  for (const slot of desiredSlots(workload)) {
     const pods = bySlot.get(slot) ?? []
     const running = pods.find(pod => !isEnded(pod.state))
     const result = resultOfSlot(workload, pods)

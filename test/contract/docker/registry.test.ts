@@ -254,7 +254,7 @@ story('without its registry an image comes from another node, and is the same', 
       if (next === undefined) return null
       return next === 'busy' ? next : { ...held, archive: archive(next === 'whole') }
     },
-    makeRoom: async () => false,
+    freeSpace: async () => false,
     variantsOf: () => null,
     measureDisk: async () => null,
     isBuilt: () => false,
@@ -294,7 +294,7 @@ story('an image that was built on another node comes with its name', async world
   engine.docker('rmi', 'built:1')
   runtime.images?.connect({
     copyOf: async () => ({ ...held, archive: archive() }),
-    makeRoom: async () => false,
+    freeSpace: async () => false,
     variantsOf: () => null,
     measureDisk: async () => null,
     isBuilt: () => false,

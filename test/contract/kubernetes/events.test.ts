@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { logEventsOf } from '../../../node/dialects/kubernetes/kinds/events/log-events.ts'
-import type { ContainerStatus, Trouble, Version, WorkloadSpec } from '../../../scheduler/index.ts'
+import type { ContainerStatus, Version, WaitReason, WorkloadSpec } from '../../../scheduler/index.ts'
 import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { ask, type Endpoint } from '../../harness/api/client.ts'
 import { AT_MS, spec } from '../../harness/api/world.ts'
@@ -109,7 +109,7 @@ events('a pod that cannot start, or fails its checks, tells why', async () => {
   world.apply(spec('web'))
   world.settle()
   const [id] = [...world.log.state.pods.keys()]
-  const report = (trouble: Trouble | null, changes: Partial<ContainerStatus> = {}, failures = 0) => {
+  const report = (trouble: WaitReason | null, changes: Partial<ContainerStatus> = {}, failures = 0) => {
     const container = status({ ...changes, ...(trouble === null ? {} : { trouble }) })
     world.report({ id: id!, state: 'running', containers: [container], ...(failures ? { failures } : {}) })
   }

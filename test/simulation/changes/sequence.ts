@@ -3,11 +3,11 @@
  * that die and return. In the end everything must be as it was asked for last.
  */
 import {
+  desiredSlots,
   isReady,
   podsOfWorkload,
   type State,
   type WorkloadSpec,
-  wantedSlots,
 } from '../../../scheduler/index.ts'
 import { type Prng, prng } from '../../harness/prng.ts'
 import { CRASHING_IMAGE } from '../behaviors.ts'
@@ -34,7 +34,7 @@ const budget: Check = fail => ({
       const pod = change.type === 'stop' ? state.pods.get(change.pod) : undefined
       if (pod === undefined || pod.desired !== 'stopped' || !isReady(pod)) continue
       const workload = state.workloads.get(pod.workload)
-      if (workload === undefined || workload.stopped || !wantedSlots(workload).includes(pod.slot)) continue
+      if (workload === undefined || workload.stopped || !desiredSlots(workload).includes(pod.slot)) continue
       const missing = missingSlots(state, pod.workload)
       const { maxUnavailable = 1 } = workload.spec
       if (missing.includes(pod.slot) && missing.length > maxUnavailable)
@@ -48,7 +48,7 @@ const missingSlots = (state: State, name: string): readonly number[] => {
     pod => isReady(pod) && pod.desired === 'running' && state.nodes.get(pod.node)?.state === 'alive',
   )
   const slots = new Set(serving.map(({ slot }) => slot))
-  return wantedSlots(state.workloads.get(name)!).filter(slot => !slots.has(slot))
+  return desiredSlots(state.workloads.get(name)!).filter(slot => !slots.has(slot))
 }
 
 const specOf = (dice: Prng, image: string, count: number): WorkloadSpec => ({

@@ -230,7 +230,7 @@ export class Machine {
     const state = () => consensus.state()
     const self = this.id as NodeId
     const room = createImageGc({ self, images, directory: '', state, clock: this.clock, log, measure })
-    images.makeRoom = room.makeRoom
+    images.freeSpace = room.freeSpace
     return room.stop
   }
 

@@ -8,7 +8,7 @@ import type { Runtime } from '../../../node/runtime/runtime.ts'
 import type { Transport } from '../../../node/transport/transport.ts'
 import { copiesFrom } from '../../../node/volumes/copies.ts'
 import { startVolumeMover } from '../../../node/volumes/mover.ts'
-import { createAnswerVolume } from '../../../node/volumes/responder.ts'
+import { createVolumeHandler } from '../../../node/volumes/responder.ts'
 import type { NodeId } from '../../../scheduler/index.ts'
 
 export type VolumeDisk = { copies: string }
@@ -35,7 +35,7 @@ export const serveVolumes = (
     await new Promise<void>(done => void clock.after(WRITE_MS, done))
     disk.copies = text
   })
-  const answer = createAnswerVolume({
+  const answer = createVolumeHandler({
     ...parts,
     store,
     copies,

@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { ASK_MS_MAX } from '../../../node/consensus/epochs/sole-voter.ts'
+import { QUERY_MS_MAX } from '../../../node/consensus/epochs/sole-voter.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { Outcome } from '../../../scheduler/index.ts'
 import { createCluster, hasCaughtUp, type TestNode, tokenCommand, type World } from './world.ts'
@@ -227,7 +227,7 @@ test('a sole voter becomes leader once the other members report no newer epoch',
 test('a sole voter leads after a timeout if the other members are gone', async () => {
   const world = await stoppedPair()
   const a = await world.start('a')
-  await world.pass(ASK_MS_MAX - 100)
+  await world.pass(QUERY_MS_MAX - 100)
   assert.equal(a.leadership, [], 'a still waits for a response from b')
   await world.until('a is leader', () => a.leadership.at(-1) === true, 1_500)
   await world.settle(write(a, 'after'))

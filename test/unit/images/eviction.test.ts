@@ -92,8 +92,8 @@ const createDisk = (freeBytes: number, totalBytes: number, { areCopies = false }
 
 test('eviction order: unused builds, the build cache, older versions, and the rollback target last', async () => {
   for (const areCopies of [false, true]) {
-    const { makeRoom, steps } = createDisk(0, 100_000 * MEGABYTE, { areCopies })
-    assert.ok(await makeRoom({ isFull: false }))
+    const { freeSpace, steps } = createDisk(0, 100_000 * MEGABYTE, { areCopies })
+    assert.ok(await freeSpace({ isFull: false }))
     assert.equal(steps, [1, 6, 'stale cache', 'cache', 2, 4, 3])
   }
 })
@@ -107,15 +107,15 @@ test('eviction stops as soon as there is enough space', async () => {
     [160, 1_000, { isFull: true, imageBytes: 0 }, [1, 6, 'stale cache', 'cache', 2, 4]],
     [50_000, 100_000, { isFull: true, imageBytes: 0 }, []],
   ] as const) {
-    const { makeRoom, steps } = createDisk(freeMegabytes * MEGABYTE, totalMegabytes * MEGABYTE)
-    await makeRoom(need)
+    const { freeSpace, steps } = createDisk(freeMegabytes * MEGABYTE, totalMegabytes * MEGABYTE)
+    await freeSpace(need)
     assert.equal(steps, expected, JSON.stringify([freeMegabytes, need]))
   }
 })
 
 test('a keeper does not replicate an evicted build again, and a lost image does not delay other copies', async () => {
   const room = createDisk(110 * MEGABYTE, 1_000 * MEGABYTE)
-  await room.makeRoom({ isFull: false })
+  await room.freeSpace({ isFull: false })
   const clock = virtualClock(0)
   const requested: string[] = []
   const copyHere = async (_name: string, id: string): Promise<boolean> =>

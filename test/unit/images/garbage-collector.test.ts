@@ -18,7 +18,7 @@ test('unused images are removed when less than 15 % or 10 GB of the disk is free
   world.log.commit({ type: 'workload/Stop', atMs: 0, name: 'old' })
   const space = { freeBytes: 16 * GIGABYTE, totalBytes: 100 * GIGABYTE, freeFiles: 1, totalFiles: 0 }
   const offered: string[][] = []
-  const { makeRoom, stop } = createImageGc({
+  const { freeSpace, stop } = createImageGc({
     self: 'peer-ash' as NodeId,
     images: {
       async removeUnused({ isWanted, isEnough }) {
@@ -36,9 +36,9 @@ test('unused images are removed when less than 15 % or 10 GB of the disk is free
     log: silentLog,
     measure: async () => space,
   })
-  assert.is(await makeRoom({ isFull: false }), false)
+  assert.is(await freeSpace({ isFull: false }), false)
   space.freeBytes = 9 * GIGABYTE
-  assert.is(await makeRoom({ isFull: false }), true)
+  assert.is(await freeSpace({ isFull: false }), true)
   assert.equal(offered, [['old:1', 'gone:1']], 'the image of a workload that is not stopped is retained')
   stop()
 })

@@ -28,8 +28,8 @@ const surveyors = (
     transport.onCall(
       'api',
       createResponder({
-        answerImage: () => assert.unreachable() as never,
-        answerVolume: () => assert.unreachable() as never,
+        handleImage: () => assert.unreachable() as never,
+        handleVolume: () => assert.unreachable() as never,
         peers,
         answer: () => assert.unreachable() as never,
         localLogs: () => assert.unreachable() as never,

@@ -3,13 +3,13 @@ import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
+  desiredSlots,
   isOutdated,
   isReady,
   type Plan,
   type Pod,
   slotKey,
   type Workload,
-  wantedSlots,
 } from '../../../scheduler/index.ts'
 import { desiredNodes } from '../../../scheduler/reconcile/desired.ts'
 import { actions, NAMES, startCluster } from './arbitrary.ts'
@@ -51,7 +51,7 @@ const checkWorkload = (world: World, workload: Workload): void => {
     assert.ok(live.every(pod => wanted.some(node => node.id === pod.node)))
     return
   }
-  const wanted = workload.stopped ? [] : wantedSlots(workload)
+  const wanted = workload.stopped ? [] : desiredSlots(workload)
   assert.is(wanted.length, workload.stopped ? 0 : spec.count)
   for (const slot of wanted) {
     const isAccounted =

@@ -9,12 +9,12 @@ import type { Clock } from '../../../node/async/clock.ts'
 import type { Consensus } from '../../../node/consensus/consensus.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
-import type { AnswerVolume } from '../../../node/peers/answer-volume.ts'
 import type { PeerApi } from '../../../node/peers/peer-api.ts'
+import type { VolumeHandler } from '../../../node/peers/volume-handler.ts'
 import { createVolumeStore } from '../../../node/runtime/process/volumes.ts'
 import { openCopies } from '../../../node/volumes/copies.ts'
 import { startVolumeMover } from '../../../node/volumes/mover.ts'
-import { createAnswerVolume } from '../../../node/volumes/responder.ts'
+import { createVolumeHandler } from '../../../node/volumes/responder.ts'
 import type { Command, NodeId, ObjectSpec, State } from '../../../scheduler/index.ts'
 import { objectTable } from '../../harness/objects.ts'
 import { until } from '../../harness/run-command.ts'
@@ -26,7 +26,7 @@ const WITHIN_MS = 20_000
 class Nodes {
   readonly directory = mkdtempSync(join(tmpdir(), 'tutti-mover-'))
   readonly #objects = objectTable()
-  readonly #responders = new Map<string, AnswerVolume>()
+  readonly #responders = new Map<string, VolumeHandler>()
   readonly #timers = new Set<() => void>()
   readonly #stops: (() => void)[] = []
   #nowMs = 0
@@ -79,7 +79,7 @@ class Nodes {
     const store = createVolumeStore(directory)
     const copies = await openCopies(directory)
     const { consensus } = this
-    const answer = createAnswerVolume({
+    const answer = createVolumeHandler({
       self,
       store,
       copies,
@@ -197,7 +197,7 @@ test('a node neither sends nor removes a volume for a peer that the state does n
 }) => {
   nodes.put({ node: ASH })
   const { signal } = new AbortController()
-  const answer = createAnswerVolume({
+  const answer = createVolumeHandler({
     self: ASH,
     store: createVolumeStore(join(nodes.directory, ASH)),
     copies: await openCopies(join(nodes.directory, ASH)),

@@ -3,7 +3,7 @@ import { protocolOf, type State } from '../../../../scheduler/index.ts'
 import type { Clock } from '../../../async/clock.ts'
 import { messageOf } from '../../../diagnostics/errors.ts'
 import { diskProblemOf } from '../../../membership/metadata/disk-latency.ts'
-import { PEERS_ASKED_MAX, within } from '../../../peers/connectivity.ts'
+import { PEERS_QUERIED_MAX, within } from '../../../peers/connectivity.ts'
 import type { ConnectivityReport } from '../../../peers/connectivity-message.ts'
 import type { Peer } from '../../../peers/peer.ts'
 import type { PeerApi } from '../../../peers/peer-api.ts'
@@ -41,7 +41,7 @@ export const collectFindings = async (deps: FindingsDeps, view: ViewInput, call:
   const members = [...state.nodes.values()].filter(node => node.state !== 'left')
   const living = members.filter(node => node.state === 'alive')
   const others = living.filter(node => node.id !== self.id && node.stopped === undefined)
-  const peers = others.filter(node => !missing.has(node.id)).slice(0, PEERS_ASKED_MAX)
+  const peers = others.filter(node => !missing.has(node.id)).slice(0, PEERS_QUERIED_MAX)
   const hosts = [own, ...peers].flatMap(node => node?.address ?? [])
   const [
     freeDisk,
@@ -66,7 +66,7 @@ export const collectFindings = async (deps: FindingsDeps, view: ViewInput, call:
       ...(own?.apiAddress == null ? [] : [{ what: 'the API', address: own.apiAddress }]),
     ]),
     // Just after a join, no persistent connection may be open yet. The call then opens one.
-    fetchSkews(deps, peers.length > 0 ? peers : others.slice(0, PEERS_ASKED_MAX), signal),
+    fetchSkews(deps, peers.length > 0 ? peers : others.slice(0, PEERS_QUERIED_MAX), signal),
     compareReplicas(deps, state, peers, signal),
     fetchViews(deps, peers, signal),
     findLowDisks(deps, call, own === undefined ? peers : [own, ...peers]),

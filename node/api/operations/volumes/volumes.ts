@@ -87,7 +87,7 @@ export const volumeOperations = (deps: OperationDeps) => {
     const peer: Peer = { id: node.id, name: node.name }
     const responses =
       node.id === self.id
-        ? (deps.answerVolume?.(call, node.id, signal) ?? [])
+        ? (deps.handleVolume?.(call, node.id, signal) ?? [])
         : peers.volume(peer, query, signal)
     for await (const response of responses) return response
     return undefined

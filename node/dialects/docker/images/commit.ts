@@ -6,7 +6,7 @@ import { CLUSTER_OPERATOR } from '../../../api/operations/operation.ts'
 import { checkCaller } from '../../../api/requests/access.ts'
 import { json } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import type { Answer } from '../../../api/requests/route.ts'
+import type { RouteResult } from '../../../api/requests/route.ts'
 import { engineIdOf, replyOf } from '../engine/proxy.ts'
 import { findContainer } from '../model/find.ts'
 import type { DockerDeps } from '../protocol/deps.ts'
@@ -14,7 +14,7 @@ import { serveOn } from '../protocol/forward.ts'
 import { checkReference } from './find.ts'
 import { saveNames } from './finish.ts'
 
-export const commitContainer = async (deps: DockerDeps, request: ApiRequest): Promise<Answer> => {
+export const commitContainer = async (deps: DockerDeps, request: ApiRequest): Promise<RouteResult> => {
   const { container: text = '', repo = '', tag = '' } = request.query
   const name = tag === '' ? repo : `${repo}:${tag}`
   if (repo !== '') {

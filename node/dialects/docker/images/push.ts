@@ -2,7 +2,7 @@
 
 import { localEngine, queryOf } from '../../../api/operations/images/engines.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import type { Answer } from '../../../api/requests/route.ts'
+import type { RouteResult } from '../../../api/requests/route.ts'
 import { familiarName } from '../../../images/names.ts'
 import { repositoryOf } from '../../../runtime/images/name.ts'
 import { callEngine } from '../engine/proxy.ts'
@@ -19,7 +19,11 @@ import { allImages } from './list.ts'
 const TAG = /:[^:/]+$/
 
 /** The `tag` parameter overrides the tag in the name. */
-export const pushImage = async (deps: DockerDeps, request: ApiRequest, name: string): Promise<Answer> => {
+export const pushImage = async (
+  deps: DockerDeps,
+  request: ApiRequest,
+  name: string,
+): Promise<RouteResult> => {
   checkReference(name)
   const { tag = '' } = request.query
   const own = TAG.exec(name)?.[0]
@@ -50,7 +54,7 @@ export const pushImage = async (deps: DockerDeps, request: ApiRequest, name: str
  * Reports a missing image inside a 200 response, as Docker does. The body is chunked, because docker-py streams lines
  * only from responses without a length.
  */
-const missing = (name: string): Answer => ({
+const missing = (name: string): RouteResult => ({
   status: 200,
   headers: { 'content-type': 'application/json' },
   body: linesOfMissing(name),

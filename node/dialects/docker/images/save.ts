@@ -4,7 +4,7 @@ import { localEngine, queryOf } from '../../../api/operations/images/engines.ts'
 import { CLUSTER_OPERATOR } from '../../../api/operations/operation.ts'
 import { checkCaller } from '../../../api/requests/access.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import type { Answer } from '../../../api/requests/route.ts'
+import type { RouteResult } from '../../../api/requests/route.ts'
 import { callEngine, replyOf } from '../engine/proxy.ts'
 import { anyEngineNode } from '../engine/query.ts'
 import type { Act, DockerDeps } from '../protocol/deps.ts'
@@ -33,7 +33,7 @@ export const saveImages: Act<[names: readonly string[]]> = async (deps, request,
 /** Engines report the loaded names only in this message. */
 const LOADED = /^Loaded image: (\S+)/
 
-export const loadImages = (deps: DockerDeps, request: ApiRequest): Promise<Answer> =>
+export const loadImages = (deps: DockerDeps, request: ApiRequest): Promise<RouteResult> =>
   serveOn(deps, request, anyEngineNode(deps, 'docker load'), async () => {
     const path = `/images/load${queryOf(request.parameters)}`
     const reply = await callEngine(localEngine(deps, 'docker load'), request, { path, hasBody: true })

@@ -3,7 +3,7 @@ import type { NodeId } from '../../../../scheduler/index.ts'
 import { forPeer } from '../../../api/operations/images/engines.ts'
 import { nameOfNode } from '../../../api/requests/names.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import type { Answer } from '../../../api/requests/route.ts'
+import type { RouteResult } from '../../../api/requests/route.ts'
 import { conflict, Failure } from '../../../diagnostics/errors.ts'
 import type { DockerDeps } from './deps.ts'
 
@@ -14,8 +14,8 @@ export const serveOn = async (
   { node: self, gateway, peers }: DockerDeps,
   request: ApiRequest,
   node: NodeId,
-  here: () => Answer | Promise<Answer>,
-): Promise<Answer> => {
+  here: () => RouteResult | Promise<RouteResult>,
+): Promise<RouteResult> => {
   if (node === self.id) return here()
   const state = gateway.state()
   // Never forward twice. The sender's state briefly differs from this node's.

@@ -8,7 +8,7 @@ import { SESSION_ACCESS } from '../../../api/operations/sessions.ts'
 import { isOwn } from '../../../api/requests/access.ts'
 import { empty, json } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import type { Answer, Handler, Method, Route } from '../../../api/requests/route.ts'
+import type { Handler, Method, Route, RouteResult } from '../../../api/requests/route.ts'
 import { conflict, notFound } from '../../../diagnostics/errors.ts'
 import { findContainer } from '../model/find.ts'
 import { stateOf } from '../model/state.ts'
@@ -17,7 +17,7 @@ import { streamTypeFor } from '../protocol/hijack.ts'
 import { countOf } from '../protocol/parameters.ts'
 import { createExecTable, type ExecEntry, runExec } from './exec-table.ts'
 
-type ExecHandler = (entry: ExecEntry, request: ApiRequest) => Answer | Promise<Answer>
+type ExecHandler = (entry: ExecEntry, request: ApiRequest) => RouteResult | Promise<RouteResult>
 
 export const execRoutes = (deps: DockerDeps): readonly Route[] => {
   const { gateway, node, peers, randomId } = deps

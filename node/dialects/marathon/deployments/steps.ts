@@ -2,6 +2,7 @@
 
 import {
   type DeploymentAction,
+  desiredSlots,
   isEnded,
   isReady,
   type ObjectRow,
@@ -10,7 +11,6 @@ import {
   type State,
   type UntimedCommand,
   type Workload,
-  wantedSlots,
 } from '../../../../scheduler/index.ts'
 
 /** Returns the commands to apply as one transaction. Empty while the current step waits for pods. */
@@ -51,7 +51,7 @@ const isFinished = (state: State, { workload: name }: DeploymentAction): boolean
   if (ready.length !== active.length) return false
   return spec.kind === 'global'
     ? pending.length === 0 && (ready.length > 0 || stopped)
-    : ready.length === wantedSlots(workload).length
+    : ready.length === desiredSlots(workload).length
 }
 
 const isCurrent = ({ generation, resumed = [] }: Workload, of: number): boolean =>

@@ -3,7 +3,7 @@
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import type { Answer } from '../../../api/requests/route.ts'
+import type { RouteResult } from '../../../api/requests/route.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { withBody } from '../messages/body.ts'
 import { contentTypeOf, readMessage, requireCallBody, writeMessage } from '../messages/messages.ts'
@@ -25,7 +25,7 @@ const UNSUPPORTED: Readonly<Record<string, { readonly why: string; readonly try:
 
 const DONE = { status: 200, headers: {}, body: '' } as const
 
-export type Calls = (request: ApiRequest, body: Uint8Array) => Promise<Answer>
+export type Calls = (request: ApiRequest, body: Uint8Array) => Promise<RouteResult>
 
 export const createCalls = (
   deps: DialectDeps,
@@ -41,7 +41,7 @@ export const createCalls = (
     const action = actions[type]
     const replayable = withBody(request, body)
     if (action !== undefined) {
-      const act = (): Promise<Answer> => action(request, requireCallBody(call)).then(() => DONE)
+      const act = (): Promise<RouteResult> => action(request, requireCallBody(call)).then(() => DONE)
       // TEARDOWN runs on the leader, which holds the history of completed frameworks.
       return type === 'TEARDOWN' ? onLeader(replayable, act) : act()
     }

@@ -4,7 +4,7 @@
 
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import type { Answer } from '../../../api/requests/route.ts'
+import type { RouteResult } from '../../../api/requests/route.ts'
 import { hasCode } from '../../../diagnostics/errors.ts'
 import { leaderRow } from '../views/master.ts'
 
@@ -12,7 +12,10 @@ import { leaderRow } from '../views/master.ts'
  * Forwards a request to the leader. Runs `handle` locally if this node is the leader, the request was already
  * forwarded, or no leader is reachable.
  */
-export type OnLeader = (request: ApiRequest, handle: () => Answer | Promise<Answer>) => Promise<Answer>
+export type OnLeader = (
+  request: ApiRequest,
+  handle: () => RouteResult | Promise<RouteResult>,
+) => Promise<RouteResult>
 
 export const createOnLeader =
   (deps: Pick<DialectDeps, 'gateway' | 'node' | 'peers'>): OnLeader =>

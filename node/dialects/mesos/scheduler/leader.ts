@@ -2,7 +2,7 @@
 
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import type { Answer } from '../../../api/requests/route.ts'
+import type { RouteResult } from '../../../api/requests/route.ts'
 import { pause, withDeadline } from '../../../async/stream.ts'
 import { Failure, failureOf } from '../../../diagnostics/errors.ts'
 import { readBody, withBody } from '../messages/body.ts'
@@ -41,8 +41,8 @@ async function* relayEvents<T>(events: AsyncIterable<T>, { clock, log }: Dialect
  */
 export const byLeader = (
   deps: DialectDeps,
-  act: (request: ApiRequest, body: Uint8Array) => Promise<Answer>,
-): ((request: ApiRequest) => Promise<Answer>) => {
+  act: (request: ApiRequest, body: Uint8Array) => Promise<RouteResult>,
+): ((request: ApiRequest) => Promise<RouteResult>) => {
   const { offers: book, peers, clock, node } = deps
 
   /** Waits for a leader and returns its node, or null if this node is the leader. Throws E_NO_LEADER at `untilMs`. */
@@ -56,7 +56,7 @@ export const byLeader = (
     throw new Failure('E_NO_LEADER', { message: 'the cluster has no leader now', try: 'again in a moment' })
   }
 
-  const attempt = async (request: ApiRequest, body: Uint8Array, untilMs: number): Promise<Answer> => {
+  const attempt = async (request: ApiRequest, body: Uint8Array, untilMs: number): Promise<RouteResult> => {
     const leader = await awaitLeader(request, untilMs)
     if (leader === null) return act(request, body)
     const reply = await peers.forward(leader, request)

@@ -4,7 +4,7 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import { type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
 import { CLUSTER_OPERATOR } from '../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import { type Answer, type Route, route } from '../../../api/requests/route.ts'
+import { type Route, type RouteResult, route } from '../../../api/requests/route.ts'
 import { warningHeader } from '../../../api/requests/warnings.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { executorCalls } from '../executor/scheduler-calls.ts'
@@ -26,13 +26,13 @@ import { createSubscriber } from './subscribe.ts'
 const CALLS_WITHOUT_BODY: ReadonlySet<string> = new Set(['TEARDOWN', 'REVIVE', 'SUPPRESS'])
 
 /** Builds a plain-text error response. Messages must keep Mesos' wording, because some clients compare them. */
-const reject = (status: number, message: string): Answer => ({
+const reject = (status: number, message: string): RouteResult => ({
   status,
   headers: { 'content-type': 'text/plain; charset=utf-8' },
   body: message,
 })
 
-const accepted = (status: number, warnings: readonly string[]): Answer => ({
+const accepted = (status: number, warnings: readonly string[]): RouteResult => ({
   ...ACCEPTED,
   status,
   headers: { ...ACCEPTED.headers, ...warningHeader(warnings) },
@@ -133,7 +133,7 @@ export const schedulerRoutes = (deps: DialectDeps): readonly Route[] => {
     request: ApiRequest,
     framework: string,
     call: JsonMap,
-  ): Promise<Answer> => {
+  ): Promise<RouteResult> => {
     if (findFramework(gateway.state(), framework) === null) return reject(400, 'Framework cannot be found')
     const isTolerated =
       call.type !== 'UPDATE_FRAMEWORK' &&
@@ -145,7 +145,7 @@ export const schedulerRoutes = (deps: DialectDeps): readonly Route[] => {
     return ACCEPTED
   }
 
-  const handleCall = async (request: ApiRequest, body: Uint8Array): Promise<Answer> => {
+  const handleCall = async (request: ApiRequest, body: Uint8Array): Promise<RouteResult> => {
     const { call, warnings } = readSchedulerCall(body, request.headers['content-type'])
     const type = String(call.type)
     if (type === 'SUBSCRIBE') {

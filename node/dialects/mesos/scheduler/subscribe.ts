@@ -6,7 +6,7 @@ import { checkFields, fieldTable } from '../../../api/manifests/fields.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import { readForWrite } from '../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import type { Answer } from '../../../api/requests/route.ts'
+import type { RouteResult } from '../../../api/requests/route.ts'
 import { warningHeader } from '../../../api/requests/warnings.ts'
 import { Failure, invalid } from '../../../diagnostics/errors.ts'
 import { forwardMessages } from '../executor/scheduler-calls.ts'
@@ -75,7 +75,7 @@ export const createSubscriber = (deps: DialectDeps, sessions: Sessions, viewer: 
       request: ApiRequest,
       call: JsonMap,
       callWarnings: readonly string[],
-    ): Promise<{ readonly framework: string; readonly reply: Answer }> {
+    ): Promise<{ readonly framework: string; readonly reply: RouteResult }> {
       const body = requireCallBody(call)
       if (request.headers[STREAM_ID])
         throw invalid("Subscribe calls should not include the 'Mesos-Stream-Id' header")

@@ -3,10 +3,10 @@
  * exposes (scheduler/services/image-port.ts).
  */
 import {
-  asksForImagePort,
   IMAGE_PORT_LABELS,
   type PodTemplate,
   type Port,
+  requestsImagePort,
   SITE_PORT_DEFAULT,
   sameTemplate,
   sitesInLabels,
@@ -52,7 +52,7 @@ const buildMarkedTemplate = (file: unknown, spec: WorkloadSpec): PodTemplate | n
     ({ container, protocol }) => container === SITE_PORT_DEFAULT && protocol === 'tcp',
   )
   // The Compose file parser declares the default port itself, and signals that with a workload label.
-  return hasDefault && (asksForImagePort(spec.labels) || isDefaultImplied(file)) ? marked : null
+  return hasDefault && (requestsImagePort(spec.labels) || isDefaultImplied(file)) ? marked : null
 }
 
 const hasDefaultLabelSite = ({ labels, pod }: WorkloadSpec): boolean => {

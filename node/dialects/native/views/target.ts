@@ -5,8 +5,8 @@
 
 import {
   findTarget,
+  isDesiredSlot,
   isEnded,
-  isWantedSlot,
   namespaceOf,
   type Pod,
   type PodId,
@@ -53,7 +53,7 @@ export const logTarget = (state: State, text: string): LogTarget => {
 const isScaledAway = ({ workloads }: State, pod: Pod): boolean => {
   const workload = workloads.get(pod.workload)
   if (pod.state !== 'stopped' || workload === undefined || workload.spec.kind !== 'service') return false
-  return workload.spec.count > 0 && !isWantedSlot(workload, pod.slot)
+  return workload.spec.count > 0 && !isDesiredSlot(workload, pod.slot)
 }
 
 /**
@@ -113,7 +113,7 @@ const currentPods = (state: State, workload: string): readonly Pod[] => {
 const isSlot = (state: State, name: string, slot: number): boolean => {
   if (state.podsBySlot.has(slotKey(name, slot))) return true
   const workload = state.workloads.get(name)
-  return workload !== undefined && workload.spec.kind !== 'global' && isWantedSlot(workload, slot)
+  return workload !== undefined && workload.spec.kind !== 'global' && isDesiredSlot(workload, slot)
 }
 
 /**

@@ -2,13 +2,13 @@
 import {
   compareText,
   countDesired,
+  isDesiredSlot,
   isEnded,
   isGivenUp,
   isMisplaced,
   isOutdated,
   isReady,
   isRestarting,
-  isWantedSlot,
   listeningPortsOf,
   type Pod,
   podsOfWorkload,
@@ -16,10 +16,10 @@ import {
   type State,
   slotEndsOf,
   slotKey,
+  updateBlocker,
   versionBefore,
   type Workload,
   watchedUntilMs,
-  whyUpdateWaits,
 } from '../../../../scheduler/index.ts'
 import type { ViewInput } from '../../../api/operations/view-input.ts'
 import { nameOfNode } from '../../../api/requests/names.ts'
@@ -73,7 +73,7 @@ export const workloadView = ({ state, nowMs }: Snapshot, workload: Workload): Wo
       wanted,
       updated: live.filter(pod => !isOutdated(pod, workload)),
       isWatched: untilMs !== null,
-      held: whyUpdateWaits(state, workload)?.text ?? null,
+      held: updateBlocker(state, workload)?.text ?? null,
     }),
     batch: batchView(state, workload),
   }
@@ -150,7 +150,7 @@ const rowsOfWorkload = (input: ViewInput, name: string, isAll: boolean): readonl
 const isDesired = (state: State, workload: Workload | undefined, ofSlot: readonly Pod[]): boolean => {
   const last = ofSlot.at(-1)
   if (workload === undefined || workload.stopped || last === undefined) return false
-  if (workload.spec.kind !== 'global') return isWantedSlot(workload, last.slot)
+  if (workload.spec.kind !== 'global') return isDesiredSlot(workload, last.slot)
   const node = state.nodes.get(last.node)
   return node?.state === 'alive' && node.schedulable
 }

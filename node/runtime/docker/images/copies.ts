@@ -28,7 +28,7 @@ export const createCopies = (engine: Engine) => {
   const locks = createKeyedLock({ concurrencyMax: COPIES_MAX })
 
   return async (
-    { copyOf, makeRoom }: Pick<ImagePeers, 'copyOf' | 'makeRoom'>,
+    { copyOf, freeSpace }: Pick<ImagePeers, 'copyOf' | 'freeSpace'>,
     { image, digest }: { readonly image: string; readonly digest: string | null },
     { signal, progress, waits, isForOthers }: CopyOptions,
   ): Promise<Copied> => {
@@ -43,7 +43,7 @@ export const createCopies = (engine: Engine) => {
       const platform = isForOthers === true ? null : await enginePlatform(engine)
       const copy = await copyOf({ image, digest, platform }, { signal, waits })
       if (copy === null || copy === 'busy') return { type: copy ?? 'none' }
-      await makeRoom({ isFull: false, imageBytes: copy.bytes })
+      await freeSpace({ isFull: false, imageBytes: copy.bytes })
       const search = createSearch(copy.id.replace('sha256:', ''))
       const reported = await loadImage(engine, search.through(withProgress(copy, image, progress)), signal)
       // Verifies that the loaded image has the ID that the sender announced, and the requested name if there is no

@@ -55,7 +55,7 @@ export const createImageFetcher = (
     try {
       await pullImage(engine, name, options)
     } catch (thrown) {
-      const hasFreed = isDiskFull(thrown) && (await getPeers()?.makeRoom({ isFull: true }))
+      const hasFreed = isDiskFull(thrown) && (await getPeers()?.freeSpace({ isFull: true }))
       if (hasFreed !== true) throw thrown
       await pullImage(engine, name, options)
     }
@@ -91,7 +91,7 @@ export const createImageFetcher = (
   ): Promise<void> => {
     const { image, imageDigest, pullPolicy, registryConfigs } = request
     const name = exactName(image, imageDigest)
-    await getPeers()?.makeRoom({ isFull: false })
+    await getPeers()?.freeSpace({ isFull: false })
     const isCopied = local === null && pullPolicy !== 'always'
     // An update prefers the registry, which sends only the changed layers. Another node would send all layers.
     const isUpdate = isCopied && imageDigest !== undefined && (await hasOtherVersion(engine, image))

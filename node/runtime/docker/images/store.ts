@@ -159,7 +159,7 @@ export const createImages = (
       const found = await locate(exactName(image, digest ?? undefined))
       if (found === null) throw new Failure('E_NOT_FOUND', `there is no image ${image} on this node`)
       // The engine writes the archive to its disk first.
-      await peers?.makeRoom({ isFull: false, imageBytes: found.present.Size ?? 0 })
+      await peers?.freeSpace({ isFull: false, imageBytes: found.present.Size ?? 0 })
       // Saves by name if there is no digest, so that the archive contains the name.
       yield* saveImage(engine, digest === null ? image : (found.present.Id ?? found.reference), signal)
     },
@@ -190,7 +190,7 @@ export const createImages = (
       remove: build => removeBuild(engine, build),
       pruneCache: unusedForMs => pruneBuildCache(engine, unusedForMs),
     },
-    makeRoom: async need => (await peers?.makeRoom(need)) ?? false,
+    freeSpace: async need => (await peers?.freeSpace(need)) ?? false,
     measureDisk: async () => (await peers?.measureDisk()) ?? null,
     connect(given) {
       peers = given

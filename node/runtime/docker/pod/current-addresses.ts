@@ -8,7 +8,7 @@ import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import type { ContainerInfo } from 'dockerode'
 import { safeName } from '../../host/container-folders.ts'
-import { isKept, LABEL } from '../containers.ts'
+import { isRetained, LABEL } from '../containers.ts'
 
 type Labels = Readonly<Record<string, string>>
 
@@ -39,7 +39,7 @@ export const createCurrentAddresses = (
   return {
     of(info) {
       const pod = info.Labels[LABEL.pod]
-      if (!isKept(info.Labels) || pod === undefined || !info.Labels[LABEL.address]) return info
+      if (!isRetained(info.Labels) || pod === undefined || !info.Labels[LABEL.address]) return info
       const labels = known.get(pod) ?? read(pod)
       known.set(pod, labels)
       return { ...info, Labels: { ...info.Labels, ...labels } }

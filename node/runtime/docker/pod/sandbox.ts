@@ -14,8 +14,8 @@ import type { PodIp } from '../../pod-network.ts'
 import type { PodSandbox } from '../../pod-sandbox.ts'
 import type { ContainerRun, PodKey } from '../../runtime.ts'
 import {
-  isKept,
   isLive,
+  isRetained,
   isSandbox,
   LABEL,
   podFilter,
@@ -54,21 +54,21 @@ export const hasLostSandbox = (info: ContainerInfo, listed: readonly ContainerIn
 
 /** Whether a kept container can be restarted. If its sandbox was removed, it has lost its network permanently. */
 export const canRestart = ({ Labels }: ContainerInfo, listed: readonly ContainerInfo[]): boolean =>
-  isKept(Labels) && (!Labels[LABEL.network] || listed.some(({ Id }) => Id === Labels[LABEL.network]))
+  isRetained(Labels) && (!Labels[LABEL.network] || listed.some(({ Id }) => Id === Labels[LABEL.network]))
 
 /**
  * The pods that have resources to release. A stopped sandbox of kept containers holds nothing that another pod could
  * use.
  */
 export const openPodsIn = (listed: readonly ContainerInfo[]): readonly PodKey[] => {
-  const kept = new Set(listed.filter(isKeptContainer).map(({ Labels }) => Labels[LABEL.pod]))
+  const kept = new Set(listed.filter(isRetainedContainer).map(({ Labels }) => Labels[LABEL.pod]))
   return listed
     .filter(info => isSandbox(info) && (isLive(info) || !kept.has(info.Labels[LABEL.pod])))
     .map(podOf)
 }
 
-const isKeptContainer = ({ Labels }: ContainerInfo): boolean =>
-  isKept(Labels) && Labels[LABEL.container] !== undefined
+const isRetainedContainer = ({ Labels }: ContainerInfo): boolean =>
+  isRetained(Labels) && Labels[LABEL.container] !== undefined
 
 /**
  * On an architecture without a pause binary, the pod's first container owns the network. Throws if the pod's settings
@@ -132,13 +132,13 @@ export const createSandboxes = (deps: SandboxDeps): Sandboxes => {
   }
 
   const start = async (id: string, run: ContainerRun, ip: PodIp | null): Promise<void> => {
-    const isKept = run.pod.keepsContainers === true
-    await launcher.start(id, run.key.podName, { isKept })
+    const isRetained = run.pod.keepsContainers === true
+    await launcher.start(id, run.key.podName, { isKept: isRetained })
     if (ip === null) return
     try {
       await addresses.attach(run.key.pod, ip, id)
     } catch (thrown) {
-      await (isKept ? teardown.stop(id, 0) : teardown.remove(id, { force: true, users: 'end' }))
+      await (isRetained ? teardown.stop(id, 0) : teardown.remove(id, { force: true, users: 'end' }))
       throw thrown
     }
   }
@@ -217,7 +217,7 @@ export const createSandboxes = (deps: SandboxDeps): Sandboxes => {
     listed: readonly ContainerInfo[],
   ): Promise<Sandbox> => {
     const previous = listed.find(isSandbox)
-    if (previous !== undefined && isKept(previous.Labels)) return restart(run, settings, previous)
+    if (previous !== undefined && isRetained(previous.Labels)) return restart(run, settings, previous)
     // An earlier daemon crashed between creating and starting this sandbox.
     if (previous?.State === 'created') {
       const isUp = launcher.start(previous.Id, run.key.podName)
@@ -242,7 +242,7 @@ export const createSandboxes = (deps: SandboxDeps): Sandboxes => {
   return {
     async close(key) {
       const listed = await listContainers(engine, { label: podFilter(key) })
-      const hasKept = listed.some(isKeptContainer)
+      const hasKept = listed.some(isRetainedContainer)
       for (const info of listed.filter(({ Labels }) => Labels[LABEL.container] === undefined)) {
         if (hasKept && isSandbox(info)) {
           if (isLive(info)) await teardown.stop(info.Id, 0)

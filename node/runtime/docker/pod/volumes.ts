@@ -10,7 +10,7 @@ import { createVolume, getArchive, listContainers, request } from '../../engine/
 import { type Engine, failureOfRefusal, isStatus, onStatus } from '../../engine/client.ts'
 import type { VolumeOptions, VolumeStore } from '../../pod-sandbox.ts'
 import type { PodKey } from '../../runtime.ts'
-import { isKept, isLive, LABEL, podFilter, podLabels } from '../containers.ts'
+import { isLive, isRetained, LABEL, podFilter, podLabels } from '../containers.ts'
 import type { PodDeps } from './deps.ts'
 import { SHARED_FOLDER } from './program-image.ts'
 import type { VolumeContainers } from './volume-containers.ts'
@@ -64,7 +64,7 @@ export const createVolumes = (
     } catch (thrown) {
       if (!isStatus(thrown, 409)) throw thrown
       const users = await listContainers(engine, { volume: [engineName] })
-      if (users.some(user => isLive(user) || isKept(user.Labels))) throw thrown
+      if (users.some(user => isLive(user) || isRetained(user.Labels))) throw thrown
       for (const { Id } of users) await teardown.remove(Id, { force: false, users: 'end' })
       await remove(engineName)
     }

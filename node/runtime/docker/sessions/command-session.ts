@@ -3,7 +3,7 @@ import type { Clock } from '../../../async/clock.ts'
 import { inspectContainer, resizeTerminal } from '../../engine/calls.ts'
 import type { Engine } from '../../engine/client.ts'
 import type { Session, SessionRequest } from '../../session.ts'
-import { isKept } from '../containers.ts'
+import { isRetained } from '../containers.ts'
 import { fetchCurrentRun } from '../runs.ts'
 import { attachStream } from './attach-stream.ts'
 import { connectionSession } from './connection.ts'
@@ -76,7 +76,7 @@ export const attachTo = async (
   const inspect = () => inspectContainer(engine, containerId)
   const { Config, State } = await inspect()
   const takesInput = Config.OpenStdin && State.Running
-  const isKeptOne = isKept(Config.Labels)
+  const isKeptOne = isRetained(Config.Labels)
   const early = fromStart ? options.early.take(containerId) : null
   const openLog = async () => {
     const since = isKeptOne && fromStart ? { since: await sinceOf(engine, containerId) } : {}

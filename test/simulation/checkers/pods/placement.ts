@@ -2,7 +2,7 @@
  * Pods are placed correctly. When a pod is created, its node is alive and accepts work, its slot is wanted and free,
  * and its ports and resources are available. Only the pod's own node reports on it.
  */
-import { isWantedSlot, type Node, type Pod, type State, type Workload } from '../../../../scheduler/index.ts'
+import { isDesiredSlot, type Node, type Pod, type State, type Workload } from '../../../../scheduler/index.ts'
 import { nodeMatcher } from '../../../../scheduler/rules/nodes/match.ts'
 import type { Committed } from '../../history.ts'
 import type { Check } from '../checker.ts'
@@ -59,7 +59,7 @@ const problemOf = (pod: Pod, live: readonly Pod[], state: State): string | null 
   if (node === undefined || node.state !== 'alive') return `its node ${pod.node} is not alive`
   if (!node.schedulable) return `its node ${pod.node} is drained`
   if (workload === undefined || workload.stopped) return 'nobody wants it'
-  if (workload.spec.kind !== 'global' && !isWantedSlot(workload, pod.slot)) return 'its slot is not wanted'
+  if (workload.spec.kind !== 'global' && !isDesiredSlot(workload, pod.slot)) return 'its slot is not wanted'
   const rival = live.find(
     other =>
       other.id !== pod.id &&

@@ -156,7 +156,7 @@ story(
       const cleanups: boolean[] = []
       images.connect({
         copyOf: async () => null,
-        async makeRoom({ isFull }) {
+        async freeSpace({ isFull }) {
           cleanups.push(isFull)
           return isFull && canFreeSpace
         },
@@ -198,7 +198,7 @@ story(
           steps.push(waits ? 'copy, waiting' : 'copy')
           return null
         },
-        makeRoom: async () => false,
+        freeSpace: async () => false,
         variantsOf: () => null,
         measureDisk: async () => null,
         isBuilt: () => false,
@@ -239,7 +239,7 @@ story('an image that was built in the cluster is never pulled from a registry', 
   } as unknown as Engine)
   images.connect({
     copyOf: async () => null,
-    makeRoom: async () => false,
+    freeSpace: async () => false,
     variantsOf: () => null,
     measureDisk: async () => null,
     isBuilt: image => image === 'shop-web:1',

@@ -1,9 +1,9 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { whyNotDrainable } from '../../../../scheduler/index.ts'
+import { findDrainBlocker } from '../../../../scheduler/index.ts'
 import { id, tablesText, World } from '../fixtures.ts'
 
-const why = (world: World, name = 'ash') => whyNotDrainable(world.state, id(name), world.nowMs)
+const why = (world: World, name = 'ash') => findDrainBlocker(world.state, id(name), world.nowMs)
 
 test('a node is drainable if the others have capacity, or else the first pod without a place gives the reason', () => {
   const small = { resources: { cpuMillis: 1_000, memoryBytes: 0 } }

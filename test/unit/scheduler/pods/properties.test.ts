@@ -6,8 +6,8 @@ import * as assert from 'uvu/assert'
 import {
   apply,
   digestOf,
+  isDesiredSlot,
   isEnded,
-  isWantedSlot,
   restoreState,
   snapshotOf,
 } from '../../../../scheduler/index.ts'
@@ -59,7 +59,7 @@ test('a cluster comes to rest, and each wanted slot has a pod, is done, or has a
         for (let slot = 1; slot <= spec.count; slot++) {
           const pods = world.pods(spec.name).filter(pod => pod.slot === slot)
           const isExplained =
-            !isWantedSlot(world.state.workloads.get(spec.name)!, slot) ||
+            !isDesiredSlot(world.state.workloads.get(spec.name)!, slot) ||
             pods.some(pod => !isEnded(pod.state)) ||
             pods.at(-1)?.state === 'succeeded' ||
             pending.some(other => other.slot === slot)

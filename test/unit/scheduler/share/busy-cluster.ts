@@ -1,10 +1,10 @@
 /** A full cluster in virtual time: frameworks with short tasks of random sizes, and workloads whose pods wait. */
 import {
+  type Consumer,
   type NodeId,
   type Resources,
   type ShareInput,
   shareOut,
-  type Taker,
 } from '../../../../scheduler/index.ts'
 
 const GIB = 2 ** 30
@@ -127,7 +127,7 @@ export class BusyCluster {
     this.#tasks.push({ kind, node, size, endsAtMs })
   }
 
-  #takerOf(kind: Kind): Taker {
+  #takerOf(kind: Kind): Consumer {
     this.#next(kind)
     const { id, isFramework } = kind
     const common = { id, tenant: id, used: this.#used.get(id)! }
@@ -165,9 +165,9 @@ export class BusyCluster {
       plus(this.#free[node]!, size, 1)
       plus(this.#used.get(kind.id)!, size, -1)
     }
-    for (const { taker, node, resources, isAwaited } of shareOut(this.input(this.#nowMs / CYCLE_MS))) {
+    for (const { consumer, node, resources, isAwaited } of shareOut(this.input(this.#nowMs / CYCLE_MS))) {
       if (isAwaited) continue
-      const kind = this.kinds.find(({ id }) => id === taker)!
+      const kind = this.kinds.find(({ id }) => id === consumer)!
       if (!kind.isFramework) {
         this.#start(kind, Number(node))
         continue
@@ -178,7 +178,7 @@ export class BusyCluster {
         this.#start(kind, Number(node))
       }
       // It declines the rest, and for a while all that is not larger.
-      this.#filters.set(`${taker} ${node}`, { declined: rest, untilMs: this.#nowMs + FILTER_MS })
+      this.#filters.set(`${consumer} ${node}`, { declined: rest, untilMs: this.#nowMs + FILTER_MS })
     }
   }
 

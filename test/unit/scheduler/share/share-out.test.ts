@@ -1,24 +1,27 @@
 import assert from 'node:assert/strict'
 import { test } from 'uvu'
 import {
+  type Consumer,
   type NodeId,
   type Resources,
   type Share,
   shareOut,
   shareSteps,
-  type Taker,
 } from '../../../../scheduler/index.ts'
 
 const GIB = 1024 ** 3
 const of = (cores: number, gib: number): Resources => ({ cpuMillis: cores * 1000, memoryBytes: gib * GIB })
 const NONE = of(0, 0)
-const framework = (id: string, tenant = id): Taker => ({ id, tenant, used: NONE })
+const framework = (id: string, tenant = id): Consumer => ({ id, tenant, used: NONE })
 const nodesOf = (count: number, free: Resources): { id: NodeId; free: Resources }[] =>
   Array.from({ length: count }, (_, index) => ({ id: `n${index}` as NodeId, free }))
-const sumOf = (shares: readonly Share[], taker: string): Resources => ({
-  cpuMillis: shares.reduce((sum, share) => sum + (share.taker === taker ? share.resources.cpuMillis : 0), 0),
+const sumOf = (shares: readonly Share[], consumer: string): Resources => ({
+  cpuMillis: shares.reduce(
+    (sum, share) => sum + (share.consumer === consumer ? share.resources.cpuMillis : 0),
+    0,
+  ),
   memoryBytes: shares.reduce(
-    (sum, share) => sum + (share.taker === taker ? share.resources.memoryBytes : 0),
+    (sum, share) => sum + (share.consumer === consumer ? share.resources.memoryBytes : 0),
     0,
   ),
 })
@@ -99,7 +102,7 @@ test('nested tenants share what their parent gets', () => {
     seed: 1,
   })
   assert.deepEqual(
-    ['x', 'y', 'z'].map(taker => sumOf(shares, taker).cpuMillis),
+    ['x', 'y', 'z'].map(consumer => sumOf(shares, consumer).cpuMillis),
     [2000, 2000, 4000],
   )
 })
@@ -123,7 +126,7 @@ test('waiting pods take room one by one, and a refused node goes to others', () 
   })
   assert.deepEqual(sumOf(shares, 'pods'), of(1.5, 2))
   assert.deepEqual(sumOf(shares, 'b'), of(2, 2))
-  assert.equal(shares.find(share => share.taker === 'pods')?.node, 'n1')
+  assert.equal(shares.find(share => share.consumer === 'pods')?.node, 'n1')
 })
 
 test('a pod too large for what is free waits where it will fit first, and small tasks leave it the room', () => {
@@ -146,8 +149,8 @@ test('a pod too large for what is free waits where it will fit first, and small 
     assert.deepEqual(given.map(({ node }) => node).sort(), [a, c])
     assert.deepEqual(sumOf(given, 'large'), NONE)
     assert.deepEqual(
-      awaited.map(({ taker, node }) => ({ taker, node })),
-      [{ taker: 'large', node: b }],
+      awaited.map(({ consumer, node }) => ({ consumer, node })),
+      [{ consumer: 'large', node: b }],
     )
   }
 })

@@ -3,13 +3,13 @@ import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
+  desiredSlots,
   explain,
   FINISH_MS_MAX,
+  findDrainBlocker,
   isReady,
   nextDueMs,
   type WorkloadSpec,
-  wantedSlots,
-  whyNotDrainable,
 } from '../../../../scheduler/index.ts'
 import { type Action, actions, NAMES, specs, startCluster } from '../arbitrary.ts'
 import { container, id, World } from '../fixtures.ts'
@@ -136,7 +136,10 @@ test('the leader drains no node where a pod would have to stop first and may not
     .init('ash', 'birch')
     .apply({ kind: 'batch', count: 2, maxUnavailable: 0 })
     .settle()
-  assert.match(whyNotDrainable(world.state, id('ash'), world.nowMs) ?? '', /no pod of web may be unavailable/)
+  assert.match(
+    findDrainBlocker(world.state, id('ash'), world.nowMs) ?? '',
+    /no pod of web may be unavailable/,
+  )
 })
 
 const budgets: fc.Arbitrary<Partial<WorkloadSpec>> = fc.constantFrom<Partial<WorkloadSpec>>(
@@ -166,7 +169,7 @@ const missingCount = (world: World, name: string): number => {
   const workload = world.state.workloads.get(name)
   if (workload === undefined || workload.stopped) return 0
   const ready = world.running(name).filter(pod => isReady(pod) && isUp(world, pod.node))
-  return wantedSlots(workload).filter(slot => !ready.some(pod => pod.slot === slot)).length
+  return desiredSlots(workload).filter(slot => !ready.some(pod => pod.slot === slot)).length
 }
 
 /** Pods that the last plan has stopped for others of higher priority. */

@@ -1,7 +1,7 @@
 /** Which pods go when fewer are wanted, and which slots come back. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { wantedSlots } from '../../../../scheduler/index.ts'
+import { desiredSlots } from '../../../../scheduler/index.ts'
 import { nodeFacts, spec, World } from '../fixtures.ts'
 
 const scale = (world: World, count: number): World =>
@@ -31,9 +31,9 @@ test('scaling down keeps the spread', () => {
 test('scaling up fills the excluded slots first and changes no other slot', () => {
   const world = scale(grown(), 4)
   const kept = world.running().map(({ id }) => id)
-  assert.is(wantedSlots(world.state.workloads.get('web')!).length, 4)
+  assert.is(desiredSlots(world.state.workloads.get('web')!).length, 4)
   scale(world, 9)
-  assert.equal(wantedSlots(world.state.workloads.get('web')!), [1, 2, 3, 4, 5, 6, 7, 8, 9])
+  assert.equal(desiredSlots(world.state.workloads.get('web')!), [1, 2, 3, 4, 5, 6, 7, 8, 9])
   assert.ok(kept.every(id => world.running().some(pod => pod.id === id)))
   assert.is(world.state.workloads.get('web')!.excludedSlots, undefined)
 })

@@ -9,7 +9,7 @@ import { recordAuditEvent } from '../../../../api/operations/operation.ts'
 import { openSessionFor, type SessionsDeps } from '../../../../api/operations/sessions.ts'
 import { empty } from '../../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
-import type { Answer } from '../../../../api/requests/route.ts'
+import type { RouteResult } from '../../../../api/requests/route.ts'
 import { conflict } from '../../../../diagnostics/errors.ts'
 import { engineIdOf } from '../../engine/proxy.ts'
 import { type EngineQuery, queryNode, thisNode } from '../../engine/query.ts'
@@ -32,7 +32,7 @@ export const byEngine = (
   container: Container,
   verb: string,
   parameters: EngineQuery['parameters'] = {},
-): Promise<Answer> =>
+): Promise<RouteResult> =>
   serveOn(deps, request, container.pod.node, async () => {
     if (deps.engine === undefined)
       return bySession(deps, request, container, verb, parameters.signal?.[0] ?? '')
@@ -57,7 +57,7 @@ export const bySession = async (
   container: Container,
   verb: string,
   signal: string,
-): Promise<Answer> => {
+): Promise<RouteResult> => {
   const isPaused = stateOf(container) === 'paused'
   switch (verb) {
     case 'kill':
@@ -104,7 +104,7 @@ export const pauseContainer = async (
   request: ApiRequest,
   container: Container,
   verb: 'pause' | 'unpause',
-): Promise<Answer> => {
+): Promise<RouteResult> => {
   const fromIndex = deps.gateway.state().index
   const reply = await byEngine(deps, request, container, verb)
   if ('connect' in reply || reply.status >= ERROR_STATUS_MIN) return reply

@@ -4,7 +4,7 @@
  */
 
 import type { ApiRequest } from '../../../../api/requests/request.ts'
-import type { Answer, Handler, Method, Route } from '../../../../api/requests/route.ts'
+import type { Handler, Method, Route, RouteResult } from '../../../../api/requests/route.ts'
 import { conflict } from '../../../../diagnostics/errors.ts'
 import type { Container } from '../../model/containers.ts'
 import { findContainer } from '../../model/find.ts'
@@ -31,7 +31,7 @@ export const lifecycleRoutes = (deps: DockerDeps): readonly Route[] => {
     route(method, `/:name${path}`, (request, { name = '' }) =>
       act(deps, request, findContainer(deps.gateway.state(), name, request.caller)),
     )
-  const remove: (request: ApiRequest, name: string) => Promise<Answer> = async (request, name) => {
+  const remove: (request: ApiRequest, name: string) => Promise<RouteResult> = async (request, name) => {
     const state = deps.gateway.state()
     if (boolOf(request, 'link')) throw unlinkError(state, name, request.caller)
     return removeContainer(deps, request, findContainer(state, name, request.caller), {

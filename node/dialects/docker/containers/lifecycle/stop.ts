@@ -2,7 +2,7 @@
 
 import { empty } from '../../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
-import type { Answer } from '../../../../api/requests/route.ts'
+import type { RouteResult } from '../../../../api/requests/route.ts'
 import { conflict, failureOf } from '../../../../diagnostics/errors.ts'
 import type { Container } from '../../model/containers.ts'
 import { findContainer } from '../../model/find.ts'
@@ -99,7 +99,7 @@ export const stopBySignal = async (
   request: ApiRequest,
   container: Container,
   { signal, graceMs }: { readonly signal: string; readonly graceMs: number | undefined },
-): Promise<Answer> => {
+): Promise<RouteResult> => {
   if (!isUp(container)) return empty(304)
   if (restartsAfterEnd(deps, container))
     throw conflict({

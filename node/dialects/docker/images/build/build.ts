@@ -6,7 +6,7 @@ import { CLUSTER_OPERATOR } from '../../../../api/operations/operation.ts'
 import { checkCaller } from '../../../../api/requests/access.ts'
 import { json, type Reply } from '../../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
-import type { Answer } from '../../../../api/requests/route.ts'
+import type { RouteResult } from '../../../../api/requests/route.ts'
 import { Failure, hasCode, messageOf } from '../../../../diagnostics/errors.ts'
 import type { NamedImage } from '../../../../images/names.ts'
 import type { BuildSession, EngineResponse } from '../../../../runtime/engine-proxy.ts'
@@ -57,7 +57,7 @@ export const listBuilders = (deps: DockerDeps, { caller: { namespace } }: ApiReq
     nodes: engineNodes(deps).map(node => ({ name: node.name, platform: platformOf(node) })),
   } satisfies BuildersView)
 
-export const buildImage = async (deps: DockerDeps, request: ApiRequest): Promise<Answer> => {
+export const buildImage = async (deps: DockerDeps, request: ApiRequest): Promise<RouteResult> => {
   const { caller, parameters, signal } = request
   const given = argumentsIn(request)
   const { namespace } = caller

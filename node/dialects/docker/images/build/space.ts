@@ -40,7 +40,7 @@ export const chooseBySpace: Act<[readonly [Node, ...Node[]]], Node> = async (dep
   if (nodes.length === 1) return first
   let best = { node: first, freeBytes: -1 }
   for (const node of nodes.filter(({ diskProblem }) => diskProblem === undefined).slice(0, QUERIED_MAX)) {
-    if (node.id === deps.node.id) await deps.images?.makeRoom?.({ isFull: false })
+    if (node.id === deps.node.id) await deps.images?.freeSpace?.({ isFull: false })
     const disk = await fetchImageDisk(deps, request, node)
     if (disk === null || !disk.isLow) return node
     if (disk.freeBytes > best.freeBytes) best = { node, freeBytes: disk.freeBytes }
@@ -63,12 +63,12 @@ export const watchSpace = async (
 ): Promise<SpaceWatch> => {
   const last = names.map(name => imageNamed(gateway.state(), name)).find(named => named !== null)
   const imageBytes = (last && (await images?.find(last.name, last.id)))?.bytes ?? 0
-  await images?.makeRoom?.({ isFull: false, imageBytes })
+  await images?.freeSpace?.({ isFull: false, imageBytes })
   let hasEvicted = false
   let hasNoSpace = false
   let isStopped = false
   const check = async (): Promise<void> => {
-    if (await images?.makeRoom?.({ isFull: false })) hasEvicted = true
+    if (await images?.freeSpace?.({ isFull: false })) hasEvicted = true
     if (!isStopped) cancel = clock.after(WATCH_MS, () => void check())
   }
   let cancel = clock.after(WATCH_MS, () => void check())
@@ -78,7 +78,7 @@ export const watchSpace = async (
     },
     async checkFailure() {
       if (!hasNoSpace) return null
-      const hasFreed = (await images?.makeRoom?.({ isFull: true, imageBytes })) ?? false
+      const hasFreed = (await images?.freeSpace?.({ isFull: true, imageBytes })) ?? false
       return { node: node.name, hasEvicted: hasEvicted || hasFreed }
     },
     stop() {

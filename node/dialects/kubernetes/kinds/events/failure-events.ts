@@ -1,8 +1,8 @@
 /**
- * Events about containers that cannot start, and about failed probes. A `Trouble` is the reason that a node reports for
+ * Events about containers that cannot start, and about failed probes. A `WaitReason` is the reason that a node reports for
  * either. Pure.
  */
-import type { ContainerStatus, Pod, Trouble } from '../../../../../scheduler/index.ts'
+import type { ContainerStatus, Pod, WaitReason } from '../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
 import { causeOf, formatCause } from '../pods/view/waiting-reason.ts'
 import { backOff, type EventText, type PodStep, type Reference, warning } from './event.ts'
@@ -13,7 +13,7 @@ const PROBES = { startup: 'Startup', health: 'Liveness', readiness: 'Readiness' 
  * Failures that abort a container start, which is then retried. A retry may report the same failure with another
  * message.
  */
-const START_FAILURES: ReadonlySet<Trouble['type']> = new Set([
+const START_FAILURES: ReadonlySet<WaitReason['type']> = new Set([
   'image-name',
   'image-never',
   'image',
@@ -22,16 +22,16 @@ const START_FAILURES: ReadonlySet<Trouble['type']> = new Set([
 ])
 
 /** Whether a failure differs from the previous one. A higher repeat count in its message is not a difference. */
-const isNewFailure = (previous: Trouble | undefined, trouble: Trouble): boolean => {
-  const plain = (one: Trouble): string => JSON.stringify(one).replace(/ \(\d+ times\)/, '')
+const isNewFailure = (previous: WaitReason | undefined, trouble: WaitReason): boolean => {
+  const plain = (one: WaitReason): string => JSON.stringify(one).replace(/ \(\d+ times\)/, '')
   if (previous?.type !== trouble.type) return true
   return !START_FAILURES.has(trouble.type) && plain(previous) !== plain(trouble)
 }
 
-const isMissingFile = (trouble: Trouble): boolean => trouble.type === 'config' && trouble.isFile === true
+const isMissingFile = (trouble: WaitReason): boolean => trouble.type === 'config' && trouble.isFile === true
 
 const failureEvents = (
-  trouble: Trouble,
+  trouble: WaitReason,
   { image }: ContainerStatus,
   namespace: string,
 ): readonly EventText[] => {
@@ -64,7 +64,7 @@ const failureEvents = (
 /** The back-off events for a retried start. One event with a count covers all retries. */
 const backOffEvents = (
   about: Reference,
-  trouble: Trouble,
+  trouble: WaitReason,
   { name, image }: ContainerStatus,
   { failures = 0, createdAtMs }: Pod,
 ): readonly EventText[] => {
@@ -79,7 +79,7 @@ const backOffEvents = (
     : []
 }
 
-export const troubleEvents = (
+export const waitingEvents = (
   about: Reference,
   { before, after, current }: PodStep,
   container: ContainerStatus,

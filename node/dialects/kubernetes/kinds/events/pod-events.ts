@@ -17,7 +17,7 @@ import {
   warning,
   workloadReference,
 } from './event.ts'
-import { mountEvents, troubleEvents } from './failure-events.ts'
+import { mountEvents, waitingEvents } from './failure-events.ts'
 
 type PodChange = Extract<RowChange, { readonly table: 'pod' }>
 
@@ -74,7 +74,7 @@ const containerEvents = (
   const isStopped = after.desired === 'stopped' && before.desired !== 'stopped' && old?.state === 'running'
   return eventsIn(
     isNewRun && isLastRun && runEvents(about, after, container),
-    troubleEvents(about, { before, after, current }, container),
+    waitingEvents(about, { before, after, current }, container),
     isStopped && { reason: 'Killing', message: `Stopping container ${name}` },
   )
 }

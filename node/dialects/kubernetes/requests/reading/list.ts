@@ -3,7 +3,7 @@ import { badRequest, StatusFailure } from '../../core/errors.ts'
 import type { Kind, KubernetesDeps } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import type { Yielder } from '../../core/yielder.ts'
-import type { ListCache, WholeList } from './list-cache.ts'
+import type { FullList, ListCache } from './list-cache.ts'
 import type { ListOptions } from './options.ts'
 
 export type Listed = {
@@ -68,7 +68,7 @@ type ListAt = Omit<ListInput, 'options' | 'cache'> & {
 const objectsAt = async (
   { gateway }: Pick<KubernetesDeps, 'gateway'>,
   { kind, namespace, index, pace, signal }: ListAt,
-): Promise<WholeList | null> => {
+): Promise<FullList | null> => {
   const state = gateway.state()
   const listIndex = index ?? state.index
   const objects = new Map<string, KubernetesObject>()

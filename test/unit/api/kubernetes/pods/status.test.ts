@@ -5,7 +5,7 @@ import { podChanges } from '../../../../../node/dialects/kubernetes/kinds/pods/c
 import { POD_COLUMNS } from '../../../../../node/dialects/kubernetes/kinds/pods/view/columns.ts'
 import { podObject } from '../../../../../node/dialects/kubernetes/kinds/pods/view/object.ts'
 import { allPodViews } from '../../../../../node/dialects/kubernetes/kinds/pods/view/pod-views.ts'
-import type { ContainerStatus, Pod, Trouble, WorkloadSpec } from '../../../../../scheduler/index.ts'
+import type { ContainerStatus, Pod, WaitReason, WorkloadSpec } from '../../../../../scheduler/index.ts'
 import { container, spec, World } from '../../../scheduler/fixtures.ts'
 
 const NOW_MS = Date.UTC(2026, 0, 2)
@@ -52,7 +52,7 @@ test('a running pod is ready, and one that cannot get its image says so', () => 
 
 test('a container that cannot start says why, as in Kubernetes', () => {
   const text = 'no such thing'
-  const cases: readonly (readonly [Trouble, string, number?])[] = [
+  const cases: readonly (readonly [WaitReason, string, number?])[] = [
     [{ type: 'image-name', text }, 'InvalidImageName'],
     [{ type: 'image', text }, 'ErrImagePull', 1],
     [{ type: 'image', text }, 'ImagePullBackOff', 2],

@@ -28,7 +28,7 @@ const readEnv = (
   facts: PodFacts,
   current: ContainerSpec | undefined,
 ): Variables => {
-  const all = container.maps('envFrom').map(readWholeConfig)
+  const all = container.maps('envFrom').map(readEnvFrom)
   const env = new Map<string, string>()
   const named = new Map<string, EnvSource>()
   for (const fields of container.maps('env')) {
@@ -60,7 +60,7 @@ const writtenValue = (current: ContainerSpec | undefined, name: string): string 
   return current?.expandVariables ? value : value?.replaceAll('$', '$$$$')
 }
 
-const readWholeConfig = (fields: DocumentReader): EnvSource => {
+const readEnvFrom = (fields: DocumentReader): EnvSource => {
   const prefix = fields.text('prefix', '')
   return { ...(prefix === '' ? {} : { prefix }), ...readReference(fields, 'Ref') }
 }

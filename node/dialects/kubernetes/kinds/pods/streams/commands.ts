@@ -7,7 +7,7 @@ import { isEnded, type Pod } from '../../../../../../scheduler/index.ts'
 import { handshake, wantsWebSocket } from '../../../../../api/http/websocket/handshake.ts'
 import { openSessionFor, SESSION_ACCESS } from '../../../../../api/operations/sessions.ts'
 import type { ApiRequest } from '../../../../../api/requests/request.ts'
-import type { Answer, Handler, Method, Params } from '../../../../../api/requests/route.ts'
+import type { Handler, Method, Params, RouteResult } from '../../../../../api/requests/route.ts'
 import { Failure, failureOf } from '../../../../../diagnostics/errors.ts'
 import type { Session, SessionRequest } from '../../../../../runtime/session.ts'
 import { badRequest, StatusFailure } from '../../../core/errors.ts'
@@ -163,7 +163,7 @@ const upgrade = async (
   input: SessionRequest,
   options: RelayOptions,
   opened: (open: () => Promise<Session>) => Promise<Session> = open => open(),
-): Promise<Answer> => {
+): Promise<RouteResult> => {
   const serve = (client: StreamClient): Promise<void> =>
     relay(client, () => opened(() => openSessionFor(deps, request, input)), options)
   if (wantsWebSocket(request)) {

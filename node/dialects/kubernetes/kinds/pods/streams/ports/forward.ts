@@ -6,7 +6,7 @@ import { handshake, wantsWebSocket } from '../../../../../../api/http/websocket/
 import { createForwardAudit } from '../../../../../../api/operations/port-forward-audit.ts'
 import { SESSION_ACCESS } from '../../../../../../api/operations/sessions.ts'
 import type { ApiRequest } from '../../../../../../api/requests/request.ts'
-import type { Answer } from '../../../../../../api/requests/route.ts'
+import type { RouteResult } from '../../../../../../api/requests/route.ts'
 import { badRequest } from '../../../../core/errors.ts'
 import type { KubernetesDeps, Subresource } from '../../../../core/kind.ts'
 import { createInbox } from '../inbox.ts'
@@ -138,7 +138,7 @@ export const forwardStreams = (deps: KubernetesDeps): readonly Subresource[] => 
   ]
 }
 
-const upgrade = async (request: ApiRequest, connect: ConnectPort): Promise<Answer> => {
+const upgrade = async (request: ApiRequest, connect: ConnectPort): Promise<RouteResult> => {
   if (wantsWebSocket(request)) {
     const { protocol, accept } = await handshake(request, PROTOCOLS)
     if (protocol === TUNNEL) return accept(socket => forwardPairs(tunnelOf(socket), connect))

@@ -11,7 +11,7 @@ import type { PeerCall, PeerReply } from './peer-message.ts'
 /** The chunk size, well below the transport's frame limit. */
 const CHUNK_BYTES_MAX = 256 * 1024
 
-export type ForwardAnswerDeps = {
+export type ForwardHandlerDeps = {
   /** Handles the request as if a client had sent it to this node. Never throws. */
   answer(request: IncomingRequest): Promise<ForwardReply>
   readonly peers: Pick<PeerApi, 'readUpload'>
@@ -20,7 +20,7 @@ export type ForwardAnswerDeps = {
 type CallContext = Pick<Call, 'from' | 'signal'>
 
 export async function* answerForward(
-  { answer, peers }: ForwardAnswerDeps,
+  { answer, peers }: ForwardHandlerDeps,
   call: Extract<PeerCall, { readonly type: 'forward' }>,
   { from, signal }: CallContext,
 ): AsyncGenerator<PeerReply> {

@@ -3,7 +3,7 @@
  * them.
  */
 import type { Runtime } from '../runtime/runtime.ts'
-import { piecesOf } from './answer-forward.ts'
+import { piecesOf } from './forward-handler.ts'
 import type { ImageCall, PeerReply } from './peer-message.ts'
 
 /** The limit of concurrent transfers. A node that is turned away tries another node, or the registry. */
@@ -11,10 +11,10 @@ const COPIES_MAX = 2
 
 export type ImagesHere = Pick<NonNullable<Runtime['images']>, 'find' | 'save'>
 
-export type AnswerImage = (call: ImageCall, signal: AbortSignal) => AsyncGenerator<PeerReply>
+export type ImageHandler = (call: ImageCall, signal: AbortSignal) => AsyncGenerator<PeerReply>
 
 /** `images` is null if this node's runtime has no images. */
-export const createAnswerImage = (images: ImagesHere | null): AnswerImage => {
+export const createImageHandler = (images: ImagesHere | null): ImageHandler => {
   let copies = 0
   return async function* ({ image, digest, isWanted }, signal) {
     const found = (await images?.find(image, digest)) ?? null
