@@ -88,6 +88,7 @@ export const podRoutes = (deps: DialectDeps): readonly Route[] => {
         const killed = await kill(request, workload, body.map(String))
         return json(item === undefined ? killed : killed[0])
       }
+      if (part !== undefined) throw new Failure('E_NOT_FOUND', `::${part} of a pod cannot be deleted`)
       const { deploymentId } = await deploy(deps, request, () => [changesOf(deps, request).remove(workload)])
       return { ...empty(202), headers: { 'marathon-deployment-id': deploymentId } }
     }),

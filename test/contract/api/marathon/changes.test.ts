@@ -92,6 +92,15 @@ test('an id never reaches another app, pod or job that has the same workload nam
   assert.equal([...state.workloads.values()], before)
 })
 
+test('DELETE on the status or the versions of a pod does not delete the pod', async () => {
+  const { admin, names } = await startMarathon()
+  const pod = { id: '/pair', containers: [{ name: 'one', image: { id: 'one:1' } }] }
+  expectStatus(await admin('POST', '/v2/pods', pod), 201)
+  for (const part of ['::status', '::versions', '::versions/2026-01-01T00:00:00.000Z'])
+    expectStatus(await admin('DELETE', `/v2/pods/pair${part}?force=true`), 404)
+  assert.equal(names(), ['pair'])
+})
+
 test('a bound token updates and deletes its job by the name that it gave', async () => {
   const { operator, names } = await startMarathon()
   const blue = await operator({ namespace: 'blue' })
