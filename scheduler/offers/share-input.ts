@@ -48,8 +48,8 @@ export const buildShareInput = (
   for (const { capacity } of context.nodes.nodes) add(total, capacity)
   const holds = listHolds(state, demand, total)
   const used = useByFramework(state, demand, holds)
-  const takers = [...frameworkTakers(context, demand, used), ...podTakers(context, demand, tenants)]
-  return { total, nodes, tenants: withHolds(tenants, holds), takers, seed }
+  const consumers = [...frameworkConsumers(context, demand, used), ...podConsumers(context, demand, tenants)]
+  return { total, nodes, tenants: withHolds(tenants, holds), consumers, seed }
 }
 
 /**
@@ -83,12 +83,12 @@ const freeNodes = ({ state, nodes }: OfferContext, room: FreeCapacity): ShareInp
 }
 
 /** One consumer for each role of each framework. Also deletes the filters that have expired. */
-const frameworkTakers = (
+const frameworkConsumers = (
   context: OfferContext,
   { subscribers, awaited }: Demand,
   used: ReadonlyMap<string, Resources>,
 ): readonly Consumer[] => {
-  const takers: Consumer[] = []
+  const consumers: Consumer[] = []
   const starts = lastStarts(context.state)
   for (const [framework, subscriber] of subscribers) {
     const last = starts.get(framework)
@@ -97,7 +97,7 @@ const frameworkTakers = (
     for (const [key, { untilMs }] of refused) if (untilMs <= context.nowMs) refused.delete(key)
     for (const role of roles)
       if (!suppressed.has(role))
-        takers.push({
+        consumers.push({
           id: `${framework} ${role}`,
           tenant: tenantOfRole(role),
           used: used.get(framework) ?? NOTHING,
@@ -106,10 +106,10 @@ const frameworkTakers = (
           refuses: (node, resources) => isRefused(subscriber, context, { role, node, resources }),
         })
   }
-  return takers
+  return consumers
 }
 
-const podTakers = (
+const podConsumers = (
   { state, nowMs }: OfferContext,
   { subscribers, waiting, awaited, unused }: Demand,
   tenants: readonly Tenant[],

@@ -35,7 +35,7 @@ export const withinLimits = (
   if (starts.length === 0 || !hasShares(state)) return starts
   const tenants = tenantsOf(state)
   if (!tenants.some(({ limit }) => limit)) return starts
-  const groups = groupsOf({ tenants, takers: [] })
+  const groups = groupsOf({ tenants, consumers: [] })
   return starts.map(start => {
     const group = groups.get(tenantOf(state, start.workload))
     if (!group || start.waitsFor !== undefined) return start
@@ -106,14 +106,14 @@ const firstByShares = (
     starts.filter(start => !isUrgent(start)),
     ({ workload }) => tenantOf(state, workload),
   )
-  const takers = [...waiting].map(([tenant, own]) => ({
+  const consumers = [...waiting].map(([tenant, own]) => ({
     id: tenant,
     tenant,
     used: tenants.find(({ name }) => name === tenant)!.used,
     waiting: own.map(start => requestOf(state, start)),
   }))
   const nodes = [{ id: 'all' as NodeId, free }]
-  const shares = shareOut({ total, nodes, tenants, takers, seed })
+  const shares = shareOut({ total, nodes, tenants, consumers, seed })
   return new Set([
     ...starts.filter(isUrgent),
     ...shares.flatMap(({ consumer, pod = 0 }) => waiting.get(consumer)?.[pod] ?? []),

@@ -69,8 +69,8 @@ export class Allocator {
     const groups = groupsOf(input)
     this.#total = input.total
     this.#nodes = new FreeNodes(input.nodes, input.seed)
-    this.#awaited = new Set(input.takers.map(({ awaits }) => awaits))
-    this.#claimants = input.takers.map(consumer => ({
+    this.#awaited = new Set(input.consumers.map(({ awaits }) => awaits))
+    this.#claimants = input.consumers.map(consumer => ({
       consumer,
       group: groups.get(consumer.tenant)!,
       counted: { ...consumer.used },

@@ -29,7 +29,7 @@ const STEPS = 40
 
 /** Returns the entitlements by tenant name, including implicit ancestors such as `eng` for `eng/dev`. */
 export const partsOf = (tenants: readonly Tenant[], total: Resources): ReadonlyMap<string, Part> => {
-  const groups = groupsOf({ tenants, takers: [] })
+  const groups = groupsOf({ tenants, consumers: [] })
   const configured = new Set(tenants.map(({ name }) => groups.get(name)))
   const parts = new Map<string, Part>()
   const divide = (whole: number, parent: Group | null): void => {

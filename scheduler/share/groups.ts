@@ -38,13 +38,13 @@ export const dominantShare = ({ cpuMillis, memoryBytes }: Resources, total: Reso
 }
 
 /**
- * Builds the hierarchy, keyed by tenant name, including the tenants of all consumers (`takers`). A tenant without
+ * Builds the hierarchy, keyed by tenant name, including the tenants of all consumers (`consumers`). A tenant without
  * settings has weight 1.
  */
 export const groupsOf = ({
   tenants,
-  takers,
-}: Pick<ShareInput, 'tenants' | 'takers'>): ReadonlyMap<string, Group> => {
+  consumers,
+}: Pick<ShareInput, 'tenants' | 'consumers'>): ReadonlyMap<string, Group> => {
   const configured = new Map<string, Tenant>()
   for (const tenant of tenants) configured.set(tenant.name, tenant)
   const groups = new Map<string, Group>()
@@ -59,7 +59,7 @@ export const groupsOf = ({
     return group
   }
   for (const { name, used, counted = used } of tenants) count(groupOf(name), used, counted)
-  for (const { tenant } of takers) groupOf(tenant)
+  for (const { tenant } of consumers) groupOf(tenant)
   return groups
 }
 

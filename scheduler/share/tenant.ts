@@ -84,7 +84,7 @@ export type ShareInput = {
     readonly freeLater?: Resources
   }[]
   readonly tenants: readonly Tenant[]
-  readonly takers: readonly Consumer[]
+  readonly consumers: readonly Consumer[]
   /** Should differ on each call, so that nodes are offered to different consumers in turn. */
   readonly seed: number
 }

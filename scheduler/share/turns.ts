@@ -49,7 +49,7 @@ export class Turns<Taker extends Claim> {
   readonly #total: Resources
   readonly #root: Branch<Taker>
 
-  constructor(takers: Iterable<Taker>, total: Resources) {
+  constructor(consumers: Iterable<Taker>, total: Resources) {
     this.#total = total
     const nothing = { cpuMillis: 0, memoryBytes: 0 }
     this.#root = { level: 0, order: 0, weight: 1, counted: nothing, consumer: null, parts: [] }
@@ -64,7 +64,7 @@ export class Turns<Taker extends Claim> {
       above.parts.push(branch)
       return branch
     }
-    for (const consumer of takers) {
+    for (const consumer of consumers) {
       const { group, order, counted } = consumer
       branchOf(group, order).parts.push({ level: 0, order, weight: 1, counted, consumer, parts: [] })
     }

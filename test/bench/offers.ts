@@ -47,7 +47,7 @@ const measure = (
     total: { cpuMillis: nodeCount * CAPACITY.cpuMillis, memoryBytes: nodeCount * CAPACITY.memoryBytes },
     nodes,
     tenants: [],
-    takers: Array.from({ length: frameworkCount }, (_, index) => ({
+    consumers: Array.from({ length: frameworkCount }, (_, index) => ({
       id: `f${index}`,
       tenant: `role${index}`,
       used,

@@ -44,7 +44,7 @@ export const workloadView = ({ state, nowMs }: Snapshot, workload: Workload): Wo
   const wanted = countDesired(state, workload)
   const seen = live.filter(pod => !isOnDeadNode(state, pod))
   const serving = seen.filter(pod => isReady(pod) && pod.desired === 'running')
-  const good = serving.filter(pod => isAsWanted(state, workload, pod))
+  const good = serving.filter(pod => matchesSpec(state, workload, pod))
   const goodSlots = new Set([...good.map(pod => pod.slot), ...done])
   const untilMs = watchedUntilMs(state, workload, nowMs)
   const isSettled = live.length === good.length && pending.length === 0
@@ -96,7 +96,7 @@ const isOnDeadNode = ({ nodes }: State, pod: Pod): boolean =>
   !isEnded(pod.state) && nodes.get(pod.node)?.state === 'dead'
 
 /** Whether the pod has the desired version and is on an eligible node. */
-export const isAsWanted = ({ nodes }: State, workload: Workload, pod: Pod): boolean =>
+export const matchesSpec = ({ nodes }: State, workload: Workload, pod: Pod): boolean =>
   isUpToDate(workload, pod) && !isMisplaced(workload, nodes.get(pod.node)!)
 
 const isUpToDate = (workload: Workload, pod: Pod): boolean =>
@@ -176,7 +176,7 @@ const podView = ({ state, nowMs }: ViewInput, pod: Pod): PodView => {
     ageMs: Math.max(0, nowMs - pod.createdAtMs),
     failures: pod.failures ?? 0,
     isGivenUp: workload !== undefined && isGivenUp(workload, pod, nowMs),
-    isAsWanted: workload !== undefined && isAsWanted(state, workload, pod),
+    isAsWanted: workload !== undefined && matchesSpec(state, workload, pod),
     ownAddress: pod.address ?? null,
     ...(isUnknown ? { isNodeDead: true } : {}),
   }

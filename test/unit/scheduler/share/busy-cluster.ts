@@ -152,7 +152,7 @@ export class BusyCluster {
         freeLater: NODE,
       })),
       tenants: this.kinds.map(({ id, weight }) => ({ name: id, weight, used: { ...this.#used.get(id)! } })),
-      takers: this.kinds.map(kind => this.#takerOf(kind)),
+      consumers: this.kinds.map(kind => this.#takerOf(kind)),
       seed,
     }
   }

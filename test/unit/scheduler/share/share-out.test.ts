@@ -31,7 +31,7 @@ test('two frameworks get half of an empty cluster each', () => {
     total: of(40, 40),
     nodes: nodesOf(10, of(4, 4)),
     tenants: [],
-    takers: [framework('a'), framework('b')],
+    consumers: [framework('a'), framework('b')],
     seed: 1,
   })
   assert.deepEqual(sumOf(shares, 'a'), of(20, 20))
@@ -43,7 +43,7 @@ test('a tenant with weight 2 gets twice as much', () => {
     total: of(30, 30),
     nodes: nodesOf(30, of(1, 1)),
     tenants: [{ name: 'a', weight: 2, used: NONE }],
-    takers: [framework('a'), framework('b')],
+    consumers: [framework('a'), framework('b')],
     seed: 1,
   })
   assert.deepEqual(sumOf(shares, 'a'), of(20, 20))
@@ -55,7 +55,7 @@ test('two frameworks share the only node', () => {
     total: of(4, 4),
     nodes: nodesOf(1, of(4, 4)),
     tenants: [],
-    takers: [framework('a'), framework('b')],
+    consumers: [framework('a'), framework('b')],
     seed: 1,
   })
   assert.deepEqual(sumOf(shares, 'a'), of(2, 2))
@@ -70,7 +70,7 @@ test('a guarantee comes before lower shares, and nobody gets more than the limit
       { name: 'a', weight: 1, used: of(3, 3), guarantee: of(6, 6) },
       { name: 'b', weight: 1, used: of(0, 0), limit: of(0.5, 0.5) },
     ],
-    takers: [framework('a'), framework('b')],
+    consumers: [framework('a'), framework('b')],
     seed: 1,
   })
   assert.deepEqual(sumOf(shares, 'a'), of(3.5, 3.5))
@@ -83,7 +83,7 @@ test('a tenant whose CPU is used up takes memory once, and the work ends', () =>
     total: of(4, 4),
     nodes: nodesOf(2, of(2, 2)),
     tenants: [{ name: 'a', weight: 1, used: NONE, limit }],
-    takers: [framework('a')],
+    consumers: [framework('a')],
     seed: 1,
   }
   const steps = shareSteps(input)
@@ -98,7 +98,7 @@ test('nested tenants share what their parent gets', () => {
     total: of(8, 8),
     nodes: nodesOf(8, of(1, 1)),
     tenants: [],
-    takers: [framework('x', 'eng/dev'), framework('y', 'eng/qa'), framework('z', 'ops')],
+    consumers: [framework('x', 'eng/dev'), framework('y', 'eng/qa'), framework('z', 'ops')],
     seed: 1,
   })
   assert.deepEqual(
@@ -112,7 +112,7 @@ test('waiting pods take room one by one, and a refused node goes to others', () 
     total: of(8, 8),
     nodes: nodesOf(2, of(2, 2)),
     tenants: [],
-    takers: [
+    consumers: [
       {
         id: 'pods',
         tenant: 'a',
@@ -139,7 +139,7 @@ test('a pod too large for what is free waits where it will fit first, and small 
       { id: c!, free: of(2.5, 2.5), freeLater: of(2.5, 2.5) },
     ],
     tenants: [{ name: 'small', weight: 1, used: of(6, 6) }],
-    takers: [{ id: 'large', tenant: 'large', used: NONE, waiting: [of(4, 4)] }, framework('small')],
+    consumers: [{ id: 'large', tenant: 'large', used: NONE, waiting: [of(4, 4)] }, framework('small')],
   }
   for (let seed = 0; seed < 5; seed++) {
     const shares = shareOut({ ...input, seed })
@@ -160,7 +160,7 @@ test('a guarantee of CPU alone leaves memory open', () => {
     total: of(8, 8),
     nodes: nodesOf(1, of(2, 6)),
     tenants: [{ name: 'a', weight: 1, used: of(4, 1), guarantee: of(6, 0) }],
-    takers: [framework('a'), framework('b')],
+    consumers: [framework('a'), framework('b')],
     seed: 1,
   })
   assert.deepEqual(sumOf(shares, 'a'), of(2, 6))
@@ -168,7 +168,7 @@ test('a guarantee of CPU alone leaves memory open', () => {
 
 test('offers below 10 CPU millis and 32 MiB are not made', () => {
   const crumbs = { cpuMillis: 9, memoryBytes: 31 * 1024 ** 2 }
-  const input = { total: of(8, 8), tenants: [], takers: [framework('a')], seed: 1 }
+  const input = { total: of(8, 8), tenants: [], consumers: [framework('a')], seed: 1 }
   assert.deepEqual(shareOut({ ...input, nodes: nodesOf(3, crumbs) }), [])
   assert.equal(shareOut({ ...input, nodes: nodesOf(3, { ...crumbs, cpuMillis: 10 }) }).length, 3)
 })
@@ -180,7 +180,7 @@ test('frameworks that refuse everything do not keep the others from a turn', () 
   const nodes = nodesOf(2000, of(1, 1))
   const input = { total: of(4000, 4000), nodes, tenants: [], seed: 1 }
   const tenants = [{ name: 'busy', weight: 1, used: of(2000, 2000) }]
-  const shares = shareOut({ ...input, tenants, takers: [...idle, framework('busy')] })
+  const shares = shareOut({ ...input, tenants, consumers: [...idle, framework('busy')] })
   assert.deepEqual(sumOf(shares, 'busy'), of(2000, 2000))
   assert.ok(asked < 50_000, `${asked} questions are few`)
 })
@@ -190,7 +190,7 @@ test('pods without room do not keep smaller ones behind them from a place', () =
     total: of(4, 4),
     nodes: nodesOf(1, of(2, 2)),
     tenants: [],
-    takers: [
+    consumers: [
       {
         id: 'pods',
         tenant: 'a',
@@ -212,7 +212,7 @@ test('a framework that has declined a part of a node is offered more', () => {
     total: of(8, 8),
     nodes: nodesOf(1, of(8, 8)),
     tenants: [],
-    takers: [
+    consumers: [
       ...['b', 'c', 'd'].map(id => ({ ...framework(id), refuses: () => true })),
       { ...framework('a'), refuses },
     ],
