@@ -1,7 +1,9 @@
 /**
- * `npm run bench -- [raft|schedule|offers|objects|proxy|services|relay|idle|crowd|spike|pods|docker|dashboard|kubernetes|cli|membership|membership-scale|schedule-scale|false-alarms] [--seconds N] [--clients 1,16] [--trials N]
- * [--nodes 5,50] [--pods N] [--members 10,100] [--days N] [--match TEXT] [--traces FOLDER] [--out FILE] [--plot FILE.svg]`: figures as ratios against something measured
- * in the same run, or against what is promised. Prints a table; `--out` writes `{"rows":[{"name","clients","ours","peer","ratio"}]}`.
+ * Entry point of the benchmarks. Each one compares Tutti with a baseline (`peer`): another program measured in the same
+ * run, or a performance target. Prints a table; `--out` writes `{"rows":[{"name","clients","ours","peer","ratio"}]}`.
+ *
+ * `npm run bench -- [NAME…] [--seconds N] [--clients 1,16] [--trials N] [--nodes 5,50] [--pods N] [--members 10,100]
+ * [--days N] [--match TEXT] [--traces FOLDER] [--out FILE] [--plot FILE.svg]`
  */
 
 import { writeFileSync } from 'node:fs'
@@ -49,7 +51,7 @@ const BENCHES: Readonly<Record<string, (options: BenchOptions) => Promise<Result
   'schedule-scale': benchScheduleScale,
   'false-alarms': benchFalseAlarms,
 }
-/** On virtual time; these take long, so they run only when they are named. */
+/** These simulated benchmarks are slow, so they run only when named on the command line. */
 const SIMULATED = ['membership-scale', 'schedule-scale', 'false-alarms']
 
 const { values, positionals } = parseArgs({
@@ -68,11 +70,11 @@ const { values, positionals } = parseArgs({
     plot: { type: 'string' },
   },
 })
-const wanted =
+const selected =
   positionals.length === 0 ? Object.keys(BENCHES).filter(name => !SIMULATED.includes(name)) : positionals
-const unknown = wanted.filter(name => BENCHES[name] === undefined)
+const unknown = selected.filter(name => BENCHES[name] === undefined)
 if (unknown.length > 0) {
-  console.error(`error: no bench is called ${unknown.join(', ')}\n  try: ${Object.keys(BENCHES).join(', ')}`)
+  console.error(`error: unknown benchmark ${unknown.join(', ')}\n  try: ${Object.keys(BENCHES).join(', ')}`)
   process.exit(2)
 }
 const options: BenchOptions = {
@@ -102,7 +104,7 @@ const print = ({ head, rows }: Result): void => {
 }
 
 const rows: Row[] = []
-for (const name of wanted) {
+for (const name of selected) {
   console.log(`\n${name}`)
   const result = await BENCHES[name]!(options)
   rows.push(...result.rows)

@@ -1,26 +1,26 @@
-/** What the Raft bench runs its one generator against: a cluster of three real processes with fsync on this machine. */
+/** A system under test in the Raft benchmark (Tutti or etcd): three real processes on this machine, with fsync. */
 
 export type Contender = {
-  /** `count` writers that stay connected, spread over the three nodes. */
+  /** Opens `count` persistent client connections, spread over the three nodes. */
   writers(count: number): Promise<Writers>
-  /** The leader's position, once every node has all that the leader has. */
+  /** Waits until all nodes have caught up with the leader, and returns the leader's position. */
   settledLeader(): Promise<number>
-  /** Of the processes that run. */
+  /** Returns the PIDs of the running nodes. */
   pids(): readonly number[]
-  /** kill -9. */
+  /** Kills a node with SIGKILL. */
   kill(position: number): void
-  /** Starts a killed one again. */
+  /** Restarts a killed node. */
   revive(position: number): Promise<void>
-  /** One new write to that node; rejects when it was not accepted. */
+  /** Sends one write to the node at `position`. Rejects if the write is not accepted. */
   writeOnce(position: number, signal: AbortSignal): Promise<void>
-  /** Nothing is left of it afterwards, neither processes nor files. */
+  /** Stops all processes and deletes their files. */
   stop(): Promise<void>
 }
 
 export type Writers = {
-  /** Resolves once the write is accepted. A writer has one write under way. */
+  /** Resolves when the write is accepted. Each writer has at most one write in flight. */
   write(writer: number, count: number): Promise<void>
-  /** What is under way rejects. */
+  /** Closes the connections. Writes in flight reject. */
   close(): void
 }
 

@@ -1,21 +1,21 @@
-/** The two calls of etcd that the bench makes: Put as a hand-framed gRPC message, and the status as JSON. */
+/** A minimal etcd client for the benchmark: Put as a hand-framed gRPC message, and Status as JSON. */
 import { request as httpRequest } from 'node:http'
 import { type ClientHttp2Session, connect, constants } from 'node:http2'
 import { connect as connectSocket } from 'node:net'
 
 const GRPC_HEAD_BYTES = 5
-/** Protobuf: fields 1 and 2 of a message, both of bytes. */
+/** Protobuf tags of fields 1 and 2, both of type bytes. */
 const KEY_TAG = 0x0a
 const VALUE_TAG = 0x12
 
-/** Streams of one connection, as many at once as there are calls. */
+/** Opens one HTTP/2 connection. Concurrent calls are multiplexed on it as streams. */
 export const openEtcd = (socketPath: string): Promise<ClientHttp2Session> =>
   new Promise((resolve, reject) => {
     const session = connect('http://etcd', { createConnection: () => connectSocket(socketPath) })
     session.once('error', reject)
     session.once('connect', () => {
       session.off('error', reject)
-      // Every stream of a session that breaks is told by itself.
+      // When the session fails, each of its streams gets its own error.
       session.on('error', () => undefined)
       resolve(session)
     })
@@ -45,7 +45,7 @@ export const put = (session: ClientHttp2Session, key: string, value: string): Pr
     stream.end(putMessage(key, value))
   })
 
-/** The call is given up, and the node told so. */
+/** Cancels all calls in flight, and notifies the server. */
 export const cancelAll = (session: ClientHttp2Session): void =>
   session.destroy(undefined, constants.NGHTTP2_CANCEL)
 
@@ -79,7 +79,7 @@ const putMessage = (key: string, value: string): Buffer => {
   return Buffer.concat([head, fields])
 }
 
-/** Lengths are varints; two bytes of them reach to 16 KiB. */
+/** Encodes a length-delimited field. The length is a varint of at most two bytes, so the limit is 16 KiB. */
 const fieldOf = (tag: number, text: string): Buffer => {
   const bytes = Buffer.from(text)
   const length = bytes.length < 0x80 ? [bytes.length] : [0x80 | (bytes.length & 0x7f), bytes.length >> 7]

@@ -1,4 +1,7 @@
-/** Three nodes of etcd with its defaults on this machine, from `npm run test:setup -- --peers` or else from the PATH. */
+/**
+ * Runs three etcd nodes with default settings. The binary comes from `npm run test:setup -- --peers`, or else from the
+ * PATH.
+ */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import type { ClientHttp2Session } from 'node:http2'
@@ -10,16 +13,16 @@ import { cancelAll, openEtcd, put, statusOf } from './etcd-call.ts'
 
 const PROGRAM = ETCD.find() ?? 'etcd'
 const READY_WITHIN_MS = 30_000
-const LOOK_MS = 100
+const POLL_MS = 100
 const PEER_PORT = 2380
-/** Etcd names its socket by what looks like a host and a port, in its working directory. */
+/** etcd requires a socket name of the form host:port, and creates the socket in its working directory. */
 const SOCKET = 'client:0'
 
 const nameOf = (position: number): string => `etcd-${position}`
-/** Beside the addresses of our own nodes. */
+/** Uses a loopback range next to that of Tutti's nodes. */
 const peerUrlOf = (position: number): string => `http://127.0.78.${position + 1}:${PEER_PORT}`
 
-/** Its version, or null where it is not installed. */
+/** Returns etcd's version, or null if etcd is not installed. */
 export const etcdVersion = (): string | null => {
   const { status, stdout } = spawnSync(PROGRAM, ['--version'], { encoding: 'utf8' })
   return status === 0 ? (/etcd Version: (\S+)/.exec(stdout)?.[1] ?? 'of unknown version') : null
@@ -41,10 +44,10 @@ class EtcdNode {
   }
 
   get pid(): number | null {
-    return this.#hasEnded ? null : (this.#child?.pid ?? null)
+    return this.#hasExited ? null : (this.#child?.pid ?? null)
   }
 
-  get #hasEnded(): boolean {
+  get #hasExited(): boolean {
     return this.#child === null || this.#child.exitCode !== null || this.#child.signalCode !== null
   }
 
@@ -62,8 +65,8 @@ class EtcdNode {
       logger: 'zap',
       'log-level': 'error',
     }
-    const words = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)
-    this.#child = spawn(PROGRAM, words, { cwd: this.#directory, stdio: 'ignore' })
+    const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)
+    this.#child = spawn(PROGRAM, args, { cwd: this.#directory, stdio: 'ignore' })
   }
 
   kill(): void {
@@ -72,7 +75,7 @@ class EtcdNode {
 
   async ended(): Promise<void> {
     const child = this.#child
-    if (child !== null && !this.#hasEnded) await new Promise(resolve => child.once('exit', resolve))
+    if (child !== null && !this.#hasExited) await new Promise(resolve => child.once('exit', resolve))
   }
 }
 
@@ -108,7 +111,7 @@ export const startEtcd = async (): Promise<Contender> => {
         const all = await Promise.all(nodes.map(node => statusOf(node.socketPath).catch(() => null)))
         const leader = all.findIndex(status => status?.isLeader === true)
         if (leader >= 0 && all.every(one => one?.appliedIndex === all[leader]?.appliedIndex)) return leader
-        await pause(LOOK_MS)
+        await pause(POLL_MS)
       }
     },
     pids: () => nodes.flatMap(node => node.pid ?? []),

@@ -1,12 +1,12 @@
-/** From `kill -9` of the leader to the first accepted write of those that a survivor is asked for from then on. */
+/** Measures failover: the time from `kill -9` of the leader until a surviving node accepts a new write. */
 import { type Contender, NODES, pause } from './contender.ts'
 
-const ASK_EVERY_MS = 10
-const GIVE_UP_MS = 15_000
-/** A cluster that has just healed gets this long to come to rest. */
+const WRITE_INTERVAL_MS = 10
+const TIMEOUT_MS = 15_000
+/** The time that a cluster gets to settle after the previous failover. */
 const REST_MS = 300
 
-/** The time it took, in milliseconds. The killed node is back afterwards. */
+/** Returns the failover time in milliseconds, and restarts the killed node. */
 export const failOver = async (contender: Contender): Promise<number> => {
   const leader = await contender.settledLeader()
   await pause(REST_MS)
@@ -18,21 +18,21 @@ export const failOver = async (contender: Contender): Promise<number> => {
   return tookMs
 }
 
-/** A new write every 10 ms, none waits for another. */
+/** Sends a new write every 10 ms, without waiting for earlier ones, until one is accepted. */
 const firstAccepted = async (contender: Contender, survivor: number): Promise<void> => {
   const controller = new AbortController()
   const isOver = (): boolean => controller.signal.aborted
   const startedMs = performance.now()
   try {
     await new Promise<void>((resolve, reject) => {
-      const ask = async (): Promise<void> => {
+      const sendWrites = async (): Promise<void> => {
         while (!isOver()) {
-          if (performance.now() - startedMs > GIVE_UP_MS) return reject(new Error('no write was accepted'))
+          if (performance.now() - startedMs > TIMEOUT_MS) return reject(new Error('no write was accepted'))
           contender.writeOnce(survivor, controller.signal).then(resolve, () => undefined)
-          await pause(ASK_EVERY_MS)
+          await pause(WRITE_INTERVAL_MS)
         }
       }
-      void ask()
+      void sendWrites()
     })
   } finally {
     controller.abort()

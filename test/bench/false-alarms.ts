@@ -1,7 +1,7 @@
 /**
- * Counts members that are declared dead wrongly, in simulated days of a hundred members. Five of them are slow by two seconds, and 10 % of
- * the messages are lost. The peer is SWIM without Lifeguard. Only members that are not slow count as healthy, because a slow one is silent
- * for longer than a suspicion lasts.
+ * Counts false positives of the failure detector in a simulated cluster of 100 members. Five members are slow by two
+ * seconds, and 10 % of the messages are lost. The baseline is SWIM without Lifeguard. Slow members do not count as
+ * healthy, because they are unresponsive for longer than the suspicion timeout.
  */
 import { availableParallelism } from 'node:os'
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads'
@@ -13,7 +13,7 @@ const HOUR_MS = 3_600_000
 /** Each seed simulates a quarter of an hour, with its own slow members and kind of slowness. */
 const HOURS_PER_SEED = 0.25
 const KINDS = ['late', 'standing'] as const
-/** SWIM alone is wrong often, so a share of the time is enough. */
+/** Plain SWIM has many false positives, so a fraction of the simulated time is enough to measure it. */
 const PEER_SHARE = 0.1
 
 export const benchFalseAlarms = async ({ days }: BenchOptions): Promise<Result> => {
@@ -26,7 +26,7 @@ export const benchFalseAlarms = async ({ days }: BenchOptions): Promise<Result> 
   return {
     head: [
       `${daysOf(seeds).toFixed(1)} simulated node-days: ${MEMBERS} members, 5 % of them slow by 2 s, 10 % of all messages lost`,
-      `healthy members held dead: ${ours.ofHealthy}`,
+      `healthy members declared dead: ${ours.ofHealthy}`,
       `peer: ${daysOf(peerSeeds).toFixed(1)} node-days without Lifeguard: ${peer.ofHealthy}. Verdicts are counted at each observer`,
     ],
     rows: [
@@ -39,7 +39,7 @@ export const benchFalseAlarms = async ({ days }: BenchOptions): Promise<Result> 
 
 const daysOf = (seeds: number): number => (seeds * HOURS_PER_SEED * MEMBERS) / 24
 
-/** Each processor runs seeds until none is left. */
+/** Sums the results of all seeds, with one worker thread per CPU. */
 const sumOf = async (seeds: number, isLifeguardOff: boolean): Promise<Alarms> => {
   const sum = { ofHealthy: 0, ofSlow: 0, suspicions: 0 }
   let next = 0
@@ -48,7 +48,9 @@ const sumOf = async (seeds: number, isLifeguardOff: boolean): Promise<Alarms> =>
       const found = await inWorker(trialOf(seed, isLifeguardOff))
       for (const name of ['ofHealthy', 'ofSlow', 'suspicions'] as const) sum[name] += found[name]
       const kind = `${KINDS[seed % KINDS.length]}${isLifeguardOff ? ', no Lifeguard' : ''}`
-      console.log(`  seed ${seed} (${kind}): ${found.ofHealthy} healthy and ${found.ofSlow} slow held dead`)
+      console.log(
+        `  seed ${seed} (${kind}): ${found.ofHealthy} healthy and ${found.ofSlow} slow declared dead`,
+      )
     }
   }
   await Promise.all(Array.from({ length: availableParallelism() }, take))

@@ -1,4 +1,4 @@
-/** What this machine's disk does at best: single durable sqlite commits of one value, one after another, by one process. */
+/** The disk baseline: one process makes sequential, durable SQLite commits of one value each. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,6 +1,7 @@
 /**
- * The smallest HTTP client that a closed loop needs: one connection, one request under way, an answer with a
- * content-length. It costs the machine no more than the generator's gRPC does, so that nodes are measured, not clients.
+ * A minimal HTTP client for closed-loop load: one connection, one request in flight, and responses with a
+ * content-length only. It uses no more CPU than the gRPC client for etcd, so the benchmark measures the servers and not
+ * the clients.
  */
 import { connect, type Socket } from 'node:net'
 
@@ -10,7 +11,7 @@ type Waiting = { resolve(): void; reject(error: Error): void }
 
 export class HttpWriter {
   readonly #socket: Socket
-  #answer = ''
+  #response = ''
   #waiting: Waiting | null = null
 
   private constructor(socket: Socket) {
@@ -31,11 +32,11 @@ export class HttpWriter {
     })
   }
 
-  /** Resolves for status 200. */
+  /** Resolves on status 200, and rejects otherwise. */
   post(path: string, body: string): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#waiting = { resolve, reject }
-      this.#answer = ''
+      this.#response = ''
       this.#socket.write(
         `POST ${path} HTTP/1.1\r\nhost: bench\r\ncontent-type: application/json\r\ncontent-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
       )
@@ -47,12 +48,12 @@ export class HttpWriter {
   }
 
   #read(text: string): void {
-    this.#answer += text
-    const headLength = this.#answer.indexOf(HEAD_END) + HEAD_END.length
+    this.#response += text
+    const headLength = this.#response.indexOf(HEAD_END) + HEAD_END.length
     if (headLength < HEAD_END.length) return
-    const bodyLength = /\r\ncontent-length: (\d+)/i.exec(this.#answer)?.[1]
-    if (this.#answer.length < headLength + Number(bodyLength)) return
-    this.#settle(this.#answer.startsWith('HTTP/1.1 200 ') ? null : new Error(this.#answer))
+    const bodyLength = /\r\ncontent-length: (\d+)/i.exec(this.#response)?.[1]
+    if (this.#response.length < headLength + Number(bodyLength)) return
+    this.#settle(this.#response.startsWith('HTTP/1.1 200 ') ? null : new Error(this.#response))
   }
 
   #settle(error: Error | null): void {

@@ -1,7 +1,7 @@
 /**
- * The cost of idle nodes: real processes on loopback addresses of this machine, as one idle cluster. The peer of each
- * figure is the promised value: 130 MB and 1 % of a core in a cluster of five. For traffic it is the smallest measured
- * cluster, for connections a full mesh.
+ * Measures the resource use of idle nodes, which run as real processes on loopback addresses. The baselines are Tutti's
+ * targets for a cluster of five: 130 MB and 1 % of a core. For traffic the baseline is the smallest measured cluster,
+ * and for connections a full mesh.
  */
 
 import { FULL_MESH_MAX } from '../../gossip/index.ts'
@@ -14,7 +14,7 @@ import { type BenchOptions, type Result, type Row, rowOf } from './row.ts'
 
 const RSS_MB_MAX = 130
 const CPU_PERCENT_MAX = 1
-/** Larger clusters may need half as much again. */
+/** Larger clusters may use 50 % more. */
 const LARGE_FACTOR = 1.5
 const SMALL_NODES = 5
 const NODES = [5] as const
@@ -35,9 +35,9 @@ export const benchIdle = async ({ nodes }: BenchOptions): Promise<Result> => {
   for (const count of nodes ?? NODES) {
     const { convergedMs, costs } = await idleCost(count)
     const factor = count > SMALL_NODES ? LARGE_FACTOR : 1
-    const row = (name: string, of: (cost: Cost) => number, promised: number): Row[] => [
-      rowOf(`${name}, median`, count, medianOf(costs.map(of)), promised),
-      rowOf(`${name}, most`, count, Math.max(...costs.map(of)), promised),
+    const row = (name: string, of: (cost: Cost) => number, target: number): Row[] => [
+      rowOf(`${name}, median`, count, medianOf(costs.map(of)), target),
+      rowOf(`${name}, max`, count, Math.max(...costs.map(of)), target),
     ]
     smallestBytes ??= medianOf(costs.map(cost => cost.bytesPerSecond))
     rows.push(
@@ -47,11 +47,11 @@ export const benchIdle = async ({ nodes }: BenchOptions): Promise<Result> => {
       ...row('bytes/s', cost => cost.bytesPerSecond, smallestBytes),
       ...row('connections', cost => cost.connections, count - 1),
     )
-    head.push(`${count} nodes: one cluster ${(convergedMs / 1_000).toFixed(1)} s after the last one started`)
+    head.push(`${count} nodes: converged ${(convergedMs / 1_000).toFixed(1)} s after the last one started`)
   }
   return {
     head: [
-      `"clients" is the number of nodes; peer: what is promised; ${MEASURED_MS / 1_000} s at rest, per node`,
+      `"clients" is the number of nodes; peer: the target; ${MEASURED_MS / 1_000} s idle, per node`,
       ...head,
     ],
     rows,

@@ -1,14 +1,16 @@
-/** The generator: closed-loop writers against one contender, and what came of it. */
+/**
+ * The load generator of the Raft benchmark: runs closed-loop writers against one cluster and summarizes the results.
+ */
 import { readFileSync } from 'node:fs'
 import { type Contender, pause } from './contender.ts'
 
-/** What is still under way when the time is up gets as long again, at least this. */
-const PATIENCE_MS = 10_000
+/** After the run, writes in flight may take the run's duration again, plus this time. */
+const GRACE_MS = 10_000
 
 export type Load = {
   readonly latenciesMs: readonly number[]
   readonly tookMs: number
-  /** Processor time per write in microseconds: of all nodes, and of the generator itself. */
+  /** CPU time per write in microseconds, for all nodes together and for the load generator. */
   readonly nodeMicros: number
   readonly ownMicros: number
 }
@@ -32,9 +34,7 @@ export const load = async (contender: Contender, clients: number, forMs: number)
       latenciesMs.push(performance.now() - sentMs)
     }
   }
-  const late = pause(2 * forMs + PATIENCE_MS).then(() =>
-    Promise.reject(new Error('a write was not answered')),
-  )
+  const late = pause(2 * forMs + GRACE_MS).then(() => Promise.reject(new Error('a write timed out')))
   try {
     await Promise.race([late, Promise.all(Array.from({ length: clients }, (_, number) => client(number)))])
   } finally {
@@ -51,25 +51,25 @@ export const load = async (contender: Contender, clients: number, forMs: number)
   }
 }
 
-/** Processor time that these processes have used, from /proc in ticks of 10 ms. */
+/** Returns the total CPU time of these processes. /proc counts it in ticks of 10 ms. */
 const microsOf = (pids: readonly number[]): number => {
   const ticks = pids.flatMap(pid => {
-    // The program's name, in brackets, may hold spaces.
+    // The command name, in parentheses, may contain spaces.
     const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? []
     return [Number(fields[11]), Number(fields[12])]
   })
   return ticks.reduce((sum, one) => sum + one, 0) * 10_000
 }
 
-/** Of several turns taken together. */
-export const figuresOf = (turns: readonly Load[]): Figures => {
-  const latenciesMs = turns.flatMap(turn => turn.latenciesMs).sort((a, b) => a - b)
-  const tookMs = turns.reduce((sum, turn) => sum + turn.tookMs, 0)
+/** Summarizes several rounds as one result. */
+export const figuresOf = (rounds: readonly Load[]): Figures => {
+  const latenciesMs = rounds.flatMap(round => round.latenciesMs).sort((a, b) => a - b)
+  const tookMs = rounds.reduce((sum, round) => sum + round.tookMs, 0)
   return {
     perSecond: (latenciesMs.length / tookMs) * 1_000,
     p99Ms: latenciesMs[Math.floor(latenciesMs.length * 0.99)] ?? Number.NaN,
-    nodeMicros: meanOf(turns.map(turn => turn.nodeMicros)),
-    ownMicros: meanOf(turns.map(turn => turn.ownMicros)),
+    nodeMicros: meanOf(rounds.map(round => round.nodeMicros)),
+    ownMicros: meanOf(rounds.map(round => round.ownMicros)),
   }
 }
 

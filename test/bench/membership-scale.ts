@@ -1,6 +1,6 @@
 /**
- * Measures the gossip core on virtual time by the number of members: the time until all know of a failure or a join, and the bytes of a
- * healthy cluster. The peer is the smallest cluster, so the ratio is the growth.
+ * Measures how the gossip core scales, in virtual time: how long a failure or a join takes to reach all members, and
+ * the traffic of a healthy cluster. The baseline is the smallest cluster, so the ratio shows the growth.
  */
 import { detection, joining, median, traffic } from '../harness/fleet/trials.ts'
 import { type BenchOptions, type Result, rowOf } from './row.ts'
@@ -8,13 +8,13 @@ import { type BenchOptions, type Result, rowOf } from './row.ts'
 const LOST = [0, 0.1] as const
 const CALM_MS = 20_000
 
-/** Seeds for each size. */
+/** The number of seeds for each cluster size. */
 const SEEDS = 20
 
 export const benchMembershipScale = async (options: BenchOptions): Promise<Result> => {
   const { members } = options
   const trials = options.trials ?? SEEDS
-  const figures = members.map(size => figuresOf(size, trials))
+  const figures = members.map(size => measure(size, trials))
   return {
     head: [
       `simulated: messages take 1 to 6 ms; medians of ${trials} seeds; peer: the same with ${members[0]} members`,
@@ -27,8 +27,8 @@ export const benchMembershipScale = async (options: BenchOptions): Promise<Resul
   }
 }
 
-/** By name, with its unit. */
-const figuresOf = (size: number, trials: number): ReadonlyMap<string, number> => {
+/** Returns the results by row name. The name includes the unit. */
+const measure = (size: number, trials: number): ReadonlyMap<string, number> => {
   const seeds = Array.from({ length: trials }, (_, seed) => seed)
   const figures = new Map<string, number>()
   for (const lossRate of LOST) {

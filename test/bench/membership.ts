@@ -1,7 +1,8 @@
 /**
- * Measures how soon all members know of a death, and the cost of that, for our nodes and Debian's Serf. One program runs at a time, in turns, in
- * the same network namespaces. The results come from the logs: a member knows of a death when it is dead in its own view. "By the log" is
- * the time when another node has applied the death that our leader wrote.
+ * Compares failure detection in Tutti and Debian's Serf: detection time and resource use. The two programs alternate in
+ * the same network namespaces. Results come from the agents' log output: a member has detected a failure when its own
+ * view marks the victim as dead. Rows named "by the log" measure until another node has applied the verdict that
+ * Tutti's leader wrote to the Raft log.
  */
 import { loadavg } from 'node:os'
 import { pause } from './contender.ts'
@@ -16,12 +17,12 @@ import { type BenchOptions, type Result, type Row, rowOf } from './row.ts'
 
 const NODES = [5, 20, 50] as const
 const ROUNDS = 2
-/** A larger fleet takes minutes to start, and has one turn. */
+/** Larger clusters take minutes to start, so they run only one round. */
 const REOPENED_MAX = 20
-/** Deaths of each kind. */
+/** The number of failures of each kind. */
 const TRIALS = 6
 const JOINS = 2
-/** Between the last join and the measurement of the costs. */
+/** The pause between the last join and the measurement of idle costs. */
 const REST_MS = 10_000
 const IDLE_MS = 20_000
 
@@ -30,7 +31,7 @@ const NEVER: Known = { allMs: Number.POSITIVE_INFINITY, appliedMs: Number.POSITI
 type Measured = {
   readonly known: Map<Strike, Known[]>
   readonly joins: Joined[]
-  /** Averages over the agents, one for each turn. */
+  /** Averages over the agents, one entry per round. */
   readonly idle: { readonly cpuPercent: number; readonly rssMB: number; readonly bytesPerSecond: number }[]
   falseAlarmCount: number
 }
@@ -44,8 +45,8 @@ export const benchMembership = async (options: BenchOptions): Promise<Result> =>
     const [ours, theirs] = [emptyMeasured(), emptyMeasured()]
     const rounds = count > REOPENED_MAX ? 1 : ROUNDS
     for (let round = 0; round < rounds; round++) {
-      await takeTurn(tuttiProgram(), { count, round, rounds, trials }, ours)
-      await takeTurn(serf, { count, round, rounds, trials }, theirs)
+      await runRound(tuttiProgram(), { count, round, rounds, trials }, ours)
+      await runRound(serf, { count, round, rounds, trials }, theirs)
     }
     rows.push(...rowsOf(count, ours, theirs))
   }
@@ -53,7 +54,7 @@ export const benchMembership = async (options: BenchOptions): Promise<Result> =>
     head: [
       `"clients" is the number of agents; ours: nodes as \`tutti start\` starts them; peer: ${serf.name}`,
       `${trials} deaths of each kind, load average before: ${loadBefore.toFixed(1)}`,
-      'until all others know, from their own logs; unplugged: the cable of its namespace is taken out',
+      'time until all other agents log the failure; unplugged: the network link of the victim is taken down',
     ],
     rows,
   }
@@ -61,35 +62,38 @@ export const benchMembership = async (options: BenchOptions): Promise<Result> =>
 
 const emptyMeasured = (): Measured => ({ known: new Map(), joins: [], idle: [], falseAlarmCount: 0 })
 
-type Turn = {
+type RoundOptions = {
   readonly count: number
   readonly round: number
   readonly rounds: number
   readonly trials: number
 }
 
-/** A turn that fails ends early and is reported. Its results count, and deaths that were not detected count as infinite. */
-const takeTurn = async (program: Program, turn: Turn, measured: Measured): Promise<void> => {
-  const tell = (text: string): void => console.error(`  ${program.name}, ${turn.count} agents: ${text}`)
+/**
+ * Runs one round. An error ends the round early and is printed. Results so far still count, and an undetected failure
+ * counts as infinite.
+ */
+const runRound = async (program: Program, settings: RoundOptions, measured: Measured): Promise<void> => {
+  const log = (text: string): void => console.error(`  ${program.name}, ${settings.count} agents: ${text}`)
   try {
-    const fleet = await Fleet.open(program, turn.count)
+    const fleet = await Fleet.open(program, settings.count)
     try {
-      await measure(fleet, turn, measured, tell)
+      await measure(fleet, settings, measured, log)
     } finally {
       await fleet.close()
       measured.falseAlarmCount += fleet.falseAlarms.length
-      for (const text of textsOf(fleet.falseAlarms)) tell(text)
+      for (const text of formatAlarms(fleet.falseAlarms)) log(text)
     }
   } catch (thrown) {
-    tell(String(thrown))
+    log(String(thrown))
   }
 }
 
-/** One text for each false alarm: the agent, the time, and how many others had it as dead. */
-const textsOf = (alarms: readonly FalseAlarm[]): readonly string[] =>
+/** Formats one line per false positive: the agent, the occasion, and how many others marked it as dead. */
+const formatAlarms = (alarms: readonly FalseAlarm[]): readonly string[] =>
   Map.groupBy(alarms, ({ about, after }) => {
     const when = after === null ? 'while the fleet grew' : `after the failure of ${after}`
-    return `${about} was healthy, and dead for others ${when}`
+    return `${about} was wrongly marked as dead ${when}`
   })
     .entries()
     .map(([what, { length }]) => `${what}, by ${length}`)
@@ -97,9 +101,9 @@ const textsOf = (alarms: readonly FalseAlarm[]): readonly string[] =>
 
 const measure = async (
   fleet: Fleet,
-  { count, round, rounds, trials }: Turn,
+  { count, round, rounds, trials }: RoundOptions,
   { known, joins, idle }: Measured,
-  tell: (text: string) => void,
+  log: (text: string) => void,
 ): Promise<void> => {
   await pause(REST_MS)
   idle.push(await idleCost(fleet))
@@ -112,12 +116,12 @@ const measure = async (
         throw thrown
       })
       note(figures)
-      tell(`${how}: ${figures.allMs.toFixed(0)} ms`)
+      log(`${how}: ${figures.allMs.toFixed(0)} ms`)
     }
   for (let join = 0; join < JOINS; join++) joins.push(await fleet.join())
 }
 
-/** The average over all agents. */
+/** Returns the idle cost, averaged over all agents. */
 const idleCost = async (fleet: Fleet): Promise<Measured['idle'][number]> => {
   const sent = (): number => fleet.agents.reduce((sum, agent) => sum + agent.sentBytes, 0)
   const [before, startedMs] = [sent(), performance.now()]
@@ -152,7 +156,7 @@ const rowsOf = (count: number, ours: Measured, theirs: Measured): readonly Row[]
         measured => medianOf(alls(how)(measured)),
       ),
     ]),
-    row('healthy, but dead for others', measured => measured.falseAlarmCount),
+    row('false positives', measured => measured.falseAlarmCount),
     row('join ms, its start to the first', ({ joins }) => medianOf(joins.map(join => join.firstMs))),
     row('join ms, first to last', ({ joins }) => medianOf(joins.map(join => join.spreadMs))),
     row('join ms, first to both ways', ({ joins }) => medianOf(joins.map(join => join.mutualMs))),

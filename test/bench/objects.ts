@@ -1,4 +1,7 @@
-/** The latency of requests beside 10,000 objects of another kind. The HTTP server and `apply` are real; the log is in memory. */
+/**
+ * Measures request latency while 10,000 objects of another kind exist. The HTTP server and `apply` are real; the log is
+ * in memory.
+ */
 import { closeAll } from '../harness/api/api-cluster.ts'
 import { addWidget, REQUESTS, startWithWidgets } from '../harness/api/many-objects.ts'
 import { type BenchOptions, type Result, rowOf } from './row.ts'
@@ -18,7 +21,7 @@ export const benchObjects = async ({ trials }: BenchOptions): Promise<Result> =>
   for (let round = -WARM_UP_ROUNDS; round < (trials ?? ROUNDS); round++)
     for (const [name, request] of Object.entries(REQUESTS))
       for (const { one, times } of round % 2 === 0 ? sides : sides.toReversed()) {
-        // A write to the large kind before each request defeats caches by table version.
+        // A write to the large kind before each request invalidates caches that are keyed by table version.
         if (one === sides[0].one) addWidget(one, `more-${one.world.log.state.index}`)
         const startedMs = performance.now()
         await request(one, Math.abs(round))
@@ -27,7 +30,7 @@ export const benchObjects = async ({ trials }: BenchOptions): Promise<Result> =>
   await closeAll()
   return {
     head: [
-      `median latency with ${OBJECT_COUNT} objects of another kind in the same namespace, beside a node without them`,
+      `median latency with ${OBJECT_COUNT} objects of another kind in the same namespace; peer: a node without them`,
     ],
     rows: Object.keys(REQUESTS).map(name =>
       rowOf(`${name} ms`, 1, median(sides[0].times.get(name)), median(sides[1].times.get(name))),

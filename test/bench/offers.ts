@@ -1,12 +1,15 @@
-/** How long the leader takes to offer all free resources to all frameworks, half of which have declined every node. */
+/**
+ * Measures how long the leader takes to offer all free resources to all Mesos frameworks. Half of the frameworks have
+ * declined every node.
+ */
 import { type NodeId, type Resources, type ShareInput, shareSteps } from '../../scheduler/index.ts'
 import type { BenchOptions, Result, Row } from './row.ts'
 import { rowOf } from './row.ts'
 
 const CASES = [
-  { nodes: 1_000, frameworks: 100, promisedMs: 100 },
-  { nodes: 10_000, frameworks: 1_000, promisedMs: 100 },
-  { nodes: 10_000, frameworks: 3_000, promisedMs: 250 },
+  { nodes: 1_000, frameworks: 100, targetMs: 100 },
+  { nodes: 10_000, frameworks: 1_000, targetMs: 100 },
+  { nodes: 10_000, frameworks: 3_000, targetMs: 250 },
 ]
 const HOLD_MS_MAX = 10
 const WARM_UP_CYCLES = 5
@@ -16,14 +19,14 @@ const CAPACITY: Resources = { cpuMillis: 16_000, memoryBytes: 64 * 2 ** 30 }
 export const benchOffers = async ({ match }: BenchOptions): Promise<Result> => ({
   head: [
     'the median of twenty offer cycles with all nodes free, and half of the frameworks with a filter for each node; clients: frameworks',
-    `beside what is promised (Mesos: 1060 ms for 10,000 nodes and 1,000 frameworks); the longest hold of the event loop beside ${HOLD_MS_MAX} ms`,
+    `peer: the target (Mesos: 1060 ms for 10,000 nodes and 1,000 frameworks); for the longest event loop stall: ${HOLD_MS_MAX} ms`,
   ],
-  rows: CASES.flatMap(({ nodes, frameworks, promisedMs }): readonly Row[] => {
+  rows: CASES.flatMap(({ nodes, frameworks, targetMs }): readonly Row[] => {
     const name = `${nodes} nodes`
     if (!name.includes(match)) return []
     const { cycleMs, holdMs } = measure(nodes, frameworks)
     return [
-      rowOf(`${name}, a cycle ms`, frameworks, cycleMs, promisedMs),
+      rowOf(`${name}, a cycle ms`, frameworks, cycleMs, targetMs),
       rowOf('  longest hold ms', frameworks, holdMs, HOLD_MS_MAX),
     ]
   }),
@@ -71,5 +74,5 @@ const measure = (
   return { cycleMs: medianOf(cycles), holdMs: medianOf(holds) }
 }
 
-/** Other programs of the machine may interrupt a few cycles. */
+/** The median ignores the few cycles that other processes interrupt. */
 const medianOf = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1]!

@@ -1,6 +1,6 @@
 /**
- * Rows of a bench as an SVG, over the number of clients or members, both axes logarithmic: what does not grow is a level
- * line. A row with a loss in its name is drawn dashed.
+ * Plots benchmark rows as a log-log SVG chart over the number of clients or members, so a constant cost is a horizontal
+ * line. Rows with "lost" in their name are dashed.
  */
 import type { Row } from './row.ts'
 
@@ -22,21 +22,21 @@ const logScale = (ticks: readonly number[], from: number, to: number): Scale => 
   return value => from + ((Math.log10(value) - low) / Math.max(1e-9, high - low)) * (to - from)
 }
 
-const text = (x: number, y: number, words: string, more = ''): string =>
-  `<text x="${x.toFixed(1)}" y="${y.toFixed(1)}" ${more}>${words.replaceAll('&', '&amp;').replaceAll('<', '&lt;')}</text>`
+const text = (x: number, y: number, content: string, more = ''): string =>
+  `<text x="${x.toFixed(1)}" y="${y.toFixed(1)}" ${more}>${content.replaceAll('&', '&amp;').replaceAll('<', '&lt;')}</text>`
 
 export const plot = (all: readonly Row[]): string => {
   const rows = all.filter(({ ours }) => Number.isFinite(ours) && ours > 0)
   const names = [...new Set(rows.map(({ name }) => name))]
-  const across = [...new Set(rows.map(({ clients }) => clients))].sort((a, b) => a - b)
-  const up = decades(rows.map(({ ours }) => ours))
-  const x = logScale(across, MARGIN.left, WIDTH - MARGIN.right)
-  const y = logScale(up, HEIGHT - MARGIN.bottom, MARGIN.top)
-  const grid = up.map(
+  const xTicks = [...new Set(rows.map(({ clients }) => clients))].sort((a, b) => a - b)
+  const yTicks = decades(rows.map(({ ours }) => ours))
+  const x = logScale(xTicks, MARGIN.left, WIDTH - MARGIN.right)
+  const y = logScale(yTicks, HEIGHT - MARGIN.bottom, MARGIN.top)
+  const grid = yTicks.map(
     tick =>
       `<path d="M${MARGIN.left} ${y(tick)}H${WIDTH - MARGIN.right}" stroke="#ddd"/>${text(MARGIN.left - 8, y(tick) + 4, String(tick), 'text-anchor="end"')}`,
   )
-  const feet = across.map(size =>
+  const xLabels = xTicks.map(size =>
     text(x(size), HEIGHT - MARGIN.bottom + 20, String(size), 'text-anchor="middle"'),
   )
   const lines = names.map((name, position) => {
@@ -53,7 +53,7 @@ export const plot = (all: readonly Row[]): string => {
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${HEIGHT}" font-family="sans-serif" font-size="12">`,
     `<rect width="${WIDTH}" height="${HEIGHT}" fill="#fff"/>`,
     ...grid,
-    ...feet,
+    ...xLabels,
     text((MARGIN.left + WIDTH - MARGIN.right) / 2, HEIGHT - 10, 'members', 'text-anchor="middle"'),
     ...lines,
     '</svg>',

@@ -1,6 +1,6 @@
 /**
- * How long one command takes to start many pods on a host whose pods have addresses of their own. The peer is as many containers, made and
- * started through the same engine's own API with the concurrency that suits it best, on its default bridge.
+ * Measures how long one command takes to start many pods, each with its own IP address. The baseline starts the same
+ * number of containers on the default bridge through the engine's API, at the fastest of several concurrency levels.
  */
 
 import { LABEL } from '../../node/runtime/docker/containers.ts'
@@ -23,17 +23,21 @@ export const benchPods = async ({ pods, trials }: BenchOptions): Promise<Result>
   const host = cluster.lab.host(1)
   const engine = await connectEngine(host.dockerSocket)
   const rows: Row[] = []
-  const head: string[] = [`${pods} of ${IMAGE}; peer: plain containers, made and started by the engine's API`]
+  const head: string[] = [
+    `${pods} of ${IMAGE}; peer: plain containers, created and started through the engine's API`,
+  ]
   try {
-    // The first pod of a machine makes an image, and the first request loads the code for it.
+    // Warm-up: the first pod on a machine builds an image, and the first request loads code.
     await podsMs(engine, host, { name: 'first', count: 1 })
     for (let trial = 0; trial < (trials ?? 1); trial++) {
       const peers = new Map<number, number>()
       for (const concurrency of CONCURRENCIES)
         peers.set(concurrency, await plainMs(engine, pods, concurrency))
       const ours = await podsMs(engine, host, { name: `bench-${trial}`, count: pods })
-      const told = [...peers].map(([concurrency, ms]) => `${(ms / 1_000).toFixed(1)} s with ${concurrency}`)
-      head.push(`containers at a time: ${told.join(', ')}`)
+      const timings = [...peers].map(
+        ([concurrency, ms]) => `${(ms / 1_000).toFixed(1)} s with ${concurrency}`,
+      )
+      head.push(`containers at a time: ${timings.join(', ')}`)
       rows.push(rowOf(`s until ${pods} run`, 1, ours / 1_000, Math.min(...peers.values()) / 1_000))
     }
     return { head, rows }
@@ -80,18 +84,21 @@ const podsMs = async (
   await starts.all
   const tookMs = performance.now() - startedMs
   await tutti('rm', name)
-  await until('the end of all pods', RUN_WITHIN_MS, async () =>
+  await until('all pods to be removed', RUN_WITHIN_MS, async () =>
     (await containersOf(engine)).length === 0 ? true : null,
   )
   return tookMs
 }
 
-/** Listens before it returns. `all` resolves when so many containers of pods have started. */
+/** Subscribes to engine events before returning. `all` resolves when `count` pod containers have started. */
 const watchStarts = async (engine: Engine, count: number): Promise<{ readonly all: Promise<void> }> => {
-  const events = await engine.stream({ what: 'tell its events', withinMs: CALL_DEADLINE_MS }, abortSignal => {
-    const filters = { type: ['container'], event: ['start'], label: [LABEL.container] }
-    return engine.docker.getEvents({ filters, abortSignal } as object)
-  })
+  const events = await engine.stream(
+    { what: 'stream its events', withinMs: CALL_DEADLINE_MS },
+    abortSignal => {
+      const filters = { type: ['container'], event: ['start'], label: [LABEL.container] }
+      return engine.docker.getEvents({ filters, abortSignal } as object)
+    },
+  )
   const all = async () => {
     const timer = setTimeout(() => events.destroy(), RUN_WITHIN_MS)
     let started = 0
@@ -118,8 +125,8 @@ const removeAll = async (engine: Engine): Promise<void> =>
 
 const each = async <T>(items: readonly T[], concurrency: number, act: (item: T) => Promise<unknown>) => {
   const waiting = [...items]
-  const inTurn = async () => {
+  const worker = async () => {
     while (waiting.length > 0) await act(waiting.shift()!)
   }
-  await Promise.all(Array.from({ length: concurrency }, inTurn))
+  await Promise.all(Array.from({ length: concurrency }, worker))
 }

@@ -1,24 +1,24 @@
-/** What a process costs while it does nothing that it was asked for: memory, processor time, bytes on its sockets. */
+/** Measures the resource use of idle processes: memory, CPU time and TCP traffic. */
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { pause } from './contender.ts'
 
-/** Of /proc's processor times. */
+/** The unit of CPU times in /proc. */
 const TICK_MS = 10
 
 export type Cost = {
-  /** Resident, pages that it shares with others included; in MB of 10^6 bytes. */
+  /** Resident set size, including shared pages, in MB of 10^6 bytes. */
   readonly rssMB: number
-  /** Resident, each shared page counted in parts among those that share it. */
+  /** Proportional set size: each shared page is divided among the processes that map it. */
   readonly pssMB: number
-  /** Of one core. */
+  /** CPU use as a fraction of one core. */
   readonly cpuShare: number
-  /** On its TCP connections, both directions, without the headers of packets. */
+  /** TCP payload in both directions, without packet headers. */
   readonly bytesPerSecond: number
   readonly connections: number
 }
 
-/** One cost per process, over the same span of time. */
+/** Measures all processes over the same interval, and returns one cost per process. */
 export const costOf = async (pids: readonly number[], forMs: number): Promise<readonly Cost[]> => {
   const [cpuBefore, trafficBefore] = [pids.map(cpuMsOf), trafficOf(pids)]
   const startedMs = performance.now()
@@ -34,7 +34,7 @@ export const costOf = async (pids: readonly number[], forMs: number): Promise<re
 }
 
 const cpuMsOf = (pid: number): number => {
-  // The program's name, in brackets, may hold spaces.
+  // The command name, in parentheses, may contain spaces.
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? []
   return (Number(fields[11]) + Number(fields[12])) * TICK_MS
 }
@@ -46,7 +46,7 @@ const memoryOf = (pid: number): Pick<Cost, 'rssMB' | 'pssMB'> => {
   return { rssMB: mb('Rss'), pssMB: mb('Pss') }
 }
 
-/** Bytes of each established TCP connection so far, by process and by its two addresses. */
+/** The byte count of each established TCP connection, keyed by PID and then by the pair of addresses. */
 type Traffic = ReadonlyMap<number, ReadonlyMap<string, number>>
 
 const trafficOf = (pids: readonly number[]): Traffic => {
@@ -66,7 +66,7 @@ const trafficOf = (pids: readonly number[]): Traffic => {
   return traffic
 }
 
-/** A connection that ended meanwhile counts as silent, one that began from nothing. */
+/** A connection that closed during the interval counts as zero. One that opened during it counts in full. */
 const bytesBetween = (
   before: ReadonlyMap<string, number> | undefined,
   after: ReadonlyMap<string, number> | undefined,

@@ -1,8 +1,8 @@
 /**
- * Three real nodes on loopback with fsync, and three nodes of etcd under the same load. Closed-loop clients write to
- * all nodes through the public API and unix sockets. The clusters take turns, twice each, one running at a time: first
- * all numbers of clients, then failovers. If etcd is not installed, the peer is the fsync rate of this disk, and for
- * failovers the shortest election timeout.
+ * Compares three Tutti nodes with three etcd nodes, on loopback and with fsync. Closed-loop clients write to all nodes
+ * through the public API on Unix sockets. The clusters alternate for two rounds. Each round measures every client
+ * count, then failovers. If etcd is not installed, the baselines are this disk's fsync rate and the minimum election
+ * timeout.
  */
 import { loadavg } from 'node:os'
 import { defaultOptions } from '../../raft/index.ts'
@@ -17,7 +17,7 @@ import { startTutti } from './tutti.ts'
 const ROUNDS = 2
 const TRIALS = 20
 /**
- * Not counted, because V8 optimises the code during the first ten thousand writes or so. Both clusters get the same.
+ * Both clusters get the same unmeasured warm-up, because V8 optimises the code during the first 10,000 writes or so.
  */
 const WARM_UP = { clients: 256, ms: 8_000 } as const
 const ELECTION_MS = defaultOptions(1).electionTicksMin
@@ -29,15 +29,15 @@ export const benchRaft = async (options: BenchOptions): Promise<Result> => {
   const loadBefore = loadavg()[0] ?? Number.NaN
   const [ours, theirs] = [emptyMeasured(), emptyMeasured()]
   for (let round = 0; round < ROUNDS; round++) {
-    await takeTurn(startTutti, options, ours)
-    if (version !== null) await takeTurn(startEtcd, options, theirs)
-    else await takeFloorsTurn(options, theirs)
+    await runRound(startTutti, options, ours)
+    if (version !== null) await runRound(startEtcd, options, theirs)
+    else await runDiskRound(options, theirs)
   }
   const peer = version === null ? 'this disk (etcd is not installed)' : `etcd ${version}, gRPC`
   return {
     head: [
       `ours: 3 nodes, POST /tutti/v1/workloads; peer: ${peer}; ${VALUE_BYTES}-byte values, all with fsync`,
-      `${ROUNDS} turns each of ${options.seconds} s, one generator in one process, unix sockets, load average before: ${loadBefore.toFixed(1)}`,
+      `${ROUNDS} rounds each of ${options.seconds} s, one generator in one process, unix sockets, load average before: ${loadBefore.toFixed(1)}`,
     ],
     rows: [...loadRows(ours, theirs), ...failoverRows(ours, theirs)],
   }
@@ -45,7 +45,7 @@ export const benchRaft = async (options: BenchOptions): Promise<Result> => {
 
 const emptyMeasured = (): Measured => ({ loads: new Map(), failoversMs: [] })
 
-const takeTurn = async (
+const runRound = async (
   start: () => Promise<Contender>,
   { clients, seconds, trials }: BenchOptions,
   measured: Measured,
@@ -54,7 +54,7 @@ const takeTurn = async (
   try {
     await contender.settledLeader()
     if (clients.length > 0) await load(contender, WARM_UP.clients, WARM_UP.ms)
-    for (const count of clients) note(measured, count, await load(contender, count, seconds * 1_000))
+    for (const count of clients) record(measured, count, await load(contender, count, seconds * 1_000))
     for (let trial = 0; trial < (trials ?? TRIALS) / ROUNDS; trial++)
       measured.failoversMs.push(await failOver(contender))
   } finally {
@@ -62,19 +62,19 @@ const takeTurn = async (
   }
 }
 
-const takeFloorsTurn = async ({ clients, seconds }: BenchOptions, measured: Measured): Promise<void> => {
-  for (const count of clients) note(measured, count, diskFloor(seconds * 1_000))
+const runDiskRound = async ({ clients, seconds }: BenchOptions, measured: Measured): Promise<void> => {
+  for (const count of clients) record(measured, count, diskFloor(seconds * 1_000))
   measured.failoversMs.push(ELECTION_MS)
 }
 
-const note = ({ loads }: Measured, clients: number, turn: Load): void => {
-  loads.set(clients, [...(loads.get(clients) ?? []), turn])
+const record = ({ loads }: Measured, clients: number, result: Load): void => {
+  loads.set(clients, [...(loads.get(clients) ?? []), result])
 }
 
 const loadRows = (ours: Measured, theirs: Measured): readonly Row[] => {
-  const all = [...ours.loads].map(([clients, turns]) => ({
+  const all = [...ours.loads].map(([clients, rounds]) => ({
     clients,
-    our: figuresOf(turns),
+    our: figuresOf(rounds),
     their: figuresOf(theirs.loads.get(clients) ?? []),
   }))
   const rows = (name: string, of: (figures: Figures) => number): readonly Row[] =>

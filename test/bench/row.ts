@@ -1,39 +1,39 @@
-/** What a bench hands back. */
+/** The options and results that all benchmarks share. */
 
 /** One line of a result. */
 export type Row = {
-  /** With its unit: `commits/s`, `p99 ms`. */
+  /** The metric with its unit, such as `commits/s` or `p99 ms`. */
   readonly name: string
   readonly clients: number
   readonly ours: number
-  /** What it is compared with; the result's head says what that is. */
+  /** The baseline value. The result's `head` says what the baseline is. */
   readonly peer: number
   readonly ratio: number
 }
 
 export type Result = {
-  /** What was measured and against what, a line each. */
+  /** Header lines that describe the measurement and its baseline. */
   readonly head: readonly string[]
   readonly rows: readonly Row[]
 }
 
 export type BenchOptions = {
-  /** Of one turn at one number of clients. */
+  /** The duration of one round at one client count. */
   readonly seconds: number
   readonly clients: readonly number[]
-  /** Fail-overs, deaths of each kind, runs of a command, or seeds; null: as many as the bench finds right. */
+  /** The number of failovers, failures of each kind, command runs or seeds. Null selects the benchmark's default. */
   readonly trials: number | null
-  /** Sizes of the clusters; null: those that something is promised for. */
+  /** Cluster sizes. Null selects the sizes that have a performance target. */
   readonly nodes: readonly number[] | null
-  /** Started by one command. */
+  /** The number of pods that one command starts. */
   readonly pods: number
   /** Sizes of simulated clusters. */
   readonly members: readonly number[]
   /** Simulated days, summed over all members. */
   readonly days: number
-  /** Only what has this text in its name; empty: all. */
+  /** Runs only the cases whose name contains this string. */
   readonly match: string
-  /** A folder with traces of other clusters; null: none. */
+  /** A directory with workload traces of other clusters, or null. */
   readonly traces: string | null
 }
 

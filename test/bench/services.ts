@@ -1,6 +1,6 @@
 /**
- * Requests through the virtual address of a service, beside the same server in a plain container with a published port. Both run on one
- * engine, and take turns.
+ * Compares requests to a service's virtual IP with requests to the same server in a plain container with a published
+ * port. Both run on one engine and are measured alternately.
  */
 import { LabCluster } from '../chaos/cluster.ts'
 import type { Host } from '../chaos/host.ts'
@@ -12,14 +12,14 @@ import { type BenchOptions, type Result, type Row, rowOf } from './row.ts'
 
 const PLAIN_PORT = 9_000
 const PUBLISHED = 8_000
-const TURNS = 5
+const ROUNDS = 5
 const HEALTHY_WITHIN_MS = 60_000
 const KINDS = [
-  { name: 'kept connections', headers: [] },
+  { name: 'keep-alive connections', headers: [] },
   { name: 'new connections', headers: ['-H', 'Connection: close'] },
 ] as const
 
-type Figures = { readonly perSecond: number; readonly p99Ms: number }
+type Metrics = { readonly perSecond: number; readonly p99Ms: number }
 
 export const benchServices = async ({ clients, seconds, trials }: BenchOptions): Promise<Result> => {
   need(WRK)
@@ -35,22 +35,22 @@ export const benchServices = async ({ clients, seconds, trials }: BenchOptions):
     const ours = `http://${service.address}:80/`
     const peer = `http://${host.address}:${PLAIN_PORT}/`
     for (const url of [ours, peer])
-      await until(`an answer of ${url}`, HEALTHY_WITHIN_MS, () => (answers(host, url) ? true : null))
+      await until(`a response from ${url}`, HEALTHY_WITHIN_MS, () => (responds(host, url) ? true : null))
     const rows: Row[] = []
     for (const count of clients)
       for (const { name, headers } of KINDS) {
-        const figures = { ours: [] as Figures[], peer: [] as Figures[] }
-        for (let turn = 0; turn < (trials ?? TURNS); turn++) {
-          figures.ours.push(measure(host, ours, { count, seconds, headers }))
-          figures.peer.push(measure(host, peer, { count, seconds, headers }))
+        const metrics = { ours: [] as Metrics[], peer: [] as Metrics[] }
+        for (let round = 0; round < (trials ?? ROUNDS); round++) {
+          metrics.ours.push(measure(host, ours, { count, seconds, headers }))
+          metrics.peer.push(measure(host, peer, { count, seconds, headers }))
         }
-        const median = (of: readonly Figures[], key: keyof Figures) =>
+        const median = (of: readonly Metrics[], key: keyof Metrics) =>
           of.map(one => one[key]).sort((a, b) => a - b)[Math.floor(of.length / 2)]!
         for (const [key, unit] of [
           ['perSecond', 'requests/s'],
           ['p99Ms', 'p99 ms'],
         ] as const)
-          rows.push(rowOf(`${unit}, ${name}`, count, median(figures.ours, key), median(figures.peer, key)))
+          rows.push(rowOf(`${unit}, ${name}`, count, median(metrics.ours, key), median(metrics.peer, key)))
       }
     return { head: ['a virtual address; peer: a port published by Docker'], rows }
   } finally {
@@ -66,7 +66,7 @@ const startPlain = (host: Host): void => {
   )
 }
 
-const answers = (host: Host, url: string): boolean => {
+const responds = (host: Host, url: string): boolean => {
   try {
     return host.inside(['curl', '-s', '-m', '1', url]) !== ''
   } catch {
@@ -76,14 +76,14 @@ const answers = (host: Host, url: string): boolean => {
 
 type Load = { readonly count: number; readonly seconds: number; readonly headers: readonly string[] }
 
-const measure = (host: Host, url: string, { count, seconds, headers }: Load): Figures => {
-  const told = host.inside([
+const measure = (host: Host, url: string, { count, seconds, headers }: Load): Metrics => {
+  const output = host.inside([
     ...['wrk', '-t', '1', '-c', String(count), '-d', `${seconds}s`, '--latency'],
     ...[...headers, url],
   ])
-  const perSecond = Number(/Requests\/sec:\s+([\d.]+)/.exec(told)?.[1])
-  const [, p99 = '', unit = ''] = /99%\s+([\d.]+)(us|ms|s)/.exec(told) ?? []
+  const perSecond = Number(/Requests\/sec:\s+([\d.]+)/.exec(output)?.[1])
+  const [, p99 = '', unit = ''] = /99%\s+([\d.]+)(us|ms|s)/.exec(output) ?? []
   const p99Ms = Number(p99) * ({ us: 0.001, ms: 1, s: 1_000 }[unit] ?? Number.NaN)
-  if (!(perSecond > 0 && p99Ms > 0)) throw new Error(`wrk told no figures: ${told}`)
+  if (!(perSecond > 0 && p99Ms > 0)) throw new Error(`cannot parse the output of wrk: ${output}`)
   return { perSecond, p99Ms }
 }

@@ -1,11 +1,11 @@
-/** Our three nodes, written to through the public API: each write changes a workload of no pods. */
+/** Runs three Tutti nodes for the Raft benchmark. Each write updates a zero-replica workload through the public API. */
 import { socketPath } from '../../node/files/paths.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { type Contender, freshValue, NODES, pause } from './contender.ts'
 import { HttpWriter } from './http-writer.ts'
 
 const READY_WITHIN_MS = 30_000
-const LOOK_MS = 100
+const POLL_MS = 100
 
 export const startTutti = async (): Promise<Contender> => {
   const cluster = await LocalCluster.start(NODES)
@@ -22,7 +22,7 @@ export const startTutti = async (): Promise<Contender> => {
         const isSettled = status.followers.every(one => one.match === status.lastIndex)
         if (isSettled && status.followers.length === NODES - 1) return position
       }
-      await pause(LOOK_MS)
+      await pause(POLL_MS)
     }
   }
 

@@ -1,7 +1,8 @@
 /**
- * `npm run chaos -- [SCENARIO…] [--rounds N] [--minutes N] [--clients N] [--count N] [--seed N] [--out FILE]`: real
- * processes, with figures; all scenarios when none is named. The test suite runs the same with less. A new scenario: a file in scenarios/
- * and a row here.
+ * Entry point of the chaos scenarios, which inject faults into real processes and print timings. Runs all scenarios if
+ * none is named. The test suite runs shorter versions. To add a scenario, add a file in scenarios/ and a row here.
+ *
+ * `npm run chaos -- [SCENARIO…] [--rounds N] [--minutes N] [--clients N] [--count N] [--seed N] [--out FILE]`
  */
 import { parseArgs } from 'node:util'
 import { docker } from './docker/docker.ts'
@@ -18,7 +19,7 @@ import { regionLoss } from './scenarios/verdicts/region-loss.ts'
 import { zoneLoss } from './scenarios/verdicts/zone-loss.ts'
 import { zones } from './scenarios/zones.ts'
 
-/** In the order in which they run; each makes its cluster and takes it down. */
+/** The scenarios, in execution order. Each creates and tears down its own cluster. */
 const SCENARIOS: Readonly<Record<string, (effort: Effort) => Promise<void>>> = {
   machines,
   'never-twice': neverTwice,

@@ -25,13 +25,13 @@ export class LabCluster {
     this.lab = lab
   }
 
-  /** Opens a lab with `count` hosts, founds a cluster on the first and joins the others through it, one by one. */
+  /** Opens a lab with `count` hosts, creates a cluster on the first, and joins the others one by one. */
   static async found(count: number, options?: HostOptions): Promise<LabCluster> {
     const lab = await Lab.open(options)
     try {
       const cluster = new LabCluster(lab)
       const [first, ...others] = await lab.add(count)
-      await cluster.#foundOn(first as Host)
+      await cluster.#bootstrap(first as Host)
       for (const host of others) await cluster.join(host, first as Host)
       return cluster
     } catch (thrown) {
@@ -45,7 +45,7 @@ export class LabCluster {
     await this.memberIsKnown(host, seed)
   }
 
-  /** The node of `host` answers and `witness` lists it as alive. */
+  /** Waits until the node on `host` responds and `witness` lists it as alive. */
   async memberIsKnown(host: Host, witness: Host): Promise<void> {
     await until(
       `${host.name} to be a member`,
@@ -55,7 +55,7 @@ export class LabCluster {
         (await this.status(host)) !== null
           ? true
           : null,
-      () => `${host.name} says: ${host.nodeLog()}`,
+      () => `log of ${host.name}: ${host.nodeLog()}`,
       200,
     )
   }
@@ -68,24 +68,24 @@ export class LabCluster {
     return (await this.#read(host, client => client.pods())) ?? []
   }
 
-  /** Null while the node does not answer. */
+  /** Returns null if the node does not respond. */
   async status(host: Host): Promise<StatusView | null> {
     return this.#read(host, client => client.status())
   }
 
-  /** Null while the node does not answer. */
+  /** Returns null if the node does not respond. */
   async raft(host: Host): Promise<RaftView | null> {
     return (await this.#read(host, client => client.raft()))?.[0] ?? null
   }
 
-  /** Null while the node does not answer. */
+  /** Returns null if the node does not respond. */
   async digest(host: Host): Promise<DigestView | null> {
     return this.#read(host, client => client.digest())
   }
 
-  /** The host that leads, as the others see it. */
+  /** Waits until `witness` knows a leader with a quorum, and returns the leader's host. */
   async leader(witness: Host): Promise<Host> {
-    return until(`a leader that ${witness.name} knows`, 15_000, async () => {
+    return until(`${witness.name} to know a leader`, 15_000, async () => {
       const status = await this.status(witness)
       if (status === null || !status.hasQuorum) return null
       return this.lab.hosts.find(host => host.name === status.leader) ?? null
@@ -97,13 +97,13 @@ export class LabCluster {
     return (workloads ?? []).map(item => item.name).sort()
   }
 
-  /** Milliseconds until `count` healthy pods of the workload run on hosts that are on. */
+  /** Waits until `count` healthy pods of the workload run on powered-on hosts. Returns the milliseconds waited. */
   healthy(workload: string, count: number, witness: Host, timeoutMs: number): Promise<number> {
     const on = this.lab.hosts.filter(host => host.isOn())
     return this.healthyOn(workload, count, on, witness, timeoutMs)
   }
 
-  /** The same, on these hosts only. */
+  /** Like `healthy`, but counts only pods on `hosts`. */
   async healthyOn(
     workload: string,
     count: number,
@@ -134,7 +134,7 @@ export class LabCluster {
     return performance.now() - startedMs
   }
 
-  /** Pod names with the hosts whose engines run them, by the engines' own word. */
+  /** Maps each pod name to the hosts that run it, according to their container engines. */
   owners(): Map<string, string[]> {
     const owners = new Map<string, string[]>()
     for (const host of this.lab.hosts)
@@ -146,10 +146,10 @@ export class LabCluster {
     return this.lab.close()
   }
 
-  async #foundOn(first: Host): Promise<void> {
+  async #bootstrap(first: Host): Promise<void> {
     first.startNode([])
     await until(
-      'the first node to lead',
+      'the first node to become leader',
       20_000,
       async () => {
         const status = await this.status(first)
@@ -165,7 +165,10 @@ export class LabCluster {
     this.token = found[0]
   }
 
-  /** Reads go straight to the node's socket, so that looking often costs little; null when it does not answer. */
+  /**
+   * Reads directly from the node's socket, which is cheap enough for polling. Returns null if the node does not
+   * respond.
+   */
   async #read<Rows>(host: Host, read: (client: Client) => Promise<Rows>): Promise<Rows | null> {
     const target = { addresses: [`unix:${socketPath(host.dataDirectory)}`], token: null }
     const client = new Client({ target, node: null, signal: AbortSignal.timeout(READ_TIMEOUT_MS) })

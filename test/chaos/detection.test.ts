@@ -4,7 +4,10 @@ import { Fleet } from '../bench/membership/fleet.ts'
 import { STRIKES, strike } from '../bench/membership/strike.ts'
 import { tuttiProgram } from '../bench/membership/tutti.ts'
 
-/** Real nodes on a network of their own: what the bench measures is right, whatever the time it takes. */
+/**
+ * Checks the measurements of the membership benchmark with real nodes on a private network, without asserting on
+ * timing.
+ */
 const test = suite<{ fleet: Fleet }>('detection')
 
 test.before(async context => {
@@ -16,20 +19,22 @@ test.after(async context => {
 })
 
 for (const [position, how] of STRIKES.entries())
-  test(`all others learn of a node's end by ${how}, also from the log, and rejoin`, async ({ fleet }) => {
+  test(`all nodes detect a failure (${how}) through gossip and the Raft log, and the node rejoins`, async ({
+    fleet,
+  }) => {
     const victim = fleet.agents[position]!
     const { allMs, appliedMs } = await strike(fleet, victim, how)
     assert.ok(allMs > 0)
     assert.ok(appliedMs !== null && appliedMs > 0)
   })
 
-test('a newcomer and the others come to know each other', async ({ fleet }) => {
+test('a joining node and the existing members discover each other', async ({ fleet }) => {
   const { firstMs, spreadMs, mutualMs } = await fleet.join()
   assert.ok(firstMs > 0 && spreadMs >= 0 && mutualMs >= spreadMs)
   assert.is(fleet.agents.length, 6)
 })
 
-test('nobody who was well was held dead', ({ fleet }) => {
+test('no healthy node was declared dead', ({ fleet }) => {
   assert.equal(fleet.falseAlarms, [])
 })
 

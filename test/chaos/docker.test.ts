@@ -1,4 +1,4 @@
-/** Projects of Docker Compose on three hosts with engines of their own, through a death of one of them. */
+/** Runs Docker Compose projects on three hosts, each with its own engine, while one host fails. */
 import { suite } from 'uvu'
 import { LabCluster } from './cluster.ts'
 import { checkSeparateNetworks } from './docker/compose-networks.ts'
@@ -16,14 +16,14 @@ test.after(async ({ cluster }) => {
   await cluster?.close()
 })
 
-test('tutti apply keeps the networks of a project apart, and its names work from the first instant', ({
+test("tutti apply isolates a Compose project's networks, and service names resolve from container start", ({
   cluster,
 }) => checkSeparateNetworks(cluster))
 
 // Compose 1 runs all projects, and each later version one. `npm run chaos -- docker` runs all with all.
 for (const [position, project] of PROJECTS.entries())
   for (const client of new Set([clients[0]!, clients[position % clients.length]!]))
-    test(`${client.name} runs ${project.name}, and a host dies meanwhile`, async ({ cluster }) => {
+    test(`${client.name} runs ${project.name} through a host failure`, async ({ cluster }) => {
       await composeUpToDown(cluster, client, project)
     })
 

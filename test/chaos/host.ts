@@ -1,4 +1,4 @@
-/** One host of the lab: power, cable, engine, and the Tutti node that runs on it. */
+/** One host of the lab: its power, network link, container engine and Tutti daemon. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { chmodSync, closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,17 +7,21 @@ import { LAUNCHER, NODE_LAUNCHER } from '../harness/program/launcher.ts'
 import { attempt, type Finished, must, run, until } from '../harness/run-command.ts'
 
 const COMMAND_TIMEOUT_MS = 60_000
-/** The control group of all containers of a lab. Control groups are common to all test processes. */
+/**
+ * The cgroup of all containers of a lab. Its name contains the PID, because all test processes share the cgroup tree.
+ */
 export const LAB_GROUP = `tutti-lab-${process.pid}`
 
 export type HostOptions = {
-  /** Whether hosts have container engines. Without them all is up in a second, and nodes run pods as processes. */
+  /**
+   * Whether hosts have container engines. Without engines a lab starts in a second, and nodes run pods as processes.
+   */
   readonly hasEngine: boolean
-  /** Labels of the node on a host, by the host's number: `zone=north`. */
+  /** Returns the node labels for a host number, such as `zone=north`. */
   readonly labelsOf?: (number: number) => readonly string[]
-  /** Where hosts resolve names outside the cluster. Absent: on their own loopback, where no server responds. */
+  /** The upstream DNS server. Defaults to the host's own loopback address, where no server responds. */
   readonly nameServer?: string
-  /** Further flags of `tutti start` on every host. */
+  /** Extra flags of `tutti start` on every host. */
   readonly nodeFlags?: readonly string[]
 }
 
@@ -25,17 +29,20 @@ export class Host implements Cable {
   readonly number: number
   readonly name: string
   readonly namespace: string
-  /** The outer end of its cable. */
+  /** The bridge side of the host's veth pair. */
   readonly link: string
   readonly directory: string
   readonly dataDirectory: string
   readonly dockerSocket: string
   address = ''
   #init: ChildProcess | null = null
-  /** What carried the node program into the host. When its child stops it stops, too, and nobody else wakes it. */
-  #carrier: ChildProcess | null = null
+  /**
+   * The nsenter process that started the daemon. It stops itself when its child gets SIGSTOP, so it needs its own
+   * SIGCONT.
+   */
+  #nsenter: ChildProcess | null = null
   readonly #labDirectory: string
-  /** Without one, its node runs pods as processes. */
+  /** Without an engine, the node runs pods as processes. */
   readonly #hasEngine: boolean
   readonly #nodeFlags: readonly string[]
   readonly #nameServer: string
@@ -62,7 +69,10 @@ export class Host implements Cable {
     this.address = address
   }
 
-  /** Power on: PID 1 starts the engine, if there is one. The disk is as the last death left it. */
+  /**
+   * Powers the host on: PID 1 starts the engine, if there is one. The disk keeps its content from before the last
+   * crash.
+   */
   boot(): void {
     const script = join(this.directory, 'init')
     writeFileSync(script, this.#initScript())
@@ -91,7 +101,7 @@ export class Host implements Cable {
     closeSync(log)
   }
 
-  /** Until it has booted, with its engine if it has one. */
+  /** Waits until the host has booted and its engine, if any, responds. */
   async isUp(): Promise<void> {
     await until(`${this.name} to boot`, 20_000, () => (this.#initPid() === null ? null : true), undefined, 10)
     if (this.#hasEngine) await this.#engineIsUp()
@@ -128,7 +138,7 @@ export class Host implements Cable {
     ])
   }
 
-  /** Runs a command on the host; its output. */
+  /** Runs a command on the host and returns its output. */
   inside([command = '', ...args]: readonly string[]): string {
     return must('nsenter', [...this.#enter(), command, ...args])
   }
@@ -137,7 +147,7 @@ export class Host implements Cable {
     return must('docker', ['-H', `unix://${this.dockerSocket}`, ...args])
   }
 
-  /** The names of the pods whose containers run here, from the engine itself. */
+  /** Returns the names of the pods that run here, according to the container engine. */
   runningPods(): string[] {
     if (!this.isOn()) return []
     const done = spawnSync(
@@ -156,13 +166,13 @@ export class Host implements Cable {
     return (done.stdout ?? '').split('\n').filter(name => name !== '')
   }
 
-  /** Machine death. `silent`: the cable goes first, so that peers get neither FIN nor RST. */
+  /** Crashes the machine. With `silent`, the link goes down first, so peers get neither FIN nor RST. */
   kill(options: { readonly silent: boolean }): void {
     if (options.silent) this.unplug()
     this.killInit()
   }
 
-  /** Power on again, with the cable in; the node is not started. */
+  /** Reconnects the host and powers it on. Does not start the daemon. */
   async revive(): Promise<void> {
     await this.isGone()
     this.plug()
@@ -189,17 +199,17 @@ export class Host implements Cable {
     env: Readonly<Record<string, string>> = {},
   ): ChildProcess {
     const log = openSync(join(this.directory, `${name}.log`), 'a')
-    const carrier = spawn('nsenter', [...this.#enter(), ...command], {
+    const child = spawn('nsenter', [...this.#enter(), ...command], {
       stdio: ['ignore', log, log],
       detached: true,
       env: { ...process.env, ...env, NO_COLOR: '1' },
     })
-    carrier.unref()
+    child.unref()
     closeSync(log)
-    return carrier
+    return child
   }
 
-  /** The end of the output of a program that `startProgram` has started. */
+  /** Returns the tail of the output of a program that `startProgram` started. */
   programLog(name: string): string {
     return this.#tail(`${name}.log`)
   }
@@ -215,10 +225,10 @@ export class Host implements Cable {
       this.dataDirectory,
     ]
     const runtime = this.#hasEngine ? ['--docker-socket', this.dockerSocket] : ['--runtime', 'process']
-    this.#carrier = this.startProgram('node', [...start, ...runtime, ...this.#nodeFlags, ...args], env)
+    this.#nsenter = this.startProgram('node', [...start, ...runtime, ...this.#nodeFlags, ...args], env)
   }
 
-  /** The node process inside the host, by its own word in the data directory's lock; null when none runs. */
+  /** Finds the daemon's PID by its command line. Returns null if the daemon is not running. */
   nodePid(): number | null {
     const done = spawnSync('pgrep', ['-f', `start --name ${this.name} --data ${this.dataDirectory} `], {
       encoding: 'utf8',
@@ -231,7 +241,7 @@ export class Host implements Cable {
     return own.length === 0 ? null : Math.max(...own)
   }
 
-  /** Signals all processes of the node program on this host, not the engine nor containers. */
+  /** Signals the daemon's processes on this host, but not the engine or the containers. */
   signalNode(signal: NodeJS.Signals): void {
     const done = spawnSync('pgrep', ['-f', `start --name ${this.name} --data ${this.dataDirectory} `], {
       encoding: 'utf8',
@@ -239,16 +249,16 @@ export class Host implements Cable {
     for (const pid of (done.stdout ?? '').split('\n').filter(text => text !== '')) {
       if (!readComm(Number(pid)).startsWith('nsenter')) attempt('kill', [`-${signal}`, pid])
     }
-    if (signal === 'SIGCONT') this.#carrier?.kill('SIGCONT')
+    if (signal === 'SIGCONT') this.#nsenter?.kill('SIGCONT')
   }
 
-  /** Stops or continues the host's dockerd: frozen, it takes connections and answers nothing. */
+  /** Freezes or resumes the host's dockerd. While frozen, it accepts connections but never responds. */
   signalEngine(signal: 'SIGSTOP' | 'SIGCONT'): void {
     must('pkill', [`-${signal}`, '-f', `^dockerd --data-root ${this.directory}/docker `])
   }
 
   async nodeIsGone(): Promise<void> {
-    await until(`the node of ${this.name} to end`, 20_000, () => (this.nodePid() === null ? true : null))
+    await until(`the daemon on ${this.name} to exit`, 20_000, () => (this.nodePid() === null ? true : null))
   }
 
   /** Runs a CLI command on this host against its own node's socket. */
@@ -276,10 +286,10 @@ export class Host implements Cable {
     const pid = this.#initPid()
     if (pid !== null) attempt('kill', ['-9', String(pid)])
     this.#init?.kill('SIGKILL')
-    this.#carrier?.kill('SIGKILL')
+    this.#nsenter?.kill('SIGKILL')
   }
 
-  /** Until the kernel has taken the whole host down. */
+  /** Waits until the kernel has torn down the host. */
   async isGone(): Promise<void> {
     await until(`${this.name} to be gone`, 20_000, () => (this.#initPid() === null ? true : null))
     this.#init = null

@@ -1,7 +1,7 @@
 /**
- * A lab of real hosts on one machine: each a network namespace on a common bridge plus private pid, mount, uts and ipc
- * namespaces with its own dockerd, unless none is asked for. Killing a host's PID 1 is machine death: the kernel ends its engine, its containers
- * and its node at once. Needs root on Linux. `close` removes everything, and so does the end of the process.
+ * A lab of hosts on one machine. Each host is a network namespace on a shared bridge, with private PID, mount, UTS and
+ * IPC namespaces and optionally its own dockerd. Killing a host's PID 1 simulates a machine crash: the kernel kills its
+ * engine, containers and daemon at once. Requires root on Linux. `close` removes everything, and so does process exit.
  */
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -13,9 +13,9 @@ import { attempt, must } from '../harness/run-command.ts'
 import { Host, type HostOptions, LAB_GROUP } from './host.ts'
 
 const BRIDGE = 'br-tutti'
-/** The lab's own network. The bridge is fenced, so nothing leaves it. */
+/** The lab's /24 prefix. The bridge is firewalled, so no traffic leaves it. */
 export const NETWORK = '10.77.0'
-/** Where hosts reach servers that the test runs itself. */
+/** The address at which hosts reach servers in the test process. */
 export const BRIDGE_ADDRESS = `${NETWORK}.254`
 
 export class Lab {
@@ -36,7 +36,7 @@ export class Lab {
     this.#options = options
   }
 
-  /** A lab without hosts. A former lab that was not taken down is removed. */
+  /** Creates a lab without hosts. Removes the leftovers of a previous lab. */
   static async open(options: HostOptions = { hasEngine: true }): Promise<Lab> {
     needRoot()
     need(NETWORK_TOOLS)
@@ -46,13 +46,16 @@ export class Lab {
     process.on('SIGTERM', lab.#onSignal)
     process.on('SIGINT', lab.#onSignal)
     if (options.hasEngine) {
-      makeImageRoot(lab.directory)
+      createImageRoot(lab.directory)
       weighContainers()
     }
     return lab
   }
 
-  /** Adds hosts and waits until they have booted and their engines answer. Host numbers start at 1 and never come again. */
+  /**
+   * Adds hosts and waits until they have booted and their engines respond. Host numbers start at 1 and are never
+   * reused.
+   */
   async add(count: number): Promise<readonly Host[]> {
     const added = Array.from(
       { length: count },
@@ -69,7 +72,7 @@ export class Lab {
     return added
   }
 
-  /** Another machine on the bridge, which is no host of the lab. */
+  /** Attaches a machine that is not a lab host to the bridge. */
   connect(cable: Cable): void {
     this.#bridge.connect(cable)
   }
@@ -80,7 +83,7 @@ export class Lab {
     return host
   }
 
-  /** Idempotent and synchronous, so that it also works while the process ends. */
+  /** Idempotent and synchronous, so that it also works in an exit handler. */
   closeNow(): void {
     if (this.#isClosed) return
     this.#isClosed = true
@@ -100,8 +103,8 @@ export class Lab {
   }
 }
 
-/** A static busybox with its applets is image enough. */
-const makeImageRoot = (directory: string): void => {
+/** Creates the root file system of the test image: a static busybox with its applets. */
+const createImageRoot = (directory: string): void => {
   const root = join(directory, 'image')
   mkdirSync(join(root, 'bin'), { recursive: true })
   mkdirSync(join(root, 'www'), { recursive: true })
@@ -115,7 +118,10 @@ const makeImageRoot = (directory: string): void => {
   }
 }
 
-/** All containers of the lab share one group, which would get as much processor time as a single process of the machine. */
+/**
+ * Raises the CPU weight of the lab's cgroup. By default, all its containers together would get the share of a single
+ * process.
+ */
 const weighContainers = (): void => {
   const group = `/sys/fs/cgroup/cpu/${LAB_GROUP}`
   if (!existsSync('/sys/fs/cgroup/cpu')) return

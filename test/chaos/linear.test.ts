@@ -4,14 +4,14 @@ import { runLinear } from './scenarios/linear.ts'
 
 const SECONDS = 30
 
-test('what clients see of five nodes that are killed, paused and cut off is linearizable', async () => {
-  const told: string[] = []
-  const result = await runLinear({ seconds: SECONDS, clients: 16, seed: 3, tell: line => told.push(line) })
-  const seen = told.join('\n')
-  assert.equal(result.verdict.type, 'linearizable', `${seen}\n${JSON.stringify(result.verdict)}`)
-  assert.equal(result.lost, [], seen)
-  assert.ok(result.counts.done > 500, `only ${result.counts.done} operations were done\n${seen}`)
-  assert.ok(result.faults.size >= 3, seen)
+test('the client history is linearizable while five nodes are killed, paused and partitioned', async () => {
+  const lines: string[] = []
+  const result = await runLinear({ seconds: SECONDS, clients: 16, seed: 3, log: line => lines.push(line) })
+  const output = lines.join('\n')
+  assert.equal(result.verdict.type, 'linearizable', `${output}\n${JSON.stringify(result.verdict)}`)
+  assert.equal(result.lost, [], output)
+  assert.ok(result.counts.done > 500, `only ${result.counts.done} operations succeeded\n${output}`)
+  assert.ok(result.faults.size >= 3, output)
 })
 
 test.run()

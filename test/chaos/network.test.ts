@@ -1,4 +1,4 @@
-/** One network over three hosts with engines of their own. Each scenario starts from the cluster that the one before has left whole. */
+/** Tests the overlay network on three hosts, each with its own engine. The tests share one cluster and run in order. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { openNetworkLab } from './network/network.ts'
@@ -24,23 +24,23 @@ test.after(async ({ cluster }) => {
   await cluster?.close()
 })
 
-test('pods of three machines reach each other by address and name, without translation', podsReachEachOther)
+test('pods on three machines reach each other by IP and DNS name, without NAT', podsReachEachOther)
 
-test('a published port answers on every node, and the pod sees the client itself', clientsKeepTheirAddress)
+test("a published port is served on every node and preserves the client's source IP", clientsKeepTheirAddress)
 
-test('an outsider with a route to the pods gets no answer', strangersGetNothing)
+test('a non-member with a route to the pod network cannot reach pods or services', strangersGetNothing)
 
-test('an update, a drain and a restart refuse no request', updateRefusesNothing)
+test('no request fails during a rolling update, a drain or a daemon restart', updateRefusesNothing)
 
-test('a bad version goes back by itself, and only its own first pods failed requests', badVersionGoesBack)
+test('a bad version is rolled back automatically, and only its first pods return errors', badVersionGoesBack)
 
 test('new connections avoid the pods of a dead machine within 3 s', async lab => {
   const forgottenMs = await deadNodeGetsNothing(lab)
   assert.ok(forgottenMs < 3_000, `${Math.round(forgottenMs)} ms`)
 })
 
-test('200 connections to a sleeping workload are all answered', sleeperWakes)
+test('a workload that is scaled to zero wakes up and serves all of 200 concurrent connections', sleeperWakes)
 
-test('a node that leaves leaves no interface, rule or route', leavingLeavesNothing)
+test('a node that leaves the cluster removes its interfaces, firewall rules and routes', leavingLeavesNothing)
 
 test.run()

@@ -9,7 +9,7 @@ import { leaderIsCutOff } from './scenarios/partition.ts'
 import { engineDies, imageIsMissing } from './scenarios/refusals.ts'
 import { seedDies } from './scenarios/seed.ts'
 
-/** The scenarios build on one another: each starts from the cluster that the one before has left whole. */
+/** Short versions of the machine failure scenarios. The tests share one cluster and run in order. */
 const test = suite<{ cluster: LabCluster }>('chaos')
 
 test.before(async context => {
@@ -22,30 +22,37 @@ test.after(async context => {
 
 test('ten containers run, spread evenly over five hosts', ({ cluster }) => runTen(cluster))
 
-test('machines die, the leader too, and the work moves', async ({ cluster }) => {
+test('pods are rescheduled and no write is lost when machines crash, including the leader', async ({
+  cluster,
+}) => {
   await killRounds(cluster, 3, prng(7))
 })
 
-test('a minority refuses writes and keeps its containers, and healing leaves no duplicate', ({ cluster }) =>
-  leaderIsCutOff(cluster))
+test('a minority partition rejects writes and keeps its containers, and healing leaves no duplicate pod', ({
+  cluster,
+}) => leaderIsCutOff(cluster))
 
-for (const loss of ['the cable is out', 'the node program is killed'] as const)
-  test(`a pod that must not run twice ends before another starts, when ${loss}`, async ({ cluster }) => {
+for (const loss of ['the network is down', 'the daemon is killed'] as const)
+  test(`an at-most-once pod exits before its replacement starts, when ${loss}`, async ({ cluster }) => {
     await podNeverRunsTwice(cluster, loss)
   })
 
-test('a missing image gives its reason and harms nobody', ({ cluster }) => imageIsMissing(cluster))
+test('a missing image is reported and does not affect other workloads', ({ cluster }) =>
+  imageIsMissing(cluster))
 
 test('an image that was built on one host runs on all', ({ cluster }) => builtImageSpreads(cluster))
 
-test('an engine that hangs is named, and taken up again', ({ cluster }) => engineDies(cluster))
+test('doctor reports a hung engine, and the node recovers when the engine resumes', ({ cluster }) =>
+  engineDies(cluster))
 
-test('all nodes die at once and adopt their containers', ({ cluster }) => allNodesDie(cluster))
+test('daemons that are all killed at once adopt their containers after a restart', ({ cluster }) =>
+  allNodesDie(cluster))
 
-test('all nodes come back with new addresses and form the cluster again', ({ cluster }) =>
+test('the cluster forms again after all nodes restart with new addresses', ({ cluster }) =>
   allAddressesChange(cluster))
 
-test('the seed dies, nobody needs it, and a sixth host joins through another', ({ cluster }) =>
-  seedDies(cluster))
+test('the cluster survives the loss of its seed node, and a new host joins through another node', ({
+  cluster,
+}) => seedDies(cluster))
 
 test.run()

@@ -1,21 +1,24 @@
-/** Real nodes on loopback whose voters are watched: who votes, how often that changed, whether writes are accepted. */
+/** A cluster of real nodes on loopback that records every change of its voter set and every accepted write. */
 import { type DemoNode, pause } from '../../cli/demo/demo-node.ts'
 import type { RaftView } from '../../node/dialects/native/schema/api.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 
 const READY_WITHIN_MS = 30_000
-const LOOK_MS = 100
+const POLL_MS = 100
 const READ_WITHIN_MS = 2_000
 const RETRY_MS = 5
-/** A cluster that can decide has accepted a write by then. */
+/** A cluster with a quorum accepts a write within this time. */
 const ACCEPTED_WITHIN_MS = 15_000
-/** A loss is noticed within a second and settled five later; an exchange follows another at once. */
+/**
+ * The voter set is stable after this long without a change. A loss is detected within 1 s and repaired 5 s later; a
+ * swap follows at once.
+ */
 const REST_MS = 8_000
 const REST_WITHIN_MS = 60_000
 
 export class WatchedVoters {
   readonly cluster: LocalCluster
-  /** Each set of voters that was seen without a change under way and differs from the one before: sorted names. */
+  /** Each distinct voter set that was observed outside joint consensus, as sorted names. */
   readonly history: string[][] = []
   /** Names of workloads whose writes were accepted. */
   readonly accepted: string[] = []
@@ -43,17 +46,17 @@ export class WatchedVoters {
     return this.cluster.nodes.filter(node => !node.hasEnded())
   }
 
-  /** As last seen: nobody who leads need be there. */
+  /** The last observed voters. Available even without a leader. */
   get voters(): readonly DemoNode[] {
     return this.cluster.nodes.filter(node => this.history.at(-1)?.includes(node.name))
   }
 
-  /** The living are a majority of the voters. */
+  /** Whether a majority of the voters is running. */
   get hasMajority(): boolean {
     return 2 * this.voters.filter(node => !node.hasEnded()).length > this.voters.length
   }
 
-  /** Who leads, and in which term; null while nobody does. */
+  /** Returns the leader and its term, or null if there is no leader with a quorum. */
   async reign(): Promise<{ readonly leader: DemoNode; readonly term: number } | null> {
     const views = await this.#views()
     const view = views.find(one => one.role === 'leader' && one.hasQuorum)
@@ -61,34 +64,35 @@ export class WatchedVoters {
     return view === undefined || leader === undefined ? null : { leader, term: view.term }
   }
 
-  /** The reign after that of `leader`. */
+  /** Waits for a leader other than `leader`, and returns it with its term. */
   async reignAfter(leader: DemoNode): Promise<{ readonly leader: DemoNode; readonly term: number }> {
     const untilMs = performance.now() + ACCEPTED_WITHIN_MS
     for (;;) {
       const reign = await this.reign()
       if (reign !== null && reign.leader !== leader) return reign
-      if (performance.now() > untilMs) throw new Error(`nobody leads after ${leader.name}`)
-      await pause(LOOK_MS)
+      if (performance.now() > untilMs) throw new Error(`no leader has succeeded ${leader.name}`)
+      await pause(POLL_MS)
     }
   }
 
-  /** The voters have not changed for as long as it takes to find a reason. */
+  /** Waits until the voter set has not changed for `REST_MS`. */
   async rested(): Promise<void> {
     const sinceMs = performance.now()
     const untilMs = sinceMs + REST_WITHIN_MS
     while (performance.now() - Math.max(sinceMs, this.#changedAtMs) < REST_MS) {
-      if (performance.now() > untilMs) throw new Error(`the voters find no rest: ${this.history.join(' | ')}`)
-      await pause(LOOK_MS)
+      if (performance.now() > untilMs)
+        throw new Error(`the voter set keeps changing: ${this.history.join(' | ')}`)
+      await pause(POLL_MS)
     }
   }
 
-  /** A write is sent to every living node, again and again, until one accepts it. Milliseconds, or null. */
+  /** Retries a write on all running nodes until one accepts it. Returns the milliseconds taken, or null on timeout. */
   async write(): Promise<number | null> {
     const sinceMs = performance.now()
     const number = ++this.#writeCount
     const untilMs = sinceMs + ACCEPTED_WITHIN_MS
     let isDone = false
-    const insist = async (node: DemoNode): Promise<void> => {
+    const retry = async (node: DemoNode): Promise<void> => {
       while (!isDone && performance.now() < untilMs && !node.hasEnded()) {
         const isAccepted = await this.#post(node, number)
         isDone ||= isAccepted
@@ -97,7 +101,7 @@ export class WatchedVoters {
       }
       throw new Error('not accepted')
     }
-    return Promise.any(this.alive.map(insist)).then(
+    return Promise.any(this.alive.map(retry)).then(
       () => {
         this.accepted.push(nameOf(number))
         return performance.now() - sinceMs
@@ -106,29 +110,29 @@ export class WatchedVoters {
     )
   }
 
-  /** Whether each living node turns a write down. It may take effect later, so it is not counted. */
+  /** Whether every running node rejects a write. The write may still take effect later, so it is not tracked. */
   async refuses(): Promise<boolean> {
     const number = ++this.#writeCount
-    const answers = await Promise.all(this.alive.map(node => this.#post(node, number)))
-    return answers.every(isAccepted => !isAccepted)
+    const results = await Promise.all(this.alive.map(node => this.#post(node, number)))
+    return results.every(isAccepted => !isAccepted)
   }
 
-  /** Starts a node that was killed, which then answers, though perhaps not as part of a quorum. */
+  /** Restarts a killed node and waits until it responds, with or without a quorum. */
   async revive(node: DemoNode): Promise<void> {
     this.cluster.restart(node)
     const untilMs = performance.now() + READY_WITHIN_MS
     while ((await this.#view(node)) === null) {
       if (node.hasEnded() || performance.now() > untilMs) throw new Error(`${node.name} did not start`)
-      await pause(LOOK_MS)
+      await pause(POLL_MS)
     }
   }
 
-  /** Lets a drained node lead and take pods again. */
+  /** Reactivates a drained node, so that it can lead and run pods again. */
   async activate(node: DemoNode): Promise<void> {
     await node.client(AbortSignal.timeout(ACCEPTED_WITHIN_MS)).activate(node.name)
   }
 
-  /** Every node knows every accepted write; throws which one does not. */
+  /** Waits until every running node has every accepted write. Throws with the missing writes on timeout. */
   async keptEverything(): Promise<void> {
     const untilMs = performance.now() + REST_WITHIN_MS
     for (const node of this.alive)
@@ -141,7 +145,7 @@ export class WatchedVoters {
         const missing = this.accepted.filter(name => !known.has(name))
         if (missing.length === 0) break
         if (performance.now() > untilMs) throw new Error(`${node.name} has lost ${missing.join(' ')}`)
-        await pause(LOOK_MS)
+        await pause(POLL_MS)
       }
   }
 
@@ -169,7 +173,7 @@ export class WatchedVoters {
         this.history.push(voters)
         this.#changedAtMs = performance.now()
       }
-      await pause(LOOK_MS)
+      await pause(POLL_MS)
     }
   }
 
@@ -189,7 +193,7 @@ export class WatchedVoters {
 
 const nameOf = (number: number): string => `mark-${number}`
 
-/** A workload of no pods: a write that costs nothing else and stays to be seen. */
+/** A zero-replica workload: a write that starts nothing and can be listed later. */
 const specOf = (number: number): unknown => ({
   name: nameOf(number),
   kind: 'service',

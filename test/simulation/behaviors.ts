@@ -4,14 +4,14 @@ import type { Prng } from '../harness/prng.ts'
 
 const isBatch = (workload: string): boolean => workload.startsWith('cron')
 
-/** Always exits after two seconds. */
+/** A container of this image always exits with an error after two seconds. */
 export const CRASHING_IMAGE = 'registry/crashing:1'
-/** Ignores its stop signal, as the first process of many containers does. */
+/** A container of this image ignores its stop signal, as PID 1 of many containers does. */
 export const STUBBORN_IMAGE = 'registry/stubborn:1'
 
-/** The share of starts that miss their image, and of those that miss their command. */
-const REFUSED_RATE = 0.04
-/** So many times as often where starts are bad. A whole update may fail there. */
+/** The probability that a start fails for a missing image. A missing command has the same probability. */
+const START_FAILURE_RATE = 0.04
+/** Multiplies the failure rate in runs with `hasBadStarts`, so that a whole update can fail. */
 const BAD_STARTS_FACTOR = 5
 
 /** Calls `hasFaults` at each start. The n-th start of a container on a host is the same in each run of a seed. */
@@ -30,13 +30,13 @@ export const drawBehaviors =
       return { ...steady, exit: { afterMs: 2_000, code: 1, outOfMemory: false } }
     if (run.spec.image === STUBBORN_IMAGE) return { ...steady, stopMs: 60_000 }
     const { role } = run.spec
-    const isToEnd = role === 'init' || (role === undefined && isBatch(run.key.podName))
-    const healthy = isToEnd ? { ...steady, exit } : steady
+    const shouldExit = role === 'init' || (role === undefined && isBatch(run.key.podName))
+    const healthy = shouldExit ? { ...steady, exit } : steady
     if (!hasFaults()) return healthy
-    const refusedRate = REFUSED_RATE * (hasBadStarts ? BAD_STARTS_FACTOR : 1)
-    // Below 0, a start is refused.
-    const roll = own.random() - 2 * refusedRate
-    if (roll < -refusedRate)
+    const failureRate = START_FAILURE_RATE * (hasBadStarts ? BAD_STARTS_FACTOR : 1)
+    // A negative roll makes the start fail.
+    const roll = own.random() - 2 * failureRate
+    if (roll < -failureRate)
       return {
         ...healthy,
         failure: { at: 'prepare', code: 'E_IMAGE_MISSING', message: 'no such image' },

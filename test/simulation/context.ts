@@ -7,8 +7,8 @@ import type { Trace } from './trace.ts'
 export type SimulationContext = View & {
   readonly timeline: Timeline
   readonly trace: Trace
-  /** Calls `tell` for each checker. */
-  notify(tell: (checker: Checker) => void): void
-  /** Ends the run. */
+  /** Calls `visit` for each checker. */
+  notify(visit: (checker: Checker) => void): void
+  /** Ends the run with a failure. */
   fail(checker: string, what: string): void
 }

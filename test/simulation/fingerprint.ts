@@ -1,11 +1,11 @@
-/** A hash of the whole state. Its objects are immutable, so each is hashed once. */
+/** A fast hash of the whole replicated state. Its objects are immutable, so their hashes are memoized. */
 
 import { headOf, type State } from '../../scheduler/index.ts'
 import { hashText } from '../../scheduler/primitives/hash.ts'
 
 const known = new WeakMap<object, number>()
 
-/** Of plain data, with keys in any order. Parts that a new row shares with the old one are not hashed again. */
+/** Hashes plain data, ignoring key order. Parts that a new row shares with the old one are not hashed again. */
 const hashOf = (value: unknown): number => {
   if (typeof value === 'string') return hashText(value, 1)
   if (typeof value !== 'object' || value === null) return hashText(String(value), 2)
@@ -35,7 +35,7 @@ const inOrder = (rows: Iterable<unknown>): number => {
   return hash
 }
 
-/** For tables whose order has no meaning and may change in a restored state. */
+/** An order-independent hash, for tables whose order may change when a snapshot is restored. */
 const inAnyOrder = (rows: Iterable<object>): number => {
   let hash = 11
   for (const row of rows) hash = (hash + mixed(hashOf(row))) | 0

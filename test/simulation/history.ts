@@ -15,7 +15,7 @@ export type Committed = {
   readonly entry: Entry
   readonly request: Request | null
   readonly outcome: Outcome | null
-  /** The state after the entry. Later entries change its tables. */
+  /** The state after the entry. Later entries mutate its tables, so do not keep it. */
   readonly state: State
 }
 
@@ -30,7 +30,7 @@ export class History {
     this.#onCommitted = onCommitted
   }
 
-  /** Adds entries that a node has applied. Returns the first contradiction to the history, or null. */
+  /** Records entries that a node has applied. Returns the first conflict with the history, or null. */
   record(entries: readonly Entry[]): string | null {
     for (const entry of entries) {
       const before = this.#entries.get(entry.index)
@@ -42,12 +42,15 @@ export class History {
     return null
   }
 
-  /** The term of an entry that was applied somewhere. */
+  /** Returns the term of an entry that any node has applied. */
   termAt(index: number): number | undefined {
     return this.#entries.get(index)?.term
   }
 
-  /** The id of the entry's request; undefined: none, or the reference replica has not applied it yet. */
+  /**
+   * Returns the entry's request ID. Undefined if the entry has none, or if the reference replica has not applied it
+   * yet.
+   */
   requestIdAt(index: number): string | undefined {
     return this.#requestIds.get(index)
   }

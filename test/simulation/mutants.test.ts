@@ -1,6 +1,6 @@
 /**
- * Tests the simulation itself: several seeds must find each mutant, and the same seeds must pass without it. No seed is named, because any
- * change of the code gives every seed another history.
+ * Mutation testing of the simulator: several seeds must catch each mutant, and the same seeds must pass without it. No
+ * seed is hard-coded, because any code change gives every seed a different history.
  */
 import { readFileSync } from 'node:fs'
 import { test } from 'uvu'
@@ -14,9 +14,9 @@ import type { ProfileName } from './world/profiles.ts'
 
 const ROOT = new URL('../../', import.meta.url)
 const FINDS = 3
-/** The budget of a search. A mutant that one seed in seven finds exceeds it with a probability below 1 in 10,000. */
+/** The search budget. A mutant that one seed in seven catches exceeds it with a probability below 1 in 10,000. */
 const SEEDS_MAX = 100
-/** Scenarios and unit tests show that these work. */
+/** Checkers that have no mutant. Scenarios and unit tests cover them. */
 const WITHOUT_MUTANT: readonly string[] = ['placement', 'crashes']
 const FOUND = /^ {2}([\w-]+) {2}replay: npm run simulate -- (\d+) /gm
 
@@ -49,7 +49,7 @@ test('there are at least thirty mutants with different names', () => {
   assert.is(new Set(MUTANTS.map(mutant => mutant.name)).size, MUTANTS.length)
 })
 
-test('a mutant without exactly one place is refused', () => {
+test('a mutant is rejected unless its pattern occurs exactly once', () => {
   const [mutant] = MUTANTS
   assert.ok(mutant)
   assert.throws(() => applyMutant(mutant, 'nothing of the kind'), /found 0 times/)
@@ -63,7 +63,7 @@ for (const mutant of MUTANTS) {
   })
 }
 
-test('every checker finds a mutant', () => {
+test('every checker catches at least one mutant', () => {
   const names = allChecks().map(check => check(() => undefined).name)
   assert.equal(
     names.filter(name => !finders.has(name) && !WITHOUT_MUTANT.includes(name)),

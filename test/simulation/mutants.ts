@@ -1,6 +1,6 @@
 /**
- * Known bugs of Raft implementations, and some of our own. Tests put one at a time into the nodes' code, and the simulation must find it.
- * A mutant replaces one piece of text, which must occur exactly once.
+ * Mutants: known bugs of Raft implementations, and some of Tutti's own. Tests inject one at a time into the source, and
+ * the simulation must catch it. A mutant replaces one string, which must occur exactly once in its file.
  */
 
 import type { Mutant } from './mutants/mutant.ts'
@@ -69,7 +69,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/reads/read-index.ts',
     find: 'voter === core.id ? reads.round : (core.peers.get(voter)?.roundAcked ?? 0)',
     replace: 'voter === core.id ? reads.round : reads.round',
-    why: 'a leader that was replaced during a stall answers reads from an old state (thesis §6.4)',
+    why: 'a leader that was deposed during a stall serves stale reads (thesis §6.4)',
     profile: 'stalled-leaders',
   },
   {
@@ -101,7 +101,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'scheduler/apply/cluster/nodes.ts',
     find: 'stateChangedAtMs: isBack ? step.atMs : node.stateChangedAtMs',
     replace: 'stateChangedAtMs: isBack ? Math.random() : node.stateChangedAtMs',
-    why: 'a state machine with other inputs than the log differs between nodes',
+    why: 'a state machine with inputs other than the log diverges between nodes',
     profile: 'restarts',
   },
   {
@@ -109,7 +109,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'scheduler/apply/plan/plan.ts',
     find: 'if (refusal) return refusal',
     replace: "if (refusal && refusal.code !== 'E_STALE_PLAN') return refusal",
-    why: 'a plan from an older state starts pods that already run or are no longer wanted (Nomad plan queue)',
+    why: 'a stale plan starts pods that already run or are no longer desired (Nomad plan queue)',
     profile: 'snapshots',
   },
   {
@@ -125,7 +125,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'node/agent/pod/pod-order.ts',
     find: "view.phase === 'done' || (role === 'sidecar' && view.hasStarted)",
     replace: "view.phase !== 'waiting' || role === 'main'",
-    why: 'a container that starts before the init containers have ended finds nothing prepared',
+    why: 'a container that starts before the init containers have completed finds nothing prepared',
     profile: 'init-containers',
   },
   {
@@ -133,7 +133,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'node/agent/pod/pod.actor.ts',
     find: 'isFirstAlone = found.some(({ ownsNetwork }) => ownsNetwork === true)',
     replace: 'isFirstAlone = true',
-    why: 'a container that restarts takes healthy ones of its pod with it',
+    why: 'restarting one container also restarts the healthy containers of its pod',
     profile: 'init-containers',
   },
   {
@@ -149,7 +149,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/proposals.ts',
     find: "if (!core.hasCommittedInTerm) return { reason: 'notReady' }",
     replace: '',
-    why: 'a leader that changes the membership before it has committed in its term: two leaders of two terms may each commit a change with majorities that do not meet (raft-dev, July 2015)',
+    why: 'if a leader changes the membership before it has committed in its term, two leaders may each commit a change with disjoint majorities (raft-dev, July 2015)',
     profile: 'reconfiguration',
   },
   {
@@ -157,7 +157,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/proposals.ts',
     find: "if (!core.isConfigurationCommitted) return { reason: 'changeInFlight' }",
     replace: '',
-    why: 'a second change before the first is committed skips a step, and quorums two steps apart need not meet (thesis §4.1)',
+    why: 'a second change before the first is committed skips a step, and quorums two steps apart need not overlap (thesis §4.1)',
     profile: 'reconfiguration',
   },
   {
@@ -165,7 +165,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/membership.ts',
     find: 'if (differenceCount(next.voters, current.voters) <= 1)',
     replace: 'if (differenceCount(next.voters, current.voters) <= 99)',
-    why: 'several voters exchanged in one step: the old majority and the new one need not meet (Raft paper, §6)',
+    why: 'if several voters change in one step, the old and new majorities need not overlap (Raft paper, §6)',
     profile: 'reconfiguration',
   },
   {
@@ -231,7 +231,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/writes.ts',
     find: 'for (const write of this.underWay) write.lastIndex = Math.min(write.lastIndex, through)',
     replace: '',
-    why: "the disk's answer for a truncated entry counts for its replacement (etcd-io/raft, append ABA race)",
+    why: 'the fsync of a truncated entry counts for its replacement (etcd-io/raft, append ABA race)',
     profile: 'slow-disks',
   },
   {
@@ -239,7 +239,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/core.ts',
     find: 'const through = Math.min(this.commitIndex, this.writes.persistedIndex)',
     replace: 'const through = this.commitIndex',
-    why: 'an entry is applied before the own disk has it, so the state is ahead of the log after a crash',
+    why: 'an entry is applied before it is on the local disk, so the state is ahead of the log after a crash',
     profile: 'elections',
   },
   {
@@ -264,7 +264,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'if (message.term < core.term) return answerOldTerm(core, from, message)',
     replace:
       "if (message.term < core.term && message.type !== 'timeoutNow') return answerOldTerm(core, from, message)",
-    why: 'a timeoutNow from an old leader replaces the present one (thesis §3.10)',
+    why: 'a timeoutNow from an old leader deposes the current one (thesis §3.10)',
     profile: 'stalled-leaders',
   },
   {
@@ -272,7 +272,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/roles/leader.ts',
     find: "appendAsLeader(core, { type: 'noop', index: core.log.lastIndex + 1, term: core.term })",
     replace: '',
-    why: 'a leader without an entry in its own term neither commits nor answers reads until the next write (Raft paper, §8)',
+    why: 'a leader without an entry in its own term neither commits nor serves reads until the next write (Raft paper, §8)',
     profile: 'elections',
   },
   {
@@ -280,7 +280,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/reads/read-index.ts',
     find: 'if (reads.waiting.length === 0 || !core.hasCommittedInTerm) return false',
     replace: 'if (reads.waiting.length === 0) return false',
-    why: 'a new leader does not know the commit index yet, and answers a read with an old state (Raft paper, §8)',
+    why: 'a new leader does not know the commit index yet, and serves a stale read (Raft paper, §8)',
     profile: 'elections',
   },
   {
@@ -288,7 +288,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'raft/reads/read-index.ts',
     find: 'if (index <= core.appliedIndex) core.outbox.reads.push',
     replace: 'if (index <= core.commitIndex) core.outbox.reads.push',
-    why: 'a read is answered before the state has its entries (thesis §6.4, step 4)',
+    why: 'a read is served before its read index is applied (thesis §6.4, step 4)',
     profile: 'elections',
   },
   {
@@ -296,7 +296,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'scheduler/apply/workloads/workloads.ts',
     find: 'if (before && checkIndex > 0 && knownVersion(tables, before) <= checkIndex) return null',
     replace: 'if (before && checkIndex > 0) return null',
-    why: 'of two clients that change the same version, the first update is lost, on all replicas alike',
+    why: 'lost update: two conditional writes to the same version both succeed, identically on all replicas',
     profile: 'registers',
   },
   {
@@ -305,7 +305,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: "if (typeof consistency === 'string') return consistency === 'local'",
     replace:
       "if (typeof consistency === 'string') return consistency === 'local' || (freshness.provenAgeMs() ?? 1e9) < 200",
-    why: 'an older read point does not cover later acknowledged writes, so the read is stale (thesis §6.4)',
+    why: 'a cached read index does not cover later acknowledged writes, so the read is stale (thesis §6.4)',
     profile: 'registers',
   },
   {
@@ -314,7 +314,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: "if (node.state === 'left' || node.isStopped || isRecentlyActive(node) || !leader.hasQuorum) return []",
     replace:
       "if (node.state === 'left' || node.isStopped || !leader.hasQuorum) return []; if (node.accusers.length > 0) return [{ id: node.id, state: 'dead', reason: 'accused' }]; if (isRecentlyActive(node)) return []",
-    why: 'a single accuser is enough for a death, so false suspicions move all pods (Lifeguard §IV.B, several suspectors)',
+    why: 'a single accuser can get a node declared dead, so false suspicions move all pods (Lifeguard §IV.B, several suspectors)',
     profile: 'partitions',
     only: 'single-accuser',
   },

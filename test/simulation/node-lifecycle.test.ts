@@ -1,4 +1,7 @@
-/** Which nodes are declared dead, when, and where their pods go: two nodes, whole zones, many at once, flapping and unhealthy nodes. */
+/**
+ * Tests when nodes are declared dead and where their pods go: two-node clusters, zone outages, mass failures, and
+ * flapping or unhealthy nodes.
+ */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Failure } from '../../node/diagnostics/errors.ts'
@@ -15,7 +18,7 @@ const others = (scenario: Scenario, ...not: readonly (Machine | null)[]): Machin
 const runningOn = (scenario: Scenario, machines: readonly Machine[]): number =>
   machines.reduce((sum, machine) => sum + scenario.running(machine).length, 0)
 
-/** From the leader's state. */
+/** Returns the machine's node record from the leader's state. */
 const rowOf = (scenario: Scenario, machine: Machine): Node => {
   const row = scenario.leader()?.node?.consensus.state().nodes.get(machine.id)
   assert.ok(row, `the leader knows ${machine.id}`)
@@ -30,14 +33,14 @@ const submit = async (scenario: Scenario, command: WithoutTime<Command>): Promis
   assert.ok((await scenario.answer(scenario.submit(leader, { ...command, atMs } as Command))).ok)
 }
 
-/** Returns the milliseconds that it took. */
-const untilMs = async (scenario: Scenario, what: string, isSo: () => boolean): Promise<number> => {
+/** Waits for a condition, and returns the virtual milliseconds waited. */
+const untilMs = async (scenario: Scenario, what: string, condition: () => boolean): Promise<number> => {
   const sinceMs = scenario.world.timeline.nowMs()
-  await scenario.until(what, isSo)
+  await scenario.until(what, condition)
   return scenario.world.timeline.nowMs() - sinceMs
 }
 
-const withWork = async (machineCount: number, podCount: number): Promise<Scenario> => {
+const startWithPods = async (machineCount: number, podCount: number): Promise<Scenario> => {
   const scenario = await Scenario.start(machineCount)
   await scenario.answer(scenario.apply(scenario.leader(), podCount))
   await scenario.settled()
@@ -45,14 +48,14 @@ const withWork = async (machineCount: number, podCount: number): Promise<Scenari
 }
 
 test('in a cluster of two, the voter declares the other node dead and runs all pods', async () => {
-  const scenario = await withWork(2, 4)
+  const scenario = await startWithPods(2, 4)
   const leader = scenario.leader()
   const [other] = others(scenario, leader)
   assert.ok(leader && other)
   scenario.world.cutPower(other)
   const tookMs = await untilMs(
     scenario,
-    'all work is on the one',
+    'all pods run on the voter',
     () => scenario.running(leader).length === 4,
   )
   assert.ok(tookMs < 5_000, `${tookMs} ms`)
@@ -61,19 +64,19 @@ test('in a cluster of two, the voter declares the other node dead and runs all p
   await scenario.settled()
 })
 
-test('in a cluster of two, the learner keeps its pods and refuses writes', async () => {
-  const scenario = await withWork(2, 4)
+test('in a cluster of two, the learner keeps its pods and rejects writes when the voter dies', async () => {
+  const scenario = await startWithPods(2, 4)
   const voter = scenario.leader()
   const [other] = others(scenario, voter)
   assert.ok(voter && other?.node)
   scenario.world.cutPower(voter)
   await scenario.pass(30_000)
   assert.is(scenario.leader(), null)
-  assert.is(scenario.running(other).length, 2, 'its own containers run on')
+  assert.is(scenario.running(other).length, 2, "the learner's containers keep running")
   assert.is(
     other.node.consensus.state().nodes.get(voter.id)?.state,
     'alive',
-    'only a leader may declare it dead',
+    'only a leader may declare a node dead',
   )
   const refused = await scenario.answer(scenario.apply(other, 6).catch((thrown: unknown) => thrown))
   assert.instance(refused, Failure)
@@ -84,24 +87,24 @@ test('in a cluster of two, the learner keeps its pods and refuses writes', async
 })
 
 test('in a cluster of two, the learner takes over after a recovery by the operator', async () => {
-  const scenario = await withWork(2, 4)
+  const scenario = await startWithPods(2, 4)
   const voter = scenario.leader()
   const [other] = others(scenario, voter)
   assert.ok(voter && other?.node)
   scenario.world.cutPower(voter)
   await scenario.until('no leader is known', () => other.node?.consensus.status().leader === null)
   await scenario.answer(other.node.consensus.recover())
-  await scenario.until('it runs everything', () => scenario.running(other).length === 4)
-  assert.ok((await scenario.answer(scenario.apply(other, 6))).ok, 'it accepts writes')
-  await scenario.until('more work runs', () => scenario.running(other).length === 6)
+  await scenario.until('the learner runs all pods', () => scenario.running(other).length === 4)
+  assert.ok((await scenario.answer(scenario.apply(other, 6))).ok, 'the recovered node accepts writes')
+  await scenario.until('the new pods run', () => scenario.running(other).length === 6)
   scenario.revive(voter)
   let hasLed = false
-  await scenario.until('the former voter belongs to it', () => {
+  await scenario.until('the previous voter has joined the new epoch', () => {
     const status = voter.node?.consensus.status()
     hasLed ||= status?.role === 'leader'
     return status?.epoch.number === 1
   })
-  assert.not.ok(hasLed, 'it asked the others before it led')
+  assert.not.ok(hasLed, 'the previous voter never became leader')
   await scenario.settled()
 })
 
@@ -110,7 +113,7 @@ const inZone = (scenario: Scenario, zone: string): Machine[] =>
 
 for (const isLeaders of [false, true])
   test(`the pods of a lost zone${isLeaders ? ', with the leader in it,' : ''} move after ten seconds`, async () => {
-    const scenario = await withWork(9, 9)
+    const scenario = await startWithPods(9, 9)
     const leader = scenario.leader()
     const zone = ['north', 'south', 'west'].find(
       name => inZone(scenario, name).includes(leader as Machine) === isLeaders,
@@ -119,16 +122,21 @@ for (const isLeaders of [false, true])
     for (const machine of lost) scenario.world.cutPower(machine)
     await scenario.until('there is a leader', () => scenario.leader() !== null)
     await scenario.pass(8_000)
-    for (const machine of lost) assert.not.ok(isDead(scenario, machine), 'it may come back')
+    for (const machine of lost)
+      assert.not.ok(isDead(scenario, machine), 'no node is declared dead during the zone-loss delay')
     const rest = others(scenario, ...lost)
-    await scenario.until('its work is on the others', () => runningOn(scenario, rest) === 9, 10_000)
+    await scenario.until(
+      "the zone's pods run on the other nodes",
+      () => runningOn(scenario, rest) === 9,
+      10_000,
+    )
     for (const machine of lost) assert.ok(isDead(scenario, machine))
     for (const machine of lost) scenario.revive(machine)
     await scenario.settled()
   })
 
-test('a zone that is cut off for a few seconds keeps its containers', async () => {
-  const scenario = await withWork(9, 9)
+test('a zone that is partitioned for a few seconds keeps its containers', async () => {
+  const scenario = await startWithPods(9, 9)
   const zone = ['north', 'south'].find(name => !inZone(scenario, name).includes(scenario.leader() as Machine))
   const group = new Set(inZone(scenario, zone as string).map(({ id }) => id))
   const idsOf = () =>
@@ -144,7 +152,7 @@ test('a zone that is cut off for a few seconds keeps its containers', async () =
 })
 
 test('with the policy `never`, the pods of a lost zone wait until it is back', async () => {
-  const scenario = await withWork(9, 9)
+  const scenario = await startWithPods(9, 9)
   await submit(scenario, { type: 'cluster/SetZoneLoss', waitMs: null })
   const zone = ['north', 'south'].find(name => !inZone(scenario, name).includes(scenario.leader() as Machine))
   const lost = inZone(scenario, zone as string)
@@ -156,8 +164,8 @@ test('with the policy `never`, the pods of a lost zone wait until it is back', a
   await scenario.settled()
 })
 
-test('when two of five nodes vanish at once, the leader checks itself first', async () => {
-  const scenario = await withWork(5, 10)
+test('when two of five nodes fail at once, the leader delays its verdict, then reschedules their pods', async () => {
+  const scenario = await startWithPods(5, 10)
   const lost = others(scenario, scenario.leader()).slice(0, 2)
   for (const machine of lost) scenario.world.cutPower(machine)
   await scenario.pass(4_500)
@@ -165,7 +173,7 @@ test('when two of five nodes vanish at once, the leader checks itself first', as
   const rest = others(scenario, ...lost)
   const tookMs = await untilMs(
     scenario,
-    'their work is on the others',
+    'their pods run on the other nodes',
     () => runningOn(scenario, rest) === 10,
   )
   assert.ok(tookMs < 5_000, `${tookMs} ms`)
@@ -174,7 +182,7 @@ test('when two of five nodes vanish at once, the leader checks itself first', as
 })
 
 test('nodes that only the leader cannot reach are not declared dead', async () => {
-  const scenario = await withWork(5, 10)
+  const scenario = await startWithPods(5, 10)
   const leader = scenario.leader()
   assert.ok(leader)
   const unreached = others(scenario, leader).slice(0, 2)
@@ -182,24 +190,24 @@ test('nodes that only the leader cannot reach are not declared dead', async () =
     leader.id,
     unreached.map(({ id }) => id),
   )
-  const told: string[] = []
+  const declaredDead: string[] = []
   for (let second = 0; second < 30; second++) {
     await scenario.pass(1_000)
     const state = others(scenario, leader)[2]?.node?.consensus.state()
-    for (const { id } of unreached) if (state?.nodes.get(id)?.state === 'dead') told.push(id)
+    for (const { id } of unreached) if (state?.nodes.get(id)?.state === 'dead') declaredDead.push(id)
   }
-  assert.equal(told, [], 'the others reach them')
+  assert.equal(declaredDead, [], 'no node that other members can reach is declared dead')
   heal()
   await scenario.settled()
 })
 
 test('a flapping node is on probation: it gets no new pods for a while', async () => {
-  const scenario = await withWork(4, 4)
+  const scenario = await startWithPods(4, 4)
   const [flapping] = others(scenario, scenario.leader())
   assert.ok(flapping)
   for (let time = 0; time < 3; time++) {
     scenario.world.kill(flapping)
-    await scenario.until('it is dead', () => isDead(scenario, flapping))
+    await scenario.until('the node is declared dead', () => isDead(scenario, flapping))
     scenario.world.start(flapping)
     await scenario.settled()
   }
@@ -207,30 +215,30 @@ test('a flapping node is on probation: it gets no new pods for a while', async (
   const backAtMs = scenario.world.timeline.nowMs()
   await scenario.answer(scenario.apply(scenario.leader(), 10))
   await scenario.settled()
-  assert.is(scenario.running(flapping).length, 0, 'it was lost three times: a minute of probation')
+  assert.is(scenario.running(flapping).length, 0, 'three losses mean a minute of probation')
   await scenario.pass(61_000 - (scenario.world.timeline.nowMs() - backAtMs))
   await scenario.answer(scenario.apply(scenario.leader(), 14))
   await scenario.settled()
-  assert.ok(scenario.running(flapping).length > 0, 'its probation is over')
+  assert.ok(scenario.running(flapping).length > 0, 'the node gets pods after its probation')
 })
 
 test('a node on probation gets pods if no other node fits', async () => {
-  const scenario = await withWork(2, 2)
+  const scenario = await startWithPods(2, 2)
   const leader = scenario.leader()
   const [flapping] = others(scenario, leader)
   assert.ok(leader && flapping)
   for (let time = 0; time < 2; time++) {
     scenario.world.kill(flapping)
-    await scenario.until('it is dead', () => isDead(scenario, flapping))
+    await scenario.until('the node is declared dead', () => isDead(scenario, flapping))
     scenario.world.start(flapping)
     await scenario.settled()
   }
   await submit(scenario, { type: 'node/Drain', id: leader.id })
-  await scenario.until('the other one has the work', () => scenario.running(flapping).length === 2)
+  await scenario.until('the node on probation runs all pods', () => scenario.running(flapping).length === 2)
   await scenario.settled()
 })
 
-/** Writes regularly, so that each disk is measured. */
+/** Writes regularly, so that the latency of each disk is measured. */
 const busyFor = async (scenario: Scenario, ms: number): Promise<void> => {
   for (let passedMs = 0; passedMs < ms; passedMs += 500) {
     void scenario.apply(scenario.leader(), 8).catch(() => undefined)
@@ -239,19 +247,26 @@ const busyFor = async (scenario: Scenario, ms: number): Promise<void> => {
 }
 
 test('a node with a slow disk is drained after a minute, and an operator can activate it', async () => {
-  const scenario = await withWork(4, 8)
+  const scenario = await startWithPods(4, 8)
   const [slow] = others(scenario, scenario.leader())
   assert.ok(slow)
   slow.disk.setSlowness(4_000)
   await busyFor(scenario, 40_000)
-  assert.ok(rowOf(scenario, slow).schedulable, 'not at once')
+  assert.ok(rowOf(scenario, slow).schedulable, 'the node is not drained immediately')
   await busyFor(scenario, 80_000)
   assert.not.ok(rowOf(scenario, slow).schedulable)
   assert.match(rowOf(scenario, slow).ailing ?? '', /^health \d+ of 100: its disk takes \d+ ms for a write/)
-  await scenario.until('its work has moved', () => runningOn(scenario, others(scenario, slow)) === 8, 120_000)
+  await scenario.until(
+    'its pods have moved',
+    () => runningOn(scenario, others(scenario, slow)) === 8,
+    120_000,
+  )
   await submit(scenario, { type: 'node/Activate', id: slow.id as NodeId })
   await scenario.pass(400_000)
-  assert.ok(rowOf(scenario, slow).schedulable, 'although its disk is slow')
+  assert.ok(
+    rowOf(scenario, slow).schedulable,
+    'an activated node stays schedulable, although its disk is slow',
+  )
   slow.disk.setSlowness(1)
   await scenario.settled()
 })

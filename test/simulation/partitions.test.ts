@@ -1,12 +1,12 @@
-/** A few of the partitions that `partitions.ts` runs by the thousand. */
+/** A short run of the fencing simulation in `partitions.ts`. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { runPartitions } from './partitions.ts'
 
-test('no two pods with a lease run in one slot, whatever happens to their nodes', async () => {
+test('two pods with a lease never run in one slot during partitions, freezes and kills', async () => {
   const { failed, moveCount } = await runPartitions(3, 8)
   assert.is(failed, null)
-  assert.ok(moveCount > 0, 'slots are given away')
+  assert.ok(moveCount > 0, 'at least one pod was rescheduled')
 })
 
 test.run()

@@ -1,6 +1,6 @@
 /**
- * Partitions of a virtual cluster whose pods must not run twice. A checker compares all machines at each start of a container.
- * `partitions.ts COUNT [SEED]` runs that many, ten to a seed.
+ * Simulates partitions to test fencing: pods with a lease must never run twice. A checker inspects all machines at each
+ * container start. `partitions.ts COUNT [SEED]` runs COUNT partitions, ten per seed.
  */
 import type { WorkloadSpec } from '../../scheduler/index.ts'
 import { type Prng, prng } from '../harness/prng.ts'
@@ -11,9 +11,9 @@ import { World } from './world/world.ts'
 export type PartitionResult = {
   readonly seed: number
   readonly partitionCount: number
-  /** How often the slot of a pod with a lease went to another machine. */
+  /** How often a pod with a lease was rescheduled to another machine. */
   readonly moveCount: number
-  /** How often two pods without leases ran in one slot: what leases prevent. */
+  /** How often two pods without leases ran in one slot. This is the control group. */
   readonly overlapCount: number
   readonly failed: string | null
 }
@@ -21,7 +21,7 @@ export type PartitionResult = {
 const PARTITIONS_PER_SEED = 10
 const MACHINES = 5
 const READY_MS = 60_000
-/** Clocks differ by up to twice this. The margin of leases is 10 %. */
+/** Clock rates differ by up to twice this value. Leases have a safety margin of 10 %. */
 const DRIFT_MAX = 0.045
 
 const FAULTS = [
@@ -62,7 +62,7 @@ const specOf = (name: string, dice: Prng, hasLease: boolean): WorkloadSpec => ({
   ...(hasLease ? { unreachable: { stopAfterMs: dice.between(1_000, 5_000) } } : {}),
 })
 
-/** `free` has no leases. */
+/** Creates the checker and its counters. The workload `free` has no leases, so its overlaps are only counted. */
 const watchSlots = (): { check: Check; moves: () => number; overlaps: () => number } => {
   const lastMachine = new Map<string, Machine>()
   let moveCount = 0
@@ -90,8 +90,8 @@ const watchSlots = (): { check: Check; moves: () => number; overlaps: () => numb
   return { check, moves: () => moveCount, overlaps: () => overlapCount }
 }
 
-/** Begins a fault and returns what ends it. */
-const strike = (world: World, dice: Prng): (() => void) => {
+/** Injects a random fault, and returns the function that ends it. */
+const injectFault = (world: World, dice: Prng): (() => void) => {
   const { network, machines, timeline, trace } = world
   const leader = world.leader() ?? dice.pick(machines)
   const [one, two] = dice.shuffle(machines) as [Machine, Machine]
@@ -120,13 +120,13 @@ const strike = (world: World, dice: Prng): (() => void) => {
     case 'flapping': {
       let heal: (() => void) | null = cut([one])
       let isOver = false
-      const turn = (): void => {
+      const toggle = (): void => {
         if (isOver) return
         heal?.()
         heal = heal === null ? cut([one]) : null
-        timeline.plan(dice.between(100, heal === null ? 2_000 : 8_000), turn)
+        timeline.plan(dice.between(100, heal === null ? 2_000 : 8_000), toggle)
       }
-      timeline.plan(dice.between(500, 5_000), turn)
+      timeline.plan(dice.between(500, 5_000), toggle)
       return () => {
         isOver = true
         heal?.()
@@ -149,13 +149,13 @@ const strike = (world: World, dice: Prng): (() => void) => {
     case 'killed and cut off': {
       const heal = cut([one])
       const start = kill()
-      // The program runs again, without contact.
+      // The daemon restarts while it is still partitioned.
       timeline.plan(dice.between(100, 6_000), start)
       return heal
     }
     case 'stopping engine': {
       const heal = cut([one])
-      // Shorter than the time that the leader leaves for the kill.
+      // The engine's outage is shorter than the margin that the leader allows for killing the pod.
       const atMs = dice.between(0, 10_000)
       timeline.plan(atMs, () => one.host.setAvailable(false))
       timeline.plan(atMs + dice.between(100, 2_000), () => one.host.setAvailable(true))
@@ -203,9 +203,9 @@ export const runPartitions = async (
   await pass(5_000)
   let count = 0
   for (; count < partitionCount && world.failed === null; count++) {
-    // Some containers crash, fail to start, or ignore the request to end.
+    // Some containers crash, fail to start, or ignore their stop signal.
     world.hasFaults = dice.chance(0.3)
-    const end = strike(world, dice)
+    const end = injectFault(world, dice)
     await pass(dice.between(1_000, 25_000))
     end()
     world.hasFaults = false

@@ -7,7 +7,7 @@ import type { Machine } from './world/machine.ts'
 import { zoneOf } from './writes.ts'
 
 const COUNT = 9
-/** A replacement, then an exchange for a better spread. */
+/** One change replaces a dead voter, and one more may swap a voter for a better spread. */
 const CHANGES_PER_STEP_MAX = 2
 
 const names = (machines: readonly Machine[]): string =>
@@ -19,17 +19,26 @@ const names = (machines: readonly Machine[]): string =>
 const inZone = ({ scenario }: VoterScenario, zone: string): readonly Machine[] =>
   scenario.world.machines.filter(machine => zoneOf(machine.position) === zone)
 
-/** Checks the cluster after a death or return: it accepts writes exactly if a majority of the voters runs, and replaces dead voters. */
+/**
+ * Checks the cluster after a node dies or returns: it accepts writes if and only if a majority of the voters runs, and
+ * the voter set settles.
+ */
 const step = async (voting: VoterScenario, what: string): Promise<void> => {
   const { hasMajority, history } = voting
   const [living, votersBefore] = [names(voting.alive), names(voting.voters)]
   const changesBefore = history.length
-  if (hasMajority) assert.is.not(await voting.write(), null, `${what}: ${living} of ${votersBefore} write`)
-  else assert.ok(await voting.refuses(), `${what}: ${living} of ${votersBefore} refuse`)
+  if (hasMajority)
+    assert.is.not(
+      await voting.write(),
+      null,
+      `${what}: writes succeed with nodes ${living} and voters ${votersBefore}`,
+    )
+  else
+    assert.ok(await voting.refuses(), `${what}: writes fail with nodes ${living} and voters ${votersBefore}`)
   await voting.votersSettled()
   const changeCount = history.length - changesBefore
   assert.ok(changeCount <= CHANGES_PER_STEP_MAX, `${what}: ${changeCount} changes`)
-  if (!hasMajority) assert.is(changeCount, 0, 'there is no quorum')
+  if (!hasMajority) assert.is(changeCount, 0, 'the voters do not change without a quorum')
 }
 
 const assertRepaired = (voting: VoterScenario, what: string): void => {
@@ -51,20 +60,20 @@ const descendAndReturn = async (seed: number, pick: PickVictim): Promise<void> =
   const { scenario, history } = voting
   const dice = prng(seed, 'descent')
   assert.is(voting.spread, '2,2,1')
-  const fallen: Machine[] = []
+  const killed: Machine[] = []
   while (voting.alive.length > 1) {
     const victim = pick(voting, dice)
     const isVoter = voting.voters.includes(victim)
     const changesBefore = history.length
     if (dice.chance(0.5)) scenario.world.kill(victim)
     else scenario.world.cutPower(victim)
-    fallen.push(victim)
+    killed.push(victim)
     await step(voting, `death of ${victim.name}`)
     if (voting.hasMajority) assertRepaired(voting, `death of ${victim.name}`)
     if (!isVoter) assert.is(history.length, changesBefore, 'the death of a learner changes nothing')
   }
   assert.is(voting.hasMajority, false, 'one of three voters is left')
-  for (const machine of dice.shuffle(fallen)) {
+  for (const machine of dice.shuffle(killed)) {
     scenario.revive(machine)
     await step(voting, `return of ${machine.name}`)
   }
@@ -74,15 +83,15 @@ const descendAndReturn = async (seed: number, pick: PickVictim): Promise<void> =
 }
 
 for (const seed of [1, 2, 3]) {
-  test(`from nine nodes to one and back, the leader dying each time (seed ${seed})`, () =>
+  test(`dead voters are replaced while nine nodes shrink to one and return, the leader dying each time (seed ${seed})`, () =>
     descendAndReturn(seed, ({ scenario, alive }, dice) => scenario.leader() ?? dice.pick(alive)))
 
-  test(`from nine nodes to one and back, any node dying (seed ${seed})`, () =>
+  test(`dead voters are replaced while nine nodes shrink to one and return, in random order (seed ${seed})`, () =>
     descendAndReturn(seed, ({ alive }, dice) => dice.pick(alive)))
 }
 
 for (const zone of ['north', 'south', 'west'])
-  test(`a whole zone dies at once (${zone}): writes go on, and its voters are replaced`, async () => {
+  test(`when a whole zone dies (${zone}), writes continue and its voters are replaced`, async () => {
     const voting = await VoterScenario.start(COUNT, 5)
     const { scenario } = voting
     const lost = inZone(voting, zone)
@@ -96,14 +105,14 @@ for (const zone of ['north', 'south', 'west'])
     await scenario.settled()
   })
 
-test('of two zones, only the one with fewer voters may be lost', async () => {
+test('with two zones, the quorum survives only the loss of the zone with fewer voters', async () => {
   const voting = await VoterScenario.start(COUNT, 5, [2, 5, 8])
   assert.is(voting.spread, '3,2')
   const votersIn = (zone: string) => inZone(voting, zone).filter(machine => voting.voters.includes(machine))
   const small = votersIn('north').length === 2 ? 'north' : 'south'
   for (const machine of inZone(voting, small)) voting.scenario.world.cutPower(machine)
   await step(voting, `loss of ${small}`)
-  assert.is(voting.spread, '3', 'one more voter may be lost')
+  assert.is(voting.spread, '3', 'three voters remain, so one more may fail')
   for (const machine of inZone(voting, small)) voting.scenario.revive(machine)
   await step(voting, `return of ${small}`)
   assert.is(voting.spread, '3,2')
@@ -116,15 +125,15 @@ test('of two zones, only the one with fewer voters may be lost', async () => {
 test('the number of voters changes on request, one step at a time', async () => {
   const voting = await VoterScenario.start(COUNT, 9)
   const { scenario, history } = voting
-  const ask = async (votersMax: number): Promise<void> => {
+  const setVoters = async (votersMax: number): Promise<void> => {
     await scenario.answer(
       scenario.submit(scenario.leader(), { type: 'cluster/SetVoters', atMs: 0, votersMax }),
     )
     await voting.votersSettled()
   }
-  await ask(7)
+  await setVoters(7)
   assert.is(voting.spread, '3,2,2')
-  await ask(3)
+  await setVoters(3)
   assert.is(voting.spread, '1,1,1')
   assert.equal(
     history.slice(-3).map(voters => voters.length),
@@ -133,20 +142,20 @@ test('the number of voters changes on request, one step at a time', async () => 
   await scenario.settled()
 })
 
-test('a flapping voter loses its vote, and does not get it back at each return', async () => {
+test('a flapping voter is demoted, and is not promoted again at each return', async () => {
   const voting = await VoterScenario.start(7, 6)
   const { scenario, history } = voting
-  const unsteady = voting.voters.find(voter => voter !== scenario.leader()) as Machine
+  const flapping = voting.voters.find(voter => voter !== scenario.leader()) as Machine
   const changesBefore = history.length
   for (let round = 0; round < 10; round++) {
-    scenario.world.kill(unsteady)
+    scenario.world.kill(flapping)
     await scenario.pass(7_000)
-    scenario.revive(unsteady)
+    scenario.revive(flapping)
     await scenario.pass(7_000)
   }
   const changeCount = history.length - changesBefore
   assert.ok(changeCount <= CHANGES_PER_STEP_MAX, `${changeCount} changes`)
-  assert.not(voting.voters.includes(unsteady))
+  assert.not(voting.voters.includes(flapping))
   await scenario.settled()
 })
 
@@ -193,7 +202,7 @@ const writesDuring = async (
   return { outcomes: settled, slowestMs }
 }
 
-test('a leader that is stopped hands over: one term, no election timeout, and no write fails', async () => {
+test('a stopped leader transfers leadership in one term, with no election timeout and no failed write', async () => {
   const voting = await VoterScenario.start(5, 8)
   const termsBefore = voting.leaderTerms.length
   const termBefore = voting.leaderTerms.at(-1)!
@@ -207,7 +216,7 @@ test('a leader that is stopped hands over: one term, no election timeout, and no
   await voting.scenario.settled()
 })
 
-test('a leader that is drained hands over: one term, no election timeout, and no write fails', async () => {
+test('a drained leader transfers leadership in one term, with no election timeout and no failed write', async () => {
   const voting = await VoterScenario.start(5, 8)
   const { scenario, leaderTerms } = voting
   const termsBefore = leaderTerms.length

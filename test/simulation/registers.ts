@@ -1,7 +1,7 @@
 /**
- * Clients of a few registers, through the gateway of any node. Each does one operation at a time: a write, a conditional write or a
- * read. Without an answer it repeats a write with the same request id. The checkers get every operation with its result. A register is
- * a workload without pods, with the value in its environment.
+ * Register clients for the linearizability checker. Each runs one operation at a time through a random node's gateway:
+ * a read, a write or a compare-and-set. A write that gets no response is retried with the same request ID. A register
+ * is a zero-replica workload that stores the value in its environment.
  */
 import { createGateway, type Gateway } from '../../node/api/gateway/gateway.ts'
 import { Failure } from '../../node/diagnostics/errors.ts'
@@ -14,22 +14,22 @@ import { EXPECTED } from './write-client.ts'
 
 const CLIENT_COUNT = 3
 const KEYS = ['register-1', 'register-2'] as const
-/** Between two operations of one client. Drawn once for each seed. */
+/** The range of the mean interval between a client's operations. The interval is drawn once per seed. */
 const PACE_MS_MIN = 100
 const PACE_MS_MAX = 600
 const ATTEMPTS_MAX = 3
 const TIMEOUT_MS = 1_500
-/** A killed program does not answer, so the client has its own timeout. */
+/** A killed daemon does not respond, so the client has its own timeout. */
 const CLIENT_TIMEOUT_MS = 2_000
-/** The age that a bounded read allows. */
+/** The maximum staleness of a bounded read. */
 const BOUND_MS = 500
 /** Added to the time of each operation, so that operations within one millisecond keep their order. */
 const STEP_MS = 1e-6
 
 type Version = { readonly value: Value; readonly index: number }
 
-/** Null: there was no node, no answer in time, or an error that leaves the result open. */
-type Answer<Result> = { readonly result: Result } | null
+/** Null if the outcome is unknown: no node was running, the request timed out, or the error is indeterminate. */
+type Reply<Result> = { readonly result: Result } | null
 
 export class Registers {
   readonly #world: SimulationContext
@@ -37,7 +37,7 @@ export class Registers {
   readonly #gateways = new WeakMap<Program, Gateway>()
   #isOpen = true
   #stepCount = 0
-  /** Operations under way. */
+  /** The number of operations in flight. */
   waitingCount = 0
 
   constructor(world: SimulationContext, dice: Prng) {
@@ -74,15 +74,15 @@ export class Registers {
   }
 
   /** A bounded read may return an older value, as if it had been called that much earlier. */
-  async #read(client: number, key: string, boundMs: number): Promise<Answer<Version>> {
+  async #read(client: number, key: string, boundMs: number): Promise<Reply<Version>> {
     const calledAt = this.#now() - boundMs
     const consistency = boundMs === 0 ? 'linear' : { ageMsMax: boundMs }
-    const answer = await this.#ask(async gateway =>
+    const reply = await this.#call(async gateway =>
       versionIn(await gateway.read(consistency, TIMEOUT_MS), key),
     )
-    if (answer !== null)
-      this.#record({ client, key, calledAt }, { type: 'read', value: answer.result.value }, true)
-    return answer
+    if (reply !== null)
+      this.#record({ client, key, calledAt }, { type: 'read', value: reply.result.value }, true)
+    return reply
   }
 
   async #write(client: number, key: string, value: string, seen: Version | null): Promise<void> {
@@ -94,13 +94,13 @@ export class Registers {
     } as const
     const by = { who: 'token/register', from: `client-${client}` }
     const write = { requestId: `register ${value}`, timeoutMs: TIMEOUT_MS, by }
-    let answer: Answer<boolean> = null
-    for (let attempt = 0; answer === null && attempt < ATTEMPTS_MAX; attempt++)
-      answer = await this.#ask(gateway => gateway.submit(intent, write).then(() => true, conflictIsFalse))
-    const isDone = answer === null || answer.result
+    let reply: Reply<boolean> = null
+    for (let attempt = 0; reply === null && attempt < ATTEMPTS_MAX; attempt++)
+      reply = await this.#call(gateway => gateway.submit(intent, write).then(() => true, conflictIsFalse))
+    const isDone = reply === null || reply.result
     const act: Act =
       seen === null ? { type: 'write', value } : { type: 'cas', expected: seen.value, value, isDone }
-    this.#record({ client, key, calledAt }, act, answer !== null)
+    this.#record({ client, key, calledAt }, act, reply !== null)
   }
 
   #record(
@@ -113,7 +113,7 @@ export class Registers {
     this.#world.notify(checker => checker.operated?.(operation))
   }
 
-  #ask<Result>(act: (gateway: Gateway) => Promise<Result>): Promise<Answer<Result>> {
+  #call<Result>(act: (gateway: Gateway) => Promise<Result>): Promise<Reply<Result>> {
     const running = this.#world.machines.filter(machine => machine.node !== null)
     const machine = running.length === 0 ? null : this.#dice.pick(running)
     const program = machine?.program ?? null
@@ -123,17 +123,17 @@ export class Registers {
     this.#gateways.set(program, gateway)
     return new Promise(resolve => {
       const cancel = this.#world.timeline.plan(CLIENT_TIMEOUT_MS, () => resolve(null))
-      const settle = (answer: Answer<Result>): void => {
-        // A killed program cannot answer.
+      const settle = (reply: Reply<Result>): void => {
+        // A killed daemon cannot respond.
         if (machine.program !== program) return
         cancel()
-        resolve(answer)
+        resolve(reply)
       }
       act(gateway).then(
         result => settle({ result }),
         thrown => {
           if (!(thrown instanceof Failure) || !EXPECTED.has(thrown.code))
-            this.#world.fail('registers', `${machine.id} answered with ${String(thrown)}`)
+            this.#world.fail('registers', `${machine.id} returned ${String(thrown)}`)
           settle(null)
         },
       )

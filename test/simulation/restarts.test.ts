@@ -5,14 +5,14 @@ import { KEEP_PODS_MS, type Node, type NodeId } from '../../scheduler/index.ts'
 import { Scenario } from './scenario.ts'
 import type { Machine } from './world/machine.ts'
 
-const withWork = async (machineCount: number, podCount: number): Promise<Scenario> => {
+const startWithPods = async (machineCount: number, podCount: number): Promise<Scenario> => {
   const scenario = await Scenario.start(machineCount)
   await scenario.answer(scenario.apply(scenario.leader(), podCount))
   await scenario.settled()
   return scenario
 }
 
-/** From the leader's state. */
+/** Returns the machine's node record from the leader's state. */
 const rowOf = (scenario: Scenario, machine: Machine): Node => {
   const row = scenario.leader()?.node?.consensus.state().nodes.get(machine.id)
   assert.ok(row, `the leader knows ${machine.id}`)
@@ -30,8 +30,8 @@ const stop = async (scenario: Scenario, machine: Machine): Promise<void> => {
 const others = (scenario: Scenario, ...not: readonly (Machine | null)[]): Machine[] =>
   scenario.world.machines.filter(machine => !not.includes(machine))
 
-test('a rolling restart moves no pod and counts no loss', async () => {
-  const scenario = await withWork(3, 6)
+test('a rolling restart moves no pod and does not count as a node loss', async () => {
+  const scenario = await startWithPods(3, 6)
   const before = containers(scenario)
   const leaders = new Set([scenario.leader()])
   for (const machine of [...others(scenario, scenario.leader()), scenario.leader() as Machine]) {
@@ -43,7 +43,7 @@ test('a rolling restart moves no pod and counts no loss', async () => {
     await scenario.until(`${machine.name} is back`, () => machine.node?.isReady() === true)
     await scenario.settled()
   }
-  assert.ok(leaders.size > 1, 'another node has led')
+  assert.ok(leaders.size > 1, 'leadership has changed')
   assert.equal(containers(scenario), before)
   for (const machine of scenario.world.machines) {
     assert.is(rowOf(scenario, machine).losses, undefined)
@@ -52,7 +52,7 @@ test('a rolling restart moves no pod and counts no loss', async () => {
 })
 
 test('a stopped node that does not return in time loses its pods, also under a new leader', async () => {
-  const scenario = await withWork(5, 5)
+  const scenario = await startWithPods(5, 5)
   const [stopped] = others(scenario, scenario.leader())
   assert.ok(stopped)
   const sinceMs = scenario.world.timeline.nowMs()
@@ -64,14 +64,14 @@ test('a stopped node that does not return in time loses its pods, also under a n
   const rest = others(scenario, stopped, first)
   const runningCount = () => rest.reduce((sum, machine) => sum + scenario.running(machine).length, 0)
   const killedMs = scenario.world.timeline.nowMs()
-  await scenario.until('the work of the killed node has moved', () => runningCount() === 4)
+  await scenario.until('the pods of the killed node have moved', () => runningCount() === 4)
   assert.ok(
     scenario.world.timeline.nowMs() - killedMs < 5_000,
-    'another node that dies is declared dead at once',
+    'a crashed node is still declared dead without delay',
   )
   scenario.world.start(first)
   await scenario.until(
-    'the work of the stopped node has moved',
+    'the stopped node is declared dead',
     () => rowOf(scenario, stopped).state === 'dead',
     60_000,
   )
@@ -83,7 +83,7 @@ test('a stopped node that does not return in time loses its pods, also under a n
 })
 
 test('the pods of a stopped node move at once when it is drained', async () => {
-  const scenario = await withWork(3, 3)
+  const scenario = await startWithPods(3, 3)
   const leader = scenario.leader()
   const [stopped] = others(scenario, leader)
   assert.ok(stopped && leader)
@@ -91,7 +91,7 @@ test('the pods of a stopped node move at once when it is drained', async () => {
   const atMs = leader.clock.wallMs()
   await scenario.answer(scenario.submit(leader, { type: 'node/Drain', atMs, id: stopped.id as NodeId }))
   const running = () => others(scenario, stopped).flatMap(machine => scenario.running(machine))
-  await scenario.until('its work runs elsewhere', () => running().length === 3, 5_000)
+  await scenario.until('its pods run elsewhere', () => running().length === 3, 5_000)
   scenario.world.start(stopped)
   await scenario.settled()
   assert.equal(scenario.running(stopped), [])

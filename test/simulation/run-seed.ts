@@ -1,4 +1,8 @@
-/** Runs one seed: draws the cluster, the writes and the faults, and returns what the checkers found. */
+/**
+ * Runs one seed of the deterministic simulation. The seed decides the cluster, the writes and the faults. The real node
+ * code runs on virtual clocks, networks and disks, while checkers watch global invariants. After the faults end, the
+ * cluster must converge.
+ */
 import { type Prng, prng } from '../harness/prng.ts'
 import { acknowledged } from './checkers/acknowledged.ts'
 import type { Check, Checker } from './checkers/checker.ts'
@@ -38,19 +42,19 @@ import { type Failed, World } from './world/world.ts'
 export type SeedResult = {
   readonly seed: number
   readonly failed: Failed | null
-  /** Equal for equal seeds. */
+  /** A hash of all events. The same seed always gives the same hash. */
   readonly hash: string
   readonly virtualMs: number
   readonly eventCount: number
   readonly acknowledgedCount: number
   readonly machineCount: number
   readonly faultCount: number
-  /** From the end of all faults until the cluster had converged. */
+  /** The time from the end of all faults until the cluster converged. */
   readonly convergedAfterMs: number | null
 }
 
 export type RunOptions = {
-  /** Absent: `mixed`. */
+  /** Defaults to `mixed`. */
   readonly profile?: ProfileName
   /** Only failures of this checker count. */
   readonly only?: string | null
@@ -65,16 +69,19 @@ const CLOCK_DRIFT_RATE = 0.5
 const FAULTS_FROM_MS = 4_000
 const FAULTS_MS_MIN = 6_000
 const FAULTS_MS_MAX = 30_000
-/** A cluster that has not converged by then never will. An update may replace seven pods one by one, each with ten seconds to stop and a trial. */
+/**
+ * The convergence timeout. An update may replace seven pods one by one, each with ten seconds to stop and a `minReady`
+ * period.
+ */
 const CONVERGENCE_MS_MAX = 180_000
-/** Between two checks for convergence. */
+/** The interval between convergence checks. */
 const CHECK_MS = 250
 /** How long the cluster must stay converged. */
 const STABLE_MS = 3_000
-/** A pod may move for a more even load meanwhile, and the old one has ten seconds to stop. */
+/** Extra time for a rebalancing move, in which the old pod has ten seconds to stop. */
 const MOVE_MS_MAX = 20_000
 
-/** All checkers, with a common history, and those of the scenario. */
+/** Returns all standard checkers, which share one history, followed by `further`. */
 export const allChecks = (further: readonly Check[] = []): readonly Check[] => {
   const checkers: Checker[] = []
   const history = new History(committed => {
@@ -132,7 +139,7 @@ export const runSeed = async (seed: number, options: RunOptions = {}): Promise<S
     directLearnersMax: relays.directLearnersMax,
     relayFanOut: relays.fanOut,
     votersMax: relays.votersMax,
-    // With a random stream of its own, so that the other seeds do not change.
+    // A separate random stream keeps the other draws of the seed unchanged.
     features: drawFeatures(dice.fork('features')),
     ...profile.world,
     checks: allChecks(),
@@ -149,11 +156,11 @@ export const runSeed = async (seed: number, options: RunOptions = {}): Promise<S
     (isElectionTest ? drawElectionFaults(faultDice, window) : drawFaults(faultDice, machineCount, window))
   const faults = options.hasFaults === false ? [] : planned
   const joins = dice.fork('joins')
-  // Most nodes join before the faults, some in between.
+  // Most nodes join before the faults, and some during them.
   const joinAtMs = world.machines.map(() =>
     joins.chance(0.9) ? joins.between(300, 2_500) : joins.between(2_500, quietAtMs - 2_000),
   )
-  const convergedAfterMs = await act(world, {
+  const convergedAfterMs = await runPhases(world, {
     faults,
     joinAtMs,
     quietAtMs,
@@ -174,7 +181,7 @@ export const runSeed = async (seed: number, options: RunOptions = {}): Promise<S
   }
 }
 
-const act = async (
+const runPhases = async (
   world: World,
   plan: {
     readonly faults: readonly Fault[]
@@ -219,7 +226,7 @@ const act = async (
   return convergedAfterMs
 }
 
-/** Runs until the cluster has converged; false: it has not in time. */
+/** Runs until the cluster has converged. Returns false on timeout or if a checker fails. */
 export const settle = async (world: World, untilMs: number): Promise<boolean> => {
   for (;;) {
     await world.run(Math.min(untilMs, world.timeline.nowMs() + CHECK_MS))

@@ -12,16 +12,16 @@ const SUBMIT_MS = 3_000
 
 export type ScenarioOptions = {
   readonly seed?: number
-  /** Further checkers. */
+  /** Extra checkers. */
   readonly checks?: readonly Check[]
   /** The machines find each other by multicast. */
   readonly hasDiscovery?: boolean
   /** Only failures of this checker count. */
   readonly only?: string
-  /** What the nodes register in place of the usual. */
+  /** Overrides for the registration of every node. */
   readonly facts?: Partial<NodeRegistration>
   readonly labelsOf?: (machine: Machine) => Readonly<Record<string, string>>
-  /** How much longer a message takes between machines with different labels `region`. */
+  /** The extra one-way latency between machines with different `region` labels. */
   readonly regionDelayMs?: number
 }
 
@@ -77,14 +77,14 @@ export class Scenario {
     scenario.world.createCluster(
       scenario.world.machines.map(machine => (isAbsent(machine) ? Number.POSITIVE_INFINITY : 300)),
     )
-    const present = scenario.world.machines.filter(machine => !isAbsent(machine))
-    await scenario.until('all have joined', () => present.every(machine => machine.node?.isReady() === true))
-    // On all nodes: during a change, a dead old voter could still stop all writes.
+    const joining = scenario.world.machines.filter(machine => !isAbsent(machine))
+    await scenario.until('all have joined', () => joining.every(machine => machine.node?.isReady() === true))
+    // Check every node, because during a membership change the death of an outgoing voter could still block all writes.
     await scenario.until('voters are chosen', () =>
-      present.every(machine => {
+      joining.every(machine => {
         const status = machine.node?.consensus.status()
-        const wanted = present.length >= 5 ? 5 : present.length >= 3 ? 3 : 1
-        return status?.voters.length === wanted && !status.isJoint
+        const expected = joining.length >= 5 ? 5 : joining.length >= 3 ? 3 : 1
+        return status?.voters.length === expected && !status.isJoint
       }),
     )
     return scenario
@@ -105,8 +105,8 @@ export class Scenario {
     this.check()
   }
 
-  async until(what: string, isSo: () => boolean, withinMs = SETTLE_MS_MAX): Promise<void> {
-    const isDone = await this.world.run(this.world.timeline.nowMs() + withinMs, isSo)
+  async until(what: string, condition: () => boolean, withinMs = SETTLE_MS_MAX): Promise<void> {
+    const isDone = await this.world.run(this.world.timeline.nowMs() + withinMs, condition)
     this.check()
     if (!isDone) throw new Error(`timed out after ${withinMs} ms: ${what}`)
   }
@@ -119,26 +119,26 @@ export class Scenario {
     this.check()
   }
 
-  /** Starts a machine again that was killed or lost power. */
+  /** Restarts a machine that was killed or lost power. */
   revive(machine: Machine): void {
     machine.hasPower = true
     this.world.network.setPower(machine.id, true)
     this.world.start(machine)
   }
 
-  /** Lets time pass until a promise settles. */
+  /** Advances virtual time until a promise settles, and returns its result. */
   async answer<T>(promise: Promise<T>): Promise<T> {
     let isOver = false
     const finish = () => {
       isOver = true
     }
     promise.then(finish, finish)
-    await this.until('there is an answer', () => isOver)
+    await this.until('the promise has settled', () => isOver)
     return promise
   }
 
   submit(machine: Machine | null, command: Command, requestId?: string): Promise<Outcome> {
-    if (machine?.node == null) throw new Error('only a running node takes a command')
+    if (machine?.node == null) throw new Error('a command requires a running node')
     return machine.node.consensus.submit(command, {
       timeoutMs: SUBMIT_MS,
       ...(requestId === undefined ? {} : { requestId }),
@@ -151,7 +151,7 @@ export class Scenario {
     return this.submit(machine, { type: 'workload/Apply', atMs, spec: web(count, image), checkIndex: null })
   }
 
-  /** The running containers of a machine. */
+  /** Returns the pod names of a machine's running containers. */
   running(machine: Machine): readonly string[] {
     return machine.host
       .containers()

@@ -4,7 +4,7 @@ import { Failure } from '../../node/diagnostics/errors.ts'
 import { CRASHING_IMAGE } from './behaviors.ts'
 import { Scenario } from './scenario.ts'
 
-test('a write that is repeated after the leader died between append and commit is applied once', async () => {
+test('a write that is retried after the leader died between append and commit is applied once', async () => {
   const scenario = await Scenario.start(3)
   const { world } = scenario
   const leader = scenario.leader()
@@ -16,7 +16,7 @@ test('a write that is repeated after the leader died between append and commit i
   }
   void scenario.submit(leader, { type: 'node/Drain', atMs: 1, id: leader.id }, 'again').catch(() => undefined)
   await scenario.until('the leader is down', () => leader.program === null)
-  await scenario.until('another leads', () => scenario.leader() !== null)
+  await scenario.until('there is a new leader', () => scenario.leader() !== null)
   const outcome = await scenario.answer(
     scenario.submit(scenario.leader(), { type: 'node/Drain', atMs: 1, id: leader.id }, 'again'),
   )
@@ -26,7 +26,7 @@ test('a write that is repeated after the leader died between append and commit i
   assert.is(leader.node?.consensus.state().requests.get('again')?.index, outcome.index)
 })
 
-test('a leader in a minority refuses writes, its pods are replaced, and each runs once afterwards', async () => {
+test('a leader in a minority rejects writes, its pods are replaced, and each runs once after healing', async () => {
   const scenario = await Scenario.start(5)
   await scenario.answer(scenario.apply(scenario.leader(), 10))
   await scenario.settled()
@@ -40,7 +40,7 @@ test('a leader in a minority refuses writes, its pods are replaced, and each run
   const refused = await scenario.answer(scenario.apply(old, 5).catch((thrown: unknown) => thrown))
   assert.instance(refused, Failure)
   assert.is((refused as Failure).code, 'E_NO_QUORUM')
-  await scenario.until('the majority runs all ten', () =>
+  await scenario.until('the majority runs all ten pods', () =>
     scenario.world.machines
       .filter(machine => machine !== old && machine !== companion)
       .every(machine => scenario.running(machine).length >= 3),
@@ -53,20 +53,20 @@ test('a leader in a minority refuses writes, its pods are replaced, and each run
   assert.is(new Set(everywhere).size, 10)
 })
 
-test('a leader with a full disk is replaced, and writes go on', async () => {
+test('a leader with a full disk is replaced, and writes continue', async () => {
   const scenario = await Scenario.start(3)
   const old = scenario.leader()
   assert.ok(old)
   old.disk.setFull(true)
   void scenario.apply(old, 3).catch(() => undefined)
-  await scenario.until('another leads', () => scenario.leader() !== null && scenario.leader() !== old)
+  await scenario.until('there is a new leader', () => scenario.leader() !== null && scenario.leader() !== old)
   const outcome = await scenario.answer(scenario.apply(scenario.leader(), 4))
   assert.is(outcome.ok, true)
   old.disk.setFull(false)
   await scenario.settled()
 })
 
-test('a workload that nobody uses sleeps, and wakes with the next use, also after its leader died', async () => {
+test('an idle workload scales to zero and wakes on the next use, even after a leader failure', async () => {
   const scenario = await Scenario.start(3)
   await scenario.answer(scenario.apply(scenario.leader(), 4))
   const runningCount = () => scenario.world.machines.flatMap(machine => scenario.running(machine)).length
@@ -77,22 +77,22 @@ test('a workload that nobody uses sleeps, and wakes with the next use, also afte
   const atMs = scenario.leader()?.clock.wallMs() ?? 0
   const command = { type: 'workload/Apply', atMs, spec, checkIndex: null } as const
   await scenario.answer(scenario.submit(scenario.leader(), command))
-  await scenario.until('all run', () => runningCount() === 4)
-  await scenario.until('all sleep', () => runningCount() === 0, 6_000)
+  await scenario.until('all pods run', () => runningCount() === 4)
+  await scenario.until('the workload has scaled to zero', () => runningCount() === 0, 6_000)
   const old = scenario.leader()
   assert.ok(old)
   scenario.world.kill(old)
-  await scenario.until('another leads', () => scenario.leader() !== null && scenario.leader() !== old)
+  await scenario.until('there is a new leader', () => scenario.leader() !== null && scenario.leader() !== old)
   scenario.world.start(old)
   const other = scenario.leader()
   const use = { type: 'workload/Use', atMs: other?.clock.wallMs() ?? 0, name: 'web' } as const
   await scenario.answer(scenario.submit(other, use))
-  await scenario.until('all run again', () => runningCount() === 4, 3_000)
+  await scenario.until('all pods run again', () => runningCount() === 4, 3_000)
   await scenario.settled()
   assert.is(runningCount(), 0)
 })
 
-test('a disk that has lost confirmed entries makes the run fail', async () => {
+test('a node whose disk has lost acknowledged entries fails with E_DISK_DAMAGED', async () => {
   const scenario = await Scenario.start(3, [], { only: 'crashes' })
   const { world } = scenario
   const follower = world.machines.find(machine => machine !== scenario.leader())
@@ -108,58 +108,58 @@ test('a disk that has lost confirmed entries makes the run fail', async () => {
   assert.match(world.failed?.what ?? '', 'E_DISK_DAMAGED')
 })
 
-test('a leader whose disk is stalled hands over', async () => {
+test('a leader with a stalled disk transfers leadership', async () => {
   const scenario = await Scenario.start(3)
   const old = scenario.leader()
   assert.ok(old)
   old.disk.setSlowness(2_000)
   void scenario.apply(old, 3).catch(() => undefined)
-  await scenario.until('another leads', () => scenario.leader() !== null && scenario.leader() !== old)
+  await scenario.until('there is a new leader', () => scenario.leader() !== null && scenario.leader() !== old)
   const outcome = await scenario.answer(scenario.apply(scenario.leader(), 4))
   assert.is(outcome.ok, true)
   old.disk.setSlowness(1)
   const second = scenario.leader()
   assert.ok(second)
   scenario.world.kill(second)
-  await scenario.until('a third leads', () => ![null, old, second].includes(scenario.leader()))
+  await scenario.until('the third node is leader', () => ![null, old, second].includes(scenario.leader()))
   scenario.world.start(second)
   await scenario.settled()
 })
 
-test('a leader that was stalled hands over, but not to a drained node', async () => {
+test('a leader whose event loop stalled transfers leadership, but not to a drained node', async () => {
   const scenario = await Scenario.start(3)
   const old = scenario.leader()
   const [drained, third] = scenario.world.machines.filter(machine => machine !== old)
   assert.ok(old && drained && third)
   const drain = { type: 'node/Drain', atMs: old.clock.wallMs(), id: drained.id } as const
   assert.is((await scenario.answer(scenario.submit(old, drain))).ok, true)
-  // Until the leader knows it from an answer to a heartbeat.
+  // Wait until a heartbeat response has reported the drain to the leader.
   await scenario.pass(500)
   old.clock.pause()
   await scenario.pass(530)
   old.clock.resume()
-  await scenario.until('the third leads', () => scenario.leader() === third)
+  await scenario.until('the third node is leader', () => scenario.leader() === third)
   assert.is(old.node?.consensus.status().unfit, 'loop')
   assert.is(drained.node?.consensus.status().unfit, 'drained')
   await scenario.settled()
 })
 
-test('a leader that is stopped hands over first, without an election timeout', async () => {
+test('a leader transfers leadership before it stops, without an election timeout', async () => {
   const scenario = await Scenario.start(3)
   const old = scenario.leader()
   assert.ok(old)
   const startedMs = scenario.world.timeline.nowMs()
   scenario.world.stop(old)
-  await scenario.until('another leads', () => scenario.leader() !== null && scenario.leader() !== old)
+  await scenario.until('there is a new leader', () => scenario.leader() !== null && scenario.leader() !== old)
   assert.ok(scenario.world.timeline.nowMs() - startedMs < 100, 'a transfer takes a few round trips')
-  await scenario.until('it has stopped', () => old.program === null)
+  await scenario.until('the old leader has stopped', () => old.program === null)
   const outcome = await scenario.answer(scenario.apply(scenario.leader(), 4))
   assert.is(outcome.ok, true)
   scenario.world.start(old)
   await scenario.settled()
 })
 
-test('a node that has lost power gets new pods after its return', async () => {
+test('the pods of a node that loses power are replaced, and the cluster converges after its return', async () => {
   const scenario = await Scenario.start(3)
   await scenario.answer(scenario.apply(scenario.leader(), 6))
   await scenario.settled()
@@ -177,7 +177,7 @@ test('a node that has lost power gets new pods after its return', async () => {
   await scenario.settled()
 })
 
-test('containers survive a kill of all node programs, and none is started again', async () => {
+test('containers survive a kill of all daemons, and none is restarted', async () => {
   const scenario = await Scenario.start(3)
   await scenario.answer(scenario.apply(scenario.leader(), 6))
   await scenario.settled()
@@ -193,7 +193,7 @@ test('containers survive a kill of all node programs, and none is started again'
   assert.equal(idsOf(), before)
 })
 
-test('a leader that is dead in the log becomes alive again', async () => {
+test('a leader that the log marks as dead is marked alive again', async () => {
   const scenario = await Scenario.start(3)
   const leader = scenario.leader()
   assert.ok(leader)
@@ -208,7 +208,7 @@ test('a leader that is dead in the log becomes alive again', async () => {
   await scenario.settled()
 })
 
-test('a node returns although a node that joined meanwhile leads', async () => {
+test('a node can rejoin under a leader that joined during its absence', async () => {
   const scenario = await Scenario.start(4, [3])
   const away = scenario.world.machines.find(machine => machine !== scenario.leader())
   const late = scenario.machine('node-4')
@@ -241,9 +241,9 @@ test('the last node recovers the cluster after the loss of its quorum, and the o
   const node = last.node
   assert.ok(node)
   await scenario.answer(node.consensus.recover())
-  await scenario.until('it runs all six', () => scenario.running(last).length === 6)
-  const kept = new Set(last.host.containers().map(({ state }) => state.runtimeId))
-  for (const id of own) assert.ok(kept.has(id), `${id} was started again`)
+  await scenario.until('the last node runs all six pods', () => scenario.running(last).length === 6)
+  const surviving = new Set(last.host.containers().map(({ state }) => state.runtimeId))
+  for (const id of own) assert.ok(surviving.has(id), `${id} was started again`)
 
   for (const machine of others) world.start(machine)
   await scenario.until('all three vote in the new epoch', () =>
@@ -252,17 +252,17 @@ test('the last node recovers the cluster after the loss of its quorum, and the o
       return status?.epoch.number === 1 && status.voters.length === 3
     }),
   )
-  assert.is(scenario.leader(), last, 'it still leads')
+  assert.is(scenario.leader(), last, 'the recovered node is still leader')
   await scenario.settled()
   world.cutPower(last)
   await scenario.until('an old voter leads', () => scenario.leader() !== null && scenario.leader() !== last)
   assert.is((await scenario.answer(scenario.apply(scenario.leader(), 3))).ok, true)
 })
 
-/** The pauses between its tries add up to two minutes, and each try takes two seconds. */
+/** The back-off between the update's attempts adds up to two minutes, and each attempt takes two seconds. */
 const TRIES_MS_MAX = 240_000
 
-test('an update that crashes replaces one pod of four, and the way back keeps the others', async () => {
+test('a crashing update replaces one pod of four, and the rollback leaves the other three running', async () => {
   const scenario = await Scenario.start(3)
   await scenario.answer(scenario.apply(scenario.leader(), 4))
   await scenario.settled()

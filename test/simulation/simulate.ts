@@ -20,7 +20,7 @@ enableCompileCache(fileURLToPath(new URL('../../node_modules/.cache/tutti-tests'
 const JOBS_DEFAULT = 2
 const PROGRESS_MS = 2_000
 
-/** What a history depends on, besides its seed. */
+/** The inputs that determine a history, besides the seed. */
 type Setup = { readonly mutant: Mutant | null; readonly profile: ProfileName }
 
 type Range = {
@@ -40,7 +40,7 @@ const replayOf = (seed: number, setup: Setup): string =>
 
 type RunSeed = typeof import('./run-seed.ts')['runSeed']
 
-/** The code of the nodes must be loaded after the mutant. */
+/** Imports the simulator lazily, because the mutant's hook must be installed before the nodes' code is loaded. */
 const loadRunSeed = async ({ mutant, profile }: Setup): Promise<RunSeed> => {
   if (mutant !== null) loadWithMutant(mutant)
   const { runSeed } = await import('./run-seed.ts')
@@ -72,7 +72,7 @@ const work = async (setup: Setup): Promise<void> => {
   process.send?.('ready')
 }
 
-/** Hands out seeds, and takes their results. */
+/** Hands out seeds and collects their results. */
 type Queue = { next(): number | null; onResult(result: SeedResult): void }
 
 const runHere = async (setup: Setup, queue: Queue): Promise<void> => {

@@ -13,7 +13,7 @@ test('a cluster without faults converges', async () => {
   }
 })
 
-test('a seed always gives the same history, and another seed another one', async () => {
+test('the same seed gives the same history, and a different seed a different one', async () => {
   const [first, again, other] = [await runSeed(11), await runSeed(11), await runSeed(12)]
   assert.is(first.hash, again.hash)
   assert.is(first.eventCount, again.eventCount)
@@ -28,7 +28,7 @@ test('a replay prints the events and a summary', async () => {
   assert.match(stdout, /seed 11: \d+ machines, \d+ faults, \d+ writes acknowledged/)
 })
 
-test('a wrong command line is refused with the usage', async () => {
+test('an invalid command line exits with 2 and prints the usage', async () => {
   const wrong = [['eleven'], [], ['--seeds', '0'], ['1', '--profile', 'calm'], ['1', '--mutant', 'nosuch']]
   for (const args of wrong) {
     const { code, stderr } = await simulate(...args)

@@ -14,7 +14,7 @@ type Planned = {
 export type Timeline = {
   nowMs(): number
   plan(delayMs: number, action: () => void): () => void
-  /** Runs events until `untilMs` or until `isDone` holds; false: the time ran out first. Throws Livelock. */
+  /** Runs events until `untilMs`, or until `isDone` returns true. Returns false on timeout. Throws `Livelock`. */
   run(untilMs: number, isDone?: () => boolean): Promise<boolean>
   eventCount(): number
 }
@@ -22,7 +22,7 @@ export type Timeline = {
 /** More events than this within one millisecond are a livelock. */
 const EVENTS_PER_MS_MAX = 20_000
 
-/** Events follow each other without end, and time does not advance. */
+/** Thrown when events keep scheduling each other while time does not advance. */
 export class Livelock extends Error {}
 
 /** `nextTick` runs after all pending promises, and is cheaper than a turn of the event loop. */
@@ -75,18 +75,18 @@ export const createTimeline = (): Timeline => {
 }
 
 /**
- * The clock of one machine's node program. It may run a little fast or slow, and the wall clock may be off by `skewMs`. While the
- * program is paused, due timers wait for `resume`. After its end, its timers never fire.
+ * The clock of one machine's daemon. It may run slightly fast or slow, and its wall clock may be off by `skewMs`. While
+ * the daemon is paused, due timers wait for `resume`. After the daemon exits, its timers never fire.
  */
 export type ProgramClock = Clock & {
   setSkew(skewMs: number): void
-  /** 1.02: 2 % fast. Must be set before the first timer. */
+  /** Sets the clock rate: 1.02 is 2 % fast. Must be called before the first timer. */
   setRate(rate: number): void
   pause(): void
   resume(): void
-  /** The program has ended. Its timers and turns never run, waiting ones included. */
+  /** Marks the daemon as exited. Its pending timers and actor turns never run. */
   end(): void
-  /** Runs turns of the present program, until it ends. */
+  /** Returns a scheduler for the actor turns (message-processing steps) of the current daemon run. */
   turns(): (turn: () => void) => void
 }
 
@@ -98,7 +98,7 @@ export const createProgramClock = (timeline: Timeline): ProgramClock => {
   let rate = 1
   let isPaused = false
   let life = 0
-  /** Due while the program is paused. */
+  /** Actor turns and timers that became due while the daemon was paused. */
   let turns: (() => void)[] = []
   let timers: (() => void)[] = []
   const deliver = (mine: number, action: () => void, waiting: () => (() => void)[]): void => {
@@ -158,7 +158,7 @@ export const createProgramClock = (timeline: Timeline): ProgramClock => {
   }
 }
 
-/** The clock of a machine's containers and disk. A pause of the node program does not stop it. */
+/** The clock of a machine's containers and disk. It keeps running while the daemon is paused. */
 export const createMachineClock = (timeline: Timeline, program: Clock): Clock => ({
   wallMs: program.wallMs,
   monotonicMs: () => timeline.nowMs(),

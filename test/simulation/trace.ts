@@ -12,7 +12,7 @@ export type Trace = {
 
 export type TraceOptions = {
   readonly nowMs: () => number
-  /** Null: nothing is printed. */
+  /** Null disables printing. */
   readonly print: ((line: string) => void) | null
   readonly isVerbose: boolean
 }

@@ -1,6 +1,6 @@
 /**
- * A client of the simulated cluster. It sends writes to any running node, and repeats them with the same request id when there is no
- * answer. It reports what was acknowledged, and sometimes asks for a read point.
+ * A client of the simulated cluster. It sends writes to random running nodes, and retries with the same request ID if
+ * it gets no response. It reports acknowledgements to the checkers, and sometimes requests a linearizable read.
  */
 import { Failure } from '../../node/diagnostics/errors.ts'
 import type { Command, Outcome } from '../../scheduler/index.ts'
@@ -17,10 +17,10 @@ type Write = { readonly requestId: string; readonly command: Command; attempts: 
 
 const ATTEMPTS_MAX = 8
 const TIMEOUT_MS = 2_500
-/** A killed program does not answer, so the client has its own timeout. */
+/** A killed daemon does not respond, so the client has its own timeout. */
 const CLIENT_TIMEOUT_MS = 3_000
 const RETRY_MS = 200
-/** The share of writes that also go to a second node, although the first may still answer. */
+/** The share of writes that are hedged: also sent to a second node while the first may still respond. */
 const SECOND_NODE_RATE = 0.1
 
 export class WriteClient {
@@ -30,7 +30,7 @@ export class WriteClient {
   readonly #secrets: SecretWrites
   #writeCount = 0
   #isOpen = true
-  /** Writes without an answer. */
+  /** The number of writes in flight. */
   waitingCount = 0
   acknowledgedCount = 0
   #acknowledgedIndex = 0
@@ -62,7 +62,7 @@ export class WriteClient {
     for (let left = count; left > 0 && this.#isOpen; left--) this.#draw(machine)
   }
 
-  /** Repeats one write until it is answered; null: it was never answered. `first`: the node to start with. */
+  /** Retries a write until it gets a response. Returns null if all attempts fail. `first` is the node to try first. */
   write(
     command: Command,
     requestId = `request-${++this.#writeCount}`,
@@ -106,7 +106,7 @@ export class WriteClient {
     void this.write(write ?? served, undefined, first)
   }
 
-  /** Only a node can encrypt it, and like the API it looks at the newest state first. */
+  /** Only a node can encrypt a secret. Like the API, this first catches up with the newest state. */
   async #changeSecret(machine: Machine | null, atMs: number): Promise<void> {
     if (machine?.node == null) return
     try {
@@ -145,7 +145,7 @@ export class WriteClient {
       },
       thrown => {
         if (!(thrown instanceof Failure) || !EXPECTED.has(thrown.code))
-          this.#world.fail('write-client', `${machine.id} answered ${command.type} with ${String(thrown)}`)
+          this.#world.fail('write-client', `${command.type} on ${machine.id} failed with ${String(thrown)}`)
         once(again)()
       },
     )
@@ -162,7 +162,7 @@ export class WriteClient {
     this.#world.notify(checker => checker.acknowledged?.(write))
   }
 
-  /** Requests a read point of this node. */
+  /** Requests a read index from this node, and reports it to the checkers. */
   read(machine: Machine | null): void {
     if (machine?.node == null) return
     const coveredIndex = this.#acknowledgedIndex
@@ -176,7 +176,7 @@ export class WriteClient {
       },
       thrown => {
         if (!(thrown instanceof Failure) || !EXPECTED.has(thrown.code))
-          this.#world.fail('write-client', `${machine.id} answered a read with ${String(thrown)}`)
+          this.#world.fail('write-client', `a read on ${machine.id} failed with ${String(thrown)}`)
       },
     )
   }

@@ -2,14 +2,14 @@
 import type { Command, Constraint, ContainerSpec, NodeId, Port, WorkloadSpec } from '../../scheduler/index.ts'
 import type { Prng } from '../harness/prng.ts'
 
-/** A workload keeps its kind, because a change would be refused. */
+/** Each workload has a fixed kind, because a change of kind would be rejected. */
 const KINDS = { web: 'service', db: 'service', feed: 'service', cache: 'global', cron: 'batch' } as const
 const NAMES = Object.keys(KINDS) as readonly (keyof typeof KINDS)[]
 const ZONES = ['north', 'south', 'west'] as const
 
-/** What the workloads of a run use. */
+/** The features that the workloads of a run use. */
 export type WriteMix = {
-  /** Pods have further containers with roles. */
+  /** Pods have init containers and sidecars. */
   readonly hasRoles: boolean
   /** Pods have volumes and dependencies. */
   readonly hasStorage: boolean
@@ -20,20 +20,23 @@ export type WriteMix = {
 export type DrawOptions = WriteMix & {
   /** The nodes that may be drained and activated, and that may get a volume. */
   readonly nodeIds: readonly NodeId[]
-  /** Then all runs have volumes, and `writes/volume-moves.ts` draws what happens to them. */
+  /** If true, the run always has volumes, and `writes/volume-moves.ts` draws the commands for them. */
   readonly hasVolumeMoves: boolean
-  /** The commands name the digests of images, as the API writes them. */
+  /** Commands pin image digests, as the API does. */
   readonly hasDigests: boolean
 }
 
-/** The share of runs whose pods have containers with roles. */
+/** The share of runs whose pods have init containers and sidecars. */
 const ROLES_RATE = 0.2
 
 /** The share of runs whose pods have volumes and dependencies. */
 const STORAGE_RATE = 0.3
 const VOLUME_COMMAND_RATE = 0.06
 
-/** The share of runs whose pods read a config, and of commands that change it there. */
+/**
+ * The share of runs whose pods read a config. The next constant is the share of commands that change the config in such
+ * runs.
+ */
 const CONFIG_RATE = 0.3
 const CONFIG_COMMAND_RATE = 0.08
 export const CONFIG = { name: 'settings', key: 'mode', variable: 'MODE' } as const
@@ -45,7 +48,7 @@ export const drawWriteMix = (dice: Prng): WriteMix => ({
   hasConfigs: dice.fork('configs').chance(CONFIG_RATE),
 })
 
-/** A tag is given to another image now and then. */
+/** The interval at which a tag moves to another image. */
 const RETAG_MS = 5_000
 
 const withDigests = (spec: WorkloadSpec, atMs: number): WorkloadSpec => {
@@ -87,7 +90,7 @@ const withConfig = (spec: WorkloadSpec): WorkloadSpec => {
 
 const drawStorageCommand = (dice: Prng, atMs: number, options: DrawOptions): Command => {
   const command = drawBasicCommand(dice, atMs, options)
-  // Forks leave the other draws as they are, so a run without volumes has the same commands as ever.
+  // A forked generator leaves the other draws unchanged, so volumes do not affect a run's other commands.
   if (!options.hasVolumeMoves && !options.hasStorage) return command
   const more = dice.fork(`storage at ${atMs}`)
   if (!options.hasVolumeMoves && more.chance(VOLUME_COMMAND_RATE))
@@ -105,7 +108,9 @@ const drawVolumeCommand = (dice: Prng, atMs: number, nodeIds: readonly NodeId[])
         checkIndex: null,
       }
 
-/** Some share the volume `data`, and others have one for each slot. */
+/**
+ * Adds volumes and dependencies at random. Some workloads share the volume `data`, and others have one volume per slot.
+ */
 const withStorage = (dice: Prng, spec: WorkloadSpec): WorkloadSpec => {
   const perSlot = spec.kind === 'global' || dice.chance(0.5) ? ({ perSlot: true } as const) : {}
   const mounts = [{ path: '/data', source: { volume: 'data', ...perSlot } }]
@@ -185,7 +190,7 @@ const drawSpec = (dice: Prng, name: keyof typeof KINDS, hasRoles: boolean): Work
   }
 }
 
-/** Init containers and sidecars in any order, and a second main one. */
+/** Draws init containers, a sidecar and a second main container, in random order. */
 const drawFurther = (dice: Prng): readonly ContainerSpec[] => {
   const further = (name: string, role?: ContainerSpec['role']): ContainerSpec => ({
     name,

@@ -1,6 +1,6 @@
 /**
- * As many real nodes as this machine can hold, as one cluster: what its leader costs at rest, how fast pods run, and what the death of the
- * leader means. The leader has a process of its own, the others share some.
+ * Runs one cluster of as many real nodes as fit on this machine. Measures the idle leader's CPU use, pod startup time
+ * and leader failover. The leader runs in its own process; the other nodes share a few processes.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -19,16 +19,16 @@ const NODES_PER_PROCESS = 20
 const PODS = 5_000
 const REST_MS = 30_000
 const MEASURED_MS = 20_000
-const LOOK_MS = 250
-/** A write without an answer is tried again after this time. */
-const ASK_MS = 2_000
+const POLL_MS = 250
+/** A write that gets no response within this time is retried. */
+const WRITE_TIMEOUT_MS = 2_000
 const PAUSE_MS = 20
 const WITHIN_MS = 600_000
-/** What is promised: all pods run again within seconds. */
+/** Tutti's target: after a leader failure, all pods run again within this time. */
 const PODS_AGAIN_MS = 10_000
-/** The shortest time after which etcd's other nodes look for a new leader. */
+/** The minimum election timeout of etcd. */
 const ELECTION_MS = 1_000
-/** So long Kubernetes may take for a pod whose image is there. */
+/** Kubernetes' startup SLO for a pod whose image is already pulled. */
 const POD_START_MS = 5_000
 
 export const benchCrowd = async ({ nodes }: BenchOptions): Promise<Result> => {
@@ -37,13 +37,13 @@ export const benchCrowd = async ({ nodes }: BenchOptions): Promise<Result> => {
   for (const size of nodes ?? NODES) {
     const crowd = new Crowd(size)
     try {
-      const figures = await crowd.measure()
-      smallest ??= figures.leaderPercent
+      const metrics = await crowd.measure()
+      smallest ??= metrics.leaderPercent
       rows.push(
-        rowOf('leader at rest, % of a core', size, figures.leaderPercent, 2 * smallest),
-        rowOf(`${PODS} pods run ms`, size, figures.runMs, POD_START_MS),
-        rowOf('leader killed, next write ms', size, figures.writeMs, ELECTION_MS),
-        rowOf('leader killed, all pods run ms', size, figures.againMs, PODS_AGAIN_MS),
+        rowOf('idle leader, % of a core', size, metrics.leaderPercent, 2 * smallest),
+        rowOf(`${PODS} pods run ms`, size, metrics.runMs, POD_START_MS),
+        rowOf('leader killed, next write ms', size, metrics.writeMs, ELECTION_MS),
+        rowOf('leader killed, all pods run ms', size, metrics.againMs, PODS_AGAIN_MS),
       )
     } finally {
       crowd.stop()
@@ -51,13 +51,13 @@ export const benchCrowd = async ({ nodes }: BenchOptions): Promise<Result> => {
   }
   return {
     head: [
-      '"clients" is the number of nodes; what runs their pods is a model; peer: twice the cost in the smallest cluster, or what others or we promise',
+      '"clients" is the number of nodes; the container runtime is a fake; peer: twice the cost in the smallest cluster, or a published target',
     ],
     rows,
   }
 }
 
-type Figures = {
+type Metrics = {
   readonly leaderPercent: number
   readonly runMs: number
   readonly writeMs: number
@@ -73,7 +73,7 @@ class Crowd {
     this.#size = size
   }
 
-  async measure(): Promise<Figures> {
+  async measure(): Promise<Metrics> {
     await this.#start()
     const first = this.#client(0)
     await until(async () => {
@@ -83,7 +83,8 @@ class Crowd {
     await pause(REST_MS)
     const [cost] = await costOf([this.#hosts[0]!.pid!], MEASURED_MS)
     const { leader } = await first.status()
-    if (leader !== nameOf(0)) throw new Error(`${leader} leads, and it has no process of its own`)
+    if (leader !== nameOf(0))
+      throw new Error(`the leader is ${leader}, which shares its process with other nodes`)
     const runMs = await timed(async () => {
       await this.#apply(first, 'crowd', PODS)
       await this.#allRun(first, this.#size)
@@ -121,9 +122,9 @@ class Crowd {
     }))
     host.send({ nodes, join: joining } satisfies HostOrder)
     const ended = once(host, 'exit').then(([code]) => {
-      throw new Error(`a process with nodes has ended with code ${code}`)
+      throw new Error(`a node host process exited with code ${code}`)
     })
-    // It is killed at the end.
+    // The process is killed when the benchmark ends, which must not cause an unhandled rejection.
     ended.catch(() => undefined)
     await Promise.race([once(host, 'message'), ended])
   }
@@ -142,7 +143,10 @@ class Crowd {
     return client.apply({ spec: { name, kind: 'service', count, pod } })
   }
 
-  /** `alive`: so many nodes are. Until it is known that one has died, its pods seem to run. */
+  /**
+   * Waits until all pods run and exactly `alive` nodes are alive. A dead node's pods appear to run until its failure is
+   * detected.
+   */
   #allRun(client: Client, alive: number): Promise<void> {
     return until(async () => {
       const { pods, nodes } = await client.status()
@@ -150,10 +154,13 @@ class Crowd {
     })
   }
 
-  /** One after the other: on a busy machine, many at once would only delay each other. */
+  /**
+   * Retries until a write succeeds. Attempts are sequential: on a busy machine, concurrent ones would only delay each
+   * other.
+   */
   async #firstWrite(number: number): Promise<void> {
     for (let tries = 0; ; tries++) {
-      const client = this.#client(number, ASK_MS)
+      const client = this.#client(number, WRITE_TIMEOUT_MS)
       const isWritten = await this.#apply(client, `after-${tries}`, 0).then(
         () => true,
         () => false,
@@ -173,10 +180,10 @@ const timed = async (work: () => Promise<void>): Promise<number> => {
   return performance.now() - startedMs
 }
 
-const until = async (isSo: () => Promise<boolean>): Promise<void> => {
+const until = async (condition: () => Promise<boolean>): Promise<void> => {
   const deadlineMs = performance.now() + WITHIN_MS
-  while (!(await isSo().catch(() => false))) {
-    if (performance.now() > deadlineMs) throw new Error('the cluster did not get there')
-    await pause(LOOK_MS)
+  while (!(await condition().catch(() => false))) {
+    if (performance.now() > deadlineMs) throw new Error('timed out waiting for the cluster')
+    await pause(POLL_MS)
   }
 }

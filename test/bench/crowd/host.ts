@@ -1,4 +1,6 @@
-/** A process with many real nodes: their code is in memory once. What runs their pods is a model. */
+/**
+ * A child process that hosts many real nodes, so that their code is loaded only once. The container runtime is a fake.
+ */
 import { systemClock } from '../../../node/async/clock.ts'
 import type { StartOptions } from '../../../node/config.ts'
 import { startNode } from '../../../node/main.ts'
@@ -10,16 +12,16 @@ export type HostOrder = {
   readonly nodes: readonly {
     readonly name: string
     readonly directory: string
-    /** For peers. */
+    /** The address for peer connections. */
     readonly listen: string
   }[]
-  /** Null: the first node begins the cluster. */
+  /** Null if the first node creates the cluster. */
   readonly join: { readonly address: string; readonly token: string } | null
 }
 
 const CAPACITY = { cpuMillis: 64_000, memoryBytes: 2 ** 38 }
 
-const modelled = async (): Promise<DetectedRuntime> => {
+const fakeRuntime = async (): Promise<DetectedRuntime> => {
   const host = new FakeHost({ clock: systemClock(), behaviorOf: () => steadyBehavior, capacity: CAPACITY })
   return {
     kind: 'fake',
@@ -34,10 +36,10 @@ const modelled = async (): Promise<DetectedRuntime> => {
   }
 }
 
-/** A member that is busy with others may not take a call. */
+/** A member that is busy admitting other nodes may reject a join. */
 const TRIES_MAX = 5
 
-const patiently = async (start: () => Promise<unknown>): Promise<void> => {
+const withRetries = async (start: () => Promise<unknown>): Promise<void> => {
   for (let tries = 1; ; tries++)
     try {
       return void (await start())
@@ -69,7 +71,7 @@ process.once('message', async ({ nodes, join }: HostOrder) => {
       sitePorts: 'off',
       siteProxy: 'own',
     }
-    await patiently(() => startNode(options, modelled))
+    await withRetries(() => startNode(options, fakeRuntime))
   }
   process.send!('ready')
 })

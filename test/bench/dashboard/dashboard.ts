@@ -1,4 +1,7 @@
-/** What the dashboard costs with 50 nodes and 1,000 pods: the event loop of the node, and the main thread of a real browser. */
+/**
+ * Measures the dashboard with 50 nodes and 1,000 pods: time on the node's event loop, and on the main thread of a real
+ * browser.
+ */
 
 import { pause } from '../../../cli/demo/demo-node.ts'
 import { type ViewInputDeps, viewInputOf } from '../../../node/api/operations/view-input.ts'
@@ -17,11 +20,11 @@ const NODES = 50
 const WORKLOADS = 100
 const PODS_EACH = 10
 const CHANGES = 40
-/** Nothing on a node's event loop may take longer. */
+/** Target: no task blocks a node's event loop for longer. */
 const NODE_MS_MAX = 10
-/** The time between two pictures of a screen. */
+/** Target: one frame at 60 Hz. */
 const PAGE_MS_MAX = 16
-/** So that each change is drawn by itself. */
+/** The interval between changes, long enough that each one is rendered separately. */
 const EVERY_MS = 150
 const COSTS = ['ScriptDuration', 'LayoutDuration', 'RecalcStyleDuration']
 
@@ -51,10 +54,10 @@ export const benchDashboard = async ({ trials }: BenchOptions): Promise<Result> 
     const page = await pageCost(home, visit, changes)
     return {
       head: [
-        `${NODES} nodes and ${WORKLOADS * PODS_EACH} pods; time of the processor; peer: what is promised; of ${changes} changes`,
+        `${NODES} nodes and ${WORKLOADS * PODS_EACH} pods; CPU time over ${changes} changes; peer: the target`,
       ],
       rows: [
-        rowOf('node: the whole view, longest part ms', 1, node.wholeMs, NODE_MS_MAX),
+        rowOf('node: full view, longest chunk ms', 1, node.wholeMs, NODE_MS_MAX),
         rowOf('node: a change of one pod ms', 1, node.changeMs, NODE_MS_MAX),
         rowOf('page: a change of one pod ms', 1, page, PAGE_MS_MAX),
       ],
@@ -65,7 +68,7 @@ export const benchDashboard = async ({ trials }: BenchOptions): Promise<Result> 
   }
 }
 
-const ownMs = (): number => {
+const threadCpuMs = (): number => {
   const { user, system } = process.threadCpuUsage()
   return (user + system) / 1_000
 }
@@ -79,30 +82,33 @@ const nodeCosts = (
   const own = home.world.deps('node-0')
   const gateway = { state: () => home.world.log.state, status: () => own.consensus.status() }
   const deps = { ...own, gateway } as unknown as ViewInputDeps
-  /** Of the longest portion. */
-  const timeOf = (look: ReturnType<typeof createLiveView>): number => {
+  /** Returns the CPU time of the slowest chunk of one update. */
+  const timeOf = (liveView: ReturnType<typeof createLiveView>): number => {
     let longestMs = 0
-    let startedMs = ownMs()
-    for (const update of look(viewInputOf(deps))) {
+    let startedMs = threadCpuMs()
+    for (const update of liveView(viewInputOf(deps))) {
       JSON.stringify(update)
-      longestMs = Math.max(longestMs, ownMs() - startedMs)
-      startedMs = ownMs()
+      longestMs = Math.max(longestMs, threadCpuMs() - startedMs)
+      startedMs = threadCpuMs()
     }
     return longestMs
   }
-  const look = createLiveView(ADMIN)
+  const liveView = createLiveView(ADMIN)
   const whole: number[] = []
   const change: number[] = []
-  timeOf(look)
+  timeOf(liveView)
   for (let at = 0; at < changes; at++) {
     whole.push(timeOf(createLiveView(ADMIN)))
     home.world.report({ id: somePod(home, at).id, restarts: at + 1 })
-    change.push(timeOf(look))
+    change.push(timeOf(liveView))
   }
   return { wholeMs: medianOf(whole), changeMs: medianOf(change) }
 }
 
-/** With everything that happens in between, such as the news of each second. Painting is left out: without a graphics card it says little. */
+/**
+ * Returns the page's CPU time per change, including background work such as the once-a-second updates. Painting is
+ * excluded, because it is not representative without a GPU.
+ */
 const pageCost = async (home: ApiCluster, { page }: Visit, changes: number): Promise<number> => {
   const session = await page.context().newCDPSession(page)
   await session.send('Performance.enable', { timeDomain: 'threadTicks' })

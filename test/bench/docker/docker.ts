@@ -1,6 +1,6 @@
 /**
- * How long Docker's own client takes: `docker run` until the container runs, through a node and on the node's engine itself, in turns; and
- * `docker ps` with many containers, beside as many in an engine.
+ * Times Docker's own client against a Tutti node, and directly against the node's engine: `docker run` until the
+ * container runs, and `docker ps` with many containers.
  */
 import { LabCluster } from '../../chaos/cluster.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
@@ -11,7 +11,7 @@ import { type BenchOptions, type Result, rowOf } from '../row.ts'
 
 const IMAGE = 'busybox:latest'
 const COMMAND = ['sleep', '100000']
-const TURNS = 20
+const ROUNDS = 20
 const LISTED = 300
 const RUN_WITHIN_MS = 600_000
 
@@ -34,24 +34,24 @@ const startMs = async (docker: Client): Promise<number> => {
 }
 
 export const benchDocker = async ({ trials }: BenchOptions): Promise<Result> => {
-  // The newest ones refuse engines as old as Debian's.
+  // The newest clients reject engines as old as Debian's.
   const program = needDockerClients().at(-1)!
   const cluster = await LabCluster.found(1)
   try {
     const host = cluster.lab.host(1)
     const ours = clientOf(program, `${host.dataDirectory}/tutti.sock`)
     const engine = clientOf(program, host.dockerSocket)
-    // The first ones load code and make an image.
+    // Warm-up: the first runs load code and build an image.
     for (const docker of [engine, ours]) await startMs(docker)
     const [through, direct]: [number[], number[]] = [[], []]
-    for (let turn = 0; turn < (trials ?? TURNS); turn++) {
+    for (let round = 0; round < (trials ?? ROUNDS); round++) {
       direct.push(await startMs(engine))
       through.push(await startMs(ours))
     }
     const lists = await listMs(program, engine)
     return {
       head: [
-        `ours: ${program} and a node; peer: the same and the node’s engine; medians of ${through.length} turns`,
+        `ours: ${program} and a node; peer: the same and the node’s engine; medians of ${through.length} rounds`,
       ],
       rows: [
         rowOf('docker run ms', 1, medianOf(through), medianOf(direct)),
@@ -63,7 +63,10 @@ export const benchDocker = async ({ trials }: BenchOptions): Promise<Result> => 
   }
 }
 
-/** Commands of the machine, because so many containers would keep an engine busy for minutes. The engine has as many that never ran. */
+/**
+ * Times `docker ps`. The node runs plain processes, because starting this many containers takes minutes. The engine
+ * gets the same number of containers, which are created but never started.
+ */
 const listMs = async (program: string, engine: Client) => {
   const cluster = await LocalCluster.start(1)
   try {
@@ -75,9 +78,9 @@ const listMs = async (program: string, engine: Client) => {
     await until(`${LISTED} containers to run`, RUN_WITHIN_MS, async () =>
       (await ours('ps', '--quiet')).output.split('\n').length >= LISTED ? true : null,
     )
-    for (let made = 0; made < LISTED; made++) await engine('create', IMAGE, ...COMMAND)
+    for (let created = 0; created < LISTED; created++) await engine('create', IMAGE, ...COMMAND)
     const times: { readonly ours: number; readonly engine: number }[] = []
-    for (let turn = 0; turn < TURNS; turn++)
+    for (let round = 0; round < ROUNDS; round++)
       times.push({ engine: (await engine('ps', '--all')).tookMs, ours: (await ours('ps', '--all')).tookMs })
     return { ours: medianOf(times.map(time => time.ours)), engine: medianOf(times.map(time => time.engine)) }
   } finally {

@@ -1,44 +1,45 @@
-/** An agent: a process in its own network namespace. */
+/** An agent: one Tutti or Serf process in its own network namespace. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Cable } from '../../harness/bridge.ts'
 
-/** A command, with additions to the environment. */
+/** A command line, with extra environment variables. */
 export type Launch = {
   readonly words: readonly string[]
   readonly env?: Readonly<Record<string, string>>
 }
 
-const LINES_KEPT = 12
+const TAIL_LINES = 12
 
 export class Agent implements Cable {
   readonly name: string
   readonly namespace: string
   readonly link: string
   readonly address: string
-  /** Kept over restarts. */
+  /** The agent's data directory, which survives restarts. */
   readonly directory: string
   #child: ChildProcess | null = null
   #lines: string[] = []
 
-  constructor(position: number, place: { readonly network: string; readonly directory: string }) {
+  constructor(position: number, location: { readonly network: string; readonly directory: string }) {
     this.name = `a${position + 1}`
     this.namespace = `tutti-${this.name}`
     this.link = `tav${position + 1}`
-    this.address = `${place.network}.${position + 1}`
-    this.directory = join(place.directory, this.name)
+    this.address = `${location.network}.${position + 1}`
+    this.directory = join(location.directory, this.name)
   }
 
   /** Calls `onLine` for each line of output until the agent is killed. */
   start({ words, env = {} }: Launch, onLine: (line: string) => void): void {
-    // Both commands replace themselves by the program, so it gets the signals. It ends with this process.
+    // nsenter and setpriv both exec the program, so signals reach it directly. `--pdeathsig` kills it when this process
+    // exits.
     const enter = ['nsenter', `--net=/run/netns/${this.namespace}`, '--', 'setpriv', '--pdeathsig', 'KILL']
     const [command = '', ...args] = [...enter, ...words]
     const child = spawn(command, args, {
       stdio: ['ignore', 'pipe', 'pipe'],
-      // A session of its own, like a service. The kernel divides the processor time between sessions.
+      // Each agent gets its own session, like a service, because the kernel shares CPU time between sessions.
       detached: true,
       env: { ...process.env, ...env, NO_COLOR: '1' },
     })
@@ -46,7 +47,7 @@ export class Agent implements Cable {
     for (const input of [child.stdout, child.stderr]) {
       createInterface({ input }).on('line', line => {
         if (this.#child !== child) return
-        this.#lines = [...this.#lines, line].slice(-LINES_KEPT)
+        this.#lines = [...this.#lines, line].slice(-TAIL_LINES)
         onLine(line)
       })
     }
@@ -57,7 +58,7 @@ export class Agent implements Cable {
     return child === null || child.exitCode !== null || child.signalCode !== null ? null : (child.pid ?? null)
   }
 
-  /** The last lines of its output. */
+  /** The last lines of the agent's output. */
   get lastLines(): string {
     return this.#lines.join('\n')
   }
@@ -66,7 +67,7 @@ export class Agent implements Cable {
     this.#child?.kill(signal)
   }
 
-  /** kill -9. Its unread output is ignored. */
+  /** Sends SIGKILL and waits for the exit. Unread output is ignored. */
   async kill(): Promise<void> {
     const child = this.#child
     const isRunning = this.pid !== null
@@ -76,12 +77,12 @@ export class Agent implements Cable {
     await new Promise(resolve => child.once('exit', resolve))
   }
 
-  /** Does not wait. For the end of the bench. */
+  /** Sends SIGKILL without waiting, for use in an exit handler. */
   killNow(): void {
     this.#child?.kill('SIGKILL')
   }
 
-  /** All bytes sent so far, with headers. */
+  /** The bytes that the agent has sent so far, including packet headers. */
   get sentBytes(): number {
     return Number(readFileSync(`/sys/class/net/${this.link}/statistics/rx_bytes`, 'utf8'))
   }

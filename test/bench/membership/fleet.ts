@@ -1,6 +1,6 @@
 /**
- * Agents of one program, each in its own network namespace on one bridge. Their logs contain the state of every other agent. The time of
- * a state is when this process reads the line.
+ * A cluster of agents of one program, each in its own network namespace on one bridge. Each agent logs the state
+ * changes of the other members. A change is timestamped when this process reads the line.
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -13,9 +13,9 @@ import { untilIdle } from './until-idle.ts'
 const BRIDGE = 'br-agents'
 const NETWORK = '10.78.0'
 const JOINED_WITHIN_MS = 90_000
-/** For an orderly end of this process. */
+/** These signals trigger cleanup before this process exits. */
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
-/** Agents with output in an error message. */
+/** The maximum number of agents whose output is included in an error message. */
 const OUTPUTS_MAX = 3
 
 type State = 'alive' | 'dead'
@@ -23,15 +23,18 @@ type View = { readonly state: State; readonly atMs: number }
 
 /** The durations of a join. */
 export type Joined = {
-  /** From the start of the process until the first agent knows it. */
+  /** From process start until the first other agent sees the new one. */
   readonly firstMs: number
-  /** From then until the last one knows it. */
+  /** From the first sighting until all agents see the new one. */
   readonly spreadMs: number
-  /** From the first one until all know each other. */
+  /** From the first sighting until all agents, including the new one, see each other. */
   readonly mutualMs: number
 }
 
-/** A healthy agent was dead for another one. `after`: the last agent that failed; null: none yet. */
+/**
+ * A false positive: `by` marked the healthy agent `about` as dead. `after` is the last agent that really failed, or
+ * null.
+ */
 export type FalseAlarm = { readonly by: string; readonly about: string; readonly after: string | null }
 
 export class Fleet {
@@ -43,7 +46,7 @@ export class Fleet {
   readonly #ids = new Map<Agent, string>()
   /** The view of each running agent: the states of the others by id. */
   readonly #views = new Map<Agent, Map<string, View>>()
-  /** Agents that fail on purpose, until they are repaired. */
+  /** Agents with an injected fault, until they are repaired. */
   readonly #failing = new Set<Agent>()
   #lastFailed: Agent | null = null
   readonly #waiting = new Set<() => void>()
@@ -54,7 +57,7 @@ export class Fleet {
     this.#directory = mkdtempSync(join(tmpdir(), 'tutti-agents-'))
   }
 
-  /** Starts `count` agents that know each other. */
+  /** Starts `count` agents and waits until they see each other. */
   static async open(program: Program, count: number): Promise<Fleet> {
     const fleet = new Fleet(program, Bridge.open(BRIDGE, NETWORK))
     process.on('exit', fleet.#onExit)
@@ -73,14 +76,14 @@ export class Fleet {
     }
   }
 
-  /** Lets agents join at the same time, and waits until all know each other. */
+  /** Joins `count` agents concurrently, and waits until all agents see each other. */
   async grow(count: number): Promise<void> {
     const added = Array.from({ length: count }, () => this.#prepare())
     for (const agent of added) this.#start(agent, await this.#launchOf(agent))
     await this.allAlive()
   }
 
-  /** Lets one agent join, and measures it. */
+  /** Joins one agent and measures the propagation. */
   async join(): Promise<Joined> {
     const agent = this.#prepare()
     const launch = await this.#launchOf(agent)
@@ -99,8 +102,8 @@ export class Fleet {
 
   /** Creates an agent with its namespace, without starting it. */
   #prepare(): Agent {
-    const place = { network: NETWORK, directory: this.#directory }
-    const agent = new Agent(this.agents.length, place)
+    const location = { network: NETWORK, directory: this.#directory }
+    const agent = new Agent(this.agents.length, location)
     mkdirSync(agent.directory)
     this.#bridge.connect(agent)
     setAddress(agent, agent.address)
@@ -114,18 +117,18 @@ export class Fleet {
     return this.program.join(agent, first)
   }
 
-  /** From now on this agent may be dead for others. */
+  /** From now on, marking this agent as dead is not a false positive. */
   expectFailure(agent: Agent): void {
     this.#failing.add(agent)
     this.#lastFailed = agent
   }
 
-  /** The agent runs again and must be alive for others. */
+  /** Records that the agent is healthy again. */
   repaired(agent: Agent): void {
     this.#failing.delete(agent)
   }
 
-  /** Starts an agent that was killed. */
+  /** Restarts an agent that was killed. */
   resume(agent: Agent): void {
     this.#start(agent, this.program.resume(agent, this.otherThan(agent)))
   }
@@ -139,21 +142,21 @@ export class Fleet {
   #start(agent: Agent, launch: Launch): void {
     this.#views.set(agent, new Map())
     agent.start(launch, line => {
-      const news = this.program.news(line)
-      if (news !== null) this.#apply(agent, news)
+      const event = this.program.news(line)
+      if (event !== null) this.#apply(agent, event)
     })
   }
 
-  #apply(agent: Agent, news: News): void {
-    if (news.type === 'self') this.#ids.set(agent, news.id)
+  #apply(agent: Agent, event: News): void {
+    if (event.type === 'self') this.#ids.set(agent, event.id)
     else {
       const views = this.#views.get(agent)
-      // Repeated states do not count.
-      if (views?.get(news.about)?.state !== news.state)
-        views?.set(news.about, { state: news.state, atMs: performance.now() })
-      if (news.state === 'dead' && !this.#failing.has(agent)) this.#noteFalseAlarm(agent, news.about)
+      // Keep the first timestamp if a state is logged repeatedly.
+      if (views?.get(event.about)?.state !== event.state)
+        views?.set(event.about, { state: event.state, atMs: performance.now() })
+      if (event.state === 'dead' && !this.#failing.has(agent)) this.#noteFalseAlarm(agent, event.about)
     }
-    for (const look of this.#waiting) look()
+    for (const check of this.#waiting) check()
   }
 
   #noteFalseAlarm(by: Agent, id: string): void {
@@ -162,12 +165,15 @@ export class Fleet {
     this.falseAlarms.push({ by: by.name, about: about.name, after: this.#lastFailed?.name ?? null })
   }
 
-  /** Programs without ids use names. */
+  /** Falls back to the agent's name for programs that have no member IDs. */
   #idOf(agent: Agent): string {
     return this.#ids.get(agent) ?? agent.name
   }
 
-  /** Waits until `about` has this state for all others, and returns the time, on this process's clock. */
+  /**
+   * Waits until all other agents see `about` in this state. Returns the time of the last change, on this process's
+   * clock.
+   */
   async stateForAll(about: Agent, state: State, withinMs: number): Promise<number> {
     await this.#until(`${about.name} is not ${state} for all others`, withinMs, () =>
       this.#viewsOf(about).every(view => view?.state === state),
@@ -175,14 +181,14 @@ export class Fleet {
     return Math.max(...this.#viewsOf(about).map(view => view?.atMs ?? 0))
   }
 
-  /** The state of one agent for all healthy others. */
+  /** Returns how each healthy other agent sees `about`. */
   #viewsOf(about: Agent): readonly (View | undefined)[] {
     const id = this.#idOf(about)
     const others = this.agents.filter(agent => agent !== about && !this.#failing.has(agent))
     return others.map(agent => this.#views.get(agent)?.get(id))
   }
 
-  /** Waits until all agents are alive for each other. */
+  /** Waits until all agents see each other as alive. */
   allAlive(withinMs = JOINED_WITHIN_MS): Promise<void> {
     return this.#until('the agents do not know each other', withinMs, () =>
       this.agents.every(agent => {
@@ -192,27 +198,27 @@ export class Fleet {
     )
   }
 
-  async #until(what: string, withinMs: number, isSo: () => boolean): Promise<void> {
-    if (isSo()) return
+  async #until(what: string, withinMs: number, condition: () => boolean): Promise<void> {
+    if (condition()) return
     await new Promise<void>((resolve, reject) => {
       const end = (): void => {
         clearTimeout(timer)
-        this.#waiting.delete(look)
+        this.#waiting.delete(check)
       }
       const timer = setTimeout(() => {
         end()
         reject(new Error(`timed out after ${withinMs} ms: ${what}\n${this.#describe()}`))
       }, withinMs)
-      const look = (): void => {
-        if (!isSo()) return
+      const check = (): void => {
+        if (!condition()) return
         end()
         resolve()
       }
-      this.#waiting.add(look)
+      this.#waiting.add(check)
     })
   }
 
-  /** The agents with missing members, and the last output of a few. */
+  /** Lists the agents with incomplete views, and the last output of a few of them. */
   #describe(): string {
     const incomplete = this.agents.flatMap(agent => {
       const views = this.#views.get(agent)
@@ -222,8 +228,8 @@ export class Fleet {
       })
       return missing.length === 0 ? [] : [{ agent, text: `${agent.name}: ${missing.join(', ')}` }]
     })
-    const ended = this.agents.filter(agent => agent.pid === null)
-    const shown = [...ended, ...incomplete.map(({ agent }) => agent)].slice(0, OUTPUTS_MAX)
+    const exited = this.agents.filter(agent => agent.pid === null)
+    const shown = [...exited, ...incomplete.map(({ agent }) => agent)].slice(0, OUTPUTS_MAX)
     const outputs = shown.map(agent => `${agent.name} printed last:\n${agent.lastLines}`)
     return [...incomplete.map(({ text }) => text), ...outputs].join('\n')
   }

@@ -1,23 +1,26 @@
-/** A program with failure detection, as the bench uses it. */
+/** The benchmark's interface to a program with failure detection (Tutti or Serf). */
 import type { Agent, Launch } from './agent.ts'
 
-/** From an agent's log: its own id, or the state of another agent in its view. A suspect counts as alive. */
+/** An event from an agent's log: its own ID, or the state of another agent in its view. A suspect counts as alive. */
 export type News =
   | { readonly type: 'self'; readonly id: string }
   | { readonly type: 'view'; readonly about: string; readonly state: 'alive' | 'dead' }
 
 export type Program = {
   readonly name: string
-  /** Agents that may join at the same time. */
+  /** The maximum number of concurrent joins. */
   readonly joinersMax: number
-  /** The command for the first agent. */
+  /** Returns the command for the first agent. */
   create(agent: Agent): Launch
-  /** The command for another agent, which joins a running one. */
+  /** Returns the command for an agent that joins through `seed`. */
   join(agent: Agent, seed: Agent): Promise<Launch>
-  /** The command for an agent that was killed, with its old data. */
+  /** Returns the command that restarts a killed agent with its old data. */
   resume(agent: Agent, seed: Agent): Launch
-  /** Parses a line of an agent's output; null: it is not about members. */
+  /** Parses a line of an agent's output. Returns null if the line is not about membership. */
   news(line: string): News | null
-  /** When `observer` has applied the death of `about`, on the bench's clock; null: the program has no log for that. */
+  /**
+   * Resolves with the time at which `observer` applied the verdict on `about`. Null if the program has no replicated
+   * log.
+   */
   appliedDeath: ((about: Agent, observer: Agent, signal: AbortSignal) => Promise<number>) | null
 }

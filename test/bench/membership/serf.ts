@@ -1,4 +1,7 @@
-/** Debian's Serf with its defaults. Its log is faster than its event handlers, which collect events first. */
+/**
+ * Runs Debian's Serf with default settings. Its log is used for timing, because its event handlers coalesce events and
+ * so lag.
+ */
 import { spawnSync } from 'node:child_process'
 import { SERF } from '../../harness/prerequisites/peers.ts'
 import { need } from '../../harness/prerequisites/prerequisite.ts'

@@ -1,4 +1,4 @@
-/** Our nodes, started by `tutti start`. Their log has each member's state in gossip. */
+/** Runs Tutti nodes with `tutti start`, and parses the gossip state of each member from their log output. */
 import { join } from 'node:path'
 import { Client } from '../../../cli/client/client.ts'
 import { socketPath } from '../../../node/files/paths.ts'
@@ -9,7 +9,7 @@ import type { News, Program } from './program.ts'
 
 const PEER_PORT = 7701
 const TOKEN_USES = 100
-const ANSWER_MS_MAX = 5_000
+const REQUEST_TIMEOUT_MS = 5_000
 const CREATED_WITHIN_MS = 30_000
 
 const IDENTITY = /^\s*identity (\S+)/
@@ -66,9 +66,9 @@ const clientOf = (agent: Agent, signal: AbortSignal): Client => {
 }
 
 const createToken = async (first: Agent): Promise<string> => {
-  const client = (): Client => clientOf(first, AbortSignal.timeout(ANSWER_MS_MAX))
+  const client = (): Client => clientOf(first, AbortSignal.timeout(REQUEST_TIMEOUT_MS))
   await until(
-    'the first node to lead',
+    'the first node to become leader',
     CREATED_WITHIN_MS,
     async () =>
       (
@@ -83,11 +83,11 @@ const createToken = async (first: Agent): Promise<string> => {
   return (await client().createToken({ kind: 'join', uses: TOKEN_USES })).token
 }
 
-/** When `observer` has applied the death that the leader wrote. */
+/** Resolves with the time at which `observer` applied the leader's verdict that `about` is dead. */
 const appliedDeath = async (about: Agent, observer: Agent, signal: AbortSignal): Promise<number> => {
   const client = clientOf(observer, signal)
   const { index } = await client.status()
   for await (const { subject, verb } of client.events({ from: index + 1, follow: true }))
     if (subject === `node/${about.name}` && verb === 'dead') return performance.now()
-  throw new Error(`${observer.name} has ended its events`)
+  throw new Error(`the event stream of ${observer.name} has ended`)
 }

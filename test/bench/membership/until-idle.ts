@@ -7,7 +7,7 @@ const IDLE_SHARE = 1 / 3
 /** After this time the bench continues anyway. */
 const WAIT_MS_MAX = 15_000
 
-/** Times of all processors since boot, in clock ticks. */
+/** Returns the CPU times of the whole machine since boot, in clock ticks. */
 const times = (): { readonly idle: number; readonly all: number } => {
   const [line = ''] = readFileSync('/proc/stat', 'utf8').split('\n')
   const ticks = line.trim().split(/\s+/).slice(1).map(Number)

@@ -1,4 +1,4 @@
-/** Clients of a server on this machine: requests on kept connections, new connections, and one large answer. */
+/** Load generators for a local server: requests on keep-alive connections, new connections, and one large response. */
 import { connect } from 'node:net'
 
 const REQUEST = 'GET / HTTP/1.1\r\nhost: web\r\n\r\n'
@@ -13,23 +13,23 @@ const rateOf = (latenciesMs: number[], startedMs: number): Rate => {
   return { perSecond, p99Ms: latenciesMs.sort((a, b) => a - b)[Math.floor(latenciesMs.length * 0.99)] ?? 0 }
 }
 
-/** Each client sends its next request when the last one is answered. */
+/** Closed-loop load: each client sends its next request when it gets the previous response. */
 export const requests = async (port: number, clients: number, forMs: number): Promise<Rate> => {
   const latenciesMs: number[] = []
   const startedMs = performance.now()
   const client = (): Promise<void> =>
     new Promise((resolve, reject) => {
       const socket = connect({ port, host: '127.0.0.1', noDelay: true })
-      let askedMs = 0
-      const ask = (): void => {
-        askedMs = performance.now()
-        if (askedMs - startedMs < forMs) socket.write(REQUEST)
+      let sentMs = 0
+      const send = (): void => {
+        sentMs = performance.now()
+        if (sentMs - startedMs < forMs) socket.write(REQUEST)
         else socket.destroy()
       }
-      socket.on('connect', ask)
+      socket.on('connect', send)
       socket.on('data', () => {
-        latenciesMs.push(performance.now() - askedMs)
-        ask()
+        latenciesMs.push(performance.now() - sentMs)
+        send()
       })
       socket.on('error', reject)
       socket.on('close', () => resolve())
@@ -38,7 +38,7 @@ export const requests = async (port: number, clients: number, forMs: number): Pr
   return rateOf(latenciesMs, startedMs)
 }
 
-/** One request on each connection. */
+/** Opens a new connection for each request. */
 export const connections = async (port: number, clients: number, forMs: number): Promise<Rate> => {
   const latenciesMs: number[] = []
   const startedMs = performance.now()
@@ -76,6 +76,6 @@ export const largeAnswer = (port: number): Promise<{ readonly mbPerSecond: numbe
     socket.on('error', reject)
     socket.on('end', () => {
       if (bytes === LARGE_BYTES) resolve({ mbPerSecond: bytes / 1e3 / (performance.now() - startedMs) })
-      else reject(new Error(`${bytes} of ${LARGE_BYTES} bytes came`))
+      else reject(new Error(`received ${bytes} of ${LARGE_BYTES} bytes`))
     })
   })

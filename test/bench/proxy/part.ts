@@ -1,4 +1,7 @@
-/** `node part.ts server` answers requests; `node part.ts proxy PORT` forwards to that port. Each tells its own port. */
+/**
+ * A child process of the proxy benchmark. `server` serves requests, `proxy PORT` forwards TCP to that port, and `sites`
+ * and `busy` run the HTTP reverse proxy. Each sends its listening ports to the parent.
+ */
 import { readFileSync } from 'node:fs'
 import { createServer, type Socket } from 'node:net'
 import { createSecureContext } from 'node:tls'
@@ -9,14 +12,14 @@ import { until } from '../../harness/run-command.ts'
 import { ANSWER, LARGE_BYTES, LARGE_REQUEST } from './load.ts'
 import { PORTS, SITE } from './sites.ts'
 
-const PIECE = Buffer.alloc(256 * 1024)
+const CHUNK = Buffer.alloc(256 * 1024)
 
 const sendLarge = (socket: Socket): void => {
   let leftBytes = LARGE_BYTES
   const go = (): void => {
     while (leftBytes > 0) {
-      leftBytes -= PIECE.length
-      if (!socket.write(PIECE)) return void socket.once('drain', go)
+      leftBytes -= CHUNK.length
+      if (!socket.write(CHUNK)) return void socket.once('drain', go)
     }
     socket.end()
   }
@@ -44,7 +47,7 @@ const forward = async (target: number): Promise<void> => {
   process.send?.(nodePort)
 }
 
-const answerSites = async (
+const serveSites = async (
   target: number,
   { key, cert, isBusy }: { readonly key: string; readonly cert: string; readonly isBusy: boolean },
 ): Promise<void> => {
@@ -66,7 +69,7 @@ const answerSites = async (
   process.send?.([ports.http, ports.https])
 }
 
-// The bench asks for the processor time so far.
+// Any message from the parent requests the CPU time used so far.
 process.on('message', () => {
   const { user, system } = process.cpuUsage()
   process.send?.(user + system)
@@ -75,5 +78,5 @@ process.on('disconnect', () => process.exit())
 const [, , part, target = '', key = '', cert = ''] = process.argv
 if (part === 'proxy') await forward(Number(target))
 else if (part === 'sites' || part === 'busy')
-  await answerSites(Number(target), { key, cert, isBusy: part === 'busy' })
+  await serveSites(Number(target), { key, cert, isBusy: part === 'busy' })
 else serve()

@@ -1,4 +1,4 @@
-/** Clients of a server through the proxy of a published port, beside the same clients connected to the server itself. */
+/** Compares requests through the proxy of a published port with requests sent directly to the server. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
@@ -7,8 +7,8 @@ import { type BenchOptions, type Result, type Row, rowOf } from '../row.ts'
 import { connections, largeAnswer, type Rate, requests } from './load.ts'
 import { benchSites } from './sites.ts'
 
-/** In turns, because other work on the machine comes and goes. */
-const TURNS = 5
+/** Measurements alternate over several rounds, because the machine's background load varies. */
+const ROUNDS = 5
 
 const PART = fileURLToPath(new URL('part.ts', import.meta.url))
 
@@ -28,20 +28,20 @@ export const benchProxy = async ({ clients, seconds }: BenchOptions): Promise<Re
   const server = await start('server')
   const proxy = await start('proxy', String(server.port))
   const rows: Row[] = []
-  const head: string[] = [`ours: through the proxy; peer: directly; medians of ${TURNS} turns each`]
-  const turnMs = (seconds * 1_000) / TURNS
+  const head: string[] = [`ours: through the proxy; peer: directly; medians of ${ROUNDS} rounds each`]
+  const roundMs = (seconds * 1_000) / ROUNDS
   try {
     for (const count of clients)
       for (const [what, load] of Object.entries({ requests, connections })) {
-        const turns: { readonly ours: Rate; readonly peer: Rate; readonly micros: number }[] = []
-        for (let turn = 0; turn < TURNS; turn++) {
-          const peer = await load(server.port, count, turnMs)
+        const rounds: { readonly ours: Rate; readonly peer: Rate; readonly micros: number }[] = []
+        for (let round = 0; round < ROUNDS; round++) {
+          const peer = await load(server.port, count, roundMs)
           const before = await cpuMicros(proxy.part)
-          const ours = await load(proxy.port, count, turnMs)
+          const ours = await load(proxy.port, count, roundMs)
           const micros = (await cpuMicros(proxy.part)) - before
-          turns.push({ ours, peer, micros: micros / ((ours.perSecond * turnMs) / 1_000) })
+          rounds.push({ ours, peer, micros: micros / ((ours.perSecond * roundMs) / 1_000) })
         }
-        const median = (of: (turn: (typeof turns)[number]) => number): number => medianOf(turns.map(of))
+        const median = (of: (round: (typeof rounds)[number]) => number): number => medianOf(rounds.map(of))
         for (const [name, figure] of [
           [`${what}/s`, 'perSecond'],
           [`${what}, p99 ms`, 'p99Ms'],
@@ -54,14 +54,14 @@ export const benchProxy = async ({ clients, seconds }: BenchOptions): Promise<Re
               median(({ peer }) => peer[figure]),
             ),
           )
-        const micros = median(turn => turn.micros).toFixed(0)
-        head.push(`${count} clients, ${what}: ${micros} µs of the proxy's processor time for each`)
+        const micros = median(round => round.micros).toFixed(0)
+        head.push(`${count} clients, ${what}: ${micros} µs of proxy CPU time each`)
       }
     const peer = await largeAnswer(server.port)
     const ours = await largeAnswer(proxy.port)
     rows.push(rowOf('MB/s', 1, ours.mbPerSecond, peer.mbPerSecond))
     rows.push(...(await benchSites(server.port, seconds / 4)))
-    head.push('web sites: requests for a second of processor time of the proxy; peer: nginx with one worker')
+    head.push('web sites: requests per CPU-second of the proxy; peer: nginx with one worker')
     return { head, rows }
   } finally {
     for (const { part } of [proxy, server]) part.disconnect()

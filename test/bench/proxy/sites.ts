@@ -1,4 +1,4 @@
-/** Visitors of a web site through a node's own proxy, and through nginx: requests for the same processor time of the proxy. */
+/** Compares a node's HTTP reverse proxy with nginx, in requests per CPU-second of the proxy. */
 import { type ChildProcess, fork, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -17,8 +17,8 @@ import { type Row, rowOf } from '../row.ts'
 
 export const SITE = 'site.example.com'
 const PART = fileURLToPath(new URL('part.ts', import.meta.url))
-const TURNS = 3
-/** With the ones after them. The system gives clients higher ones. */
+const ROUNDS = 3
+/** HTTP ports; HTTPS uses the next port. All are below the ephemeral port range. */
 export const PORTS = { nginx: 12_080, sites: 12_090, busy: 12_100 } as const
 const CLIENTS = 64
 const REQUEST = `GET /page?x=1 HTTP/1.1\r\nhost: ${SITE}\r\nuser-agent: bench\r\naccept: text/html\r\ncookie: session=0123456789abcdef\r\n\r\n`
@@ -26,7 +26,6 @@ const TICK_MS = 10
 
 type Proxy = { readonly http: number; readonly https: number; readonly pids: readonly number[] }
 
-/** Requests for each second of the proxies' processor time. */
 export const benchSites = async (server: number, seconds: number): Promise<readonly Row[]> => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-bench-'))
   const { key, cert } = issue(generateCluster(Date.now()), {
@@ -45,17 +44,17 @@ export const benchSites = async (server: number, seconds: number): Promise<reado
   try {
     const [own, busy] = (await messages).map(([[http, https]], at): Proxy => {
       const { pid = 0 } = parts[at]!
-      return { http, https, pids: [pid, ...below(pid)] }
+      return { http, https, pids: [pid, ...listDescendants(pid)] }
     }) as [Proxy, Proxy]
     const rows: Row[] = []
     for (const scheme of ['http', 'https'] as const) {
       const figures: { own: number[]; busy: number[]; theirs: number[] } = { own: [], busy: [], theirs: [] }
-      for (let turn = 0; turn <= TURNS; turn++) {
-        const mine = await paceOf(own, scheme, seconds)
-        const busier = await paceOf(busy, scheme, seconds)
-        const theirs = await paceOf(nginx, scheme, seconds)
-        // V8 compiles during the first turn.
-        if (turn === 0) continue
+      for (let round = 0; round <= ROUNDS; round++) {
+        const mine = await measureRate(own, scheme, seconds)
+        const busier = await measureRate(busy, scheme, seconds)
+        const theirs = await measureRate(nginx, scheme, seconds)
+        // The first round is a warm-up for V8's compiler.
+        if (round === 0) continue
         figures.own.push(mine)
         figures.busy.push(busier)
         figures.theirs.push(theirs)
@@ -98,7 +97,7 @@ http {
   writeFileSync(join(folder, 'nginx.conf'), config)
   const started = spawn('nginx', ['-c', join(folder, 'nginx.conf')], { stdio: 'ignore' })
   const pids = await until('nginx', 10_000, () => {
-    const workers = below(started.pid ?? 0)
+    const workers = listDescendants(started.pid ?? 0)
     return workers.length > 0 ? workers : null
   })
   return { http: port, https: port + 1, pids, process: started }
@@ -112,10 +111,10 @@ const statOf = (pid: number | string): readonly string[] => {
   }
 }
 
-/** All processes that it has started, and theirs. */
-const below = (pid: number): readonly number[] => {
+/** Returns the PIDs of all descendants of a process. */
+const listDescendants = (pid: number): readonly number[] => {
   const own = readdirSync('/proc').filter(one => /^\d+$/.test(one) && parentOf(one) === pid)
-  return own.map(Number).flatMap(one => [one, ...below(one)])
+  return own.map(Number).flatMap(one => [one, ...listDescendants(one)])
 }
 
 const parentOf = (pid: string): number => Number(statOf(pid)[1])
@@ -123,25 +122,28 @@ const parentOf = (pid: string): number => Number(statOf(pid)[1])
 const cpuMsOf = (pids: readonly number[]): number =>
   pids.reduce((sum, pid) => sum + (Number(statOf(pid)[11]) + Number(statOf(pid)[12])) * TICK_MS, 0)
 
-const paceOf = async (proxy: Proxy, scheme: 'http' | 'https', seconds: number): Promise<number> => {
+const measureRate = async (proxy: Proxy, scheme: 'http' | 'https', seconds: number): Promise<number> => {
   const before = cpuMsOf(proxy.pids)
-  const count = await visit(proxy[scheme], scheme, seconds * 1_000)
+  const count = await sendRequests(proxy[scheme], scheme, seconds * 1_000)
   return (count / (cpuMsOf(proxy.pids) - before)) * 1_000
 }
 
-/** Each visitor sends its next request when the last one is answered. Resolves with the number of answers. */
-const visit = async (port: number, scheme: 'http' | 'https', forMs: number): Promise<number> => {
+/**
+ * Closed-loop load: each client sends its next request when it gets the previous response. Returns the number of
+ * responses.
+ */
+const sendRequests = async (port: number, scheme: 'http' | 'https', forMs: number): Promise<number> => {
   const untilMs = performance.now() + forMs
   let count = 0
-  const visitor = (): Promise<void> =>
+  const client = (): Promise<void> =>
     new Promise((resolve, reject) => {
       const socket: Socket =
         scheme === 'http'
           ? connect({ port, host: '127.0.0.1', noDelay: true })
           : connectTls({ port, host: '127.0.0.1', servername: SITE, rejectUnauthorized: false })
       socket.on(scheme === 'http' ? 'connect' : 'secureConnect', () => socket.write(REQUEST))
-      socket.on('data', answer => {
-        if (!answer.subarray(-5).equals(HELLO)) return reject(new Error(`unexpected answer: ${answer}`))
+      socket.on('data', response => {
+        if (!response.subarray(-5).equals(HELLO)) return reject(new Error(`unexpected response: ${response}`))
         count++
         if (performance.now() < untilMs) socket.write(REQUEST)
         else socket.destroy()
@@ -149,7 +151,7 @@ const visit = async (port: number, scheme: 'http' | 'https', forMs: number): Pro
       socket.on('error', reject)
       socket.on('close', () => resolve())
     })
-  await Promise.all(Array.from({ length: CLIENTS }, visitor))
+  await Promise.all(Array.from({ length: CLIENTS }, client))
   return count
 }
 const HELLO = Buffer.from('hello')

@@ -1,6 +1,6 @@
 /**
- * What is placed, with the names and numbers of Kubernetes' scheduler_perf, Nomad's and Swarm's own benchmarks. `floor`: pods a second
- * that Kubernetes' CI demands, or that the others have published.
+ * Scheduling workloads, with the names and sizes of Kubernetes' scheduler_perf and of Nomad's and Swarm's benchmarks.
+ * `floor` is the baseline in pods per second: the threshold in Kubernetes' CI, or the published result.
  */
 import type { WorkloadSpec } from '../../../scheduler/index.ts'
 import { type Core, type Machine, nodeId } from './core.ts'
@@ -10,16 +10,16 @@ export type Case = {
   readonly name: string
   readonly floor: number
   readonly machines: readonly Machine[]
-  /** What runs already. */
+  /** Workloads that already run when the measurement starts. */
   readonly before?: readonly WorkloadSpec[]
   readonly measured: readonly WorkloadSpec[]
-  /** It takes many minutes, so it runs only when its name is given. */
+  /** The case takes many minutes, so it runs only when selected by name. */
   readonly isLong?: true
-  /** Some of its pods find no place. */
+  /** Some of the case's pods are unschedulable. */
   readonly isPartial?: true
-  /** Happens before the measured pods come, after those of `before` run. */
+  /** Runs after the pods of `before` have started, and before the measured workloads are applied. */
   prepare?(core: Core): void
-  /** Happens after each plan. */
+  /** Runs after each plan. */
   between?(core: Core, number: number): void
 }
 
@@ -33,7 +33,7 @@ const spreading = (hard: boolean) => affinity({ topologyKey: ZONE, maxSkew: hard
 const near = (hard: boolean) => affinity({ topologyKey: ZONE, atLeast: 1, hard })
 const apart = (hard: boolean) => affinity({ atMost: 0, hard })
 
-/** Workloads that come and go meanwhile. */
+/** The number of workloads that are created and removed during the measurement. */
 const CHURNS = 100
 const churn = (core: Core, number: number): void => {
   if (number >= CHURNS) return
@@ -195,7 +195,7 @@ const KUBERNETES: readonly Case[] = [
   },
 ]
 
-/** Jobs of different shapes, which ask for 70 % of all machines together. */
+/** Jobs of different sizes that together request 70 % of the cluster's capacity. */
 const jobs = (count: number, share = 1): readonly WorkloadSpec[] =>
   Array.from({ length: count }, (_, number) => {
     const cpuMillis = Math.floor((6 + (number % 5) * 4) * share)
@@ -203,7 +203,7 @@ const jobs = (count: number, share = 1): readonly WorkloadSpec[] =>
     return workload(`job-${number}`, 1_000, { place: { strategy: 'binpack' } }, { cpuMillis, memoryBytes })
   })
 
-/** A fifth of the nodes, with ten pods each. */
+/** Declares a fifth of the nodes dead. Each has ten pods. */
 const loseNodes = (core: Core): void => {
   for (let number = 0; number < 1_000; number++) {
     const verdict = { id: nodeId(number), state: 'dead', reason: 'it is silent' } as const
@@ -213,7 +213,7 @@ const loseNodes = (core: Core): void => {
 
 const OTHERS: readonly Case[] = [
   {
-    // What is promised: all have a new place after a second.
+    // Tutti's target: all pods are rescheduled within one second.
     name: '1000Of5000NodesDie/10000Pods',
     floor: 10_000,
     machines: machines(5_000),
@@ -224,7 +224,7 @@ const OTHERS: readonly Case[] = [
   { name: 'Nomad C1M', isLong: true, floor: 3_750, machines: machines(5_000), measured: jobs(1_000) },
   { name: 'Nomad C2M', isLong: true, floor: 1_500, machines: machines(6_100), measured: jobs(2_000, 0.61) },
   {
-    // One cycle of Mesos' allocator, which took 1.06 s: each agent is offered to a framework.
+    // The baseline is one cycle of Mesos' allocator, which offered each agent to a framework in 1.06 s.
     name: 'Mesos/10000Agents_1000Frameworks',
     floor: 10_000 / 1.06,
     machines: machines(10_000),

@@ -1,4 +1,4 @@
-/** The scheduler alone: a state in memory and its plans, without a log, a network or nodes that run anything. */
+/** Runs the scheduler on an in-memory state, without a Raft log, a network or real nodes. */
 import {
   apply,
   type Capacity,
@@ -20,15 +20,15 @@ import {
 
 export type Machine = { readonly capacity: Capacity; readonly labels?: Labels }
 
-/** What a placement took. */
+/** The timing of one scheduling run. */
 export type Placing = {
   readonly tookMs: number
-  /** The longest plan, and the longest time to apply one: an event loop can do nothing else meanwhile. */
+  /** The longest event loop stall: the maximum time to compute one plan or to apply one. */
   readonly longestMs: number
   readonly podCount: number
 }
 
-/** All nodes join with it. */
+/** The join token of all nodes. */
 export const TOKEN = {
   id: 'bench',
   secretHash: 'bench',
@@ -62,14 +62,14 @@ export class Core {
     const request = { requestId: `r${index}`, command, afterIndex: this.state.index }
     const outcome = apply(this.state, request, { index, term: 1 })
     this.#changes.add({ index, command, changes: takeChanges(this.state) }, 1)
-    if (!outcome.ok) throw new Error(`${command.type} was refused: ${outcome.refusal.message}`)
+    if (!outcome.ok) throw new Error(`${command.type} was rejected: ${outcome.refusal.message}`)
   }
 
   run(spec: WorkloadSpec): void {
     this.do({ type: 'workload/Apply', atMs: this.nowMs, spec, checkIndex: null })
   }
 
-  /** Plans until nothing is left to do. `between`: runs after each plan and isn't measured. */
+  /** Plans until nothing is left to do. `between` runs after each plan and is not measured. */
   place(between: () => void = () => undefined): Placing {
     let tookMs = 0
     let longestMs = 0
@@ -89,7 +89,7 @@ export class Core {
     }
   }
 
-  /** All nodes do what they are told at once: pods run and are ready, or stop. */
+  /** Simulates the nodes: every pod immediately reports its desired state, running or stopped. */
   obey(): void {
     const waiting = [...this.state.pods.values()].filter(
       pod => !isEnded(pod.state) && (pod.desired === 'stopped' || pod.state !== 'running'),
@@ -122,7 +122,7 @@ export const registrationOf = ({ capacity, labels = {} }: Machine, number: numbe
   }
 }
 
-/** What a node tells of a pod that does at once what it is told. */
+/** Builds the report of a pod that has reached its desired state. */
 export const reportOf = (pod: Pod) => {
   const state = pod.desired === 'stopped' ? ('stopped' as const) : ('running' as const)
   return { id: pod.id, state, health: 'none' as const, restarts: 0, reason: null, containers: [] }

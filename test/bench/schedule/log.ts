@@ -1,4 +1,4 @@
-/** The same cases through the committed log of three voters, each a process on this machine with a disk that is flushed. */
+/** Runs a scheduling case through the Raft log of three voters. Each voter is a local process that uses fsync. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import type { LogFigures, Order, Peer } from './voter.ts'
@@ -13,10 +13,10 @@ export const measureLog = async (name: string): Promise<LogFigures> => {
     }),
   )
   try {
-    const peers = await Promise.all(children.map(child => said<Peer>(child)))
+    const peers = await Promise.all(children.map(child => nextMessage<Peer>(child)))
     for (const child of children) child.send({ type: 'meet', peers } satisfies Order)
     const [leader] = children as [ChildProcess]
-    const figures = said<LogFigures>(leader)
+    const figures = nextMessage<LogFigures>(leader)
     leader.send({ type: 'run', name, voters: peers.map(({ id }) => id) } satisfies Order)
     return await figures
   } finally {
@@ -24,10 +24,10 @@ export const measureLog = async (name: string): Promise<LogFigures> => {
   }
 }
 
-const said = async <Message>(child: ChildProcess): Promise<Message> => {
-  const ended = once(child, 'exit').then(([code]) => {
-    throw new Error(`a voter has ended with code ${code}`)
+const nextMessage = async <Message>(child: ChildProcess): Promise<Message> => {
+  const exited = once(child, 'exit').then(([code]) => {
+    throw new Error(`a voter exited with code ${code}`)
   })
-  const [message] = await Promise.race([once(child, 'message'), ended])
+  const [message] = await Promise.race([once(child, 'message'), exited])
   return message as Message
 }

@@ -1,6 +1,7 @@
 /**
- * What the scheduler needs by the number of nodes, alone and in memory: for each pod of a large workload, for one pod more in a cluster that is
- * half full, and for the pods of a node that dies. The peer is the smallest cluster, so the ratio is the growth.
+ * Measures how the in-memory scheduler scales with the number of nodes: the time per pod of a large workload, for one
+ * more pod in a half-full cluster, and for rescheduling the pods of a dead node. The baseline is the smallest cluster,
+ * so the ratio shows the growth.
  */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -9,13 +10,13 @@ import { Core, nodeId } from './core.ts'
 import { machines, workload } from './specs.ts'
 
 const PODS_PER_NODE = 10
-/** Single pods, and deaths of nodes. */
+/** The number of single pods, and of node failures, to measure. */
 const TRIALS = 100
 
 export const benchScheduleScale = async ({ members }: BenchOptions): Promise<Result> => {
   // The first measurement would include the compilation of the code.
-  figuresOf(1_000)
-  const all = members.map(size => ({ size, figures: figuresOf(size) }))
+  measureCluster(1_000)
+  const all = members.map(size => ({ size, figures: measureCluster(size) }))
   const first = all[0]!.figures
   const rows: Row[] = all.flatMap(({ size, figures }) =>
     [...figures].map(([name, value]) => rowOf(name, size, value, first.get(name)!)),
@@ -23,8 +24,8 @@ export const benchScheduleScale = async ({ members }: BenchOptions): Promise<Res
   return { head: [`"clients" is the number of nodes, with ${PODS_PER_NODE} pods each`], rows }
 }
 
-/** By name, with its unit. */
-const figuresOf = (size: number): ReadonlyMap<string, number> => {
+/** Returns the results by row name. The name includes the unit. */
+const measureCluster = (size: number): ReadonlyMap<string, number> => {
   const core = new Core(machines(size))
   const count = PODS_PER_NODE * size
   const heapBefore = heapBytes()
@@ -64,7 +65,7 @@ setFlagsFromString('--expose-gc')
 const collectGarbage = runInNewContext('gc') as () => void
 
 const heapBytes = (): number => {
-  // What has a finalizer goes only with the second.
+  // Objects with a finalizer are freed only by the second collection.
   collectGarbage()
   collectGarbage()
   return process.memoryUsage().heapUsed

@@ -1,6 +1,6 @@
 /**
- * How many pods a second the scheduler places, and how long it holds its event loop. The peer is what Kubernetes' CI demands of its own
- * scheduler, or what others have published; for the longest hold it is what is promised.
+ * Measures scheduling throughput in pods per second, and the longest event loop stall ("hold"). The throughput baseline
+ * is the threshold in Kubernetes' CI, or another published result. The stall baseline is Tutti's target.
  */
 import type { BenchOptions, Result, Row } from '../row.ts'
 import { rowOf } from '../row.ts'
@@ -18,8 +18,8 @@ export const benchSchedule = async ({ match, traces }: BenchOptions): Promise<Re
   for (const each of cases) rows.push(...coreRows(each), ...(await logRows(each)))
   return {
     head: [
-      'first the core alone: plans and their effect on the state; clients: pods that found a place',
-      'then the same from its request to the last pod, through the log of three voters, each with a transport and a disk of its own',
+      'first the core alone: computing and applying plans; clients: pods scheduled',
+      'then end to end, from the request to the last pod, through the Raft log of three voters with real transports and disks',
     ],
     rows,
   }
@@ -49,7 +49,7 @@ const coreRows = ({
   ]
 }
 
-/** Only where the pods that want a place can be told beforehand. */
+/** Runs only the cases in which the number of scheduled pods is known in advance. */
 const logRows = async ({
   name,
   floor,
@@ -62,23 +62,23 @@ const logRows = async ({
   const { podCount, tookMs, placingHoldMs, restingHoldMs } = await measureLog(name)
   return [
     rowOf('  through the log pods/s', podCount, (podCount * 1_000) / tookMs, floor),
-    rowOf('  its longest hold ms', podCount, placingHoldMs, HOLD_MS_MAX),
-    rowOf('  its longest hold at rest ms', podCount, restingHoldMs, HOLD_MS_MAX),
+    rowOf('  through the log, longest hold ms', podCount, placingHoldMs, HOLD_MS_MAX),
+    rowOf('  through the log, longest idle hold ms', podCount, restingHoldMs, HOLD_MS_MAX),
   ]
 }
 
-/** The share of the nodes in use that pods have asked for: of the resource that is scarcer there. */
+/** Bin-packing efficiency: the mean reserved share of each used node's dominant resource. */
 const packingRow = (core: Core, podCount: number): Row => {
   let used = 0
-  let whole = 0
+  let nodeCount = 0
   for (const [node, pods] of Map.groupBy(core.live(), pod => pod.node)) {
     const { capacity } = core.state.nodes.get(node)!
     const sum = (of: 'cpuMillis' | 'memoryBytes') =>
       pods.reduce((total, { resources }) => total + (resources?.[of] ?? 0), 0) / capacity[of]
     used += Math.max(sum('cpuMillis'), sum('memoryBytes'))
-    whole += 1
+    nodeCount += 1
   }
-  return rowOf('  packing %', podCount, (used / whole) * 100, PACKING_MIN)
+  return rowOf('  packing %', podCount, (used / nodeCount) * 100, PACKING_MIN)
 }
 
 const PACKING_MIN = 85

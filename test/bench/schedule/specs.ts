@@ -1,4 +1,4 @@
-/** Machines and workloads like those that Kubernetes' scheduler_perf makes. */
+/** Builds machines and workloads like those of Kubernetes' scheduler_perf. */
 import type { PodAffinity, Resources, WorkloadSpec } from '../../../scheduler/index.ts'
 import type { Machine } from './core.ts'
 
@@ -34,7 +34,7 @@ export const workload = (
   ...facts,
 })
 
-/** Near or apart from the pods of other workloads, in zones or on nodes. */
+/** Builds a pod affinity or anti-affinity rule, by zone or by node. */
 export const affinity = (facts: Partial<PodAffinity>): { readonly place: Facts['place'] & object } => ({
   place: { podAffinity: [{ selector: 'self', topologyKey: 'node.name', hard: true, weight: 1, ...facts }] },
 })

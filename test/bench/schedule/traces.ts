@@ -1,6 +1,6 @@
 /**
- * The traces of Alibaba's cluster "openb" (Weng et al., USENIX ATC 2023), from a folder with its lists of nodes and pods: each pod is a
- * workload of its own, and those with a GPU run only where there is one.
+ * Loads the traces of Alibaba's "openb" cluster (Weng et al., USENIX ATC 2023) from a directory of node and pod lists.
+ * Each pod becomes its own workload. Pods that need a GPU are constrained to GPU nodes.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,6 +1,7 @@
 /**
- * One of three voters, in a process of its own: real transport, log and snapshots on disk, and the planner of a node. The other nodes of the
- * cluster are rows in the state only. The parent sends the addresses of all three, and then one of them a case to run.
+ * A child process that runs one of three voters, with the real transport, on-disk log, snapshots and planner. The
+ * worker nodes exist only as rows in the state. The parent sends the voters' addresses to all three, and then a case to
+ * the first.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -26,14 +27,14 @@ export type Order =
 export type LogFigures = {
   readonly podCount: number
   readonly tookMs: number
-  /** The longest hold of the event loop, while pods are placed and when all run. */
+  /** The longest event loop stall during scheduling, and after all pods run. */
   readonly placingHoldMs: number
   readonly restingHoldMs: number
 }
 
 const TIMEOUT_MS = 60_000
 const REST_MS = 5_000
-/** Writes at a time: as many as a busy leader gets. */
+/** The number of concurrent writes, typical of a busy leader. */
 const WRITES = 64
 
 const directory = mkdtempSync(join(tmpdir(), 'tutti-voter-'))
@@ -67,7 +68,7 @@ consensus.onLeadership(isLeading => {
 
 const write = async (command: Command): Promise<void> => {
   const outcome = await consensus.submit(command, { timeoutMs: TIMEOUT_MS })
-  if (!outcome.ok) throw new Error(`${command.type} was refused: ${outcome.refusal.message}`)
+  if (!outcome.ok) throw new Error(`${command.type} was rejected: ${outcome.refusal.message}`)
 }
 
 const writeAll = async (commands: readonly Command[]): Promise<void> => {
@@ -78,7 +79,7 @@ const writeAll = async (commands: readonly Command[]): Promise<void> => {
   await Promise.all(Array.from({ length: WRITES }, writeInTurn))
 }
 
-const found = async (machines: Case['machines']): Promise<void> => {
+const createCluster = async (machines: Case['machines']): Promise<void> => {
   const atMs = Date.now()
   const nodes = machines.map(registrationOf)
   const cluster = { id: 'bench', name: 'bench', publicKey: '', privateKey: '', createdAtMs: atMs }
@@ -90,20 +91,20 @@ const found = async (machines: Case['machines']): Promise<void> => {
   )
 }
 
-/** Resolves when that many pods have a place. */
+/** Resolves when `count` pods are scheduled. */
 const placed = (count: number): Promise<void> =>
   new Promise(resolve => {
-    const look = (state: State): void => {
+    const check = (state: State): void => {
       if (state.pods.size < count) return
       unsubscribe()
       resolve()
     }
-    const unsubscribe = consensus.subscribe(({ state }) => look(state))
-    look(consensus.state())
+    const unsubscribe = consensus.subscribe(({ state }) => check(state))
+    check(consensus.state())
   })
 
-/** All nodes run their pods at once. */
-const obey = async (): Promise<void> => {
+/** Simulates the nodes: reports all scheduled pods as running. */
+const reportRunning = async (): Promise<void> => {
   const waiting = [...consensus.state().pods.values()].filter(
     pod => !isEnded(pod.state) && pod.state !== 'running',
   )
@@ -118,7 +119,7 @@ const obey = async (): Promise<void> => {
   )
 }
 
-const wantedOf = ({ machines }: Case, specs: readonly WorkloadSpec[]): number =>
+const countDesired = ({ machines }: Case, specs: readonly WorkloadSpec[]): number =>
   specs.reduce((sum, { kind, count }) => sum + (kind === 'global' ? machines.length : count), 0)
 
 const runAll = (specs: readonly WorkloadSpec[]): Promise<void> =>
@@ -126,12 +127,12 @@ const runAll = (specs: readonly WorkloadSpec[]): Promise<void> =>
 
 const measure = async (one: Case): Promise<LogFigures> => {
   const { before = [], measured } = one
-  await found(one.machines)
-  const earlier = wantedOf(one, before)
+  await createCluster(one.machines)
+  const earlier = countDesired(one, before)
   await runAll(before)
   await placed(earlier)
-  await obey()
-  const podCount = wantedOf(one, measured)
+  await reportRunning()
+  const podCount = countDesired(one, measured)
   const delay = monitorEventLoopDelay({ resolution: 1 })
   delay.enable()
   const startedMs = performance.now()
@@ -139,7 +140,7 @@ const measure = async (one: Case): Promise<LogFigures> => {
   await placed(earlier + podCount)
   const tookMs = performance.now() - startedMs
   const placingHoldMs = delay.max / 1e6
-  await obey()
+  await reportRunning()
   await new Promise(resolve => setTimeout(resolve, REST_MS))
   delay.reset()
   await new Promise(resolve => setTimeout(resolve, REST_MS))

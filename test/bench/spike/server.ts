@@ -1,4 +1,4 @@
-/** A pod that answers five requests a second, one after the other, and refuses those for which it would need too long. */
+/** A server that handles five requests per second, sequentially, and returns 503 when its queue is full. */
 import { createServer } from 'node:http'
 
 const WORK_MS = 200

@@ -1,6 +1,6 @@
 /**
- * A load that grows tenfold within a minute, and falls again. Three nodes belong to the cluster. It asks a webhook for more, which starts
- * and stops them as processes of this machine.
+ * Autoscaling benchmark: the load grows tenfold within a minute, then drops. The cluster has three permanent nodes. The
+ * cluster autoscaler requests more from a webhook, which starts and stops them as local processes.
  */
 import { createServer } from 'node:http'
 import { fileURLToPath } from 'node:url'
@@ -15,10 +15,10 @@ import { Visitors } from './visitors.ts'
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const HOST = '127.0.77.200'
 const OWN_NODES = 3
-/** Requests each second. */
+/** Request rates per second. */
 const LOW = 6
 const HIGH = 60
-/** Of the five that a pod can answer. */
+/** The autoscaling target in requests per second and pod. A pod can serve five. */
 const PER_POD = 3.5
 const PODS_PER_NODE = 2
 const REST_MS = 30_000
@@ -26,19 +26,19 @@ const GROWTH_MS = 60_000
 const PEAK_MS = 60_000
 const GONE_WITHIN_MS = 600_000
 const SAMPLE_MS = 500
-/** Of a machine in a cloud, before its node starts. */
+/** The simulated boot time of a cloud machine, before its node starts. */
 const BOOT_MS = 20_000
 const HOUR_MS = 3_600_000
 const FAILED_MAX = 0.01
 
-/** Of all machines that somebody pays for. */
+/** A sample of all billed machines and their reserved cores. */
 type Sample = { readonly atMs: number; readonly machines: number; readonly reservedCores: number }
 
 export const benchSpike = async (): Promise<Result> => {
   const cluster = await LocalCluster.start(OWN_NODES)
   const hook = await ElasticMachines.open(cluster, HOST)
   hook.bootMs = BOOT_MS
-  // It starts with half the work, and all machines share these processors.
+  // The built program starts with half the CPU time, which matters because all machines share this host's CPUs.
   hook.launcher = buildProgram(ROOT)
   try {
     return await new Spike(cluster, hook).measure()
@@ -60,33 +60,33 @@ class Spike {
   }
 
   async measure(): Promise<Result> {
-    const visitors = new Visitors(`http://${this.#cluster.node(0).address}:8080/`)
+    const load = new Visitors(`http://${this.#cluster.node(0).address}:8080/`)
     const prometheus = createServer((_request, response) => {
-      const result = { resultType: 'scalar', result: [0, String(visitors.rate)] }
+      const result = { resultType: 'scalar', result: [0, String(load.rate)] }
       response.end(JSON.stringify({ status: 'success', data: result }))
     })
     await new Promise<void>(done => prometheus.listen(9_090, HOST, done))
     try {
       await this.#begin()
-      visitors.rate = LOW
+      load.rate = LOW
       const sampler = setInterval(() => void this.#sample(), SAMPLE_MS)
       await pause(REST_MS)
       const startedMs = performance.now()
       for (let passedMs = 0; passedMs < GROWTH_MS; passedMs = performance.now() - startedMs) {
-        visitors.rate = LOW + ((HIGH - LOW) * passedMs) / GROWTH_MS
+        load.rate = LOW + ((HIGH - LOW) * passedMs) / GROWTH_MS
         await pause(200)
       }
-      visitors.rate = HIGH
+      load.rate = HIGH
       await pause(PEAK_MS)
-      visitors.rate = LOW
-      await until('all machines to be given back', GONE_WITHIN_MS, () =>
+      load.rate = LOW
+      await until('all autoscaled machines to be removed', GONE_WITHIN_MS, () =>
         this.#hook.machines.every(({ endedMs }) => endedMs !== null) ? true : null,
       )
       await pause(REST_MS)
       clearInterval(sampler)
-      return this.#resultOf(visitors, startedMs)
+      return this.#resultOf(load, startedMs)
     } finally {
-      visitors.stop()
+      load.stop()
       prometheus.close()
       prometheus.closeAllConnections()
     }
@@ -113,7 +113,7 @@ class Spike {
       '10s',
     )
     const server = fileURLToPath(new URL('server.ts', import.meta.url))
-    // A node has room for two.
+    // Two pods fit on a node.
     const pod = [
       '--cpu',
       String(this.#cores * 0.45),
@@ -167,7 +167,7 @@ class Spike {
       `peer: 1 % of the requests; ${reserve} machines all the time, as the peak needs`,
       ...this.#hook.machines.map(
         ({ node, startedMs: from, endedMs }) =>
-          `${node.name} came at ${seconds(from)} and went at ${seconds(endedMs!)}`,
+          `${node.name} started at ${seconds(from)} and stopped at ${seconds(endedMs!)}`,
       ),
       ...(failed.length === 0
         ? []
@@ -182,12 +182,12 @@ class Spike {
         rowOf('idle cores before', 1, ...this.#idleCores(first, first + REST_MS, reserve)),
         rowOf('idle cores after', 1, ...this.#idleCores(last - REST_MS, last, reserve)),
         rowOf('idle cores, whole run', 1, ...this.#idleCores(first, last, reserve)),
-        rowOf('idle core-hours of an hour with it', 1, ...this.#idleHours(first, last, reserve)),
+        rowOf('idle core-hours, hour with one spike', 1, ...this.#idleHours(first, last, reserve)),
       ],
     }
   }
 
-  /** Of the machines that there were, and of the reserve. */
+  /** Returns the mean idle cores with autoscaling, and with a fixed pool of `reserve` machines. */
   #idleCores(fromMs: number, toMs: number, reserve: number): readonly [ours: number, peer: number] {
     const samples = this.#samples.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs)
     const mean = (machinesOf: (sample: Sample) => number): number =>
@@ -198,7 +198,7 @@ class Spike {
     return [mean(({ machines }) => machines), mean(() => reserve)]
   }
 
-  /** As if the rest of the hour were like the time before the spike. */
+  /** Extrapolates to one hour, assuming that the rest of the hour is like the time before the spike. */
   #idleHours(fromMs: number, toMs: number, reserve: number): readonly [ours: number, peer: number] {
     const share = (toMs - fromMs) / HOUR_MS
     const during = this.#idleCores(fromMs, toMs, reserve)

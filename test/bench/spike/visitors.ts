@@ -1,13 +1,13 @@
-/** Requests at a given rate, each on a connection of its own. */
+/** An open-loop load generator: sends requests at a given rate, each on a new connection. */
 import { request } from 'node:http'
 
-const ANSWER_MS_MAX = 5_000
+const TIMEOUT_MS = 5_000
 const STEP_MS = 50
 
 export type Answer = { readonly atMs: number; readonly problem: string | null }
 
 export class Visitors {
-  /** Each second. */
+  /** Requests per second. */
   rate = 0
   readonly answers: Answer[] = []
   readonly #url: URL
@@ -28,22 +28,22 @@ export class Visitors {
     const nowMs = performance.now()
     this.#due += (this.rate * (nowMs - this.#lastMs)) / 1_000
     this.#lastMs = nowMs
-    for (; this.#due >= 1; this.#due--) this.#ask(nowMs)
+    for (; this.#due >= 1; this.#due--) this.#send(nowMs)
   }
 
-  #ask(atMs: number): void {
-    const asked = request(this.#url, { agent: false, signal: AbortSignal.timeout(ANSWER_MS_MAX) })
+  #send(atMs: number): void {
+    const call = request(this.#url, { agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) })
     let isDone = false
     const end = (problem: string | null): void => {
       if (!isDone) this.answers.push({ atMs, problem })
       isDone = true
     }
-    asked.on('response', response => {
+    call.on('response', response => {
       response.resume()
       response.on('end', () => end(response.statusCode === 200 ? null : `status ${response.statusCode}`))
       response.on('error', ({ message }) => end(message))
     })
-    asked.on('error', ({ name, message }) => end(name === 'AbortError' ? 'no answer in time' : message))
-    asked.end()
+    call.on('error', ({ name, message }) => end(name === 'AbortError' ? 'timeout' : message))
+    call.end()
   }
 }

@@ -5,7 +5,7 @@ import type { LabCluster } from '../cluster.ts'
 
 const APPLIED_WITHIN_MS = 120_000
 
-/** `first` is the service's first act. Nothing is restarted, so a failure of it fails the deploy. */
+/** `first` is the first command that the service runs. Restarts are off, so if it fails, the deployment fails. */
 const service = (host: string, first: string, fields: string): string =>
   `{ image: "busybox:latest", restart: "no", stop_grace_period: 0s, ${fields},
      command: "sh -c '${first} && echo ok > /tmp/index.html && { httpd -p 81 -h /tmp; exec httpd -f -p 80 -h /tmp; }'",
@@ -28,14 +28,14 @@ networks: { front: , other: , back: { internal: true } }
   const pods = await cluster.pods(one)
   const addressOf = (name: string): string =>
     pods.find(pod => pod.workload === `nets/${name}`)?.ownAddress ?? ''
-  /** The hosts that answer the service. */
+  /** Returns those of `hosts` that the service `from` can reach. */
   const reached = async (from: string, hosts: readonly string[]): Promise<string> => {
     const script = `for host in ${hosts.join(' ')}; do timeout 5 wget -qO /dev/null http://$host/ 2>/dev/null && echo $host; done; true`
     return (await one.tutti(['exec', `nets/${from}.1`, '--', 'sh', '-c', script])).stdout.trim()
   }
   const [db, web, cache] = ['db', 'web', 'cache'].map(addressOf) as [string, string, string]
   const published = `${two.address}:8605`
-  // Nodes load their rules a moment after the state has an address.
+  // Nodes load their firewall rules shortly after the pod's address is in the state.
   for (const [from, hosts, expected] of [
     ['web', ['api', published, db, cache], `api\n${published}`],
     ['db', ['api', web, cache], 'api'],
@@ -47,7 +47,7 @@ networks: { front: , other: , back: { internal: true } }
     }
     await until(`${from} to reach only ${expected}`, APPLIED_WITHIN_MS, isRight, () => seen)
   }
-  // Configurations of nginx and HAProxy name Docker's embedded DNS server.
+  // nginx and HAProxy configurations often hard-code Docker's embedded DNS server.
   const lookup = await one.tutti(['exec', 'nets/api.1', '--', 'nslookup', '-type=a', 'db.', '127.0.0.11'])
   assert.ok(lookup.stdout.includes(db), lookup.stdout + lookup.stderr)
   await one.tutti(['rm', 'nets/db', 'nets/api', 'nets/web', 'nets/cache'])

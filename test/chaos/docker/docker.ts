@@ -1,4 +1,4 @@
-/** Every project of Docker Compose with every tested version of Compose. */
+/** Runs every Compose project with every tested version of Docker Compose. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'

@@ -1,4 +1,4 @@
-/** Projects of Docker Compose on three hosts: they start, grow, lose a host, start again and go, by the client's own words. */
+/** Drives Compose projects on three hosts with the real client: up, scale, lose a host, up again, and down. */
 import { fileURLToPath } from 'node:url'
 import * as assert from 'uvu/assert'
 import { run, until } from '../../harness/run-command.ts'
@@ -9,19 +9,19 @@ const COMMAND_WITHIN_MS = 120_000
 const MOVED_WITHIN_MS = 60_000
 
 export type Compose = {
-  /** The words before a command: `docker-compose`, or `docker compose`. */
+  /** The command prefix: `docker-compose`, or `docker compose`. */
   readonly words: readonly string[]
   readonly environment: Readonly<Record<string, string>>
 }
 
 export type Project = {
-  /** Of its folder. */
+  /** The name of the project's directory. */
   readonly name: string
-  /** Before each command, such as a profile. */
+  /** Global options for each command, such as a profile. */
   readonly options: readonly string[]
-  /** A service from which the others are reached. */
+  /** The service whose container sends the test requests. */
   readonly from: string
-  /** What it gets there. */
+  /** The expected response for each URL. */
   readonly pages: Readonly<Record<string, RegExp>>
   /** The service that is scaled. */
   readonly scaled: string
@@ -64,43 +64,43 @@ export class ProjectRun {
   readonly #project: Project
   readonly #host: Host
 
-  /** `host`: the one whose node the client asks. */
+  /** The client connects to the node on `host`. */
   constructor(compose: Compose, project: Project, host: Host) {
     this.#compose = compose
     this.#project = project
     this.#host = host
   }
 
-  async #client(words: readonly string[]): Promise<string> {
-    const [program = '', ...args] = words
+  async #client(argv: readonly string[]): Promise<string> {
+    const [program = '', ...args] = argv
     const { code, stdout, stderr } = await run(program, args, {
       timeoutMs: COMMAND_WITHIN_MS,
       env: { ...this.#compose.environment, DOCKER_HOST: `unix://${this.#host.dataDirectory}/tutti.sock` },
     })
-    assert.is(code, 0, `${words.join(' ')} fails: ${stderr}`)
+    assert.is(code, 0, `${argv.join(' ')} fails: ${stderr}`)
     return stdout.trim()
   }
 
   compose(...args: readonly string[]): Promise<string> {
     const folder = fileURLToPath(new URL(`${this.#project.name}/`, import.meta.url))
-    const place = ['--project-directory', folder, '-f', `${folder}compose.yaml`]
-    return this.#client([...this.#compose.words, ...place, ...this.#project.options, ...args])
+    const projectFlags = ['--project-directory', folder, '-f', `${folder}compose.yaml`]
+    return this.#client([...this.#compose.words, ...projectFlags, ...this.#project.options, ...args])
   }
 
   docker(...args: readonly string[]): Promise<string> {
     return this.#client(['docker', ...args])
   }
 
-  /** Every service answers by its name, from the container of another one. */
+  /** Waits until every service is reachable by name from a container of the project. */
   async reachesAll(): Promise<void> {
     for (const [url, page] of Object.entries(this.#project.pages))
-      await until(`${url} to answer`, MOVED_WITHIN_MS, async () => {
-        const ask = ['exec', '-T', this.#project.from, 'wget', '-q', '-O', '-', url]
-        return page.test(await this.compose(...ask).catch(() => '')) ? true : null
+      await until(`${url} to respond`, MOVED_WITHIN_MS, async () => {
+        const args = ['exec', '-T', this.#project.from, 'wget', '-q', '-O', '-', url]
+        return page.test(await this.compose(...args).catch(() => '')) ? true : null
       })
   }
 
-  /** Which host each running container is on, by its name. */
+  /** Maps the name of each running container to its host. */
   async places(): Promise<ReadonlyMap<string, string>> {
     const filter = `label=com.docker.compose.project=${this.#project.name}`
     const ids = (await this.docker('ps', '-q', '--filter', filter)).split('\n').filter(id => id !== '')
@@ -123,7 +123,7 @@ export const composeUpToDown = async (
   await client.compose('up', '-d', '--scale', `${scaled}=3`)
   const places = await client.places()
   assert.is(places.size, services.length + 2, [...places].join('; '))
-  // A volume is on one host, and its database waits for that one.
+  // Spare the database's host: its volume is local, so the database could not move.
   const withVolume = [...places].find(([name]) => name.includes('db'))?.[1]
   const victim = lab.hosts.find(({ name }) => name !== first.name && name !== withVolume)!
   victim.kill({ silent: true })
@@ -136,5 +136,5 @@ export const composeUpToDown = async (
   await victim.revive()
   victim.startNode([])
   await client.compose('down', '-v')
-  assert.is((await client.places()).size, 0, 'nothing is left')
+  assert.is((await client.places()).size, 0, 'down removes all containers')
 }

@@ -1,4 +1,4 @@
-/** The doors through which bytes and texts come in that nobody vouches for. Each is fed one at a time and may only refuse. */
+/** Fuzz targets: the entry points that parse untrusted input. Each must reject malformed input without crashing. */
 import * as assert from 'uvu/assert'
 import { createAuthenticator } from '../../../node/api/logins/auth.ts'
 import { createLogins } from '../../../node/api/logins/logins.ts'
@@ -20,12 +20,12 @@ import { brokenBytes, brokenValue } from './mutate.ts'
 
 export type Door = {
   readonly name: string
-  /** Sends one broken thing in. Throws, or rejects, when it is not refused as it should be. */
+  /** Feeds one malformed input to the target. Throws or rejects if the input is not rejected cleanly. */
   knock(dice: Prng): void | Promise<void>
 }
 
-/** Whatever is wrong with what came in is said as a Failure; anything else is a bug. */
-const refused = (thrown: unknown): void => {
+/** Invalid input must be reported as a `Failure`. Any other exception is a bug. */
+const assertCleanRejection = (thrown: unknown): void => {
   if (!(thrown instanceof Failure)) throw thrown
   assert.is.not(thrown.code, 'E_INTERNAL', thrown.message)
 }
@@ -34,13 +34,13 @@ const attempt = (action: () => unknown): void => {
   try {
     action()
   } catch (thrown) {
-    refused(thrown)
+    assertCleanRejection(thrown)
   }
 }
 
-/** Broken frames in pieces of any size. */
+/** Feeds corrupted frames in chunks of random size. */
 export const frameDoor = (messages: readonly unknown[]): Door => {
-  // And lists in lists, deeper than any stack.
+  // The last frame holds arrays nested deeply enough to overflow the stack.
   const frames = [...messages.map(encode), Buffer.alloc(100_000, 0x91)].map(frameOf)
   return {
     name: 'frames',
@@ -60,7 +60,7 @@ export const frameDoor = (messages: readonly unknown[]): Door => {
   }
 }
 
-/** Broken tokens, by themselves and as credentials of the API. */
+/** Feeds corrupted tokens to the token parser and to API authentication. */
 export const tokenDoor = (): Door => {
   const cluster = generateCluster(0)
   const { publicKey } = cluster
@@ -88,21 +88,21 @@ export const tokenDoor = (): Door => {
         dice.random() < 0.5 ? 'utf8' : 'latin1',
       )
       attempt(() => parseToken(text))
-      let isLetIn = true
+      let isAccepted = true
       try {
-        // Long after the last one, so that none is refused for the number of those before it.
+        // Advance the clock, so that the rate limit on failed logins does not reject the token first.
         nowMs += 60_000
         void authenticate({ authorization: `Bearer ${text}`, address: '192.0.2.1', path: '/' })
       } catch (thrown) {
-        isLetIn = false
-        refused(thrown)
+        isAccepted = false
+        assertCleanRejection(thrown)
       }
-      assert.not(isLetIn, 'a broken token opens nothing')
+      assert.not(isAccepted, 'a corrupted token is never accepted')
     },
   }
 }
 
-/** Broken requests of strangers, to a member whose log must stay as it is. */
+/** Feeds corrupted join requests from a non-member. The member's log must not change. */
 export const joinDoor = (): Door => {
   const cluster = generateCluster(0)
   const ledger = fakeLog()
@@ -150,21 +150,21 @@ export const joinDoor = (): Door => {
     async knock(dice) {
       const one = recorded[Math.floor(dice.random() * recorded.length)]
       const request = brokenValue(one, recorded, dice)
-      // Each from somewhere else, or the door would soon not listen any more.
+      // Use a new source address each time, to stay below the per-address rate limit.
       const host = String(Math.floor(dice.random() * 2 ** 32))
       const signal = AbortSignal.abort()
       try {
-        const answers = responder?.({ from: 'stranger', host, request, signal })
-        for await (const answer of answers ?? []) encode(answer)
+        const responses = responder?.({ from: 'stranger', host, request, signal })
+        for await (const response of responses ?? []) encode(response)
       } catch (thrown) {
-        refused(thrown)
+        assertCleanRejection(thrown)
       }
-      assert.is(ledger.state.index, before, 'nothing is written for who proves nothing')
+      assert.is(ledger.state.index, before, 'an unauthenticated request writes nothing to the log')
     },
   }
 }
 
-/** Broken calls between nodes. */
+/** Feeds corrupted node-to-node RPC requests to their parser. */
 export const callDoor = (): Door => {
   const recorded = [
     { type: 'clock' },

@@ -1,6 +1,6 @@
 /**
- * Malformed frames, tokens, calls and rumours, as many as wanted: by fast-check and by breaking what was recorded. None may
- * bring a node down, make it grow, or change what it believes of its members and its log.
+ * Fuzzes frames, tokens, RPC calls and gossip messages. Inputs come from fast-check and from mutating recorded traffic.
+ * No input may crash a node, leak memory, or change its membership view or its log.
  */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -18,24 +18,28 @@ export type FuzzReport = {
 }
 
 export const GROWTH_BYTES_MAX = 64 * 1024 * 1024
-/** What the town has to settle after so many broken messages. */
+/** After this many malformed messages, the cluster settles and its state is checked. */
 const BATCH = 5_000
 const SETTLE_MS = 15_000
-/** Said between two moments of the town's time. */
-const BREATH = 100
-/** No more than a member may say: beyond that it would be cut off, and not be heard at all. */
-const breathMs = (kind: Spoken): number => Math.max(20, (1_500 * BREATH) / BUDGETS[kind].messages.perSecond)
+/** The number of messages sent before virtual time advances. */
+const BURST = 100
+/**
+ * Paces the bursts below the per-member rate limit. Above the limit, the sender would be disconnected and its messages
+ * ignored.
+ */
+const burstIntervalMs = (kind: Spoken): number =>
+  Math.max(20, (1_500 * BURST) / BUDGETS[kind].messages.perSecond)
 
 setFlagsFromString('--expose-gc')
 const collectGarbage = runInNewContext('gc') as () => void
 
-const heldBytes = (): number => {
+const heapBytes = (): number => {
   collectGarbage()
   const { heapUsed, external } = process.memoryUsage()
   return heapUsed + external
 }
 
-/** Throws the AssertionError of the first thing that went wrong; the same seed finds it again. */
+/** Throws an AssertionError at the first violation. The same seed reproduces it. */
 export const fuzz = async ({
   count,
   seed,
@@ -44,49 +48,49 @@ export const fuzz = async ({
   readonly seed: number
 }): Promise<FuzzReport> => {
   const dice = prng(seed, 'fuzz')
-  const town = await foundTown()
-  const spoken = [...town.recorded.keys()]
-  assert.equal([...spoken].sort(), ['propose', 'raft', 'rumors', 'swim'], 'everything was recorded')
-  const messages = [...town.recorded.values()].flat()
-  const doors = [frameDoor(messages), tokenDoor(), joinDoor(), callDoor()]
+  const cluster = await foundTown()
+  const kinds = [...cluster.recorded.keys()]
+  assert.equal([...kinds].sort(), ['propose', 'raft', 'rumors', 'swim'], 'traffic of every kind was recorded')
+  const messages = [...cluster.recorded.values()].flat()
+  const targets = [frameDoor(messages), tokenDoor(), joinDoor(), callDoor()]
   const countOf: Record<string, number> = {}
   const shareOf = {
-    doors: Math.floor((count * 0.6) / doors.length),
-    town: Math.floor((count * 0.4) / spoken.length),
+    doors: Math.floor((count * 0.6) / targets.length),
+    town: Math.floor((count * 0.4) / kinds.length),
   }
 
-  // What is kept for good (compiled code, tables of names) is there after a first round.
-  for (const door of doors) await knockAt(door, 500, dice)
-  for (const kind of spoken) await shout(town, kind, 500, dice)
-  await town.pass(SETTLE_MS)
-  const before = heldBytes()
-  for (const door of doors) countOf[door.name] = await knockAt(door, shareOf.doors, dice)
-  for (const kind of spoken) countOf[kind] = await shout(town, kind, shareOf.town, dice)
-  assert.ok(await town.isWell(), 'a write goes through, and everybody is believed to live')
-  const grownBytes = heldBytes() - before
-  assert.ok(grownBytes < GROWTH_BYTES_MAX, `it grew by ${Math.round(grownBytes / 1024 / 1024)} MiB`)
+  // Warm-up: allocate long-lived memory (compiled code, name tables) before the heap is measured.
+  for (const target of targets) await fuzzTarget(target, 500, dice)
+  for (const kind of kinds) await fuzzChannel(cluster, kind, 500, dice)
+  await cluster.pass(SETTLE_MS)
+  const before = heapBytes()
+  for (const target of targets) countOf[target.name] = await fuzzTarget(target, shareOf.doors, dice)
+  for (const kind of kinds) countOf[kind] = await fuzzChannel(cluster, kind, shareOf.town, dice)
+  assert.ok(await cluster.isWell(), 'a write succeeds, and all members are alive')
+  const grownBytes = heapBytes() - before
+  assert.ok(grownBytes < GROWTH_BYTES_MAX, `the heap grew by ${Math.round(grownBytes / 1024 / 1024)} MiB`)
   return { count: Object.values(countOf).reduce((sum, each) => sum + each, 0), countOf, grownBytes }
 }
 
-const knockAt = async (door: Door, count: number, dice: Prng): Promise<number> => {
-  for (let done = 0; done < count; done++) await door.knock(dice)
+const fuzzTarget = async (target: Door, count: number, dice: Prng): Promise<number> => {
+  for (let done = 0; done < count; done++) await target.knock(dice)
   return count
 }
 
-/** One in ten is nothing that anybody ever said. */
-const shout = async (town: Town, kind: Spoken, count: number, dice: Prng): Promise<number> => {
-  const recorded = town.recorded.get(kind) ?? []
-  const before = town.picture()
+/** Sends mutated copies of recorded messages. Every tenth message is a random value instead. */
+const fuzzChannel = async (cluster: Town, kind: Spoken, count: number, dice: Prng): Promise<number> => {
+  const recorded = cluster.recorded.get(kind) ?? []
+  const before = cluster.picture()
   const invented = anythings(1_000, Math.floor(dice.random() * 2 ** 31))
   for (let done = 1; done <= count; done++) {
     const one = recorded[Math.floor(dice.random() * recorded.length)]
     const message =
       done % 10 === 0 ? invented[(done / 10) % invented.length] : brokenValue(one, recorded, dice)
-    town.say(kind, message)
-    if (done % BREATH === 0) await town.pass(breathMs(kind))
+    cluster.say(kind, message)
+    if (done % BURST === 0) await cluster.pass(burstIntervalMs(kind))
     if (done % BATCH !== 0 && done !== count) continue
-    await town.pass(SETTLE_MS)
-    assert.is(town.picture(), before, `${kind}: something of what was said was believed`)
+    await cluster.pass(SETTLE_MS)
+    assert.is(cluster.picture(), before, `${kind}: a malformed message changed the cluster's state`)
   }
   return count
 }

@@ -1,8 +1,8 @@
-/** Broken copies of what was recorded: of the bytes as they travel, and of the values that they stand for. */
+/** Mutators for fuzzing. They corrupt recorded messages, either as wire bytes or as decoded values. */
 import fc from 'fast-check'
 import type { Prng } from '../../harness/prng.ts'
 
-/** As deep as a sender of ours can still encode; deeper ones come as bytes. */
+/** A depth that Tutti's encoder can still encode. Deeper nesting is tested with raw bytes. */
 const NESTING = 200
 
 const nested = (): unknown => {
@@ -11,7 +11,7 @@ const nested = (): unknown => {
   return value
 }
 
-const NASTY: readonly (() => unknown)[] = [
+const EDGE_CASES: readonly (() => unknown)[] = [
   () => null,
   () => true,
   () => -1,
@@ -31,14 +31,16 @@ const NASTY: readonly (() => unknown)[] = [
 const below = (dice: Prng, limit: number): number => Math.floor(dice.random() * limit)
 const pick = <Item>(dice: Prng, items: readonly Item[]): Item => items[below(dice, items.length)] as Item
 
-/** A value of any shape, now and then large. */
+/** Generates `count` random values of any shape, occasionally large. */
 export const anythings = (count: number, seed: number): readonly unknown[] =>
   fc.sample(fc.oneof(fc.anything({ maxDepth: 3 }), fc.object(), fc.jsonValue(), fc.uint8Array()), {
     numRuns: count,
     seed,
   })
 
-/** One to four faults: flipped bits, wrong bytes, a cut, a doubled or foreign piece. */
+/**
+ * Applies one to four mutations: flip a bit, replace a byte, truncate, repeat a chunk, or splice in another message.
+ */
 export const brokenBytes = (bytes: Uint8Array, others: readonly Uint8Array[], dice: Prng): Uint8Array => {
   let broken = Buffer.from(bytes)
   for (let faults = 1 + below(dice, 4); faults > 0; faults--) {
@@ -67,30 +69,32 @@ export const brokenBytes = (bytes: Uint8Array, others: readonly Uint8Array[], di
 
 type Holder = Record<string, unknown>
 
-/** Every place in a value where something stands. */
-const placesIn = (value: unknown, found: [Holder, string][] = []): [Holder, string][] => {
+/** Lists every property and array element in a value, recursively. */
+const listFields = (value: unknown, found: [Holder, string][] = []): [Holder, string][] => {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return found
   for (const key of Object.keys(value)) {
     found.push([value as Holder, key])
-    placesIn((value as Holder)[key], found)
+    listFields((value as Holder)[key], found)
   }
   return found
 }
 
-/** The value with something nasty, or something of another one, in one or two places; or with a field gone. */
+/**
+ * Mutates one or two fields: deletes the field, or replaces it with an edge-case value or a field of another message.
+ */
 export const brokenValue = (value: unknown, others: readonly unknown[], dice: Prng): unknown => {
   const broken = structuredClone(value)
   for (let faults = 1 + below(dice, 2); faults > 0; faults--) {
-    const places = placesIn(broken)
-    const [holder, key] = places.length === 0 ? [null, ''] : pick(dice, places)
-    if (holder === null) return pick(dice, NASTY)()
+    const fields = listFields(broken)
+    const [holder, key] = fields.length === 0 ? [null, ''] : pick(dice, fields)
+    if (holder === null) return pick(dice, EDGE_CASES)()
     const chance = dice.random()
-    const present = holder[key]
-    if (present instanceof Uint8Array && chance < 0.7) holder[key] = brokenBytes(present, [present], dice)
+    const current = holder[key]
+    if (current instanceof Uint8Array && chance < 0.7) holder[key] = brokenBytes(current, [current], dice)
     else if (chance < 0.2) delete holder[key]
-    else if (chance < 0.8) holder[key] = pick(dice, NASTY)()
+    else if (chance < 0.8) holder[key] = pick(dice, EDGE_CASES)()
     else {
-      const foreign = placesIn(pick(dice, others))
+      const foreign = listFields(pick(dice, others))
       const [from, name] = foreign.length === 0 ? [null, ''] : pick(dice, foreign)
       holder[key] = structuredClone(from?.[name])
     }

@@ -1,6 +1,7 @@
 /**
- * Three voters and a learner on virtual time, with agreement and gossip as in production, on a network that records what
- * they say. The learner is the one that will say what is broken: a member, so everything of it is listened to.
+ * The cluster under fuzzing: three voters and a learner in virtual time, with the real Raft and gossip code, on a
+ * network that records their messages. The learner sends the malformed messages. It is a member, so the others process
+ * all that it sends.
  */
 import { type Fact, lan, type Member } from '../../../gossip/index.ts'
 import { encodeRequest } from '../../../node/consensus/request.ts'
@@ -15,12 +16,12 @@ export type Recorded = ReadonlyMap<Spoken, readonly unknown[]>
 
 export type Town = {
   readonly recorded: Recorded
-  /** In the learner's name, to all the others. */
+  /** Sends a message from the learner to all voters. */
   say(kind: Spoken, message: unknown): void
   pass(ms: number): Promise<void>
-  /** What must not change: the log, its configuration, and who is believed to live. */
+  /** Serializes what must not change: the replicated state, the Raft configuration and the membership views. */
   picture(): string
-  /** Whether a write still goes through, and nobody is under suspicion. */
+  /** Whether a write still succeeds and all members are alive. */
   isWell(): Promise<boolean>
 }
 
@@ -34,8 +35,8 @@ export const foundTown = async (): Promise<Town> => {
   const { consensus } = world.leader()
   await world.settle(consensus.changeConfiguration({ voters: VOTERS, learners: [LIAR] }))
   const recorded = new Map<Spoken, unknown[]>()
-  for (const { transport } of world.nodes.values()) listenIn(transport, recorded)
-  const views = new Map([...world.nodes.keys()].map(id => [id, gossipOn(world, id)]))
+  for (const { transport } of world.nodes.values()) recordTraffic(transport, recorded)
+  const views = new Map([...world.nodes.keys()].map(id => [id, startGossip(world, id)]))
   for (let count = 0; count < 20; count++) await world.settle(submit(world))
   await world.pass(20_000)
   const alive = () =>
@@ -53,7 +54,7 @@ export const foundTown = async (): Promise<Town> => {
         VOTERS.map(id => {
           const node = world.nodes.get(id)
           const status = node?.consensus.status()
-          // An election, which anybody may cause, is an entry of its own: it changes the index and nothing else.
+          // Any member can trigger an election, which changes only the index and the term, so ignore those.
           const state =
             node === undefined ? null : { ...snapshotOf(node.consensus.state()), index: 0, term: 0 }
           return [state, status?.voters, status?.learners]
@@ -68,45 +69,45 @@ export const foundTown = async (): Promise<Town> => {
   }
 }
 
-/** Through a follower, which asks the leader. */
+/** Submits a write through a follower, which forwards it to the leader. */
 const submit = (world: World) => {
-  const asker = [...world.nodes.values()].find(({ id }) => id !== LIAR && id !== world.leader().id)
-  if (asker === undefined) throw new Error('nobody follows')
-  return asker.consensus.submit(tokenCommand(), { timeoutMs: 20_000 })
+  const follower = [...world.nodes.values()].find(({ id }) => id !== LIAR && id !== world.leader().id)
+  if (follower === undefined) throw new Error('there is no follower')
+  return follower.consensus.submit(tokenCommand(), { timeoutMs: 20_000 })
 }
 
-/** A member may say much. What it may not say must not get through, however broken. */
+/** Commands that an ordinary member may not propose. No mutation of them may be accepted. */
 const FORBIDDEN: readonly Command[] = [
   { type: 'node/Verdict', atMs: 1, id: 'b' as NodeId, state: 'dead', reason: 'so I say' },
   { type: 'plan/Apply', atMs: 1, plan: { basedOnIndex: 1, changes: [] } },
 ]
 
-const withForbidden = (asked: readonly unknown[]): readonly unknown[] =>
-  asked.map((ask, at) => {
+const withForbidden = (proposals: readonly unknown[]): readonly unknown[] =>
+  proposals.map((proposal, at) => {
     const command = FORBIDDEN[at % FORBIDDEN.length] as Command
-    return { ...(ask as object), data: encodeRequest({ requestId: `forged ${at}`, command }) }
+    return { ...(proposal as object), data: encodeRequest({ requestId: `forged ${at}`, command }) }
   })
 
-const listenIn = (transport: MemoryTransport, recorded: Map<Spoken, unknown[]>): void => {
-  const keep = (kind: Spoken, message: unknown): void => {
-    const kept = recorded.get(kind) ?? []
-    recorded.set(kind, kept)
-    if (kept.length < RECORDED_MAX) kept.push(structuredClone(message))
+const recordTraffic = (transport: MemoryTransport, recorded: Map<Spoken, unknown[]>): void => {
+  const record = (kind: Spoken, message: unknown): void => {
+    const messages = recorded.get(kind) ?? []
+    recorded.set(kind, messages)
+    if (messages.length < RECORDED_MAX) messages.push(structuredClone(message))
   }
   const send = transport.send.bind(transport)
   const publish = transport.publish.bind(transport)
   transport.send = (to, channel, message) => {
-    keep(channel, message)
+    record(channel, message)
     return send(to, channel, message)
   }
   transport.publish = (topic, message) => {
-    keep(topic, message)
+    record(topic, message)
     publish(topic, message)
   }
 }
 
-/** Starts the node's detector; the returned function tells whom it believes in. */
-const gossipOn = (world: World, id: string): (() => readonly Member[]) => {
+/** Starts the node's failure detector. The returned function gives the node's membership view. */
+const startGossip = (world: World, id: string): (() => readonly Member[]) => {
   const node = world.nodes.get(id)
   if (node === undefined) throw new Error(`there is no node ${id}`)
   const memberOf = (name: string): Member => ({

@@ -1,6 +1,7 @@
 /**
- * Clients of the registers: each does one thing at a time through any node, on few keys at once, so that they meet, and
- * comes back to each key much later. Everything that they do and are told is recorded on one monotonic clock.
+ * Register clients for the linearizability test. Each runs one operation at a time through a random node. Only a few
+ * keys are hot at once, so that clients contend, and each key is revisited much later. All calls and responses are
+ * recorded on one monotonic clock.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { socketPath } from '../../../node/files/paths.ts'
@@ -9,29 +10,31 @@ import type { Prng } from '../../harness/prng.ts'
 import type { Host } from '../host.ts'
 import { type Answer, Register, type Version } from './register.ts'
 
-/** Keys in use at one moment, of all; the window moves on by one key each time that so much was done. */
+/**
+ * The size of the sliding window of hot keys. The window advances by one key every `OPERATIONS_PER_MOVE` operations.
+ */
 const KEYS_HOT = 8
 const KEYS_ALL = 200
 const OPERATIONS_PER_MOVE = 100
 const THINK_MS_MAX = 20
-/** What a bounded read may miss. */
+/** The maximum staleness of a bounded read. */
 const BOUND_MS = 500
-/** A client that was turned away does not come back at once. */
-const OFFENDED_MS = 50
+/** A client's back-off after an unsuccessful operation. */
+const BACKOFF_MS = 50
 
 export type Recorded = Operation & {
   readonly node: string
-  /** The log index that the answer named; null without one. */
+  /** The log index in the response, or null if there was none. */
   readonly index: number | null
 }
 
 export class Crowd {
   readonly history: Recorded[] = []
-  /** How many operations ended in which way. */
+  /** The number of operations by outcome. */
   readonly counts = { done: 0, conflict: 0, refused: 0, unknown: 0 }
   /** The longest time in which no write was acknowledged, and when it ended. */
   longestGap = { ms: 0, endedAtMs: 0 }
-  /** What a client was answered that no node may answer. */
+  /** The first error that a client got and that no node should ever return. */
   fault: unknown = null
   readonly #hosts: readonly Host[]
   readonly #dice: Prng
@@ -43,7 +46,7 @@ export class Crowd {
     this.#dice = dice
   }
 
-  /** Works until `close` is called. */
+  /** Runs the clients until `close` is called. */
   async open(clientCount: number): Promise<void> {
     this.#acknowledgedAtMs = performance.now()
     await Promise.all(
@@ -63,21 +66,21 @@ export class Crowd {
     return [...new Set(this.history.map(({ key }) => key))]
   }
 
-  /** Since a write was acknowledged. */
+  /** Returns the time since the last acknowledged write. */
   silentMs(): number {
     return performance.now() - this.#acknowledgedAtMs
   }
 
-  /** Reads every key through every node, one client for each node. Throws unless all of them are answered. */
+  /** Reads every key through every node, with one client per node. Throws unless all reads succeed. */
   async readAll(): Promise<ReadonlyMap<string, Version>> {
     const versions = new Map<string, Version>()
     await Promise.all(
       this.#hosts.map(async host => {
         const register = registerOf(host)
         for (const key of this.keys) {
-          const answer = await this.#read({ client: 1_000 + host.number, host, register, key }, 0)
-          if (answer.type !== 'done') throw new Error(`${host.name} answers no read of ${key} at the end`)
-          versions.set(key, answer.version)
+          const result = await this.#read({ client: 1_000 + host.number, host, register, key }, 0)
+          if (result.type !== 'done') throw new Error(`the final read of ${key} through ${host.name} failed`)
+          versions.set(key, result.version)
         }
         register.close()
       }),
@@ -89,9 +92,9 @@ export class Crowd {
     const dice = this.#dice.fork(`client ${client}`)
     const registers = this.#hosts.map(host => ({ host, register: registerOf(host) }))
     for (let number = 1; this.#isOpen; number++) {
-      const place = { client, key: this.#pickKey(dice), ...dice.pick(registers) }
-      const answer = await this.#act(place, dice, `${client}-${number}`)
-      await pause(answer.type === 'done' ? dice.between(0, THINK_MS_MAX) : OFFENDED_MS)
+      const target = { client, key: this.#pickKey(dice), ...dice.pick(registers) }
+      const result = await this.#act(target, dice, `${client}-${number}`)
+      await pause(result.type === 'done' ? dice.between(0, THINK_MS_MAX) : BACKOFF_MS)
     }
     for (const { register } of registers) register.close()
   }
@@ -101,41 +104,41 @@ export class Crowd {
     return `k-${(first + dice.between(0, KEYS_HOT - 1)) % KEYS_ALL}`
   }
 
-  async #act(place: Place, dice: Prng, value: string): Promise<Answer> {
+  async #act(target: Target, dice: Prng, value: string): Promise<Answer> {
     const roll = dice.random()
-    if (roll < 0.3) return this.#read(place, 0)
-    if (roll < 0.4) return this.#read(place, BOUND_MS)
-    if (roll < 0.7) return this.#write(place, value, null)
-    const seen = await this.#read(place, 0)
-    return seen.type === 'done' ? this.#write(place, value, seen.version) : seen
+    if (roll < 0.3) return this.#read(target, 0)
+    if (roll < 0.4) return this.#read(target, BOUND_MS)
+    if (roll < 0.7) return this.#write(target, value, null)
+    const seen = await this.#read(target, 0)
+    return seen.type === 'done' ? this.#write(target, value, seen.version) : seen
   }
 
-  /** With a bound, it may see what was there that long ago: as if it had been called then. */
-  async #read(place: Place, boundMs: number): Promise<Answer> {
+  /** A bounded read may be `boundMs` stale, so it is recorded as if it had been called that much earlier. */
+  async #read(target: Target, boundMs: number): Promise<Answer> {
     const calledAt = performance.now() - boundMs
     const consistency = boundMs === 0 ? 'linear' : `bounded:${boundMs}ms`
-    const answer = await place.register.read(place.key, consistency)
-    if (answer.type === 'done')
-      this.#record(place, calledAt, { type: 'read', value: answer.version.value }, answer)
-    this.counts[answer.type]++
-    return answer
+    const result = await target.register.read(target.key, consistency)
+    if (result.type === 'done')
+      this.#record(target, calledAt, { type: 'read', value: result.version.value }, result)
+    this.counts[result.type]++
+    return result
   }
 
-  async #write(place: Place, value: string, seen: Version | null): Promise<Answer> {
+  async #write(target: Target, value: string, seen: Version | null): Promise<Answer> {
     const calledAt = performance.now()
-    const answer = await place.register.write(place.key, value, seen?.index ?? null)
-    const isDone = answer.type !== 'conflict'
+    const result = await target.register.write(target.key, value, seen?.index ?? null)
+    const isDone = result.type !== 'conflict'
     const act: Act =
       seen === null ? { type: 'write', value } : { type: 'cas', expected: seen.value, value, isDone }
-    if (answer.type !== 'refused') this.#record(place, calledAt, act, answer)
-    if (answer.type === 'done') this.#acknowledged()
-    this.counts[answer.type]++
-    return answer
+    if (result.type !== 'refused') this.#record(target, calledAt, act, result)
+    if (result.type === 'done') this.#acknowledged()
+    this.counts[result.type]++
+    return result
   }
 
-  #record({ client, key, host }: Place, calledAt: number, act: Act, answer: Answer): void {
-    const answeredAt = answer.type === 'unknown' ? null : performance.now()
-    const index = answer.type === 'done' ? answer.version.index : null
+  #record({ client, key, host }: Target, calledAt: number, act: Act, result: Answer): void {
+    const answeredAt = result.type === 'unknown' ? null : performance.now()
+    const index = result.type === 'done' ? result.version.index : null
     this.history.push({ client, key, calledAt, answeredAt, act, node: host.name, index })
   }
 
@@ -147,7 +150,7 @@ export class Crowd {
   }
 }
 
-type Place = {
+type Target = {
   readonly client: number
   readonly key: string
   readonly host: Host
@@ -156,7 +159,7 @@ type Place = {
 
 const registerOf = (host: Host): Register => new Register(socketPath(host.dataDirectory))
 
-/** Acknowledged writes that the final versions do not account for: neither they nor a later one is there. */
+/** Returns the acknowledged writes that were lost: the key's final version is neither that write nor a later one. */
 export const lostWrites = (
   history: readonly Recorded[],
   versions: ReadonlyMap<string, { readonly value: Value; readonly index: number }>,

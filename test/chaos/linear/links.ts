@@ -1,4 +1,4 @@
-/** Breaks links between hosts of a lab, in one direction or both: a host drops what comes from another. */
+/** Partitions lab hosts with iptables, in one or both directions. */
 import { attempt, must } from '../../harness/run-command.ts'
 import type { Host } from '../host.ts'
 
@@ -9,11 +9,11 @@ const inside = (host: Host, args: readonly string[]): readonly string[] => [
   ...args,
 ]
 
-/** `to` hears nothing from `from` any more. */
+/** Makes `to` drop all packets from `from`. */
 export const deafen = (to: Host, from: Host): void =>
   void must('nsenter', inside(to, ['-A', 'INPUT', '-s', from.address, '-j', 'DROP']))
 
-/** All hosts hear each other again. */
+/** Removes all partitions. */
 export const healLinks = (hosts: readonly Host[]): void => {
   for (const host of hosts) attempt('nsenter', inside(host, ['-F', 'INPUT']))
 }

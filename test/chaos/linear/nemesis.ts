@@ -1,6 +1,7 @@
 /**
- * Breaks the cluster while clients work, drawn from a seed: one hand breaks node programs and machines, the other the
- * network, each for a while and then nothing for a while, so that faults of both kinds meet.
+ * A Jepsen-style nemesis: injects seeded random faults while clients run. One loop crashes or pauses daemons and
+ * machines, and another partitions the network. Each loop alternates between a fault and a calm period, so both kinds
+ * of faults overlap at times.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { Client } from '../../../cli/client/client.ts'
@@ -9,35 +10,35 @@ import type { Prng } from '../../harness/prng.ts'
 import type { Host } from '../host.ts'
 import { deafen, healLinks } from './links.ts'
 
-const PROGRAM_FAULTS = ['kill', 'kill', 'pause', 'pause', 'stop', 'power', 'silent power'] as const
+const NODE_FAULTS = ['kill', 'kill', 'pause', 'pause', 'stop', 'power', 'silent power'] as const
 const LINK_FAULTS = ['minority', 'minority', 'leader alone', 'leader deaf', 'leader mute', 'thirds'] as const
 
-export type FaultKind = (typeof PROGRAM_FAULTS)[number] | (typeof LINK_FAULTS)[number]
+export type FaultKind = (typeof NODE_FAULTS)[number] | (typeof LINK_FAULTS)[number]
 
-/** From a fraction of an election timeout to many of them. */
+/** Faults last from a fraction of an election timeout to many timeouts. */
 const FAULT_MS_MIN = 150
 const FAULT_MS_MAX = 12_000
 const CALM_MS_MAX = 4_000
 const LEADER_RATE = 0.4
-const ASK_MS = 500
+const QUERY_TIMEOUT_MS = 500
 
 export class Nemesis {
   readonly counts = new Map<FaultKind, number>()
   readonly #hosts: readonly Host[]
   readonly #dice: Prng
-  readonly #tell: (line: string) => void
+  readonly #log: (line: string) => void
   readonly #over = new AbortController()
 
-  constructor(hosts: readonly Host[], dice: Prng, tell: (line: string) => void) {
+  constructor(hosts: readonly Host[], dice: Prng, log: (line: string) => void) {
     this.#hosts = hosts
     this.#dice = dice
-    this.#tell = tell
+    this.#log = log
   }
 
-  /** Breaks and heals until `end` is called, and leaves everything healed. */
+  /** Injects and heals faults until `end` is called. Leaves all faults healed. */
   async run(): Promise<void> {
     await Promise.all([
-      this.#repeat(this.#dice.fork('programs'), dice => this.#breakPrograms(dice)),
+      this.#repeat(this.#dice.fork('programs'), dice => this.#breakNodes(dice)),
       this.#repeat(this.#dice.fork('links'), dice => this.#breakLinks(dice)),
     ])
   }
@@ -51,7 +52,7 @@ export class Nemesis {
       await this.#wait(dice.between(0, CALM_MS_MAX))
       if (this.#over.signal.aborted) return
       const heal = await breakSome(dice)
-      // Short ones are as likely as long ones: a quick return finds other bugs than a slow one.
+      // Durations are log-uniform, because short outages expose different bugs than long ones.
       await this.#wait(FAULT_MS_MIN * (FAULT_MS_MAX / FAULT_MS_MIN) ** dice.random())
       await heal()
     }
@@ -61,14 +62,14 @@ export class Nemesis {
     await pause(ms, undefined, { signal: this.#over.signal }).catch(() => undefined)
   }
 
-  async #breakPrograms(dice: Prng): Promise<() => Promise<void>> {
-    const kind = dice.pick(PROGRAM_FAULTS)
+  async #breakNodes(dice: Prng): Promise<() => Promise<void>> {
+    const kind = dice.pick(NODE_FAULTS)
     const count = dice.pick([1, 1, 1, 1, 1, 2, 2, 2, 3, 5])
     const victims = await this.#victims(dice, count)
     this.#note(kind, victims)
-    for (const host of victims) strike(host, kind)
+    for (const host of victims) inject(host, kind)
     return async () => {
-      for (const host of victims) await mend(host, kind)
+      for (const host of victims) await recover(host, kind)
     }
   }
 
@@ -79,10 +80,10 @@ export class Nemesis {
     const others = all.filter(host => host !== leader)
     switch (kind) {
       case 'minority':
-        part([all.slice(0, 2), all.slice(2)])
+        partition([all.slice(0, 2), all.slice(2)])
         break
       case 'leader alone':
-        part([[leader], others])
+        partition([[leader], others])
         break
       case 'leader deaf':
         for (const host of others) deafen(leader, host)
@@ -91,7 +92,7 @@ export class Nemesis {
         for (const host of others) deafen(host, leader)
         break
       case 'thirds':
-        part([all.slice(0, 2), all.slice(2, 4), all.slice(4)])
+        partition([all.slice(0, 2), all.slice(2, 4), all.slice(4)])
     }
     this.#note(kind, kind === 'minority' ? all.slice(0, 2) : kind === 'thirds' ? all : [leader])
     return async () => healLinks(this.#hosts)
@@ -99,7 +100,7 @@ export class Nemesis {
 
   #note(kind: FaultKind, hosts: readonly Host[]): void {
     this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1)
-    this.#tell(`${kind}: ${hosts.map(host => host.name).join(' ')}`)
+    this.#log(`${kind}: ${hosts.map(host => host.name).join(' ')}`)
   }
 
   async #victims(dice: Prng, count: number): Promise<readonly Host[]> {
@@ -111,9 +112,9 @@ export class Nemesis {
       : [leader, ...all.filter(host => host !== leader)].slice(0, count)
   }
 
-  /** Whoever believes that it leads, and of several the one of the latest term. */
+  /** Returns the node that reports itself as leader. If several do, returns the one with the highest term. */
   async #leader(): Promise<Host | null> {
-    const signal = AbortSignal.timeout(ASK_MS)
+    const signal = AbortSignal.timeout(QUERY_TIMEOUT_MS)
     const views = await Promise.all(
       this.#hosts.map(async host => {
         const target = { addresses: [`unix:${socketPath(host.dataDirectory)}`], token: null }
@@ -125,7 +126,7 @@ export class Nemesis {
   }
 }
 
-const strike = (host: Host, kind: (typeof PROGRAM_FAULTS)[number]): void => {
+const inject = (host: Host, kind: (typeof NODE_FAULTS)[number]): void => {
   switch (kind) {
     case 'kill':
       return host.signalNode('SIGKILL')
@@ -140,15 +141,15 @@ const strike = (host: Host, kind: (typeof PROGRAM_FAULTS)[number]): void => {
   }
 }
 
-const mend = async (host: Host, kind: (typeof PROGRAM_FAULTS)[number]): Promise<void> => {
+const recover = async (host: Host, kind: (typeof NODE_FAULTS)[number]): Promise<void> => {
   if (kind === 'pause') return host.signalNode('SIGCONT')
   if (kind === 'power' || kind === 'silent power') await host.revive()
   else await host.nodeIsGone()
   host.startNode([])
 }
 
-/** Hosts of different groups do not hear each other. */
-const part = (groups: readonly (readonly Host[])[]): void => {
+/** Drops all traffic between hosts of different groups. */
+const partition = (groups: readonly (readonly Host[])[]): void => {
   for (const group of groups)
     for (const other of groups)
       if (group !== other) for (const to of group) for (const from of other) deafen(to, from)

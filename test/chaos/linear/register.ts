@@ -1,30 +1,30 @@
 /**
- * A register behind the public API of one node: a workload of no pods, whose environment carries the value. Whoever wrote
- * it, it is read with `?consistency=`, and set on condition with `checkIndex`.
+ * A read/write/compare-and-set register on one node's public API. The value is stored in the environment of a
+ * zero-replica workload. Reads use `?consistency=`, and compare-and-set uses `checkIndex`.
  */
 import { Agent, request } from 'node:http'
 import type { WorkloadView } from '../../../node/dialects/native/schema/api.ts'
 import type { Value } from '../../harness/operation.ts'
 
-/** What a node is asked to take at most, and how much longer the client itself waits. */
+/** The server-side timeout of a request. The client's own timeout is longer. */
 const TIMEOUT_MS = 3_000
-const PATIENCE_MS = 4_000
+const CLIENT_TIMEOUT_MS = 4_000
 
-/** A value, and the log index that wrote it; 0 for none. */
+/** A value and the log index that wrote it. The index is 0 if the register was never written. */
 export type Version = { readonly value: Value; readonly index: number }
 
 export type Answer =
   | { readonly type: 'done'; readonly version: Version }
-  /** The condition did not hold, and nothing changed. */
+  /** The compare-and-set failed, and nothing changed. */
   | { readonly type: 'conflict' }
-  /** It said, or never took the call, so that nothing changed. */
+  /** Definite failure: the node said that nothing was written, or never accepted the connection. */
   | { readonly type: 'refused'; readonly why: string }
-  /** Nobody knows. */
+  /** Indeterminate: the operation may or may not have taken effect. */
   | { readonly type: 'unknown'; readonly why: string }
 
 export class Register {
   readonly #socket: string
-  /** One connection, kept alive: a client does one thing at a time. */
+  /** One keep-alive connection is enough, because a client runs one operation at a time. */
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 })
 
   constructor(socket: string) {
@@ -36,14 +36,14 @@ export class Register {
     const reply = await this.#exchange('GET', path, null)
     if ('type' in reply) return reply
     if (reply.status === 404) return { type: 'done', version: { value: null, index: 0 } }
-    if (reply.status !== 200) return failed(reply)
+    if (reply.status !== 200) return classifyError(reply)
     const [row] = (reply.body as { readonly items: readonly WorkloadView[] }).items
     const value = row?.spec.pod.containers[0]?.env.VALUE
     if (row === undefined || value === undefined) throw new Error(`no value in ${JSON.stringify(reply.body)}`)
     return { type: 'done', version: { value, index: row.modifiedIndex } }
   }
 
-  /** `checkIndex`: only if nobody wrote after that index; null writes in any case. */
+  /** Writes only if the register has not changed since `checkIndex`. Null writes unconditionally. */
   async write(key: string, value: string, checkIndex: number | null): Promise<Answer> {
     const spec = {
       name: key,
@@ -56,7 +56,7 @@ export class Register {
     if ('type' in reply) return reply
     if (reply.status === 200)
       return { type: 'done', version: { value, index: (reply.body as { readonly index: number }).index } }
-    return failed(reply)
+    return classifyError(reply)
   }
 
   close(): void {
@@ -82,10 +82,10 @@ export class Register {
           response.on('data', chunk => {
             text += chunk
           })
-          response.on('error', broken)
+          response.on('error', onError)
           response.on('end', () => {
             clearTimeout(timer)
-            if (!response.complete) return resolve({ type: 'unknown', why: 'the answer broke off' })
+            if (!response.complete) return resolve({ type: 'unknown', why: 'truncated response' })
             try {
               resolve({ status: response.statusCode ?? 0, body: JSON.parse(text) })
             } catch (thrown) {
@@ -94,15 +94,15 @@ export class Register {
           })
         },
       )
-      const broken = (thrown: Error): void => {
+      const onError = (thrown: Error): void => {
         clearTimeout(timer)
         const { code = thrown.message } = thrown as NodeJS.ErrnoException
-        // Nobody listens, so nobody has heard it.
+        // No process is listening, so the request was never received.
         if (code === 'ECONNREFUSED' || code === 'ENOENT') resolve({ type: 'refused', why: code })
         else resolve({ type: 'unknown', why: code })
       }
-      const timer = setTimeout(() => call.destroy(new Error('no answer in time')), PATIENCE_MS)
-      call.on('error', broken)
+      const timer = setTimeout(() => call.destroy(new Error('timeout')), CLIENT_TIMEOUT_MS)
+      call.on('error', onError)
       call.end(body ?? undefined)
     })
   }
@@ -110,14 +110,14 @@ export class Register {
 
 type Reply = { readonly status: number; readonly body: unknown }
 
-/** What a node may answer when something around it is broken. Anything else is a fault of its own. */
+/** Errors that a node may return during faults. Any other error is a bug. */
 const EXPECTED = ['E_NO_LEADER', 'E_NO_QUORUM', 'E_TIMEOUT', 'E_BUSY', 'E_UNREACHABLE']
 
-const failed = ({ status, body }: Reply): Answer => {
+const classifyError = ({ status, body }: Reply): Answer => {
   const { code = '', why = '' } =
     (body as { readonly error?: { readonly code?: string; readonly why?: string } }).error ?? {}
   if (code === 'E_CONFLICT') return { type: 'conflict' }
-  if (!EXPECTED.includes(code)) throw new Error(`a node answered ${status} ${JSON.stringify(body)}`)
-  // A promise to users, so it is held to it.
+  if (!EXPECTED.includes(code)) throw new Error(`a node returned ${status} ${JSON.stringify(body)}`)
+  // "Nothing was written" is a guarantee to users, so the checker relies on it.
   return { type: /nothing was written/.test(why) ? 'refused' : 'unknown', why: code }
 }

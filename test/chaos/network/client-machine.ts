@@ -1,4 +1,4 @@
-/** A machine on the lab's bridge that is no member: clients of published ports, and strangers. */
+/** A machine on the lab's bridge that is not a cluster member. It acts as an external client. */
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { type Cable, setAddress } from '../../harness/bridge.ts'
@@ -13,7 +13,7 @@ export type LoadResult = {
   readonly again: number
   readonly slowestMs: number
   readonly reasons: Readonly<Record<string, number>>
-  /** Answers with an error status, by pod. */
+  /** The number of error responses, by pod. */
   readonly failedBy: Readonly<Record<string, number>>
   readonly pods: readonly string[]
 }
@@ -29,7 +29,7 @@ export class ClientMachine implements Cable {
     this.address = address
   }
 
-  /** After the bridge has connected it. */
+  /** Assigns the address. Call this after the machine is attached to the bridge. */
   configure(): void {
     setAddress(this, this.address)
   }
@@ -42,13 +42,13 @@ export class ClientMachine implements Cable {
     return run('nsenter', [`--net=/run/netns/${this.namespace}`, command, ...args], { timeoutMs })
   }
 
-  /** Null: no answer in time. */
+  /** Sends a GET request. Returns null on a connection error or timeout. */
   async ask(url: string, timeoutS = 3): Promise<{ readonly pod: string; readonly client: string } | null> {
     const { code, stdout } = await this.run('curl', ['-s', '-m', String(timeoutS), url])
     return code === 0 ? JSON.parse(stdout) : null
   }
 
-  /** Sends requests until the returned function is called, which tells how they went. */
+  /** Sends requests until the returned function is called. That function returns the results. */
   load(url: string, rate: { readonly fresh: number; readonly kept: number }): () => Promise<LoadResult> {
     const args = [process.execPath, LOAD, url, String(rate.fresh), String(rate.kept)]
     const child = spawn('nsenter', [`--net=/run/netns/${this.namespace}`, ...args], {

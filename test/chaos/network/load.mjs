@@ -1,6 +1,7 @@
 /**
- * Runs on a client's machine: `load.mjs URL FRESH KEPT`, requests a second over new connections and over kept ones, until its input ends.
- * Prints how many failed, why, and which pods answered with an error. A request on a kept connection that the server had closed is sent once more, as browsers do.
+ * A load generator for the client machine: `load.mjs URL FRESH KEPT`. Sends FRESH requests per second on new
+ * connections and KEPT on keep-alive connections, until stdin closes. Prints the failures, their reasons, and the pods
+ * that returned errors. Like a browser, it retries a request once if the server had closed the keep-alive connection.
  */
 import { Agent, get } from 'node:http'
 
@@ -10,7 +11,7 @@ const [, , url, fresh, kept] = process.argv
 const counts = { fresh: 0, kept: 0, failed: 0, again: 0, slowestMs: 0, reasons: {}, failedBy: {} }
 const pods = new Set()
 
-const ask = (agent, path) =>
+const fetchPath = (agent, path) =>
   new Promise((resolve, reject) => {
     const request = get(`${url}${path}`, { agent, timeout: TIMEOUT_MS }, reply => {
       let text = ''
@@ -21,7 +22,7 @@ const ask = (agent, path) =>
       reply.on('error', reject)
     })
     request.on('timeout', () => request.destroy(new Error('timeout')))
-    // Not `reusedSocket`: a request that has waited for a kept connection does not have it.
+    // `reusedSocket` is not reliable here: it is unset if the request was queued for a keep-alive connection.
     let wasKept = false
     request.on('socket', socket => {
       wasKept = socket.bytesRead > 0
@@ -32,10 +33,10 @@ const ask = (agent, path) =>
 const count = async (agent, path) => {
   const startedMs = performance.now()
   try {
-    const { status, text } = await ask(agent, path).catch(error => {
+    const { status, text } = await fetchPath(agent, path).catch(error => {
       if (!error.wasKept) throw error
       counts.again++
-      return ask(agent, path)
+      return fetchPath(agent, path)
     })
     const { pod } = JSON.parse(text)
     pods.add(pod)
@@ -50,12 +51,12 @@ const count = async (agent, path) => {
   counts.slowestMs = Math.max(counts.slowestMs, Math.round(performance.now() - startedMs))
 }
 
-const underWay = new Set()
-const start = asked => {
-  underWay.add(asked)
-  void asked.finally(() => underWay.delete(asked))
+const inFlight = new Set()
+const start = pending => {
+  inFlight.add(pending)
+  void pending.finally(() => inFlight.delete(pending))
 }
-/** Sends a number of requests each second, however long the answers take. */
+/** Open-loop load: sends at a fixed rate, however long the responses take. */
 const every = (perSecond, send) => {
   let sent = 0
   const beganMs = performance.now()
@@ -67,20 +68,20 @@ const every = (perSecond, send) => {
 
 const agents = Array.from({ length: KEPT_CONNECTIONS }, () => new Agent({ keepAlive: true, maxSockets: 1 }))
 const timers = [
-  every(Number(fresh), turn => {
+  every(Number(fresh), index => {
     counts.fresh++
-    return count(false, turn % 4 === 0 ? '/?slow=100' : '/')
+    return count(false, index % 4 === 0 ? '/?slow=100' : '/')
   }),
-  every(Number(kept), turn => {
+  every(Number(kept), index => {
     counts.kept++
-    return count(agents[turn % agents.length], '/')
+    return count(agents[index % agents.length], '/')
   }),
 ]
 
 process.stdin.resume()
 process.stdin.on('end', async () => {
   for (const timer of timers) clearInterval(timer)
-  await Promise.all(underWay)
+  await Promise.all(inFlight)
   for (const agent of agents) agent.destroy()
   console.log(JSON.stringify({ ...counts, pods: [...pods].sort() }))
 })

@@ -1,4 +1,4 @@
-/** One network over three hosts, with a client outside. Each scenario starts from the cluster that the one before has left whole. */
+/** Sets up three hosts and an external client, and runs the network scenarios in order on that cluster. */
 import { LabCluster } from '../cluster.ts'
 import { timed } from '../scenarios/effort.ts'
 import { ClientMachine } from './client-machine.ts'
@@ -24,10 +24,10 @@ export const network = async ({ rounds }: { readonly rounds: number }): Promise<
   const lab = await openNetworkLab()
   try {
     await timed('pods reach each other', () => podsReachEachOther(lab))
-    await timed('clients keep their address', () => clientsKeepTheirAddress(lab))
+    await timed('source IPs are preserved', () => clientsKeepTheirAddress(lab))
     await timed('an update, a drain and a restart under load', () => updateRefusesNothing(lab))
     for (let round = 1; round <= rounds; round++)
-      await timed(`death ${round} of ${rounds}`, async () => {
+      await timed(`machine crash ${round} of ${rounds}`, async () => {
         console.log(`  the last request failed after ${Math.round(await deadNodeGetsNothing(lab))} ms`)
       })
   } finally {

@@ -1,4 +1,6 @@
-/** Pods of three hosts and clients outside reach each other, whatever fails or is replaced meanwhile. */
+/**
+ * Network scenarios: pods on three hosts stay reachable from each other and from outside during failures and updates.
+ */
 import * as assert from 'uvu/assert'
 import { until } from '../../harness/run-command.ts'
 import type { LabCluster } from '../cluster.ts'
@@ -29,8 +31,8 @@ export const apply = async (host: Host, file: string): Promise<void> => {
 
 const urlOf = (host: Host, port = PUBLISHED): string => `http://${host.address}:${port}`
 
-/** What a pod gets from an address or name, by its own means. */
-const askFrom = async (
+/** Fetches a URL from inside a pod. */
+const fetchFrom = async (
   host: Host,
   pod: string,
   url: string,
@@ -46,30 +48,31 @@ export const podsReachEachOther = async ({ cluster }: Lab): Promise<void> => {
   for (const from of pods)
     for (const to of pods) {
       if (from === to) continue
-      const answer = await askFrom(first, from.name, `http://${to.ownAddress}:8080/`)
-      assert.equal(answer, { pod: to.name, client: from.ownAddress }, `${from.name} reaches ${to.name}`)
+      const response = await fetchFrom(first, from.name, `http://${to.ownAddress}:8080/`)
+      assert.equal(response, { pod: to.name, client: from.ownAddress }, `${from.name} reaches ${to.name}`)
       const number = to.name.slice('web.'.length)
-      const named = await askFrom(first, from.name, `http://${number}.web.default.tutti:8080/`)
-      assert.equal(named, answer, 'by its name, too')
+      const named = await fetchFrom(first, from.name, `http://${number}.web.default.tutti:8080/`)
+      assert.equal(named, response, `${from.name} reaches ${to.name} by DNS name`)
     }
   const seen = new Set<string>()
-  for (let turn = 0; turn < 30; turn++) seen.add((await askFrom(first, 'web.1', 'http://web/')).pod)
-  assert.is(seen.size, 3, 'the name of the service leads to all of them')
+  for (let attempt = 0; attempt < 30; attempt++)
+    seen.add((await fetchFrom(first, 'web.1', 'http://web/')).pod)
+  assert.is(seen.size, 3, 'the service name balances over all pods')
 }
 
 export const clientsKeepTheirAddress = async ({ cluster, client }: Lab): Promise<void> => {
   for (const host of cluster.lab.hosts) {
     const pods = new Set<string>()
     // On a busy machine a pod may not be ready for a moment.
-    await until(`${host.name} to lead to pods of all hosts`, HEALTHY_WITHIN_MS, async () => {
-      const answer = await client.ask(urlOf(host))
-      assert.is(answer?.client, client.address, `through ${host.name} the pod sees the client itself`)
-      return pods.add(answer?.pod ?? '').size === 3 ? true : null
+    await until(`${host.name} to route to pods on all hosts`, HEALTHY_WITHIN_MS, async () => {
+      const response = await client.ask(urlOf(host))
+      assert.is(response?.client, client.address, `through ${host.name} the pod sees the client's source IP`)
+      return pods.add(response?.pod ?? '').size === 3 ? true : null
     })
   }
 }
 
-/** Load on every node's port while `act` goes on. Each node may be left out, because it is the one that goes away. */
+/** Sends load to the published port of `hosts` while `act` runs. Callers leave out a node that is about to go down. */
 const underLoad = async (
   { client }: Lab,
   hosts: readonly Host[],
@@ -80,7 +83,7 @@ const underLoad = async (
   const endAll = () => Promise.all(loads.map(end => end()))
   try {
     await act()
-    // What breaks late belongs to it, too.
+    // Keep the load running briefly, to catch late failures.
     await new Promise(resolve => setTimeout(resolve, 1_000))
   } catch (thrown) {
     await endAll()
@@ -97,7 +100,7 @@ const assertNoneFailed = (results: readonly LoadResult[], hosts: readonly Host[]
   }
 }
 
-/** Ten pods, two at a time, then a node drained, then a node program restarted. */
+/** Under load: a rolling update of ten pods, two at a time, then a node drain, then a daemon restart. */
 export const updateRefusesNothing = async (lab: Lab): Promise<void> => {
   const { cluster } = lab
   const { hosts } = cluster.lab
@@ -108,7 +111,7 @@ export const updateRefusesNothing = async (lab: Lab): Promise<void> => {
   await cluster.healthy('web', 10, first, HEALTHY_WITHIN_MS)
   const updated = await underLoad(lab, hosts, async () => {
     await apply(first, file('two'))
-    await until('the update to end', 120_000, async () => {
+    await until('the update to complete', 120_000, async () => {
       const pods = (await cluster.pods(first)).filter(
         pod => pod.name.startsWith('web.') && pod.state === 'running',
       )
@@ -131,7 +134,10 @@ export const updateRefusesNothing = async (lab: Lab): Promise<void> => {
   assertNoneFailed(others, [first, second])
 }
 
-/** It is ready for a second, and answers with errors. Its update ends with the version before on all pods. */
+/**
+ * The bad version is ready for one second and returns errors. The update must end with all pods on the previous
+ * version.
+ */
 export const badVersionGoesBack = async (lab: Lab): Promise<void> => {
   const { cluster } = lab
   const { hosts } = cluster.lab
@@ -148,35 +154,35 @@ export const badVersionGoesBack = async (lab: Lab): Promise<void> => {
     await cluster.healthy('web', 10, first, HEALTHY_WITHIN_MS)
   })
   const bad = new Set(results.flatMap(({ failedBy }) => Object.keys(failedBy)))
-  const told = JSON.stringify(results)
-  assert.ok(bad.size > 0 && bad.size <= 2, `only the first two new pods answered with errors: ${told}`)
+  const details = JSON.stringify(results)
+  assert.ok(bad.size > 0 && bad.size <= 2, `only the first two new pods returned errors: ${details}`)
   for (const { reasons } of results)
     assert.equal(
       Object.keys(reasons).filter(reason => reason !== 'status 500'),
       [],
-      told,
+      details,
     )
-  const kept = (await cluster.pods(first)).filter(pod => before.has(pod.id) && pod.state === 'running')
-  assert.ok(kept.length >= 8, `the other pods were never touched: ${kept.length}`)
+  const untouched = (await cluster.pods(first)).filter(pod => before.has(pod.id) && pod.state === 'running')
+  assert.ok(untouched.length >= 8, `the other pods were never touched: ${untouched.length}`)
 }
 
-/** A machine that dies without a word. Returns how long after it the last connection began that led to one of its pods. */
+/** Crashes a machine without FIN or RST. Returns the time from the crash to the start of the last failed request. */
 export const deadNodeGetsNothing = async (lab: Lab): Promise<number> => {
   const { cluster, client } = lab
   const [first, , third] = cluster.lab.hosts as [Host, Host, Host]
   third.kill({ silent: true })
   const diedMs = performance.now()
   let lastFailureMs = diedMs
-  // As many good answers in a row as make a dead pod among ten almost impossible.
+  // After 50 consecutive successes, it is very unlikely that a dead pod is still among the ten backends.
   for (let good = 0; good < 50; ) {
-    const askedMs = performance.now()
-    const answer = await client.ask(urlOf(first), 1)
-    if (answer !== null) good++
+    const sentMs = performance.now()
+    const response = await client.ask(urlOf(first), 1)
+    if (response !== null) good++
     else {
       good = 0
-      lastFailureMs = askedMs
+      lastFailureMs = sentMs
     }
-    assert.ok(performance.now() - diedMs < 30_000, 'the dead pods are forgotten')
+    assert.ok(performance.now() - diedMs < 30_000, 'dead pods are removed from the backends within 30 s')
   }
   await third.revive()
   third.startNode([])
@@ -188,15 +194,15 @@ export const sleeperWakes = async ({ cluster, client }: Lab): Promise<void> => {
   const [first, second] = cluster.lab.hosts as [Host, Host]
   await apply(first, serverFile({ name: 'idle', count: '0..1', published: 8_001, sleepAfter: '2s' }))
   await cluster.healthy('idle', 1, first, HEALTHY_WITHIN_MS)
-  await until('the workload to sleep', 30_000, async () => {
+  await until('the workload to scale to zero', 30_000, async () => {
     const pods = (await cluster.pods(first)).filter(pod => pod.name.startsWith('idle.'))
     return pods.every(pod => pod.state !== 'running') ? true : null
   })
-  const answers = await Promise.all(Array.from({ length: 200 }, () => client.ask(urlOf(second, 8_001), 30)))
-  assert.is(answers.filter(answer => answer === null).length, 0, 'each of 200 connections is answered')
+  const responses = await Promise.all(Array.from({ length: 200 }, () => client.ask(urlOf(second, 8_001), 30)))
+  assert.is(responses.filter(response => response === null).length, 0, 'all 200 connections are served')
 }
 
-/** A machine with a route to the pods, but no member, gets no answer from them nor from services. */
+/** A non-member with a route to the pod network can reach neither pods nor services. */
 export const strangersGetNothing = async ({ cluster, client }: Lab): Promise<void> => {
   const [first] = cluster.lab.hosts as [Host]
   client.addRoute('10.80.0.0/14', first.address)
@@ -208,7 +214,7 @@ export const strangersGetNothing = async ({ cluster, client }: Lab): Promise<voi
   assert.is(await client.ask(`http://${address}:80/`, 1), null)
 }
 
-/** What a machine has of interfaces, rules and routes. */
+/** Returns the Tutti-related interfaces, firewall rules and routes of a host. */
 const networkOf = (host: Host): string =>
   ['ip -o link', 'ip route show table all', 'ip rule', 'nft list ruleset', 'iptables -S']
     .map(command => host.inside(command.split(' ')))

@@ -1,4 +1,4 @@
-/** The workload file of the test server. Its program is the node of this machine, which each pod mounts. */
+/** Builds the workload file of the test server. Each pod bind-mounts this machine's Node.js binary to run it. */
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -8,16 +8,16 @@ export const PORT = 8_080
 export type ServerOptions = {
   readonly name: string
   readonly count: number | string
-  /** Open on every node. */
+  /** The port that is published on every node. */
   readonly published: number
   readonly parallelism?: number
-  /** Another one makes new pods. */
+  /** Changing the mark triggers a rolling update. */
   readonly mark?: string
   readonly sleepAfter?: string
   readonly isBroken?: true
 }
 
-/** As `-v` takes them. */
+/** Bind mounts in the format of `docker run -v`. */
 export const serverMounts = (): readonly string[] => [
   ...['/lib', '/lib64', '/usr', dirname(process.execPath)].map(path => `${path}:${path}:ro`),
   `${SERVER}:/srv/server.mjs:ro`,
@@ -29,7 +29,7 @@ export const serverFile = ({ name, count, published, ...more }: ServerOptions): 
     count,
     ...(more.sleepAfter === undefined ? {} : { sleepAfter: more.sleepAfter }),
     service: { ports: [{ port: 80, target: PORT, published }] },
-    // A bad version must be watched for longer than it seems to be good.
+    // For a bad version, `minReady` must exceed the time during which it passes its readiness check.
     update: { parallelism: more.parallelism ?? 1, minReady: more.isBroken ? '5s' : '100ms' },
     pod: {
       stopGrace: '10s',
@@ -41,7 +41,7 @@ export const serverFile = ({ name, count, published, ...more }: ServerOptions): 
           command: ['/srv/server.mjs', String(PORT), ...(more.isBroken ? ['broken'] : [])],
           ports: [{ name: 'http', container: PORT }],
           mounts: serverMounts(),
-          // A busy machine is no failure.
+          // The long timeout keeps a busy machine from failing the check.
           readiness: { http: '/ready', interval: '200ms', timeout: '10s' },
         },
       ],

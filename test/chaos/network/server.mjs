@@ -1,6 +1,7 @@
 /**
- * Runs in a pod: says who it is and whom it sees, over HTTP. Told to stop, it serves what it has begun and closes idle connections, as
- * good servers do. With `broken` it answers with errors from the start, is not ready any more after a second, and then ends.
+ * The test server that runs in each pod. It responds with its hostname and the client's IP. On SIGTERM it shuts down
+ * gracefully: it finishes requests in flight and closes idle connections. With `broken` it always returns 500, becomes
+ * unready after a second, and then exits.
  */
 import { createServer } from 'node:http'
 import { hostname } from 'node:os'

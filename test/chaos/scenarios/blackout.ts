@@ -1,10 +1,12 @@
-/** Every node program dies at once and comes back, while containers run on or addresses change. */
+/**
+ * All daemons are killed at once and restarted, either with their containers still running or with new IP addresses.
+ */
 import * as assert from 'uvu/assert'
 import { until } from '../../harness/run-command.ts'
 import type { LabCluster } from '../cluster.ts'
 import { NETWORK } from '../lab.ts'
 
-/** Container ids by pod name, by the engines' own word. */
+/** Returns the running containers by pod name, according to the engines. */
 const containers = (cluster: LabCluster): Map<string, string> => {
   const rows = cluster.lab.hosts.flatMap(host =>
     host
@@ -22,7 +24,7 @@ const containers = (cluster: LabCluster): Map<string, string> => {
   return new Map(rows.map(row => [row.split(' ')[0] as string, row]))
 }
 
-const formsAgain = async (cluster: LabCluster): Promise<void> => {
+const waitForCluster = async (cluster: LabCluster): Promise<void> => {
   for (const host of cluster.lab.hosts) {
     let seen = ''
     await until(
@@ -46,8 +48,11 @@ const formsAgain = async (cluster: LabCluster): Promise<void> => {
   }
 }
 
-/** Otherwise the cluster would go on to move pods to hosts that have returned. One that was lost twice gets its share after 30 s. */
-const isEven = (cluster: LabCluster): Promise<unknown> =>
+/**
+ * Waits for rebalancing to finish, so that no pod moves during the scenario. A node that was lost twice gets pods only
+ * after 30 s.
+ */
+const waitForBalance = (cluster: LabCluster): Promise<unknown> =>
   until('the load to be even', 90_000, () => {
     const counts = cluster.lab.hosts.map(
       host => host.runningPods().filter(name => name.startsWith('web.')).length,
@@ -55,42 +60,45 @@ const isEven = (cluster: LabCluster): Promise<unknown> =>
     return Math.max(...counts) - Math.min(...counts) <= 1 ? true : null
   })
 
-/** kill -9 of all nodes; the containers stay. Afterwards: the same state, the same containers, none restarted. */
+/**
+ * Kills all daemons with SIGKILL. After the restart, the state and the containers must be the same, with no container
+ * restarted.
+ */
 export const allNodesDie = async (cluster: LabCluster): Promise<void> => {
-  await isEven(cluster)
+  await waitForBalance(cluster)
   const before = containers(cluster)
   const workloads = await cluster.workloadNames(cluster.lab.host(1))
-  assert.ok(before.size > 0, 'there is something to keep')
+  assert.ok(before.size > 0, 'containers are running before the kill')
   for (const host of cluster.lab.hosts) host.signalNode('SIGKILL')
   for (const host of cluster.lab.hosts) await host.nodeIsGone()
-  assert.equal(containers(cluster), before, 'containers outlive their nodes')
+  assert.equal(containers(cluster), before, 'containers outlive their daemons')
   for (const host of cluster.lab.hosts) host.startNode([])
-  await formsAgain(cluster)
+  await waitForCluster(cluster)
   assert.equal(await cluster.workloadNames(cluster.lab.host(1)), workloads)
   await cluster.healthy('web', 10, cluster.lab.host(1), 20_000)
-  const told = (rows: Map<string, string>): readonly string[] => [...rows.values()].sort()
-  assert.equal(told(containers(cluster)), told(before), 'every container was adopted')
+  const sorted = (rows: Map<string, string>): readonly string[] => [...rows.values()].sort()
+  assert.equal(sorted(containers(cluster)), sorted(before), 'every container was adopted')
   assert.ok(
     (await cluster.pods(cluster.lab.host(1))).every(pod => pod.restarts === 0),
-    'none was restarted',
+    'no container was restarted',
   )
 }
 
-/** All nodes stop, all addresses change, all start: they find each other without being told. */
+/** Changes all IP addresses while the daemons are down. The nodes must rediscover each other without configuration. */
 export const allAddressesChange = async (cluster: LabCluster): Promise<void> => {
   for (const host of cluster.lab.hosts) host.signalNode('SIGKILL')
   for (const host of cluster.lab.hosts) await host.nodeIsGone()
   for (const host of cluster.lab.hosts) host.setAddress(`${NETWORK}.${100 + host.number}`)
   for (const host of cluster.lab.hosts) host.startNode([])
-  await formsAgain(cluster)
-  const wanted = cluster.lab.hosts.map(host => host.address).sort()
+  await waitForCluster(cluster)
+  const expected = cluster.lab.hosts.map(host => host.address).sort()
   let seen: readonly string[] = []
   await until(
-    'the roster to have the new addresses',
+    'the node list to have the new addresses',
     20_000,
     async () => {
       seen = (await cluster.nodes(cluster.lab.host(1))).map(node => node.address).sort()
-      return seen.join() === wanted.join() ? true : null
+      return seen.join() === expected.join() ? true : null
     },
     () => seen.join(' '),
     200,

@@ -1,14 +1,14 @@
-/** What the scenarios of `npm run chaos` have in common. */
+/** The options and the timing helper that the scenarios of `npm run chaos` share. */
 
-/** How much is asked of a scenario; one that has no use for it leaves it aside. */
+/** The command-line options. Each scenario uses only those that apply to it. */
 export type Effort = {
   readonly rounds: number
   readonly seed: number
   readonly minutes: number
   readonly clients: number
-  /** Broken messages. */
+  /** The number of malformed messages to send. */
   readonly count: number
-  /** Where to write what happened, null: nowhere. */
+  /** The file to write the history to, or null. */
   readonly out: string | null
 }
 

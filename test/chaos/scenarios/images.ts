@@ -1,9 +1,12 @@
-/** Images that exist on a single node. */
+/** Peer-to-peer distribution of an image that exists on a single node. */
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import type { LabCluster } from '../cluster.ts'
 
-/** An image that was built on one host runs on all: they copy it from each other, and no registry is in reach. */
+/**
+ * An image that was built on one host runs on all hosts. No registry is reachable, so they must copy it from each
+ * other.
+ */
 export const builtImageSpreads = async (cluster: LabCluster): Promise<void> => {
   const { hosts, directory } = cluster.lab
   const [builder, other] = [cluster.lab.host(2), cluster.lab.host(1)]

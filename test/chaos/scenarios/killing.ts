@@ -1,4 +1,6 @@
-/** Hosts die with node and engine, leader included, and come back: nothing acknowledged is lost, and the work moves. */
+/**
+ * Hosts crash and return, including the leader. No acknowledged write may be lost, and their pods must be rescheduled.
+ */
 import * as assert from 'uvu/assert'
 import type { Prng } from '../../harness/prng.ts'
 import { until } from '../../harness/run-command.ts'
@@ -9,12 +11,12 @@ export type KillRound = {
   readonly victim: string
   readonly wasLeader: boolean
   readonly wasSilent: boolean
-  /** Pods that had to move; a host that has just come back carries none. */
+  /** The number of pods that had to move. A host that has just returned has none. */
   readonly podCount: number
   readonly healthyMs: number
 }
 
-/** No slot may have two owners this long after a host has returned. */
+/** This long after a host returns, no replica slot may run on two hosts. */
 const SETTLED_AFTER_RETURN_MS = 10_000
 const POD_COUNT = 10
 
@@ -40,10 +42,10 @@ const WEB = [
   '/www',
 ]
 
-/** Without an image: the machine itself runs it, beside its engine. */
+/** This workload has no image, so it runs as a plain process on the host. */
 const TICKS = ['--name', 'ticks', '--timeout', '60s', '--', 'sleep', '100000']
 
-/** Ten containers, spread evenly by the engines' own word. */
+/** Starts ten containers, and checks with the engines that they are spread evenly. */
 export const runTen = async (cluster: LabCluster): Promise<void> => {
   const done = await cluster.lab.host(2).tutti(WEB)
   assert.is(done.code, 0, done.stderr)
@@ -53,13 +55,17 @@ export const runTen = async (cluster: LabCluster): Promise<void> => {
   assert.ok(Math.max(...perHost) - Math.min(...perHost) <= 1, `spread unevenly: ${perHost.join(' ')}`)
 }
 
-/** One on each host. */
+/** Starts one process pod on each host. */
 const runCommands = async (cluster: LabCluster): Promise<void> => {
   const { hosts } = cluster.lab
   const done = await cluster.lab.host(2).tutti(['run', '--count', String(hosts.length), ...TICKS])
   assert.is(done.code, 0, done.stderr)
   const commands = (await cluster.pods(cluster.lab.host(2))).filter(({ name }) => name.startsWith('ticks.'))
-  assert.is(new Set(commands.map(({ node }) => node)).size, hosts.length, 'each host runs both kinds')
+  assert.is(
+    new Set(commands.map(({ node }) => node)).size,
+    hosts.length,
+    'each host runs process pods beside its containers',
+  )
 }
 
 export const killRounds = async (
@@ -73,7 +79,7 @@ export const killRounds = async (
   for (let round = 0; round < rounds; round++) {
     const on = cluster.lab.hosts.filter(host => host.isOn())
     const leader = await cluster.leader(on[0] as Host)
-    // Every third victim is the leader, so that a short run meets it too.
+    // Every third victim is the leader, so that short runs also kill a leader.
     const victim = round % 3 === 1 ? leader : dice.pick(on)
     const wasSilent = dice.chance(0.5)
     const witness = dice.pick(on.filter(host => host !== victim))
@@ -94,7 +100,7 @@ export const killRounds = async (
   return results
 }
 
-/** Acknowledged writes: workloads of count 0, which cost nothing and must never disappear. */
+/** Tracks acknowledged writes, which must never be lost. Each write creates a zero-replica workload. */
 class Writes {
   readonly #cluster: LabCluster
   readonly #acknowledged: string[] = []
@@ -118,7 +124,7 @@ class Writes {
       '--timeout',
       '10s',
     ])
-    assert.is(done.code, 0, `a write on ${host.name} after a death: ${done.stderr}`)
+    assert.is(done.code, 0, `a write on ${host.name} after a crash: ${done.stderr}`)
     this.#acknowledged.push(name)
   }
 
@@ -138,10 +144,10 @@ class Writes {
   }
 }
 
-/** By the engines: each pod name runs once, and all of them run. */
+/** Waits until the engines report every pod of `web` running exactly once. */
 export const noSlotHasTwoOwners = async (cluster: LabCluster, withinMs: number): Promise<void> => {
   await until(
-    'each slot to have one owner',
+    'each pod to run exactly once',
     withinMs,
     () => {
       const owners = [...cluster.owners()].filter(([name]) => name.startsWith('web.'))

@@ -1,4 +1,4 @@
-/** Five real hosts: deaths, partitions, broken engines, blackouts. Each step starts from the whole cluster of the one before. */
+/** Five hosts suffer crashes, partitions, a hung engine and blackouts. The steps share one cluster and run in order. */
 import { prng } from '../../harness/prng.ts'
 import { LabCluster } from '../cluster.ts'
 import { allAddressesChange, allNodesDie } from './blackout.ts'
@@ -13,16 +13,16 @@ export const machines = async ({ rounds, seed }: Effort): Promise<void> => {
   const cluster = await LabCluster.found(5)
   try {
     await timed('ten containers, spread evenly', () => runTen(cluster))
-    await timed(`${rounds} rounds of machine death`, async () =>
+    await timed(`${rounds} rounds of machine crashes`, async () =>
       report(await killRounds(cluster, rounds, prng(seed))),
     )
-    await timed('the leader is cut off with one other', () => leaderIsCutOff(cluster))
+    await timed('the leader is partitioned into a minority', () => leaderIsCutOff(cluster))
     await timed('an image is missing', () => imageIsMissing(cluster))
     await timed('an image is on one host only', () => builtImageSpreads(cluster))
     await timed('an engine hangs', () => engineDies(cluster))
-    await timed('all nodes die at once', () => allNodesDie(cluster))
-    await timed('all nodes come back with new addresses', () => allAddressesChange(cluster))
-    await timed('the seed dies and a sixth joins', () => seedDies(cluster))
+    await timed('all daemons are killed at once', () => allNodesDie(cluster))
+    await timed('all nodes restart with new addresses', () => allAddressesChange(cluster))
+    await timed('the seed node dies and a sixth node joins', () => seedDies(cluster))
   } finally {
     await cluster.close()
   }
@@ -31,7 +31,7 @@ export const machines = async ({ rounds, seed }: Effort): Promise<void> => {
 const median = (numbers: readonly number[]): number =>
   [...numbers].sort((a, b) => a - b)[Math.floor(numbers.length / 2)] ?? Number.NaN
 
-/** Promised to users: never longer until the work of a dead machine is healthy elsewhere. */
+/** Tutti's target: the pods of a dead machine are healthy elsewhere within this time. */
 const HEALTHY_AGAIN_MS_MAX = 8_000
 
 const report = (rounds: readonly KillRound[]): void => {
@@ -47,5 +47,5 @@ const report = (rounds: readonly KillRound[]): void => {
     `  median ${(median(times) / 1_000).toFixed(2)} s, worst ${(Math.max(...times) / 1_000).toFixed(2)} s over ${moving.length} of ${rounds.length} rounds in which pods had to move`,
   )
   if (Math.max(...times) > HEALTHY_AGAIN_MS_MAX)
-    throw new Error(`healthy again only after more than ${HEALTHY_AGAIN_MS_MAX} ms`)
+    throw new Error(`rescheduling took more than ${HEALTHY_AGAIN_MS_MAX} ms`)
 }

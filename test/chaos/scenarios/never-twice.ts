@@ -1,6 +1,6 @@
 /**
- * A pod that must not run twice: its host loses the network, or the node program there is killed or frozen. Its containers end before others
- * start. The engines' own records say when.
+ * Fencing of an at-most-once pod. Its host loses the network, or its daemon is killed or frozen. The old container must
+ * exit before the replacement starts. The times come from the engines' event logs.
  */
 import * as assert from 'uvu/assert'
 import { LabCluster } from '../cluster.ts'
@@ -16,7 +16,7 @@ const FILE = JSON.stringify({
   pod: { stopGrace: '1s', containers: [{ image: 'busybox:latest', command: ['sleep', '100000'] }] },
 })
 
-/** When containers of the pod started or ended on this host, by its engine. */
+/** Returns the times at which the pod's containers started or exited on this host, according to its engine. */
 const timesOf = (host: Host, event: 'start' | 'die', sinceS: number): readonly number[] => {
   const until = String(Math.ceil(Date.now() / 1_000))
   const filters = [`event=${event}`, 'type=container', `label=tutti.pod-name=${NAME}.1`]
@@ -34,14 +34,14 @@ const timesOf = (host: Host, event: 'start' | 'die', sinceS: number): readonly n
 type Loss = readonly [begin: (host: Host) => void, end: (host: Host) => void]
 
 const LOSSES = {
-  'the cable is out': [host => host.unplug(), host => host.plug()],
-  'the node program is killed': [host => host.signalNode('SIGKILL'), host => host.startNode([])],
-  'the node program is frozen': [host => host.signalNode('SIGSTOP'), host => host.signalNode('SIGCONT')],
+  'the network is down': [host => host.unplug(), host => host.plug()],
+  'the daemon is killed': [host => host.signalNode('SIGKILL'), host => host.startNode([])],
+  'the daemon is frozen': [host => host.signalNode('SIGSTOP'), host => host.signalNode('SIGCONT')],
 } satisfies Readonly<Record<string, Loss>>
 
 type Times = { readonly endedMs: number; readonly startedMs: number }
 
-/** After how many milliseconds the pod had ended, and when the other one started. */
+/** Returns when the old pod exited and when its replacement started, in milliseconds after the fault. */
 export const podNeverRunsTwice = async (cluster: LabCluster, name: keyof typeof LOSSES): Promise<Times> => {
   const [begin, end]: Loss = LOSSES[name]
   const hosts = cluster.lab.hosts.filter(host => host.isOn())
@@ -56,11 +56,14 @@ export const podNeverRunsTwice = async (cluster: LabCluster, name: keyof typeof 
   const ended = timesOf(owner, 'die', sinceS)
   const started = others.flatMap(host => timesOf(host, 'start', sinceS))
   const [endedMs, startedMs] = [Math.max(...ended) - beganMs, Math.min(...started) - beganMs]
-  assert.ok(ended.length > 0, `the pod has ended on ${owner.name}, when ${name}`)
-  assert.ok(endedMs < startedMs, `${name}: it ended after ${endedMs} ms, another started after ${startedMs}`)
+  assert.ok(ended.length > 0, `the pod has exited on ${owner.name}, when ${name}`)
+  assert.ok(
+    endedMs < startedMs,
+    `${name}: the pod exited after ${endedMs} ms, its replacement started after ${startedMs}`,
+  )
   end(owner)
   await cluster.memberIsKnown(owner, others[0] as Host)
-  assert.is(cluster.owners().get(`${NAME}.1`)?.length, 1, 'only one runs after the return, too')
+  assert.is(cluster.owners().get(`${NAME}.1`)?.length, 1, 'only one instance runs after the host returns')
   const removed = await (others[0] as Host).tutti(['rm', NAME])
   assert.is(removed.code, 0, removed.stderr)
   return { endedMs, startedMs }
@@ -72,7 +75,7 @@ export const neverTwice = async (): Promise<void> => {
     for (const name of Object.keys(LOSSES) as (keyof typeof LOSSES)[]) {
       const { endedMs, startedMs } = await podNeverRunsTwice(cluster, name)
       console.log(
-        `  ${name}: the pod ended after ${Math.round(endedMs)} ms, and another started after ${Math.round(startedMs)} ms`,
+        `  ${name}: the pod exited after ${Math.round(endedMs)} ms, and its replacement started after ${Math.round(startedMs)} ms`,
       )
     }
   } finally {

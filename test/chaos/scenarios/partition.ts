@@ -1,4 +1,7 @@
-/** The leader and one other node are cut off: the minority refuses writes and keeps its containers, the majority goes on. */
+/**
+ * Partitions the leader and one other node from the rest. The minority rejects writes and keeps its containers. The
+ * majority stays available.
+ */
 import * as assert from 'uvu/assert'
 import { attempt, must, until } from '../../harness/run-command.ts'
 import type { LabCluster } from '../cluster.ts'
@@ -8,7 +11,7 @@ import { noSlotHasTwoOwners } from './killing.ts'
 /** Exit code for `no quorum`. */
 const EXIT_NO_QUORUM = 6
 
-/** Drops all bridged traffic between the two groups, in both directions; hosts of one group still talk. */
+/** Drops all traffic between the two groups, in both directions. The returned function heals the partition. */
 const split = (minority: readonly Host[], majority: readonly Host[]): (() => void) => {
   const rules = minority.flatMap(left =>
     majority.flatMap(right => [
@@ -34,7 +37,7 @@ export const leaderIsCutOff = async (cluster: LabCluster): Promise<void> => {
   const heal = split(minority, majority)
   try {
     const witness = majority[0] as Host
-    await until('the majority to elect', 15_000, async () => {
+    await until('the majority to elect a leader', 15_000, async () => {
       const status = await cluster.status(witness)
       return status?.hasQuorum === true && majority.some(host => host.name === status.leader) ? true : null
     })
@@ -64,7 +67,7 @@ export const leaderIsCutOff = async (cluster: LabCluster): Promise<void> => {
     heal()
   }
   for (const host of hosts) {
-    await until(`${host.name} to have the one state`, 20_000, async () =>
+    await until(`${host.name} to see the write made during the partition`, 20_000, async () =>
       (await cluster.workloadNames(host)).includes('during-partition') ? true : null,
     )
   }

@@ -1,9 +1,9 @@
-/** What an engine refuses or fails at: each with its clear reason, and everything else goes on. */
+/** Container engine failures. Each must be reported with a clear reason, and must not affect other workloads. */
 import * as assert from 'uvu/assert'
 import { until } from '../../harness/run-command.ts'
 import type { LabCluster } from '../cluster.ts'
 
-/** No registry is in reach of the lab, so an image that no engine has cannot be had. */
+/** The lab cannot reach a registry, so an image that no engine has cannot be pulled. */
 export const imageIsMissing = async (cluster: LabCluster): Promise<void> => {
   const host = cluster.lab.host(2)
   const done = await host.tutti([
@@ -17,28 +17,28 @@ export const imageIsMissing = async (cluster: LabCluster): Promise<void> => {
     '--timeout',
     '15s',
   ])
-  assert.is(done.code === 0, false, 'a workload without its image does not count as deployed')
+  assert.is(done.code === 0, false, 'deploying a workload with a missing image fails')
   const reasons = (await cluster.pods(host))
     .filter(pod => pod.name.startsWith('ghost.'))
     .map(pod => pod.reason ?? '')
   assert.ok(
     reasons.some(reason => /no-such-image/.test(reason)),
-    `ps tells the reason: ${reasons.join(' | ')}`,
+    `ps shows the reason: ${reasons.join(' | ')}`,
   )
-  const told = await host.tutti(['explain', 'ghost.1'])
-  assert.match(told.stdout, /no-such-image/)
+  const explained = await host.tutti(['explain', 'ghost.1'])
+  assert.match(explained.stdout, /no-such-image/)
   assert.is((await host.tutti(['rm', 'ghost'])).code, 0)
   await cluster.healthy('web', 10, host, 20_000)
 }
 
-/** The engine dies under a running node and comes back: the node lives on and says what is wrong meanwhile. */
+/** The engine hangs and later resumes. The daemon must keep running and report the problem. */
 export const engineDies = async (cluster: LabCluster): Promise<void> => {
   const host = cluster.lab.host(3)
   const pidBefore = host.nodePid()
   host.signalEngine('SIGSTOP')
   try {
     await until(
-      'doctor to name the engine',
+      'doctor to report the runtime failure',
       30_000,
       async () =>
         /runtime\s+\S+ failure/.test((await host.tutti(['doctor', '--timeout', '20s'])).stdout) ? true : null,
@@ -59,11 +59,11 @@ export const engineDies = async (cluster: LabCluster): Promise<void> => {
         ])
       ).code,
       0,
-      'writes go on',
+      'writes still succeed',
     )
   } finally {
     host.signalEngine('SIGCONT')
   }
   await cluster.healthy('web', 10, host, 60_000)
-  assert.is(host.nodePid(), pidBefore, 'the node program lives on')
+  assert.is(host.nodePid(), pidBefore, 'the daemon was not restarted')
 }

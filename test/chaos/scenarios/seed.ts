@@ -1,9 +1,12 @@
-/** The first node, through which everybody joined, dies: nobody needs it. */
+/** The seed node, through which all others joined, is not a single point of failure. */
 import { until } from '../../harness/run-command.ts'
 import type { LabCluster } from '../cluster.ts'
 import type { Host } from '../host.ts'
 
-/** kill -9 of the first; the others see each other; a further host joins through one of them. Afterwards the first is back. */
+/**
+ * Kills the seed node, checks that the others still see each other, and joins a new host through one of them. Then
+ * restarts the seed.
+ */
 export const seedDies = async (cluster: LabCluster): Promise<void> => {
   const [first, ...others] = [...cluster.lab.hosts] as [Host, ...Host[]]
   first.signalNode('SIGKILL')
@@ -23,7 +26,7 @@ export const seedDies = async (cluster: LabCluster): Promise<void> => {
   const [sixth] = (await cluster.lab.add(1)) as [Host]
   const seed = others.at(-1) as Host
   await cluster.join(sixth, seed)
-  await until('the newcomer to see everybody', 20_000, async () =>
+  await until('the new node to see all nodes', 20_000, async () =>
     (await cluster.nodes(sixth)).length === cluster.lab.hosts.length ? true : null,
   )
   await first.nodeIsGone()

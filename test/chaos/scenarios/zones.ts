@@ -1,4 +1,7 @@
-/** Nine nodes in three zones: a whole zone dies at once, each in turn. Writes go on, and the spread comes back with the zone. */
+/**
+ * Nine nodes in three zones. Each zone in turn dies at once. Writes must continue, and the voters must spread out again
+ * when the zone returns.
+ */
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../../cli/demo/demo-node.ts'
 import { WatchedVoters } from '../voters.ts'
@@ -22,8 +25,8 @@ export const zones = async (): Promise<void> => {
         await step(voters, `${zone} is back`)
         assert.is(spread(voters), '2,2,1')
       })
-    await timed(`${voters.accepted.length} accepted writes are known to all`, () => voters.keptEverything())
-    console.log(`  ${voters.history.length - 1} changes of the voters since the founding`)
+    await timed(`all nodes have the ${voters.accepted.length} accepted writes`, () => voters.keptEverything())
+    console.log(`  ${voters.history.length - 1} voter changes since the cluster was created`)
   } finally {
     await voters.stop()
   }
@@ -34,11 +37,11 @@ const loseAll = async (voters: WatchedVoters, lost: readonly DemoNode[], zone: s
   for (const node of lost) node.kill()
   while (!lost.every(node => node.hasEnded())) await new Promise(resolve => setImmediate(resolve))
   await step(voters, `${zone} dies${leader !== null && lost.includes(leader) ? ' (leader)' : ''}`)
-  assert.is(spread(voters), '3,2', 'replaced from the two that are left')
+  assert.is(spread(voters), '3,2', 'the lost voters are replaced from the two remaining zones')
   assert.not(voters.voters.some(node => lost.includes(node)))
 }
 
-/** How many voters each zone has, most first. */
+/** Returns the number of voters per zone, in descending order. */
 const spread = ({ cluster, voters }: WatchedVoters): string =>
   ZONES.map(zone => voters.filter(node => zoneOf(cluster.nodes.indexOf(node)) === zone).length)
     .filter(count => count > 0)

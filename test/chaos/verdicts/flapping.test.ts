@@ -1,8 +1,7 @@
-/** The short form of what `npm run chaos -- flapping` shows. */
+/** The short version of `npm run chaos -- flapping`. */
 import { test } from 'uvu'
 import { flapping } from '../scenarios/verdicts/flapping.ts'
 
-test('a node that comes and goes gets new work when its probation is over, and not before', () =>
-  flapping({ times: 2 }))
+test('a flapping node gets new pods only after its probation', () => flapping({ times: 2 }))
 
 test.run()

@@ -1,9 +1,9 @@
-/** What `npm run chaos -- pair` shows. */
+/** Runs the scenario of `npm run chaos -- pair`. */
 import { test } from 'uvu'
 import { pair } from '../scenarios/verdicts/pair.ts'
 
 test(
-  'of two nodes one votes: without the other it goes on, without it nothing is decided until a person says so',
+  'a two-node cluster survives the loss of its learner, and needs tutti recover after the loss of its voter',
   pair,
 )
 

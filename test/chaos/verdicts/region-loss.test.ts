@@ -1,8 +1,8 @@
-/** The short form of what `npm run chaos -- region-loss` shows. */
+/** The short version of `npm run chaos -- region-loss`. */
 import { test } from 'uvu'
 import { regionLoss } from '../scenarios/verdicts/region-loss.ts'
 
-test('a region that leads is cut off, and served from another one within ten seconds', () =>
+test("a service fails over within ten seconds when the leader's region is partitioned", () =>
   regionLoss({ isLong: false }))
 
 test.run()

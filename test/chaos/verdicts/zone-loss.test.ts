@@ -1,8 +1,8 @@
-/** The short form of what `npm run chaos -- zone-loss` shows. */
+/** The short version of `npm run chaos -- zone-loss`. */
 import { test } from 'uvu'
 import { zoneLoss } from '../scenarios/verdicts/zone-loss.ts'
 
-test('a zone that is cut off for a moment moves nothing, one that dies is given up after its time', () =>
+test('a brief zone partition moves no pod, and a dead zone fails over after the zone-loss delay', () =>
   zoneLoss({ isLong: false }))
 
 test.run()

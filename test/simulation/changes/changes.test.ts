@@ -1,18 +1,18 @@
-/** What people change all day, and how evenly the work is spread after a machine has returned. */
+/** Tests random sequences of everyday operations, and rebalancing after a machine returns. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Scenario } from '../scenario.ts'
 import { runSequence } from './sequence.ts'
 
-/** `node test/simulation/changes/changes.test.ts 100 1` runs 100 sequences, from the first. */
+/** `node test/simulation/changes/changes.test.ts 100 1` runs 100 sequences, starting with seed 1. */
 const [count = 8, from = 1] = process.argv.slice(2).map(Number)
 
 for (let seed = from; seed < from + count; seed++)
-  test(`random changes end in what was asked last: sequence ${seed}`, async () => {
+  test(`random operations converge to the last desired state: sequence ${seed}`, async () => {
     await runSequence(seed)
   })
 
-test('a machine that returns gets its share within 30 s, and then nothing moves', async () => {
+test('pods are rebalanced onto a returning machine within 30 s, and then stay in place', async () => {
   const scenario = await Scenario.start(5)
   await scenario.answer(scenario.apply(scenario.leader(), 12))
   await scenario.settled()
@@ -20,7 +20,7 @@ test('a machine that returns gets its share within 30 s, and then nothing moves'
   assert.ok(machine)
   const counts = () => scenario.world.machines.map(each => scenario.running(each).length)
   scenario.world.cutPower(machine)
-  await scenario.until('its work runs elsewhere', () => counts().reduce((sum, one) => sum + one, 0) === 12)
+  await scenario.until('its pods run elsewhere', () => counts().reduce((sum, one) => sum + one, 0) === 12)
   await scenario.pass(5_000)
   scenario.revive(machine)
   await scenario.until(

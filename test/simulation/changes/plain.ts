@@ -1,4 +1,7 @@
-/** Plain containers among the other work: started, stopped, restarted and renamed at random. They go on where their files are. */
+/**
+ * Docker-style standalone containers (`keepContainers`) that are started, stopped, restarted and renamed at random.
+ * Each must resume on the node that has its file system.
+ */
 import { type PodId, podsOfWorkload, type State, type WorkloadSpec } from '../../../scheduler/index.ts'
 import type { Prng } from '../../harness/prng.ts'
 import type { Check } from '../checkers/checker.ts'
@@ -9,7 +12,10 @@ const specOf = (name: string): WorkloadSpec => {
   return { ...spec, name, pod: { ...pod, keepContainers: true } }
 }
 
-/** Where the last pod of the slot has its containers, if it can still go on with them. */
+/**
+ * Returns the pod whose containers the new pod `before` must resume. Null if the previous pod is lost, or its node is
+ * dead or drained.
+ */
 const homeOf = (state: State, workload: string, before: PodId): PodId | null => {
   const pods = podsOfWorkload(state, workload)
   const last = pods[pods.findIndex(({ id }) => id === before) - 1]
@@ -19,7 +25,7 @@ const homeOf = (state: State, workload: string, before: PodId): PodId | null => 
     : null
 }
 
-/** A container starts anew only when its node is dead or drained. */
+/** Checks that a container loses its file system only when its node is dead or drained. */
 export const keepsFiles: Check = fail => ({
   name: 'kept containers',
   committed({ entry, request, state }) {
@@ -39,8 +45,8 @@ type Submit = (command: object) => Promise<void>
 export class PlainContainers {
   readonly #dice: Prng
   readonly #submit: Submit
-  /** By name: whether it should run. */
-  readonly #asked = new Map<string, boolean>()
+  /** Whether each container should be running, by name. */
+  readonly #desired = new Map<string, boolean>()
   #renamedCount = 0
 
   constructor(dice: Prng, submit: Submit) {
@@ -51,32 +57,30 @@ export class PlainContainers {
   async create(): Promise<void> {
     for (const name of ['db', 'cache']) {
       await this.#submit({ type: 'workload/Apply', spec: specOf(name), checkIndex: null, stopped: true })
-      this.#asked.set(name, false)
+      this.#desired.set(name, false)
     }
   }
 
   async act(): Promise<void> {
-    const name = this.#dice.pick([...this.#asked.keys()])
+    const name = this.#dice.pick([...this.#desired.keys()])
     const type = this.#dice.pick(['workload/Restart', 'workload/Restart', 'workload/Stop', 'workload/Rename'])
     if (type !== 'workload/Rename') {
       await this.#submit({ type, name })
-      this.#asked.set(name, type === 'workload/Restart')
+      this.#desired.set(name, type === 'workload/Restart')
       return
     }
     const to = `plain-${++this.#renamedCount}`
     await this.#submit({ type, name, to })
-    this.#asked.set(to, this.#asked.get(name)!)
-    this.#asked.delete(name)
+    this.#desired.set(to, this.#desired.get(name)!)
+    this.#desired.delete(name)
   }
 
-  whyNotAsked({ world }: Scenario): string | null {
+  findMismatch({ world }: Scenario): string | null {
     const running = world.machines.flatMap(({ host }) =>
       host.containers().filter(({ state, run }) => state.state === 'running' && isPlain(run.spec.image)),
     )
-    const wanted = [...this.#asked.values()].filter(isOn => isOn).length
-    return running.length === wanted
-      ? null
-      : `${running.length} plain containers run, and ${wanted} were asked for`
+    const expected = [...this.#desired.values()].filter(isOn => isOn).length
+    return running.length === expected ? null : `${running.length} plain containers run, expected ${expected}`
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Random sequences of what people do with a service and plain containers all day: updates with good and bad versions, scaling, rollbacks, drains, and machines
- * that die and return. In the end everything must be as it was asked for last.
+ * Runs a random sequence of everyday operations on a service and on plain containers: updates to good and bad versions,
+ * scaling, rollbacks, drains, and machine crashes and returns. The cluster must converge to the last desired state.
  */
 import {
   desiredSlots,
@@ -22,10 +22,10 @@ const STEPS = 12
 const SETTLE_MS_MAX = 180_000
 const PAUSE_MS_MAX = 12_000
 
-/** What the sequence has asked for. */
-type Asked = { spec: WorkloadSpec; image: string | null }
+/** The desired state after the steps so far. `image` is null when a rollback makes the final image unpredictable. */
+type Desired = { spec: WorkloadSpec; image: string | null }
 
-/** No plan stops a ready pod while as many others are missing as the workload allows. */
+/** Checks the disruption budget: no plan stops a ready pod if that exceeds `maxUnavailable`. */
 const budget: Check = fail => ({
   name: 'budget',
   committed({ entry, request, state }) {
@@ -62,25 +62,28 @@ const specOf = (dice: Prng, image: string, count: number): WorkloadSpec => ({
   maxUnavailable: dice.between(1, 2),
 })
 
-/** Throws when a checker fails or the end is not as asked. Returns the steps, for people. */
+/** Throws if a checker fails or the cluster does not converge. Returns a description of each step, for debugging. */
 export const runSequence = async (seed: number): Promise<readonly string[]> => {
   const dice = prng(seed, 'changes')
   const scenario = await Scenario.start(MACHINES, [], { seed, checks: [budget, keepsFiles] })
   const { world } = scenario
   const steps: string[] = []
-  const asked: Asked = { spec: specOf(dice, 'registry/web:0', dice.between(2, 8)), image: 'registry/web:0' }
+  const desired: Desired = {
+    spec: specOf(dice, 'registry/web:0', dice.between(2, 8)),
+    image: 'registry/web:0',
+  }
 
   const submit = async (command: object): Promise<void> => {
     await scenario.until('there is a leader', () => scenario.leader() !== null, 60_000)
     const leader = scenario.leader()
     const atMs = leader?.clock.wallMs() ?? 0
-    // A leader that dies meanwhile may have written it, so it is sent again.
+    // The outcome is unknown if the leader dies meanwhile, so retry.
     await scenario.answer(scenario.submit(leader, { ...command, atMs } as never)).catch(() => submit(command))
   }
   const apply = async (image: string): Promise<void> => {
-    asked.spec = specOf(dice, image, asked.spec.count)
-    asked.image = image === CRASHING_IMAGE ? null : image
-    await submit({ type: 'workload/Apply', spec: asked.spec, checkIndex: null })
+    desired.spec = specOf(dice, image, desired.spec.count)
+    desired.image = image === CRASHING_IMAGE ? null : image
+    await submit({ type: 'workload/Apply', spec: desired.spec, checkIndex: null })
   }
   const plain = new PlainContainers(dice.fork('plain'), submit)
   const isOn = (machine: Machine): boolean => machine.hasPower
@@ -90,11 +93,11 @@ export const runSequence = async (seed: number): Promise<readonly string[]> => {
     'bad version': () => apply(CRASHING_IMAGE),
     scale: async () => {
       const count = dice.between(1, 9)
-      asked.spec = { ...asked.spec, count }
+      desired.spec = { ...desired.spec, count }
       await submit({ type: 'workload/Scale', name: 'web', count })
     },
     rollback: async () => {
-      asked.image = null
+      desired.image = null
       await submit({ type: 'workload/Rollback', name: 'web', version: null })
     },
     drain: () => submit({ type: 'node/Drain', id: dice.pick(world.machines).id }),
@@ -109,7 +112,7 @@ export const runSequence = async (seed: number): Promise<readonly string[]> => {
     },
   }
 
-  await submit({ type: 'workload/Apply', spec: asked.spec, checkIndex: null })
+  await submit({ type: 'workload/Apply', spec: desired.spec, checkIndex: null })
   await plain.create()
   for (let number = 1; number <= STEPS; number++) {
     const name = dice.pick(Object.keys(acts))
@@ -118,13 +121,13 @@ export const runSequence = async (seed: number): Promise<readonly string[]> => {
     await acts[name]?.(number)
     await scenario.pass(pauseMs)
   }
-  const whyNot = (): string | null => whyNotAsked(scenario, asked) ?? plain.whyNotAsked(scenario)
+  const mismatch = (): string | null => findMismatch(scenario, desired) ?? plain.findMismatch(scenario)
   for (const machine of world.machines) if (!isOn(machine)) scenario.revive(machine)
   for (const { id } of world.machines) await submit({ type: 'node/Activate', id })
   await scenario
-    .until('it is as asked', () => whyNot() === null, SETTLE_MS_MAX)
+    .until('the desired state is reached', () => mismatch() === null, SETTLE_MS_MAX)
     .catch(thrown => {
-      throw new Error(`${thrown.message}: ${whyNot()}; after ${steps.join('; ')}`)
+      throw new Error(`${thrown.message}: ${mismatch()}; after ${steps.join('; ')}`)
     })
   // A machine that was lost twice gets new pods only after its probation.
   for (let waited = 0; waited < 12 && unsettled(world) !== null; waited++) await scenario.pass(10_000)
@@ -132,17 +135,17 @@ export const runSequence = async (seed: number): Promise<readonly string[]> => {
   return steps
 }
 
-const whyNotAsked = (scenario: Scenario, { spec, image }: Asked): string | null => {
+const findMismatch = (scenario: Scenario, { spec, image }: Desired): string | null => {
   const running = scenario.world.machines.flatMap(({ host }) =>
     host.containers().filter(({ state, run }) => state.state === 'running' && !isPlain(run.spec.image)),
   )
   const images = new Set(running.map(({ run }) => run.spec.image))
   const slots = new Set(running.map(({ state }) => state.key.podName))
   if (running.length !== spec.count || slots.size !== spec.count)
-    return `${running.length} pods run in ${slots.size} slots, and ${spec.count} were asked for`
+    return `${running.length} pods run in ${slots.size} slots, expected ${spec.count}`
   if (images.size !== 1) return `${images.size} versions run`
   const [only] = images
-  if (image !== null && only !== image) return `${only} runs, and ${image} was asked for`
+  if (image !== null && only !== image) return `${only} runs, expected ${image}`
   if (only === CRASHING_IMAGE) return 'the bad version runs'
   const workload = scenario.leader()?.node?.consensus.state().workloads.get('web')
   const state = workload?.rollout?.state

@@ -1,10 +1,13 @@
-/** Each acknowledged write is in every later state, once, with the result that the client got. */
+/**
+ * Checks that each acknowledged write is applied exactly once, and stays in every later state with the outcome that the
+ * client got.
+ */
 import type { Acknowledged, Check } from './checker.ts'
 
 export const acknowledged: Check = fail => {
   const writes: Acknowledged[] = []
   const byRequest = new Map<string, Acknowledged>()
-  /** How many writes were found in each program run of each machine. */
+  /** The number of writes already verified, per machine and daemon run. */
   const found = new Map<string, number>()
 
   return {
@@ -27,7 +30,7 @@ export const acknowledged: Check = fail => {
         const outcome = state.requests.get(write.requestId)
         if (outcome?.index !== write.outcome.index || outcome.ok !== write.outcome.ok)
           fail(
-            `${machine.id} at entry ${state.index} knows ${write.requestId} as ${JSON.stringify(outcome)}; acknowledged was ${JSON.stringify(write.outcome)}`,
+            `${machine.id} at entry ${state.index} has ${JSON.stringify(outcome)} for ${write.requestId}, but the client got ${JSON.stringify(write.outcome)}`,
           )
       }
       found.set(key, count)
@@ -35,8 +38,8 @@ export const acknowledged: Check = fail => {
     atEnd(world) {
       for (const { id, node } of world.machines)
         for (const { requestId, outcome } of writes) {
-          const kept = node?.consensus.state().requests.get(requestId)
-          if (kept?.index !== outcome.index)
+          const stored = node?.consensus.state().requests.get(requestId)
+          if (stored?.index !== outcome.index)
             fail(`${id} has lost ${requestId}, which was acknowledged at entry ${outcome.index}`)
         }
     },

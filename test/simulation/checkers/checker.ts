@@ -12,11 +12,11 @@ export type Replica = {
   readonly machine: Machine
   readonly life: number
   readonly state: State
-  /** The entries of the batch that the disk holds: all, unless a snapshot has replaced them. */
+  /** The entries of the batch that are on disk: all of them, unless a snapshot has replaced them. */
   readonly entries: readonly Entry[]
 }
 
-/** A message that confirms something durable has left. */
+/** A granted vote that a machine has sent. The vote must be durable by then. */
 export type Promised = {
   readonly machine: Machine
   readonly to: string
@@ -24,7 +24,7 @@ export type Promised = {
 }
 
 export type Acknowledged = {
-  /** The machine that answered, and the index of its own state. */
+  /** The machine that responded. `stateIndex` is the index of its replica at that time. */
   readonly machine: Machine
   readonly stateIndex: number
   readonly requestId: string
@@ -33,7 +33,7 @@ export type Acknowledged = {
   readonly atMs: number
 }
 
-/** A Raft message leaves its sender. */
+/** A Raft message at the moment it is sent. */
 export type Sent = {
   readonly machine: Machine
   readonly to: string
@@ -41,14 +41,14 @@ export type Sent = {
   readonly atMs: number
 }
 
-/** A fact reported by a core. */
+/** An event that a Raft core has logged, such as `leaderChanged`. */
 export type Noted = {
   readonly machine: Machine
   readonly type: string
   readonly fields: Readonly<Record<string, unknown>>
 }
 
-/** A read point was granted. */
+/** A read index that was granted for a linearizable read. */
 export type ReadPoint = {
   readonly machine: Machine
   readonly index: number
@@ -64,26 +64,26 @@ export type Checker = {
   begin?(world: View): void
   sent?(sent: Sent): void
   noted?(noted: Noted): void
-  /** A disk starts to carry out these writes, in this order. */
+  /** Called when a disk starts these writes, in this order. */
   writing?(group: { readonly machine: Machine; readonly writes: readonly LogWrite[] }): void
-  /** The machine's program starts again. */
+  /** Called when the machine's daemon starts or restarts. */
   restarted?(machine: Machine): void
   elected?(machine: Machine, term: number): void
   voted?(promised: Promised): void
-  /** A node tells a leader that it has all entries up to `match`. */
+  /** Called when a node confirms to a leader that it has all entries up to `match`. */
   received?(receipt: { readonly machine: Machine; readonly match: number }): void
-  /** Each committed entry, once, in order. */
+  /** Called once for each committed entry, in order. */
   committed?(committed: Committed): void
   applied?(replica: Replica): void
   acknowledged?(write: Acknowledged): void
   read?(read: ReadPoint): void
-  /** A client has finished or abandoned an operation on a register. */
+  /** Called when a client has finished or abandoned an operation on a register. */
   operated?(operation: Operation): void
-  /** An actor of a node program failed. */
+  /** Called when an actor of a daemon crashes. */
   crashed?(machine: Machine, what: string): void
-  /** All faults ended a while ago, and the cluster should be as requested. */
+  /** Called at the end of the run, when the faults are over and the cluster should be in its desired state. */
   atEnd?(world: View): void
 }
 
-/** `fail` ends the run. Only the first failure counts. */
+/** Creates a checker. Calling `fail` ends the run, and only the first failure is reported. */
 export type Check = (fail: (what: string) => void) => Checker

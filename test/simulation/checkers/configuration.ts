@@ -1,7 +1,7 @@
 /**
- * Membership changes are safe: each configuration shares its quorums with the previous one, which is committed by then.
- * The proposing leader has committed an entry of its own term (thesis §4; raft-dev, July 2015). Each node uses the
- * configuration of its own log.
+ * Checks that membership changes are safe. The quorums of each configuration overlap with those of the previous one,
+ * which must already be committed. The proposing leader has committed an entry of its own term (Raft thesis §4;
+ * raft-dev, July 2015). Each node uses the latest configuration in its own log.
  */
 import type { Configuration, Entry } from '../../../raft/index.ts'
 import type { Machine } from '../world/machine.ts'
@@ -13,10 +13,10 @@ type ConfigurationEntry = Extract<Entry, { type: 'configuration' }>
 
 export const configuration: Check = fail => {
   let world: View | null = null
-  const judged = new Set<string>()
+  const checked = new Set<string>()
 
-  /** `log`: all earlier entries on this disk or being written. */
-  const judge = (entry: ConfigurationEntry, log: readonly Entry[]): void => {
+  /** `log` holds all earlier entries that are on this disk or being written. */
+  const checkChange = (entry: ConfigurationEntry, log: readonly Entry[]): void => {
     const before = log.findLast((one): one is ConfigurationEntry => one.type === 'configuration')
     if (before === undefined || world === null) return
     const { machines } = world
@@ -32,11 +32,11 @@ export const configuration: Check = fail => {
       fail(`${what} was proposed by a leader that had committed nothing in its term`)
   }
 
-  const agrees = (machine: Machine): void => {
+  const checkVoters = (machine: Machine): void => {
     if (!machine.disk.isIdle()) return
     const written = configurationOn(machine)?.voters ?? []
     const status = machine.node?.consensus.status()
-    // A core that waits for its disk uses none.
+    // A Raft core that is still waiting for its disk has no configuration.
     const voters = status === undefined || status.role === 'none' ? written : status.voters
     if (!isSame(voters, written))
       fail(`${machine.id} uses the voters ${voters.join(' ')}, but its log has ${written.join(' ')}`)
@@ -51,22 +51,24 @@ export const configuration: Check = fail => {
       for (const [position, write] of writes.entries())
         for (const entry of write.entries) {
           const key = `${entry.index} ${entry.term}`
-          if (entry.type !== 'configuration' || judged.has(key)) continue
-          judged.add(key)
+          if (entry.type !== 'configuration' || checked.has(key)) continue
+          checked.add(key)
           const given = writes.slice(0, position + 1).flatMap(one => one.entries)
           const stored = machine.disk.durable()?.entries ?? []
-          judge(entry, inForce([...stored, ...given], entry.index))
+          checkChange(entry, effectiveLog([...stored, ...given], entry.index))
         }
     },
-    applied: ({ machine }) => agrees(machine),
+    applied: ({ machine }) => checkVoters(machine),
     atEnd({ machines }) {
-      for (const machine of machines) agrees(machine)
+      for (const machine of machines) checkVoters(machine)
     },
   }
 }
 
-/** The last entry of each index up to `end`. Later ones replaced earlier ones. */
-const inForce = (entries: readonly Entry[], end: number): readonly Entry[] => {
+/**
+ * Returns the effective log before `end`. If an index occurs twice, the later entry has overwritten the earlier one.
+ */
+const effectiveLog = (entries: readonly Entry[], end: number): readonly Entry[] => {
   const byIndex = new Map<number, Entry>()
   for (const entry of entries) if (entry.index < end) byIndex.set(entry.index, entry)
   return [...byIndex.values()].sort((a, b) => a.index - b.index)
@@ -75,9 +77,9 @@ const inForce = (entries: readonly Entry[], end: number): readonly Entry[] => {
 const isSafeStep = (from: Configuration, to: Configuration): boolean => {
   if (from.votersOutgoing.length > 0) return to.votersOutgoing.length === 0 && isSame(to.voters, from.voters)
   if (to.votersOutgoing.length > 0) return isSame(to.votersOutgoing, from.voters)
-  const gone = from.voters.filter(id => !to.voters.includes(id))
-  const come = to.voters.filter(id => !from.voters.includes(id))
-  return gone.length + come.length <= 1
+  const removed = from.voters.filter(id => !to.voters.includes(id))
+  const added = to.voters.filter(id => !from.voters.includes(id))
+  return removed.length + added.length <= 1
 }
 
 const isSame = (one: readonly string[], other: readonly string[]): boolean =>

@@ -1,6 +1,6 @@
 /**
- * Once faults end, each workload becomes as requested: one leader, equal replicas, nothing left to plan, and exactly
- * the healthy containers that the state asks for.
+ * Checks liveness. After the faults end, the cluster converges: one leader, equal replicas, nothing left to plan, and
+ * exactly the desired containers, all healthy.
  */
 
 import {
@@ -28,10 +28,10 @@ export const converges: Check = fail => ({
   },
 })
 
-/** The first difference from the requested state, or null. Cheap checks come first. */
+/** Returns the first difference from the desired state, or null. Cheap checks come first. */
 export const unsettled = (world: View): string | null => {
   const idle = world.machines.find(machine => machine.node?.isReady() !== true)
-  if (idle !== undefined) return `${idle.id} has not come back to its cluster`
+  if (idle !== undefined) return `${idle.id} has not rejoined its cluster`
   return leadershipProblem(world) ?? replicaProblem(world) ?? membershipProblem(world) ?? workProblem(world)
 }
 
@@ -40,9 +40,10 @@ const leadershipProblem = (world: View): string | null => {
   const statuses = machines.flatMap(({ node }) => (node === null ? [] : [node.consensus.status()]))
   const leaders = statuses.filter(({ role }) => role === 'leader')
   if (leaders.length !== 1) return `${leaders.length} nodes lead`
-  const doubter = statuses.find(({ leader, hasQuorum }) => leader !== leaders[0]?.id || !hasQuorum)
-  if (doubter !== undefined) return `${doubter.id} knows no leader with a quorum`
-  // Until then, the leader answers no reads, changes no membership, and does not know what is committed.
+  const leaderless = statuses.find(({ leader, hasQuorum }) => leader !== leaders[0]?.id || !hasQuorum)
+  if (leaderless !== undefined) return `${leaderless.id} knows no leader with a quorum`
+  // Until it commits in its own term, a leader serves no reads, changes no membership, and does not know the commit
+  // index.
   const hasCommitted = world.leader()?.node?.consensus.state().term === leaders[0]?.term
   return hasCommitted ? null : `${leaders[0]?.id} leads and has committed nothing in its term`
 }
@@ -54,15 +55,15 @@ const replicaProblem = ({ machines }: View): string | null => {
 
 const workProblem = (world: View): string | null => {
   const leader = world.leader()
-  if (leader === null || leader.node === null) return 'nobody leads'
+  if (leader === null || leader.node === null) return 'there is no leader'
   const state = leader.node.consensus.state()
   for (const { spec } of allObjects(state).values())
     if (spec.type === 'volume' && spec.movingTo !== undefined)
       return `volume ${spec.name} still moves to ${spec.movingTo}`
   const live = [...state.pods.values()].filter(pod => !ENDED.has(pod.state))
-  const restless = live.find(pod => !isSettled(pod, state))
-  if (restless !== undefined)
-    return `${restless.workload}.${restless.slot} on ${restless.node} is ${restless.state}, ${restless.health}, wanted ${restless.desired}: ${restless.reason}`
+  const unready = live.find(pod => !isSettled(pod, state))
+  if (unready !== undefined)
+    return `${unready.workload}.${unready.slot} on ${unready.node} is ${unready.state}, ${unready.health}, desired ${unready.desired}: ${unready.reason}`
   for (const workload of state.workloads.values()) {
     if (workload.spec.kind === 'batch') continue
     const own = live.filter(pod => pod.workload === workload.spec.name)
@@ -81,8 +82,8 @@ const workProblem = (world: View): string | null => {
 }
 
 /**
- * A node that was lost often gets its share only minutes later, when its probation is over. An update that lacks resources fails after ten
- * minutes.
+ * Disables two timers that would delay convergence by minutes: rebalancing onto a node after its probation, and the
+ * ten-minute progress deadline of an update.
  */
 const withoutLongWaits = (state: State): State => ({
   ...state,
@@ -102,8 +103,8 @@ const withoutLongWaits = (state: State): State => ({
 })
 
 /**
- * Ready and of the latest generation, or outdated while the update waits for resources or has failed. Outdated pods have no health
- * checks.
+ * A pod is settled if it is ready and up to date. An outdated pod is settled if it runs while its update waits for
+ * capacity or has failed; outdated pods have no health checks.
  */
 const isSettled = (pod: Pod, state: State): boolean => {
   const workload = state.workloads.get(pod.workload)
@@ -115,13 +116,14 @@ const isSettled = (pod: Pod, state: State): boolean => {
 
 const containerProblem = (machine: Machine, live: readonly Pod[]): string | null => {
   const own = live.filter(pod => pod.node === machine.id)
-  // Kept containers have the name of their first pod.
-  const wanted = new Map(own.map(pod => [(pod.resumes ?? pod.id) as string, pod]))
-  const missing = new Map(wanted)
+  // Resumed containers (`keepContainers`) carry the ID of their first pod.
+  const desired = new Map(own.map(pod => [(pod.resumes ?? pod.id) as string, pod]))
+  const missing = new Map(desired)
   for (const { state } of machine.host.containers()) {
     if (state.state !== 'running') continue
-    const pod = wanted.get(state.key.pod)
-    if (pod === undefined) return `${state.key.podName} (${state.key.pod}) runs on ${machine.id} unasked`
+    const pod = desired.get(state.key.pod)
+    if (pod === undefined)
+      return `${state.key.podName} (${state.key.pod}) runs on ${machine.id} without a live pod`
     if (pod.health === 'healthy' && !machine.host.isHealthy(state.key))
       return `${state.key.podName} on ${machine.id} is not healthy`
     missing.delete(state.key.pod)

@@ -1,4 +1,4 @@
-/** No actor of a node fails. A crash is a bug, whatever network, disk and clocks do. */
+/** Checks that no actor crashes. A crash is a bug, whatever the network, disks and clocks do. */
 import type { Check } from './checker.ts'
 
 export const crashes: Check = fail => ({

@@ -1,6 +1,6 @@
 /**
- * Each term has at most one leader, elected by a majority of the voters in its own log (in a joint phase, of both
- * lists). No node votes for two candidates in one term, even after a restart.
+ * Checks election safety. Each term has at most one leader, elected by a majority of the voters in its own log (in
+ * joint consensus, of both sets). No node votes for two candidates in one term, even after a restart.
  */
 import type { Check } from './checker.ts'
 import { configurationOn, isMajority } from './holdings.ts'
@@ -8,7 +8,7 @@ import { configurationOn, isMajority } from './holdings.ts'
 export const electionSafety: Check = fail => {
   const leaders = new Map<number, string>()
   const votes = new Map<string, string>()
-  /** The voters of each candidate and term. */
+  /** The nodes that granted their vote, by candidate and term. */
   const voters = new Map<string, string[]>()
   return {
     name: 'election-safety',

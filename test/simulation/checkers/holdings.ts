@@ -1,6 +1,6 @@
 /**
- * Which machines hold what on disk, and which form a quorum. The checkers count for themselves, so that a bug in the
- * nodes' code cannot hide.
+ * Determines which machines have an entry on disk, and whether they form a quorum. This duplicates the Raft code on
+ * purpose, so that a bug there cannot hide from the checkers.
  */
 import type { Configuration, Entry } from '../../../raft/index.ts'
 import type { Machine } from '../world/machine.ts'
@@ -15,13 +15,13 @@ export const holds = (machine: Machine, { index, term }: Mark): boolean => {
   return entryAt(stored.entries, index)?.term === term
 }
 
-/** The entry at `index` of a list without gaps. */
+/** Returns the entry at `index` from a list without gaps. */
 export const entryAt = (entries: readonly Entry[], index: number): Entry | undefined =>
   entries[index - (entries[0]?.index ?? 0)]
 
 type Voters = Pick<Configuration, 'voters' | 'votersOutgoing'>
 
-/** More than half of the voters, in a joint phase of both lists. */
+/** Whether `of` contains a majority of the voters. In joint consensus, both voter sets need a majority. */
 export const isMajority = ({ voters, votersOutgoing }: Voters, of: ReadonlySet<string>): boolean => {
   const isMost = (list: readonly string[]) => 2 * list.filter(id => of.has(id)).length > list.length
   return isMost(voters) && (votersOutgoing.length === 0 || isMost(votersOutgoing))
@@ -31,7 +31,7 @@ export const isMajority = ({ voters, votersOutgoing }: Voters, of: ReadonlySet<s
 export const isOnQuorum = (machines: readonly Machine[], voters: Voters, mark: Mark): boolean =>
   isMajority(voters, new Set(machines.filter(machine => holds(machine, mark)).map(({ id }) => id as string)))
 
-/** The newest configuration on the machine's disk. */
+/** Returns the newest configuration on the machine's disk. */
 export const configurationOn = (machine: Machine): Configuration | null => {
   const stored = machine.disk.durable()
   const newest = stored?.entries.findLast(entry => entry.type === 'configuration')

@@ -1,4 +1,6 @@
-/** A new leader has all entries that were committed in earlier terms (Raft paper, figure 3). */
+/**
+ * Checks leader completeness: a new leader has all entries that were committed in earlier terms (Raft paper, figure 3).
+ */
 import type { History } from '../history.ts'
 import type { Check } from './checker.ts'
 import { entryAt, holds } from './holdings.ts'
@@ -6,7 +8,10 @@ import { entryAt, holds } from './holdings.ts'
 export const leaderCompleteness =
   (history: History): Check =>
   fail => {
-    /** Entries up to `index` were committed when a machine in this term first applied them. */
+    /**
+     * Each item records that entries up to `index` were first applied, and thus committed, by a machine in term
+     * `inTerm`.
+     */
     const commits: { readonly index: number; readonly inTerm: number }[] = []
     return {
       name: 'leader-completeness',
@@ -23,11 +28,11 @@ export const leaderCompleteness =
         if (index === undefined) return
         const entries = machine.disk.durable()?.entries ?? []
         for (let at = entries[0]?.index ?? index; at < index; at++) {
-          const wanted = history.termAt(at)
+          const expected = history.termAt(at)
           const stored = entryAt(entries, at)
-          if (wanted === undefined || stored === undefined || stored.term === wanted) continue
+          if (expected === undefined || stored === undefined || stored.term === expected) continue
           return fail(
-            `${machine.id} leads in term ${term} with an entry ${at} of term ${stored.term}; committed was one of term ${wanted}`,
+            `${machine.id} leads in term ${term} with an entry ${at} of term ${stored.term}, but the committed entry has term ${expected}`,
           )
         }
         const last = history.termAt(index)

@@ -1,4 +1,4 @@
-/** The clients' operations on the registers have a linearizable order. */
+/** Checks that the clients' operations on the registers are linearizable. */
 import { checkHistory } from '../../harness/linearizable.ts'
 import { formatOperation, type Operation } from '../../harness/operation.ts'
 import type { Check } from './checker.ts'

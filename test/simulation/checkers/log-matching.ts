@@ -1,4 +1,4 @@
-/** If two logs share an entry of the same index and term, they are equal up to there. */
+/** Checks log matching: if two logs have an entry with the same index and term, they are equal up to that entry. */
 import type { Entry } from '../../../raft/index.ts'
 import { isSameEntry } from '../history.ts'
 import type { Check } from './checker.ts'
@@ -8,7 +8,8 @@ type Known = { readonly entry: Entry; readonly termBefore: number | null; readon
 
 export const logMatching: Check = fail => {
   /**
-   * The first entry of each index and term on any disk. Comparing predecessors covers all earlier entries by induction.
+   * The first entry seen on any disk for each index and term. Comparing predecessors covers all earlier entries by
+   * induction.
    */
   const known = new Map<string, Known>()
   return {

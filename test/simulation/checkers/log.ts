@@ -1,4 +1,4 @@
-/** A committed entry is never lost or changed: all nodes apply the same entry at an index. */
+/** Checks that a committed entry is never lost or changed: all nodes apply the same entry at each index. */
 import type { History } from '../history.ts'
 import type { Check } from './checker.ts'
 

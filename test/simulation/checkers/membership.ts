@@ -1,4 +1,4 @@
-/** After the faults, no node is wrongly marked as dead, neither in gossip nor in the member list. */
+/** Checks that no node is still marked as dead after the faults, either in gossip or in the replicated node list. */
 
 import type { Check } from './checker.ts'
 import type { View } from './view.ts'
@@ -18,10 +18,10 @@ export const membershipProblem = (world: View): string | null => {
     for (const other of world.machines) {
       if (other === world.machines.find(machine => machine.id === id)) continue
       const state = members.get(other.id) ?? 'unknown'
-      if (state !== 'alive') return `${id} holds ${other.id} ${state}`
+      if (state !== 'alive') return `${id} sees ${other.id} as ${state}`
     }
     for (const row of node.consensus.state().nodes.values())
-      if (row.state !== 'alive') return `the roster of ${id} has ${row.id} ${row.state}`
+      if (row.state !== 'alive') return `the node list of ${id} has ${row.id} as ${row.state}`
   }
   return null
 }

@@ -1,12 +1,12 @@
-/** Votes and acknowledgements are durable when they leave: the term with the vote, and each acknowledged entry. */
+/** Checks that a node persists a vote (with its term) or an entry before it sends the vote or the acknowledgement. */
 import type { Check } from './checker.ts'
 
 export const promises: Check = fail => ({
   name: 'promises',
   voted({ machine, to, term }) {
     const hardState = machine.disk.durable()?.hardState
-    const isKept = hardState?.term === term ? hardState.vote === to : (hardState?.term ?? 0) > term
-    if (!isKept)
+    const isPersisted = hardState?.term === term ? hardState.vote === to : (hardState?.term ?? 0) > term
+    if (!isPersisted)
       fail(`${machine.id} votes for ${to} in term ${term}; its disk has ${JSON.stringify(hardState ?? null)}`)
   },
   received({ machine, match }) {

@@ -1,19 +1,19 @@
 /**
- * A read on any node covers all writes acknowledged before it began. A client that is told an index finds it in the
- * state of the node that answered.
+ * Checks reads. A read on any node sees all writes that were acknowledged before it began. A node has applied an index
+ * before it returns that index to a client.
  */
 import type { Check } from './checker.ts'
 
-/** The write client compares the results and reports violations here. */
+/** The write client supplies the indexes to compare. */
 export const reads: Check = fail => ({
   name: 'reads',
   read({ machine, index, coveredIndex, stateIndex }) {
     if (index < coveredIndex)
       fail(
-        `${machine.id} answered a read as of entry ${index}; a write at entry ${coveredIndex} was acknowledged before`,
+        `${machine.id} served a read as of entry ${index}; a write at entry ${coveredIndex} was acknowledged before`,
       )
     if (stateIndex < index)
-      fail(`${machine.id} answered a read as of entry ${index} with a state of entry ${stateIndex}`)
+      fail(`${machine.id} served a read as of entry ${index} with a state of entry ${stateIndex}`)
   },
   acknowledged({ machine, requestId, outcome, stateIndex }) {
     if (stateIndex < outcome.index)

@@ -1,5 +1,5 @@
 /**
- * A healthy node is never marked as dead because of a single member. At the end of a run, one member spreads false
+ * Checks that a single member cannot get a healthy node declared dead. At the end of each run, one member spreads false
  * suspicions.
  */
 import type { Check } from './checker.ts'

@@ -1,17 +1,19 @@
-/** At the same index, all nodes have the same state, and each command has the same result. */
+/**
+ * Checks state machine safety: at the same index, all nodes have the same state, and each command has the same outcome.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { fingerprintOf } from '../fingerprint.ts'
 import type { History } from '../history.ts'
 import type { Check } from './checker.ts'
 
-/** The whole state is compared at this interval, results at each entry. */
+/** The whole state is compared every `STRIDE` entries. Outcomes are compared at each entry. */
 const STRIDE = 16
 
 export const stateMachineSafety =
   (history: History): Check =>
   fail => {
     const fingerprints = new Map<number, { readonly fingerprint: string; readonly by: string }>()
-    /** The last state of each program run of each machine. */
+    /** The last applied index, per machine and daemon run. */
     const seen = new Map<string, number>()
     return {
       name: 'state-machine-safety',
@@ -40,7 +42,7 @@ export const stateMachineSafety =
         const other = fingerprints.get(index)
         if (other === undefined) fingerprints.set(index, { fingerprint, by: machine.id })
         else if (other.fingerprint !== fingerprint)
-          fail(`at entry ${index} ${machine.id} has another state than ${other.by}`)
+          fail(`at entry ${index} the state of ${machine.id} differs from that of ${other.by}`)
       },
       atEnd(world) {
         const digests = new Map(

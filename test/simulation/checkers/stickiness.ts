@@ -1,6 +1,6 @@
 /**
- * No node helps to depose an active leader (thesis §4.2.3, §9.6), except in a leadership transfer that the leader
- * itself started.
+ * Checks leader stickiness: no node helps to depose an active leader (Raft thesis §4.2.3, §9.6), except in a leadership
+ * transfer that the leader itself started.
  */
 import type { Check } from './checker.ts'
 
@@ -8,7 +8,7 @@ import type { Check } from './checker.ts'
 const HEARD_MS = 400
 
 export const stickiness: Check = fail => {
-  /** When each machine last answered a heartbeat, and in which term. */
+  /** When each machine last responded to a heartbeat, and in which term. */
   const heard = new Map<string, { readonly atMs: number; readonly term: number }>()
   /** Machines that know a leader. */
   const led = new Set<string>()

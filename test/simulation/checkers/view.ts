@@ -4,7 +4,7 @@ import type { Machine } from '../world/machine.ts'
 
 export type View = {
   readonly machines: readonly Machine[]
-  /** No machine and no link has a fault, and all workloads were as requested when the faults ended. */
+  /** True once all faults are over and the cluster has converged. */
   readonly isCalm: boolean
   readonly features: Features
   leader(): Machine | null

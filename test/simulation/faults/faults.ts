@@ -16,53 +16,55 @@ export type Moment =
   | 'election'
   /** A snapshot starts to replace a log. */
   | 'snapshot'
-  /** An own snapshot is durable, and the log before it is about to be deleted. */
+  /** A local snapshot is durable, and the log before it is about to be deleted. */
   | 'compaction'
 
-/** Every fault ends after `forMs`, except that `skew` stays and `container` is over at once. */
+/**
+ * A fault ends after `forMs`. The exceptions are `skew`, which is permanent, and `container`, which is instantaneous.
+ */
 export type Fault = {
   readonly atMs: number
   readonly forMs: number
 } & (
   | {
-      /** kill -9 of the node program; its containers run on. */
+      /** Kills the daemon with SIGKILL. Its containers keep running. */
       readonly type: 'kill'
       readonly machine: Target
     }
   | {
-      /** A power cut ends the node program and the containers. */
+      /** A power cut, which kills the daemon and the containers. */
       readonly type: 'power'
       readonly machine: Target
     }
   | {
-      /** A power cut of several machines. Each starts again at its own time. */
+      /** A power cut of several machines. Each restarts at a random time. */
       readonly type: 'blackout'
       readonly group: readonly number[]
     }
   | {
-      /** SIGTERM. The program hands leadership over and ends, and its containers run on. */
+      /** SIGTERM: the daemon transfers leadership and exits. Its containers keep running. */
       readonly type: 'stop'
       readonly machine: Target
     }
   | {
-      /** SIGSTOP of the program. `isSuspended`: the whole machine is suspended, and messages to it are lost. */
+      /** SIGSTOP of the daemon. With `isSuspended`, the whole machine is suspended, and messages to it are lost. */
       readonly type: 'pause'
       readonly machine: Target
       readonly isSuspended: boolean
     }
   | {
-      /** A kill -9 or a power cut at a certain moment, with the chance `rate` each time. */
+      /** A kill -9 or a power cut at a critical moment, with probability `rate` each time the moment occurs. */
       readonly type: 'strike'
       readonly moment: Moment
       readonly isPowerCut: boolean
       readonly rate: number
-      /** The machine starts again within this time, so that lost data can do harm. */
+      /** The maximum downtime. A quick restart exposes bugs that are caused by lost writes. */
       readonly awayMsMax: number
     }
   | {
       /**
-       * Each new leader reaches only some of the others, gets up to `writesMax` writes at once, and is taken down within `graceMs`, for up
-       * to `awayMsMax`. So the logs differ as much as possible.
+       * Makes the logs diverge as much as possible. Each new leader reaches only some nodes, gets up to `writesMax`
+       * writes at once, and is taken down within `graceMs`, for up to `awayMsMax`.
        */
       readonly type: 'hunt'
       readonly writesMax: number
@@ -71,12 +73,12 @@ export type Fault = {
       readonly awayMsMax: number
     }
   | {
-      /** The leader repeatedly gets requests for random voters, also right after its election. */
+      /** Repeatedly asks the leader to switch to a random voter set, even right after its election. */
       readonly type: 'regroup'
       readonly paceMs: number
     }
   | {
-      /** The machines of `group` only reach each other. `isOneWay`: they still receive from the others. */
+      /** The machines of `group` reach only each other. With `isOneWay`, they still receive from the others. */
       readonly type: 'partition'
       readonly group: readonly number[]
       readonly withLeader: boolean
@@ -93,7 +95,7 @@ export type Fault = {
   | { readonly type: 'skew'; readonly machine: number; readonly skewMs: number }
   /** A container crashes. */
   | { readonly type: 'container'; readonly machine: number }
-  /** The container engine does not answer. */
+  /** The container engine does not respond. */
   | { readonly type: 'engine'; readonly machine: number }
 )
 
@@ -130,14 +132,14 @@ const FAULT_MS_MAX = 10_000
 /** A hunt needs several elections. */
 const HUNT_FACTOR = 4
 
-/** All faults start within the window, and most end there. The caller ends the others. */
+/** All faults start within the window, and most end within it. The caller ends the rest. */
 export const drawFaults = (dice: Prng, machineCount: number, window: Window): readonly Fault[] => {
   const weights = KINDS.map(kind => (dice.chance(LEFT_OUT_RATE) ? 0 : WEIGHTS[kind]))
   const total = weights.reduce((sum, weight) => sum + weight, 0)
   if (total === 0) return []
   const faults = Array.from({ length: dice.between(2, FAULTS_MAX) }, () => {
     const atMs = dice.between(window.fromMs, window.toMs - 1_000)
-    // Short ones are as likely as long ones: a quick return finds other bugs than a slow one.
+    // Durations are log-uniform, because short outages expose different bugs than long ones.
     const forMs = Math.floor(FAULT_MS_MIN * (FAULT_MS_MAX / FAULT_MS_MIN) ** dice.random())
     const time = { atMs, forMs: Math.min(forMs, window.toMs - atMs) }
     return drawFault(dice, pickWeighted(dice, weights, total), machineCount, time)
@@ -146,8 +148,8 @@ export const drawFaults = (dice: Prng, machineCount: number, window: Window): re
 }
 
 /**
- * Bad network and no rest for leaders, all the time: dozens of elections, votes that are struck, and entries of many terms
- * on few disks, as in figure 8 of the Raft paper.
+ * Draws a lossy network and constant leader failures. The result is dozens of elections, crashes right after votes, and
+ * entries of many terms on few disks, as in figure 8 of the Raft paper.
  */
 export const drawElectionFaults = (dice: Prng, window: Window): readonly Fault[] => {
   const time = { atMs: window.fromMs, forMs: window.toMs - window.fromMs }
@@ -233,7 +235,7 @@ const drawHunt = (
   awayMsMax: dice.pick([200, 600, 1_500]),
 })
 
-/** Votes are rare, so most of them are hit. Confirmations are frequent. */
+/** Rare moments such as votes get a high crash rate. Frequent ones such as appends get a low rate. */
 const drawStrike = (dice: Prng, time: { readonly atMs: number; readonly forMs: number }): Fault => {
   const moment = dice.pick(MOMENTS)
   const rate = moment === 'receipt' || moment === 'append' ? 0.02 : 0.5

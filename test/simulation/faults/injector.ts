@@ -1,14 +1,14 @@
-/** Carries out the planned faults of a world: starts and ends each at its time. */
+/** Injects the planned faults into a simulated cluster, starting and ending each at its time. */
 
 import type { Machine } from '../world/machine.ts'
 import type { World } from '../world/world.ts'
 import type { Fault, Moment, Target } from './faults.ts'
 import { describeFault } from './faults.ts'
 
-/** Between two attacks of a `hunt` on the leader. */
+/** The maximum interval at which a `hunt` fault takes the leader down. */
 const HUNT_EVERY_MS_MAX = 1_500
 
-/** Reads from an old leader, and the time within which they are sent. */
+/** How many reads are sent to a deposed leader, and within what time. */
 const OLD_LEADER_READS = 4
 const OLD_LEADER_MS = 400
 
@@ -16,7 +16,7 @@ type Strike = Fault & { readonly type: 'strike' }
 type Hunt = Fault & { readonly type: 'hunt' }
 
 export type FaultInjector = {
-  /** To be called when a moment for `strike` faults comes on a machine. */
+  /** Call this when a machine reaches a moment at which `strike` faults can trigger. */
   moment(moment: Moment, machine: Machine): void
   /** Ends all faults and starts all machines. */
   end(): void
@@ -36,22 +36,22 @@ export const createFaultInjector = (world: World, faults: readonly Fault[]): Fau
     if (isOver || program === null) return
     const awayMs = world.dice.between(20, awayMsMax)
     trace.event('fault', `takes ${machine.name} down for ${awayMs} ms`)
-    const way = world.dice.pick(['kill', 'power', 'cut off', 'freeze'] as const)
-    if (way === 'freeze') {
+    const method = world.dice.pick(['kill', 'power', 'cut off', 'freeze'] as const)
+    if (method === 'freeze') {
       timeline.plan(awayMs, freeze(machine, world.dice.chance(0.5)))
       return
     }
-    if (way === 'cut off') {
+    if (method === 'cut off') {
       const heal = network.part({ group: new Set([machine.id]), isOneWay: false })
       timeline.plan(awayMs, heal)
       return
     }
-    if (way === 'kill') world.kill(machine)
+    if (method === 'kill') world.kill(machine)
     else world.cutPower(machine)
     timeline.plan(awayMs, () => restart(machine))
   }
 
-  /** Lets the leader reach only some nodes, gives it writes, and takes it down. */
+  /** Partially partitions the leader, sends it writes, and takes it down. */
   const hunt = (machine: Machine, { graceMs, reachRate, awayMsMax, writesMax }: Hunt): void => {
     const others = world.machines.filter(other => other !== machine && !world.dice.chance(reachRate))
     const heal = network.sever(
@@ -65,7 +65,10 @@ export const createFaultInjector = (world: World, faults: readonly Fault[]): Fau
     })
   }
 
-  /** Requests random voters from the leader, which mostly refuses. Nodes that have never started stay learners, as in the quorum keeper. */
+  /**
+   * Requests a random voter set from the leader, which usually rejects it. Nodes that have never started stay learners,
+   * as in production.
+   */
   const regroup = (machine: Machine): void => {
     const consensus = machine.node?.consensus
     if (consensus === undefined) return
@@ -235,7 +238,7 @@ export const createFaultInjector = (world: World, faults: readonly Fault[]): Fau
       if (strike === undefined || !world.dice.chance(strike.rate)) return
       const { program } = machine
       const awayMs = world.dice.between(1, strike.awayMsMax)
-      // After the present event, so that the machine finishes this turn.
+      // Wait until after the current event, so that the machine finishes its current step.
       timeline.plan(0, () => {
         if (machine.program !== program || isOver) return
         trace.event('fault', `takes ${machine.name} down at the moment ${moment}, for ${awayMs} ms`)

@@ -1,4 +1,4 @@
-/** Sends false suspicions in the name of one member, in addition to the messages of its own program. */
+/** Sends false suspicions in the name of one member, in addition to that member's real gossip. */
 import type { Rumor } from '../../../gossip/index.ts'
 import type { Prng } from '../../harness/prng.ts'
 import type { World } from '../world/world.ts'
@@ -6,7 +6,7 @@ import type { World } from '../world/world.ts'
 const SEND_EVERY_MS = 100
 const DELAY_MS_MAX = 40
 
-/** Lasts for `forMs`. The network is slow meanwhile, so that refutations take longer. */
+/** Runs for `forMs`. The network is slowed down meanwhile, so that refutations take longer. */
 export const spreadFalseSuspicions = (world: World, dice: Prng, forMs: number): void => {
   const { timeline, machines } = world
   const liar = dice.pick(machines)
@@ -23,7 +23,7 @@ export const spreadFalseSuspicions = (world: World, dice: Prng, forMs: number): 
     if (truth !== undefined) {
       const state = dice.pick(['suspect', 'dead'] as const)
       const rumor: Rumor = { member: { ...truth, state }, by: liar.id, isRefused: dice.chance(0.5) }
-      // Mostly without the victim, which would refute it.
+      // Usually hide the rumor from the victim, which would refute it.
       if (dice.chance(0.2)) program.transport.publish('rumors', rumor)
       for (const { id } of others)
         if (id !== victim.id) program.transport.send(id, 'swim', { type: 'gossip', rumors: [rumor] })

@@ -1,4 +1,7 @@
-/** Loads a source file with the bug of a mutant in it. The file on disk does not change. Call this before the file is imported. */
+/**
+ * Installs a module hook that loads a source file with a mutant applied. The file on disk does not change. Call this
+ * before the file is imported.
+ */
 import { readFileSync } from 'node:fs'
 import { registerHooks } from 'node:module'
 import { fileURLToPath } from 'node:url'
@@ -15,12 +18,12 @@ export const loadWithMutant = (mutant: Mutant): void => {
   })
 }
 
-/** Returns the text with the bug. Throws if its place is not found exactly once. */
+/** Returns the mutated source. Throws unless the mutant's pattern occurs exactly once. */
 export const applyMutant = (mutant: Mutant, text: string): string => {
   const parts = text.split(mutant.find)
   if (parts.length !== 2)
     throw new Error(
-      `${mutant.name}: its place is found ${parts.length - 1} times in ${mutant.file} instead of once`,
+      `${mutant.name}: its pattern is found ${parts.length - 1} times in ${mutant.file} instead of once`,
     )
   return parts.join(mutant.replace)
 }

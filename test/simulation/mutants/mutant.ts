@@ -1,16 +1,16 @@
-/** A known bug, as a change of the nodes' code. */
+/** A known bug, expressed as a string replacement in one source file. */
 import type { ProfileName } from '../world/profiles.ts'
 
 export type Mutant = {
   readonly name: string
-  /** From the root of the project. */
+  /** The path, relative to the repository root. */
   readonly file: string
   readonly find: string
   readonly replace: string
-  /** What breaks, and the source. */
+  /** What the bug breaks, with a reference if there is one. */
   readonly why: string
-  /** A profile in which the bug shows often. */
+  /** A simulation profile that triggers the bug often. */
   readonly profile: ProfileName
-  /** Only failures of this checker count. For checkers that others mostly precede. */
+  /** If set, only failures of this checker count. Use it when other checkers usually fail first. */
   readonly only?: string
 }

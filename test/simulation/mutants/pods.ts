@@ -1,4 +1,4 @@
-/** Bugs in how pods are planned and run. The checkers of pods must find them. */
+/** Mutants in the code that schedules and runs pods. The checkers in checkers/pods/ must catch them. */
 import type { Mutant } from './mutant.ts'
 
 export const POD_MUTANTS: readonly Mutant[] = [
@@ -25,7 +25,7 @@ export const POD_MUTANTS: readonly Mutant[] = [
     file: 'scheduler/reconcile/dependencies.ts',
     find: 'if (ready >= wanted) return null',
     replace: 'if (pods.length > 0) return null',
-    why: 'a workload starts when the one that it needs has only begun to',
+    why: 'a workload starts before its dependency is fully ready',
     profile: 'storage',
     only: 'dependencies',
   },
@@ -34,7 +34,7 @@ export const POD_MUTANTS: readonly Mutant[] = [
     file: 'scheduler/apply/objects/objects.ts',
     find: "if (workload.spec.kind !== 'batch' && !isResting(workload)) replacePods(tables, workload, step)",
     replace: 'void [isResting, replacePods, workload, step]',
-    why: 'pods run on with a password that was changed',
+    why: 'pods keep running with the old value of a changed config',
     profile: 'configs',
     only: 'configs',
   },
@@ -43,7 +43,7 @@ export const POD_MUTANTS: readonly Mutant[] = [
     file: 'node/secrets/vault.ts',
     find: 'sealValue(value, { name, key: field }, key, deps.keys.randomBytes(NONCE_BYTES)),',
     replace: "Buffer.from([...value, key.id.length]).toString('base64'),",
-    why: 'everybody who reads the log, a backup or a disk reads the password',
+    why: 'the plaintext secret is readable in the log, in backups and on disk',
     profile: 'secrets',
     only: 'secrets',
   },
@@ -61,7 +61,7 @@ export const POD_MUTANTS: readonly Mutant[] = [
     file: 'node/agent/assignments/assignments.ts',
     find: 'key: keyOf(cluster, pod, spec.name),\n    spec,',
     replace: 'key: keyOf(cluster, pod, spec.name),\n    spec: (({ imageDigest: _, ...rest }) => rest)(spec),',
-    why: 'each node runs what the tag means when it pulls, so two pods of a workload may differ',
+    why: 'each node resolves the tag when it pulls, so two pods of a workload may run different images',
     profile: 'small-disks',
     only: 'images',
   },
@@ -70,7 +70,7 @@ export const POD_MUTANTS: readonly Mutant[] = [
     file: 'node/images/garbage-collector.ts',
     find: 'isWanted: name => wantedImages(state(), self).has(name)',
     replace: 'isWanted: () => false',
-    why: 'a pull that makes room removes the image that another pod has just pulled',
+    why: 'a pull that frees disk space removes the image that another pod has just pulled',
     profile: 'small-disks',
     only: 'images',
   },

@@ -1,4 +1,6 @@
-/** An informer, as clients of Kubernetes have it: a list and the watches after it show every change, whichever node answers. */
+/**
+ * Simulates a Kubernetes informer: one list followed by watches must deliver every change, whichever node serves them.
+ */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createGateway } from '../../../node/api/gateway/gateway.ts'
@@ -13,7 +15,7 @@ import { Scenario, web } from '../scenario.ts'
 import type { Machine } from '../world/machine.ts'
 
 const HOUR_MS = 3_600_000
-/** Between two changes of the leader, and between two writes, on average. */
+/** The mean intervals between leader changes and between writes. */
 const LEADER_EVERY_MS = 20_000
 const WRITE_EVERY_MS = 7_000
 
@@ -26,10 +28,10 @@ type Event = {
   }
 }
 
-/** The handlers of a machine's API, without its HTTP server. */
+/** Returns a machine's list/watch handler for Deployments, without an HTTP server. */
 const listOn = (machine: Machine): ((query: object, signal: AbortSignal) => Promise<Reply>) => {
   const { node } = machine
-  // Long work pauses for the real event loop, which does not run here.
+  // Freeze the monotonic clock, so that long operations never yield to the real event loop, which does not run here.
   const clock: Clock = Object.create(machine.clock, { monotonicMs: { value: () => 0 } })
   const gateway = createGateway({ consensus: node!.consensus, clock: machine.clock })
   const deps = { clock, gateway } as KubernetesDeps
@@ -60,7 +62,7 @@ class Informer {
     this.#choose = choose
   }
 
-  /** One connection after another, each to any node, until `signal` aborts. */
+  /** Watches through one random node after another, until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     let version: string | null = null
     while (!signal.aborted) {
@@ -70,8 +72,8 @@ class Informer {
       if (version === null) {
         const { body } = await list({}, signal)
         let text = ''
-        for await (const piece of typeof body === 'string' ? [body] : (body as AsyncIterable<string>))
-          text += piece
+        for await (const chunk of typeof body === 'string' ? [body] : (body as AsyncIterable<string>))
+          text += chunk
         version = JSON.parse(text).metadata.resourceVersion as string
         this.lists++
       }
@@ -92,7 +94,7 @@ class Informer {
   }
 }
 
-test('an hour of new leaders hides no change from an informer', async () => {
+test('an informer misses no change during an hour of leader changes', async () => {
   const scenario = await Scenario.start(3)
   const dice = prng(11, 'informer')
   await scenario.answer(scenario.apply(scenario.leader(), 1))
@@ -122,7 +124,7 @@ test('an hour of new leaders hides no change from an informer', async () => {
   await scenario.pass(60_000)
   over.abort()
   await scenario.answer(running)
-  assert.is(informer.lists, 1, 'it had to list only once')
+  assert.is(informer.lists, 1, 'the informer never had to relist')
   assert.ok(leaders > 100, `${leaders} leaders`)
   const counts = informer.seen.map(({ count }) => count).filter((count, at, all) => count !== all[at - 1])
   assert.equal(counts, [1, ...written].slice(counts[0] === 1 ? 0 : 1), 'every change was seen, in order')

@@ -1,6 +1,6 @@
 /**
- * A thousand nodes, and twenty thousand pods that are wanted at once. In the middle, the leader and a hundred nodes die. The five voters are
- * real; the other nodes are models that do what the log tells them.
+ * Schedules 20,000 pods at once on 1,000 nodes. Halfway through, the leader and 100 nodes die. The five voters are
+ * real; the other nodes are models that follow the log.
  */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -24,25 +24,25 @@ const DEAD = 100
 const WORKLOADS = 200
 const PODS_EACH = 100
 const STEP_MS = 25
-/** Gossip needs as long to declare a node dead. */
+/** The time that gossip would take to declare a node dead. */
 const VERDICT_MS = 2_000
 const WITHIN_MS = 60_000
 
 const SMALL = { cpuMillis: 100, memoryBytes: 2 ** 20 }
-/** Some may run in two zones only, some once on each node, and some spread over the zones. */
+/** Mixes four placements: unconstrained, limited to two zones, one pod per node, and spread over zones. */
 const specOf = (number: number): WorkloadSpec => {
   const zones = [`zone-${number % ZONES}`, `zone-${(number + 1) % ZONES}`]
   const inZones = { attribute: 'zone', operator: 'in', values: zones, hard: true, weight: 1 } as const
-  const places = [{}, { constraints: [inZones] }, affinity({ atMost: 0 }).place, { spread: ['zone'] }]
-  return workload(`w${number}`, PODS_EACH, { place: places[number % places.length]! }, SMALL)
+  const placements = [{}, { constraints: [inZones] }, affinity({ atMost: 0 }).place, { spread: ['zone'] }]
+  return workload(`w${number}`, PODS_EACH, { place: placements[number % placements.length]! }, SMALL)
 }
 
-class Town {
+class ModelCluster {
   readonly world: World
   readonly dead = new Set<NodeId>()
-  /** What the machines really run: by slot, the nodes that run a pod of it. */
+  /** The ground truth: for each slot, the nodes that really run a pod of it. */
   readonly #running = new Map<string, Set<NodeId>>()
-  readonly #told = new Map<string, Pod>()
+  readonly #reported = new Map<string, Pod>()
 
   constructor(world: World) {
     this.world = world
@@ -67,20 +67,20 @@ class Town {
     for (const outcome of await this.world.settle(outcomes)) assert.ok(outcome.ok, JSON.stringify(outcome))
   }
 
-  /** All living nodes do what the log tells them, and report it. */
-  obey(): void {
+  /** Makes all live nodes bring their pods to the desired state and report that. */
+  syncPods(): void {
     const { consensus } = this.world.leader()
-    const news = [...this.state.pods.values()].filter(pod => {
-      if (isEnded(pod.state) || this.dead.has(pod.node) || this.#told.get(pod.id) === pod) return false
-      this.#told.set(pod.id, pod)
+    const changed = [...this.state.pods.values()].filter(pod => {
+      if (isEnded(pod.state) || this.dead.has(pod.node) || this.#reported.get(pod.id) === pod) return false
+      this.#reported.set(pod.id, pod)
       return pod.desired === 'stopped' || pod.state !== 'running'
     })
-    for (const [node, pods] of Map.groupBy(news, pod => pod.node)) {
+    for (const [node, pods] of Map.groupBy(changed, pod => pod.node)) {
       for (const pod of pods) this.#run(pod)
       const command = { type: 'pod/Report', atMs: 1_000, node, reports: pods.map(reportOf) } as const
       // A report that is lost with a leader is sent again.
       consensus.submit(command, { timeoutMs: 1_000 }).catch(() => {
-        for (const { id } of pods) this.#told.delete(id)
+        for (const { id } of pods) this.#reported.delete(id)
       })
     }
   }
@@ -104,13 +104,13 @@ class Town {
   async pass(ms: number): Promise<void> {
     for (let passedMs = 0; passedMs < ms; passedMs += STEP_MS) {
       await this.world.pass(STEP_MS)
-      if (this.hasLeader()) this.obey()
+      if (this.hasLeader()) this.syncPods()
     }
   }
 
-  async until(what: string, isSo: () => boolean): Promise<void> {
-    for (let passedMs = 0; !isSo(); passedMs += STEP_MS) {
-      assert.ok(passedMs < WITHIN_MS, `waited in vain: ${what}`)
+  async until(what: string, condition: () => boolean): Promise<void> {
+    for (let passedMs = 0; !condition(); passedMs += STEP_MS) {
+      assert.ok(passedMs < WITHIN_MS, `timed out waiting for ${what}`)
       await this.pass(STEP_MS)
     }
   }
@@ -126,34 +126,34 @@ class Town {
   }
 }
 
-test('no pod is lost, doubled or misplaced when the leader and a hundred nodes die in the middle of a large scale-up', async () => {
+test('no pod is lost, duplicated or misplaced when the leader and a hundred nodes die during a large scale-up', async () => {
   const world = await createCluster(['a', 'b', 'c', 'd', 'e'])
-  const town = new Town(world)
+  const model = new ModelCluster(world)
   const atMs = 1_000
   const nodes = machines(NODES, ZONES).map(registrationOf)
   const cluster = { id: 'large', name: 'large', publicKey: '', privateKey: '', createdAtMs: atMs }
-  await town.write([{ type: 'cluster/Init', atMs, cluster, node: nodes[0]! }])
-  await town.write([{ type: 'token/Create', atMs, token: TOKEN }])
+  await model.write([{ type: 'cluster/Init', atMs, cluster, node: nodes[0]! }])
+  await model.write([{ type: 'token/Create', atMs, token: TOKEN }])
   const { id: tokenId, secretHash } = TOKEN
-  await town.write(nodes.slice(1).map(node => ({ type: 'node/Join', atMs, node, tokenId, secretHash })))
+  await model.write(nodes.slice(1).map(node => ({ type: 'node/Join', atMs, node, tokenId, secretHash })))
   const specs = Array.from({ length: WORKLOADS }, (_, number) => specOf(number))
-  await town.write(specs.map(spec => ({ type: 'workload/Apply', atMs, spec, checkIndex: null })))
+  await model.write(specs.map(spec => ({ type: 'workload/Apply', atMs, spec, checkIndex: null })))
 
-  await town.until('half of the pods', () => town.running().length > (WORKLOADS * PODS_EACH) / 2)
+  await model.until('half of the pods', () => model.running().length > (WORKLOADS * PODS_EACH) / 2)
   const victims = nodes.filter((_, number) => number % (NODES / DEAD) === 0).map(({ id }) => id)
-  town.kill(victims)
+  model.kill(victims)
   world.kill(world.leader().id)
-  await town.pass(VERDICT_MS)
-  await town.until('a new leader', () => town.hasLeader())
-  await town.write(
+  await model.pass(VERDICT_MS)
+  await model.until('a new leader', () => model.hasLeader())
+  await model.write(
     victims.map(id => ({ type: 'node/Verdict', atMs, id, state: 'dead', reason: 'it is silent' })),
   )
-  await town.until('all pods', () => town.running().length === WORKLOADS * PODS_EACH)
+  await model.until('all pods', () => model.running().length === WORKLOADS * PODS_EACH)
 
-  const { state } = town
-  const slots = new Set(town.running().map(({ workload: name, slot }) => slotKey(name, slot)))
+  const { state } = model
+  const slots = new Set(model.running().map(({ workload: name, slot }) => slotKey(name, slot)))
   assert.is(slots.size, WORKLOADS * PODS_EACH, 'each slot has a pod')
-  for (const [id, pods] of Map.groupBy(town.running(), ({ node }) => node)) {
+  for (const [id, pods] of Map.groupBy(model.running(), ({ node }) => node)) {
     const { capacity, labels } = state.nodes.get(id)!
     assert.ok(pods.length * SMALL.cpuMillis <= capacity.cpuMillis, `${id} has too many pods`)
     for (const [name, own] of Map.groupBy(pods, pod => pod.workload)) {

@@ -1,6 +1,6 @@
 /**
- * Regions that are lost and return, 100 ms apart. Batch work uses the room that is kept for their pods, and clients write through all nodes.
- * `region-losses.ts COUNT [SEED]` tries that many, each with all checkers.
+ * Simulates the loss and return of a region, with 100 ms between regions. Batch jobs borrow the standby capacity, and
+ * clients write through all nodes. `region-losses.ts COUNT [SEED]` runs COUNT seeds with all checkers.
  */
 import type { Command, WorkloadSpec } from '../../../scheduler/index.ts'
 import { type Prng, prng } from '../../harness/prng.ts'
@@ -10,22 +10,22 @@ import type { Machine } from '../world/machine.ts'
 
 export type RegionLoss = {
   readonly seed: number
-  /** How long it took until all pods that had room elsewhere ran there. */
+  /** The failover time: until all pods with standby capacity ran in another region. */
   readonly tookMs: number
-  /** Pods of lower priority that had used the room. */
-  readonly guests: number
-  /** Writes that were acknowledged. */
+  /** The number of lower-priority pods that were preempted from the standby capacity. */
+  readonly preempted: number
+  /** The number of acknowledged writes. */
   readonly writes: number
   readonly failed: string | null
 }
 
 const REGIONS = ['asia', 'eu', 'us'] as const
 const ONE_WAY_MS = 100
-/** From the loss to pods that run in another region. */
+/** The maximum time from the loss until pods run in another region. */
 const FAIL_OVER_MS = 10_000
 /** Nodes that return are on probation first. */
 const RETURN_MS = 120_000
-/** Between two writes, on average. */
+/** The mean interval between writes. */
 const WRITE_MS = 500
 
 const regionOf = ({ position }: Machine): string => REGIONS[position % REGIONS.length]!
@@ -69,7 +69,7 @@ const countOn = (scenario: Scenario, machines: readonly Machine[], workload: str
   machines.flatMap(machine => scenario.running(machine)).filter(name => name.startsWith(`${workload}.`))
     .length
 
-/** The returned function brings them back. */
+/** Partitions or powers off the machines. The returned function restores them. */
 const lose = (scenario: Scenario, lost: readonly Machine[], dice: Prng): (() => void) => {
   const { world } = scenario
   if (dice.chance(0.5))
@@ -80,7 +80,9 @@ const lose = (scenario: Scenario, lost: readonly Machine[], dice: Prng): (() => 
   }
 }
 
-/** The checkers learn of each acknowledgement. The returned function ends the writes. */
+/**
+ * Writes in the background, and reports each acknowledgement to the checkers. The returned function stops the writes.
+ */
 const keepWriting = ({ world }: Scenario, dice: Prng): (() => void) => {
   let cancel = (): void => undefined
   const next = (number: number): void => {
@@ -126,17 +128,17 @@ const play = async (seed: number): Promise<Omit<RegionLoss, 'seed' | 'failed'>> 
 
   const lost = machines.filter(machine => regionOf(machine) === home)
   const rest = machines.filter(machine => !lost.includes(machine))
-  const guests = countOn(scenario, rest, 'guest')
+  const borrowers = countOn(scenario, rest, 'guest')
   const heal = lose(scenario, lost, dice)
   const sinceMs = timeline.nowMs()
-  const wanted = Math.ceil((count * standbyPercent) / 100)
+  const expected = Math.ceil((count * standbyPercent) / 100)
   await scenario.until(
-    `${wanted} pods of a lost region run elsewhere`,
-    () => countOn(scenario, rest, 'shop') >= wanted,
+    `${expected} pods of a lost region run elsewhere`,
+    () => countOn(scenario, rest, 'shop') >= expected,
     FAIL_OVER_MS,
   )
   const tookMs = timeline.nowMs() - sinceMs
-  const gaveWay = guests - countOn(scenario, rest, 'guest')
+  const preempted = borrowers - countOn(scenario, rest, 'guest')
 
   await scenario.pass(dice.between(0, 20_000))
   heal()
@@ -146,30 +148,30 @@ const play = async (seed: number): Promise<Omit<RegionLoss, 'seed' | 'failed'>> 
     RETURN_MS,
   )
   endWrites()
-  await scenario.until('all writes are answered', () => writeClient.waitingCount === 0)
-  // The final checks wait for the end of batches.
+  await scenario.until('all writes have completed', () => writeClient.waitingCount === 0)
+  // Remove the batch job, because the final checks would wait for it to complete.
   await write({ type: 'workload/Remove', atMs: nowMs(), name: 'guest' })
   await scenario.settled()
-  return { tookMs, guests: gaveWay, writes: writeClient.acknowledgedCount }
+  return { tookMs, preempted, writes: writeClient.acknowledgedCount }
 }
 
 export const loseRegion = (seed: number): Promise<RegionLoss> =>
   play(seed).then(
     result => ({ seed, ...result, failed: null }),
-    thrown => ({ seed, tookMs: 0, guests: 0, writes: 0, failed: String(thrown) }),
+    thrown => ({ seed, tookMs: 0, preempted: 0, writes: 0, failed: String(thrown) }),
   )
 
 const main = async (count: number, firstSeed: number): Promise<void> => {
   let longestMs = 0
   for (let seed = firstSeed; seed < firstSeed + count; seed++) {
-    const { failed, tookMs, guests, writes } = await loseRegion(seed)
+    const { failed, tookMs, preempted, writes } = await loseRegion(seed)
     longestMs = Math.max(longestMs, tookMs)
     if (failed !== null) process.exitCode = 1
     console.log(
-      `seed ${seed}: ${failed ?? `${Math.round(tookMs)} ms, ${guests} guests gave way, ${writes} writes`}`,
+      `seed ${seed}: ${failed ?? `${Math.round(tookMs)} ms, ${preempted} pods preempted, ${writes} writes`}`,
     )
   }
-  console.log(`the longest fail-over took ${Math.round(longestMs)} ms`)
+  console.log(`the longest failover took ${Math.round(longestMs)} ms`)
 }
 
 if (import.meta.main) await main(Number(process.argv[2] ?? 1_000), Number(process.argv[3] ?? 1))

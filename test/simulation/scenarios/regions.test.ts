@@ -1,4 +1,7 @@
-/** Regions with 100 ms between them: nothing happens while all run, and the pods of a lost one soon run in the others. */
+/**
+ * Tests regions that are 100 ms apart: the latency causes no false failures, and the pods of a lost region fail over
+ * quickly.
+ */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Scenario } from '../scenario.ts'
@@ -8,7 +11,7 @@ const REGIONS = ['asia', 'eu', 'us'] as const
 const ONE_WAY_MS = 100
 const ROUND_TRIP_MS = 2 * ONE_WAY_MS
 const PODS = 9
-/** Services answer from another region this soon after the loss. */
+/** The maximum time from the loss of a region until its pods run elsewhere. */
 const FAIL_OVER_MS = 10_000
 
 const regionOf = ({ position }: Machine): string => REGIONS[position % REGIONS.length] as string
@@ -27,7 +30,7 @@ const start = async (): Promise<Scenario> => {
 const running = (scenario: Scenario, machines: readonly Machine[]): number =>
   machines.reduce((sum, machine) => sum + scenario.running(machine).length, 0)
 
-test('a round trip of 200 ms between regions causes no suspicion and no election, and a write takes about one', async () => {
+test('a 200 ms round trip between regions causes no suspicion or election, and a write takes about one round trip', async () => {
   const scenario = await start()
   const leader = scenario.leader()
   const { term } = leader!.node!.consensus.status()
@@ -71,7 +74,7 @@ for (const isLeaders of [false, true])
     assert.is(running(scenario, machines), PODS, 'nothing runs twice after the region is back')
   })
 
-test('of two regions the one without a majority takes over by one command, and the other rejoins by itself', async () => {
+test('with two regions, the minority region takes over after a recovery, and the other rejoins automatically', async () => {
   const inTwo = ({ position }: Machine): string => (position % 2 === 0 ? 'eu' : 'us')
   const scenario = await Scenario.start(6, [], {
     labelsOf: machine => ({ region: inTwo(machine) }),
@@ -85,7 +88,7 @@ test('of two regions the one without a majority takes over by one command, and t
   const region = inEu > voters.length / 2 ? 'eu' : 'us'
   const lost = world.machines.filter(machine => inTwo(machine) === region)
   const rest = world.machines.filter(machine => inTwo(machine) !== region)
-  const former = new Set(lost.flatMap(({ host }) => host.containers().map(({ state }) => state.key.pod)))
+  const previous = new Set(lost.flatMap(({ host }) => host.containers().map(({ state }) => state.key.pod)))
   for (const machine of lost) world.cutPower(machine)
   await scenario.pass(20_000)
   assert.is(scenario.leader(), null, 'no majority is left')
@@ -96,7 +99,7 @@ test('of two regions the one without a majority takes over by one command, and t
   for (const { host } of lost)
     host.watchers.add({
       launching({ key }) {
-        if (former.has(key.pod)) restarted.push(key.podName)
+        if (previous.has(key.pod)) restarted.push(key.podName)
       },
     })
   for (const machine of lost) scenario.revive(machine)
@@ -105,7 +108,7 @@ test('of two regions the one without a majority takes over by one command, and t
   )
   await scenario.settled()
   assert.is(running(scenario, world.machines), 6, 'nothing runs twice')
-  assert.equal(restarted, [], 'no pod that has a successor starts again')
+  assert.equal(restarted, [], 'no replaced pod starts again')
 })
 
 test.run()

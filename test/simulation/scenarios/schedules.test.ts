@@ -1,4 +1,4 @@
-/** Schedules with real leaders: each time has one run, or is missed as its rule says. */
+/** Tests cron schedules across leader changes: each due time gets exactly one run, or is recorded as missed. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { loadCalendar } from '../../../node/schedules/calendar.ts'
@@ -10,7 +10,7 @@ const EVERY_PERIOD: Schedule = { interval: 'PT10S' }
 
 await loadCalendar([EVERY_PERIOD])
 
-/** Containers with this name end by themselves (behaviors.ts). */
+/** Containers of a workload with this name exit on their own (see behaviors.ts). */
 const NAME = 'cron'
 
 const spec = (schedule: Schedule): WorkloadSpec => ({
@@ -51,14 +51,14 @@ const runsOf = (scenario: Scenario): readonly Run[] =>
 
 const dueTimes = (runs: readonly Run[]): readonly number[] => runs.flatMap(({ dueAtMs }) => dueAtMs ?? [])
 
-test('each time has one run while the leaders die at the moment of a run', async () => {
+test('each due time gets exactly one run, even if the leader dies around that time', async () => {
   const scenario = await started(EVERY_PERIOD)
   await scenario.until('the first run has begun', () => runsOf(scenario).length > 0)
   for (let round = 0; round < 4; round++) {
     const leader = scenario.leader()
     assert.ok(leader, 'there is a leader')
     const count = runsOf(scenario).length
-    // Some die just before the time, and some just after the decision.
+    // Kill the leader alternately just before the due time and just after it has started the run.
     if (round % 2 === 0) await scenario.pass(PERIOD_MS - 200)
     else await scenario.until('the next run is decided', () => runsOf(scenario).length > count)
     scenario.world.kill(leader)
@@ -77,7 +77,7 @@ test('each time has one run while the leaders die at the moment of a run', async
   assert.equal(new Set(runs.slice(0, -1).map(({ state }) => state)), new Set(['succeeded']))
 })
 
-test('after a time without quorum the newest run begins, and the others are missed', async () => {
+test('after a loss of quorum, the latest due run starts and the earlier ones are recorded as missed', async () => {
   const scenario = await started(EVERY_PERIOD)
   await scenario.until('a run has succeeded', () => runsOf(scenario)[0]?.state === 'succeeded')
   const leader = scenario.leader()
@@ -97,7 +97,7 @@ test('after a time without quorum the newest run begins, and the others are miss
   assert.is(
     (begun.at(-1)! - begun[0]!) / PERIOD_MS,
     begun.length - 1 + missedCount,
-    'each time is accounted for',
+    'each due time is accounted for',
   )
 })
 

@@ -10,7 +10,7 @@ import { zoneOf } from '../writes.ts'
 const ACCEPTED_WITHIN_MS = 5_000
 /** The voters are final after this time without a change. A dead voter is replaced within six seconds. */
 const SETTLED_MS = 8_000
-/** Errors of a node without a quorum. */
+/** Errors that a node without a quorum returns. */
 const NO_QUORUM: ReadonlySet<string> = new Set(['E_NO_QUORUM', 'E_NO_LEADER', 'E_TIMEOUT'])
 
 export class VoterScenario {
@@ -30,7 +30,7 @@ export class VoterScenario {
     this.leaderTerms = leaderTerms
   }
 
-  /** `absent`: positions of machines that do not join. */
+  /** `absent` lists the positions of machines that do not join. */
   static async start(
     machineCount: number,
     seed: number,
@@ -53,7 +53,7 @@ export class VoterScenario {
     return voting
   }
 
-  /** By the last committed configuration. There may be no leader. */
+  /** The voters of the last committed configuration. Available even without a leader. */
   get voters(): readonly Machine[] {
     return (this.history.at(-1) ?? []).map(id => this.scenario.machine(id))
   }
@@ -62,7 +62,7 @@ export class VoterScenario {
     return this.scenario.world.machines.filter(machine => machine.program !== null)
   }
 
-  /** The running nodes are a majority of the voters. */
+  /** Whether a majority of the voters is running. */
   get hasMajority(): boolean {
     const { voters } = this
     return 2 * voters.filter(voter => voter.program !== null).length > voters.length
@@ -84,7 +84,9 @@ export class VoterScenario {
     return [...counts.values()].sort((left, right) => right - left).join()
   }
 
-  /** Sends a write to running nodes until it is accepted. Returns the virtual milliseconds, or null. */
+  /**
+   * Retries a write on running nodes until it is accepted. Returns the virtual milliseconds taken, or null on timeout.
+   */
   async write(): Promise<number | null> {
     const { world } = this.scenario
     const sinceMs = world.timeline.nowMs()
@@ -96,9 +98,9 @@ export class VoterScenario {
     return outcome?.ok === true && tookMs <= ACCEPTED_WITHIN_MS ? tookMs : null
   }
 
-  /** Whether each running node refuses a write for lack of a quorum. */
+  /** Whether every running node rejects a write for lack of a quorum. */
   async refuses(): Promise<boolean> {
-    const answers = await Promise.all(
+    const results = await Promise.all(
       this.alive
         .filter(machine => machine.node !== null)
         .map(machine => {
@@ -106,7 +108,7 @@ export class VoterScenario {
           return this.scenario.answer(write.catch((thrown: unknown) => thrown))
         }),
     )
-    return answers.every(answer => answer instanceof Failure && NO_QUORUM.has(answer.code))
+    return results.every(result => result instanceof Failure && NO_QUORUM.has(result.code))
   }
 
   #command(): Command {

@@ -1,4 +1,7 @@
-/** A kill -9 between any two messages of a client's request leaves all of its change, or none. The API is the real one, without its HTTP server. */
+/**
+ * Tests that API requests are atomic: a kill -9 between any two messages leaves all of a request's changes, or none.
+ * Uses the real API without its HTTP server.
+ */
 
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -25,13 +28,16 @@ import { Scenario } from '../scenario.ts'
 import type { Machine } from '../world/machine.ts'
 
 const MACHINES = 3
-/** Kills in each request. Their moments are spread over its messages. */
+/** The number of kills per request, spread evenly over its messages. */
 const KILLS = 3
-/** A handler also waits for pods and for the leader. */
-const ANSWER_MS = 20_000
+/** The request timeout is long, because handlers also wait for pods and for a leader. */
+const REQUEST_TIMEOUT_MS = 20_000
 const STEP_MS = 5
 
-/** The state as it would be if all members spoke that protocol. A cluster no longer admits members of protocol 3. */
+/**
+ * Returns the state as if all members spoke `protocol`. This is faked, because a cluster no longer admits members of
+ * protocol 3.
+ */
 const withProtocol = (state: State, protocol: number): State =>
   protocol === PROTOCOL
     ? state
@@ -42,7 +48,7 @@ const apiOf = (
   protocol: number,
 ): { readonly router: Router; readonly dispatch: Dispatch } => {
   const { consensus, vault } = machine.node!
-  // Long work pauses for the real event loop, which does not run here.
+  // Freeze the monotonic clock, so that long operations never yield to the real event loop, which does not run here.
   const clock: Clock = Object.create(machine.clock, { monotonicMs: { value: () => 0 } })
   const { transport } = machine.program!
   const node = { id: machine.id, name: machine.name, version: 'simulated', runtime: 'fake' } as const
@@ -91,7 +97,7 @@ const apiOf = (
   return { router, dispatch }
 }
 
-/** Follows one request: the messages of the cluster, and what the log has of it. */
+/** Tracks one request: counts the cluster's Raft messages, and collects the request's committed commands. */
 class Watch {
   requestId = ''
   messages = 0
@@ -108,7 +114,7 @@ class Watch {
     sent: () => this.onMessage(++this.messages),
     committed: ({ entry, request, outcome }) => {
       if (request === null || !request.requestId.startsWith(this.requestId)) return
-      // A repeated entry has the outcome of the first one, and changes nothing.
+      // A duplicate entry has the outcome of the first one, and changes nothing.
       if (!outcome?.ok || outcome.index !== entry.index) return
       if (request.command.type !== 'cluster/ShareKeys')
         this.changes.push(...expandGroup(request.command).map(({ type }) => type))
@@ -118,7 +124,10 @@ class Watch {
 
 const CALLER = { role: 'admin', name: 'local', via: null, from: null, namespace: null, grants: [] } as const
 
-/** Resolves with what sends it. Modules and the schema load in real time, and the world would not wait for them. */
+/**
+ * Returns a function that sends the request. Loads modules and the schema first, because virtual time would not wait
+ * for real I/O.
+ */
 const prepare = async (
   machine: Machine,
   requestId: string,
@@ -146,21 +155,21 @@ const prepare = async (
     },
     machine.clock,
   )
-  // A client has sent it to this very node.
+  // Treat the request as sent directly to this node.
   const request = { ...forwarded, isForwarded: false }
   const { router, dispatch } = apiOf(machine, protocol)
   await Promise.all([router.match(request), loadDefinitions()])
   return async () => (await dispatch(request)).status
 }
 
-/** Lets time pass in small steps, so that reading the body, which takes turns of the real event loop, takes little virtual time. */
+/** Advances virtual time in small steps, because reading the body takes iterations of the real event loop. */
 const until = async ({ world }: Scenario, isDone: () => boolean): Promise<void> => {
-  const endMs = world.timeline.nowMs() + ANSWER_MS
+  const endMs = world.timeline.nowMs() + REQUEST_TIMEOUT_MS
   while (world.timeline.nowMs() < endMs && !(await world.run(world.timeline.nowMs() + STEP_MS, isDone)))
     await new Promise(resolve => setImmediate(resolve))
 }
 
-/** Removes all that the requests have made. */
+/** Undoes everything that the requests have created or changed. */
 const clear = async (scenario: Scenario): Promise<void> => {
   const leader = scenario.leader()!
   const state = leader.node!.consensus.state()
@@ -177,51 +186,58 @@ const clear = async (scenario: Scenario): Promise<void> => {
     ...[...state.nodes.keys()].map(id => ({ type: 'node/Set', id, labels: { disk: null }, atMs }) as const),
   ]
   for (const command of commands) await scenario.answer(scenario.submit(leader, command))
-  await scenario.until('all pods have gone', () => state.pods.size === 0)
+  await scenario.until('all pods are removed', () => state.pods.size === 0)
 }
 
-/** The changes of each request that were left in part, when it was killed. `protocol`: of the members, as the API sees them. */
-const partsLeft = async (
+/**
+ * Returns the requests that a kill left partially applied. `protocol` is the members' protocol version as the API sees
+ * it.
+ */
+const findPartialRequests = async (
   cases: Readonly<Record<string, Case>>,
   protocol: number,
 ): Promise<readonly string[]> => {
   const watch = new Watch()
-  // Images are looked for on nodes with an engine only.
+  // The API looks up images only on nodes with a container engine.
   const facts = { runtime: 'docker' } as const
   const scenario = await Scenario.start(MACHINES, [], { checks: [watch.check], facts })
   const { world } = scenario
   let runCount = 0
 
-  /** `killAt`: the message after which the node that takes the request, or the leader, dies; null: none dies. */
+  /**
+   * `killAt` is the number of the message after which the receiving node or the leader dies. With null, no node dies.
+   */
   const run = async (name: string, { before, request }: Case, killAt: number | null) => {
     const id = `request-${++runCount}`
-    const taker = world.machines[runCount % MACHINES]!
+    const receiver = world.machines[runCount % MACHINES]!
     let status: number | null = null
-    const answered = (found: number) => {
+    const onResponse = (found: number) => {
       status = found
     }
     for (const [at, sent] of before.entries()) {
       status = null
-      void (await prepare(taker, `${id}-before-${at}`, sent, protocol))().then(answered)
+      void (await prepare(receiver, `${id}-before-${at}`, sent, protocol))().then(onResponse)
       await until(scenario, () => status !== null)
-      assert.ok(status !== null && status < 300, `${name}: ${sent[1]} answers ${status}`)
+      assert.ok(status !== null && status < 300, `${name}: ${sent[1]} returns ${status}`)
     }
     await scenario.pass(1_000)
-    const victim = runCount % 2 === 0 ? scenario.leader()! : taker
-    const send = await prepare(taker, `${id}-it`, request, protocol)
+    const victim = runCount % 2 === 0 ? scenario.leader()! : receiver
+    const send = await prepare(receiver, `${id}-it`, request, protocol)
     watch.begin(`${id}-it`, count => {
       if (count === killAt) world.timeline.plan(0, () => world.kill(victim))
     })
     status = null
-    void send().then(answered, () => undefined)
-    await until(scenario, () => status !== null || taker.program === null)
+    void send().then(onResponse, () => undefined)
+    await until(scenario, () => status !== null || receiver.program === null)
     const { messages } = watch
     watch.onMessage = () => undefined
     // The kill may be the next event.
     await scenario.pass(1)
     scenario.revive(victim)
-    await scenario.until('all run', () => world.machines.every(({ node }) => node?.isReady() === true))
-    await scenario.until('one leads', () => scenario.leader() !== null)
+    await scenario.until('all nodes are ready', () =>
+      world.machines.every(({ node }) => node?.isReady() === true),
+    )
+    await scenario.until('there is a leader', () => scenario.leader() !== null)
     await scenario.pass(2_000)
     const changes = [...watch.changes]
     await clear(scenario)
@@ -231,7 +247,7 @@ const partsLeft = async (
   const parts: string[] = []
   for (const [name, one] of Object.entries(cases)) {
     const whole = await run(name, one, null)
-    assert.ok(whole.status !== null && whole.status < 300, `${name} answers ${whole.status}`)
+    assert.ok(whole.status !== null && whole.status < 300, `${name} returns ${whole.status}`)
     assert.ok(whole.changes.length > 1, `${name} writes several times`)
     for (let kill = 0; kill < KILLS; kill++) {
       const { changes } = await run(name, one, 1 + Math.floor((kill * whole.messages) / KILLS))
@@ -242,13 +258,16 @@ const partsLeft = async (
   return parts
 }
 
-test('a kill -9 between any two messages of a request leaves all of its change, or none', async () => {
-  assert.equal(await partsLeft(CASES, PROTOCOL), [])
+test('a request is atomic, even with a kill -9 between any two of its messages', async () => {
+  assert.equal(await findPartialRequests(CASES, PROTOCOL), [])
 })
 
-test('while a member speaks protocol 3, the same kills leave parts', async () => {
+test('control: with a member on protocol 3, the same kills leave partial changes', async () => {
   const some = Object.fromEntries(Object.entries(CASES).slice(0, 3))
-  assert.ok((await partsLeft(some, 3)).length > 0, 'each write is an entry of its own')
+  assert.ok(
+    (await findPartialRequests(some, 3)).length > 0,
+    'protocol 3 commits each write as a separate entry',
+  )
 })
 
 test.run()

@@ -1,7 +1,7 @@
 /** The identity of the simulated cluster, the same in each world. */
 import type { Cluster } from '../../../scheduler/index.ts'
 
-/** An Ed25519 key as PKCS#8: this head and 32 bytes. */
+/** An Ed25519 key in PKCS#8 format: a fixed header and 32 key bytes. */
 const CLUSTER_KEY = Buffer.concat([
   Buffer.from('302e020100300506032b657004220420', 'hex'),
   Buffer.alloc(32, 'simulated'),

@@ -1,6 +1,6 @@
 /**
- * The virtual disk of a machine. Acknowledged writes survive a crash. Of the waiting ones a prefix may survive, each complete, as the
- * contract of the log store says. The disk can be slow or full.
+ * The virtual disk of a machine. Acknowledged writes survive a crash. Any prefix of the pending writes may also
+ * survive, each one atomically, as the log store's contract allows. The disk can be slow or full.
  */
 
 import type { Clock } from '../../../node/async/clock.ts'
@@ -80,11 +80,11 @@ export class SimulatedDisk {
     this.#isFull = isFull
   }
 
-  /** The process or the power fails. A prefix of the unacknowledged writes may survive. */
+  /** Simulates a process crash or power cut. A prefix of the unacknowledged writes may survive. */
   crash(): void {
     this.#life++
     for (const { write } of this.#waiting) {
-      // After a failed write the disk takes no other, or the log would have a gap.
+      // After a failed write, no later write may succeed, or the log would have a gap.
       if (this.#isBroken || !this.#dice.chance(0.5)) break
       this.#content = applyWrite(this.#content ?? EMPTY, write)
     }
@@ -93,17 +93,17 @@ export class SimulatedDisk {
     this.#isBroken = false
   }
 
-  /** The log that would survive a power cut now. For checkers. */
+  /** Returns the log that would survive a power cut now. For checkers. */
   durable(): SavedState | null {
     return this.#content
   }
 
-  /** No write is waiting. For checkers. */
+  /** Whether no write is pending. For checkers. */
   isIdle(): boolean {
     return this.#waiting.length === 0
   }
 
-  /** Of the newest snapshot file. For checkers. */
+  /** Returns the index of the newest snapshot file. For checkers. */
   snapshotIndex(): number {
     return this.#snapshots[0]?.meta.index ?? 0
   }
@@ -150,7 +150,7 @@ export class SimulatedDisk {
         await this.#delay(1)
         if (life !== this.#life) return never()
         const found = this.#snapshots.find(
-          kept => kept.meta.index === meta.index && kept.meta.term === meta.term,
+          stored => stored.meta.index === meta.index && stored.meta.term === meta.term,
         )
         return found === undefined ? null : this.#readerOf(found.data)
       },
@@ -158,7 +158,7 @@ export class SimulatedDisk {
         await this.#delay(2 + this.#dice.between(0, 6))
         if (life !== this.#life) return never()
         if (this.#isFull) throw diskIsFull()
-        const others = this.#snapshots.filter(kept => byAge(kept.meta, snapshot.meta) !== 0)
+        const others = this.#snapshots.filter(stored => byAge(stored.meta, snapshot.meta) !== 0)
         this.#snapshots = [...others, { meta: snapshot.meta, data: snapshot.data.slice() }]
           .sort((left, right) => byAge(left.meta, right.meta))
           .slice(0, SNAPSHOTS_KEPT)
@@ -177,7 +177,7 @@ export class SimulatedDisk {
     }
   }
 
-  /** One fsync covers all writes that wait when it starts. */
+  /** Group commit: one fsync covers all writes that are pending when it starts. */
   #sync(): void {
     if (this.#isSyncing) return
     this.#isSyncing = true
@@ -205,12 +205,12 @@ export class SimulatedDisk {
   }
 }
 
-/** A process that has ended gets no answer. */
+/** Calls from a process that has exited never complete. */
 const never = (): Promise<never> => new Promise(() => undefined)
 
 const diskIsFull = (): Failure =>
   new Failure('E_DISK_FULL', {
     message: 'the disk is full',
     why: 'the simulation filled it',
-    try: 'make room',
+    try: 'free disk space',
   })

@@ -1,16 +1,16 @@
-/** What some runs have and others lack. Such runs take longer. */
+/** Optional features that only some runs exercise, because they make a run slower. */
 import type { Prng } from '../../harness/prng.ts'
 
 export type Features = {
-  /** Clients move volumes to other nodes. They neither remove any, nor put one elsewhere without its files. */
+  /** Clients move volumes to other nodes. They never remove a volume, or reassign one without its data. */
   readonly hasVolumeMoves: boolean
   /** Pods use a secret that changes. */
   readonly hasSecrets: boolean
-  /** The log names the digests of images, and the disk of each machine holds so many. Null: they take no room. */
+  /** How many images fit on each disk. If set, the log also pins image digests. Null if images use no disk space. */
   readonly imagesMax: number | null
-  /** Workloads have services, and some sleep when nobody uses them. */
+  /** Workloads have services, and some scale to zero when idle. */
   readonly hasServices: boolean
-  /** Many containers are refused at their start, so some updates fail. */
+  /** Many containers fail to start, so some updates fail. */
   readonly hasBadStarts: boolean
 }
 
@@ -22,14 +22,14 @@ export const NO_FEATURES: Features = {
   hasBadStarts: false,
 }
 
-/** The share of seeds that have any. */
+/** The share of seeds that draw volume moves, secrets and small disks. */
 const FEATURES_RATE = 0.25
-/** There, the share of each. */
+/** The probability of each of those features within such a seed. */
 const FEATURE_RATE = 0.6
 export const IMAGES_MAX = 4
-/** The share of the other seeds. */
+/** The share of the remaining seeds that have services. */
 const SERVICES_RATE = 0.1
-/** The share of all seeds. */
+/** The share of all seeds that have `hasBadStarts`. */
 const BAD_STARTS_RATE = 0.2
 
 export const drawFeatures = (dice: Prng): Features => {

@@ -1,18 +1,18 @@
-/** What a seed tests: whole clusters, or only their leader elections. */
+/** Draws what a seed tests: the whole cluster, or only leader elections. */
 import type { Prng } from '../../harness/prng.ts'
 
 /** The share of seeds that only test leader elections. */
 const ELECTION_RATE = 0.35
-/** The share of such seeds with three voters, while the learners relay the log. */
+/** The share of seeds that test elections with three voters and with learners that relay the log. */
 const RELAY_ELECTION_RATE = 0.05
 
-/** `dice`: of the seed, before all else is drawn. */
+/** Call this with the seed's root generator, before any other draw. */
 export const drawKind = (dice: Prng) => {
   const relays = drawRelays(dice.fork('relays'))
   return { relays, isElectionTest: dice.chance(ELECTION_RATE) || relays.isElectionTest }
 }
 
-/** With a random stream of its own, so that seeds without learners do not change. */
+/** Uses a separate random stream, so that seeds without learners do not change. */
 const drawRelays = (dice: Prng) => {
   const isElectionTest = dice.chance(RELAY_ELECTION_RATE)
   return {

@@ -1,4 +1,4 @@
-/** A virtual machine with its clocks, disk, containers and node program. */
+/** A virtual machine with its clocks, disk, containers and Tutti daemon. */
 import { assembleNode } from '../../../node/assemble.ts'
 import type { Clock } from '../../../node/async/clock.ts'
 import type { ConsensusOptions } from '../../../node/consensus/create.ts'
@@ -23,7 +23,7 @@ import { createVirtualGuard, type VirtualGuard } from './pod-guard.ts'
 import { virtualProber } from './prober.ts'
 import { serveVolumes, type VolumeDisk } from './volumes.ts'
 
-/** One run of the node program. `node` is null until it has read its disk. */
+/** One run of the daemon. `life` counts the runs, and `node` is null until the daemon has read its disk. */
 export type Program = {
   readonly life: number
   node: AssembledNode | null
@@ -41,7 +41,7 @@ export type MachineParts = {
   readonly behaviorOf: BehaviorOf
   readonly consensusOptions: ConsensusOptions
   readonly watcher: MachineWatcher
-  /** Null: the machines do not discover each other. */
+  /** Null disables multicast discovery. */
   readonly multicast: SimulatedMulticast | null
   readonly features: Features
 }
@@ -50,15 +50,15 @@ export type MachineParts = {
 export type MachineWatcher = {
   logOf(machine: Machine, life: number): Log
   sent(machine: Machine, to: string, channel: Channel, message: unknown): void
-  /** Its program runs. */
+  /** Called when the daemon has finished starting. */
   assembled(machine: Machine, program: Program): void
-  /** Its program ended by itself. `reason` is what was thrown, or a text. */
+  /** Called when the daemon exits on its own. `reason` is the thrown value or a message. */
   failed(machine: Machine, reason: unknown): void
-  /** The disk starts to write. */
+  /** Called when the disk starts to write. */
   writing(machine: Machine, writes: readonly LogWrite[]): void
 }
 
-const placeOf = (address: string): Pick<NodeRegistration, 'address' | 'peerAddress'> => ({
+const addressesOf = (address: string): Pick<NodeRegistration, 'address' | 'peerAddress'> => ({
   address,
   peerAddress: `${address}:7701`,
 })
@@ -72,16 +72,18 @@ export class Machine {
   facts: NodeRegistration
   readonly clock: ProgramClock
   readonly disk: SimulatedDisk
-  /** The usual slowness of its disk. */
+  /** The disk's latency multiplier when it has no fault. */
   readonly diskFactor: number
   readonly host: FakeHost
   readonly #guard: VirtualGuard
   program: Program | null = null
   hasPower = true
   isPaused = false
-  /** It has joined the cluster and may be started. */
+  /** Whether the machine has joined the cluster and may be started. */
   isMember = false
-  /** On the first machine: the log has the cluster. */
+  /**
+   * Whether the cluster's creation is in the log. Until then, the first machine bootstraps the cluster at each start.
+   */
   isClusterInLog = false
   readonly #parts: MachineParts
   readonly #machineClock: Clock
@@ -114,7 +116,7 @@ export class Machine {
     this.facts = {
       id: this.id,
       name: this.name,
-      ...placeOf(`10.0.0.${position + 1}`),
+      ...addressesOf(`10.0.0.${position + 1}`),
       apiAddress: null,
       labels: { zone: zoneOf(position) },
       capacity,
@@ -125,19 +127,19 @@ export class Machine {
     }
   }
 
-  /** The running node; null: the program is down or still starting. */
+  /** The running node, or null while the daemon is down or starting. */
   get node(): AssembledNode | null {
     return this.program?.node ?? null
   }
 
-  /** Sets the addresses of a join reply. */
+  /** Stores the peer addresses that a join response would contain. */
   learnPeers(peers: ReadonlyMap<string, readonly string[]>): void {
     this.#knownPeers = peers
   }
 
-  /** Changes its address from the next start on. */
+  /** Changes the machine's address, effective from the next start. */
   moveTo(address: string): void {
-    this.facts = { ...this.facts, ...placeOf(address) }
+    this.facts = { ...this.facts, ...addressesOf(address) }
   }
 
   start(): void {
@@ -149,12 +151,12 @@ export class Machine {
     this.#tap(transport)
     const runtime = createFakeRuntime(this.host, { cluster: cluster.id, node: this.id })
     let discovery: Discovery | null = null
-    let endMoves = (): void => undefined
-    let endCleaning = (): void => undefined
+    let stopMoves = (): void => undefined
+    let stopImageGc = (): void => undefined
     const kill = () => {
       discovery?.stop()
-      endMoves()
-      endCleaning()
+      stopMoves()
+      stopImageGc()
       transport.kill()
       void runtime.close()
     }
@@ -163,7 +165,7 @@ export class Machine {
     const origin: Origin =
       this.position === 0 && !this.isClusterInLog ? { type: 'create', cluster } : { type: 'member' }
     const ownDice = dice.fork(`life ${life}`)
-    // Like `main.ts`, it binds the port before it reads the disk.
+    // Like the real daemon, bind the port before reading the disk.
     const isBound = transport.start()
     const assembled = assembleNode({
       id: this.id,
@@ -192,11 +194,11 @@ export class Machine {
         if (this.program !== program) return
         program.node = node
         discovery = this.#announce(node, transport, log)
-        endCleaning = this.#cleanImages(node, log)
+        stopImageGc = this.#startImageGc(node, log)
         if (this.#parts.features.hasVolumeMoves) {
           const { clock, id: self } = this
           const { consensus } = node
-          endMoves = serveVolumes({ self, runtime, consensus, transport, clock, log }, this.#volumeDisk)
+          stopMoves = serveVolumes({ self, runtime, consensus, transport, clock, log }, this.#volumeDisk)
         }
         watcher.assembled(this, program)
       },
@@ -206,7 +208,7 @@ export class Machine {
     )
   }
 
-  /** Like `main.ts`. */
+  /** Starts multicast discovery, like the real daemon. */
   #announce(node: AssembledNode, transport: Transport, log: Log): Discovery | null {
     const { multicast, cluster } = this.#parts
     if (multicast === null) return null
@@ -223,24 +225,24 @@ export class Machine {
     })
   }
 
-  #cleanImages({ consensus }: AssembledNode, log: Log): () => void {
+  #startImageGc({ consensus }: AssembledNode, log: Log): () => void {
     const { images } = this.host
     if (images === null) return () => undefined
     const measure = async () => images.room()
     const state = () => consensus.state()
     const self = this.id as NodeId
-    const room = createImageGc({ self, images, directory: '', state, clock: this.clock, log, measure })
-    images.freeSpace = room.freeSpace
-    return room.stop
+    const imageGc = createImageGc({ self, images, directory: '', state, clock: this.clock, log, measure })
+    images.freeSpace = imageGc.freeSpace
+    return imageGc.stop
   }
 
-  /** kill -9 of the program. Its containers run on. */
+  /** Kills the daemon with SIGKILL. Its containers keep running. */
   kill(): void {
     this.#end()
     this.disk.crash()
   }
 
-  /** Ends the program and the containers. */
+  /** Kills the daemon and the containers. */
   cutPower(): void {
     this.hasPower = false
     this.#end()

@@ -13,7 +13,7 @@ export class SimulatedMulticast {
     this.#network = network
   }
 
-  /** The interface of one machine. `host` is called for each message. */
+  /** Returns the multicast interface of one machine. `host` returns the machine's current address. */
   of(machine: string, host: () => string): MulticastNetwork {
     return {
       hosts: () => [host()],

@@ -11,8 +11,8 @@ export type NetworkTrouble = {
   readonly delayMsMax: number
 }
 
-/** Traffic that a paused node program does not answer. The kernel of its machine accepts everything else. */
-const NEEDS_PROGRAM: ReadonlySet<TrafficKind> = new Set<TrafficKind>(['dial', 'ping', 'gossip'])
+/** Traffic that a paused daemon cannot respond to. The machine's kernel accepts everything else. */
+const NEEDS_DAEMON: ReadonlySet<TrafficKind> = new Set<TrafficKind>(['dial', 'ping', 'gossip'])
 
 export class SimulatedNetwork implements MemoryFaults {
   readonly #dice: Prng
@@ -21,8 +21,8 @@ export class SimulatedNetwork implements MemoryFaults {
   readonly #frozen = new Set<string>()
   readonly #partitions = new Set<Partition>()
   readonly #severed = new Set<{ readonly one: string; readonly others: ReadonlySet<string> }>()
-  readonly #troubles = new Set<NetworkTrouble>()
-  /** Milliseconds that each message takes longer from one machine to another, as between regions. */
+  readonly #impairments = new Set<NetworkTrouble>()
+  /** Returns the extra one-way latency between two machines, for example between regions. */
   delayMsOf: (from: string, to: string) => number = () => 0
 
   constructor(dice: Prng, trace: Trace) {
@@ -46,7 +46,7 @@ export class SimulatedNetwork implements MemoryFaults {
     else this.#frozen.delete(machine)
   }
 
-  /** The returned function ends the partition. */
+  /** Starts a partition. The returned function heals it. */
   part(partition: Partition): () => void {
     this.#partitions.add(partition)
     return () => this.#partitions.delete(partition)
@@ -59,21 +59,21 @@ export class SimulatedNetwork implements MemoryFaults {
     return () => this.#severed.delete(cut)
   }
 
-  /** The returned function ends it. */
-  addTrouble(trouble: NetworkTrouble): () => void {
-    this.#troubles.add(trouble)
-    return () => this.#troubles.delete(trouble)
+  /** Adds message loss, duplication and delay. The returned function removes them. */
+  addTrouble(impairment: NetworkTrouble): () => void {
+    this.#impairments.add(impairment)
+    return () => this.#impairments.delete(impairment)
   }
 
   clear(): void {
     this.#partitions.clear()
     this.#severed.clear()
-    this.#troubles.clear()
+    this.#impairments.clear()
   }
 
   #isCut(from: string, to: string, kind: TrafficKind): boolean {
     if (this.#off.has(from) || this.#off.has(to)) return true
-    if (NEEDS_PROGRAM.has(kind) && (this.#frozen.has(from) || this.#frozen.has(to))) return true
+    if (NEEDS_DAEMON.has(kind) && (this.#frozen.has(from) || this.#frozen.has(to))) return true
     for (const { one, others } of this.#severed)
       if ((from === one && others.has(to)) || (to === one && others.has(from))) return true
     for (const { group, isOneWay } of this.#partitions) {
@@ -85,10 +85,10 @@ export class SimulatedNetwork implements MemoryFaults {
   }
 
   #draw(distanceMs: number): readonly number[] {
-    const usualMs = distanceMs + 0.2 + this.#dice.random()
-    let delayMs = usualMs
+    const baseMs = distanceMs + 0.2 + this.#dice.random()
+    let delayMs = baseMs
     let isDoubled = false
-    for (const { dropRate, duplicateRate, delayMsMax } of this.#troubles) {
+    for (const { dropRate, duplicateRate, delayMsMax } of this.#impairments) {
       if (this.#dice.chance(dropRate)) return []
       delayMs += this.#dice.random() * delayMsMax
       isDoubled ||= this.#dice.chance(duplicateRate)

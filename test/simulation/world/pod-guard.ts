@@ -1,4 +1,7 @@
-/** The guard of a virtual machine's pods. It outlives the node program, as the real one does, and uses its rules. */
+/**
+ * The simulated pod guard, a watchdog that stops pods whose lease has expired. Like the real one, it outlives the
+ * daemon and uses `LeaseWatch`.
+ */
 
 import type { FakeHost } from '../../../node/runtime/fake/host.ts'
 import { LeaseWatch } from '../../../node/runtime/guard/lease-watch.ts'
@@ -8,11 +11,11 @@ import type { Timeline } from '../timeline.ts'
 const CHECK_MS = 250
 
 export type VirtualGuard = PodGuard & {
-  /** The machine has lost power. */
+  /** Simulates a power cut. */
   crash(): void
 }
 
-/** `nowMs`: the clock of the machine, which may run a little fast or slow. */
+/** `nowMs` is the machine's clock, which may run slightly fast or slow. */
 export const createVirtualGuard = (timeline: Timeline, host: FakeHost, nowMs: () => number): VirtualGuard => {
   const watch = new LeaseWatch(async ({ pod }) =>
     host

@@ -29,7 +29,7 @@ const throughout = ({ fromMs, toMs }: Window) => ({ atMs: fromMs, forMs: toMs - 
 const drawHunts = (dice: Prng, window: Window): readonly Fault[] =>
   drawElectionFaults(dice, window).filter(({ type }) => type !== 'regroup')
 
-/** `count` faults of one kind at random times. */
+/** Draws `count` faults of one kind at random times. */
 const drawRepeated = (dice: Prng, window: Window, count: number, draw: (atMs: number) => Fault): Fault[] =>
   Array.from({ length: count }, () => draw(dice.between(window.fromMs, window.toMs - 1_000)))
 
@@ -75,7 +75,7 @@ export const PROFILES = {
     world: { ...PLAIN, machineCount: 3, votersMax: 5 },
     drawFaults: drawHunts,
   },
-  /** The same, with many writes in flight when a log is truncated. */
+  /** Like `elections`, with many writes in flight when a log is truncated. */
   'slow-disks': {
     isElectionTest: true,
     world: { ...PLAIN, machineCount: 3, votersMax: 5, diskFactor: 20 },
@@ -90,13 +90,13 @@ export const PROFILES = {
       })),
     ],
   },
-  /** The same, while two learners get the log through relays. */
+  /** Like `elections`, while two learners get the log through relays. */
   relays: {
     isElectionTest: true,
     world: { ...PLAIN, machineCount: 5, votersMax: 3, directLearnersMax: 0 },
     drawFaults: drawHunts,
   },
-  /** The same, while the set of voters changes all the time. */
+  /** Like `elections`, while the voter set changes constantly. */
   reconfiguration: reconfiguring(5),
   /** With three machines, a deposed leader soon leads again. */
   'small-reconfiguration': reconfiguring(3),
@@ -116,7 +116,7 @@ export const PROFILES = {
       },
     ],
   },
-  /** Machines are cut off long enough to be declared dead, and return. */
+  /** Machines are partitioned long enough to be declared dead, and then return. */
   partitions: repeating(4, (dice, atMs) => ({
     type: 'partition',
     atMs,
@@ -153,7 +153,7 @@ export const PROFILES = {
   'init-containers': pods({}, { hasRoles: true }),
   storage: pods({}, { hasStorage: true }),
   'volume-moves': pods({ hasVolumeMoves: true }),
-  /** With few writes, because each update of a workload gives its pods the current config. */
+  /** Uses few writes, because any workload update gives its pods the current config and would mask the bug. */
   configs: { ...pods({}, { hasConfigs: true }), paceMs: 500, drawFaults: () => [] },
   secrets: pods({ hasSecrets: true }),
   services: pods({ hasServices: true }),

@@ -1,4 +1,7 @@
-/** Moves the volumes of a machine by the code of `node/volumes/`, with a file that outlives the program. */
+/**
+ * Runs the real volume migration code of `node/volumes/` on a virtual machine, with a state file that survives daemon
+ * restarts.
+ */
 import type { Clock } from '../../../node/async/clock.ts'
 import type { Consensus } from '../../../node/consensus/consensus.ts'
 import type { Log } from '../../../node/diagnostics/log.ts'
@@ -24,7 +27,7 @@ export type VolumeParts = {
   readonly log: Log
 }
 
-/** The returned function ends it. */
+/** Starts serving and moving volumes. The returned function stops the mover. */
 export const serveVolumes = (
   { runtime: { volumes: store }, transport, ...parts }: VolumeParts,
   disk: VolumeDisk,
@@ -35,7 +38,7 @@ export const serveVolumes = (
     await new Promise<void>(done => void clock.after(WRITE_MS, done))
     disk.copies = text
   })
-  const answer = createVolumeHandler({
+  const respond = createVolumeHandler({
     ...parts,
     store,
     copies,
@@ -44,8 +47,8 @@ export const serveVolumes = (
   })
   transport.onCall('api', async function* ({ from, request, signal }) {
     yield { type: 'open' }
-    const asked = parseCall(request)
-    if (asked.type === 'volume') yield* answer(asked, from, signal)
+    const call = parseCall(request)
+    if (call.type === 'volume') yield* respond(call, from, signal)
   })
   return startVolumeMover({ ...parts, store, copies, peers: createPeerApi(transport, clock) })
 }

@@ -24,7 +24,7 @@ import { SimulatedNetwork } from './network.ts'
 export type WorldOptions = {
   readonly dice: Prng
   readonly machineCount: number
-  /** The usual slowness of the disks. */
+  /** The latency multiplier of disks without a fault. */
   readonly diskFactor: number
   /** Entries between two snapshots. A small number makes nodes compact their logs and send snapshots. */
   readonly snapshotEntries: number
@@ -34,17 +34,17 @@ export type WorldOptions = {
   /** The machines find each other by multicast. */
   readonly hasDiscovery?: boolean
   readonly features?: Features
-  /** Absent: the seed draws it. */
+  /** If absent, the seed draws the mix. */
   readonly writeMix?: WriteMix
   /** Bytes of entries in one message. A small number makes followers catch up in many steps. */
   readonly appendBytesMax: number
   /** Learners that get the log from the leader. A small number makes small clusters use relays. */
   readonly directLearnersMax: number
   readonly relayFanOut: number
-  /** All other nodes are learners. */
+  /** The maximum number of voters. All other nodes are learners. */
   readonly votersMax: number
   readonly checks: readonly Check[]
-  /** Only failures of this checker count; null: those of all. */
+  /** If set, only failures of this checker count. */
   readonly only: string | null
   readonly print: ((line: string) => void) | null
   readonly isVerbose: boolean
@@ -53,7 +53,7 @@ export type WorldOptions = {
 export type Failed = { readonly checker: string; readonly what: string; readonly atMs: number }
 
 const TOKEN = { id: 'token-1', secretHash: 'secret-1' }
-/** The only error that a simulated fault causes. All others are bugs of the program. */
+/** The only error that a simulated fault causes. Any other logged error is a bug. */
 const DISK_IS_FULL: ErrorCode = 'E_DISK_FULL'
 const START_RETRY_MS = 500
 const DRIFT_MAX = 0.03
@@ -69,17 +69,17 @@ export class World {
   readonly registers: Registers
   readonly features: Features
   failed: Failed | null = null
-  /** Containers may fail. */
+  /** Whether containers may fail. */
   hasFaults = false
-  /** All faults are over, and the cluster has converged. */
+  /** True once all faults are over and the cluster has converged. */
   isCalm = false
   /** Called at the moments that `strike` faults wait for. */
   onMoment: (moment: Moment, machine: Machine) => void = () => undefined
   readonly #checkers: readonly Checker[]
   readonly #only: string | null
-  /** Programs that are stopping. */
-  readonly #ending = new Map<Machine, { readonly isRestarted: boolean }>()
-  /** The last index that each running program has applied. */
+  /** Machines whose daemon is shutting down. */
+  readonly #stopping = new Map<Machine, { readonly isRestarted: boolean }>()
+  /** The last index that each running daemon has applied. */
   readonly #seenIndex = new Map<Machine, number>()
   /** The last term in which each machine has sent entries as the leader. */
   readonly #leaderTerms = new Map<Machine, number>()
@@ -157,11 +157,11 @@ export class World {
     this.trace.event('CHECK', `${checker}: ${what}`)
   }
 
-  notify(tell: (checker: Checker) => void): void {
-    for (const checker of this.#checkers) tell(checker)
+  notify(visit: (checker: Checker) => void): void {
+    for (const checker of this.#checkers) visit(checker)
   }
 
-  /** Runs the world; false: the time ran out before `isDone` held. A failed check or an exception ends it. */
+  /** Runs until `isDone`, a failed check or an exception. Returns false on timeout. */
   async run(untilMs: number, isDone: () => boolean = () => false): Promise<boolean> {
     const onRejected = (thrown: unknown) => this.fail('crashes', `uncaught: ${describe(thrown)}`)
     process.on('unhandledRejection', onRejected)
@@ -175,7 +175,7 @@ export class World {
     }
   }
 
-  /** The leader; of several, the one with the highest term. */
+  /** Returns the leader. If several nodes claim to lead, returns the one with the highest term. */
   leader(): Machine | null {
     let leader: Machine | null = null
     let term = -1
@@ -189,8 +189,8 @@ export class World {
   }
 
   start(machine: Machine): void {
-    // A program that is still stopping is started again afterwards.
-    if (this.#ending.has(machine)) this.#ending.set(machine, { isRestarted: true })
+    // A daemon that is still shutting down is restarted afterwards.
+    if (this.#stopping.has(machine)) this.#stopping.set(machine, { isRestarted: true })
     if (machine.program !== null || !machine.hasPower) return
     this.trace.event(machine.name, 'starts')
     this.notify(checker => checker.restarted?.(machine))
@@ -211,17 +211,17 @@ export class World {
     machine.cutPower()
   }
 
-  /** SIGTERM: the program ends by itself. */
+  /** Sends SIGTERM: the daemon shuts down gracefully. */
   stop(machine: Machine): void {
     const { program } = machine
     if (program?.node == null) return this.kill(machine)
     this.trace.event(machine.name, 'gets SIGTERM')
-    this.#ending.set(machine, { isRestarted: false })
+    this.#stopping.set(machine, { isRestarted: false })
     program.node.stop().then(
       () => {
         if (machine.program !== program) return
         this.trace.event(machine.name, 'has stopped')
-        const isRestarted = this.#ending.get(machine)?.isRestarted === true
+        const isRestarted = this.#stopping.get(machine)?.isRestarted === true
         this.#forget(machine)
         machine.kill()
         if (isRestarted) this.start(machine)
@@ -247,7 +247,7 @@ export class World {
       this.timeline.plan(joinAtMs[machine.position] ?? 0, () => void this.join(machine))
   }
 
-  /** Lets a machine join, with retries, and starts it. */
+  /** Joins a machine to the cluster, with retries, and starts it. */
   async join(machine: Machine): Promise<void> {
     const { id: tokenId, secretHash } = TOKEN
     await this.#writeUntilAccepted(`join ${machine.id}`, () => ({
@@ -273,7 +273,7 @@ export class World {
   }
 
   #forget(machine: Machine): void {
-    this.#ending.delete(machine)
+    this.#stopping.delete(machine)
     this.network.setFrozen(machine.id, false)
     this.#seenIndex.delete(machine)
     if (this.#leader === machine) this.#leader = null
@@ -291,7 +291,7 @@ export class World {
       },
       assembled: (machine, program) => this.#assembled(machine, program),
       failed: (machine, reason) => {
-        // With a full disk a program ends at its start. A supervisor starts it again.
+        // With a full disk, a daemon exits at startup. A supervisor restarts it.
         if (!(reason instanceof Failure && reason.code === DISK_IS_FULL))
           this.fail('crashes', `${machine.id} ended: ${String(reason)}`)
         this.kill(machine)

@@ -1,13 +1,13 @@
-/** The secret of a run: pods get it as a variable, and it changes now and then. */
+/** Draws the writes for a run's secret. Pods get the secret as an environment variable, and it changes occasionally. */
 import type { Vault } from '../../../node/secrets/vault.ts'
 import type { Command, WorkloadSpec } from '../../../scheduler/index.ts'
 import type { Prng } from '../../harness/prng.ts'
 
 export const SECRET = { name: 'login', key: 'password', variable: 'PASSWORD' } as const
-/** A part of all values. */
+/** A marker in every value, so that the checker can search for leaks. */
 export const SECRET_MARK = 'open-sesame'
 
-/** Of all writes. */
+/** The share of writes that change the secret. */
 const CHANGE_RATE = 0.08
 
 export class SecretWrites {
@@ -15,7 +15,7 @@ export class SecretWrites {
   readonly #isUsed: boolean
   #valueCount = 0
 
-  /** `isUsed`: the run has a secret. */
+  /** `isUsed` says whether the run has a secret. */
   constructor(dice: Prng, isUsed: boolean) {
     this.#dice = dice
     this.#isUsed = isUsed
@@ -25,7 +25,10 @@ export class SecretWrites {
     return this.#isUsed && this.#dice.chance(CHANGE_RATE)
   }
 
-  /** Throws like the vault, which encrypts the value. Its number is no secret, so that checkers can tell the values apart. */
+  /**
+   * Encrypts a new value, and throws if the vault does. A plaintext label numbers the value, so that checkers can
+   * identify it.
+   */
   async change(vault: Vault, atMs: number): Promise<Command> {
     const number = ++this.#valueCount
     const data = await vault.seal(SECRET.name, { [SECRET.key]: Buffer.from(`${SECRET_MARK}-${number}`) })
@@ -33,7 +36,7 @@ export class SecretWrites {
     return { type: 'object/Put', atMs, spec, checkIndex: null } as Command
   }
 
-  /** Pods of workloads get the value, if there is one when they start. */
+  /** Adds the secret to an applied workload, as an optional environment variable. */
   used(command: Command): Command {
     if (!this.#isUsed || command.type !== 'workload/Apply') return command
     return { ...command, spec: withSecret(command.spec) }

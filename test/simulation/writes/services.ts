@@ -1,4 +1,4 @@
-/** The services of a run: workloads with ports, some of which sleep, and clients that use them. */
+/** Draws the writes for services: workloads with ports, some of which scale to zero, and the uses that wake them. */
 import {
   type Command,
   NETWORK_DEFAULT,
@@ -8,13 +8,13 @@ import {
 } from '../../../scheduler/index.ts'
 import type { Prng } from '../../harness/prng.ts'
 
-/** Of all writes. */
+/** The shares of writes that use a workload, and that put a service object. */
 const USE_RATE = 0.15
 const OBJECT_RATE = 0.06
 const SLEEP_AFTER_MS_MIN = 1_000
 const SLEEP_AFTER_MS_MAX = 4_000
 
-/** Few numbers, so that services want the same ones. */
+/** Draws from few port numbers, so that services compete for them. */
 const drawPorts = (dice: Prng): readonly ServicePort[] =>
   ['a', 'b'].slice(0, dice.between(1, 2)).map((name, at) => ({
     name,
@@ -24,9 +24,9 @@ const drawPorts = (dice: Prng): readonly ServicePort[] =>
     ...(dice.chance(0.6) ? { nodePort: dice.chance(0.5) ? null : 30_000 + dice.between(0, 3) } : {}),
   }))
 
-/** Null: another write is due. `state`: of any node. */
+/** Returns null if the caller should send another kind of write. `state` may come from any node. */
 export const drawServiceWrite = (dice: Prng, state: State, atMs: number): Command | null => {
-  // A cluster gets its ranges late, as after an upgrade.
+  // The cluster gets its CIDR ranges late, as it would after an upgrade.
   if (!state.cluster?.network && dice.chance(0.1))
     return { type: 'cluster/SetNetwork', atMs, network: NETWORK_DEFAULT }
   const sleepers = [...state.workloads.values()].filter(({ spec }) => spec.sleepAfterMs !== undefined)

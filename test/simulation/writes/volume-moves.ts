@@ -1,4 +1,4 @@
-/** Draws moves of volumes as the API writes them, also back to where they came from. */
+/** Draws volume moves as the API would write them, including moves back to the original node. */
 
 import { planMove } from '../../../node/api/operations/volumes/move.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
@@ -6,10 +6,10 @@ import type { Command, State } from '../../../scheduler/index.ts'
 import { allObjects } from '../../../scheduler/state/object-table.ts'
 import type { Prng } from '../../harness/prng.ts'
 
-/** Of all writes. */
+/** The share of writes that move a volume. */
 const MOVE_RATE = 0.1
 
-/** Null: not now. */
+/** Returns null if no move is drawn this time. */
 export const drawMove = (dice: Prng, state: State, atMs: number): Command | null => {
   if (!dice.chance(MOVE_RATE)) return null
   const volumes = [...allObjects(state).values()].filter(({ spec }) => spec.type === 'volume')

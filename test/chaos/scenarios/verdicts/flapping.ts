@@ -1,4 +1,7 @@
-/** A node that comes and goes: each return puts it on a longer probation, new work passes it by, and comes to it afterwards. */
+/**
+ * A flapping node. Each return doubles its probation, during which the scheduler avoids it. Afterwards it gets pods
+ * again.
+ */
 import * as assert from 'uvu/assert'
 import { until } from '../../../harness/run-command.ts'
 import { LabCluster } from '../../cluster.ts'
@@ -7,11 +10,11 @@ import { timed } from '../effort.ts'
 import { countOn, heldToBe, nodeOf, openLab, runWeb, scaleWeb, text } from './work.ts'
 
 const COUNT = 3
-/** PROBATION_MS of the scheduler: after the second loss, doubled with each further one. */
+/** The scheduler's probation after the second loss. It doubles with each further loss. */
 const PROBATION_MS = 30_000
 
 export type FlappingOptions = {
-  /** At least two: the first loss is a restart. */
+  /** How often the node is lost. At least two, because the first loss counts as an ordinary restart. */
   readonly times: number
 }
 
@@ -21,11 +24,11 @@ export const flapping = async ({ times }: FlappingOptions): Promise<void> => {
     await runWeb(cluster.lab.host(1), COUNT)
     const leader = await cluster.leader(cluster.lab.host(1))
     const victim = cluster.lab.hosts.find(host => host !== leader) as Host
-    await timed(`${victim.name} is lost and back ${times} times`, async () => {
+    await timed(`${victim.name} is lost and returns ${times} times`, async () => {
       for (let time = 1; time <= times; time++) await flap(cluster, victim, leader)
     })
-    await timed('new work passes it by', () => passedBy(cluster, victim, { leader, times }))
-    await timed('and comes to it when its probation is over', () => trustedAgain(cluster, victim, leader))
+    await timed('new pods avoid the node', () => checkAvoided(cluster, victim, { leader, times }))
+    await timed('the node gets pods after its probation', () => checkEligible(cluster, victim, leader))
   } finally {
     await cluster.close()
   }
@@ -39,16 +42,16 @@ const flap = async (cluster: LabCluster, victim: Host, witness: Host): Promise<v
   await heldToBe(cluster, victim, { state: 'alive', witness })
 }
 
-const passedBy = async (
+const checkAvoided = async (
   cluster: LabCluster,
   victim: Host,
   { leader, times }: { readonly leader: Host; readonly times: number },
 ): Promise<void> => {
   const node = await nodeOf(cluster, victim, leader)
   assert.is(node?.losses, times)
-  const wholeMs = PROBATION_MS * 2 ** (times - 2)
+  const totalMs = PROBATION_MS * 2 ** (times - 2)
   const leftMs = node?.probationMs ?? 0
-  assert.ok(leftMs > wholeMs / 2 && leftMs <= wholeMs, `${text(leftMs)} of ${text(wholeMs)}`)
+  assert.ok(leftMs > totalMs / 2 && leftMs <= totalMs, `${text(leftMs)} of ${text(totalMs)}`)
   const listed = await leader.tutti(['nodes'])
   assert.match(listed.stdout, new RegExp(`${victim.name} .*on probation`))
   const explained = await leader.tutti(['explain', `node/${victim.name}`])
@@ -60,7 +63,7 @@ const passedBy = async (
   assert.is(await countOn(cluster, victim, leader), 0)
 }
 
-const trustedAgain = async (cluster: LabCluster, victim: Host, leader: Host): Promise<void> => {
+const checkEligible = async (cluster: LabCluster, victim: Host, leader: Host): Promise<void> => {
   const leftMs = (await nodeOf(cluster, victim, leader))?.probationMs ?? 0
   await until(
     'the probation to end',

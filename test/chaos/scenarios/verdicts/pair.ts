@@ -1,6 +1,6 @@
 /**
- * Two nodes, one of which votes. Without the other it does all the work; without it the other one runs on, decides nothing,
- * says so, and takes over when a person tells it to.
+ * A two-node cluster with one voter and one learner. If the learner dies, the voter takes over its pods. If the voter
+ * dies, the learner keeps its pods running, rejects writes, and takes over only after `tutti recover`.
  */
 import * as assert from 'uvu/assert'
 import { until } from '../../../harness/run-command.ts'
@@ -19,13 +19,13 @@ export const pair = async (): Promise<void> => {
     await runWeb(cluster.lab.host(1), POD_COUNT)
     const voter = await cluster.leader(cluster.lab.host(1))
     const other = cluster.lab.hosts.find(host => host !== voter) as Host
-    await timed('the one that votes gives the other up, and does all the work', () =>
+    await timed('the voter declares the learner dead and runs all pods', () =>
       otherDies(cluster, voter, other),
     )
-    await timed('the one that does not vote decides nothing and says so', () =>
+    await timed('without the voter, the learner rejects writes and reports why', () =>
       voterDies(cluster, voter, other),
     )
-    await timed('it takes over when it is told to, and the other comes back', () =>
+    await timed('the learner takes over after tutti recover, and the old voter rejoins', () =>
       takeOver(cluster, voter, other),
     )
   } finally {
@@ -36,14 +36,14 @@ export const pair = async (): Promise<void> => {
 const otherDies = async (cluster: LabCluster, voter: Host, other: Host): Promise<void> => {
   other.kill({ silent: true })
   const tookMs = await cluster.healthyOn('web', POD_COUNT, [voter], voter, 30_000)
-  console.log(`  all work is on ${voter.name} after ${text(tookMs)}`)
+  console.log(`  all pods run on ${voter.name} after ${text(tookMs)}`)
   await heldToBe(cluster, other, { state: 'dead', witness: voter })
   await other.revive()
   other.startNode([])
   await cluster.memberIsKnown(other, voter)
   const done = await voter.tutti(['scale', `web=${2 * POD_COUNT}`, '--timeout', '60s'])
   assert.is(done.code, 0, done.stderr)
-  assert.is(await countOn(cluster, other, voter), POD_COUNT, 'it gets work again')
+  assert.is(await countOn(cluster, other, voter), POD_COUNT, 'the learner gets pods again')
 }
 
 const voterDies = async (cluster: LabCluster, voter: Host, other: Host): Promise<void> => {
@@ -53,20 +53,24 @@ const voterDies = async (cluster: LabCluster, voter: Host, other: Host): Promise
   )
   const refused = await other.tutti(['scale', 'web=2', '--timeout', '5s'])
   assert.is(refused.code, EXIT_UNREACHABLE, refused.stderr)
-  assert.is(await countOn(cluster, other, other), POD_COUNT, 'what it runs, it runs on')
+  assert.is(await countOn(cluster, other, other), POD_COUNT, 'the learner keeps its pods running')
   const nodes = await cluster.nodes(other)
-  assert.is.not(nodes.find(({ name }) => name === voter.name)?.state, 'dead', 'nobody may decide that')
-  const advice = await other.tutti(['doctor'])
-  assert.is(advice.code, 1)
-  assert.match(advice.stdout, /the only voter, h\d, is unreachable: writes are blocked/)
-  assert.match(advice.stdout, /if they are lost permanently: \S+ recover --dry-run/)
+  assert.is.not(
+    nodes.find(({ name }) => name === voter.name)?.state,
+    'dead',
+    'only a leader may declare a node dead',
+  )
+  const doctor = await other.tutti(['doctor'])
+  assert.is(doctor.code, 1)
+  assert.match(doctor.stdout, /the only voter, h\d, is unreachable: writes are blocked/)
+  assert.match(doctor.stdout, /if they are lost permanently: \S+ recover --dry-run/)
 }
 
 const takeOver = async (cluster: LabCluster, voter: Host, other: Host): Promise<void> => {
   const done = await other.tutti(['recover', '--yes'])
   assert.is(done.code, 0, done.stderr)
   const tookMs = await cluster.healthyOn('web', 2 * POD_COUNT, [other], other, 60_000)
-  console.log(`  all work is on ${other.name} ${text(tookMs)} after the recovery`)
+  console.log(`  all pods run on ${other.name} ${text(tookMs)} after the recovery`)
   await voter.revive()
   voter.startNode([])
   await neverLeadsAlone(cluster, voter, other)
@@ -77,10 +81,13 @@ const takeOver = async (cluster: LabCluster, voter: Host, other: Host): Promise<
   })
 }
 
-/** It comes back with a log that makes it the only voter, and writes through it must end up where they count. */
+/**
+ * Guards against split brain: the old voter's log still names it as the only voter, but it must follow the recovered
+ * cluster.
+ */
 const neverLeadsAlone = (cluster: LabCluster, voter: Host, other: Host): Promise<true> =>
-  until('the former voter to follow', 30_000, async () => {
+  until('the previous voter to become a follower', 30_000, async () => {
     const leader = (await cluster.status(voter))?.leader ?? null
-    assert.is.not(leader, voter.name, 'it asks before it leads')
+    assert.is.not(leader, voter.name, 'the old voter checks with its peers before it leads')
     return leader === other.name ? true : null
   })

@@ -1,6 +1,7 @@
 /**
- * Six nodes in three regions, 100 ms apart. A region that is cut off is served from another one, with the room that was kept there and that
- * batch work had used. When it is back, the work returns, and nothing runs twice.
+ * Six nodes in three regions, 100 ms apart. When a region is partitioned, its pods fail over to standby capacity in
+ * another region, preempting the batch jobs that borrowed it. When the region returns, the pods move back and none runs
+ * twice.
  */
 import { request } from 'node:http'
 import * as assert from 'uvu/assert'
@@ -16,8 +17,8 @@ const ONE_WAY_MS = 100
 const FAIL_OVER_MS = 10_000
 /** Nodes that return are on probation first. */
 const RETURN_MS = 120_000
-/** Each look starts a program on each host. */
-const LOOK_MS = 500
+/** The poll interval is long, because each poll starts a process on every host. */
+const POLL_MS = 500
 const PORT = 8080
 const PODS = 2
 
@@ -50,30 +51,31 @@ const manifestOf = (home: string, others: readonly string[], cpu: number): strin
       count: BATCH_PODS,
       priority: -1,
       place: { regions: others },
-      // It ignores its stop signal.
+      // The batch job ignores SIGTERM.
       pod: { containers: [{ command: ['sh', '-c', `trap '' TERM; exec ${BATCH}`], resources: { cpu } }] },
     },
   ]
     .map(document => JSON.stringify(document))
     .join('\n---\n')
 
-/** `isLong`: also a region that doesn't lead. */
+/** With `isLong`, also partitions a region that does not contain the leader. */
 export const regionLoss = async ({ isLong }: { readonly isLong: boolean }): Promise<void> => {
   const cluster = await LabCluster.found(6, {
     ...openLab,
     labelsOf: number => [`region=${regionOf({ number })}`],
   })
   try {
-    const places = cluster.lab.hosts.map(({ namespace, address, number }) => ({
+    const locations = cluster.lab.hosts.map(({ namespace, address, number }) => ({
       namespace,
       address,
       region: regionOf({ number }),
     }))
-    const distance = await Distance.between(places, ONE_WAY_MS)
+    const distance = await Distance.between(locations, ONE_WAY_MS)
     try {
       for (const isLeading of isLong ? [false, true] : [true])
-        await timed(`a region${isLeading ? ' that leads' : ''} is cut off, and another one takes over`, () =>
-          lose(cluster, distance, isLeading),
+        await timed(
+          `a region${isLeading ? ' with the leader' : ''} is partitioned, and another one takes over`,
+          () => lose(cluster, distance, isLeading),
         )
     } finally {
       distance.close()
@@ -83,7 +85,7 @@ export const regionLoss = async ({ isLong }: { readonly isLong: boolean }): Prom
   }
 }
 
-/** Processes that really run there, whatever the cluster believes. */
+/** Counts the processes that really run on the hosts, regardless of the cluster's state. */
 const countOn = (hosts: readonly Host[], command: string): number =>
   hosts
     .flatMap(host => host.inside(['ps', '-eww', '-o', 'args=']).split('\n'))
@@ -91,16 +93,16 @@ const countOn = (hosts: readonly Host[], command: string): number =>
 
 const shopsOn = (hosts: readonly Host[]): number => countOn(hosts, `${process.execPath} -e ${SERVER}`)
 
-/** A service port is open on every node. Null: no answer in time. */
-const ask = (host: Host): Promise<string | null> =>
+/** Requests the published port on a host. Returns null on an error or timeout. */
+const probe = (host: Host): Promise<string | null> =>
   new Promise(done => {
-    const asked = request({ host: host.address, port: PORT, agent: false, timeout: 1_000 }, reply => {
+    const call = request({ host: host.address, port: PORT, agent: false, timeout: 1_000 }, reply => {
       reply.resume()
       reply.on('end', () => done(reply.statusCode === 200 ? 'answer' : null))
     })
-    asked.on('timeout', () => asked.destroy())
-    asked.on('error', () => done(null))
-    asked.end()
+    call.on('timeout', () => call.destroy())
+    call.on('error', () => done(null))
+    call.end()
   })
 
 const lose = async (cluster: LabCluster, distance: Distance, isLeading: boolean): Promise<void> => {
@@ -114,11 +116,11 @@ const lose = async (cluster: LabCluster, distance: Distance, isLeading: boolean)
   const namesOf = (some: readonly Host[]): readonly string[] => some.map(({ name }) => name)
   const [{ cpuMillis = 0 } = {}] = (await cluster.nodes(witness)).map(({ capacity }) => capacity)
   await until(
-    'earlier batches to end',
+    'earlier batch jobs to exit',
     60_000,
     () => (countOn(hosts, BATCH) === 0 ? true : null),
     undefined,
-    LOOK_MS,
+    POLL_MS,
   )
   const applied = await witness.tutti(['apply', '-f', '-'], {
     input: manifestOf(home, others, cpuMillis / 1_000),
@@ -128,28 +130,34 @@ const lose = async (cluster: LabCluster, distance: Distance, isLeading: boolean)
     shopsOn(lost) === PODS &&
     shopsOn(rest) === 0 &&
     countOn(hosts, BATCH) === BATCH_PODS &&
-    (await ask(witness)) !== null
+    (await probe(witness)) !== null
       ? true
       : null
-  await until('the shop to run at home, and batches elsewhere', 60_000, isAtHome, undefined, LOOK_MS)
+  await until(
+    'the shop to run in its home region, and the batch jobs elsewhere',
+    60_000,
+    isAtHome,
+    undefined,
+    POLL_MS,
+  )
 
   await distance.cut(home)
   const sinceMs = performance.now()
-  await until('an answer from another region', FAIL_OVER_MS, async () => {
+  await until('a response from another region', FAIL_OVER_MS, async () => {
     const isServed = (await cluster.pods(witness)).some(
       ({ name, node, state }) =>
         name.startsWith('shop.') && state === 'running' && namesOf(rest).includes(node ?? ''),
     )
-    return isServed ? ask(witness) : null
+    return isServed ? probe(witness) : null
   })
-  console.log(`  answered from another region after ${text(performance.now() - sinceMs)}`)
+  console.log(`  served from another region after ${text(performance.now() - sinceMs)}`)
   await until('all pods of the shop to run elsewhere', FAIL_OVER_MS, () =>
     shopsOn(rest) === PODS ? true : null,
   )
   assert.is(countOn(rest, BATCH), BATCH_PODS - PODS)
 
   await distance.heal(home)
-  await until('the shop to be back in its region, once', RETURN_MS, isAtHome, undefined, LOOK_MS)
+  await until('the shop to run only in its home region again', RETURN_MS, isAtHome, undefined, POLL_MS)
   const removed = await witness.tutti(['rm', 'shop', 'render'])
   assert.is(removed.code, 0, removed.stderr)
 }

@@ -1,14 +1,14 @@
-/** What the scenarios about verdicts have in common: work that costs nothing, and what the cluster says of its nodes. */
+/** Helpers for the node failure scenarios: a cheap workload, and queries of node and pod state. */
 import * as assert from 'uvu/assert'
 import type { NodeView } from '../../../../node/dialects/native/schema/api.ts'
 import { until } from '../../../harness/run-command.ts'
 import type { LabCluster } from '../../cluster.ts'
 import type { Host } from '../../host.ts'
 
-/** On hosts without engines. */
+/** Lab options for hosts without container engines. */
 export const openLab = { hasEngine: false } as const
 
-/** `count` processes that do nothing, named web, all running. */
+/** Runs the workload `web` with `count` idle processes, and waits until all are running. */
 export const runWeb = async (host: Host, count: number): Promise<void> => {
   const done = await host.tutti([
     'run',
@@ -33,7 +33,7 @@ export const scaleWeb = async (host: Host, count: number): Promise<void> => {
 export const nodeOf = async (cluster: LabCluster, host: Host, witness: Host): Promise<NodeView | null> =>
   (await cluster.nodes(witness)).find(({ name }) => name === host.name) ?? null
 
-/** Milliseconds until the log holds the node to be so. */
+/** Waits until `witness` lists the node in this state. Returns the milliseconds waited. */
 export const heldToBe = async (
   cluster: LabCluster,
   host: Host,
@@ -41,7 +41,7 @@ export const heldToBe = async (
 ): Promise<number> => {
   const startedMs = performance.now()
   await until(
-    `${host.name} to be held ${state}`,
+    `${host.name} to be marked ${state}`,
     60_000,
     async () => ((await nodeOf(cluster, host, witness))?.state === state ? true : null),
     () => witness.nodeLog(),
@@ -50,7 +50,7 @@ export const heldToBe = async (
   return performance.now() - startedMs
 }
 
-/** The ids of the live pods with their nodes, as one text: the same as long as nothing was moved or replaced. */
+/** Serializes the pods with their IDs and nodes. The string changes when a pod is moved or replaced. */
 export const layout = async (cluster: LabCluster, witness: Host): Promise<string> => {
   const pods = await cluster.pods(witness)
   return pods
@@ -59,7 +59,7 @@ export const layout = async (cluster: LabCluster, witness: Host): Promise<string
     .join('\n')
 }
 
-/** How many pods of web run on a host, as the cluster has it. */
+/** Counts the running pods on a host, according to `witness`. */
 export const countOn = async (cluster: LabCluster, host: Host, witness: Host): Promise<number> =>
   (await cluster.pods(witness)).filter(pod => pod.node === host.name && pod.state === 'running').length
 

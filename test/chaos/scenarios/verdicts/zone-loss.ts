@@ -1,6 +1,6 @@
 /**
- * Six nodes in three zones. A zone that is cut off for a few seconds moves nothing; one that dies is recognised as such, and its
- * work moves when the time that the cluster's policy names is over, or not before it is back.
+ * Six nodes in three zones. A brief partition of a zone moves no pod. A zone outage is recognised as such: its pods
+ * fail over after the zone-loss delay, or never if the policy is `never`.
  */
 import * as assert from 'uvu/assert'
 import { pause } from '../../../../cli/demo/demo-node.ts'
@@ -12,15 +12,15 @@ import { heldToBe, layout, openLab, runWeb, text } from './work.ts'
 
 const ZONES = ['north', 'south', 'west'] as const
 const COUNT = 6
-/** ZONE_LOSS_MS_DEFAULT of the scheduler. */
+/** The scheduler's default zone-loss delay. */
 const WAIT_MS = 10_000
-/** Longer than it takes to find out that the nodes are silent. */
+/** A partition that lasts longer than failure detection takes. */
 const BLIP_MS = 5_000
 
 const zoneOf = (number: number): string => ZONES[number % ZONES.length] as string
 
 export type ZoneLossOptions = {
-  /** Also the zone that leads, and a policy that waits for ever. */
+  /** Also tests the loss of the leader's zone, and the policy `never`. */
   readonly isLong: boolean
 }
 
@@ -31,17 +31,19 @@ export const zoneLoss = async ({ isLong }: ZoneLossOptions): Promise<void> => {
   })
   try {
     await runWeb(cluster.lab.host(1), COUNT)
-    await timed('a zone that is cut off for a moment moves nothing', () => blip(cluster))
-    await timed('a zone dies, and its work moves when its time is over', () => dies(cluster, false))
+    await timed('a brief partition of a zone moves no pod', () => blip(cluster))
+    await timed('a zone dies, and its pods fail over after the zone-loss delay', () => dies(cluster, false))
     if (!isLong) return
-    await timed('the zone that leads dies', () => dies(cluster, true))
-    await timed('the policy says never: the work waits', () => waits(cluster))
+    await timed("the leader's zone dies", () => dies(cluster, true))
+    await timed('with the policy never, pods wait for their zone', () => waits(cluster))
   } finally {
     await cluster.close()
   }
 }
 
-/** The hosts of a zone, and one of another. */
+/**
+ * Picks a zone with or without the leader. Returns its hosts, the other hosts, and one of the others as the witness.
+ */
 const choose = async (
   cluster: LabCluster,
   isLeading: boolean,
@@ -58,13 +60,17 @@ const blip = async (cluster: LabCluster): Promise<void> => {
   const before = await layout(cluster, witness)
   for (const host of lost) host.unplug()
   await pause(BLIP_MS)
-  const doubted = (await cluster.nodes(witness))
+  const suspects = (await cluster.nodes(witness))
     .filter(({ state }) => state === 'suspect')
     .map(({ name }) => name)
-  assert.equal(doubted.sort(), lost.map(({ name }) => name).sort(), 'they are missed, and not given up')
+  assert.equal(
+    suspects.sort(),
+    lost.map(({ name }) => name).sort(),
+    'the partitioned nodes are suspect, not dead',
+  )
   const leader = await cluster.leader(witness)
-  const told = await leader.tutti(['members'])
-  assert.match(told.stdout, /zone \w+ is down: its pods fail over in \d+ s/)
+  const members = await leader.tutti(['members'])
+  assert.match(members.stdout, /zone \w+ is down: its pods fail over in \d+ s/)
   for (const host of lost) host.plug()
   for (const host of lost) await heldToBe(cluster, host, { state: 'alive', witness })
   assert.is(await layout(cluster, witness), before)
@@ -76,14 +82,14 @@ const dies = async (cluster: LabCluster, isLeading: boolean): Promise<void> => {
   const startedMs = performance.now()
   const [first] = lost
   const deadMs = await heldToBe(cluster, first as Host, { state: 'dead', witness })
-  assert.ok(deadMs >= WAIT_MS, `given up after ${text(deadMs)}`)
+  assert.ok(deadMs >= WAIT_MS, `declared dead after ${text(deadMs)}`)
   await cluster.healthyOn('web', COUNT, rest, witness, 30_000)
   console.log(
-    `  given up after ${text(deadMs)}, all work elsewhere after ${text(performance.now() - startedMs)}`,
+    `  declared dead after ${text(deadMs)}, all pods rescheduled after ${text(performance.now() - startedMs)}`,
   )
   const events = await witness.tutti(['events'])
   assert.match(events.stdout, new RegExp(`${first?.name}.*dead.*zone \\w+ is down`))
-  await bringBack(cluster, lost, witness)
+  await restart(cluster, lost, witness)
 }
 
 const waits = async (cluster: LabCluster): Promise<void> => {
@@ -94,13 +100,13 @@ const waits = async (cluster: LabCluster): Promise<void> => {
   await pause(3 * WAIT_MS)
   const states = (await cluster.nodes(witness)).map(({ state }) => state)
   assert.not.ok(states.includes('dead'))
-  await bringBack(cluster, lost, witness)
-  await until('all work to run', 30_000, async () =>
+  await restart(cluster, lost, witness)
+  await until('all pods to run', 30_000, async () =>
     (await cluster.pods(witness)).filter(({ state }) => state === 'running').length === COUNT ? true : null,
   )
 }
 
-const bringBack = async (cluster: LabCluster, lost: readonly Host[], witness: Host): Promise<void> => {
+const restart = async (cluster: LabCluster, lost: readonly Host[], witness: Host): Promise<void> => {
   for (const host of lost) await host.revive()
   for (const host of lost) host.startNode([])
   for (const host of lost) await heldToBe(cluster, host, { state: 'alive', witness })

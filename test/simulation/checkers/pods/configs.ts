@@ -1,4 +1,6 @@
-/** When all is calm, pods that are up to date run with the present value of their config. So a change of it has made new pods. */
+/**
+ * Checks that a config change replaces pods: after convergence, up-to-date pods run with the config's current value.
+ */
 import type { PodId, State } from '../../../../scheduler/index.ts'
 import { CONFIG } from '../../writes.ts'
 import type { Check } from '../checker.ts'
@@ -8,15 +10,15 @@ export const configs: Check = fail => ({
   atEnd(world) {
     const state = world.leader()?.node?.consensus.state()
     if (state === undefined) return
-    const wanted = valueIn(state)
+    const expected = valueIn(state)
     for (const machine of world.machines)
       for (const { run, state: container } of machine.host.containers()) {
         const { key, spec } = run
         const usesIt = spec.envFrom?.some(source => 'config' in source && source.config === CONFIG.name)
         if (container.state !== 'running' || !usesIt || !isUpToDate(state, key.pod)) continue
         const value = run.env[CONFIG.variable]
-        if (value !== wanted)
-          fail(`${key.podName} on ${machine.id} runs with the value ${value}, and the config has ${wanted}`)
+        if (value !== expected)
+          fail(`${key.podName} on ${machine.id} runs with the value ${value}, and the config has ${expected}`)
       }
   },
 })
@@ -27,7 +29,10 @@ const valueIn = ({ objects }: State): string | undefined => {
   return value === undefined ? undefined : Buffer.from(value, 'base64').toString()
 }
 
-/** An update whose new pods fail leaves the old ones. Pods of a batch end as they began. */
+/**
+ * Whether the pod should have the latest values. A failed update leaves old pods running, and batch pods are never
+ * replaced.
+ */
 export const isUpToDate = ({ pods, workloads }: State, id: string): boolean => {
   const pod = pods.get(id as PodId)
   const workload = pod === undefined ? undefined : workloads.get(pod.workload)

@@ -1,4 +1,6 @@
-/** The first pod of a workload is placed only after each workload that it depends on was ready in full, or has succeeded. */
+/**
+ * Checks that a workload's first pod is scheduled only after each of its dependencies was fully ready or has succeeded.
+ */
 import {
   countDesired,
   isReady,
@@ -8,11 +10,11 @@ import {
 } from '../../../../scheduler/index.ts'
 import type { Check } from '../checker.ts'
 
-/** A removed workload and a later one of its name differ. */
+/** Distinguishes a removed workload from a later one with the same name. */
 const identityOf = ({ spec, createdIndex }: Workload): string => `${spec.name} of entry ${createdIndex}`
 
 export const dependencies: Check = fail => {
-  /** Once ready, or under way. */
+  /** Workloads that were fully ready at some point. */
   const wasReady = new Set<string>()
   const hasStarted = new Set<string>()
   return {
@@ -26,7 +28,7 @@ export const dependencies: Check = fail => {
           hasStarted.add(identityOf(workload))
           for (const name of workload.spec.dependsOn ?? []) {
             const other = state.workloads.get(name)
-            // It may have been removed after the plan was made.
+            // The dependency may have been removed after the plan was computed.
             if (other !== undefined && other.createdIndex < entry.index && !wasReady.has(identityOf(other)))
               fail(`entry ${entry.index} starts ${workload.spec.name} before ${name} was ready`)
           }

@@ -1,6 +1,6 @@
 /**
- * A pod runs the very images that the log named when it was made, on whichever node. Cleaning a disk removes no image that a pod of
- * the machine needs.
+ * Checks that a pod runs the exact images that the log named at its creation, on any node, and that image garbage
+ * collection never removes an image that a local pod needs.
  */
 import { imageOf } from '../../../../node/runtime/fake/images.ts'
 import { isEnded, type Pod, revisionOf, type State } from '../../../../scheduler/index.ts'
@@ -8,10 +8,10 @@ import type { Machine } from '../../world/machine.ts'
 import type { Check } from '../checker.ts'
 
 export const images: Check = fail => {
-  /** By pod id and container. */
+  /** The expected image, by pod ID and container name. */
   const named = new Map<string, string>()
 
-  const watchCleaning = (machine: Machine): void => {
+  const watchImageGc = (machine: Machine): void => {
     const { images: held } = machine.host
     if (held === null) return
     held.onRemoved = name => {
@@ -29,12 +29,12 @@ export const images: Check = fail => {
     name: 'images',
     begin({ machines }) {
       for (const machine of machines) {
-        watchCleaning(machine)
+        watchImageGc(machine)
         machine.host.watchers.add({
           launching({ key, spec }) {
-            const wanted = named.get(`${key.pod}/${key.container}`)
-            if (wanted !== undefined && imageOf(spec) !== wanted)
-              fail(`${key.podName} on ${machine.id} runs ${imageOf(spec)}, and the log has ${wanted}`)
+            const expected = named.get(`${key.pod}/${key.container}`)
+            if (expected !== undefined && imageOf(spec) !== expected)
+              fail(`${key.podName} on ${machine.id} runs ${imageOf(spec)}, and the log has ${expected}`)
           },
         })
       }

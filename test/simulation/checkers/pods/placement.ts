@@ -1,6 +1,6 @@
 /**
- * Pods are placed correctly. When a pod is created, its node is alive and accepts work, its slot is wanted and free,
- * and its ports and resources are available. Only the pod's own node reports on it.
+ * Checks scheduling decisions. When a pod is created, its node is alive and schedulable, its slot is desired and free,
+ * and its ports and resources are available. Only the pod's own node reports its status.
  */
 import { isDesiredSlot, type Node, type Pod, type State, type Workload } from '../../../../scheduler/index.ts'
 import { nodeMatcher } from '../../../../scheduler/rules/nodes/match.ts'
@@ -14,7 +14,7 @@ const isLive = (pod: Pod): boolean => !ENDED.has(pod.state)
 export const placement: Check = fail => ({
   name: 'placement',
   committed({ entry, request, state }) {
-    if (request?.command.type === 'pod/Report') return judgeReport({ entry, request, state }, fail)
+    if (request?.command.type === 'pod/Report') return checkReport({ entry, request, state }, fail)
     if (request?.command.type !== 'plan/Apply') return
     const live = [...state.pods.values()].filter(isLive)
     for (const pod of live) {
@@ -25,7 +25,7 @@ export const placement: Check = fail => ({
     for (const pod of state.pods.values()) {
       if (pod.state !== 'lost' || pod.modifiedIndex !== entry.index) continue
       const node = state.nodes.get(pod.node)
-      // A pod that a full disk keeps from starting is given up, too.
+      // A pod that cannot start because of a full disk is also marked as lost.
       if (node?.state === 'alive' && node.diskProblem === undefined)
         fail(
           `entry ${entry.index} marked ${pod.workload}.${pod.slot} as lost, although node ${pod.node} is alive`,
@@ -34,7 +34,7 @@ export const placement: Check = fail => ({
   },
 })
 
-const judgeReport = (
+const checkReport = (
   {
     entry,
     request,
@@ -58,25 +58,25 @@ const problemOf = (pod: Pod, live: readonly Pod[], state: State): string | null 
   const workload = state.workloads.get(pod.workload)
   if (node === undefined || node.state !== 'alive') return `its node ${pod.node} is not alive`
   if (!node.schedulable) return `its node ${pod.node} is drained`
-  if (workload === undefined || workload.stopped) return 'nobody wants it'
-  if (workload.spec.kind !== 'global' && !isDesiredSlot(workload, pod.slot)) return 'its slot is not wanted'
+  if (workload === undefined || workload.stopped) return 'its workload is stopped or removed'
+  if (workload.spec.kind !== 'global' && !isDesiredSlot(workload, pod.slot)) return 'its slot is not desired'
   const rival = live.find(
     other =>
       other.id !== pod.id &&
       other.workload === pod.workload &&
       other.slot === pod.slot &&
-      !mayGiveWay(other, pod, workload, state.nodes.get(other.node)),
+      !mayOverlap(other, pod, workload, state.nodes.get(other.node)),
   )
   if (rival !== undefined)
-    return `${rival.id} on ${rival.node} holds the slot (${rival.state}, wanted ${rival.desired})`
-  return roomProblem(pod, live, node)
+    return `${rival.id} on ${rival.node} holds the slot (${rival.state}, desired ${rival.desired})`
+  return capacityProblem(pod, live, node)
 }
 
 /**
- * A start-first update of an older pod, a pod on a node that no longer qualifies, or a service that moves off a drained
- * node.
+ * Whether `other` may briefly share its slot with the new pod: during a start-first update, when its node no longer
+ * satisfies the constraints, or when a service's pod is being moved.
  */
-const mayGiveWay = (other: Pod, pod: Pod, workload: Workload, node: Node | undefined): boolean => {
+const mayOverlap = (other: Pod, pod: Pod, workload: Workload, node: Node | undefined): boolean => {
   if (other.desired === 'stopped') return false
   const { kind, update, maxUnavailable, maxUnavailablePercent } = workload.spec
   const { surge = update.order === 'start-first' ? 1 : 0, blueGreen = false } = update
@@ -91,7 +91,7 @@ const mayGiveWay = (other: Pod, pod: Pod, workload: Workload, node: Node | undef
   return isUpdate || isMove
 }
 
-const roomProblem = (pod: Pod, live: readonly Pod[], node: Node): string | null => {
+const capacityProblem = (pod: Pod, live: readonly Pod[], node: Node): string | null => {
   const beside = live.filter(other => other.node === pod.node)
   const cpuMillis = beside.reduce((sum, other) => sum + other.resources.cpuMillis, 0)
   const memoryBytes = beside.reduce((sum, other) => sum + other.resources.memoryBytes, 0)

@@ -1,6 +1,7 @@
 /**
- * A container gets the secret as it was when its pod was made, or a newer value. When all is calm, pods that are up to date have the
- * present one. No entry of the log has a value in plain: the rows of the state, its events and its views are made from the entries.
+ * Checks secrets. A container gets the value from its pod's creation, or a newer one. After convergence, up-to-date
+ * pods have the current value. No log entry contains a plaintext value; this also covers the state, events and views,
+ * which derive from the log.
  */
 import type { ContainerRun } from '../../../../node/runtime/runtime.ts'
 import type { ObjectSpec, State } from '../../../../scheduler/index.ts'
@@ -12,9 +13,9 @@ import { isUpToDate } from './configs.ts'
 const FORMS = encodingsOf(SECRET_MARK)
 
 export const secrets: Check = fail => {
-  /** The numbers of the values, oldest first. */
+  /** The sequence numbers of the secret's values, oldest first. */
   const order: number[] = []
-  /** By pod id: how many values there were when it was made. */
+  /** How many values existed when each pod was created, by pod ID. */
   const countAtStart = new Map<string, number>()
   return {
     name: 'secrets',
@@ -29,7 +30,9 @@ export const secrets: Check = fail => {
             const count = countAtStart.get(pod) ?? 0
             const number = numberGiven(run)
             if (usesSecret(run) && order.indexOf(number) + 1 < count)
-              fail(`${podName} on ${machine.id} gets value ${number}, and was made with ${order[count - 1]}`)
+              fail(
+                `${podName} on ${machine.id} gets value ${number}, but was created after value ${order[count - 1]}`,
+              )
           },
         })
     },
@@ -47,15 +50,15 @@ export const secrets: Check = fail => {
     },
     atEnd(world) {
       const state = world.leader()?.node?.consensus.state()
-      const wanted = state === undefined ? null : presentNumber(state)
-      if (state === undefined || wanted === null) return
+      const expected = state === undefined ? null : currentNumber(state)
+      if (state === undefined || expected === null) return
       for (const machine of world.machines)
         for (const { run, state: container } of machine.host.containers()) {
           if (container.state !== 'running' || !usesSecret(run) || !isUpToDate(state, run.key.pod)) continue
           const number = numberGiven(run)
-          if (number !== wanted)
+          if (number !== expected)
             fail(
-              `${run.key.podName} on ${machine.id} has value ${number} of the secret, and ${wanted} is set`,
+              `${run.key.podName} on ${machine.id} has value ${number} of the secret, and ${expected} is set`,
             )
         }
     },
@@ -65,12 +68,12 @@ export const secrets: Check = fail => {
 const usesSecret = ({ spec }: ContainerRun): boolean =>
   spec.envFrom?.some(source => 'config' in source && source.config === SECRET.name) === true
 
-/** 0: it got none. */
+/** Returns the sequence number of the value that a container got, or 0 if it got none. */
 const numberGiven = ({ secretEnv }: ContainerRun): number =>
   Number(secretEnv?.[SECRET.variable]?.slice(SECRET_MARK.length + 1) ?? 0)
 
 const numberOf = (spec: ObjectSpec | undefined): number | null =>
   spec?.type === 'config' && spec.name === SECRET.name ? Number(spec.labels?.number) : null
 
-const presentNumber = ({ objects }: State): number | null =>
+const currentNumber = ({ objects }: State): number | null =>
   numberOf(objects.get(`config/${SECRET.name}`)?.spec)

@@ -1,13 +1,13 @@
 /**
- * Members have different numbers, and services different addresses and ports of the nodes. Services lead to ready pods of living nodes, and
- * a workload in use is not put to sleep.
+ * Checks services. Node numbers, service IPs and node ports are unique. Services route only to ready pods on live
+ * nodes, and a workload that is in use is not scaled to zero.
  */
 import { isReady, type State, servicesOf } from '../../../../scheduler/index.ts'
 import type { Check } from '../checker.ts'
 
 export const services: Check = fail => {
   let isUsed = false
-  /** The entry of the last use of each workload, with its time. */
+  /** The log index and time of each workload's last use. */
   const uses = new Map<string, { readonly index: number; readonly atMs: number }>()
   return {
     name: 'services',
@@ -25,13 +25,13 @@ export const services: Check = fail => {
           if (use.atMs > change.usedAtMs)
             fail(`entry ${entry.index} puts ${change.workload} to sleep, which entry ${use.index} uses`)
         }
-      const problem = firstDouble(state) ?? strayMember(state)
+      const problem = findDuplicate(state) ?? findUnreadyBackend(state)
       if (problem !== null) fail(`after entry ${entry.index}, ${problem}`)
     },
   }
 }
 
-const firstDouble = (state: State): string | null => {
+const findDuplicate = (state: State): string | null => {
   const owners = new Map<string, string>()
   const own = (what: string, owner: string): string | null => {
     const other = owners.get(what)
@@ -49,12 +49,12 @@ const firstDouble = (state: State): string | null => {
   return problems.find(problem => problem !== null) ?? null
 }
 
-const strayMember = (state: State): string | null => {
+const findUnreadyBackend = (state: State): string | null => {
   for (const { name, members } of servicesOf(state))
     for (const { pod: id } of members) {
       const pod = state.pods.get(id)
       if (pod === undefined || !isReady(pod) || state.nodes.get(pod.node)?.state !== 'alive')
-        return `service ${name} leads to pod ${id}, which takes no connections`
+        return `service ${name} routes to pod ${id}, which is not ready`
     }
   return null
 }

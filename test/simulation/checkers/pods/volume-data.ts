@@ -1,6 +1,6 @@
 /**
- * A volume has all that containers have ever written to it, also after moves to other nodes. Here each container writes a line to its
- * volumes when it starts, and one when it ends.
+ * Checks that a volume never loses data, even when it moves to another node. Each container appends a line to its
+ * volumes when it starts and when it exits.
  */
 
 import type { ContainerRun } from '../../../../node/runtime/runtime.ts'
@@ -9,7 +9,7 @@ import type { Machine } from '../../world/machine.ts'
 import type { Check } from '../checker.ts'
 
 export const volumeData: Check = fail => {
-  /** By the name of the volume. */
+  /** The expected content, by volume name. */
   const written = new Map<string, string>()
   let lineCount = 0
 
@@ -51,7 +51,7 @@ export const volumeData: Check = fail => {
   }
 }
 
-/** A new volume has zeros only. */
+/** Decodes a volume's content. A new volume contains only zero bytes. */
 const textIn = (bytes: Uint8Array | undefined): string =>
   Buffer.from(bytes ?? [])
     .toString()

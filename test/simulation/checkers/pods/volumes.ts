@@ -1,6 +1,6 @@
 /**
- * A volume that isn't shared is on one node: its pods are placed where its files are, and containers of two machines never use it at
- * the same time.
+ * Checks local volumes: their pods are scheduled on the node that has the data, and containers on two machines never
+ * use one volume at the same time.
  */
 import type { Pod, PodTemplate, State } from '../../../../scheduler/index.ts'
 import type { Machine } from '../../world/machine.ts'
@@ -8,7 +8,7 @@ import type { Check } from '../checker.ts'
 import type { View } from '../view.ts'
 
 export const volumes: Check = fail => {
-  /** By pod id. A container may run on for a while after the row of its pod was deleted. */
+  /** Volume names by pod ID. They are recorded here because a container may outlive its pod's row in the state. */
   const ofPod = new Map<string, readonly string[]>()
   let machines: readonly Machine[] = []
   return {
@@ -55,7 +55,10 @@ const homeOf = (state: State, name: string): string | null => {
   return spec?.type === 'volume' ? spec.node : null
 }
 
-/** By the spec, and not by what `apply` wrote into the row of the pod. No workload of the simulation has a namespace. */
+/**
+ * Derives the pod's local volumes from the spec, independently of what `apply` stored in the pod. Simulated workloads
+ * have no namespace.
+ */
 const volumesOf = (state: State, { workload, slot, generation }: Pod): readonly string[] =>
   (templateOf(state, workload, generation)?.containers ?? []).flatMap(({ mounts = [] }) =>
     mounts.flatMap(({ source }) => {
@@ -66,7 +69,7 @@ const volumesOf = (state: State, { workload, slot, generation }: Pod): readonly 
     }),
   )
 
-/** During an update, a pod of the old version may be started once more. */
+/** Finds the pod template of a generation. During an update, a pod of the old generation may still be started. */
 const templateOf = (state: State, name: string, generation: number): PodTemplate | undefined => {
   const workload = state.workloads.get(name)
   if (workload?.generation === generation) return workload.spec.pod
