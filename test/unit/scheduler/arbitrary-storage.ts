@@ -1,4 +1,4 @@
-/** Random workloads with volumes and dependencies, and what users do with volumes. */
+/** Generators of random workloads with volumes and dependencies, and of commands that change volumes. */
 import fc from 'fast-check'
 import type { WorkloadSpec } from '../../../scheduler/index.ts'
 import { type Action, actions, NAMES, specs } from './arbitrary.ts'
@@ -19,7 +19,7 @@ const mounts = fc.constantFrom(
   ],
 )
 
-/** With volumes and dependencies. */
+/** Random specs with volumes and dependencies. */
 export const storedSpecs: fc.Arbitrary<WorkloadSpec> = fc
   .tuple(specs, mounts, fc.constantFrom(undefined, ['web'], ['job', 'agent'], ['nobody']))
   .map(([spec, own, others]) => {
@@ -33,7 +33,7 @@ export const storedSpecs: fc.Arbitrary<WorkloadSpec> = fc
 
 const volumeNames = fc.constantFrom('data', 'log', 'data-web.1')
 
-/** What happens to a cluster whose pods have volumes and dependencies. */
+/** Random actions on a cluster whose pods have volumes and dependencies. */
 export const storageActions: fc.Arbitrary<Action> = fc.oneof(
   { weight: 6, arbitrary: actions },
   {

@@ -1,4 +1,4 @@
-/** Random clusters and what users, nodes and leaders do to them, for the scheduler's properties. */
+/** Generators of random specs and actions of users, nodes and leaders, for the scheduler's property tests. */
 import fc from 'fast-check'
 import { isEnded, type Pod, type PodState, type WorkloadSpec } from '../../../scheduler/index.ts'
 import { type Act, constraint, container, id, nodeFacts, SECRET, spec, type World } from './fixtures.ts'
@@ -9,7 +9,7 @@ const WORKLOADS = ['web', 'job', 'agent'] as const
 const fixedPortOf = { web: 8_080, job: 8_081, agent: 8_080 } as const
 const kindOf = { web: 'service', job: 'batch', agent: 'global' } as const
 
-/** Every node fits every pod of these specs as long as there is room, unless a constraint rules it out. */
+/** Random specs. Their pods fit on any node with enough free capacity, unless a constraint excludes the node. */
 export const specs: fc.Arbitrary<WorkloadSpec> = fc
   .record({
     name: fc.constantFrom(...WORKLOADS),
@@ -100,7 +100,7 @@ const workloads = fc.constantFrom(...WORKLOADS)
 
 type Settings = Pick<Extract<Act, { type: 'node/Set' }>, 'cordoned' | 'taints'>
 
-/** Refusals are part of the game: no action throws on one. */
+/** Random actions. Rejections are expected, so no action throws on one. */
 export const actions: fc.Arbitrary<Action> = fc.oneof(
   {
     weight: 4,

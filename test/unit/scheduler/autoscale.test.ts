@@ -14,7 +14,7 @@ import { prng } from '../../harness/prng.ts'
 
 const LIMITS: Autoscale = { min: 2, max: 20, cpuPercent: 50 }
 const [container] = spec('web').pod.containers
-/** Its pod reserves one core. */
+/** A template whose pod reserves one CPU. */
 const TEMPLATE = {
   ...spec('web').pod,
   containers: [{ ...container!, resources: { cpuMillis: 1_000, memoryBytes: 0 } }],
@@ -23,25 +23,25 @@ const use = (cpuMillis: number | null): PodUse => ({ cpuMillis, memoryBytes: nul
 const countFor = (uses: readonly (number | null)[], limits = LIMITS) =>
   desiredCount(limits, TEMPLATE, { pods: uses.map(use), query: null })?.count ?? null
 
-test('the count follows the use of the pods, within its limits', () => {
-  assert.is(countFor([500, 500, 500]), 3, 'as wanted')
-  assert.is(countFor([540, 530, 520]), 3, 'a small difference changes nothing')
+test("the count follows the pods' usage, within min and max", () => {
+  assert.is(countFor([500, 500, 500]), 3, 'usage is on target')
+  assert.is(countFor([540, 530, 520]), 3, 'a deviation within the tolerance changes nothing')
   assert.is(countFor([1_500, 1_500, 1_500]), 9)
-  assert.is(countFor([100, 100, 100, 100]), 2, 'not below the least')
-  assert.is(countFor([9_000, 9_000, 9_000]), 20, 'nor above the most')
-  assert.is(countFor([1_000, null]), 4, 'a pod without a figure is taken for an average one')
-  assert.is(countFor([null, null]), null, 'nothing is known')
+  assert.is(countFor([100, 100, 100, 100]), 2, 'the count does not fall below min')
+  assert.is(countFor([9_000, 9_000, 9_000]), 20, 'the count does not exceed max')
+  assert.is(countFor([1_000, null]), 4, 'a pod without metrics counts as average')
+  assert.is(countFor([null, null]), null, 'no pod has metrics')
 })
 
-test('a count outside the limits returns to them, also while nothing is known', () => {
+test('a count outside the limits is clamped, even without metrics', () => {
   assert.equal(
     [0, 1, 2, 20, 30].map(count => countWithin(LIMITS, count)?.count ?? null),
     [null, 2, null, null, 20],
-    'a workload that was scaled to none stays so',
+    'a workload that was scaled to zero stays at zero',
   )
 })
 
-test('of several measures, the one that asks for most pods decides', () => {
+test('with several metrics, the highest desired count wins', () => {
   const limits = { ...LIMITS, connections: 10, query: { url: 'http://p', query: 'q', value: 5 } }
   const pods = [{ cpuMillis: 100, memoryBytes: null, connections: 40 }]
   const byConnections = desiredCount(limits, TEMPLATE, { pods, query: 5 })
@@ -53,13 +53,13 @@ test('of several measures, the one that asks for most pods decides', () => {
   assert.is(desiredCount(limits, TEMPLATE, { pods: [], query: 60 })?.count, 12, 'a query needs no pod')
 })
 
-test('an amount that fits a number of pods exactly asks for no more', () => {
+test('a load that is an exact multiple of the target is not rounded up', () => {
   const limits = { min: 1, max: 100, query: { url: 'http://p', query: 'q', value: 1 } }
   const pods = Array.from({ length: 7 }, () => use(null))
   assert.is(desiredCount(limits, TEMPLATE, { pods, query: 29 })?.count, 29)
 })
 
-test('what init containers reserve is not there for the work of a pod', () => {
+test('reservations of init containers do not count towards utilisation', () => {
   const reserved = { cpuMillis: 3_000, memoryBytes: 4_096 }
   const init = { ...container!, name: 'prepare', role: 'init', resources: reserved } as const
   const containers = [init, ...TEMPLATE.containers]
@@ -69,7 +69,7 @@ test('what init containers reserve is not there for the work of a pod', () => {
 const TICK_MS = 5_000
 const DOWN_AFTER_MS = 300_000
 
-/** The counts over time, for the whole load of each tick in thousandths of a core. */
+/** Returns the count after each tick, given the total load of each tick in CPU millis. */
 const run = (loads: readonly number[], first = 3): readonly number[] => {
   const steady = new SteadyCount(0)
   let count = first
@@ -84,16 +84,16 @@ const run = (loads: readonly number[], first = 3): readonly number[] => {
   })
 }
 
-test('a load that triples is met at once, and given back after the pause', () => {
+test('a tripled load scales up at once, and scales down only after the stabilisation window', () => {
   const counts = run([...Array(20).fill(1_500), ...Array(20).fill(4_500), ...Array(100).fill(1_500)])
   assert.is(counts[19], 3)
   assert.is(counts[20], 9)
-  const given = counts.findIndex((count, tick) => tick > 20 && count < 9)
-  assert.ok((given - 40) * TICK_MS >= DOWN_AFTER_MS - TICK_MS, `given back in tick ${given}`)
+  const scaleDownTick = counts.findIndex((count, tick) => tick > 20 && count < 9)
+  assert.ok((scaleDownTick - 40) * TICK_MS >= DOWN_AFTER_MS - TICK_MS, `scaled down in tick ${scaleDownTick}`)
   assert.is(counts.at(-1), 3)
 })
 
-test('pods that an update starts beside others do not raise the count', () => {
+test('surge pods of an update do not raise the count', () => {
   const steady = new SteadyCount(0)
   const next = (ready: number, load: number, nowMs: number) => {
     const pods = Array.from({ length: ready }, () => use(load / ready))
@@ -107,7 +107,7 @@ test('pods that an update starts beside others do not raise the count', () => {
   })
 })
 
-test('a workload that was scaled to none stays so, whatever is measured', () => {
+test('a workload that was scaled to zero stays at zero, whatever its metrics', () => {
   const limits = { min: 1, max: 9, query: { url: 'http://p', query: 'q', value: 5 } }
   const desired = desiredCount(limits, TEMPLATE, { pods: [], query: 20 })!
   assert.is(new SteadyCount(0).next(0, desired, { nowMs: TICK_MS, downAfterMs: DOWN_AFTER_MS }), null)
@@ -115,9 +115,9 @@ test('a workload that was scaled to none stays so, whatever is measured', () => 
 
 test('a noisy load does not make the count flap', () => {
   for (let seed = 1; seed <= 20; seed++) {
-    const dice = prng(seed)
+    const rng = prng(seed)
     // An hour of load between 60 % and 140 % of its average.
-    const counts = run(Array.from({ length: 720 }, () => 3_000 * (0.6 + 0.8 * dice.random())))
+    const counts = run(Array.from({ length: 720 }, () => 3_000 * (0.6 + 0.8 * rng.random())))
     const changes = counts.filter((count, tick) => tick > 0 && count !== counts[tick - 1]).length
     const settled = counts.slice(60)
     assert.ok(changes <= 8, `seed ${seed}: ${changes} changes within an hour`)

@@ -5,7 +5,7 @@ import { canonicalText, isSame } from '../../../scheduler/primitives/canonical.t
 
 const value = fc.jsonValue({ maxDepth: 4 })
 
-test('values are the same exactly when their canonical texts are', () => {
+test('two values are equal if and only if their canonical JSON is', () => {
   fc.assert(
     fc.property(value, value, (a, b) => {
       assert.is(isSame(a, b), canonicalText(a) === canonicalText(b))

@@ -5,7 +5,7 @@ import { id, World } from './fixtures.ts'
 
 const drain = (world: World, name: string): World => world.ok({ type: 'node/Drain', id: id(name) })
 
-test('a service pod is moved: its successor is ready before it is stopped', () => {
+test('a drain stops a service pod only after its replacement is ready', () => {
   const world = drain(new World().init('ash', 'birch', 'cedar').apply().settle(), 'ash')
   for (let round = 0; round < 20; round++) {
     world.step()

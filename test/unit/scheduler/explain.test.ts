@@ -5,7 +5,7 @@ import { constraint, id, World } from './fixtures.ts'
 
 const slotOf = (world: World, target: string) => {
   const explanation = explain(world.state, target, world.nowMs)
-  if (explanation?.type !== 'slot') throw new Error(`${target} is no slot`)
+  if (explanation?.type !== 'slot') throw new Error(`${target} is not a slot`)
   return explanation
 }
 
@@ -27,7 +27,7 @@ test('the explanation of a slot has its decision, the candidates and what would 
   assert.ok(wouldChange.some(sentence => sentence.includes(other)))
 })
 
-test('a pod id explains its slot, with the decision of that time if the pod has ended', () => {
+test('a pod id explains its slot, with the original decision if the pod has terminated', () => {
   const world = new World().init('ash', 'birch').apply({ count: 1 }).settle()
   const old = world.slot('web.1')
   world.verdict(old.node.replace('id-', ''), 'dead').settle()
@@ -41,7 +41,7 @@ test('a pod id explains its slot, with the decision of that time if the pod has 
   )
 })
 
-test('a pod that was placed with many others is explained with the scores of now', () => {
+test('a pod placed in a large plan is explained with current scores', () => {
   const world = new World().init('ash', 'birch').apply({ count: 300 }).settle()
   const pod = [...world.state.pods.values()].find(({ decision }) => decision.candidates.length === 0)
   assert.ok(pod, 'the log does not keep the scores of 300 pods')
@@ -119,7 +119,7 @@ test('the explanation of a node has its pods and reservations, by name and by id
   assert.equal(explain(world.state, id('ash'), world.nowMs), byName)
 })
 
-test('an unwanted slot is explained', () => {
+test('a slot that is no longer desired is explained', () => {
   const world = new World().init('ash').apply({ count: 2 }).settle()
   assert.equal(slotOf(world, 'web.9').sentences, ['web.9 is not needed: web is scaled to 2 pods.'])
   world.ok({ type: 'workload/Scale', name: 'web', count: 1 }).settle()
@@ -130,7 +130,7 @@ test('an unwanted slot is explained', () => {
   assert.equal(explain(world.state, 'web', world.nowMs)?.sentences, ['web is stopped.'])
 })
 
-test('a slot of a node that no longer matches is unwanted, and a failed slot has its reason', () => {
+test('a failed global slot is explained with its reason, and as not needed once its node is drained', () => {
   const never = { policy: 'never', backoffMs: 0, backoffMsMax: 0, attemptsMax: null } as const
   const world = new World().init('ash', 'birch').apply({ kind: 'global', count: 0, restart: never }).settle()
   const onAsh = world.running().find(pod => pod.node === id('ash'))!
@@ -174,7 +174,7 @@ test('nodes that are dead, drained or have left are explained', () => {
   assert.match(first('ash') ?? '', 'It has 1 pod, which reserves 0 of 4 CPU')
 })
 
-test('a pod of a removed workload is explained while it lasts; an unknown name is null', () => {
+test('a pod of a removed workload is explained until it is deleted, and an unknown name returns null', () => {
   const world = new World()
     .init('ash')
     .apply({ count: 1 })

@@ -1,4 +1,4 @@
-/** A small cluster in memory for scheduler tests: commands in, plans applied, nodes that report as real ones would. */
+/** An in-memory cluster for scheduler tests. It applies commands and plans, and simulates the reports of nodes. */
 import * as assert from 'uvu/assert'
 import {
   type Actor,
@@ -35,7 +35,7 @@ import {
   type WorkloadSpec,
 } from '../../../scheduler/index.ts'
 
-/** A command without its time: the world's clock is put in. */
+/** A command without its timestamp, which the world fills in from its clock. */
 export type Act = Command extends infer C ? (C extends Command ? Omit<C, 'atMs'> : never) : never
 
 export const nodeFacts = (name: string, facts: Partial<NodeRegistration> = {}): NodeRegistration => ({
@@ -86,16 +86,16 @@ export const SECRET = 'hash-of-secret'
 export class World {
   readonly state: State
   readonly events: ClusterEvent[] = []
-  /** Of the last command. */
+  /** The row changes of the last command. */
   changes: readonly RowChange[] = []
   readonly log: { request: Request; index: number }[] = []
   nowMs = 1_000_000
   seed = 7
-  /** What its nodes say that is not said of one alone. */
+  /** Default registration fields for all nodes. `join` can override them for one node. */
   facts: Partial<NodeRegistration> = {}
-  /** Absent: schedules are never due. */
+  /** Computes the next time of a schedule. If absent, schedules are never due. */
   nextTime?: NextTime
-  /** Absent: the leader was always the same. */
+  /** When the current leader was elected. If absent, the leader has never changed. */
   leadsSinceMs?: number
   #podNumber = 0
   readonly #changeLog: ChangeLog
@@ -123,7 +123,7 @@ export class World {
 
   ok(act: Act): this {
     const outcome = this.do(act)
-    if (!outcome.ok) throw new Error(`${act.type} was refused: ${outcome.refusal.message}`)
+    if (!outcome.ok) throw new Error(`${act.type} was rejected: ${outcome.refusal.message}`)
     return this
   }
 
@@ -131,7 +131,7 @@ export class World {
     const before = tablesText(this.state)
     const outcome = this.do(act)
     assert.is(outcome.ok ? 'ok' : outcome.refusal.code, code)
-    assert.is(tablesText(this.state), before, 'a refused command changes nothing')
+    assert.is(tablesText(this.state), before, 'a rejected command changes nothing')
   }
 
   init(...names: string[]): this {
@@ -161,21 +161,24 @@ export class World {
     return this.ok({ type: 'node/Verdict', id: id(name), state, reason: 'no answer' })
   }
 
-  /** The leader plans with a memory, which may change no plan. */
+  /** Plans with and without the leader's `PlanMemory` cache, and asserts that both plans are equal. */
   nextPlan(): Plan | null {
     const { state, nowMs, seed, nextTime, leadsSinceMs = 0 } = this
     const number = this.#podNumber
     const podId = (): PodId => `p${++this.#podNumber}` as PodId
     const options = { nowMs, seed, podId, leadsSinceMs, ...(nextTime ? { nextTime } : {}) }
     this.#memory.follow(state, this.#changeLog)
-    const quick = plan(state, { ...options, memory: this.#memory })
+    const cached = plan(state, { ...options, memory: this.#memory })
     this.#podNumber = number
-    const whole = plan(state, options)
-    assert.equal(quick, whole)
-    return whole
+    const uncached = plan(state, options)
+    assert.equal(cached, uncached)
+    return uncached
   }
 
-  /** Plans and applies once, after all decisions about whole workloads; the last plan, or null when there was nothing to do. */
+  /**
+   * Applies all plans about whole workloads, then one plan about pods. Returns the last plan, or null if there was
+   * none.
+   */
   step(): Plan | null {
     let last: Plan | null = null
     for (let next = this.nextPlan(); next !== null; next = this.nextPlan()) {
@@ -196,7 +199,10 @@ export class World {
     this.nowMs += ms
   }
 
-  /** Every node does what it is told: new pods run and are healthy, sick ones recover, unwanted ones stop. */
+  /**
+   * Simulates the agents of all live nodes: new pods run, unhealthy pods recover, and pods to be stopped stop.
+   * `failing` may return a terminal state for a pod. Returns whether anything was reported.
+   */
   obey(failing: (pod: Pod) => PodState | null = () => null): boolean {
     const before = this.state.index
     for (const pod of this.live()) {
@@ -208,7 +214,7 @@ export class World {
     return this.state.index !== before
   }
 
-  /** Plans and obeys until neither has anything to do; fails when that never comes. */
+  /** Plans, reports and advances the clock until the cluster converges. Throws if it never does. */
   settle(failing?: (pod: Pod) => PodState | null): this {
     for (let round = 0; round < 500; round++) {
       const isPlanned = this.step() !== null
@@ -218,7 +224,7 @@ export class World {
       if (due === null) return this
       this.nowMs = Math.max(due, this.nowMs + 1)
     }
-    throw new Error('the cluster does not come to rest')
+    throw new Error('the cluster does not converge')
   }
 
   pods(workload?: string): Pod[] {
@@ -243,7 +249,7 @@ export class World {
     return this.state.nodes.get(id(name))!
   }
 
-  /** `{ ash: 2, birch: 1 }`: running pods by node name. */
+  /** Counts running pods by node name, such as `{ ash: 2, birch: 1 }`. */
   spread(workload = 'web'): Record<string, number> {
     const counts: Record<string, number> = {}
     for (const { name } of this.state.nodes.values()) counts[name] = 0
@@ -251,6 +257,7 @@ export class World {
     return counts
   }
 
+  /** Returns the verbs of all events about a subject, in order. */
   told(subject: string): string[] {
     return this.events.filter(event => event.subject === subject).map(({ verb }) => verb)
   }
@@ -261,7 +268,7 @@ export const id = (name: string): NodeId => `id-${name}` as NodeId
 const WORKLOAD_STEPS: ReadonlySet<PlanChange['type']> = new Set(['rollout', 'batch', 'run', 'move'])
 const isAboutWorkload = ({ type }: PlanChange): boolean => WORKLOAD_STEPS.has(type)
 
-/** Everything but the place in the log and the memory of requests. */
+/** Serialises the state without the log position, the request table and the audit trail. */
 export const tablesText = (state: State): string => {
   const {
     index: _index,

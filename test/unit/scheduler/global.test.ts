@@ -13,7 +13,7 @@ test('one pod runs on every node, also on those that join later', () => {
   assert.equal(world.join('cedar').settle().spread('agent'), { ash: 1, birch: 1, cedar: 1 })
 })
 
-test('the pod of a dead node is lost and not replaced elsewhere; the node gets its slot back', () => {
+test('the pod of a dead node is lost and not rescheduled, and the node regains its slot when it returns', () => {
   const world = new World().init('ash', 'birch', 'cedar').apply(agent()).settle()
   const slot = slotOn(world, 'birch')
   world.verdict('birch', 'dead').settle()
@@ -41,7 +41,7 @@ test('a drained node loses its pod, and gets it back when it is activated', () =
   )
 })
 
-test('only nodes that match the constraints and can run the pod are wanted', () => {
+test('a global workload runs only on nodes that match its constraints and runtime', () => {
   const place = {
     strategy: 'spread',
     constraints: [constraint('zone', '==', 'eu')],

@@ -5,7 +5,7 @@ import { canTransition, isEnded, type PodState } from '../../../scheduler/index.
 const LIVE: readonly PodState[] = ['assigned', 'preparing', 'starting', 'running', 'stopping']
 const ENDED: readonly PodState[] = ['succeeded', 'failed', 'stopped', 'lost']
 
-test('a node moves its pods forward and may skip states', () => {
+test('a node advances the state of its pods only forward, and may skip states', () => {
   for (const [at, from] of LIVE.entries())
     for (const [to, state] of LIVE.entries())
       assert.is(canTransition(from, state, 'node'), to >= at, `${from} → ${state}`)
@@ -19,7 +19,7 @@ test('only the leader marks pods as lost, and it sets no other state', () => {
       assert.is(canTransition(from, to, 'leader'), to === 'lost', `${from} → ${to}`)
 })
 
-test('an ended pod never moves again', () => {
+test('a terminal state is final', () => {
   for (const from of ENDED) {
     assert.ok(isEnded(from))
     for (const to of [...LIVE, ...ENDED])

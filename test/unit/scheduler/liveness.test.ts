@@ -1,4 +1,4 @@
-/** What must come true once users and faults are quiet: plan, apply and obey until the cluster rests. */
+/** Liveness properties: what must become true once commands and faults stop, and the cluster has converged. */
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -36,32 +36,34 @@ const checkWorkload = (world: World, workload: Workload): void => {
     assert.ok(isReady(pod))
     const node = world.state.nodes.get(pod.node)!
     assert.is(node.state, 'alive')
-    // Only a slot whose successor finds no room keeps a pod that is to be replaced, and holds up the others.
-    if (isOutdated(pod, workload) || !node.schedulable)
-      assert.ok(pending.length > 0, 'an update stands still')
+    // An outdated pod, or one on a drained node, remains only while a replacement lacks capacity and blocks the others.
+    if (isOutdated(pod, workload) || !node.schedulable) assert.ok(pending.length > 0, 'an update is stalled')
   }
   if (spec.kind === 'global') {
-    const wanted = workload.stopped ? [] : desiredNodes(world.state, workload)
-    for (const { id: node, name } of wanted) {
+    const desired = workload.stopped ? [] : desiredNodes(world.state, workload)
+    for (const { id: node, name } of desired) {
       const last = world.pods(spec.name).findLast(pod => pod.node === node && pod.generation === generation)
       const isAccounted =
         live.some(pod => pod.node === node) || pending.some(({ reason }) => reason.includes(name))
-      assert.ok(isAccounted || (last && isDone(world, workload, last.slot)), `${name} is forgotten`)
+      assert.ok(
+        isAccounted || (last && isDone(world, workload, last.slot)),
+        `node ${name} is unaccounted for`,
+      )
     }
-    assert.ok(live.every(pod => wanted.some(node => node.id === pod.node)))
+    assert.ok(live.every(pod => desired.some(node => node.id === pod.node)))
     return
   }
-  const wanted = workload.stopped ? [] : desiredSlots(workload)
-  assert.is(wanted.length, workload.stopped ? 0 : spec.count)
-  for (const slot of wanted) {
+  const desired = workload.stopped ? [] : desiredSlots(workload)
+  assert.is(desired.length, workload.stopped ? 0 : spec.count)
+  for (const slot of desired) {
     const isAccounted =
       slots.has(slot) || pending.some(one => one.slot === slot) || isDone(world, workload, slot)
-    assert.ok(isAccounted, `${slotKey(spec.name, slot)} is forgotten`)
+    assert.ok(isAccounted, `${slotKey(spec.name, slot)} is unaccounted for`)
   }
-  assert.ok([...slots.keys()].every(slot => wanted.includes(slot)))
+  assert.ok([...slots.keys()].every(slot => desired.includes(slot)))
 }
 
-test('each slot ends with a pod, a reason to wait, or its work done', () => {
+test('every slot eventually has a pod, has a pending reason, or is complete', () => {
   fc.assert(
     fc.property(runs, list => {
       const world = startCluster(new World())
@@ -75,7 +77,7 @@ test('each slot ends with a pod, a reason to wait, or its work done', () => {
   )
 })
 
-test('with capacity for all pods, no slot waits', () => {
+test('with capacity for all pods, no slot stays pending', () => {
   fc.assert(
     fc.property(runs, list => {
       const world = startCluster(new World())
@@ -85,14 +87,14 @@ test('with capacity for all pods, no slot waits', () => {
         world.do({ type: 'node/Activate', id: id(name) })
       }
       for (const { spec, generation } of [...world.state.workloads.values()]) {
-        const roomy = { ...spec, count: Math.min(spec.count, 2), place: { ...spec.place, constraints: [] } }
+        const fitting = { ...spec, count: Math.min(spec.count, 2), place: { ...spec.place, constraints: [] } }
         const update = { parallelism: 1, order: 'stop-first' as const }
         const small = container({
           image: `last-${generation}`,
           resources: { cpuMillis: 500, memoryBytes: 2 ** 29 },
         })
         const pod = { labels: {}, containers: [small] }
-        world.ok({ type: 'workload/Apply', spec: { ...roomy, pod, update }, checkIndex: null })
+        world.ok({ type: 'workload/Apply', spec: { ...fitting, pod, update }, checkIndex: null })
       }
       world.settle()
       for (const workload of world.state.workloads.values()) {
@@ -105,21 +107,21 @@ test('with capacity for all pods, no slot waits', () => {
   )
 })
 
-/** Decisions about whole workloads have plans of their own. */
+/** Whether a plan changes pods. Decisions about whole workloads have plans of their own. */
 const isAboutPods = ({ changes }: Plan): boolean =>
   changes.some(({ type }) => type === 'start' || type === 'stop' || type === 'lose' || type === 'pend')
 
-/** The plans until there is none. */
+/** Plans and applies until no plan is left, and returns the plans. */
 const plansNow = (world: World): readonly Plan[] => {
   const plans: Plan[] = []
   for (let next = world.step(); next !== null; next = world.step()) {
     plans.push(next)
-    assert.ok(plans.length < 10, 'planning comes to rest')
+    assert.ok(plans.length < 10, 'planning converges')
   }
   return plans
 }
 
-test('planning again right after a plan for pods is applied gives none', () => {
+test('planning is idempotent: a second plan changes no pods', () => {
   fc.assert(
     fc.property(runs, list => {
       const world = startCluster(new World())
@@ -132,7 +134,7 @@ test('planning again right after a plan for pods is applied gives none', () => {
   )
 })
 
-test('a slot whose pods always fail is tried less and less often', () => {
+test('a slot whose pods always fail is retried with backoff', () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 0, max: 2_000 }),

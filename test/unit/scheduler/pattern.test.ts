@@ -30,7 +30,7 @@ const pattern = fc
   })
   .map(({ start, end, branches }) => `${start}(${branches.join('|')})${end}`)
 
-test('it matches as the built-in expressions do', () => {
+test('a pattern matches the same strings as RegExp', () => {
   const value = fc
     .array(fc.constantFrom('a', 'b', 'c', '1', '.'), { maxLength: 8 })
     .map(parts => parts.join(''))
@@ -42,14 +42,14 @@ test('it matches as the built-in expressions do', () => {
   )
 })
 
-test('a pattern that would stall a backtracking engine takes no time', () => {
+test('a pattern with catastrophic backtracking matches quickly', () => {
   const before = process.cpuUsage()
   assert.not(matches('^(a*)*(a|a)*(a*)*$', `${'a'.repeat(62)}b`))
   assert.not(matches('^(a?){30}(a+)+$', `${'a'.repeat(62)}b`))
   assert.ok(process.cpuUsage(before).user < 1_000_000, 'matching does not backtrack')
 })
 
-test('a malformed or oversized pattern is refused with its place', () => {
+test('a malformed pattern is rejected with its position, and an oversized one is rejected', () => {
   for (const bad of [
     '(',
     ')',

@@ -10,7 +10,7 @@ const impossible = {
   maxPerNode: null,
 } as const
 
-test('there is no plan when nothing is to be done', () => {
+test('a converged cluster produces no plan', () => {
   assert.is(new World().init('ash').nextPlan(), null)
   assert.is(new World().init('ash').apply().settle().nextPlan(), null)
 })
@@ -27,7 +27,7 @@ test('a plan has a limited size, and the next one continues', () => {
   assert.equal(sizes, [PLAN_CHANGES_MAX, PLAN_CHANGES_MAX, 50, undefined])
 })
 
-test('a plan with lost pods also has room for their successors', () => {
+test('a plan with lost pods reserves half of its changes for their replacements', () => {
   const count = 1.5 * PLAN_CHANGES_MAX
   const world = new World().init('ash', 'birch').apply({ count }).settle().verdict('ash', 'dead')
   const types = world.step()!.changes.map(({ type }) => type)
@@ -36,16 +36,16 @@ test('a plan with lost pods also has room for their successors', () => {
   assert.equal(world.settle().spread(), { ash: 0, birch: count })
 })
 
-test('a slot whose loss has to wait for the next plan is not filled before', () => {
+test('a slot is not filled before the plan that marks its pod as lost', () => {
   const count = 0.6 * PLAN_CHANGES_MAX
   const world = new World().init('ash').apply({ count }).settle()
   for (let slot = 1; slot <= 10; slot++) world.report(world.slot(`web.${slot}`), { state: 'stopped' })
   world.settle().join('birch').verdict('ash', 'dead').step()
-  assert.is(world.slot('web.1').state, 'running', 'it is the youngest and lost last')
+  assert.is(world.slot('web.1').state, 'running', 'the newest pod is marked as lost last')
   assert.equal(world.settle().spread(), { ash: 0, birch: count })
 })
 
-test('workloads take turns in small chunks', () => {
+test('workloads are placed round-robin in small chunks', () => {
   const world = new World().init('ash').apply({ name: 'a', count: 12 }).apply({ name: 'b', count: 7 })
   const actions = reconcile(world.state, world.nowMs).filter(action => action.type === 'start')
   const order = place(world.state, actions, { seed: 1, nowMs: world.nowMs })
@@ -54,13 +54,13 @@ test('workloads take turns in small chunks', () => {
   assert.is(order, 'aaaaabbbbbaaaaabbaa')
 })
 
-test('one big workload does not keep a small one out of the first plan', () => {
+test('a large workload does not starve a small one in the first plan', () => {
   const world = new World().init('ash').apply({ name: 'a', count: 1_000 }).apply({ name: 'b', count: 3 })
   world.step()
   assert.is(world.live('b').length, 3)
 })
 
-test('a pending slot keeps the time since which it waits, and is removed when it gets a pod', () => {
+test('a pending slot keeps its timestamp, and is cleared when it gets a pod', () => {
   const world = new World().init('ash').apply({ count: 1, place: impossible })
   const sinceMs = world.nowMs
   world.step()
@@ -78,7 +78,7 @@ test('a pending slot keeps the time since which it waits, and is removed when it
   assert.equal(world.state.workloads.get('web')!.pending, [])
 })
 
-test('pending slots go away with a smaller count and with a stop', () => {
+test('scaling down and stopping clear pending slots', () => {
   const world = new World().init('ash').apply({ count: 3, place: impossible })
   world.step()
   world.ok({ type: 'workload/Scale', name: 'web', count: 1 }).step()
@@ -94,7 +94,7 @@ test('the list of pending slots has a limit', () => {
   assert.is(world.nextPlan(), null)
 })
 
-test('slots without a place do not delay the others', () => {
+test('unschedulable slots do not delay other workloads', () => {
   const world = new World()
     .init('ash')
     .apply({ name: 'a', count: 500, place: impossible })

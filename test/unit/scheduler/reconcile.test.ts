@@ -1,4 +1,4 @@
-/** Services: how many, where not, and what follows a failure. */
+/** Reconciliation of services: scaling, lost nodes, backoff and restart policies. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { nextDueMs, type PodState, reconcile } from '../../../scheduler/index.ts'
@@ -21,7 +21,7 @@ test('scaling down stops the highest slots first, scaling up fills the lowest', 
   assert.equal(slots(world.ok({ type: 'workload/Scale', name: 'web', count: 3 }).settle()), [1, 2, 3])
 })
 
-test('a stopped workload keeps its count and gets its pods back', () => {
+test('a stopped workload keeps its count, and a restart restores its pods', () => {
   const world = new World().init('ash').apply().settle().ok({ type: 'workload/Stop', name: 'web' }).settle()
   assert.equal(slots(world), [])
   assert.equal(slots(world.ok({ type: 'workload/Restart', name: 'web' }).settle()), [1, 2, 3])
@@ -48,7 +48,7 @@ test('the pods of a node that left are replaced too', () => {
   assert.equal(world.settle().spread(), { ash: 0, birch: 2 })
 })
 
-test('a slot of a pod that is being stopped is filled only after the pod has ended', () => {
+test('a slot is refilled only after its stopping pod has terminated', () => {
   const world = new World()
     .init('ash')
     .apply({ count: 1 })
@@ -67,7 +67,7 @@ test('reconcile leaves an unhealthy pod to its node', () => {
   assert.is(world.nextPlan(), null)
 })
 
-test('failed pods come back after a delay that doubles up to its limit', () => {
+test('failed pods are replaced with exponential backoff up to a limit', () => {
   const world = new World().init('ash').apply({ count: 1 })
   const delays: number[] = []
   for (let i = 0; i < 8; i++) {
@@ -82,7 +82,7 @@ test('failed pods come back after a delay that doubles up to its limit', () => {
   assert.equal(delays, [1_000, 2_000, 4_000, 8_000, 30_000, 30_000, 30_000, 30_000])
 })
 
-test('a pod that ran well starts a new row of failures', () => {
+test('a pod that ran long enough resets the backoff', () => {
   const world = new World().init('ash').apply({ count: 1 })
   for (const ranMs of [0, 0, 30_000, 0]) {
     world.settle()
@@ -109,7 +109,7 @@ const afterEnd = (policy: 'always' | 'on-failure' | 'never', end: PodState): num
   return world.running().length
 }
 
-test('what a service does after an end is its policy: a lost or failed pod, a clean exit', () => {
+test('the restart policy decides whether a failed, succeeded or stopped pod is replaced', () => {
   assert.is(afterEnd('always', 'failed'), 1)
   assert.is(afterEnd('always', 'succeeded'), 1)
   assert.is(afterEnd('on-failure', 'failed'), 1)
@@ -118,7 +118,7 @@ test('what a service does after an end is its policy: a lost or failed pod, a cl
   assert.is(afterEnd('never', 'stopped'), 1)
 })
 
-test('a slot that is done runs again after a restart', () => {
+test('a completed slot runs again after a restart', () => {
   const world = new World().init('ash')
   world
     .apply({ count: 1, restart: { policy: 'never', backoffMs: 0, backoffMsMax: 0, attemptsMax: 0 } })

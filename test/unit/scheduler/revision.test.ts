@@ -1,4 +1,4 @@
-/** A pod runs by the template it began with for as long as it lives, whatever its workload has become. */
+/** A pod keeps the template of its generation for its whole life, however its workload changes. */
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -21,7 +21,7 @@ const imageOf = (revision: Revision | null) => revision?.pod.containers[0]?.imag
 
 const generations = (world: World) => workload(world)?.past.map(past => past.generation)
 
-test('during an update each pod is of the template and the restart policy that it began with', () => {
+test('during an update, each pod keeps the template and restart policy of its generation', () => {
   const world = new World().init('ash').apply({ count: 2 }).settle()
   world.apply({ count: 2, restart: { ...restart, policy: 'on-failure' } })
   world.apply({ count: 2, restart: { ...restart, policy: 'never' } }, { image: 'nginx:2' })
@@ -47,7 +47,7 @@ test('a template is deleted with the last pod of its generation', () => {
   assert.equal(generations(idle), [])
 })
 
-test('pods of several generations live side by side, each by its own template', () => {
+test('pods of several generations coexist, each with its own template', () => {
   const world = new World().init('ash').apply({ count: 3 }).settle()
   world.apply({ count: 3 }, { image: 'nginx:2' }).step()
   world.obey()
@@ -62,7 +62,7 @@ test('pods of several generations live side by side, each by its own template', 
   assert.equal(generations(world), [])
 })
 
-test('a restart keeps the template for the pods that it replaces, a lost pod needs none', () => {
+test('a restart retains the old template until its pods are replaced or lost', () => {
   const world = new World().init('ash', 'birch').apply({ count: 2 }).settle()
   world.ok({ type: 'workload/Restart', name: 'web' })
   assert.is(imageOf(revisionOf(workload(world), 1)), 'nginx')
@@ -70,7 +70,7 @@ test('a restart keeps the template for the pods that it replaces, a lost pod nee
   assert.equal(generations(world), [])
 })
 
-test('a removed workload has no template, and one created again none for the pods of the removed one', () => {
+test('the pods of a removed workload have no template, even after the workload is recreated', () => {
   const world = new World().init('ash').apply({ count: 1 }).settle()
   world.ok({ type: 'workload/Remove', name: 'web' })
   assert.is(revisionOf(workload(world), 1), null)
@@ -89,7 +89,7 @@ test('older templates are in the snapshot and in the digest', () => {
   assert.is.not(digestOf(restoreState(snapshot)), digestOf(world.state))
 })
 
-test('after any command every wanted pod has its template, and no template is kept without a live pod', () => {
+test('after any command, every desired pod has its template, and no template outlives its pods', () => {
   fc.assert(
     fc.property(fc.array(actions, { minLength: 10, maxLength: 60 }), list => {
       const world = startCluster(new World())

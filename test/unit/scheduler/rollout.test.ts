@@ -10,7 +10,9 @@ const updating = (update: WorkloadSpec['update'], count = 4): World =>
     .settle()
     .apply({ count, update }, { image: 'new' })
 
-/** Runs to rest and returns the lowest count of ready pods and the highest count of live ones on the way. */
+/**
+ * Runs until the cluster converges. Returns the lowest number of ready pods and the highest number of live pods seen.
+ */
 const watch = (world: World): { readyMin: number; liveMax: number } => {
   let readyMin = Number.POSITIVE_INFINITY
   let liveMax = 0
@@ -26,17 +28,17 @@ const watch = (world: World): { readyMin: number; liveMax: number } => {
     if (dueMs === null) return { readyMin, liveMax }
     world.nowMs = dueMs
   }
-  throw new Error('the update does not end')
+  throw new Error('the update does not finish')
 }
 
-test('stop-first replaces parallelism pods at a time and never runs more than were asked', () => {
+test('stop-first replaces parallelism pods at a time and never exceeds the desired count', () => {
   const world = updating({ parallelism: 1, order: 'stop-first' })
   assert.equal(watch(world), { readyMin: 3, liveMax: 4 })
   assert.ok(world.running().every(pod => pod.generation === 2))
   assert.equal(watch(updating({ parallelism: 3, order: 'stop-first' })), { readyMin: 1, liveMax: 4 })
 })
 
-test('start-first keeps every slot served', () => {
+test('start-first keeps a ready pod in every slot', () => {
   assert.equal(watch(updating({ parallelism: 2, order: 'start-first' })), { readyMin: 4, liveMax: 6 })
 })
 
@@ -54,7 +56,7 @@ test('an update waits while a new pod is not healthy', () => {
   assert.is(world.step()?.changes[0]?.type, 'stop')
 })
 
-/** Ready for a while, then down again, as its node tells it; until the time is over. */
+/** Simulates a crash loop for `untilMs`: each new pod is reported ready for `upMs`, and then unhealthy. */
 const crashAfter = (world: World, upMs: number, untilMs: number): void => {
   const endMs = world.nowMs + untilMs
   for (let round = 1; world.nowMs < endMs; round++) {
@@ -72,7 +74,7 @@ const crashAfter = (world: World, upMs: number, untilMs: number): void => {
 }
 
 for (const order of ['stop-first', 'start-first'] as const)
-  test(`a version that crashes after two seconds reaches one pod, ${order}`, () => {
+  test(`a version that crashes after two seconds reaches only one pod, ${order}`, () => {
     const world = updating({ parallelism: 1, order, onFailure: 'pause' })
     crashAfter(world, 2_000, 60_000)
     const old = world.running().filter(pod => pod.generation === 1)
@@ -80,14 +82,14 @@ for (const order of ['stop-first', 'start-first'] as const)
     assert.is(world.live('web').filter(pod => pod.generation === 2).length, 1)
   })
 
-test('a pod that crashed once and then stays up lets the update go on', () => {
+test('an update continues when a pod that crashed once becomes available', () => {
   const world = updating({ parallelism: 1, order: 'start-first' })
   crashAfter(world, 2_000, 2_000)
   world.settle()
   assert.ok(world.running().every(pod => pod.generation === 2))
 })
 
-test('update.minReadyMs sets the length of the trial', () => {
+test('update.minReadyMs sets how long a new pod must be ready', () => {
   const world = updating({ parallelism: 1, order: 'stop-first', minReadyMs: 20_000 }, 2)
   const startMs = world.nowMs
   world.settle()
@@ -98,7 +100,7 @@ test('update.minReadyMs sets the length of the trial', () => {
   assert.is(hasty.nowMs, hastyMs)
 })
 
-test('a wrong clock of a node neither skips the trial nor makes it endless', () => {
+test('clock skew on a node neither skips minReady nor extends it forever', () => {
   for (const skewMs of [-1e9, 1e9]) {
     const world = updating({ parallelism: 1, order: 'stop-first' }, 2)
     const startMs = world.nowMs
@@ -129,7 +131,7 @@ test('an update stops at a new pod that fails, and the other slots keep their ol
   )
 })
 
-test('with start-first a failing update costs no slot its old pod', () => {
+test('a failing start-first update stops no old pod', () => {
   const world = updating({ parallelism: 1, order: 'start-first', onFailure: 'pause' })
   for (let round = 0; round < 20; round++) {
     world.step()

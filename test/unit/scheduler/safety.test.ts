@@ -1,4 +1,4 @@
-/** What must hold after every single command, whatever users, nodes and leaders do. */
+/** Safety properties: invariants that hold after every command, whatever users, nodes and leaders do. */
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -43,7 +43,7 @@ test('no node is ever over-committed', () => {
   })
 })
 
-test('no port of an address is held by two pods that have not ended', () => {
+test('no two live pods hold the same port of an address', () => {
   everyStep(world => {
     const held = new Set<string>()
     for (const pod of world.live()) {
@@ -56,7 +56,7 @@ test('no port of an address is held by two pods that have not ended', () => {
   })
 })
 
-/** Two may only meet during a start-first update or a move, and then they differ in standing. */
+/** Two pods share a slot only during a start-first update or a move, and then this value differs between them. */
 const standing = (world: World, pod: Pod): string => {
   const node = world.state.nodes.get(pod.node)!
   return `${pod.generation} ${node.schedulable} ${isMisplaced(world.state.workloads.get(pod.workload)!, node)}`
@@ -129,7 +129,7 @@ test('a pod never moves, its state only moves forward, and an ended pod never ch
   )
 })
 
-test('a refused command changes only the table of requests and the audit trail', () => {
+test('a rejected command changes only the request table and the audit trail', () => {
   fc.assert(
     fc.property(runs, list => {
       const world = startCluster(new World())
@@ -145,7 +145,7 @@ test('a refused command changes only the table of requests and the audit trail',
   )
 })
 
-test('a late plan is applied as a whole or refused as a whole', () => {
+test('a delayed plan is applied or rejected atomically', () => {
   fc.assert(
     fc.property(runs, actions, actions, (list, first, second) => {
       const world = startCluster(new World())
@@ -191,7 +191,7 @@ test('equal logs give equal states, and a repeated request changes nothing', () 
   )
 })
 
-test('a state restored from a snapshot is the same and goes on the same way', () => {
+test('a state restored from a snapshot is equal, and stays equal under further commands', () => {
   fc.assert(
     fc.property(runs, runs, (list, more) => {
       const world = startCluster(new World())

@@ -32,7 +32,7 @@ test('a valid spec has no problems', () => {
   assert.equal(paths(place([constraint('zone', '==', 'eu'), constraint('node.name', 'regex', '^a')])), [])
 })
 
-test('names, counts and limits are checked, each with its path', () => {
+test('names, counts and limits are validated, and each error has its path', () => {
   assert.equal(paths({ name: 'Web!' }), ['name'])
   assert.equal(paths({ count: -1 }), ['count'])
   assert.equal(paths({ update: { parallelism: 0, order: 'stop-first' } }), ['update.parallelism'])
@@ -45,7 +45,7 @@ test('names, counts and limits are checked, each with its path', () => {
   ])
 })
 
-test('labels are what Docker takes, up to a common length', () => {
+test('labels accept what Docker accepts, up to a total length', () => {
   const labelled = (labels: Record<string, string>) =>
     paths({ labels, pod: { labels, containers: [container()] } })
   assert.equal(
@@ -61,7 +61,7 @@ test('labels are what Docker takes, up to a common length', () => {
   assert.equal(labelled(JSON.parse('{"__proto__": ""}')), ['labels', 'pod.labels'])
 })
 
-test('texts that reports and refusals repeat have a limit', () => {
+test('strings that reports and rejections quote have a length limit', () => {
   const long = 'x'.repeat(5_000)
   assert.equal(paths({}, { image: long }), ['pod.containers[0].image'])
   const times = { intervalMs: 1_000, timeoutMs: 500, startPeriodMs: 0, threshold: 3 }
@@ -72,7 +72,7 @@ test('texts that reports and refusals repeat have a limit', () => {
   assert.equal(paths(place([constraint('zone', 'in', ...many)])), ['place.constraints[0].values'])
 })
 
-test('a pod has containers, with names of their own', () => {
+test('a pod requires containers with unique names, an image or command, and valid variable names', () => {
   assert.equal(paths({ pod: { labels: {}, containers: [] } }), ['pod.containers'])
   const twice = { labels: {}, containers: [container(), container()] }
   assert.equal(paths({ pod: twice }), ['pod.containers[1].name'])
@@ -94,7 +94,11 @@ test('ports are unique within the pod, also across containers', () => {
     paths({}, { ports: [port('a', 80, 90), port('b', 81, 91), port('b', 81, 91)] }),
     ['name', 'container', 'host'].map(field => `pod.containers[0].ports[2].${field}`),
   )
-  assert.equal(paths({}, { ports: [port('a', 0), port('b', 0)] }), [], 'a told port may be declared again')
+  assert.equal(
+    paths({}, { ports: [port('a', 0), port('b', 0)] }),
+    [],
+    'container port 0 may be declared more than once',
+  )
   assert.equal(paths({}, { ports: [port('a', 70_000)] }), ['pod.containers[0].ports[0].container'])
 })
 
@@ -112,7 +116,7 @@ test('a health check names a tcp port of its container', () => {
   assert.match(problems[0]?.message ?? '', 'it has http')
 })
 
-test('constraints have the values that their operator takes, and patterns that compile', () => {
+test('constraints require the values that their operator expects, and valid patterns', () => {
   assert.equal(paths(place([constraint('zone', '==')])), ['place.constraints[0].values'])
   assert.equal(paths(place([constraint('zone', 'exists', 'x')])), ['place.constraints[0].values'])
   assert.equal(paths(place([constraint('zone', 'in')])), ['place.constraints[0].values'])
@@ -122,7 +126,7 @@ test('constraints have the values that their operator takes, and patterns that c
   ])
 })
 
-test('the order of keys makes no difference between templates', () => {
+test('templates are equal regardless of key order', () => {
   const a = { labels: { x: '1', y: '2' }, containers: [container()] }
   assert.ok(sameTemplate(a, { containers: [container()], labels: { y: '2', x: '1' } }))
   assert.not(sameTemplate(a, { ...a, labels: { x: '1' } }))

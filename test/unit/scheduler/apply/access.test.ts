@@ -19,7 +19,7 @@ test('a cluster is initialised once', () => {
   assert.equal(world.told('node/ash'), ['joined'])
 })
 
-test('the limit of voters is three, five or seven, and five by default', () => {
+test('the voter limit must be three, five or seven, and defaults to five', () => {
   const world = new World().init('ash')
   world.refused({ type: 'cluster/SetVoters', votersMax: 4 }, 'E_INVALID')
   world.refused({ type: 'cluster/SetVoters', votersMax: 9 }, 'E_INVALID')
@@ -29,13 +29,13 @@ test('the limit of voters is three, five or seven, and five by default', () => {
   assert.equal(world.told('cluster'), ['initialised', 'changed', 'changed'])
 })
 
-test('a join spends one use of the token, and a repeated join of the same node none', () => {
+test('a join spends one use of the token, and a repeated join of the same node spends none', () => {
   const world = withToken({ uses: 2 }).ok(join('birch')).ok(join('birch'))
   assert.is(world.state.tokens.get('t2')?.usesLeft, 1)
   assert.equal(world.told('node/birch'), ['joined'])
 })
 
-test('a token with no use left, expired, revoked or unknown admits nobody', () => {
+test('a spent, expired, revoked or unknown token admits no node', () => {
   withToken().ok(join('birch')).refused(join('cedar'), 'E_JOIN_TOKEN_SPENT')
   const late = withToken()
   late.wait(1_000)
@@ -49,12 +49,12 @@ test('an api token admits no node', () => {
   withToken({ kind: 'api', uses: null }).refused(join('birch'), 'E_JOIN_TOKEN_UNKNOWN')
 })
 
-test('a wrong secret gets the same refusal for all tokens', () => {
+test('a wrong secret does not reveal that a token is revoked', () => {
   const world = withToken().ok({ type: 'token/Revoke', id: 't2' })
   world.refused({ ...join('birch'), secretHash: 'guess' }, 'E_JOIN_TOKEN_UNKNOWN')
 })
 
-test('a node receives the labels of its token and keeps them over its own updates', () => {
+test('a node receives the labels of its token, and they override its own', () => {
   const world = withToken({ labels: { zone: 'eu' } }).ok(
     join('birch', { labels: { zone: 'us', disk: 'ssd' } }),
   )
@@ -81,14 +81,14 @@ test('a token is created once, with at least one use, and revoked by id', () => 
   assert.equal(world.told('token/t2'), ['created', 'revoked'])
 })
 
-test('a name in use is refused, and free again after its node has left', () => {
+test('a node name in use is rejected, and is free again after its node has left', () => {
   const world = withToken({ uses: 9 })
   const other = { ...join('ash'), node: nodeFacts('ash', { id: id('other') }) }
   world.refused(other, 'E_NAME_TAKEN')
   world.ok({ type: 'node/Leave', id: id('ash') }).ok(other)
 })
 
-test('invalid registrations are refused', () => {
+test('invalid registrations are rejected', () => {
   withToken().refused(join('birch', { portRange: [9, 8] }), 'E_INVALID')
   withToken().refused(join('birch', { capacity: { cpuMillis: -1, memoryBytes: 0 } }), 'E_INVALID')
 })

@@ -1,4 +1,4 @@
-/** Configs in the state: their versions, who uses them, and which pods a change replaces. */
+/** Configs in the state: their versions, the workloads that use them, and which pods a change replaces. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -26,7 +26,7 @@ const rowOf = (world: World, name: string): ClusterObject => world.state.objects
 
 const mounted = { mounts: [{ path: '/etc/app', source: { config: 'app' } }] }
 
-test('a change makes new pods for the workloads that use it, and for no others', () => {
+test('a config change replaces only the pods of workloads that use the changed keys', () => {
   const world = new World()
     .init('ash')
     .ok(put(config('app', { a: '1', b: '1' })))
@@ -56,7 +56,7 @@ test('a change makes new pods for the workloads that use it, and for no others',
   assert.is(generations(world).mounts, 2, 'labels replace no pod')
 })
 
-test('pods of an earlier version do not stay when it returns after a change of its config', () => {
+test('reapplying an earlier spec does not reuse its pods if its config has changed', () => {
   const world = new World()
     .init('ash')
     .ok(put(config('app', { a: '1' })))
@@ -75,7 +75,7 @@ test('pods of an earlier version do not stay when it returns after a change of i
   assert.is(resumedAfter(put(config('app', { a: '2' }))), undefined)
 })
 
-test('the pods are replaced by a rolling update', () => {
+test('a config change triggers a rolling update', () => {
   const world = new World()
     .init('ash')
     .ok(put(config('app', { a: '1' })))
@@ -101,7 +101,7 @@ test('a new config replaces only pods that have started without it', () => {
   assert.equal(generations(world), { waits: 1, runs: 2 })
 })
 
-test('a config in use is not removed, and the refusal names its users', () => {
+test('a config in use cannot be removed, and the rejection names its users', () => {
   const world = new World()
     .init('ash')
     .ok(put(config('app', { a: '1' })))
@@ -113,7 +113,7 @@ test('a config in use is not removed, and the refusal names its users', () => {
   world.ok(remove('app'))
 })
 
-test('earlier data is kept, up to a limit', () => {
+test('earlier versions of a config are retained, up to a limit', () => {
   const world = new World().init('ash').ok(put(config('app', { a: '0' })))
   assert.is(rowOf(world, 'app').versions, undefined)
   for (let change = 1; change <= 12; change++) world.ok(put(config('app', { a: String(change) })))
@@ -124,7 +124,7 @@ test('earlier data is kept, up to a limit', () => {
   )
   assert.equal(versions.at(-1)?.data, { a: base64('11') })
   world.ok(put({ ...config('app', { a: '12' }), labels: { team: 'x' } }))
-  assert.is(rowOf(world, 'app').versions?.length, 10, 'labels make no version')
+  assert.is(rowOf(world, 'app').versions?.length, 10, 'labels create no version')
   for (const letter of ['a', 'b', 'c']) world.ok(put(config('app', { a: letter.repeat(600_000) })))
   assert.is(rowOf(world, 'app').versions?.length, 1, 'large data displaces older versions')
 })
@@ -138,7 +138,7 @@ test('a secret has encrypted values only, and stays a secret', () => {
   world.ok(put(config('open', { a: '1' }))).refused(put({ ...sealed, name: 'open' }), 'E_INVALID')
 })
 
-test('a config and a secret may have one name, and each pod gets the kind that it asks for', () => {
+test('a config and a secret may share a name, and each pod gets the kind that it requests', () => {
   const secret = (name: string, value: string): ObjectSpec => ({
     type: 'config',
     name,
@@ -165,7 +165,7 @@ test('a config and a secret may have one name, and each pod gets the kind that i
   )
 })
 
-test('a config that is removed while pods use it stays for them, until the last of its workloads is gone', () => {
+test('a config removed with whenUnused remains until its last workload is removed', () => {
   const removed = { ...remove('app'), whenUnused: true } as const
   const world = new World()
     .init('ash')
@@ -182,7 +182,7 @@ test('a config that is removed while pods use it stays for them, until the last 
     .ok(apply('one', mounted))
     .ok(removed)
     .ok({ ...put(config('app', { a: '1' })), checkIndex: 0 })
-  assert.is(rowOf(world, 'app').isRemoved, undefined, 'a new one takes its place')
+  assert.is(rowOf(world, 'app').isRemoved, undefined, 'a new config replaces the removed one')
   assert.equal(generations(world), { one: 1 }, 'equal values replace no pod')
 })
 

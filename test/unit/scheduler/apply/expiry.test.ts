@@ -1,4 +1,4 @@
-/** Rows that nobody needs go after a while, and what they guarded stays guarded. */
+/** Garbage collection of unused tokens and departed nodes. What their rows prohibited stays prohibited. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { departedOf, digestOf, restoreState, snapshotOf } from '../../../../scheduler/index.ts'
@@ -22,7 +22,7 @@ const token = (name: string, facts: { uses?: number | null; lifeMs?: number } = 
     },
   }) as const
 
-/** A command that changes nothing but time. */
+/** Advances the clock, and applies a command that changes nothing else. */
 const tick = (world: World, ms: number): World => {
   world.wait(ms)
   return world.ok({ type: 'node/Update', node: nodeFacts('ash') })
@@ -47,7 +47,7 @@ test('a token is deleted seven days after it was spent, revoked or has expired',
   assert.equal(tokens(world), ['good'])
 })
 
-test('a spent token that is revoked later ended when it was spent', () => {
+test('a spent token that is later revoked keeps the time when it was spent', () => {
   const world = new World().init('ash').ok(token('spent'))
   world.ok({ type: 'node/Join', node: nodeFacts('birch'), tokenId: 'spent', secretHash: SECRET })
   const spentAtMs = world.nowMs
@@ -56,7 +56,7 @@ test('a spent token that is revoked later ended when it was spent', () => {
   assert.is(world.state.tokens.get('spent')?.endedAtMs, spentAtMs)
 })
 
-test('a node that has left is listed for a day, and always refused', () => {
+test('a node that has left is listed for a day, and rejected forever', () => {
   const world = new World().init('ash', 'birch').ok({ type: 'node/Leave', id: id('birch') })
   tick(world, DAY_MS - 1)
   assert.is(world.node('birch').state, 'left')
@@ -71,7 +71,7 @@ test('a node that has left is listed for a day, and always refused', () => {
   world.ok({ type: 'node/Leave', id: node.id })
 })
 
-test('a node stays listed while the state has pods of it', () => {
+test('a node that has left stays listed while the state has its pods', () => {
   const world = new World().init('ash', 'birch').apply({ count: 2 }).settle()
   world.ok({ type: 'node/Leave', id: id('birch') }).settle()
   tick(world, 2 * DAY_MS)

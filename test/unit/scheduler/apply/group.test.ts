@@ -1,4 +1,4 @@
-/** A group is its commands one after the other, or nothing. */
+/** A group is a transaction: it applies all its commands in order, or none. */
 
 import fc from 'fast-check'
 import { test } from 'uvu'
@@ -18,7 +18,7 @@ import { orderedObjects } from '../ordered-objects.ts'
 
 const group = (...commands: readonly GroupedCommand[]): Act => ({ type: 'group/Apply', commands })
 
-/** All tables in their order, and the indexes: what later entries can see. */
+/** Returns everything that later entries can observe: all tables in order, and the indexes. */
 const contentOf = (state: State): unknown => {
   const { cluster, nodes, tokens, workloads, pods, objects, podsByWorkload, podsBySlot, podsByNode } = state
   const indexes = [podsByWorkload, podsBySlot, podsByNode].map(index =>
@@ -78,7 +78,7 @@ const commands: fc.Arbitrary<GroupedCommand> = fc.oneof(
   ),
 )
 
-/** A single entry has one index, so all that is newer than the start counts as one. */
+/** A group has one log index, so this maps all indexes after `startIndex` to the same value. */
 const comparable = (state: State, startIndex: number): unknown => {
   const { index: _index, requests: _requests, audit: _audit, ...rows } = snapshotOf(state)
   return JSON.parse(
@@ -94,9 +94,9 @@ const sortedRows = (rows: unknown): unknown => {
   return { ...others, workloads: sorted(workloads), objects: sorted(all) }
 }
 
-test('a group does what its commands do one after the other, or leaves everything as it was', () => {
+test('a group equals its commands applied in order, or changes nothing', () => {
   let done = 0
-  let refused = 0
+  let rejected = 0
   fc.assert(
     fc.property(
       fc.array(actions, { maxLength: 25 }),
@@ -108,8 +108,8 @@ test('a group does what its commands do one after the other, or leaves everythin
         const before = contentOf(world.state)
         const outcome = world.do(group(...list))
         if (!outcome.ok) {
-          refused++
-          assert.equal(contentOf(world.state), before, 'a refused group changes nothing')
+          rejected++
+          assert.equal(contentOf(world.state), before, 'a rejected group changes nothing')
           assert.equal(world.changes, [])
         }
         const part = outcome.ok ? list.length : (outcome.refusal.facts.part as number)
@@ -131,7 +131,7 @@ test('a group does what its commands do one after the other, or leaves everythin
     ),
     { numRuns: 300, seed: 5 },
   )
-  assert.ok(done > 50 && refused > 50, `${done} were done, ${refused} refused`)
+  assert.ok(done > 50 && rejected > 50, `${done} groups were applied, ${rejected} rejected`)
 })
 
 test('the events of a group are those of its commands, and each has a record in the audit trail', () => {
@@ -156,10 +156,10 @@ test('the events of a group are those of its commands, and each has a record in 
   )
   const { index } = world.state
   assert.ok(world.do(group(...commands), 'once').ok, 'a retry gets the first outcome')
-  assert.is(world.state.workloads.get('shop')?.createdIndex, index, 'and is not applied again')
+  assert.is(world.state.workloads.get('shop')?.createdIndex, index, 'a retry is not applied again')
 })
 
-test('a lock counts from before the group, and rows that others have changed since refuse it', () => {
+test('checkIndex in a group is compared with the state before the group', () => {
   const world = new World().init('ash').apply()
   const known = world.state.index
   const change = (count: number, checkIndex: number): GroupedCommand => ({
@@ -189,7 +189,7 @@ test('workloads of one group have different identities', () => {
   assert.is(podsOfWorkload(world.settle().state, 'db').length, 3)
 })
 
-test('a group has a maximum size, and only commands that can be taken back', () => {
+test('a group has a maximum size, and accepts only commands that can be rolled back', () => {
   const world = new World().init('ash')
   const stop = { type: 'workload/Stop', name: 'web' } as const
   world.refused(group(...Array<GroupedCommand>(GROUP_COMMANDS_MAX + 1).fill(stop)), 'E_INVALID')

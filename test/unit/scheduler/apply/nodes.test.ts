@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { id, nodeFacts, SECRET, World } from '../fixtures.ts'
 
-test('all commands of a node that has left are refused', () => {
+test('all commands for a node that has left are rejected', () => {
   const world = new World().init('ash', 'birch').ok({ type: 'node/Leave', id: id('birch') })
   const node = nodeFacts('birch')
   world.refused({ type: 'node/Join', node, tokenId: 't1', secretHash: SECRET }, 'E_NODE_LEFT')
@@ -39,7 +39,7 @@ test('a member that has lost its Raft log cannot join again with its key', () =>
   world.refused(join('birch'), 'E_LOG_LOST')
   world.verdict('birch', 'dead')
   world.refused(join('birch'), 'E_LOG_LOST')
-  assert.is(world.node('birch').state, 'dead', 'and it is not taken for the one that is back')
+  assert.is(world.node('birch').state, 'dead', 'the rejected join does not revive the node')
   world.refused(join('ash'), 'E_LOG_LOST')
   assert.equal(world.told('node/birch'), ['joined', 'dead'])
 })

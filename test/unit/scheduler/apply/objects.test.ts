@@ -1,4 +1,4 @@
-/** Cluster objects: what clients store apart from workloads. */
+/** Cluster objects: what clients store besides workloads. */
 
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -23,7 +23,7 @@ const only = ({ objects }: State): ClusterObject => {
   return [...allObjects({ objects }).values()][0]!
 }
 
-test('an object is created, changed and removed, and each is an event', () => {
+test('creating, changing and removing an object each produce an event', () => {
   const world = new World().init('ash').ok(put(config))
   const created = only(world.state)
   world.ok(put(config))
@@ -45,7 +45,7 @@ test('a name is unique among the objects of one kind', () => {
   assert.equal([...allObjects(world.state).keys()], ['network/front', 'role/front'])
 })
 
-test('a client that holds an old version changes and removes nothing', () => {
+test('a stale checkIndex neither changes nor removes an object', () => {
   const world = new World().init('ash').ok(put(network, 0))
   const { modifiedIndex } = only(world.state)
   world.refused(put(network, 0), 'E_CONFLICT')
@@ -63,18 +63,18 @@ test('an immutable config keeps its data, and its labels may change', () => {
   world.ok(put({ ...fixed, labels: { a: 'b' } }))
 })
 
-test('objects have limits, and kinds that do not hide other rows', () => {
+test('objects with invalid data, names or ports, or a reserved kind, are rejected', () => {
   const world = new World().init('ash')
-  const refused = (spec: ObjectSpec): void => world.refused(put(spec), 'E_INVALID')
-  refused({ ...config, data: { a: 'A'.repeat(2 * 2 ** 20) } })
-  refused({ ...config, data: { a: 'not base64' } })
-  refused({ ...config, data: { '../a': '' } })
-  refused({ ...network, kind: 'workload' })
-  refused({ ...network, name: 'a/b/c' })
+  const assertRejected = (spec: ObjectSpec): void => world.refused(put(spec), 'E_INVALID')
+  assertRejected({ ...config, data: { a: 'A'.repeat(2 * 2 ** 20) } })
+  assertRejected({ ...config, data: { a: 'not base64' } })
+  assertRejected({ ...config, data: { '../a': '' } })
+  assertRejected({ ...network, kind: 'workload' })
+  assertRejected({ ...network, name: 'a/b/c' })
   const port = { name: '', port: 80, targetPort: 'http', protocol: 'tcp' } as const
-  refused({ type: 'service', name: 'web', ports: [port, port] })
-  refused({ type: 'service', name: 'web', ports: [{ ...port, port: 0 }] })
-  refused({ type: 'volume', name: 'data', node: null, bytes: 0 })
+  assertRejected({ type: 'service', name: 'web', ports: [port, port] })
+  assertRejected({ type: 'service', name: 'web', ports: [{ ...port, port: 0 }] })
+  assertRejected({ type: 'volume', name: 'data', node: null, bytes: 0 })
 })
 
 test('a snapshot holds the objects, and has no such table when there are none', () => {

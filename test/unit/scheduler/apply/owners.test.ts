@@ -1,4 +1,4 @@
-/** Rows that are removed together, and workloads that are created without being started. */
+/** Cascading deletion through owners, and workloads that are created stopped. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { spec, World } from '../fixtures.ts'
@@ -34,7 +34,7 @@ test('rows that own each other are removed once', () => {
   assert.is(world.state.workloads.size, 0)
 })
 
-test('an owner exists, and follows a new name', () => {
+test('an owner must exist, and ownership follows a rename', () => {
   const world = new World().init('ash')
   world.refused(apply('a', { owner: 'workload/nobody' }), 'E_NOT_FOUND')
   world.refused(apply('a', { owner: 'workload/a' }), 'E_INVALID')
@@ -52,7 +52,7 @@ test('a workload may be created without being started, and is started by a resta
   world.ok({ type: 'workload/Restart', name: 'web' }).settle()
   assert.is(world.running('web').length, 1)
   world.ok(apply('web', { stopped: true })).settle()
-  assert.is(world.running('web').length, 0, 'an equal spec stops it as well')
+  assert.is(world.running('web').length, 0, 'an unchanged spec with stopped set also stops the workload')
   world.ok(apply('web')).settle()
   assert.is(world.running('web').length, 1)
 })

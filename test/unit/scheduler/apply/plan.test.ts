@@ -1,24 +1,24 @@
-/** Each precondition of a plan: what was true when it was made and is not any more. */
+/** The preconditions of a plan: a plan is rejected as stale if the state has changed since it was computed. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Plan, PlanChange, Pod, PodId } from '../../../../scheduler/index.ts'
 import { type Act, id, nodeFacts, spec, World } from '../fixtures.ts'
 
-/** One service of one pod on two nodes, its first plan made and not yet applied. */
+/** Returns a two-node cluster with a one-pod service, and its first plan, which is not yet applied. */
 const planned = (one = {}): { world: World; late: Plan } => {
   const world = new World().init('ash', 'birch').apply({ count: 1 }, one)
   return { world, late: world.nextPlan()! }
 }
 
-const refuses = (world: World, plan: Plan, why: RegExp, code = 'E_STALE_PLAN'): void => {
+const assertRejected = (world: World, plan: Plan, reason: RegExp, code = 'E_STALE_PLAN'): void => {
   world.refused({ type: 'plan/Apply', plan }, code)
   const outcome = [...world.state.requests.values()].at(-1)
-  assert.match(outcome?.ok === false ? outcome.refusal.message : '', why)
+  assert.match(outcome?.ok === false ? outcome.refusal.message : '', reason)
 }
 
-const afterwards = (act: Act, why: RegExp): void => {
+const assertStaleAfter = (act: Act, reason: RegExp): void => {
   const { world, late } = planned()
-  refuses(world.ok(act), late, why)
+  assertRejected(world.ok(act), late, reason)
 }
 
 const edit = (plan: Plan, facts: Partial<Pod>): Plan => ({
@@ -29,38 +29,38 @@ const edit = (plan: Plan, facts: Partial<Pod>): Plan => ({
 })
 
 test('a pod is not started when its workload was changed, scaled, stopped or removed meanwhile', () => {
-  afterwards({ type: 'workload/Scale', name: 'web', count: 2 }, /has changed/)
-  afterwards({ type: 'workload/Stop', name: 'web' }, /has changed/)
-  afterwards({ type: 'workload/Restart', name: 'web' }, /has changed/)
-  afterwards({ type: 'workload/Remove', name: 'web' }, /is gone/)
+  assertStaleAfter({ type: 'workload/Scale', name: 'web', count: 2 }, /has changed/)
+  assertStaleAfter({ type: 'workload/Stop', name: 'web' }, /has changed/)
+  assertStaleAfter({ type: 'workload/Restart', name: 'web' }, /has changed/)
+  assertStaleAfter({ type: 'workload/Remove', name: 'web' }, /is gone/)
 })
 
 test('a pod is not started on a node that died, was drained or changed meanwhile', () => {
   const node = planned().late.changes.flatMap(change => (change.type === 'start' ? change.pod.node : []))[0]!
-  afterwards({ type: 'node/Verdict', id: node, state: 'dead', reason: '' }, /is dead/)
-  afterwards({ type: 'node/Drain', id: node }, /is drained/)
-  afterwards({ type: 'node/Leave', id: node }, /is left/)
+  assertStaleAfter({ type: 'node/Verdict', id: node, state: 'dead', reason: '' }, /is dead/)
+  assertStaleAfter({ type: 'node/Drain', id: node }, /is drained/)
+  assertStaleAfter({ type: 'node/Leave', id: node }, /is left/)
   const name = node.replace('id-', '')
-  afterwards({ type: 'node/Update', node: nodeFacts(name, { labels: { a: 'b' } }) }, /has changed/)
+  assertStaleAfter({ type: 'node/Update', node: nodeFacts(name, { labels: { a: 'b' } }) }, /has changed/)
 })
 
-test('the second of two equal plans is refused: the slot has an owner', () => {
+test('the second of two equal plans is rejected, because the slot has an owner', () => {
   const { world, late } = planned()
   const other = edit(world.nextPlan()!, {})
   world.ok({ type: 'plan/Apply', plan: late })
-  refuses(world, other, /slot web.1 has changed/)
-  refuses(world, { ...other, basedOnIndex: world.state.index }, /live owner/)
+  assertRejected(world, other, /slot web.1 has changed/)
+  assertRejected(world, { ...other, basedOnIndex: world.state.index }, /live owner/)
 })
 
-test('a plan is refused as a whole when its last change does not hold', () => {
+test('a plan is rejected as a whole if its last change is stale', () => {
   const world = new World().init('ash', 'birch').apply({ count: 2 })
   const late = world.nextPlan()!
   const changes: PlanChange[] = [...late.changes, { type: 'stop', pod: 'ghost' as PodId, reason: '' }]
-  refuses(world, { ...late, changes }, /has ended/)
+  assertRejected(world, { ...late, changes }, /has ended/)
   assert.is(world.live().length, 0)
 })
 
-test('a port that was taken meanwhile refuses the start', () => {
+test('a start is rejected if its port was taken meanwhile', () => {
   const ports = [{ name: 'http', container: 80, host: 8_080, protocol: 'tcp' as const }]
   const { world, late } = planned({ ports })
   world.ok({
@@ -74,10 +74,10 @@ test('a port that was taken meanwhile refuses the start', () => {
     .changes.filter(change => change.type === 'start' && change.pod.workload === 'other')
   world.ok({ type: 'plan/Apply', plan: { basedOnIndex: state.index, changes: others } })
   assert.is(world.nowMs, nowMs)
-  refuses(world, late, /port 8080\/tcp .* is taken/)
+  assertRejected(world, late, /port 8080\/tcp .* is taken/)
 })
 
-test('resources that were taken meanwhile refuse the start, also by the same plan', () => {
+test('a start is rejected if an earlier start of the same plan took its resources', () => {
   const { world, late } = planned({ resources: { cpuMillis: 3_000, memoryBytes: 0 } })
   const twice = late.changes.flatMap(change =>
     change.type === 'start'
@@ -85,20 +85,20 @@ test('resources that were taken meanwhile refuse the start, also by the same pla
       : [],
   )
   world.ok({ type: 'workload/Scale', name: 'web', count: 2 })
-  refuses(world, { basedOnIndex: world.state.index, changes: twice }, /too few resources/)
+  assertRejected(world, { basedOnIndex: world.state.index, changes: twice }, /too few resources/)
 })
 
-test('a plan that starts two pods in one slot is refused', () => {
+test('a plan that starts two pods in one slot is rejected', () => {
   const { world, late } = planned()
   const twins = edit(late, { id: 'twin' as PodId }).changes
-  refuses(world, { ...late, changes: [...late.changes, ...twins] }, /two pods in the slot/)
-  refuses(world, { ...late, changes: [...late.changes, ...late.changes] }, /used once/, 'E_INVALID')
+  assertRejected(world, { ...late, changes: [...late.changes, ...twins] }, /two pods in the slot/)
+  assertRejected(world, { ...late, changes: [...late.changes, ...late.changes] }, /used once/, 'E_INVALID')
 })
 
-test('a pod is lost only while its node is gone', () => {
+test('a pod cannot be marked as lost once its node is alive again', () => {
   const world = new World().init('ash', 'birch').apply({ count: 2 }).settle().verdict('ash', 'dead')
   const late = world.nextPlan()!
-  refuses(world.verdict('ash', 'alive'), late, /ash is alive/)
+  assertRejected(world.verdict('ash', 'alive'), late, /ash is alive/)
 })
 
 test('a pod is not stopped when another pod of its slot has changed meanwhile', () => {
@@ -115,7 +115,7 @@ test('a pod is not stopped when another pod of its slot has changed meanwhile', 
     ['stop'],
   )
   world.report(world.slot('web.1'), { state: 'failed' })
-  refuses(world, late, /slot web.1 has changed/)
+  assertRejected(world, late, /slot web.1 has changed/)
 })
 
 test('a pod is not stopped for an update when the workload has lost another one meanwhile', () => {
@@ -128,39 +128,39 @@ test('a pod is not stopped for an update when the workload has lost another one 
     return { world, late: world.nextPlan()!, other: world.slot('web.2') }
   }
   const failed = started()
-  refuses(failed.world.report(failed.other, { state: 'failed' }), failed.late, /web.2 is missing, too/)
+  assertRejected(failed.world.report(failed.other, { state: 'failed' }), failed.late, /web.2 is missing, too/)
   const sick = started()
-  refuses(sick.world.report(sick.other, { health: 'unhealthy' }), sick.late, /web.2 is missing, too/)
+  assertRejected(sick.world.report(sick.other, { health: 'unhealthy' }), sick.late, /web.2 is missing, too/)
   const dead = started()
   const { name } = dead.world.state.nodes.get(dead.other.node)!
-  refuses(dead.world.verdict(name, 'dead'), dead.late, /web.2 is missing, too/)
+  assertRejected(dead.world.verdict(name, 'dead'), dead.late, /web.2 is missing, too/)
   const same = started()
   same.world.report(same.other).ok({ type: 'plan/Apply', plan: same.late })
 })
 
-test('a pod that is stopping or has ended is not stopped again', () => {
+test('a pod that is stopping or has terminated is not stopped again', () => {
   const world = new World()
     .init('ash')
     .apply({ count: 1 })
     .settle()
     .ok({ type: 'workload/Scale', name: 'web', count: 0 })
   const late = world.step()!
-  refuses(world, { ...late, basedOnIndex: world.state.index }, /being stopped/)
+  assertRejected(world, { ...late, basedOnIndex: world.state.index }, /being stopped/)
   world.settle()
-  refuses(world, { ...late, basedOnIndex: world.state.index }, /has ended/)
+  assertRejected(world, { ...late, basedOnIndex: world.state.index }, /has ended/)
 })
 
-test('a malformed pod in a plan is refused as invalid', () => {
+test('a malformed pod in a plan is rejected', () => {
   const { world, late } = planned({ ports: [{ name: 'http', container: 80, host: null, protocol: 'tcp' }] })
-  refuses(world, edit(late, { state: 'running' }), /is assigned/, 'E_INVALID')
-  refuses(world, edit(late, { slot: 0 }), /count from 1/, 'E_INVALID')
-  refuses(world, edit(late, { node: id('nowhere') }), /known node/, 'E_INVALID')
-  refuses(world, edit(late, { ports: [] }), /one host port/, 'E_INVALID')
-  refuses(world, edit(late, { slot: 2 }), /not wanted/)
-  refuses(world, edit(late, { generation: 2 }), /another generation/)
+  assertRejected(world, edit(late, { state: 'running' }), /is assigned/, 'E_INVALID')
+  assertRejected(world, edit(late, { slot: 0 }), /count from 1/, 'E_INVALID')
+  assertRejected(world, edit(late, { node: id('nowhere') }), /known node/, 'E_INVALID')
+  assertRejected(world, edit(late, { ports: [] }), /one host port/, 'E_INVALID')
+  assertRejected(world, edit(late, { slot: 2 }), /not wanted/)
+  assertRejected(world, edit(late, { generation: 2 }), /another generation/)
 })
 
-test('an applied plan tells what was assigned, retired, lost and left pending', () => {
+test('an applied plan produces events for assigned, lost and pending pods', () => {
   const world = new World().init('ash', 'birch').apply({ count: 1 }).settle()
   world.verdict(world.state.nodes.get(world.slot('web.1').node)!.name, 'dead').step()
   assert.equal(world.told('pod/web.1'), ['assigned', 'running', 'lost', 'assigned'])

@@ -1,4 +1,4 @@
-/** Removing single pods, and stopping with a grace of their own. */
+/** Removal of single pods, and stops with a custom grace period. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { isEnded, type PodId, type Workload } from '../../../../scheduler/index.ts'
@@ -21,7 +21,7 @@ test('a removed pod is replaced', () => {
   assert.is.not(world.slot('web.2').id, id)
 })
 
-test('a pod that is removed for good takes its slot along', () => {
+test('removing a pod with scalesDown excludes its slot', () => {
   const world = new World().init('ash').apply().settle()
   const kept = [world.slot('web.1').id, world.slot('web.3').id]
   world.ok(remove(world.slot('web.2').id, true)).settle()
@@ -30,7 +30,7 @@ test('a pod that is removed for good takes its slot along', () => {
   assert.equal(
     world.running().map(({ id }) => id),
     kept,
-    'the others run on',
+    'the other pods keep running',
   )
   world.ok(remove(world.slot('web.3').id, true)).settle()
   assert.equal([web(world).spec.count, web(world).excludedSlots], [1, undefined])
@@ -38,7 +38,7 @@ test('a pod that is removed for good takes its slot along', () => {
   assert.equal(slots(world), [1, 2, 3])
 })
 
-test('the row of a pod that has ended is deleted', () => {
+test('removing a terminated pod deletes its row', () => {
   const world = new World().init('ash').apply({ count: 1 }).settle()
   world.report(world.slot('web.1'), { state: 'failed' }).settle()
   const ended = world.pods('web').find(pod => isEnded(pod.state))!
@@ -46,7 +46,7 @@ test('the row of a pod that has ended is deleted', () => {
   assert.is(world.pods('web').length, 1)
 })
 
-test('what a batch has done is not done again because a pod is removed', () => {
+test('removing a succeeded batch pod does not rerun its slot', () => {
   const world = new World().init('ash').apply({ kind: 'batch', count: 2 })
   world.settle(() => 'succeeded')
   const [done] = world.pods('web')
@@ -55,14 +55,14 @@ test('what a batch has done is not done again because a pod is removed', () => {
   assert.is(world.pods('web').length, 1)
 })
 
-test('a global workload has no count to lower', () => {
+test('scalesDown is rejected for a global workload', () => {
   const world = new World().init('ash').apply({ kind: 'global' }).settle()
   world.refused(remove(world.running()[0]!.id, true), 'E_INVALID')
   world.ok(remove(world.running()[0]!.id)).settle()
   assert.is(world.running().length, 1)
 })
 
-test('the grace of a stop reaches the pods that it stops, and no later ones', () => {
+test('the grace period of a stop applies to the pods that it stops, and not to later ones', () => {
   const world = new World().init('ash').apply({ count: 2 }).settle()
   world.refused({ type: 'workload/Stop', name: 'web', stopGraceMs: -1 }, 'E_INVALID')
   world.ok({ type: 'workload/Stop', name: 'web', stopGraceMs: 5_000 })

@@ -1,6 +1,6 @@
 /**
- * The log leads to the state that each release computes: old and new nodes apply it side by side, and replay entries from before their
- * upgrade. The releases' own code comes from the history of the repository.
+ * A log must produce the same state as in each release, because old and new nodes apply it side by side, and replay
+ * entries from before their upgrade. The code of the releases comes from the repository's history.
  */
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -23,12 +23,12 @@ import { installReleased } from '../../../harness/prerequisites/released.ts'
 import { actions, startCluster } from '../arbitrary.ts'
 import { type Act, constraint, id, nodeFacts, SECRET, spec, World } from '../fixtures.ts'
 
-/** As the released version exports it. */
+/** The scheduler's API, as a released version exports it. */
 type Released = {
   emptyState(): State
   apply(state: State, request: Request, at: { index: number; term: number }): Outcome
   snapshotOf(state: State): unknown
-  /** Only protocol 3 has these two. The tests' commands are all part of protocol 4. */
+  /** Only protocol 3 exports these two functions. All commands of these tests are part of protocol 4. */
   featuresOf?(act: Act): readonly { readonly feature: string; readonly what: string }[]
   mayUse?(state: State, feature: string): boolean
   plan: typeof plan
@@ -39,7 +39,10 @@ const test = suite('released twin')
 const loadRelease = (protocol: number): Promise<Released> =>
   import(pathToFileURL(join(installReleased(protocol < 4 ? 'second' : 'last'), 'scheduler/index.ts')).href)
 
-/** The first release checked names and labels by other limits, and refused bad ones before they entered the log. */
+/**
+ * Names and labels by protocol. The first release had other limits, and rejected invalid values before they entered the
+ * log.
+ */
 const TEXTS = {
   2: { names: ['web', 'prod/web', 'job'], labels: [{}, { a: 'b' }, { 'a.b/c': '' }] },
   3: {
@@ -51,8 +54,8 @@ const numbers = fc.constantFrom(-1, 0, 1, 2, 1.5, 1_000_000)
 const nodes = fc.constantFrom('ash', 'birch', 'doug')
 const checks = fc.constantFrom(null, 0, 3, 1_000)
 
-/** Commands that are refused, for the most part: the outcomes are part of the state, with their texts. */
-const mistakesOf = (names: fc.Arbitrary<string>, labels: fc.Arbitrary<Labels>): fc.Arbitrary<Act> =>
+/** Generates commands that are mostly rejected. Outcomes, including their messages, are part of the state. */
+const invalidCommands = (names: fc.Arbitrary<string>, labels: fc.Arbitrary<Labels>): fc.Arbitrary<Act> =>
   fc.oneof(
     fc.tuple(names, labels, numbers, checks).map(
       ([name, given, count, checkIndex]): Act => ({
@@ -107,7 +110,7 @@ const mistakesOf = (names: fc.Arbitrary<string>, labels: fc.Arbitrary<Labels>): 
     fc.constantFrom('t1', 't9').map((token): Act => ({ type: 'token/Revoke', id: token })),
   )
 
-/** Its leader and gateway run a release: they propose only what every member understands. */
+/** A cluster whose leader and gateway run a release, and so propose only what every member supports. */
 class ReleasedWorld extends World {
   readonly #released: Released
   #podNumber = 0
@@ -133,11 +136,11 @@ class ReleasedWorld extends World {
 }
 
 for (const protocol of [2, 3, 4] as const)
-  test(`entries of protocol ${protocol} have the outcome and lead to the state that the released version computes`, async () => {
+  test(`entries of protocol ${protocol} produce the same outcomes and state as in the released version`, async () => {
     const released = await loadRelease(protocol)
     const texts = TEXTS[protocol === 2 ? 2 : 3]
-    const mistakes = mistakesOf(fc.constantFrom(...texts.names), fc.constantFrom<Labels>(...texts.labels))
-    const steps = fc.oneof({ weight: 3, arbitrary: actions }, { weight: 1, arbitrary: mistakes })
+    const invalid = invalidCommands(fc.constantFrom(...texts.names), fc.constantFrom<Labels>(...texts.labels))
+    const steps = fc.oneof({ weight: 3, arbitrary: actions }, { weight: 1, arbitrary: invalid })
     fc.assert(
       fc.property(fc.array(steps, { minLength: 20, maxLength: 80 }), list => {
         const world = new ReleasedWorld(released)

@@ -1,4 +1,4 @@
-/** A workload gets another name and keeps everything else. */
+/** Renaming a workload changes its name and nothing else. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { restoreState, type State, snapshotOf, type Workload } from '../../../../scheduler/index.ts'
@@ -41,12 +41,12 @@ test('a renamed workload keeps its pods, its history and its identity', () => {
     },
   )
   world.ok({ type: 'workload/Rollback', name: 'shop', version: null }).settle()
-  assert.is(row(world, 'shop').spec.name, 'shop', 'a rollback does not bring the old name back')
+  assert.is(row(world, 'shop').spec.name, 'shop', 'a rollback does not restore the old name')
   assert.is(row(world, 'shop').spec.pod.containers[0]!.image, 'one')
   assert.equal(world.told('workload/shop').slice(0, 1), ['renamed'])
 })
 
-test('its old name is free at once, as docker-compose expects when it replaces a container', () => {
+test('the old name is free at once, as docker-compose expects when it replaces a container', () => {
   const world = new World().init('ash').apply({ count: 1 }).settle()
   const [old] = world.running('web')
   world.ok(rename('web', 'old_web')).apply({ count: 1 }).settle()
@@ -55,14 +55,14 @@ test('its old name is free at once, as docker-compose expects when it replaces a
   assert.is.not(world.running('web')[0]!.id, old!.id)
 })
 
-test('the tables keep the order that a snapshot has', () => {
+test('after a rename, tables have the same order as a restored snapshot', () => {
   const world = new World().init('ash', 'birch')
   for (const name of ['b', 'a', 'c']) world.apply({ name, count: 4 })
   world.settle().ok(rename('b', 'z')).ok(rename('c', '0')).settle()
   assert.equal(orderOf(restoreState(snapshotOf(world.state))), orderOf(world.state))
 })
 
-test('a name that is taken is refused, also by pods of a removed workload that still stop', () => {
+test('a name in use is rejected, even while only the stopping pods of a removed workload use it', () => {
   const world = new World().init('ash').apply().apply({ name: 'shop' }).settle()
   world.refused(rename('nobody', 'other'), 'E_NOT_FOUND')
   world.refused(rename('web', 'a b'), 'E_INVALID')
@@ -72,7 +72,7 @@ test('a name that is taken is refused, also by pods of a removed workload that s
   world.settle().ok(rename('web', 'shop'))
 })
 
-test('a plan for the old name is out of date', () => {
+test('a plan for the old name is stale', () => {
   const world = new World().init('ash').apply()
   const plan = world.nextPlan()!
   world.ok(rename('web', 'shop')).refused({ type: 'plan/Apply', plan }, 'E_STALE_PLAN')

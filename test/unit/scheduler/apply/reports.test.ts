@@ -5,10 +5,10 @@ import { id, World } from '../fixtures.ts'
 
 const oneRunning = (): World => new World().init('ash', 'birch').apply({ count: 1 }).settle()
 
-test('a report about a pod of another node, an unknown or an ended pod is ignored', () => {
+test("a report about another node's pod, an unknown pod or a terminated pod is ignored", () => {
   const world = oneRunning()
   const pod = world.slot('web.1')
-  const stranger = world.node('ash').id === pod.node ? id('birch') : id('ash')
+  const otherNode = world.node('ash').id === pod.node ? id('birch') : id('ash')
   const report = {
     id: pod.id,
     state: 'failed',
@@ -17,21 +17,21 @@ test('a report about a pod of another node, an unknown or an ended pod is ignore
     reason: null,
     containers: [],
   } as const
-  world.ok({ type: 'pod/Report', node: stranger, reports: [report] })
+  world.ok({ type: 'pod/Report', node: otherNode, reports: [report] })
   world.ok({ type: 'pod/Report', node: pod.node, reports: [{ ...report, id: 'ghost' as PodId }] })
   assert.is(world.slot('web.1'), pod)
   world.report(pod, { state: 'failed' }).report(pod, { state: 'running' })
   assert.is(world.state.pods.get(pod.id)?.state, 'failed')
 })
 
-test('a report can neither move a pod back nor mark it as lost', () => {
+test('a report can neither return a pod to an earlier state nor mark it as lost', () => {
   const world = oneRunning()
   const pod = world.slot('web.1')
   world.report(pod, { state: 'preparing' }).report(pod, { state: 'lost' })
   assert.is(world.slot('web.1'), pod)
 })
 
-test('health and restarts are reported while the state stays', () => {
+test('health and restarts can be reported without a state change', () => {
   const world = oneRunning()
   world.report(world.slot('web.1'), { health: 'unhealthy', reason: 'timeout' })
   world.report(world.slot('web.1'), { health: 'healthy', restarts: 1, reason: null })
@@ -41,16 +41,16 @@ test('health and restarts are reported while the state stays', () => {
   assert.is(world.slot('web.1').restarts, 1)
 })
 
-test('a report without news changes no row', () => {
+test('an unchanged report changes no row', () => {
   const world = oneRunning()
   const pod = world.slot('web.1')
-  const told = world.events.length
+  const eventCount = world.events.length
   world.report(pod)
   assert.is(world.slot('web.1'), pod)
-  assert.is(world.events.length, told)
+  assert.is(world.events.length, eventCount)
 })
 
-test('the reason for a stop outlives the reports that follow it', () => {
+test('the reason for a stop survives later reports without a reason', () => {
   const world = oneRunning().ok({ type: 'workload/Scale', name: 'web', count: 0 })
   world.step()
   const pod = world.live('web')[0]!
@@ -60,7 +60,7 @@ test('the reason for a stop outlives the reports that follow it', () => {
   assert.is(world.state.pods.get(pod.id)?.reason, 'killed after 10 s')
 })
 
-test('a slot keeps its last ended pods only, and a slot beyond the count one', () => {
+test('a slot retains only its latest terminated pods, and a slot beyond the count retains one', () => {
   const world = oneRunning()
   for (let i = 0; i < 9; i++) {
     world.wait(100_000)

@@ -24,7 +24,7 @@ test('an equal spec, with its keys in another order, changes nothing', () => {
   assert.equal(world.told('workload/web'), ['created'])
 })
 
-test('checkIndex refuses to overwrite a newer change', () => {
+test('a stale checkIndex cannot overwrite a newer change', () => {
   const world = new World().init('ash')
   world.refused({ type: 'workload/Apply', spec: spec(), checkIndex: 3 }, 'E_CONFLICT')
   world.ok({ type: 'workload/Apply', spec: spec(), checkIndex: 0 })
@@ -49,13 +49,13 @@ test('pending slots do not change the version of a workload', () => {
   world.ok({ type: 'workload/Apply', spec: spec({ count: 1 }), checkIndex: seen })
 })
 
-test('an invalid spec and a change of kind are refused', () => {
+test('an invalid spec and a change of kind are rejected', () => {
   const world = new World().init('ash').apply()
   world.refused({ type: 'workload/Apply', spec: spec({ name: 'a web' }), checkIndex: null }, 'E_INVALID')
   world.refused({ type: 'workload/Apply', spec: spec({ kind: 'batch' }), checkIndex: null }, 'E_INVALID')
 })
 
-test('scaling refuses unknown and global workloads and invalid counts', () => {
+test('scaling rejects unknown and global workloads and invalid counts', () => {
   const world = new World().init('ash').apply().apply({ name: 'agent', kind: 'global' })
   world.refused({ type: 'workload/Scale', name: 'nobody', count: 1 }, 'E_NOT_FOUND')
   world.refused({ type: 'workload/Scale', name: 'agent', count: 1 }, 'E_INVALID')
@@ -67,13 +67,13 @@ test('scaling refuses unknown and global workloads and invalid counts', () => {
   assert.equal(world.told('workload/web'), ['created', 'scaled'])
 })
 
-test('stop, restart and remove of a workload that is not there are refused', () => {
+test('stop, restart and remove of an unknown workload are rejected', () => {
   const world = new World().init('ash')
   for (const type of ['workload/Stop', 'workload/Restart', 'workload/Remove'] as const)
     world.refused({ type, name: 'web' }, 'E_NOT_FOUND')
 })
 
-test('the pods of a removed workload stop, and are forgotten once they have ended', () => {
+test('the pods of a removed workload stop, and are deleted once they have terminated', () => {
   const world = new World().init('ash').apply().settle()
   world.report(world.slot('web.1'), { state: 'failed' }).ok({ type: 'workload/Remove', name: 'web' })
   assert.is(world.pods('web').length, 2)
@@ -83,13 +83,13 @@ test('the pods of a removed workload stop, and are forgotten once they have ende
   assert.is(world.state.podsByWorkload.size + world.state.podsBySlot.size + world.state.podsByNode.size, 0)
 })
 
-test('a workload created again at once does not take over the pods of the removed one', () => {
+test('a workload that is recreated at once does not adopt the pods of the removed one', () => {
   const world = new World().init('ash').apply({ count: 1 }).settle()
   const old = world.slot('web.1')
   world.ok({ type: 'workload/Remove', name: 'web' }).apply({ count: 1 })
   assert.ok(generation(world)! > old.generation)
   world.step()
-  assert.is(world.live('web').length, 1, 'the slot is held until the old pod has ended')
+  assert.is(world.live('web').length, 1, 'the slot is held until the old pod has terminated')
   world.settle()
   assert.is.not(world.slot('web.1').id, old.id)
 })
@@ -115,7 +115,7 @@ test('the table of requests has a limit and drops the oldest', () => {
   assert.equal([...world.state.requests.keys()], kept)
 })
 
-const writeMuch = (world: World): void => {
+const overflowRequestTable = (world: World): void => {
   for (let i = 0; i <= REQUESTS_KEPT_MAX; i++)
     world.do({ type: 'workload/Stop', name: 'nobody' }, `much ${i}`)
 }
@@ -126,19 +126,22 @@ test('the write of a node that was suspended for long is not applied twice', () 
   const mine = { type: 'workload/Apply', spec: spec({ count: 1 }), checkIndex: null } as const
   assert.ok(world.do(mine, 'mine', afterIndex).ok)
   world.apply({ count: 2 })
-  writeMuch(world)
+  overflowRequestTable(world)
   const eventCount = world.events.length
   const again = world.do(mine, 'mine', afterIndex)
   assert.is(again.ok ? 'ok' : again.refusal.code, 'E_TIMEOUT')
-  assert.is(world.state.workloads.get('web')?.spec.count, 2, 'what was written since stands')
+  assert.is(world.state.workloads.get('web')?.spec.count, 2, 'the later write is preserved')
   assert.is(world.events.length, eventCount)
-  assert.not(world.state.requests.has('mine'), 'a client that sends it anew is not held to it')
+  assert.not(
+    world.state.requests.has('mine'),
+    'the rejection is not recorded, so the client can resend the request',
+  )
 })
 
-test('late requests stay refused after a snapshot, and requests of old programs are accepted', () => {
+test('late requests are still rejected after a snapshot, and requests without afterIndex are accepted', () => {
   const world = new World().init('ash')
   const afterIndex = world.state.index
-  writeMuch(world)
+  overflowRequestTable(world)
   const copy = new World(restoreState(snapshotOf(world.state)))
   assert.is(copy.state.forgottenIndex, world.state.forgottenIndex)
   assert.not(copy.do({ type: 'workload/Apply', spec: spec(), checkIndex: null }, 'late', afterIndex).ok)

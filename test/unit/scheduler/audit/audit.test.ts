@@ -1,4 +1,7 @@
-/** The audit trails: who did what, in a chain that shows every change, within limits that no stranger can use up. */
+/**
+ * The audit trails record who did what in a tamper-evident hash chain. Unauthenticated clients cannot displace records
+ * of writes.
+ */
 import { createHash } from 'node:crypto'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -22,8 +25,8 @@ const BY: Actor = { who: 'token/t9', from: '10.0.0.9', node: id('ash') }
 
 const records = (trail: Trail): readonly AuditRecord[] => [...trail.rows.values()].map(recordOf)
 
-/** With the platform's own hash, as somebody would who keeps the trail elsewhere. */
-const headByHand = (trail: Trail): string =>
+/** Recomputes the head of the hash chain with Node's own SHA-256, as an external verifier would. */
+const recomputeHead = (trail: Trail): string =>
   [...trail.rows.values()].reduce(
     (before, row) =>
       createHash('sha256')
@@ -32,7 +35,7 @@ const headByHand = (trail: Trail): string =>
     trail.anchor,
   )
 
-/** A cluster whose trail has begun. */
+/** Returns a cluster whose audit trail has its first record. */
 const begun = (...names: string[]): World => {
   const world = new World().init(...names)
   const by = { who: 'local', from: null, node: id('ash') }
@@ -90,7 +93,7 @@ test('the audit trail begins with the first entry that names its sender', () => 
   assert.is(records(world.state.audit.done)[0]?.action, 'workload/Stop')
 })
 
-test('a retry makes no second record, and decisions of the cluster make none', () => {
+test('neither a retry nor a decision of the cluster adds a record', () => {
   const world = begun('ash').apply({ count: 2 })
   const before = world.state.audit.done.next
   world.do({ type: 'workload/Stop', name: 'web' }, 'once', 1, BY)
@@ -114,17 +117,17 @@ test('a node that joins or returns has a record without an actor', () => {
   )
 })
 
-test('the chain of hashes shows any changed record', () => {
+test('the hash chain detects any changed or deleted record', () => {
   const world = begun('ash').apply({})
   const { done } = world.state.audit
   assert.is(done.anchor, CHAIN_START)
-  assert.is(headByHand(done), headOf(done))
+  assert.is(recomputeHead(done), headOf(done))
   for (const number of done.rows.keys()) {
     const rows = new Map(done.rows)
     rows.set(number, (rows.get(number) as string).replace('"ok"', '"no"'))
-    assert.is.not(headByHand({ ...done, rows }), headOf(done))
+    assert.is.not(recomputeHead({ ...done, rows }), headOf(done))
     rows.delete(number)
-    assert.is.not(headByHand({ ...done, rows }), headOf(done))
+    assert.is.not(recomputeHead({ ...done, rows }), headOf(done))
   }
 })
 
@@ -139,10 +142,10 @@ test('the oldest records are deleted, and the chain continues from the last dele
   assert.is(done.rows.size, AUDIT_KEPT_MAX.done)
   const [oldest] = done.rows.keys()
   assert.is(done.anchor, heads.get((oldest as number) - 1))
-  assert.is(headByHand(done), headOf(done))
+  assert.is(recomputeHead(done), headOf(done))
 })
 
-test('refused logins have a trail of their own and displace no other records', () => {
+test('failed logins have a separate trail and displace no other records', () => {
   const world = begun('ash').apply({})
   const before = world.state.audit.done
   const kept = before.rows.size
@@ -151,12 +154,12 @@ test('refused logins have a trail of their own and displace no other records', (
     world.ok({ type: 'audit/Note', node: id('ash'), notes })
   assert.is(world.state.audit.done.rows.size, kept)
   assert.is(world.state.audit.tried.rows.size, AUDIT_KEPT_MAX.tried)
-  assert.is(headByHand(world.state.audit.tried), headOf(world.state.audit.tried))
+  assert.is(recomputeHead(world.state.audit.tried), headOf(world.state.audit.tried))
   const [last] = records(world.state.audit.tried).slice(-1)
   assert.equal([last?.action, last?.outcome, last?.from, last?.node], ['login', 'E_AUTH', '10.9.9.9', 'ash'])
 })
 
-test('too many audit events at once, or for an unknown trail, are refused', () => {
+test('too many audit events at once, or for an unknown trail, are rejected', () => {
   const world = new World().init('ash')
   const many = Array.from({ length: NOTES_MAX + 1 }, () => note())
   world.refused({ type: 'audit/Note', node: id('ash'), notes: many }, 'E_INVALID')
@@ -165,7 +168,7 @@ test('too many audit events at once, or for an unknown trail, are refused', () =
   assert.is(world.state.audit.tried.next, 1)
 })
 
-test('outside text cannot make a record too long, or look like two records', () => {
+test('untrusted input can neither make a record too long nor forge a second one', () => {
   const world = new World().init('ash')
   const text = `x"}\n${'y'.repeat(10_000)}`
   world.ok({ type: 'audit/Note', node: id('ash'), notes: [note({ who: text, detail: text, from: text })] })
@@ -174,7 +177,7 @@ test('outside text cannot make a record too long, or look like two records', () 
   assert.is(recordOf(row as string).who.length, 256)
 })
 
-test('a snapshot keeps the audit trails, and an old one without them starts empty ones', () => {
+test('a snapshot contains the audit trails, and an older snapshot restores empty ones', () => {
   const world = begun('ash').apply({})
   world.ok({ type: 'audit/Note', node: id('ash'), notes: [note()] })
   const data = JSON.parse(JSON.stringify(snapshotOf(world.state)))
@@ -182,8 +185,8 @@ test('a snapshot keeps the audit trails, and an old one without them starts empt
   assert.equal(copy.state.audit, world.state.audit)
   for (const each of [world, copy]) each.do({ type: 'workload/Stop', name: 'web' }, 'r', 0, BY)
   assert.is(digestOf(copy.state), digestOf(world.state))
-  const { audit: _absent, ...former } = data
-  assert.is(headOf(restoreState(former).audit.done), CHAIN_START)
+  const { audit: _absent, ...older } = data
+  assert.is(headOf(restoreState(older).audit.done), CHAIN_START)
   for (const broken of [{ anchor: 'x' }, { next: 0 }, { rows: Array(5_000).fill('') }])
     assert.throws(() =>
       restoreState({ ...data, audit: { ...data.audit, done: { ...data.audit.done, ...broken } } }),

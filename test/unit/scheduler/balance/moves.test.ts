@@ -1,4 +1,4 @@
-/** Moves for a more even load, after a node returns, joins or takes pods again. */
+/** Rebalancing: pods move to even out the load after a node returns. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { isReady } from '../../../../scheduler/index.ts'
@@ -9,7 +9,9 @@ const FIVE = ['ash', 'birch', 'cedar', 'elm', 'fir'] as const
 const range = (counts: Record<string, number>): number =>
   Math.max(...Object.values(counts)) - Math.min(...Object.values(counts))
 
-/** Each pod takes `startMs`. Returns when nothing is left to do. */
+/**
+ * Runs for `forMs`, with pods that need `startMs` to start. Returns the time until balance, and the number of moves.
+ */
 const run = (
   world: World,
   startMs: number,
@@ -35,7 +37,7 @@ const run = (
 }
 
 for (const count of [5, 20, 50, 300])
-  test(`${count} pods are even again within 30 s after a node returns, and then nothing moves`, () => {
+  test(`${count} pods are rebalanced within 30 s after a node returns, and then nothing moves`, () => {
     const world = new World()
       .init(...FIVE)
       .apply({ count })
@@ -44,12 +46,12 @@ for (const count of [5, 20, 50, 300])
     assert.is(world.spread().fir, 0)
     world.verdict('fir', 'alive')
     const { evenMs, moves } = run(world, 2_000, 60_000)
-    assert.ok(evenMs !== null && evenMs <= 30_000, `even after ${evenMs} ms`)
+    assert.ok(evenMs !== null && evenMs <= 30_000, `balanced after ${evenMs} ms`)
     assert.is(moves, count / 5)
     assert.is(run(world, 2_000, 600_000).moves, 0)
   })
 
-test('a pod moves only after its successor is ready', () => {
+test('a moving pod stops only after its replacement is ready', () => {
   const world = new World().init('ash', 'birch').verdict('birch', 'dead').apply({ count: 4 }).settle()
   world.verdict('birch', 'alive')
   for (let round = 0; round < 40; round++) {

@@ -1,4 +1,4 @@
-/** From any state, moves end, leave the pods even, and take no ready pod away. */
+/** From any state, rebalancing terminates, evens out the pods, and never lowers the number of ready pods. */
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -27,7 +27,7 @@ const serving = (world: World, name: string): number =>
       .map(({ slot }) => slot),
   ).size
 
-test('after any nodes return, pods are even in each workload and in all, and then nothing moves', () => {
+test('after any nodes return, pods are balanced per workload and overall, and then nothing moves', () => {
   fc.assert(
     fc.property(counts, losses, fc.boolean(), (sizes, lost, isZoned) => {
       const world = new World().init('ash')
@@ -40,7 +40,7 @@ test('after any nodes return, pods are even in each workload and in all, and the
       for (let round = 0; round < 160; round++) {
         while (world.step() !== null) {}
         for (const [number, count] of sizes.entries())
-          assert.is(serving(world, `w${number}`), count, 'a move takes no ready pod away')
+          assert.is(serving(world, `w${number}`), count, 'a move never lowers the number of ready pods')
         world.obey()
         world.wait(500)
       }

@@ -1,4 +1,4 @@
-/** The beginning, end and removal of batches. */
+/** The start, completion and removal of batches. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -24,13 +24,13 @@ const succeed = (): PodState => 'succeeded'
 const batchOf = (world: World) => world.state.workloads.get('job')?.batch
 const endOf = (world: World) => batchOf(world)?.end
 
-/** Until nothing more happens at this time. */
+/** Applies plans until none is left, without advancing the clock. */
 const planAll = (world: World): World => {
-  for (let round = 0; world.step() !== null; round++) assert.ok(round < 10, 'planning rests')
+  for (let round = 0; world.step() !== null; round++) assert.ok(round < 10, 'planning converges')
   return world
 }
 
-test('a batch succeeds when all its slots have', () => {
+test('a batch succeeds when all its slots have succeeded', () => {
   const world = planAll(start())
   const startedAtMs = world.nowMs
   world.wait(5_000)
@@ -43,7 +43,7 @@ test('a batch succeeds when all its slots have', () => {
   assert.is(world.told('workload/job').at(-1), 'succeeded')
 })
 
-test('a batch with a failed slot fails when its other pods have run to their end', () => {
+test('a batch with a failed slot fails only after its other pods have finished', () => {
   const world = start().settle(pod => (pod.slot === 2 ? 'failed' : null))
   assert.is(endOf(world), undefined)
   assert.equal(
@@ -59,7 +59,7 @@ test('a batch with a failed slot fails when its other pods have run to their end
   assert.equal(explain(world.state, 'job', world.nowMs)?.sentences, [`job has failed after 0 s: ${reason}.`])
 })
 
-test('the slots after a failed one get their turn', () => {
+test('the slots after a failed one still run', () => {
   const restart = { policy: 'never', backoffMs: 10, backoffMsMax: 1_000, attemptsMax: null } as const
   const world = start({ count: 9, parallelism: 2, restart }).settle(({ slot }) =>
     slot % 2 === 0 ? 'failed' : 'succeeded',
@@ -68,7 +68,7 @@ test('the slots after a failed one get their turn', () => {
   assert.is(endOf(world)?.reason, 'job.2, job.4, job.6 and 1 other have failed; job.2: exit code 1')
 })
 
-test('a deadline stops the pods that still run, and its reason names what has failed before', () => {
+test('a deadline stops running pods, and its reason names earlier failures', () => {
   const restart = { policy: 'never', backoffMs: 10, backoffMsMax: 1_000, attemptsMax: null } as const
   const world = start({ activeDeadlineMs: 30_000, restart }).settle(pod => (pod.slot < 3 ? 'failed' : null))
   world.wait(30_000)
@@ -80,7 +80,7 @@ test('a deadline stops the pods that still run, and its reason names what has fa
   assert.is(world.live('job').length, 0)
 })
 
-test('parallelism limits the pods at a time, and the lowest free slots go first', () => {
+test('parallelism limits concurrent pods, and the lowest free slots start first', () => {
   const world = planAll(start({ count: 6, parallelism: 2 }))
   const slots = (): number[] => world.live('job').map(({ slot }) => slot)
   assert.equal(slots(), [1, 2])
@@ -95,7 +95,7 @@ test('parallelism limits the pods at a time, and the lowest free slots go first'
   assert.is(endOf(world)?.succeededCount, 6)
 })
 
-test('a batch fails at its deadline, also when its pods never ran', () => {
+test('a batch fails at its deadline, even if its pods never ran', () => {
   const world = planAll(start({ activeDeadlineMs: 30_000 }))
   const pulling = world.slot('job.1')
   world.report(pulling, { state: 'preparing', reason: 'pulls busybox' })
@@ -115,7 +115,7 @@ test('a batch fails at its deadline, also when its pods never ran', () => {
   )
 })
 
-test('a deadline counts while no node has room, and not while the batch waits for others', () => {
+test('a deadline runs while no node has capacity, but not while the batch waits for dependencies', () => {
   const tooBig = { resources: { cpuMillis: 90_000, memoryBytes: 0 } }
   const world = new World()
     .init('ash')
@@ -130,7 +130,7 @@ test('a deadline counts while no node has room, and not while the batch waits fo
   assert.is(endOf(later)?.as, 'succeeded')
 })
 
-test('a pod that succeeds while the leader decides on the deadline counts', () => {
+test('a pod that succeeds before the deadline plan is applied counts as a success', () => {
   const world = planAll(start({ count: 1, activeDeadlineMs: 30_000 }))
   world.wait(30_000)
   const late = world.nextPlan()!
@@ -140,7 +140,7 @@ test('a pod that succeeds while the leader decides on the deadline counts', () =
   world.refused({ type: 'plan/Apply', plan: late }, 'E_STALE_PLAN')
 })
 
-test('a beginning in the future, from a wrong clock, delays the deadline once at most', () => {
+test('a start time in the future, from clock skew, delays the deadline at most once', () => {
   const world = new World().init('ash')
   const trueMs = world.nowMs
   world.nowMs += 1e9
@@ -150,7 +150,7 @@ test('a beginning in the future, from a wrong clock, delays the deadline once at
   assert.is(nextDueMs(world.state, trueMs), trueMs + 30_000)
 })
 
-test('a batch is removed some time after its end, with what it owns', () => {
+test('a finished batch is removed after ttlAfterEndMs, with everything it owns', () => {
   const world = start({ ttlAfterEndMs: 60_000 })
   const owned = { ...world.state.workloads.get('job')!.spec, name: 'part', ttlAfterEndMs: undefined }
   const { ttlAfterEndMs: _, ...spec } = owned
@@ -182,7 +182,7 @@ test('a batch whose last pod is on a dead node runs that slot again', () => {
   assert.is(world.pods('job').filter(pod => pod.slot === 1).length, 1)
 })
 
-test('the nodes of succeeded pods may leave: the batch does not run them again', () => {
+test('a succeeded slot is not rerun when its node leaves', () => {
   const world = planAll(start({ count: 2 }))
   const first = world.slot('job.1')
   world.report(first, { state: 'succeeded' })
@@ -193,7 +193,7 @@ test('the nodes of succeeded pods may leave: the batch does not run them again',
 
 const podCount = (world: World): number => world.pods('job').length
 
-test('an ended batch runs again after a restart or another template, and not after an unchanged apply', () => {
+test('a finished batch reruns after a restart or a template change, but not after an unchanged apply', () => {
   const world = start().settle(succeed)
   const firstEnd = endOf(world)
   world.wait(1_000)
@@ -210,7 +210,7 @@ test('an ended batch runs again after a restart or another template, and not aft
   assert.is(podCount(world), 9)
 })
 
-test('more slots of a batch that has succeeded run, and fewer leave its end as it is', () => {
+test('scaling up a succeeded batch runs the new slots, and scaling down keeps its result', () => {
   const world = start().settle(succeed)
   const end = endOf(world)
   world.ok({ type: 'workload/Scale', name: 'job', count: 2 }).settle(succeed)
@@ -220,7 +220,7 @@ test('more slots of a batch that has succeeded run, and fewer leave its end as i
   assert.is(endOf(world)?.succeededCount, 5)
 })
 
-test('a batch that has failed goes on with more retries or a later deadline', () => {
+test('a failed batch resumes when it is given more retries', () => {
   const isHard = ({ slot }: Pod): PodState => (slot === 1 ? 'failed' : 'succeeded')
   const world = start().settle(isHard)
   assert.is(endOf(world)?.as, 'failed')
@@ -229,7 +229,7 @@ test('a batch that has failed goes on with more retries or a later deadline', ()
   assert.is(endOf(world)?.as, 'succeeded')
 })
 
-test('the deadline of a stopped batch begins again when it is started', () => {
+test('the deadline of a stopped batch is reset when it starts again', () => {
   const world = planAll(start({ activeDeadlineMs: 30_000 }))
   world.ok({ type: 'workload/Stop', name: 'job' }).settle()
   world.wait(100_000)

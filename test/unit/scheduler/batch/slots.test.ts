@@ -21,7 +21,7 @@ test('every slot runs to completion once', () => {
   assert.is(world.nextPlan(), null)
 })
 
-test('more slots run when the count grows, and all again after a restart', () => {
+test('scaling up runs only the new slots, and a restart reruns all slots', () => {
   const world = new World()
     .init('ash')
     .apply(job())
@@ -32,7 +32,7 @@ test('more slots run when the count grows, and all again after a restart', () =>
   assert.is(ends(world).length, 8)
 })
 
-test('a failing slot is tried attemptsMax times again and then counts as failed', () => {
+test('a failing slot is retried attemptsMax times and then counts as failed', () => {
   const world = new World()
     .init('ash')
     .apply(job({}, 1))
@@ -49,7 +49,7 @@ test('restarts inside a pod count as attempts', () => {
   assert.equal(ends(world.settle(() => 'failed')), ['failed'])
 })
 
-test('policy never tries once; without a limit it is tried until it succeeds', () => {
+test('policy never makes one attempt, and without attemptsMax a slot is retried until it succeeds', () => {
   assert.is(
     ends(
       new World()
@@ -66,7 +66,7 @@ test('policy never tries once; without a limit it is tried until it succeeds', (
   assert.is(ends(world).at(-1), 'succeeded')
 })
 
-test('a lost pod is run again and is no failed attempt', () => {
+test('a lost pod is rerun and does not count as a failed attempt', () => {
   const world = new World()
     .init('ash', 'birch')
     .apply(job({ policy: 'never' }, 2))
@@ -80,7 +80,7 @@ const drained = (facts: Partial<WorkloadSpec> = {}): World => {
   return world.settle().ok({ type: 'node/Drain', id: id('ash') })
 }
 
-test('a batch finishes its work on a drained node, and does none of it twice', () => {
+test('a batch pod finishes on a drained node and is not rerun', () => {
   const world = drained()
   world.step()
   const [pending] = world.state.workloads.get('job')!.pending
@@ -88,8 +88,11 @@ test('a batch finishes its work on a drained node, and does none of it twice', (
     pending!.reason,
     'it finishes its work on ash, which is drained; after 10 min it is stopped, and restarts on another node',
   )
-  const told = explain(world.state, `job.${pending!.slot}`, world.nowMs)
-  assert.ok(told?.type === 'slot' && told.sentences.some(text => text.includes('finishes its work on ash')))
+  const explanation = explain(world.state, `job.${pending!.slot}`, world.nowMs)
+  assert.ok(
+    explanation?.type === 'slot' &&
+      explanation.sentences.some(text => text.includes('finishes its work on ash')),
+  )
   world.wait(599_000)
   assert.is(world.step(), null)
   assert.equal(world.spread('job'), { ash: 1, birch: 1 })
@@ -98,7 +101,7 @@ test('a batch finishes its work on a drained node, and does none of it twice', (
   assert.equal(world.state.workloads.get('job')!.pending, [])
 })
 
-test('after ten minutes, a drained node ends its batch pods before they start elsewhere', () => {
+test('after ten minutes, batch pods on a drained node stop before they start elsewhere', () => {
   const world = drained()
   world.step()
   assert.is(nextDueMs(world.state, world.nowMs), world.nowMs + 600_000)
@@ -111,14 +114,14 @@ test('after ten minutes, a drained node ends its batch pods before they start el
   assert.equal(world.spread('job'), { ash: 0, birch: 2 })
 })
 
-test('a batch pod that has not begun its work leaves a drained node at once', () => {
+test('a batch pod that has not started leaves a drained node at once', () => {
   const world = new World().init('ash', 'birch').apply(job({}, 2))
   world.step()
   world.ok({ type: 'node/Drain', id: id('ash') }).settle()
   assert.equal(world.spread('job'), { ash: 0, birch: 2 })
 })
 
-test('an automatic drain ends no batch, and an operator who drains the node sets it the limit', () => {
+test("an automatic drain stops no batch pod, and an operator's drain then starts the time limit", () => {
   const world = new World().init('ash', 'birch').apply(job({}, 2)).settle()
   world.ok({ type: 'node/Drain', id: id('ash'), ailing: 'its disk is slow' }).step()
   world.wait(3_600_000)
@@ -128,7 +131,7 @@ test('an automatic drain ends no batch, and an operator who drains the node sets
   assert.equal(world.spread('job'), { ash: 0, birch: 2 })
 })
 
-test('only slots without another attempt count as failed', () => {
+test('only slots with no attempts left count as failed', () => {
   const world = new World().init('ash')
   const restart = { policy: 'on-failure', backoffMs: 0, backoffMsMax: 0, attemptsMax: 1 } as const
   world.apply({ kind: 'batch', count: 2, restart }).settle()

@@ -12,12 +12,12 @@ import { constraint, id, SECRET, World } from '../fixtures.ts'
 
 const CPU = { resources: { cpuMillis: 2_000, memoryBytes: 0 } }
 
-/** A cluster whose leader acts on machines as the actor does. Each node has room for two of the pods. */
+/** A cluster whose leader runs the cluster autoscaler as its actor does. Each node has capacity for two `CPU` pods. */
 class MachineWorld extends World {
-  keeper = new ClusterAutoscaler()
+  autoscaler = new ClusterAutoscaler()
   readonly calls: HookCall[] = []
   voters: readonly string[] = [id('ash'), id('birch'), id('cedar')]
-  /** What the hook answers. */
+  /** The error that the hook returns, or null for success. */
   problem: string | null = null
   #number = 0
 
@@ -42,11 +42,11 @@ class MachineWorld extends World {
     return this.ok({ type: 'node/Join', node, tokenId: 't2', secretHash: SECRET })
   }
 
-  /** Until there is nothing to do now. */
+  /** Runs the autoscaler until it has nothing to do at the current time. */
   check(): this {
     for (let round = 0; round < 20; round++) {
       const moment = { nowMs: this.nowMs, self: id('ash'), voters: this.voters, id: `m${++this.#number}` }
-      const step = this.keeper.next(this.state, moment)
+      const step = this.autoscaler.next(this.state, moment)
       if (step === null) return this
       const { requests, call, drain, activate, leave } = step
       if (requests) this.ok({ type: 'cluster/TrackMachines', requests })
@@ -55,13 +55,13 @@ class MachineWorld extends World {
       if (leave) this.ok({ type: 'node/Leave', id: leave })
       if (!call) continue
       this.calls.push(call)
-      const answer = { problem: this.problem, nowMs: this.nowMs }
-      this.ok({ type: 'cluster/TrackMachines', requests: withResult(this.requests, call.id, answer) })
+      const result = { problem: this.problem, nowMs: this.nowMs }
+      this.ok({ type: 'cluster/TrackMachines', requests: withResult(this.requests, call.id, result) })
     }
-    throw new Error('the leader does not come to rest')
+    throw new Error('the autoscaler does not converge')
   }
 
-  /** The leader checks every five seconds. */
+  /** Advances the clock, and runs the autoscaler every five seconds as the leader does. */
   pass(ms: number): this {
     for (let passedMs = 0; passedMs < ms; passedMs += 5_000) {
       this.wait(5_000)
@@ -78,7 +78,7 @@ class MachineWorld extends World {
   }
 }
 
-test('pods that wait for room are told of once, with the machines that they need', () => {
+test('pods that lack capacity cause one request for the machines that they need', () => {
   const world = new MachineWorld().begin()
   world.apply({ count: 9 }, CPU).settle().check()
   assert.equal(world.actions, ['add 2'])
@@ -86,42 +86,42 @@ test('pods that wait for room are told of once, with the machines that they need
   assert.match(call!.reason, /^web\.\d and 2 more wait: no node fits/)
   assert.equal(call!.needs, { pods: 3, cpuMillis: 6_000, memoryBytes: 0 })
   world.pass(60_000)
-  assert.equal(world.actions, ['add 2'], 'what was asked for is still to come')
+  assert.equal(world.actions, ['add 2'], 'the requested machines have not joined yet')
   world.joinMachine('doug').settle().pass(10_000)
-  assert.equal(world.actions, ['add 2'], 'the second one is still to come')
+  assert.equal(world.actions, ['add 2'], 'the second machine has not joined yet')
   world.joinMachine('elm').settle().pass(10_000)
   assert.is(world.running().length, 9)
-  assert.ok(world.requests[0]!.endedAtMs, 'the request has ended')
+  assert.ok(world.requests[0]!.endedAtMs, 'the request is complete')
 })
 
-test('a new leader asks for nothing twice, and more load asks for the difference', () => {
+test('a new leader repeats no request, and more load requests only the difference', () => {
   const world = new MachineWorld().begin()
   world.apply({ count: 8 }, CPU).settle().check()
-  world.keeper = new ClusterAutoscaler()
+  world.autoscaler = new ClusterAutoscaler()
   world.pass(30_000)
   assert.equal(world.actions, ['add 1'])
   world.apply({ count: 12 }, CPU).settle().check()
   assert.equal(world.actions, ['add 1', 'add 2'])
 })
 
-test('a machine counts for one request only, also when that has ended', () => {
+test('a machine counts towards one request only, even after that request is complete', () => {
   const world = new MachineWorld().begin()
   world.apply({ count: 8 }, CPU).settle().check()
   world.apply({ count: 10 }, CPU).settle().check()
   assert.equal(world.actions, ['add 1', 'add 1'])
   world.joinMachine('doug').settle().pass(30_000)
-  assert.equal(world.actions, ['add 1', 'add 1'], 'the second machine is still to come')
+  assert.equal(world.actions, ['add 1', 'add 1'], 'the second machine has not joined yet')
 })
 
-test('there are never more machines than the limit', () => {
+test('the number of machines never exceeds max', () => {
   const world = new MachineWorld().begin({ max: 4 })
   world.apply({ count: 20 }, CPU).settle().pass(30_000)
   assert.equal(world.actions, ['add 1'])
   const status = machineStatusOf(world.state, world.nowMs)!
-  assert.ok(status.isFull && status.waiting, 'people learn that the limit holds pods up')
+  assert.ok(status.isFull && status.waiting, 'the status shows that max keeps pods pending')
 })
 
-test('pods that a machine would not help ask for none', () => {
+test('no machine is requested for pods that it would not help', () => {
   const world = new MachineWorld().begin()
   const on = (...values: string[]) => ({
     strategy: 'spread' as const,
@@ -137,7 +137,7 @@ test('pods that a machine would not help ask for none', () => {
   assert.equal(world.actions, [])
 })
 
-test('work with a priority below 0 makes room before machines are asked for', () => {
+test('pods with negative priority are preempted before machines are requested', () => {
   const world = new MachineWorld().begin()
   world.apply({ name: 'batch', count: 6, priority: -1 }, CPU).settle()
   world.apply({ count: 4 }, CPU).check().settle().pass(10_000)
@@ -145,7 +145,7 @@ test('work with a priority below 0 makes room before machines are asked for', ()
   assert.equal(world.actions, [])
 })
 
-test('pods that belong into a region ask for machines there', () => {
+test('pods constrained to a region request machines in that region', () => {
   const world = new MachineWorld().begin()
   const place = { strategy: 'spread', spread: [], maxPerNode: null } as const
   world.apply({ count: 2, place: { ...place, constraints: [constraint('region', '==', 'eu')] } }, CPU)
@@ -155,7 +155,11 @@ test('pods that belong into a region ask for machines there', () => {
     [['eu', 1]],
   )
   world.joinMachine('doug', { region: 'us' }).settle().pass(10_000)
-  assert.is(world.requests[0]!.endedAtMs, undefined, 'a machine elsewhere is not the one')
+  assert.is(
+    world.requests[0]!.endedAtMs,
+    undefined,
+    'a machine in another region does not complete the request',
+  )
 })
 
 test('a workload with several regions gets machines in the first one', () => {
@@ -171,7 +175,7 @@ test('a workload with several regions gets machines in the first one', () => {
   )
 })
 
-test('while a region is lost, its pods get machines in the next one, also if some were to come there', () => {
+test('while a region is lost, machines are requested in the next one, despite an open request for the lost one', () => {
   const world = new MachineWorld().begin().join('doug', { labels: { region: 'eu' } })
   const place = { strategy: 'spread', constraints: [], spread: [], maxPerNode: null } as const
   world
@@ -188,7 +192,7 @@ test('while a region is lost, its pods get machines in the next one, also if som
   )
 })
 
-test('pods that can only run in a lost region ask for machines there once', () => {
+test('pods that can run only in a lost region request machines there once', () => {
   const world = new MachineWorld().begin().join('doug', { labels: { region: 'eu' } })
   const place = {
     strategy: 'spread',
@@ -201,7 +205,7 @@ test('pods that can only run in a lost region ask for machines there once', () =
   assert.equal(world.actions, ['add 1'])
 })
 
-test('a machine that came and does not help is not followed by others', () => {
+test('no further machine is requested after one that joined did not help', () => {
   const world = new MachineWorld().begin()
   world.apply({ count: 7 }, CPU).settle().check()
   const node = {
@@ -215,7 +219,7 @@ test('a machine that came and does not help is not followed by others', () => {
   assert.equal(world.actions, ['add 1'])
 })
 
-test('a hook that fails is called again after growing pauses', () => {
+test('a failing hook is retried with backoff', () => {
   const world = new MachineWorld().begin()
   world.problem = 'the webhook answers with the status 500'
   world.apply({ count: 7 }, CPU).settle().pass(300_000)
@@ -226,14 +230,14 @@ test('a hook that fails is called again after growing pauses', () => {
   assert.is(world.requests.at(-1)!.problem, undefined)
 })
 
-test('machines that never join are asked for again', () => {
+test('machines that never join are requested again', () => {
   const world = new MachineWorld().begin({ startMs: 60_000 })
   world.apply({ count: 7 }, CPU).settle().pass(80_000)
   assert.equal(world.actions, ['add 1', 'add 1'])
   assert.match(world.requests[0]!.problem!, /1 machine of 1 did not join within 60 s/)
 })
 
-/** Two machines came for a load that has ended. */
+/** Returns a cluster that added two machines for a load that has since dropped. */
 const idleWorld = (settings: Partial<MachineSettings> = {}): MachineWorld => {
   const world = new MachineWorld().begin(settings)
   world.apply({ count: 10 }, CPU).settle().check()
@@ -241,12 +245,12 @@ const idleWorld = (settings: Partial<MachineSettings> = {}): MachineWorld => {
   return world.apply({ count: 5 }, CPU).settle() as MachineWorld
 }
 
-test('idle machines are drained and given back one after the other, and leave when they are gone', () => {
+test('idle machines are drained and released one at a time, and their nodes leave once they stop', () => {
   const world = idleWorld()
   world.pass(50_000)
-  assert.equal(world.actions, ['add 2'], 'they must be idle for a while')
+  assert.equal(world.actions, ['add 2'], 'no machine is released before idleMs')
   world.pass(30_000)
-  assert.is(world.calls.length, 2, 'one after the other')
+  assert.is(world.calls.length, 2, 'machines are released one at a time')
   const { name, address, labels } = world.calls[1]!.node!
   assert.ok(address !== '' && labels.elastic === 'yes')
   world.ok({ type: 'node/Stop', id: id(name), keepPodsMs: 60_000 }).pass(10_000)
@@ -256,7 +260,7 @@ test('idle machines are drained and given back one after the other, and leave wh
   assert.is(world.running().length, 5)
 })
 
-test('never fewer machines stay than the minimum, and never the own ones go', () => {
+test('scale-down respects min, and never releases nodes that are not elastic', () => {
   const world = idleWorld({ min: 5 })
   world.pass(200_000)
   assert.equal(world.actions, ['add 2'])
@@ -270,7 +274,7 @@ test('never fewer machines stay than the minimum, and never the own ones go', ()
   assert.equal(world.actions.toSorted(), ['add 2', 'remove doug', 'remove elmo'])
 })
 
-test('a machine that keeps room for another region stays', () => {
+test('a machine that holds standby capacity is not released', () => {
   const world = new MachineWorld()
   world.facts = { labels: { region: 'eu' } }
   world.begin({ min: 1 })
@@ -282,7 +286,7 @@ test('a machine that keeps room for another region stays', () => {
   assert.match(world.actions[0]!, /^remove (doug|elm)$/)
 })
 
-test('a machine that is needed again before it is gone gets work again', () => {
+test('a draining machine is reactivated when it is needed again', () => {
   const world = idleWorld({ idleMs: 10_000 })
   world.wait(5_000)
   world.check()
@@ -291,7 +295,7 @@ test('a machine that is needed again before it is gone gets work again', () => {
     world.check()
   }
   const drained = [...world.state.nodes.values()].find(({ schedulable }) => !schedulable)!
-  assert.ok(drained, 'one is drained')
+  assert.ok(drained, 'one machine is drained')
   world.apply({ count: 10 }, CPU)
   for (let round = 0; round < 4; round++) {
     world.step()
@@ -300,26 +304,26 @@ test('a machine that is needed again before it is gone gets work again', () => {
     world.check()
   }
   world.settle()
-  assert.ok(world.state.nodes.get(drained.id)!.schedulable, 'it is no longer drained')
+  assert.ok(world.state.nodes.get(drained.id)!.schedulable, 'the machine is no longer drained')
   assert.is(world.running().length, 10)
 })
 
-test('a machine with the last spare vote stays', () => {
+test('a voter is not released until another node can take its vote', () => {
   const world = idleWorld()
   world.ok({ type: 'node/Drain', id: id('birch') }).settle()
   world.voters = [id('ash'), id('doug'), id('elmo')]
   world.apply({ count: 1 }, CPU).settle().pass(100_000)
   const removed = () => world.calls.filter(({ action }) => action === 'remove').length
-  assert.is(removed(), 0, 'the drained one still votes')
+  assert.is(removed(), 0, 'the drained machine is still a voter')
   const [drained] = ['doug', 'elmo'].filter(name => !world.node(name).schedulable)
   world.voters = world.voters.map(voter => (voter === id(drained!) ? id('cedar') : voter))
   world.pass(10_000)
   assert.is(removed(), 1)
   world.verdict(drained!, 'dead').pass(200_000)
-  assert.is(removed(), 1, 'no node can vote in place of the other one')
+  assert.is(removed(), 1, 'no node can replace the other machine as a voter')
 })
 
-test('a machine that is dead is given back, and its removal is repeated until the hook agrees', () => {
+test('a dead machine is released, and its removal is retried until the hook succeeds', () => {
   const world = idleWorld({ min: 4 })
   world.apply({ count: 10 }, CPU).settle()
   world.verdict('doug', 'dead').settle()
@@ -327,27 +331,27 @@ test('a machine that is dead is given back, and its removal is repeated until th
   world.problem = 'the command has ended with exit code 1'
   world.pass(100_000)
   const removals = () => world.actions.filter(action => action === 'remove doug').length
-  assert.ok(removals() > 1, 'it is asked again')
-  assert.is(world.node('doug').state, 'dead', 'it stays known until the machine is gone')
+  assert.ok(removals() > 1, 'the removal is retried')
+  assert.is(world.node('doug').state, 'dead', 'the node stays a member until the machine is removed')
   world.problem = null
   world.pass(100_000)
   assert.is(world.node('doug').state, 'left')
 })
 
-test('bad settings are refused, and without settings nothing is asked for', () => {
+test('invalid settings are rejected, and without settings no machine is requested', () => {
   const world = new MachineWorld().begin()
   const hook = { type: 'command', program: '/bin/machines' } as const
-  const refuse = (settings: Partial<MachineSettings>): void =>
+  const assertRejected = (settings: Partial<MachineSettings>): void =>
     world.refused(
       { type: 'cluster/SetMachines', settings: { hook, min: 1, max: 5, ...settings } },
       'E_INVALID',
     )
-  refuse({ min: 6 })
-  refuse({ max: 0 })
-  refuse({ idleMs: -1 })
-  refuse({ hook: { type: 'command', program: 'machines' } })
-  refuse({ hook: { type: 'webhook', url: 'ftp://x' } })
-  refuse({ hook: { type: 'webhook', url: 'https://me:secret@machines.example.org' } })
+  assertRejected({ min: 6 })
+  assertRejected({ max: 0 })
+  assertRejected({ idleMs: -1 })
+  assertRejected({ hook: { type: 'command', program: 'machines' } })
+  assertRejected({ hook: { type: 'webhook', url: 'ftp://x' } })
+  assertRejected({ hook: { type: 'webhook', url: 'https://me:secret@machines.example.org' } })
   world.ok({ type: 'cluster/SetMachines', settings: null })
   world.apply({ count: 20 }, CPU).settle().check()
   assert.equal(world.calls, [])

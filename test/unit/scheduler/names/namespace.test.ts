@@ -1,4 +1,4 @@
-/** Names of workloads and namespaces, as the state has them. */
+/** Names of workloads and namespaces, as they are stored in the state. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -11,7 +11,7 @@ import { spec, World } from '../fixtures.ts'
 
 const long = 'w'.repeat(253)
 
-test('a name is what clients of other systems choose, after at most one namespace', () => {
+test('a workload name may be any name that other systems use, with at most one namespace', () => {
   for (const good of [
     'web',
     'prod/web',
@@ -52,7 +52,7 @@ test('workloads, slots and pods are in the namespace of their name', () => {
   assert.is(inNamespace('default', 'web'), 'web')
 })
 
-test('the same name in two namespaces is two workloads, each with its own pods', () => {
+test('the same name in two namespaces denotes two workloads with separate pods', () => {
   const world = new World().init('ash', 'birch')
   world.apply({ name: 'web', count: 2 }).apply({ name: 'prod/web', count: 3 }).settle()
   assert.is(world.running('web').length, 2)

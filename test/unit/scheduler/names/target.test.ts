@@ -1,4 +1,4 @@
-/** How a text that a person types is read. */
+/** Parsing of the targets that users type, such as `web.2@ash`. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parseTarget } from '../../../../scheduler/index.ts'
@@ -8,7 +8,7 @@ const parse = (text: string, workloads: readonly string[], pods: readonly string
 const target = (workload: string, slot: number | null = null, node: string | null = null) =>
   ({ type: 'workload', workload, slot, node }) as const
 
-test('a target is a pod, a workload, a slot, or what runs of them on a node', () => {
+test('a target is a pod, a workload or a slot, optionally on a node', () => {
   assert.equal(parse('3f9a', ['web'], ['3f9a']), { type: 'pod', id: '3f9a' })
   assert.equal(parse('web', ['web']), target('web'))
   assert.equal(parse('prod/web.12', ['prod/web']), target('prod/web', 12))
@@ -16,7 +16,7 @@ test('a target is a pod, a workload, a slot, or what runs of them on a node', ()
   assert.equal(parse('web.2@ash', ['web']), target('web', 2, 'ash'))
 })
 
-test('of several meanings the first counts: pod id, whole name, slot, name with node', () => {
+test('an ambiguous target resolves in this order: pod id, full name, slot, name with node', () => {
   const text = 'web.2'
   assert.equal(parse(text, ['web', 'web.2'], ['web.2']), { type: 'pod', id: text })
   assert.equal(parse(text, ['web', 'web.2']), target('web.2'))
@@ -31,7 +31,7 @@ test('the slot follows the last dot, and the node the last @', () => {
   assert.equal(parse('hello@1.service.3@ash', ['hello@1.service']), target('hello@1.service', 3, 'ash'))
 })
 
-test('a text without a known name is no target', () => {
+test('a string without a known name is not a target', () => {
   for (const text of ['', 'wbe', 'wbe.1', 'wbe@ash', 'web.0', 'web.x', 'web.1234567', '@ash', 'web.'])
     assert.is(parse(text, ['web']), null, text)
 })

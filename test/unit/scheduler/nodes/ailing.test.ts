@@ -1,4 +1,4 @@
-// A drain by the cluster itself: it gives its reason, and only an operator undoes it.
+// Automatic drains of unhealthy nodes. Such a drain records its reason, and only an operator can undo it.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { explain, restoreState, snapshotOf } from '../../../../scheduler/index.ts'
@@ -21,19 +21,23 @@ test('the reason of an automatic drain is in the row, the event and the explanat
   assert.equal(snapshotOf(restoreState(snapshotOf(world.state))), snapshotOf(world.state))
 })
 
-test('an automatic drain outlasts a restart and a death of the node', () => {
+test('an automatic drain survives a restart and the death of the node', () => {
   const world = drained().ok({ type: 'node/Update', node: nodeFacts('ash') })
   world.verdict('ash', 'dead').verdict('ash', 'alive')
   assert.is(world.node('ash').schedulable, false)
   assert.is(world.node('ash').ailing, REASON)
 })
 
-test('the time of an automatic drain stays when an operator ends the drain', () => {
+test('the timestamp of an automatic drain is retained after an operator activates the node', () => {
   const drain = { type: 'node/Drain', id: id('ash'), ailing: REASON } as const
   const cluster = { id: 'c1', name: 'demo', publicKey: 'p', privateKey: 'k', createdAtMs: 0 }
   const node = nodeFacts('ash', { protocol: 2 })
   const older = new World().ok({ type: 'cluster/Init', cluster, node }).ok(drain)
-  assert.is(older.node('ash').ailedAtMs, undefined, 'not while a program is there that does not know it')
+  assert.is(
+    older.node('ash').ailedAtMs,
+    undefined,
+    'the timestamp is not set while a member speaks protocol 2',
+  )
   const world = drained()
   const atMs = world.nowMs
   world.wait(1_000)
@@ -41,7 +45,7 @@ test('the time of an automatic drain stays when an operator ends the drain', () 
   assert.is(world.node('ash').ailedAtMs, atMs)
 })
 
-test('after an operator has ended an automatic drain, the leader does not repeat it for an hour', () => {
+test('after an operator activates the node, the leader does not drain it automatically for an hour', () => {
   const world = drained().ok({ type: 'node/Activate', id: id('ash') })
   assert.is(world.node('ash').ailing, undefined)
   world.refused({ type: 'node/Drain', id: id('ash'), ailing: REASON }, 'E_CONFLICT')
@@ -50,7 +54,7 @@ test('after an operator has ended an automatic drain, the leader does not repeat
   world.ok({ type: 'node/Drain', id: id('ash'), ailing: REASON })
 })
 
-test('an operator can take an automatic drain over, and the node then becomes empty', () => {
+test('an operator can take over an automatic drain, which then empties the node', () => {
   const place = { strategy: 'spread', constraints: [], spread: [], maxPerNode: 1 } as const
   const world = new World().init('ash', 'birch').apply({ count: 2, place }).settle()
   world.ok({ type: 'node/Drain', id: id('ash'), ailing: REASON }).settle()
@@ -68,11 +72,11 @@ test('while a member speaks protocol 2, an automatic drain cannot be taken over'
   assert.is(world.ok({ type: 'node/Drain', id: id('ash') }).node('ash').ailing, REASON)
 })
 
-test("an operator's own drain has no such reason and leaves no such trust", () => {
+test("an operator's drain records no health reason, and undoing it does not suppress automatic drains", () => {
   const world = new World().init('ash', 'birch').ok({ type: 'node/Drain', id: id('ash') })
   assert.is(world.node('ash').ailing, undefined)
   world.ok({ type: 'node/Drain', id: id('ash'), ailing: REASON })
-  assert.is(world.node('ash').ailing, undefined, 'it is drained already, by whoever came first')
+  assert.is(world.node('ash').ailing, undefined, "the operator's earlier drain takes precedence")
   world.ok({ type: 'node/Activate', id: id('ash') })
   assert.is(world.node('ash').trustedAtMs, undefined)
 })

@@ -1,4 +1,4 @@
-/** Nodes whose disks can take no more pods. */
+/** Nodes that accept no new pods because of disk pressure or a failed disk. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { explain, restoreState, snapshotOf } from '../../../../scheduler/index.ts'
@@ -25,13 +25,13 @@ test('a node with a full disk keeps its pods and gets no new ones until it has s
   assert.equal(world.told('node/birch').slice(-2), ['disk', 'disk'])
 })
 
-test('where all disks are full, the reason names them', () => {
+test('when no node has a usable disk, the pending reason names the disks', () => {
   const world = cluster().ok(setDisk('ash', 'images')).ok(setDisk('birch', 'failed')).apply().settle()
   const [pending] = world.state.workloads.get('web')!.pending
   assert.is(pending?.reason, 'no node fits: 2 nodes have a full or failed disk')
 })
 
-test('a pod that waits on a full disk moves, unless it must not run twice', () => {
+test('a pod that cannot start on a full disk is rescheduled, unless it must not run twice', () => {
   const world = cluster().apply({ count: 2 })
   world.step()
   world.ok(setDisk('birch', 'full')).settle()

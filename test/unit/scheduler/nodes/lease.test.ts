@@ -1,4 +1,4 @@
-/** `unreachable`: when the slots of a node without contact are given away, and what people are told meanwhile. */
+/** The `unreachable` policy: when the slots of an unreachable node are rescheduled, and what users see until then. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { explain, silenceOfEndMs, type UnreachablePolicy } from '../../../../scheduler/index.ts'
@@ -7,7 +7,7 @@ import { id, World } from '../fixtures.ts'
 const LEASE = { stopAfterMs: 20_000, graceMs: 10_000 }
 const END_MS = silenceOfEndMs(LEASE)
 
-/** `db.1` runs on `ash`, and there are two other nodes. */
+/** Returns a cluster of three nodes, with `db.1` running on `ash`. */
 const running = (unreachable: UnreachablePolicy, facts = {}): World => {
   const world = new World()
     .init('ash')
@@ -16,7 +16,7 @@ const running = (unreachable: UnreachablePolicy, facts = {}): World => {
   return world.join('birch').join('cedar').settle()
 }
 
-const silence = (world: World, silentMs: number, name = 'ash') =>
+const fence = (world: World, silentMs: number, name = 'ash') =>
   ({ type: 'node/Fence', id: id(name), sinceMs: world.node(name).stateChangedAtMs, silentMs }) as const
 
 const nodeOf = (world: World): string | undefined => {
@@ -25,50 +25,50 @@ const nodeOf = (world: World): string | undefined => {
   return pod && world.state.nodes.get(pod.node)?.name
 }
 
-test('the slot of a pod with a lease is given away only when its node has been silent for long enough', () => {
+test('a pod with a lease is replaced only after its node has been unreachable for the whole fencing period', () => {
   const world = running({ stopAfterMs: 20_000 })
   assert.equal(world.live()[0]?.lease, LEASE)
   world.verdict('ash', 'dead').settle()
   assert.is(nodeOf(world), 'ash')
-  world.ok(silence(world, END_MS - 1)).settle()
+  world.ok(fence(world, END_MS - 1)).settle()
   assert.is(nodeOf(world), 'ash', 'one millisecond too early')
-  world.ok(silence(world, END_MS)).settle()
+  world.ok(fence(world, END_MS)).settle()
   assert.is.not(nodeOf(world), 'ash')
 })
 
-test('a node that returns begins a new silence', () => {
+test('the fencing period restarts when a node returns', () => {
   const world = running({ stopAfterMs: 20_000 }).verdict('ash', 'dead')
-  const former = silence(world, END_MS)
-  world.ok(silence(world, END_MS - 1))
+  const staleFence = fence(world, END_MS)
+  world.ok(fence(world, END_MS - 1))
   world.nowMs += 1_000
   world.verdict('ash', 'alive')
   assert.is(world.node('ash').silentMs, undefined)
-  world.refused(former, 'E_CONFLICT')
+  world.refused(staleFence, 'E_CONFLICT')
   world.nowMs += 1_000
   world.verdict('ash', 'dead')
-  world.refused(former, 'E_CONFLICT')
+  world.refused(staleFence, 'E_CONFLICT')
   world.settle()
   assert.is(nodeOf(world), 'ash')
 })
 
-test('the removal of a node without contact does not end the wait for its leases', () => {
+test('removing an unreachable node does not cut the wait for its leases short', () => {
   const world = running({ stopAfterMs: 20_000 }).verdict('ash', 'dead')
   world.ok({ type: 'node/Leave', id: id('ash') }).settle()
   assert.is(nodeOf(world), 'ash')
-  world.ok(silence(world, END_MS)).settle()
+  world.ok(fence(world, END_MS)).settle()
   assert.is.not(nodeOf(world), 'ash')
 })
 
-test('apply refuses to lose a pod that may still run', () => {
+test('apply rejects a plan that marks a pod as lost while it may still run', () => {
   const world = running({ stopAfterMs: 20_000 }).verdict('ash', 'dead')
   const lose = { type: 'lose', pod: world.live()[0]!.id, reason: 'ash is dead' } as const
   const plan = () =>
     ({ type: 'plan/Apply', plan: { basedOnIndex: world.state.index, changes: [lose] } }) as const
   world.refused(plan(), 'E_STALE_PLAN')
-  world.ok(silence(world, END_MS)).ok(plan())
+  world.ok(fence(world, END_MS)).ok(plan())
 })
 
-test('a pod with a lease stops before its successor starts, in an update and in a drain', () => {
+test('a drain stops a pod with a lease before its replacement starts, even with start-first', () => {
   const update = { parallelism: 1, order: 'start-first' } as const
   const world = running({ stopAfterMs: 20_000 }, { update })
   const first = world.live()[0]!
@@ -82,7 +82,7 @@ test('a pod with a lease stops before its successor starts, in an update and in 
   assert.is.not(world.live()[0]?.id, first.id)
 })
 
-test('another stopAfter replaces the pods, because a node that is cut off knows only the former one', () => {
+test('changing stopAfter replaces the pods, because a partitioned node knows only the old value', () => {
   const world = running({ stopAfterMs: 20_000 })
   const { generation } = world.live()[0]!
   world.apply({ name: 'db', count: 1, unreachable: { stopAfterMs: 5_000 } }).settle()
@@ -92,19 +92,19 @@ test('another stopAfter replaces the pods, because a node that is cut off knows 
 
 test('pods of a dead node are replaced after `replaceAfterMs`, or never', () => {
   const world = running({ replaceAfterMs: 60_000 }).verdict('ash', 'dead')
-  world.ok(silence(world, 59_999)).settle()
+  world.ok(fence(world, 59_999)).settle()
   assert.is(nodeOf(world), 'ash')
-  world.ok(silence(world, 60_000)).settle()
+  world.ok(fence(world, 60_000)).settle()
   assert.is.not(nodeOf(world), 'ash')
 
   const never = running({ replaceAfterMs: null }).verdict('ash', 'dead')
-  never.ok(silence(never, 1e9)).settle()
+  never.ok(fence(never, 1e9)).settle()
   assert.is(nodeOf(never), 'ash')
   never.ok({ type: 'node/Leave', id: id('ash') }).settle()
   assert.is.not(nodeOf(never), 'ash', 'an operator has removed the node')
 })
 
-test('explain and the list of waiting slots tell what a slot waits for', () => {
+test('explain and the pending reason show what a fenced slot waits for', () => {
   const world = running({ stopAfterMs: 20_000 }).verdict('ash', 'dead').settle()
   world.nowMs = world.node('ash').stateChangedAtMs + 15_000
   const { sentences = [] } = explain(world.state, 'db.1', world.nowMs) ?? {}
@@ -116,10 +116,10 @@ test('explain and the list of waiting slots tell what a slot waits for', () => {
     world.state.workloads.get('db')?.pending[0]?.reason,
     'node ash has no contact: db.1 may start elsewhere 38 s after the loss',
   )
-  assert.is(world.nextPlan(), null, 'the wait is written once')
+  assert.is(world.nextPlan(), null, 'the pending reason is written once')
 })
 
-test('a batch that must run once goes on elsewhere when the end of its lease proves its end', () => {
+test('a run-once batch is rescheduled once its expired lease proves that it has stopped', () => {
   const restart = { policy: 'never', backoffMs: 0, backoffMsMax: 0, attemptsMax: null } as const
   const world = running({ stopAfterMs: 20_000 }, { kind: 'batch', restart })
   world
@@ -127,7 +127,7 @@ test('a batch that must run once goes on elsewhere when the end of its lease pro
     .verdict('ash', 'dead')
     .settle()
   assert.is(nodeOf(world), 'ash')
-  world.ok(silence(world, END_MS)).settle()
+  world.ok(fence(world, END_MS)).settle()
   assert.is.not(nodeOf(world), 'ash')
 })
 

@@ -1,4 +1,4 @@
-// A node that comes and goes is trusted with new work again after a while, longer each time.
+// Probation of flapping nodes: after each loss, a node waits longer before it gets new pods.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { explain, lossesOf, probationLeftMs } from '../../../../scheduler/index.ts'
@@ -6,7 +6,7 @@ import { id, nodeFacts, World } from '../fixtures.ts'
 
 const MINUTE_MS = 60_000
 
-/** Lost and back at once. */
+/** Marks a node as dead and immediately as alive again. */
 const flap = (world: World, name: string, times = 1): World => {
   for (let time = 0; time < times; time++) {
     world.ok({ type: 'node/Verdict', id: id(name), state: 'dead', reason: 'no answer', counted: true })
@@ -30,14 +30,14 @@ test('the first loss has no probation, and each further loss doubles it up to te
   assert.is(leftMs(world), 0)
 })
 
-test('a loss counts only when the command says so', () => {
+test('a loss counts only when the verdict is marked as counted', () => {
   const world = new World().init('ash', 'birch')
   for (let time = 0; time < 3; time++) world.verdict('ash', 'dead').verdict('ash', 'alive')
   assert.is(world.node('ash').losses, undefined)
   assert.is(leftMs(world), 0)
 })
 
-test('a new node that starts slowly has no loss', () => {
+test('losses of a new node do not count until it has registered', () => {
   const world = flap(new World().init('ash', 'birch'), 'birch', 3)
   assert.is(world.node('birch').losses, undefined)
   world.ok({ type: 'node/Update', node: nodeFacts('birch') })
@@ -55,7 +55,7 @@ test('ten minutes without a loss cancel one', () => {
   assert.is(leftMs(flap(world, 'ash')), 0)
 })
 
-test('a node that registers again by itself is on probation too', () => {
+test('a node that returns by re-registering is also on probation', () => {
   const world = flap(new World().init('ash', 'birch'), 'ash', 2)
   world.ok({ type: 'node/Verdict', id: id('ash'), state: 'dead', reason: 'no answer', counted: true })
   world.ok({ type: 'node/Update', node: nodeFacts('ash') })
@@ -71,7 +71,7 @@ test('a clock that was far ahead does not make the probation endless', () => {
 })
 
 test('a node on probation gets no new pods while others fit', () => {
-  // Running pods would move to it after its probation.
+  // Without `rebalance: false`, running pods would move to the node after its probation.
   const place = {
     strategy: 'spread',
     constraints: [],
@@ -94,7 +94,7 @@ test('a node on probation gets no new pods while others fit', () => {
   assert.equal(world.spread(), { ash: 2, birch: 2, cedar: 2 })
 })
 
-test('pods move to a node when its probation ends, though nothing else changes', () => {
+test('pods are rebalanced onto a node when its probation expires, without another trigger', () => {
   const world = flap(new World().init('ash', 'birch', 'cedar'), 'ash', 2)
     .apply({ count: 6 })
     .settle()

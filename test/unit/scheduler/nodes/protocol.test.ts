@@ -1,4 +1,4 @@
-// Which forms of the log a cluster bears side by side, and what may be written meanwhile.
+// Which protocol versions may coexist in a cluster, and how the protocol level rises.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { checkProtocol, PROTOCOL, protocolLevel } from '../../../../scheduler/index.ts'
@@ -46,7 +46,7 @@ test('once all members are upgraded, older programs are refused', () => {
   )
 })
 
-test('a cluster whose nodes were all upgraded while they were stopped takes them back', () => {
+test('nodes that were all upgraded while stopped can rejoin after skipping a protocol', () => {
   const world = new World()
   world.facts = { protocol: PROTOCOL - 2 }
   world.init('ash', 'birch')

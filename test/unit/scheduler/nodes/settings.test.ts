@@ -38,7 +38,7 @@ test('a global workload runs on cordoned nodes too', () => {
   assert.equal(world.spread(), { ash: 1, birch: 1 })
 })
 
-test('a taint keeps off the pods that do not tolerate it', () => {
+test('a taint repels pods that do not tolerate it', () => {
   const world = new World().init('ash', 'birch').ok(set('ash', { taints: [gpu('no-schedule')] }))
   world.apply({ count: 2 }).settle()
   assert.equal(world.spread(), { ash: 0, birch: 2 })
@@ -54,7 +54,7 @@ test('a taint keeps off the pods that do not tolerate it', () => {
   }
 })
 
-test('no-schedule leaves running pods alone, no-execute moves them', () => {
+test('no-schedule leaves running pods alone, and no-execute evicts them', () => {
   const world = new World()
     .init('ash', 'birch')
     .apply({ count: 2 })
@@ -77,7 +77,7 @@ test('no-schedule leaves running pods alone, no-execute moves them', () => {
     ],
   )
   world.ok(set('ash', { taints: [gpu('no-schedule')] })).settle()
-  assert.is(world.spread('agent').ash, 0, 'a new pod would not be let in')
+  assert.is(world.spread('agent').ash, 0, 'no-schedule admits no new pod')
   world.ok(set('ash', { taints: [] })).settle()
   assert.is(world.spread('agent').ash, 1)
 })
@@ -90,16 +90,16 @@ test('prefer-no-schedule is the last resort', () => {
   assert.equal(world.spread('other'), { ash: 1, birch: 1 })
 })
 
-test('labels of an operator win over those of the node and outlast its restart', () => {
+test("an operator's labels override those of the node and survive its restart", () => {
   const world = new World().init('ash')
   const register = () =>
     world.ok({ type: 'node/Update', node: nodeFacts('ash', { labels: { zone: 'eu', disk: 'ssd' } }) })
   register()
   world.ok(set('ash', { labels: { zone: 'us', disk: null, team: 'shop' } }))
-  const wanted = { zone: 'us', team: 'shop' }
-  assert.equal(world.node('ash').labels, wanted)
+  const expected = { zone: 'us', team: 'shop' }
+  assert.equal(world.node('ash').labels, expected)
   register()
-  assert.equal(world.node('ash').labels, wanted)
+  assert.equal(world.node('ash').labels, expected)
   world.apply(place({ constraints: [constraint('zone', '==', 'us')] })).settle()
   assert.is(world.running().length, 3)
   world.ok(set('ash', { cordoned: true, taints: [gpu('no-schedule')] }))
@@ -107,7 +107,7 @@ test('labels of an operator win over those of the node and outlast its restart',
   assert.equal([world.node('ash').cordoned, world.node('ash').taints], [true, [gpu('no-schedule')]])
 })
 
-test('settings are checked, and equal ones are no change', () => {
+test('settings are validated, and unchanged settings change no row', () => {
   const world = new World().init('ash')
   world.refused(set('nobody', { cordoned: true }), 'E_NOT_FOUND')
   world.refused(set('ash', { labels: { 'a b': 'c' } }), 'E_INVALID')

@@ -1,4 +1,4 @@
-/** A node that was stopped to be started again: its pods are kept, it gets no new ones, and it counts as no loss. */
+/** A node that is stopped for a restart keeps its pods, gets no new ones, and does not count as lost. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { explain, KEEP_PODS_MS, restoreState, snapshotOf } from '../../../../scheduler/index.ts'
@@ -35,14 +35,14 @@ const stop = { type: 'node/Stop', id: id('birch'), keepPodsMs: KEEP_PODS_MS } as
 test('the death of a stopped node does not count as a loss', () => {
   const world = stopped().ok(dead)
   assert.is(world.node('birch').losses, undefined)
-  assert.is(world.settle().running().length, 4, 'its pods have moved')
+  assert.is(world.settle().running().length, 4, 'its pods are rescheduled')
   world.ok({ type: 'node/Update', node: nodeFacts('birch') }).ok(dead)
-  assert.is(world.node('birch').losses, 1, 'a death without a stop does')
+  assert.is(world.node('birch').losses, 1, 'a death without a stop counts as a loss')
   world.ok(stop)
-  assert.is(world.node('birch').stopped, undefined, 'a dead node is not stopped')
+  assert.is(world.node('birch').stopped, undefined, 'a dead node is not marked as stopped')
 })
 
-test('a batch that must not run twice waits for its stopped node, until that is back or removed', () => {
+test('a run-once batch waits for its stopped node until the node returns or is removed', () => {
   const restart = { policy: 'never', backoffMs: 0, backoffMsMax: 0, attemptsMax: null } as const
   const batch = (): World =>
     new World().init('ash', 'birch').apply({ kind: 'batch', count: 2, restart }).settle()
@@ -54,26 +54,30 @@ test('a batch that must not run twice waits for its stopped node, until that is 
   const { sentences = [] } = explain(waiting.state, `web.${run.slot}`, waiting.nowMs) ?? {}
   assert.ok(sentences.some(sentence => sentence.endsWith('until: tutti node rm birch.')))
   waiting.ok({ type: 'node/Leave', id: id('birch') }).settle()
-  assert.equal(nodesOf(waiting), ['ash', 'ash'], 'removed: it runs elsewhere')
-  assert.equal(nodesOf(batch().ok(dead).settle()), ['ash', 'ash'], 'died without a stop: it runs elsewhere')
+  assert.equal(nodesOf(waiting), ['ash', 'ash'], 'the pod is rescheduled after the node is removed')
+  assert.equal(
+    nodesOf(batch().ok(dead).settle()),
+    ['ash', 'ash'],
+    'the pod is rescheduled after a death without a stop',
+  )
   const off = batch()
     .ok({ ...stop, keepPodsMs: 0 })
     .ok(dead)
     .settle()
-  assert.equal(nodesOf(off), ['ash', 'ash'], 'it ended with its node: it runs elsewhere')
+  assert.equal(nodesOf(off), ['ash', 'ash'], 'the pod is rescheduled after it stopped with its node')
 })
 
-test('a stopped node is explained, and a snapshot keeps it', () => {
+test('a stopped node is explained, and survives a snapshot', () => {
   const world = stopped()
   world.wait(18_500)
-  const words = 'birch is stopped: its pods are kept for 42 s more.'
-  assert.is(explain(world.state, 'birch', world.nowMs)?.sentences[0], words)
+  const sentence = 'birch is stopped: its pods are kept for 42 s more.'
+  assert.is(explain(world.state, 'birch', world.nowMs)?.sentences[0], sentence)
   const pod = world.live().find(one => one.node === id('birch'))
-  assert.ok(explain(world.state, `${pod?.workload}.${pod?.slot}`, world.nowMs)?.sentences.includes(words))
+  assert.ok(explain(world.state, `${pod?.workload}.${pod?.slot}`, world.nowMs)?.sentences.includes(sentence))
   assert.equal(snapshotOf(restoreState(snapshotOf(world.state))), snapshotOf(world.state))
 })
 
-test('a grace is a whole number of milliseconds, up to an hour', () => {
+test('keepPodsMs must be an integer from 0 to one hour', () => {
   for (const keepPodsMs of [3_600_001, -1, 0.5])
     stopped().refused({ type: 'node/Stop', id: id('ash'), keepPodsMs }, 'E_INVALID')
 })

@@ -6,10 +6,10 @@ import { id, nodeFacts, World } from '../fixtures.ts'
 const WITHIN_MS = 120_000
 const CPU = { resources: { cpuMillis: 2_000, memoryBytes: 0 } }
 
-const vanish = (world: World, name: string, withinMs = WITHIN_MS): World =>
+const giveNotice = (world: World, name: string, withinMs = WITHIN_MS): World =>
   world.ok({ type: 'node/Drain', id: id(name), withinMs })
 
-/** Plans and reports for this time, as quickly as nodes do. */
+/** Plans and reports once a second for `ms`, and calls `each` after every round. */
 const pass = (world: World, ms: number, each: () => void = () => undefined): World => {
   for (const endMs = world.nowMs + ms; world.nowMs < endMs; world.wait(1_000)) {
     world.step()
@@ -19,18 +19,18 @@ const pass = (world: World, ms: number, each: () => void = () => undefined): Wor
   return world
 }
 
-test('pods of a machine that is to vanish have successors before they stop', () => {
-  const world = vanish(new World().init('ash', 'birch', 'cedar').apply().settle(), 'ash')
+test('after a termination notice, pods are replaced before they stop', () => {
+  const world = giveNotice(new World().init('ash', 'birch', 'cedar').apply().settle(), 'ash')
   pass(world, 20_000, () => assert.is(new Set(world.running().map(({ slot }) => slot)).size, 3))
   assert.is(world.spread().ash, 0)
 })
 
-test('a budget keeps pods on such a machine for half of the time only', () => {
+test('a disruption budget protects pods for only half of the notice period', () => {
   const unreachable = { stopAfterMs: 30_000 }
   const world = new World().init('ash', 'birch').apply({ count: 4, maxUnavailable: 1, unreachable }).settle()
   const [sick] = world.running().filter(({ node }) => node === id('birch'))
   world.report(sick!, { health: 'unhealthy' })
-  vanish(world, 'ash')
+  giveNotice(world, 'ash')
   world.obey = () => {
     for (const pod of world.live())
       if (pod.desired === 'stopped') world.report(pod, { state: 'stopped' })
@@ -39,26 +39,26 @@ test('a budget keeps pods on such a machine for half of the time only', () => {
     return true
   }
   pass(world, WITHIN_MS / 2 - 2_000)
-  assert.is(world.spread().ash, 2, 'one pod is missing already')
+  assert.is(world.spread().ash, 2, 'one pod is already unavailable')
   pass(world, 20_000)
   assert.equal(world.spread(), { ash: 0, birch: 4 })
 })
 
-test('a pod without another place runs on until shortly before the end, and moves when there is room', () => {
+test('an unschedulable pod runs until shortly before termination, and moves when capacity appears', () => {
   const world = new World().init('ash', 'birch').apply({ count: 4 }, CPU).settle()
-  vanish(world, 'ash')
+  giveNotice(world, 'ash')
   pass(world, 60_000)
-  assert.is(world.spread().ash, 2, 'a usual drain stops them after ten seconds')
+  assert.is(world.spread().ash, 2, 'the pods outlast the ten seconds of a normal drain')
   world.join('cedar')
   pass(world, 10_000)
   assert.equal(world.spread(), { ash: 0, birch: 2, cedar: 2 })
 
-  vanish(world, 'birch')
+  giveNotice(world, 'birch')
   pass(world, WITHIN_MS - 5_000)
-  assert.is(world.live().length, 2, 'the others have ended in good order')
+  assert.is(world.live().length, 2, 'the other pods have stopped gracefully')
 })
 
-test('work that ends goes on until shortly before the end', () => {
+test('a batch pod runs until shortly before termination', () => {
   const batch = {
     kind: 'batch',
     count: 1,
@@ -68,23 +68,23 @@ test('work that ends goes on until shortly before the end', () => {
   world.step()
   world.obey()
   world.join('birch')
-  vanish(world, 'ash')
+  giveNotice(world, 'ash')
   pass(world, 100_000)
   assert.is(world.spread().ash, 1)
   pass(world, 15_000)
   assert.equal(world.spread(), { ash: 0, birch: 1 })
 })
 
-test('the time ends when the node gets work again, or starts after it', () => {
-  const world = vanish(new World().init('ash', 'birch'), 'ash')
+test('a termination notice is cleared when the node is activated, or restarts after the deadline', () => {
+  const world = giveNotice(new World().init('ash', 'birch'), 'ash')
   assert.not.ok(isPastNotice(world.node('ash'), world.nowMs))
   assert.match(world.events.at(-1)!.text, /gone in 120 s/)
   world.wait(WITHIN_MS)
   assert.ok(isPastNotice(world.node('ash'), world.nowMs))
   world.verdict('ash', 'dead').ok({ type: 'node/Update', node: nodeFacts('ash') })
   assert.not.ok(isPastNotice(world.node('ash'), world.nowMs))
-  assert.not.ok(world.node('ash').schedulable, 'it stays drained')
-  vanish(world, 'ash', 0).ok({ type: 'node/Activate', id: id('ash') })
+  assert.not.ok(world.node('ash').schedulable, 'the node stays drained')
+  giveNotice(world, 'ash', 0).ok({ type: 'node/Activate', id: id('ash') })
   assert.not.ok(isPastNotice(world.node('ash'), world.nowMs))
   world.refused({ type: 'node/Drain', id: id('ash'), withinMs: -1 }, 'E_INVALID')
 })

@@ -8,7 +8,7 @@ import {
 } from '../../../../scheduler/index.ts'
 import { World } from '../fixtures.ts'
 
-test('the cluster has a setting for how long the pods of a lost zone wait', () => {
+test('the delay before the pods of a lost zone are rescheduled is configurable', () => {
   const world = new World().init('ash')
   assert.is(zoneLossMsOf(world.state.cluster), ZONE_LOSS_MS_DEFAULT)
   world.ok({ type: 'cluster/SetZoneLoss', waitMs: 90_000 })
@@ -17,12 +17,12 @@ test('the cluster has a setting for how long the pods of a lost zone wait', () =
   world.ok({ type: 'cluster/SetZoneLoss', waitMs: null })
   assert.is(zoneLossMsOf(world.state.cluster), null)
   assert.match(world.events.at(-1)?.text ?? '', /waits until it is back/)
-  const told = world.events.length
+  const eventCount = world.events.length
   world.ok({ type: 'cluster/SetZoneLoss', waitMs: null })
-  assert.is(world.events.length, told, 'nothing has changed')
+  assert.is(world.events.length, eventCount, 'nothing has changed')
 })
 
-test('a lost region has a time of its own', () => {
+test('a lost region has a separate delay', () => {
   const world = new World().init('ash')
   assert.is(regionLossMsOf(world.state.cluster), REGION_LOSS_MS_DEFAULT)
   world.ok({ type: 'cluster/SetRegionLoss', waitMs: null })
@@ -30,7 +30,7 @@ test('a lost region has a time of its own', () => {
   assert.is(zoneLossMsOf(world.state.cluster), ZONE_LOSS_MS_DEFAULT)
 })
 
-test('invalid waiting times are refused', () => {
+test('invalid delays are rejected', () => {
   const world = new World().init('ash')
   for (const waitMs of [-1, 1.5, Number.NaN, 25 * 3_600_000])
     for (const type of ['cluster/SetZoneLoss', 'cluster/SetRegionLoss'] as const)

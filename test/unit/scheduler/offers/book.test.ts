@@ -1,4 +1,4 @@
-/** The leader's offers to frameworks, beside the pods of users' own workloads. */
+/** The leader's resource offers to frameworks, alongside the pods of ordinary workloads. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Offer, OfferBook, type OfferEvent, type PodId, plan } from '../../../../scheduler/index.ts'
@@ -7,7 +7,7 @@ import { id, spec, World } from '../fixtures.ts'
 
 const GIB = 1024 ** 3
 
-const led = (nodes = ['ash']) => {
+const startLeader = (nodes = ['ash']) => {
   const world = new World().init(...(nodes as [string]))
   const book = new OfferBook()
   const events = new Map<string, OfferEvent[]>()
@@ -37,43 +37,43 @@ const led = (nodes = ['ash']) => {
     world.nowMs += ms
     while (step() !== null);
   }
-  const ofWeb = (count: number, cpuMillis: number) =>
+  const applyWeb = (count: number, cpuMillis: number) =>
     world.apply({ name: 'web', count }, { resources: { cpuMillis, memoryBytes: GIB / 8 } })
   const runningOf = (name: string): number => world.state.podsByWorkload.get(name)?.size ?? 0
-  return { world, book, events, step, seek, offersOf, wait, ofWeb, runningOf }
+  return { world, book, events, step, seek, offersOf, wait, ofWeb: applyWeb, runningOf }
 }
 
-test('a framework is offered what is free, and nobody else gets it meanwhile', () => {
-  const { seek, wait, offersOf, ofWeb, runningOf, world } = led()
+test('a framework is offered the free resources, and no workload gets them while the offer is open', () => {
+  const { seek, wait, offersOf, ofWeb: applyWeb, runningOf, world } = startLeader()
   const { capacity } = [...world.state.nodes.values()][0]!
   seek('f1')
   wait(10)
   const [offer] = offersOf('f1')
   assert.equal(offer?.resources, capacity)
-  ofWeb(1, 1_000)
+  applyWeb(1, 1_000)
   wait(10)
-  assert.is(runningOf('web'), 0, 'its room is offered')
+  assert.is(runningOf('web'), 0, 'the capacity is held by the offer')
 })
 
-test('an offer that nobody answers ends when others wait', () => {
-  const { seek, wait, events, ofWeb, runningOf } = led()
+test('an unused offer is rescinded when pods are waiting', () => {
+  const { seek, wait, events, ofWeb: applyWeb, runningOf } = startLeader()
   seek('f1')
   wait(10)
-  ofWeb(1, 1_000)
+  applyWeb(1, 1_000)
   wait(10)
   wait(3_000)
   assert.ok(events.get('f1')!.some(({ type }) => type === 'rescind'))
   assert.is(runningOf('web'), 1)
 })
 
-test('what a framework refuses is free for pods, and offered again after its time', () => {
-  const { seek, wait, offersOf, ofWeb, runningOf, book, world } = led()
+test('declined resources are free for pods, and are offered again when the filter expires', () => {
+  const { seek, wait, offersOf, ofWeb: applyWeb, runningOf, book, world } = startLeader()
   seek('f1')
   wait(10)
   const taken = book.take('f1', [offersOf('f1')[0]!.id])!
-  assert.is(book.take('f1', [offersOf('f1')[0]!.id]), null, 'an offer is good for one answer')
+  assert.is(book.take('f1', [offersOf('f1')[0]!.id]), null, 'an offer can be used only once')
   book.refuse(taken, world.nowMs + 5_000)
-  ofWeb(1, 1_000)
+  applyWeb(1, 1_000)
   wait(10)
   assert.is(runningOf('web'), 1)
   assert.is(offersOf('f1').length, 1)
@@ -81,8 +81,8 @@ test('what a framework refuses is free for pods, and offered again after its tim
   assert.is(offersOf('f1').length, 2)
 })
 
-test('a framework that has declined a part of a node is offered more, once there is more', () => {
-  const { seek, wait, offersOf, book, world } = led()
+test('a framework that declined part of a node is offered a larger part when one is free', () => {
+  const { seek, wait, offersOf, book, world } = startLeader()
   seek('f1')
   wait(10)
   const [offer] = book.take('f1', [offersOf('f1')[0]!.id])!
@@ -93,27 +93,27 @@ test('a framework that has declined a part of a node is offered more, once there
   assert.is(offersOf('f1').length, before + 1)
 })
 
-test('the tasks of an accepted offer get its room, also when older pods wait', () => {
-  const { seek, wait, offersOf, ofWeb, runningOf, book, world } = led()
+test('the tasks of an accepted offer get its resources, even while older pods are pending', () => {
+  const { seek, wait, offersOf, ofWeb: applyWeb, runningOf, book, world } = startLeader()
   const { capacity } = [...world.state.nodes.values()][0]!
   seek('f1')
   wait(10)
-  ofWeb(8, capacity.cpuMillis / 2)
+  applyWeb(8, capacity.cpuMillis / 2)
   wait(10)
   const [offer] = book.take('f1', [offersOf('f1')[0]!.id])!
-  const tell = book.accept(offer!, offer!.resources)
+  const onLaunched = book.accept(offer!, offer!.resources)
   wait(10)
   assert.is(runningOf('web'), 0, 'before the launch is in the log')
   const task = spec({ name: 'f1/task', count: 1 }, { resources: capacity })
   world.ok({ type: 'workload/Apply', spec: task, checkIndex: null })
-  tell(['f1/task'])
+  onLaunched(['f1/task'])
   wait(10)
   assert.is(runningOf('f1/task'), 1)
   assert.is(runningOf('web'), 0)
 })
 
-test('a new leader offers a framework no less than its last task needed, for a while', () => {
-  const { seek, wait, offersOf, world } = led()
+test('a new leader initially offers a framework no less than its last task needed', () => {
+  const { seek, wait, offersOf, world } = startLeader()
   const task = spec(
     { name: 'f1/task', count: 1, kind: 'batch' },
     { resources: { cpuMillis: 3_000, memoryBytes: GIB } },
@@ -128,7 +128,7 @@ test('a new leader offers a framework no less than its last task needed, for a w
 })
 
 test('two frameworks share the nodes', () => {
-  const { seek, wait, offersOf } = led(['ash', 'birch', 'cedar', 'elm'])
+  const { seek, wait, offersOf } = startLeader(['ash', 'birch', 'cedar', 'elm'])
   seek('f1', ['a'])
   seek('f2', ['b'])
   wait(10)
@@ -137,8 +137,8 @@ test('two frameworks share the nodes', () => {
   assert.is(sum('f1'), sum('f2'))
 })
 
-test('a new leader begins anew', () => {
-  const { seek, wait, events, book } = led()
+test('closing the offer book ends the subscriptions of frameworks', () => {
+  const { seek, wait, events, book } = startLeader()
   seek('f1')
   wait(10)
   book.close()
@@ -146,8 +146,8 @@ test('a new leader begins anew', () => {
   assert.not(book.isOpen)
 })
 
-test('room that is kept for another region is not offered, and its pods get it', () => {
-  const { world, seek, wait, offersOf } = led()
+test('standby capacity is not offered, and remains available for failover', () => {
+  const { world, seek, wait, offersOf } = startLeader()
   for (const region of ['eu', 'us']) world.join(region, { labels: { region } })
   const place = { strategy: 'spread', constraints: [], spread: [], maxPerNode: null } as const
   const lives = { ...place, regions: ['eu', 'us'], standbyPercent: 100 }

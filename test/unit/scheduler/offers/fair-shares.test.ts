@@ -1,4 +1,4 @@
-/** Frameworks with short tasks beside a workload that wants everything, in virtual time. */
+/** Frameworks with short tasks compete with a workload that could fill the cluster, in virtual time. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -35,13 +35,13 @@ type Scenario = {
   readonly staggerMs: number
 }
 
-/** Pods of each, in the mean of the last ten seconds. */
+/** Returns the mean number of pods of the workload and of each framework over the last ten seconds. */
 const shares = ({ isWebFirst, responseMs, staggerMs }: Scenario) => {
   const world = new World().init('ash', 'birch', 'cedar')
   const book = new OfferBook()
   let count = 0
   book.open('lead', () => undefined)
-  /** What happens later, by time. */
+  /** Scheduled actions, each with its due time. */
   const later: { readonly atMs: number; act(): void }[] = []
   const after = (ms: number, act: () => void) => later.push({ atMs: world.nowMs + ms, act })
   for (const framework of ['f1', 'f2']) {
@@ -62,14 +62,14 @@ const shares = ({ isWebFirst, responseMs, staggerMs }: Scenario) => {
             const size = Math.floor(offer.resources.cpuMillis / CPU_MILLIS)
             for (let at = 0; at < size; at++) {
               const name = `${framework}/t${++count}`
-              const tell = book.accept(offer, resources)
+              const onLaunched = book.accept(offer, resources)
               after(20, () => {
                 const task = spec(
                   { name, count: 1, kind: 'batch', restart: ONCE, place: onNode(offer.node) },
                   { resources },
                 )
                 world.ok({ type: 'workload/Apply', spec: task, checkIndex: null })
-                tell([name])
+                onLaunched([name])
               })
             }
             book.refuse(taken, world.nowMs)
@@ -77,9 +77,9 @@ const shares = ({ isWebFirst, responseMs, staggerMs }: Scenario) => {
       },
     })
   }
-  const want = () => world.apply({ name: 'web', count: 30 }, { resources })
-  if (isWebFirst) want()
-  else after(3_000, want)
+  const applyWeb = () => world.apply({ name: 'web', count: 30 }, { resources })
+  if (isWebFirst) applyWeb()
+  else after(3_000, applyWeb)
   const durationMsOf = ({ workload }: Pod): number =>
     TASK_MS + (Number(workload.split('/t')[1]) % 30) * staggerMs
   const seen = { web: 0, f1: 0, f2: 0 } as Record<string, number>
@@ -111,10 +111,10 @@ const shares = ({ isWebFirst, responseMs, staggerMs }: Scenario) => {
   return Object.fromEntries(Object.entries(seen).map(([name, sum]) => [name, sum / samples]))
 }
 
-test('each gets a third, whoever comes first', () => {
+test('two frameworks and a workload each get a third, in any order of arrival', () => {
   for (const isWebFirst of [true, false]) {
     const { web, f1, f2 } = shares({ isWebFirst, responseMs: 30, staggerMs: 0 })
-    // Nobody can have a part of a task.
+    // Tasks are indivisible, so a count may be off by one.
     for (const count of [web!, f1!, f2!]) assert.ok(Math.abs(count - 10) <= 1, `${count} of 10`)
   }
 })

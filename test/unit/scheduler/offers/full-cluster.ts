@@ -1,6 +1,6 @@
 /**
- * A full cluster in virtual time: frameworks with short tasks of random sizes, and jobs whose pods wait. As in the product, all goes through the
- * log, the leader's offers and its plans.
+ * A saturated cluster in virtual time, with frameworks that run short tasks of random sizes, and jobs with pending
+ * pods. As in production, everything goes through the log, the leader's offers and its plans.
  */
 import {
   apply,
@@ -25,9 +25,12 @@ import { type Amount, fits, type Kind, type Random, randomFrom, shareOf } from '
 const GIB = 2 ** 30
 const FILTER_MS = 5_000
 const STEP_MS = 1_000
-/** As in busy-cluster.ts: large enough that little is lost between the tasks. With a few small nodes, one task is several percent. */
+/**
+ * As in busy-cluster.ts, nodes are large so that fragmentation is low. On a few small nodes, one task would be several
+ * percent.
+ */
 const NODE: Resources = { cpuMillis: 64_000, memoryBytes: 256 * GIB }
-/** Its part of the cluster. */
+/** The fraction of the cluster that one job requests. */
 const JOB_SHARE = 0.05
 const WAITING_SHARE = 0.2
 
@@ -44,7 +47,7 @@ export class FullCluster {
   readonly #log = new ChangeLog(1)
   readonly #memory = new PlanMemory(this.state)
   readonly #book = new OfferBook()
-  /** Offers without an answer. */
+  /** Offers that await a response. */
   #offers: Offer[] = []
   /** The next task of each framework. */
   readonly #next = new Map<string, Resources>()
@@ -98,7 +101,7 @@ export class FullCluster {
     const index = this.state.index + 1
     const request = { requestId: `r${index}`, command, afterIndex: this.state.index }
     const outcome = apply(this.state, request, { index, term: 1 })
-    if (!outcome.ok) throw new Error(`${act.type} was refused: ${outcome.refusal.message}`)
+    if (!outcome.ok) throw new Error(`${act.type} was rejected: ${outcome.refusal.message}`)
     this.#log.add({ index, command, changes: takeChanges(this.state) }, 1)
   }
 
@@ -116,8 +119,11 @@ export class FullCluster {
     this.#do({ type: 'workload/Apply', spec: job, checkIndex: null })
   }
 
-  /** It uses as much as it can, and declines the rest. For a while, this holds for all that is not larger. */
-  #answer(offer: Offer): void {
+  /**
+   * The framework launches as many tasks as fit and declines the rest, which filters out offers that are no larger for
+   * `FILTER_MS`.
+   */
+  #respond(offer: Offer): void {
     const { framework, node } = offer
     if (!this.#book.take(framework, [offer.id])) return
     const kind = this.kinds.find(({ id }) => framework === `f-${id}`)!
@@ -129,14 +135,14 @@ export class FullCluster {
       plus(rest, size, -1)
       this.#next.delete(kind.id)
       const name = `${framework}/task-${++this.#count}`
-      const tell = this.#book.accept(offer, size)
+      const onLaunched = this.#book.accept(offer, size)
       this.#run(name, size, { count: 1, place: onNode(node) })
-      tell([name])
+      onLaunched([name])
     }
     this.#book.refuse([{ ...offer, resources: rest }], this.#nowMs + FILTER_MS)
   }
 
-  /** There are always pods that wait. */
+  /** Adds jobs so that the tenant always has pending pods. */
   #fillQueue(kind: Kind): void {
     let waiting = 0
     for (const { spec: job, pending } of this.state.workloads.values())
@@ -199,7 +205,7 @@ export class FullCluster {
     for (const kind of this.kinds) if (!kind.isFramework) this.#fillQueue(kind)
     for (let isOver = false; !isOver; ) {
       isOver = !this.#plan() && this.#offers.length === 0
-      for (const offer of this.#offers.splice(0)) this.#answer(offer)
+      for (const offer of this.#offers.splice(0)) this.#respond(offer)
     }
     this.#startPods()
   }

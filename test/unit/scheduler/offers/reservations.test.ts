@@ -1,4 +1,4 @@
-/** Room of nodes that is reserved for a role: only its frameworks are offered it, and nobody else can use it. */
+/** Resources that are reserved for a role: only that role's frameworks are offered them or can use them. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -17,7 +17,7 @@ import { spec, World } from '../fixtures.ts'
 
 const GIB = 1024 ** 3
 
-const led = (...names: readonly string[]) => {
+const startLeader = (...names: readonly string[]) => {
   const world = new World().init(...(names as [string]))
   const book = new OfferBook()
   const events = new Map<string, OfferEvent[]>()
@@ -37,7 +37,7 @@ const led = (...names: readonly string[]) => {
     node: [...world.state.nodes.values()][0]!,
     wait(ms: number) {
       world.nowMs += ms
-      for (let count = 0; step() !== null; count++) assert.ok(count < 20, 'plans come to an end')
+      for (let count = 0; step() !== null; count++) assert.ok(count < 20, 'planning converges')
     },
     reserve(node: NodeId, reserved: readonly ReservedPart[]) {
       const row = { type: 'stored', kind: 'reservation', name: node, reserved } as const
@@ -56,15 +56,15 @@ const led = (...names: readonly string[]) => {
       events.get(framework)!.flatMap(event => (event.type === 'offers' ? event.offers : [])),
     run(name: string, cpuMillis: number, priority = 0) {
       const resources = { cpuMillis, memoryBytes: GIB / 8 }
-      const wanted = spec({ name, count: 1, ...(priority === 0 ? {} : { priority }) }, { resources })
-      world.ok({ type: 'workload/Apply', spec: wanted, checkIndex: null })
+      const workload = spec({ name, count: 1, ...(priority === 0 ? {} : { priority }) }, { resources })
+      world.ok({ type: 'workload/Apply', spec: workload, checkIndex: null })
     },
     runningOf: (name: string): number => world.state.podsByWorkload.get(name)?.size ?? 0,
   }
 }
 
-test('workloads get no reserved room, also while no framework is connected', () => {
-  const { node, reserve, run, runningOf, wait, world } = led('ash')
+test('workloads cannot use reserved resources, even while no framework is connected', () => {
+  const { node, reserve, run, runningOf, wait, world } = startLeader('ash')
   const { cpuMillis } = node.capacity
   reserve(node.id, [{ role: 'db', cpuMillis: cpuMillis - 500, memoryBytes: GIB }])
   run('large', 1_000)
@@ -74,11 +74,11 @@ test('workloads get no reserved room, also while no framework is connected', () 
   assert.match(explain(world.state, 'ash', world.nowMs)!.sentences.join(' '), 'reserved for the role db')
   world.ok({ type: 'object/Remove', key: `reservation/${node.id}`, checkIndex: null })
   wait(10)
-  assert.is(runningOf('large'), 1, 'it is free for all again')
+  assert.is(runningOf('large'), 1, 'the resources are unreserved again')
 })
 
-test('urgent pods get no reserved room, and stop no pods in vain', () => {
-  const { node, reserve, run, runningOf, wait } = led('ash')
+test('high-priority pods cannot use reserved resources, and preempt nothing in vain', () => {
+  const { node, reserve, run, runningOf, wait } = startLeader('ash')
   const { cpuMillis } = node.capacity
   reserve(node.id, [{ role: 'db', cpuMillis: cpuMillis - 1_000, memoryBytes: GIB }])
   run('web', 500)
@@ -88,8 +88,8 @@ test('urgent pods get no reserved room, and stop no pods in vain', () => {
   assert.equal([runningOf('web'), runningOf('urgent')], [1, 0])
 })
 
-test('only frameworks of the role are offered its room', () => {
-  const { node, reserve, seek, offersOf, wait } = led('ash')
+test('reserved resources are offered only to frameworks of the role', () => {
+  const { node, reserve, seek, offersOf, wait } = startLeader('ash')
   const { cpuMillis, memoryBytes } = node.capacity
   const reserved = { cpuMillis: 1_000, memoryBytes: GIB }
   reserve(node.id, [{ role: 'db', ...reserved }])
@@ -105,8 +105,8 @@ test('only frameworks of the role are offered its room', () => {
   assert.equal([offer?.resources, offer?.reserved, more.length], [reserved, reserved, 0])
 })
 
-test('an offer has the reserved and the free room of its node', () => {
-  const { node, reserve, seek, offersOf, wait } = led('ash')
+test('an offer contains both the reserved and the unreserved resources of its node', () => {
+  const { node, reserve, seek, offersOf, wait } = startLeader('ash')
   const reserved = { cpuMillis: 1_000, memoryBytes: GIB }
   reserve(node.id, [{ role: 'db', ...reserved }])
   seek('own', 'db')
@@ -115,8 +115,8 @@ test('an offer has the reserved and the free room of its node', () => {
   assert.equal([offer?.resources, offer?.reserved], [node.capacity, reserved])
 })
 
-test('an offer ends when its room is reserved for others, or its own reservation changes', () => {
-  const { node, reserve, seek, book, offersOf, wait } = led('ash')
+test('an offer is rescinded when the reservations of its node change', () => {
+  const { node, reserve, seek, book, offersOf, wait } = startLeader('ash')
   seek('f1', 'web')
   wait(10)
   const [first] = offersOf('f1')
@@ -128,8 +128,8 @@ test('an offer ends when its room is reserved for others, or its own reservation
   assert.equal(offersOf('f1').at(-1)?.reserved, { cpuMillis: 1_000, memoryBytes: GIB })
 })
 
-test('tasks use the reserved part first, also when their framework is not connected', () => {
-  const { node, reserve, framework, seek, offersOf, run, runningOf, wait } = led('ash')
+test('tasks use reserved resources first, even while their framework is disconnected', () => {
+  const { node, reserve, framework, seek, offersOf, run, runningOf, wait } = startLeader('ash')
   framework('f1', 'db')
   const { cpuMillis, memoryBytes } = node.capacity
   reserve(node.id, [{ role: 'db', cpuMillis, memoryBytes }])
@@ -142,7 +142,7 @@ test('tasks use the reserved part first, also when their framework is not connec
 })
 
 test('a framework with several roles may use what is reserved for any', () => {
-  const { node, reserve, run, runningOf, wait, world } = led('ash')
+  const { node, reserve, run, runningOf, wait, world } = startLeader('ash')
   const row = { type: 'stored', kind: 'framework', name: 'f1/framework', role: 'web' } as const
   world.ok({ type: 'object/Put', spec: { ...row, roles: ['web', 'db'] }, checkIndex: null })
   reserve(node.id, [{ role: 'db', ...node.capacity }])
@@ -153,8 +153,8 @@ test('a framework with several roles may use what is reserved for any', () => {
   assert.is(unusedOn(world.state, node.id).cpuMillis, node.capacity.cpuMillis - 500)
 })
 
-test('a volume is offered again as soon as its task has ended', () => {
-  const { world, node, reserve, seek, offersOf, wait } = led('ash')
+test('a volume is offered again as soon as its task has terminated', () => {
+  const { world, node, reserve, seek, offersOf, wait } = startLeader('ash')
   reserve(node.id, [{ role: 'db', cpuMillis: 0, memoryBytes: 0 }])
   const mounts = [{ path: '/data', source: { volume: 'data' } }]
   world.ok({ type: 'workload/Apply', spec: spec({ name: 'task', count: 1 }, { mounts }), checkIndex: null })
@@ -173,8 +173,8 @@ test('a volume is offered again as soon as its task has ended', () => {
   assert.is(withReserved(), 2)
 })
 
-test('the reservations of a node go when it leaves', () => {
-  const { node, reserve, world } = led('ash', 'birch')
+test('the reservations of a node are deleted when it leaves', () => {
+  const { node, reserve, world } = startLeader('ash', 'birch')
   reserve(node.id, [{ role: 'db', cpuMillis: 1_000, memoryBytes: GIB }])
   world.ok({ type: 'node/Leave', id: node.id })
   assert.not(world.state.objects.has(`reservation/${node.id}`))

@@ -1,6 +1,6 @@
 /**
- * Shares over time on full clusters, against progressive filling, with the leader's own offers and plans. `node tenants.test.ts 200` does it for a
- * thousand tenants, which takes some minutes.
+ * Compares mean shares on saturated clusters with progressive filling, using the leader's real offers and plans.
+ * `node tenants.test.ts 200` runs a thousand tenants, which takes several minutes.
  */
 import assert from 'node:assert/strict'
 import { test } from 'uvu'
@@ -13,7 +13,7 @@ const WARM_UP_STEPS = 40
 const STEPS = 80
 const DEVIATION_MAX = 0.05
 
-test('frameworks and jobs on full clusters have what progressive filling gives them', () => {
+test('the shares of frameworks and jobs on saturated clusters match progressive filling', () => {
   const found: { readonly deviation: number; readonly name: string }[] = []
   for (let seed = 1; seed <= CLUSTERS; seed++) {
     const cluster = new FullCluster(seed, TENANTS)

@@ -1,4 +1,7 @@
-/** The obvious slow form of `podAffinity`: counts all pods for every single question. For `place-twin.test.ts`. */
+/**
+ * A slow reference implementation of `podAffinity`, which counts all pods for every check. Used by
+ * `place-twin.test.ts`.
+ */
 import fc from 'fast-check'
 import type {
   Node,
@@ -11,7 +14,7 @@ import type {
 import { specs } from '../arbitrary.ts'
 import { constraint } from '../fixtures.ts'
 
-const wish = (facts: Partial<PodAffinity>): PodAffinity => ({
+const affinity = (facts: Partial<PodAffinity>): PodAffinity => ({
   selector: 'self',
   topologyKey: 'zone',
   hard: true,
@@ -19,22 +22,25 @@ const wish = (facts: Partial<PodAffinity>): PodAffinity => ({
   ...facts,
 })
 
-const WISHES: readonly (readonly PodAffinity[])[] = [
+const AFFINITIES: readonly (readonly PodAffinity[])[] = [
   [],
-  [wish({ atLeast: 1 })],
-  [wish({ atMost: 1 })],
-  [wish({ maxSkew: 1 })],
-  [wish({ maxSkew: 1, topologyKey: 'node.name' }), wish({ atMost: 2 })],
-  [wish({ selector: [constraint('pod.workload', '==', 'web')], atLeast: 1, topologyKey: 'node.name' })],
-  [wish({ selector: [constraint('pod.image', '==', 'a')], atMost: 0, topologyKey: 'node.name' })],
-  [wish({ selector: [constraint('pod.image', 'in', 'a', 'b')], atLeast: 2 })],
-  [wish({ selector: [constraint('pod.image', '!=', 'a')], atLeast: 1, hard: false })],
-  [wish({ maxSkew: 1, hard: false })],
+  [affinity({ atLeast: 1 })],
+  [affinity({ atMost: 1 })],
+  [affinity({ maxSkew: 1 })],
+  [affinity({ maxSkew: 1, topologyKey: 'node.name' }), affinity({ atMost: 2 })],
+  [affinity({ selector: [constraint('pod.workload', '==', 'web')], atLeast: 1, topologyKey: 'node.name' })],
+  [affinity({ selector: [constraint('pod.image', '==', 'a')], atMost: 0, topologyKey: 'node.name' })],
+  [affinity({ selector: [constraint('pod.image', 'in', 'a', 'b')], atLeast: 2 })],
+  [affinity({ selector: [constraint('pod.image', '!=', 'a')], atLeast: 1, hard: false })],
+  [affinity({ maxSkew: 1, hard: false })],
 ]
 
-/** Soft constraints would mix with soft wishes. */
+/**
+ * Random specs with pod affinity. They have no soft constraints, whose scores would mix with those of preferred
+ * affinity.
+ */
 export const affineSpecs: fc.Arbitrary<WorkloadSpec> = fc
-  .tuple(specs, fc.constantFrom(...WISHES))
+  .tuple(specs, fc.constantFrom(...AFFINITIES))
   .map(([spec, podAffinity]) => ({
     ...spec,
     place: {
@@ -44,7 +50,7 @@ export const affineSpecs: fc.Arbitrary<WorkloadSpec> = fc
     },
   }))
 
-/** `isStaying`: it is not told to stop. */
+/** A pod as affinity counts it. `isStaying` is false once the pod's desired state is stopped. */
 export type Counted = {
   readonly workload: string
   readonly template: PodTemplate | undefined
@@ -52,7 +58,7 @@ export type Counted = {
   readonly isStaying: boolean
 }
 
-const isMeant = ({ selector }: PodAffinity, owner: string, name: string, pod: PodTemplate): boolean => {
+const isSelected = ({ selector }: PodAffinity, owner: string, name: string, pod: PodTemplate): boolean => {
   if (selector === 'self') return name === owner
   const [{ attribute, operator, values }] = selector as [PodAffinity['selector'][0] & object]
   const value = attribute === 'pod.workload' ? name : pod.containers[0]!.image!
@@ -62,10 +68,10 @@ const isMeant = ({ selector }: PodAffinity, owner: string, name: string, pod: Po
 const domainOf = (node: Node, { topologyKey }: PodAffinity): string =>
   topologyKey === 'node.name' ? node.name : node.labels[topologyKey]!
 
-const isWanted = ({ spec, stopped }: Workload): boolean =>
+const hasDesiredPods = ({ spec, stopped }: Workload): boolean =>
   !stopped && (spec.kind === 'global' || spec.count > 0)
 
-type Question = {
+type Query = {
   readonly state: State
   readonly pods: readonly Counted[]
   readonly workload: Workload
@@ -73,42 +79,42 @@ type Question = {
   readonly isOpen: (node: Node) => boolean
 }
 
-export const follows = (wanted: PodAffinity, { state, pods, workload, node, isOpen }: Question): boolean => {
+export const follows = (rule: PodAffinity, { state, pods, workload, node, isOpen }: Query): boolean => {
   const { name, pod: template } = workload.spec
-  const meant = pods.filter(
-    pod => pod.node.state === 'alive' && pod.template && isMeant(wanted, name, pod.workload, pod.template),
+  const selected = pods.filter(
+    pod => pod.node.state === 'alive' && pod.template && isSelected(rule, name, pod.workload, pod.template),
   )
-  const staying = meant.filter(pod => pod.isStaying)
+  const staying = selected.filter(pod => pod.isStaying)
   const count = (list: readonly Counted[], domain: string): number =>
-    list.filter(pod => domainOf(pod.node, wanted) === domain).length
-  const here = domainOf(node, wanted)
-  const isOwn = isMeant(wanted, name, name, template)
-  if (wanted.atMost !== undefined && count(meant, here) > wanted.atMost) return false
-  if (wanted.atLeast !== undefined) {
-    const [named] = wanted.selector === 'self' ? [] : wanted.selector
+    list.filter(pod => domainOf(pod.node, rule) === domain).length
+  const here = domainOf(node, rule)
+  const isOwn = isSelected(rule, name, name, template)
+  if (rule.atMost !== undefined && count(selected, here) > rule.atMost) return false
+  if (rule.atLeast !== undefined) {
+    const [named] = rule.selector === 'self' ? [] : rule.selector
     const target = named?.attribute === 'pod.workload' ? state.workloads.get(named.values[0]!) : null
-    const isVoid = target !== null && (target === undefined || !isWanted(target))
-    const needed = isOwn || isVoid ? Math.min(wanted.atLeast, staying.length) : wanted.atLeast
+    const isVoid = target !== null && (target === undefined || !hasDesiredPods(target))
+    const needed = isOwn || isVoid ? Math.min(rule.atLeast, staying.length) : rule.atLeast
     if (count(staying, here) < needed) return false
   }
-  if (wanted.maxSkew === undefined) return true
-  const open = [...state.nodes.values()].filter(isOpen).map(other => count(staying, domainOf(other, wanted)))
-  return count(staying, here) + Number(isOwn) - Math.min(...open) <= wanted.maxSkew
+  if (rule.maxSkew === undefined) return true
+  const open = [...state.nodes.values()].filter(isOpen).map(other => count(staying, domainOf(other, rule)))
+  return count(staying, here) + Number(isOwn) - Math.min(...open) <= rule.maxSkew
 }
 
-/** No workload nearby keeps apart from this one. */
-export const isTolerated = ({ state, pods, workload, node }: Question): boolean =>
+/** Whether the anti-affinity of all other workloads allows this workload on the node. */
+export const isTolerated = ({ state, pods, workload, node }: Query): boolean =>
   [...state.workloads.values()].every(other => {
     if (other.spec.name === workload.spec.name) return true
-    return (other.spec.place.podAffinity ?? []).every(wanted => {
+    return (other.spec.place.podAffinity ?? []).every(rule => {
       const { name, pod: template } = other.spec
-      if (!wanted.hard || wanted.atMost === undefined || wanted.selector === 'self') return true
-      if (!isMeant(wanted, name, workload.spec.name, workload.spec.pod)) return true
+      if (!rule.hard || rule.atMost === undefined || rule.selector === 'self') return true
+      if (!isSelected(rule, name, workload.spec.name, workload.spec.pod)) return true
       const near = pods.filter(
-        pod => pod.node.state === 'alive' && domainOf(pod.node, wanted) === domainOf(node, wanted),
+        pod => pod.node.state === 'alive' && domainOf(pod.node, rule) === domainOf(node, rule),
       )
-      const meant = near.filter(pod => pod.template && isMeant(wanted, name, pod.workload, pod.template))
-      const isOwn = isMeant(wanted, name, name, template)
-      return near.every(pod => pod.workload !== name) || meant.length - Number(isOwn) < wanted.atMost
+      const selected = near.filter(pod => pod.template && isSelected(rule, name, pod.workload, pod.template))
+      const isOwn = isSelected(rule, name, name, template)
+      return near.every(pod => pod.workload !== name) || selected.length - Number(isOwn) < rule.atMost
     })
   })

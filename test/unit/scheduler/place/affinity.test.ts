@@ -1,4 +1,4 @@
-/** Pods near others, apart from them, and evenly spread. */
+/** Pod affinity, anti-affinity and topology spread. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -10,7 +10,7 @@ import {
 } from '../../../../scheduler/index.ts'
 import { constraint, container, id, spec, World } from '../fixtures.ts'
 
-const wish = (facts: Partial<PodAffinity>): PodAffinity => ({
+const affinity = (facts: Partial<PodAffinity>): PodAffinity => ({
   selector: 'self',
   topologyKey: 'node.name',
   hard: true,
@@ -27,9 +27,9 @@ const placed = (...podAffinity: readonly PodAffinity[]): PlacePolicy => ({
 })
 
 const near = (name: string): PodAffinity =>
-  wish({ selector: [constraint('pod.workload', '==', name)], atLeast: 1 })
+  affinity({ selector: [constraint('pod.workload', '==', name)], atLeast: 1 })
 
-/** Two zones with two nodes each. */
+/** Two zones with two nodes each, and the node `ash` without a zone. */
 const zones = (): World => {
   const world = new World().init('ash')
   world.join('birch', { labels: { zone: 'eu' } }).join('cedar', { labels: { zone: 'eu' } })
@@ -49,10 +49,10 @@ const zonesOf = (world: World, name: string): readonly (string | undefined)[] =>
     .running(name)
     .map(({ node }) => world.state.nodes.get(node)!.labels.zone)
     .sort()
-const whyPending = (world: World, name: string): string | undefined =>
+const pendingReasonOf = (world: World, name: string): string | undefined =>
   world.state.workloads.get(name)?.pending[0]?.reason
 
-test('a pod goes where a pod of another workload is, by workload, label or image', () => {
+test('affinity places a pod beside pods selected by workload, label or image', () => {
   const selectors = [
     constraint('pod.workload', '==', 'db'),
     constraint('app', '==', 'db'),
@@ -64,13 +64,13 @@ test('a pod goes where a pod of another workload is, by workload, label or image
     apply(world, {
       name: 'app',
       count: 3,
-      place: placed(wish({ selector: [selector], atLeast: 1 })),
+      place: placed(affinity({ selector: [selector], atLeast: 1 })),
     }).settle()
     assert.equal(nodesOf(world, 'app'), Array(3).fill(nodesOf(world, 'db')[0]))
   }
 })
 
-test('one plan places a pod and what belongs near it, in any order', () => {
+test('one plan places both a pod and its affinity target, in any order', () => {
   const world = apply(zones(), { name: 'app', count: 2, place: placed(near('web')) })
   apply(world, { name: 'web', count: 1 })
   world.step()
@@ -80,14 +80,19 @@ test('one plan places a pod and what belongs near it, in any order', () => {
   assert.equal(nodesOf(world, 'app'), Array(2).fill(nodesOf(world, 'web')[0]))
 })
 
-test('a wish for a workload without pods is void, and one for a label waits with its reason', () => {
+test('affinity to a workload without pods is ignored, and affinity to an unmatched label is pending with a reason', () => {
   const world = apply(zones(), { name: 'app', count: 1, place: placed(near('db')) }).settle()
   assert.is(world.running('app').length, 1)
-  const place = placed(wish({ selector: [constraint('app', '==', 'db')], topologyKey: 'zone', atLeast: 1 }))
+  const place = placed(
+    affinity({ selector: [constraint('app', '==', 'db')], topologyKey: 'zone', atLeast: 1 }),
+  )
   apply(world, { name: 'other', count: 1, place }).settle()
-  assert.is(whyPending(world, 'other'), 'no node fits: 5 nodes have no pod with app=db in its zone')
+  assert.is(pendingReasonOf(world, 'other'), 'no node fits: 5 nodes have no pod with app=db in its zone')
   const help = 'What would help: first start the pods that it has affinity to, or loosen place.podAffinity.'
-  assert.ok(explain(world.state, 'other.1', world.nowMs)!.sentences.includes(help), 'the remedy is told')
+  assert.ok(
+    explain(world.state, 'other.1', world.nowMs)!.sentences.includes(help),
+    'explain suggests the remedy',
+  )
   apply(world, {
     name: 'db',
     count: 1,
@@ -96,35 +101,50 @@ test('a wish for a workload without pods is void, and one for a label waits with
   assert.equal(zonesOf(world.settle(), 'other'), ['us'])
 })
 
-test('pods near their own kind stay in one zone', () => {
+test('self-affinity keeps pods in one zone', () => {
   const world = zones()
-  apply(world, { count: 4, name: 'web', place: placed(wish({ topologyKey: 'zone', atLeast: 1 })) }).settle()
+  apply(world, {
+    count: 4,
+    name: 'web',
+    place: placed(affinity({ topologyKey: 'zone', atLeast: 1 })),
+  }).settle()
   assert.is(new Set(zonesOf(world, 'web')).size, 1)
   assert.is(world.running('web').length, 4)
 })
 
-test('pods apart from their own kind take a zone each, and the others wait', () => {
+test('self-anti-affinity limits the pods per zone', () => {
   const world = zones()
-  apply(world, { count: 3, name: 'web', place: placed(wish({ topologyKey: 'zone', atMost: 0 })) }).settle()
+  apply(world, {
+    count: 3,
+    name: 'web',
+    place: placed(affinity({ topologyKey: 'zone', atMost: 0 })),
+  }).settle()
   assert.equal(zonesOf(world, 'web'), ['eu', undefined, 'us'].sort())
-  apply(world, { count: 4, name: 'web', place: placed(wish({ topologyKey: 'zone', atMost: 1 })) }).settle()
+  apply(world, {
+    count: 4,
+    name: 'web',
+    place: placed(affinity({ topologyKey: 'zone', atMost: 1 })),
+  }).settle()
   assert.is(world.running('web').length, 4)
 })
 
-test('workloads keep apart mutually', () => {
-  const apart = placed(wish({ selector: [constraint('app', '==', 'noisy')], atMost: 0 }))
+test('anti-affinity is symmetric', () => {
+  const apart = placed(affinity({ selector: [constraint('app', '==', 'noisy')], atMost: 0 }))
   const world = apply(new World().init('ash', 'birch'), { name: 'db', count: 1, place: apart }).settle()
   apply(world, { name: 'noisy', count: 3 }).settle()
   assert.is(nodesOf(world, 'noisy').length, 3)
-  assert.not.ok(nodesOf(world, 'noisy').includes(nodesOf(world, 'db')[0]!), 'none is beside db')
+  assert.not.ok(
+    nodesOf(world, 'noisy').includes(nodesOf(world, 'db')[0]!),
+    'no noisy pod shares a node with db',
+  )
   world.ok({ type: 'node/Drain', id: world.running('noisy')[0]!.node })
   apply(world, { name: 'noisy', count: 4 }).settle()
-  assert.match(whyPending(world, 'noisy') ?? '', /1 node has a pod of db, which has anti-affinity to it/)
+  assert.match(pendingReasonOf(world, 'noisy') ?? '', /1 node has a pod of db, which has anti-affinity to it/)
 })
 
-test('pods spread over the zones that they may use', () => {
+test('maxSkew spreads pods over their eligible zones', () => {
   const world = zones()
-  const place = placed(wish({ topologyKey: 'zone', maxSkew: 1 }))
+  const place = placed(affinity({ topologyKey: 'zone', maxSkew: 1 }))
   apply(world, { name: 'web', count: 7, place: { ...place, strategy: 'binpack' } }).settle()
   const counts = [...Map.groupBy(zonesOf(world, 'web'), zone => zone).values()].map(({ length }) => length)
   assert.equal(counts.sort(), [3, 4])
@@ -133,7 +153,7 @@ test('pods spread over the zones that they may use', () => {
   assert.equal(zonesOf(world, 'local'), Array(4).fill('eu'))
 })
 
-test('a soft wish is followed where that is possible', () => {
+test('preferred affinity is followed where possible', () => {
   const world = apply(zones(), { name: 'db', count: 1 }).settle()
   const home = nodesOf(world, 'db')[0]
   const soft = { ...near('db'), hard: false, weight: 80 }
@@ -144,7 +164,7 @@ test('a soft wish is followed where that is possible', () => {
   assert.is(world.running('app').length, 3)
 })
 
-test('stopped containers that are kept attract others, too', () => {
+test('retained containers of a stopped workload count for affinity', () => {
   const kept = { labels: {}, containers: [container()], keepContainers: true } as const
   const world = zones().apply({ name: 'data', count: 1, pod: kept }).settle()
   const { node } = world.running('data')[0]!
@@ -156,9 +176,9 @@ test('stopped containers that are kept attract others, too', () => {
   )
 })
 
-test('a plan from before another pod came is refused when pods must keep apart', () => {
+test('a plan that violates anti-affinity is rejected as stale', () => {
   const world = apply(new World().init('ash', 'birch'), { name: 'db', count: 1 })
-  const apart = placed(wish({ selector: [constraint('app', '==', 'db')], atMost: 0 }))
+  const apart = placed(affinity({ selector: [constraint('app', '==', 'db')], atMost: 0 }))
   apply(world, { name: 'web', count: 1, place: apart })
   const plan = world.nextPlan()!
   const starts = plan.changes.filter(change => change.type === 'start')
@@ -168,12 +188,12 @@ test('a plan from before another pod came is refused when pods must keep apart',
   world.ok({ type: 'plan/Apply', plan })
 })
 
-test('an affinity needs a number, and members without the feature refuse it', () => {
-  const problems = (...wishes: readonly PodAffinity[]): readonly string[] =>
-    validateSpec(spec({ place: placed(...wishes) })).map(({ path, message }) => `${path}: ${message}`)
+test('an affinity requires atLeast, atMost or maxSkew, and valid values', () => {
+  const problems = (...rules: readonly PodAffinity[]): readonly string[] =>
+    validateSpec(spec({ place: placed(...rules) })).map(({ path, message }) => `${path}: ${message}`)
   assert.equal(problems(near('db')), [])
-  assert.equal(problems(wish({})), ['place.podAffinity[0]: needs atLeast, atMost or maxSkew'])
-  assert.equal(problems(wish({ atMost: -1, topologyKey: 'a b' })), [
+  assert.equal(problems(affinity({})), ['place.podAffinity[0]: needs atLeast, atMost or maxSkew'])
+  assert.equal(problems(affinity({ atMost: -1, topologyKey: 'a b' })), [
     'place.podAffinity[0].topologyKey: "a b" is not a valid label key or node attribute',
     'place.podAffinity[0].atMost: must be an integer from 0 to 100000',
   ])

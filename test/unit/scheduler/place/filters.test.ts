@@ -18,7 +18,7 @@ const policy = (facts: Partial<PlacePolicy> = {}): PlacePolicy => ({
   ...facts,
 })
 
-/** The names of the nodes that took a pod, of two pods of which none may share a node. */
+/** Returns the names of the nodes that satisfy the constraints, found by placing one pod on every node that fits. */
 const chosen = (
   constraints: readonly Constraint[],
   facts: readonly Partial<NodeRegistration>[] = ZONES,
@@ -33,7 +33,7 @@ const chosen = (
 
 const ZONES = [{ labels: { zone: 'eu-1' } }, { labels: { zone: 'us-1' } }, {}]
 
-test('each operator chooses its nodes; a missing label passes != and notin only', () => {
+test('each operator selects the matching nodes; a missing label passes only != and notin', () => {
   assert.equal(chosen([]), ['n0', 'n1', 'n2'])
   assert.equal(chosen([constraint('zone', '==', 'eu-1')]), ['n0'])
   assert.equal(chosen([constraint('zone', '!=', 'eu-1')]), ['n1', 'n2'])
@@ -43,13 +43,13 @@ test('each operator chooses its nodes; a missing label passes != and notin only'
   assert.equal(chosen([constraint('zone', 'regex', '^(eu|as)-\\d$')]), ['n0'])
 })
 
-test('numbers are compared, and other labels pass neither', () => {
+test('< and > compare numerically, and a non-numeric label passes neither', () => {
   const disks = [{ labels: { disk: '9' } }, { labels: { disk: '100' } }, { labels: { disk: 'large' } }]
   assert.equal(chosen([constraint('disk', '>', '9')], disks), ['n1'])
   assert.equal(chosen([constraint('disk', '<', '10')], disks), ['n0'])
 })
 
-test('of several lists of constraints, one must hold', () => {
+test('anyOf requires one of its constraint lists to match', () => {
   const anyOf = [
     [constraint('zone', '==', 'eu-1'), constraint('gpu', 'exists')],
     [constraint('zone', '==', 'us-1')],
@@ -74,7 +74,7 @@ test('of several lists of constraints, one must hold', () => {
   )
 })
 
-test('name, id, address and runtime of a node are attributes like labels', () => {
+test('constraints can match the name, id, address, runtime and architecture of a node', () => {
   assert.equal(chosen([constraint('node.name', '==', 'n1')]), ['n1'])
   assert.equal(chosen([constraint('node.id', 'in', 'id-n0', 'id-n2')]), ['n0', 'n2'])
   assert.equal(chosen([constraint('node.address', '==', '10.1.1.1')], [{ address: '10.1.1.1' }]), ['n0'])
@@ -83,7 +83,7 @@ test('name, id, address and runtime of a node are attributes like labels', () =>
   assert.equal(chosen([constraint('node.arch', '==', 'aarch64')], [arm, {}]), ['n0'])
 })
 
-test('an attribute that no node has gets a guess', () => {
+test('an unknown attribute gets a suggestion', () => {
   const { state } = new World().init('ash').join('n0', { labels: { host: 'rack-1' } })
   const cases: readonly (readonly [string, string | null])[] = [
     ['node', 'node.name'],
@@ -110,7 +110,7 @@ const runnable = (...containers: ContainerSpec[]): string[] => {
     .sort()
 }
 
-test('images need an engine, bare commands the host, a mix of both the simulated runtime', () => {
+test('images require an engine, commands the process runtime, and a mix of both the simulated runtime', () => {
   const command = container({ name: 'command', image: null, command: ['true'] })
   assert.equal(runnable(container()), ['n0', 'n2'])
   assert.equal(runnable(command), ['n1', 'n2'])
@@ -132,22 +132,22 @@ test('a node with an engine runs commands only for users with host access', () =
   const { generation } = world.state.workloads.get('web')!
   world.apply({ count: 1, pod: { labels: {}, containers, mayReachNode: true } }).settle()
   assert.is(world.spread().oak, 1)
-  assert.is(world.state.workloads.get('web')!.generation, generation, 'no pod would be replaced for it')
+  assert.is(world.state.workloads.get('web')!.generation, generation, 'granting host access replaces no pod')
   const images = { count: 2, name: 'images', place: policy({ maxPerNode: 1 }) }
   assert.is(world.apply(images).settle().running('images').length, 2, 'both run images')
 })
 
-test('resources stay reserved until a pod has ended', () => {
+test('resources stay reserved until a pod has terminated', () => {
   const half = { resources: { cpuMillis: 2_000, memoryBytes: 0 } }
   const world = new World().init('ash').apply({ count: 3 }, half).settle()
   assert.is(world.running().length, 2)
   world.ok({ type: 'workload/Remove', name: 'web' }).apply({ name: 'next', count: 1 }, half)
   world.step()
-  assert.is(world.live('next').length, 0, 'the removed pods have not ended')
+  assert.is(world.live('next').length, 0, 'the removed pods have not terminated')
   assert.is(world.settle().running('next').length, 1)
 })
 
-test('a fixed host port is given once per address', () => {
+test('a fixed host port is allocated once per address and protocol', () => {
   const ports = [{ name: 'http', container: 80, host: 80, protocol: 'tcp' as const }]
   const world = new World().init('ash', 'birch').apply({ count: 3 }, { ports }).settle()
   assert.equal(world.spread(), { ash: 1, birch: 1 })
@@ -160,7 +160,7 @@ const reasonFor = (prepare: (world: World) => World): string | undefined =>
     .settle()
     .state.workloads.get('web')!.pending[0]?.reason
 
-test('the reason why no node fits counts the nodes by what rules them out, in words', () => {
+test('the pending reason counts the nodes that each filter rejects', () => {
   const place = policy({ constraints: [constraint('zone', '==', 'eu')] })
   const reason = reasonFor(world =>
     world
@@ -172,27 +172,27 @@ test('the reason why no node fits counts the nodes by what rules them out, in wo
 })
 
 test('each filter gives its own reason', () => {
-  const says = (
-    words: string,
+  const assertReason = (
+    phrase: string,
     facts: Parameters<World['apply']>[0],
     one: Partial<ContainerSpec> = {},
   ): void =>
     assert.is(
       reasonFor(world => world.apply(facts, one)),
-      `no node fits: 3 nodes ${words}`,
+      `no node fits: 3 nodes ${phrase}`,
     )
   const constrained = (one: Constraint) => ({ place: policy({ constraints: [one] }) })
-  says('lack label zone in (a, b)', constrained(constraint('zone', 'in', 'a', 'b')))
-  says('lack label zone', constrained(constraint('zone', 'exists')))
-  says('lack label zone matching /^a/', constrained(constraint('zone', 'regex', '^a')))
-  says('have node.runtime=fake', constrained(constraint('node.runtime', '!=', 'fake')))
-  says('have node.runtime in (fake)', constrained(constraint('node.runtime', 'notin', 'fake')))
-  says(
+  assertReason('lack label zone in (a, b)', constrained(constraint('zone', 'in', 'a', 'b')))
+  assertReason('lack label zone', constrained(constraint('zone', 'exists')))
+  assertReason('lack label zone matching /^a/', constrained(constraint('zone', 'regex', '^a')))
+  assertReason('have node.runtime=fake', constrained(constraint('node.runtime', '!=', 'fake')))
+  assertReason('have node.runtime in (fake)', constrained(constraint('node.runtime', 'notin', 'fake')))
+  assertReason(
     'have at most 4 GiB of 4.5 GiB of memory free',
     {},
     { resources: { cpuMillis: 0, memoryBytes: 4.5 * 2 ** 30 } },
   )
-  says('run 1 of at most 1 pods of web', { count: 4, place: policy({ maxPerNode: 1 }) })
+  assertReason('run 1 of at most 1 pods of web', { count: 4, place: policy({ maxPerNode: 1 }) })
   const ports = (count: number, host: number | null) =>
     [...Array(count).keys()].map(number => ({
       name: `p${number}`,
@@ -200,8 +200,8 @@ test('each filter gives its own reason', () => {
       host,
       protocol: 'tcp' as const,
     }))
-  says('have port 80/tcp taken', { count: 4 }, { ports: ports(1, 80) })
-  says('have too few ports left in their range', { count: 4 }, { ports: ports(60, null) })
+  assertReason('have port 80/tcp taken', { count: 4 }, { ports: ports(1, 80) })
+  assertReason('have too few ports left in their range', { count: 4 }, { ports: ports(60, null) })
 })
 
 test('the reason names cordons and taints', () => {
@@ -216,7 +216,7 @@ test('the reason names cordons and taints', () => {
   assert.is(reason, 'no node fits: 1 node is cordoned, 2 nodes have taints such as gpu=yes:no-schedule')
 })
 
-test('the reason names nodes without the right runtime', () => {
+test('the reason names nodes that lack the required runtime', () => {
   const world = new World()
     .init('ash')
     .join('oak', { runtime: 'docker' })
@@ -228,7 +228,7 @@ test('the reason names nodes without the right runtime', () => {
   )
 })
 
-test('without nodes, the reason says so', () => {
+test('the reason reports a cluster without nodes', () => {
   const world = new World()
     .init('ash')
     .ok({ type: 'node/Leave', id: id('ash') })

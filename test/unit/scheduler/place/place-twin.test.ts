@@ -1,4 +1,4 @@
-/** Placement against its obvious slow twin, which recounts every pod of every node for every single choice. */
+/** Compares placement with a slow reference implementation, the twin, which recounts all pods for every choice. */
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -29,7 +29,7 @@ type Taken = Pick<Pod, 'workload' | 'node' | 'generation' | 'resources' | 'desir
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, next) => total + next, 0)
 
-/** Shared ones do not count. */
+/** Returns the volumes that bind a slot to a node. Shared volumes do not. */
 const volumesOf = (state: State, { name, pod }: WorkloadSpec, slot: number): readonly string[] =>
   (pod.containers[0]!.mounts ?? [])
     .flatMap(({ source }) =>
@@ -40,7 +40,7 @@ const volumesOf = (state: State, { name, pod }: WorkloadSpec, slot: number): rea
       return spec?.type !== 'volume' || !spec.shared
     })
 
-const holds = (node: Node, { attribute, operator, values }: Constraint): boolean => {
+const satisfies = (node: Node, { attribute, operator, values }: Constraint): boolean => {
   const value = node.labels[attribute]
   if (operator === '==') return value === values[0]
   return value !== undefined && new RegExp(values[0]!).test(value)
@@ -84,7 +84,7 @@ class Twin {
     return best.id
   }
 
-  #question(workload: Workload, node: Node): Parameters<typeof follows>[1] {
+  #query(workload: Workload, node: Node): Parameters<typeof follows>[1] {
     const { workloads, nodes } = this.#state
     return {
       state: this.#state,
@@ -99,7 +99,7 @@ class Twin {
       isOpen: other =>
         other.state === 'alive' &&
         other.schedulable &&
-        workload.spec.place.constraints.every(one => !one.hard || holds(other, one)),
+        workload.spec.place.constraints.every(one => !one.hard || satisfies(other, one)),
     }
   }
 
@@ -133,20 +133,20 @@ class Twin {
       node.schedulable &&
       (node.cordoned !== true || spec.kind === 'global') &&
       !this.#isTainted(spec, node, 'no-schedule') &&
-      spec.place.constraints.every(one => !one.hard || holds(node, one)) &&
+      spec.place.constraints.every(one => !one.hard || satisfies(node, one)) &&
       (spec.place.regions ?? [node.labels.region!]).includes(node.labels.region!) &&
       (spec.kind === 'global' || own < (spec.place.maxPerNode ?? 1e9)) &&
       ports.every(({ host }) => host === null || !here.some(pod => pod.ports.includes(host))) &&
       isFree('cpuMillis') &&
       isFree('memoryBytes') &&
       (spec.place.podAffinity ?? []).every(
-        wish => !wish.hard || follows(wish, this.#question(workload, node)),
+        rule => !rule.hard || follows(rule, this.#query(workload, node)),
       ) &&
-      isTolerated(this.#question(workload, node))
+      isTolerated(this.#query(workload, node))
     )
   }
 
-  /** The generator draws tolerations for everything or for nothing. */
+  /** The generator produces specs that tolerate either all taints or none. */
   #isTainted({ place }: WorkloadSpec, node: Node, effect: string): boolean {
     return place.tolerations === undefined && (node.taints ?? []).some(taint => taint.effect === effect)
   }
@@ -194,13 +194,13 @@ class Twin {
     return (part('cpuMillis') + part('memoryBytes')) / 2
   }
 
-  /** A soft constraint of weight 80 beats the strategy, the only soft weight that the generator draws. */
+  /** A soft constraint of weight 80, the only weight that the generator produces, outranks the strategy. */
   #compare(workload: Workload, action: StartAction, nodes: readonly Node[], a: Node, b: Node): number {
     const soft = workload.spec.place.constraints.filter(({ hard }) => !hard)
-    for (const one of soft) if (holds(a, one) !== holds(b, one)) return holds(a, one) ? -1 : 1
-    for (const wish of workload.spec.place.podAffinity ?? []) {
-      const [isNearA, isNearB] = [a, b].map(node => follows(wish, this.#question(workload, node)))
-      if (!wish.hard && isNearA !== isNearB) return isNearA ? -1 : 1
+    for (const one of soft) if (satisfies(a, one) !== satisfies(b, one)) return satisfies(a, one) ? -1 : 1
+    for (const rule of workload.spec.place.podAffinity ?? []) {
+      const [isNearA, isNearB] = [a, b].map(node => follows(rule, this.#query(workload, node)))
+      if (!rule.hard && isNearA !== isNearB) return isNearA ? -1 : 1
     }
     const costsOfA = this.#costs(workload, action, nodes, a)
     const costsOfB = this.#costs(workload, action, nodes, b)
@@ -212,14 +212,14 @@ class Twin {
   }
 }
 
-/** The highest priority first, and five of each workload in turn: the same interleaving as the real one. */
+/** Orders as placement does: the highest priority first, then round-robin over the workloads in chunks of five. */
 const inOrder = ({ workloads }: State, actions: readonly StartAction[]): readonly StartAction[] => {
   const priorityOf = ({ workload }: StartAction): number => workloads.get(workload)!.spec.priority ?? 0
   const priorities = [...new Set(actions.map(priorityOf))].sort((a, b) => b - a)
-  return priorities.flatMap(priority => inTurn(actions.filter(action => priorityOf(action) === priority)))
+  return priorities.flatMap(priority => roundRobin(actions.filter(action => priorityOf(action) === priority)))
 }
 
-const inTurn = (actions: readonly StartAction[]): readonly StartAction[] => {
+const roundRobin = (actions: readonly StartAction[]): readonly StartAction[] => {
   const names = [...new Set(actions.map(({ workload }) => workload))]
   const queues = names.map(name => actions.filter(({ workload }) => workload === name))
   const order: StartAction[] = []
@@ -229,12 +229,12 @@ const inTurn = (actions: readonly StartAction[]): readonly StartAction[] => {
 
 type Choices = ReadonlyMap<StartAction, NodeId | null>
 
-/** Pods for which an update has made room go first when others would take it. */
+/** Pods for which an update has freed capacity are placed first if other pods would take that capacity. */
 const chooseAll = (state: State, seed: number, actions: readonly StartAction[]): Choices => {
   const choose = (order: readonly StartAction[]): Choices => {
     const twin = new Twin(state, seed)
     const choices = new Map(inOrder(state, order).map(action => [action, twin.choose(action)]))
-    // What belongs near others may follow them later.
+    // A pod with required affinity is retried, because its targets may have been placed after it.
     for (let isNew = true; isNew; ) {
       isNew = false
       for (const [action, node] of choices) {
@@ -249,26 +249,26 @@ const chooseAll = (state: State, seed: number, actions: readonly StartAction[]):
   const first = choose(actions)
   const entitled = actions.filter(action => action.hasMadeRoom)
   const others = actions.filter(action => !action.hasMadeRoom)
-  const isRobbed =
+  const isCapacityTaken =
     entitled.some(action => first.get(action) === null) && others.some(action => first.get(action) !== null)
-  return isRobbed ? choose([...entitled, ...others]) : first
+  return isCapacityTaken ? choose([...entitled, ...others]) : first
 }
 
-const compare = (steps: typeof actions, asks: typeof specs): void => {
+const compare = (steps: typeof actions, specGenerator: typeof specs): void => {
   let compared = 0
   fc.assert(
     fc.property(
       fc.array(steps, { minLength: 5, maxLength: 50 }),
-      fc.array(asks, { minLength: 1, maxLength: 4 }),
+      fc.array(specGenerator, { minLength: 1, maxLength: 4 }),
       fc.nat(1_000),
-      (list, asked, seed) => {
+      (list, applied, seed) => {
         const world = startCluster(new World())
         for (const { run } of list) run(world)
-        for (const spec of asked) world.do({ type: 'workload/Apply', spec, checkIndex: null })
+        for (const spec of applied) world.do({ type: 'workload/Apply', spec, checkIndex: null })
         const actions = reconcile(world.state, world.nowMs).filter(action => action.type === 'start')
         const chosen = chooseAll(world.state, seed, actions)
         const { nowMs } = world
-        // With a record of the candidates for each pod, and without any.
+        // Runs once with the candidates recorded for each pod, and once without.
         for (const rankedRowsMax of [Number.POSITIVE_INFINITY, 0]) {
           const { placed, unplaced } = place(world.state, actions, { seed, nowMs, rankedRowsMax })
           for (const [action, node] of chosen) {
@@ -290,14 +290,15 @@ const compare = (steps: typeof actions, asks: typeof specs): void => {
 
 test('place chooses the same nodes as the slow twin', () => compare(actions, specs))
 
-test('so it does for pods with volumes', () => compare(storageActions, storedSpecs))
+test('place matches the slow twin for pods with volumes', () => compare(storageActions, storedSpecs))
 
-test('and for pods that belong near others or apart from them', () => compare(actions, affineSpecs))
+test('place matches the slow twin for pods with affinity and anti-affinity', () =>
+  compare(actions, affineSpecs))
 
 const regionalSpecs = fc
   .tuple(specs, fc.constantFrom(['eu', 'us'], ['us', 'eu'], ['eu']))
   .map(([one, regions]) => ({ ...one, place: { ...one.place, regions } }))
 
-test('and for workloads that live in a region', () => compare(actions, regionalSpecs))
+test('place matches the slow twin for workloads with regions', () => compare(actions, regionalSpecs))
 
 test.run()

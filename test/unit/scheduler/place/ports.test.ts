@@ -9,7 +9,7 @@ const dynamic = (name: string, inner = 80) =>
 const hosts = (world: World, workload = 'web'): number[] =>
   world.live(workload).flatMap(pod => pod.ports.map(({ host }) => host))
 
-test('dynamic ports come from the range of the node, one after the other', () => {
+test("dynamic ports are allocated sequentially from the node's range", () => {
   const world = new World()
     .init('ash')
     .apply({ count: 3 }, { ports: [dynamic('http'), dynamic('admin', 81)] })
@@ -24,7 +24,7 @@ test('dynamic ports come from the range of the node, one after the other', () =>
   })
 })
 
-test('a replaced pod gets another port: its predecessor may still be letting go of the old one', () => {
+test('a replacement pod gets a different port, because its predecessor may still hold the old one', () => {
   const world = new World()
     .init('ash')
     .apply({ count: 1 }, { ports: [dynamic('http')] })
@@ -40,7 +40,7 @@ test('a replaced pod gets another port: its predecessor may still be letting go 
   }
 })
 
-test('after the end of the range, the search for a free port continues at its start', () => {
+test('the search for a free port wraps around at the end of the range', () => {
   const world = new World().init('ash')
   world.ok({ type: 'node/Update', node: nodeFacts('ash', { portRange: [30_000, 30_002] }) })
   world.apply({ count: 3 }, { ports: [dynamic('http')] }).settle()
@@ -51,7 +51,7 @@ test('after the end of the range, the search for a free port continues at its st
   assert.equal(hosts(world).sort(), [30_000, 30_001, 30_002])
 })
 
-test('nodes at one address share its ports, nodes at two do not', () => {
+test('nodes with the same address share one port space, and other nodes do not', () => {
   const world = new World().init('ash', 'birch')
   world.apply({ count: 2 }, { ports: [dynamic('http')] }).settle()
   assert.equal(hosts(world), [20_000, 20_000])
@@ -72,7 +72,7 @@ test('a fixed port inside the range is not allocated again', () => {
   assert.equal(hosts(world), [20_001, 20_000])
 })
 
-test('one number serves both protocols', () => {
+test('TCP and UDP can use the same port number', () => {
   const udp: Port = { ...dynamic('dns', 53), protocol: 'udp' }
   const world = new World()
     .init('ash')
@@ -82,7 +82,7 @@ test('one number serves both protocols', () => {
   assert.equal(hosts(world, 'next'), [20_000])
 })
 
-test('a port that a service has on every node goes to no pod', () => {
+test("a service's node port is never allocated to a pod", () => {
   const world = new World().init('ash')
   const publish = (name: string, nodePort: number) =>
     world.ok({
@@ -118,11 +118,15 @@ test('nodes on one machine allocate different ports', () => {
   world.apply({ count: 6 }, { ports: [dynamic('http')] }).settle()
   assert.is(new Set(hosts(world)).size, 6)
   world.apply({ name: 'more', count: 3 }, { ports: [dynamic('http')] }).settle()
-  assert.is(world.running('more').length, 3, 'addresses have ports of their own when the numbers run out')
+  assert.is(
+    world.running('more').length,
+    3,
+    'numbers are reused across addresses once the range is exhausted',
+  )
 })
 
-/** Its node says so of the slot's pod, which has not come to run. */
-const meetsProgram = (world: World, key: string, others: readonly string[] = []): number => {
+/** Reports that another process holds the host port of the slot's starting pod. Returns that port. */
+const reportPortConflict = (world: World, key: string, others: readonly string[] = []): number => {
   const pod = world.slot(key)
   const [port] = pod.ports
   const blockedPorts = [`${port?.host}/${port?.protocol}`, ...others]
@@ -136,51 +140,51 @@ const meetsProgram = (world: World, key: string, others: readonly string[] = [])
 const sentencesOf = (world: World, target: string): string =>
   explain(world.state, target, world.nowMs)?.sentences.join('\n') ?? ''
 
-test('a dynamic port that another program holds is exchanged for the next', () => {
+test('a dynamic port that another process holds is replaced by the next one', () => {
   const world = new World().init('ash').apply({ count: 1 }, { ports: [dynamic('http')] })
   world.step()
-  const taken = meetsProgram(world, 'web.1')
+  const taken = reportPortConflict(world, 'web.1')
   world.settle()
   assert.equal(hosts(world), [taken + 1])
   assert.match(sentencesOf(world, 'web.1'), /because of: port 20000\/tcp of ash is held by another program/)
   world.apply({ name: 'other', count: 99 }, { ports: [dynamic('http')] })
   world.step()
-  assert.not(hosts(world, 'other').includes(taken), 'no other pod is sent to that port')
+  assert.not(hosts(world, 'other').includes(taken), 'no other pod is allocated that port')
 })
 
-test('a pod never waits for its next port, however many other programs hold', () => {
+test('a pod retries with the next port without backoff, however many ports are blocked', () => {
   for (const protocol of ['tcp', 'udp'] as const) {
     const world = new World().init('ash').apply({ count: 1 }, { ports: [{ ...dynamic('http'), protocol }] })
     world.step()
     for (let count = 0; count < 20; count++) {
-      meetsProgram(world, 'web.1')
+      reportPortConflict(world, 'web.1')
       world.step()
     }
     assert.equal(hosts(world), [20_020], 'no time has passed')
   }
 })
 
-test('all ports that a node has found taken are passed over at once', () => {
+test('all ports that a node reports as blocked are skipped at once', () => {
   const world = new World().init('ash').apply({ count: 1 }, { ports: [dynamic('http')] })
   world.step()
-  meetsProgram(world, 'web.1', ['20001/tcp', '20002/tcp', '20003/udp', '20004/tcp'])
+  reportPortConflict(world, 'web.1', ['20001/tcp', '20002/tcp', '20003/udp', '20004/tcp'])
   world.step()
   assert.equal(hosts(world), [20_003])
   const cause = /ports 20000\/tcp, 20001\/tcp, 20002\/tcp and 2 more of ash are held by other programs/
   assert.match(sentencesOf(world, 'web.1'), cause)
 })
 
-test('a fixed port that another program holds moves the pod, and is tried again after a while', () => {
+test('a fixed port that another process holds moves the pod, and is retried later', () => {
   const fixed = { name: 'http', container: 80, host: 8094, protocol: 'tcp' } as const
   const world = new World().init('ash', 'birch').apply({ count: 1 }, { ports: [fixed] })
   world.step()
   const first = world.slot('web.1').node
-  meetsProgram(world, 'web.1')
+  reportPortConflict(world, 'web.1')
   world.wait(1_000)
   world.step()
   assert.is.not(world.slot('web.1').node, first)
   assert.match(sentencesOf(world, 'web.1'), /was ruled out: it has port 8094\/tcp taken by another program/)
-  meetsProgram(world, 'web.1')
+  reportPortConflict(world, 'web.1')
   world.wait(2_000)
   world.step()
   const whole = 'no node fits: 2 nodes have port 8094/tcp taken by another program'
@@ -191,13 +195,13 @@ test('a fixed port that another program holds moves the pod, and is tried again 
   assert.is(world.running().length, 1)
 })
 
-test('a job that may run only once is still started after its port was in use', () => {
+test('a run-once job still starts after a port conflict', () => {
   const restart = { policy: 'never', backoffMs: 1_000, backoffMsMax: 30_000, attemptsMax: 0 } as const
   const world = new World()
     .init('ash')
     .apply({ kind: 'batch', count: 1, restart }, { ports: [dynamic('http')] })
   world.step()
-  meetsProgram(world, 'web.1')
+  reportPortConflict(world, 'web.1')
   world.settle()
   assert.is(world.running().length, 1)
 })

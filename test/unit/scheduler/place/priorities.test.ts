@@ -1,4 +1,4 @@
-/** Which pods go first, and which give way to others. */
+/** Placement order by priority, and preemption. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { explain, type WorkloadSpec } from '../../../../scheduler/index.ts'
@@ -12,14 +12,14 @@ const port = (host: number) => ({
 const pendingOf = (world: World, name: string): readonly string[] =>
   world.state.workloads.get(name)!.pending.map(({ slot, reason }) => `${slot}: ${reason}`)
 
-test('pods of a higher priority get the last places', () => {
+test('higher-priority pods get the remaining capacity first', () => {
   const world = new World().init('ash')
   world.apply({ name: 'a', count: 4 }, cpu(1_000)).apply({ name: 'z', count: 3, priority: 1 }, cpu(1_000))
   world.step()
   assert.equal([world.live('a').length, world.live('z').length], [1, 3])
 })
 
-test('a pod that fits nowhere takes the place of one with a lower priority, which waits and comes back', () => {
+test('a pod that fits nowhere preempts a lower-priority pod, which is rescheduled when capacity is free', () => {
   const world = new World().init('ash').apply({ count: 4 }, cpu(1_000)).settle()
   world.apply({ name: 'db', count: 1, priority: 10 }, cpu(1_000)).step()
   assert.equal(pendingOf(world, 'db'), ['1: it waits for preempted pods to stop: web.4'])
@@ -38,7 +38,7 @@ test('a pod that fits nowhere takes the place of one with a lower priority, whic
   assert.is(world.running('web').length, 4)
 })
 
-test('the lowest and fewest pods of one node give way, and none that does not help', () => {
+test('preemption picks a minimal set of lowest-priority victims on one node', () => {
   const world = new World().init('ash', 'birch')
   world
     .apply({ name: 'low', kind: 'global' }, cpu(500))
@@ -55,20 +55,20 @@ test('the lowest and fewest pods of one node give way, and none that does not he
   )
 })
 
-test('pods of equal priority never give way to each other', () => {
+test('pods of equal priority never preempt each other', () => {
   const world = new World().init('ash').apply({ count: 4, priority: 3 }, cpu(1_000)).settle()
   world.apply({ name: 'db', count: 1, priority: 3 }, cpu(1_000)).settle()
   assert.is(world.running('web').length, 4)
   assert.match(pendingOf(world, 'db')[0]!, /^1: no node fits/)
 })
 
-test('a pod that fits on no node even without the others stops none', () => {
+test('a pod that would not fit on an empty node preempts nothing', () => {
   const world = new World().init('ash').apply({ count: 4 }, cpu(1_000)).settle()
   world.apply({ name: 'db', count: 1, priority: 3 }, cpu(5_000)).settle()
   assert.is(world.running('web').length, 4)
 })
 
-test('a fixed port is a reason, too', () => {
+test('a conflict over a fixed port triggers preemption', () => {
   const world = new World()
     .init('ash')
     .apply({ count: 1 }, port(80))
@@ -81,7 +81,7 @@ test('a fixed port is a reason, too', () => {
   )
 })
 
-test('an update takes no place of others while its old pods serve', () => {
+test('an update preempts nothing while its old pods are serving', () => {
   const update = { parallelism: 1, order: 'start-first' } as const
   const facts: Partial<WorkloadSpec> = { name: 'db', count: 1, priority: 9, update }
   const world = new World().init('ash').apply({ count: 3 }, cpu(1_000)).apply(facts, cpu(1_000)).settle()
@@ -94,7 +94,7 @@ test('an update takes no place of others while its old pods serve', () => {
   assert.is(world.running('db')[0]!.generation, 2)
 })
 
-test('several pods with priority wait for as many others, not more', () => {
+test('several higher-priority pods preempt no more pods than they need', () => {
   const world = new World().init('ash', 'birch', 'cedar').apply({ count: 12 }, cpu(1_000)).settle()
   world.apply({ name: 'db', count: 5, priority: 2 }, cpu(1_000)).settle()
   assert.equal([world.running('web').length, world.running('db').length], [7, 5])

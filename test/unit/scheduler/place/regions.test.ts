@@ -1,4 +1,4 @@
-/** Workloads that live in one region and may go to another, and the room that is kept for them there. */
+/** Failover of workloads between regions, and the standby capacity that is reserved for it. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { explain } from '../../../../scheduler/index.ts'
@@ -6,7 +6,7 @@ import { spec, World } from '../fixtures.ts'
 
 const GIB = 2 ** 30
 const PLACE = { strategy: 'spread', constraints: [], spread: [], maxPerNode: null } as const
-/** Two of its pods fill a node. */
+/** Two pods of this size fill a node. */
 const LARGE = { resources: { cpuMillis: 2_000, memoryBytes: GIB } }
 
 /** Two nodes in each of two regions. */
@@ -31,7 +31,7 @@ const lose = (world: World, region: string): World => {
 
 const LIVES_IN_EU = { ...PLACE, regions: ['eu', 'us'] }
 
-test('pods live in the first region, go to the next one when it is lost, and return', () => {
+test('pods run in the first region, fail over to the next when it is lost, and fail back', () => {
   const world = twoRegions().apply({ place: LIVES_IN_EU, count: 3 }).settle()
   assert.equal(regionsOf(world), { eu: 3 })
   lose(world, 'eu')
@@ -41,7 +41,7 @@ test('pods live in the first region, go to the next one when it is lost, and ret
   assert.equal(regionsOf(world), { eu: 3 })
 })
 
-test('pods of any strategy return, and without rebalance none does', () => {
+test('pods fail back under every strategy, but not with rebalance off', () => {
   for (const [place, at] of [
     [{ ...LIVES_IN_EU, strategy: 'binpack' }, { eu: 3 }],
     [{ ...LIVES_IN_EU, strategy: 'random' }, { eu: 3 }],
@@ -55,12 +55,12 @@ test('pods of any strategy return, and without rebalance none does', () => {
   }
 })
 
-test('pods that find no room in their region go to the next one', () => {
+test('pods spill over to the next region when theirs is full', () => {
   const world = twoRegions().apply({ place: LIVES_IN_EU, count: 5 }, LARGE).settle()
   assert.equal(regionsOf(world), { eu: 4, us: 1 })
 })
 
-test('a region that is not named gets no pod', () => {
+test('an unlisted region gets no pods', () => {
   const world = twoRegions()
     .apply({ place: { ...PLACE, regions: ['eu'] }, count: 2 })
     .settle()
@@ -70,7 +70,7 @@ test('a region that is not named gets no pod', () => {
   assert.match(pending!.reason, /3 nodes are not in region eu/)
 })
 
-test('room for half of the pods stays free elsewhere, also for new services', () => {
+test('standby capacity stays free, even when new services need it', () => {
   const world = twoRegions()
     .apply({ place: { ...LIVES_IN_EU, standbyPercent: 50 }, count: 4 }, LARGE)
     .settle()
@@ -84,7 +84,7 @@ test('room for half of the pods stays free elsewhere, also for new services', ()
   assert.equal(regionsOf(world, 'other'), { us: 2 })
 })
 
-test('explain tells where the room is, and when there is too little', () => {
+test('explain shows where standby capacity is reserved, and when it is insufficient', () => {
   const place = { ...LIVES_IN_EU, standbyPercent: 50 }
   const world = twoRegions().apply({ place, count: 4 }, LARGE).settle()
   const sentences = (): string => explain(world.state, 'web', world.nowMs)!.sentences.join(' ')
@@ -93,7 +93,7 @@ test('explain tells where the room is, and when there is too little', () => {
   assert.match(sentences(), /but it needs enough for \d pods: add nodes there/)
 })
 
-test('a batch of lower priority uses the room, and gives it back', () => {
+test('a lower-priority batch uses standby capacity, and is preempted on failover', () => {
   const world = twoRegions()
     .apply({ place: { ...LIVES_IN_EU, standbyPercent: 50 }, count: 4 }, LARGE)
     .settle()
@@ -108,7 +108,10 @@ test('a batch of lower priority uses the room, and gives it back', () => {
   assert.equal(regionsOf(world, 'batch'), {})
 })
 
-/** The times to end of the pods that gave way after the loss of eu; undefined: their own. */
+/**
+ * Returns the grace period of each pod that is preempted after the loss of eu. Undefined means the pod's own grace
+ * period.
+ */
 const gracesAfterLoss = (standby: object, pod: object = {}): readonly (number | undefined)[] => {
   const batch = spec({ name: 'batch', kind: 'batch', priority: -1, count: 4 }, LARGE)
   const world = twoRegions()
@@ -122,17 +125,17 @@ const gracesAfterLoss = (standby: object, pod: object = {}): readonly (number | 
     .map(({ stopGraceMs }) => stopGraceMs)
 }
 
-test('a pod in stand-by room has two seconds to end, unless its own time is shorter', () => {
+test('a pod preempted from standby capacity has a grace period of two seconds, or its own if shorter', () => {
   assert.equal(gracesAfterLoss({ standbyPercent: 100 }), [2_000])
   assert.equal(gracesAfterLoss({ standbyPercent: 100 }, { stopGraceMs: 60_000 }), [2_000])
   assert.equal(gracesAfterLoss({ standbyPercent: 100 }, { stopGraceMs: 500 }), [500])
 })
 
-test('a pod that gives way to a workload without stand-by room has its own time to end', () => {
+test('a pod preempted by a workload without standby capacity keeps its own grace period', () => {
   assert.equal(gracesAfterLoss({}), [undefined])
 })
 
-test('a batch that must not run twice never gives way, so it gets no such room', () => {
+test('a run-once batch cannot be preempted, so it gets no standby capacity', () => {
   const restart = { policy: 'never', backoffMs: 1_000, backoffMsMax: 30_000, attemptsMax: 0 } as const
   const world = twoRegions()
     .apply({ place: { ...LIVES_IN_EU, standbyPercent: 50 }, count: 4 }, LARGE)

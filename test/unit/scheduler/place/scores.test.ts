@@ -21,7 +21,7 @@ test('spread gives each node the same number of pods, and prefers emptier nodes'
   assert.is(world.spread('next')[fullest], 0)
 })
 
-test('labels are spread over before nodes, the first one first', () => {
+test('spreading by label takes precedence over spreading by node', () => {
   const world = zoned()
     .verdict('ash', 'dead')
     .apply({ count: 4, ...policy({ spread: ['zone'] }) })
@@ -29,7 +29,7 @@ test('labels are spread over before nodes, the first one first', () => {
   assert.equal(world.spread(), { ash: 0, e1: 1, e2: 1, u1: 2 })
 })
 
-test('a node without the label is a value of its own', () => {
+test('nodes without the spread label form a topology domain of their own', () => {
   assert.equal(
     zoned()
       .apply({ count: 6, ...policy({ spread: ['zone'] }) })
@@ -39,7 +39,7 @@ test('a node without the label is a value of its own', () => {
   )
 })
 
-test('binpack fills a node before it begins another', () => {
+test('binpack fills one node before it uses the next', () => {
   const quarter = { resources: { cpuMillis: 1_000, memoryBytes: 0 } }
   const world = new World()
     .init('ash', 'birch', 'cedar')
@@ -47,7 +47,7 @@ test('binpack fills a node before it begins another', () => {
   assert.equal(Object.values(world.settle().spread()).sort(), [0, 2, 4])
 })
 
-test('binpack of pods that reserve nothing keeps them together', () => {
+test('binpack keeps pods without reservations together', () => {
   const world = new World()
     .init('ash', 'birch')
     .apply({ count: 4, ...policy({ strategy: 'binpack' }) })
@@ -55,7 +55,7 @@ test('binpack of pods that reserve nothing keeps them together', () => {
   assert.equal(Object.values(world.spread()).sort(), [0, 4])
 })
 
-test('random uses all nodes and repeats with its seed', () => {
+test('random uses all nodes and is deterministic for a seed', () => {
   const run = (seed: number): Record<string, number> => {
     const world = new World()
       .init('ash', 'birch', 'cedar')
@@ -68,7 +68,7 @@ test('random uses all nodes and repeats with its seed', () => {
   assert.is.not(JSON.stringify(run(1)), JSON.stringify(run(2)))
 })
 
-test('a heavy preference beats the strategy, a light one decides between equals', () => {
+test('a high-weight preference outranks the strategy, and a low-weight one only breaks ties', () => {
   const soft = (weight: number) => ({ ...constraint('zone', '==', 'us'), hard: false, weight })
   const heavy = zoned()
     .apply({ count: 4, ...policy({ constraints: [soft(80)] }) })
@@ -97,7 +97,7 @@ test('a slot that failed twice on a node tries another', () => {
   assert.equal(tried, ['ash', 'ash', 'birch'])
 })
 
-test('the parts of a score add up to it, the chosen node comes first, the refused ones last', () => {
+test('the parts of a score sum to it, and candidates are ordered from the chosen node to the rejected ones', () => {
   const world = zoned()
     .verdict('ash', 'dead')
     .apply({ count: 3, ...policy({ spread: ['zone'] }) })
@@ -119,7 +119,7 @@ test('the parts of a score add up to it, the chosen node comes first, the refuse
   }
 })
 
-test('a decision keeps few candidates however many nodes there are, and every kind of refusal', () => {
+test('a decision records a limited number of candidates, including each kind of rejection', () => {
   const world = new World().init('ash')
   for (let number = 0; number < 30; number++)
     world.join(`n${number}`, { labels: number % 2 ? { zone: 'eu' } : {} })

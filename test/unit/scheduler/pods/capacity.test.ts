@@ -15,21 +15,21 @@ const reservedBy = (...containers: readonly ContainerSpec[]): number => {
   return memoryBytes / GIB
 }
 
-test('a pod reserves what its containers need together, or its largest init container', () => {
+test('a pod reserves the sum of its containers, or its largest init container if that is more', () => {
   assert.is(reservedBy(reserving('main', 1), reserving('log', 2, { role: 'sidecar' })), 3)
   const [small, large] = [reserving('small', 1, { role: 'init' }), reserving('large', 3, { role: 'init' })]
   assert.is(reservedBy(small, reserving('main', 2)), 2)
   assert.is(reservedBy(small, large, reserving('main', 2)), 3)
 })
 
-test('a sidecar runs beside the init containers that are declared after it', () => {
+test("a sidecar's reservation adds to those of init containers declared after it", () => {
   const init = reserving('prepare', 2, { role: 'init' })
   const proxy = reserving('proxy', 1, { role: 'sidecar' })
   assert.is(reservedBy(proxy, init, reserving('main', 1)), 3)
   assert.is(reservedBy(init, proxy, reserving('main', 1)), 2)
 })
 
-test('an internal port takes no port of the node', () => {
+test('an internal port is allocated no host port', () => {
   const ports = [
     { name: 'admin', container: 81, host: null, protocol: 'tcp', internal: true },
     { name: 'http', container: 80, host: null, protocol: 'tcp' },

@@ -1,4 +1,4 @@
-/** The first pods of a workload wait for the workloads that it depends on. */
+/** The first pods of a workload wait for the workload's dependencies. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { explain, type WorkloadSpec } from '../../../../scheduler/index.ts'
@@ -15,7 +15,7 @@ const reason = (world: World, workload = 'web'): string | undefined => {
   return world.state.workloads.get(workload)!.pending[0]?.reason
 }
 
-test('it waits until all pods of a service are ready, and a batch has succeeded', () => {
+test('a workload waits until its service dependencies are ready and its batch dependencies have succeeded', () => {
   const world = new World().init('ash').apply(web(['db', 'migrate']))
   assert.is(reason(world), 'it waits for db, which does not exist yet')
   world.apply({ name: 'db', count: 2 })
@@ -25,8 +25,11 @@ test('it waits until all pods of a service are ready, and a batch has succeeded'
   assert.is(reason(world), 'it waits for db, which has 1 of 2 pods ready')
   world.report(world.slot('db.2'), { state: 'running', health: 'none' })
   assert.is(reason(world), 'it waits for migrate, which has not succeeded yet')
-  const told = explain(world.state, 'web.1', world.nowMs)
-  assert.ok(told?.type === 'slot' && told.pendingReason?.includes('migrate'), 'explain names it, too')
+  const explanation = explain(world.state, 'web.1', world.nowMs)
+  assert.ok(
+    explanation?.type === 'slot' && explanation.pendingReason?.includes('migrate'),
+    'explain names the dependency',
+  )
   assert.equal(world.live('web'), [])
   world.report(world.slot('migrate.1'), { state: 'succeeded' })
   world.settle()
@@ -56,7 +59,7 @@ test('an optional dependency is awaited only while it exists and has not failed'
 })
 
 for (const kind of ['service', 'global'] as const)
-  test(`a ${kind} workload stops with the workload that it is bound to, and returns with it`, () => {
+  test(`a ${kind} workload stops and restarts with the workload that it is bound to`, () => {
     const db = { name: 'db', count: 1, restart: never }
     const world = new World().init('ash').apply(db)
     world.apply(web(['db'], { kind, stopsWith: ['db'] }))
@@ -73,7 +76,7 @@ for (const kind of ['service', 'global'] as const)
     }
   })
 
-/** It depends on the success of `migrate`. */
+/** A workload that depends on the success of `migrate`. */
 const after = { ...web(['migrate']), dependsOnSuccess: ['migrate'] }
 const never = { policy: 'never', backoffMs: 500, backoffMsMax: 500, attemptsMax: null } as const
 
@@ -89,15 +92,18 @@ test('a dependency on success is met by neither a running service nor a failed o
   assert.is(reason(world), 'it waits for migrate, which has 1 of 2 pods succeeded')
   world.report(world.slot('migrate.2'), { state: 'failed', reason: 'exited with code 3' }).settle()
   assert.is(reason(world), 'it waits for migrate, which has failed: exited with code 3')
-  const told = explain(world.state, 'web.1', world.nowMs)
-  assert.ok(told?.type === 'slot' && told.pendingReason?.includes('exited with code 3'), 'explain tells why')
+  const explanation = explain(world.state, 'web.1', world.nowMs)
+  assert.ok(
+    explanation?.type === 'slot' && explanation.pendingReason?.includes('exited with code 3'),
+    'explain shows the reason',
+  )
   world.apply({ name: 'migrate', count: 2, restart: never }, { image: 'migrate:2' })
   assert.is(reason(world), 'it waits for migrate, which has 0 of 2 pods succeeded')
   world.settle(({ workload }) => (workload === 'migrate' ? 'succeeded' : null))
   assert.is(world.running('web').length, 1)
 })
 
-test('a dependency on success waits for the tries of a batch, and for its end', () => {
+test('a dependency on success waits for all retries of a batch', () => {
   const retried = { ...never, policy: 'on-failure', attemptsMax: 1 } as const
   const world = new World().init('ash').apply({ name: 'migrate', kind: 'batch', count: 1, restart: retried })
   world.apply(after).step()
@@ -112,7 +118,7 @@ test('a dependency on success waits for the tries of a batch, and for its end', 
   assert.is(world.running('web').length, 1)
 })
 
-test('a dependency on the success of what always runs again is told to be impossible', () => {
+test('a dependency on the success of a service that always restarts is reported as impossible', () => {
   const world = new World().init('ash').apply({ name: 'migrate', count: 1 }).apply(after).settle()
   assert.is(
     reason(world),
@@ -120,10 +126,13 @@ test('a dependency on the success of what always runs again is told to be imposs
   )
 })
 
-test('an update waits for the new version of the work before it, and fails with it', () => {
+test('an update waits for the new version of its migration, and fails if the migration fails', () => {
   const generations = (world: World) => world.running().map(({ generation }) => generation)
   const rollout = (world: World) => world.state.workloads.get('web')!.rollout
-  /** While it waits, the leader looks at it again and again. */
+  /**
+   * Plans and reports without advancing the clock. `settle` would never return, because the leader keeps polling a
+   * waiting update.
+   */
   const act = (world: World): World => {
     while (world.step() !== null || world.obey());
     return world
@@ -140,10 +149,10 @@ test('an update waits for the new version of the work before it, and fails with 
     world.wait(60_000)
     act(world)
   }
-  assert.is(rollout(world)?.state, 'running', 'a long migration fails no update')
+  assert.is(rollout(world)?.state, 'running', 'a long migration does not fail the update')
   const { node } = world.slot('web.1')
   act(world.verdict(node === id('ash') ? 'ash' : 'birch', 'dead'))
-  assert.equal(generations(world), [], 'a lost pod waits, too')
+  assert.equal(generations(world), [], 'the replacement of a lost pod also waits')
   world.report(world.slot('migrate.1'), { state: 'succeeded' }).settle()
   assert.equal([generations(world), rollout(world)?.state], [[2], 'done'])
   const failed = begin()
@@ -152,7 +161,7 @@ test('an update waits for the new version of the work before it, and fails with 
   assert.is(rollout(failed)?.undoes?.reason, 'it waits for migrate, which has failed: exited with code 3')
 })
 
-test('what falls ill later stops nothing, also in an update', () => {
+test('a dependency that stops later blocks neither running pods, updates nor replacements', () => {
   const world = new World()
     .init('ash', 'birch')
     .apply({ name: 'db', count: 1 })
@@ -166,7 +175,7 @@ test('what falls ill later stops nothing, also in an update', () => {
   assert.is(world.running('web').length, 1)
 })
 
-test('after a stop it waits again, and a dependency that is new to a running workload changes nothing', () => {
+test('a dependency added to a running workload applies only after a stop', () => {
   const world = new World().init('ash', 'birch').apply({ count: 1 }).settle()
   world.apply(web(['db']), { image: 'nginx:2' }).settle()
   assert.is(world.slot('web.1').generation, 2)
@@ -175,7 +184,7 @@ test('after a stop it waits again, and a dependency that is new to a running wor
   assert.is(reason(world), 'it waits for db, which does not exist yet')
 })
 
-test('of workloads that are stopped together, those that depend on others end first', () => {
+test('when workloads stop together, dependents stop before their dependencies', () => {
   const world = new World()
     .init('ash', 'birch')
     .apply({ name: 'db', count: 1 })
@@ -183,11 +192,11 @@ test('of workloads that are stopped together, those that depend on others end fi
     .settle()
   world.ok({ type: 'workload/Stop', name: 'db' }).ok({ type: 'workload/Stop', name: 'web' }).step()
   assert.is(world.slot('web.1').desired, 'stopped')
-  assert.is(world.slot('db.1').desired, 'running', 'db runs until web has ended')
+  assert.is(world.slot('db.1').desired, 'running', 'db runs until web has terminated')
   assert.equal(world.settle().live(), [])
 })
 
-test('after the death of all nodes, nothing waits that has started before', () => {
+test('after all nodes die, workloads that had started do not wait for dependencies again', () => {
   const world = new World()
     .init('ash', 'birch')
     .apply({ name: 'db', count: 1 })
@@ -204,13 +213,13 @@ test('after the death of all nodes, nothing waits that has started before', () =
   )
 })
 
-test('dependencies are in the namespace of the workload', () => {
+test("dependencies resolve in the workload's namespace", () => {
   const world = new World().init('ash').apply({ name: 'db', count: 1 }).settle()
   world.apply({ ...web(['db']), name: 'prod/web' })
   assert.is(reason(world, 'prod/web'), 'it waits for prod/db, which does not exist yet')
 })
 
-test('a circle is refused, or named when another change has made it', () => {
+test('a dependency cycle is rejected, or reported as the pending reason if a rename creates it', () => {
   const world = new World()
     .init('ash')
     .apply(web(['db']))

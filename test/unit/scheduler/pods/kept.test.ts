@@ -1,4 +1,4 @@
-/** Pods that go on with the containers of the one before, as `docker start` and `docker restart` need them. */
+/** Pods that reuse the containers of their predecessor, as `docker start` and `docker restart` require. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -20,13 +20,13 @@ const plain = (facts: Partial<WorkloadSpec> = {}, one: Partial<ContainerSpec> = 
     ...facts,
   })
 
-const apply = (world: World, wanted: WorkloadSpec): World =>
-  world.ok({ type: 'workload/Apply', spec: wanted, checkIndex: null })
+const apply = (world: World, workload: WorkloadSpec): World =>
+  world.ok({ type: 'workload/Apply', spec: workload, checkIndex: null })
 
 const last = (world: World): Pod => world.pods('db').at(-1)!
 const nameOf = (world: World, pod: Pod): string => world.state.nodes.get(pod.node)!.name
 
-/** Its node has created the container, which now runs. */
+/** Converges, and reports that the node has created and started the container. */
 const run = (world: World): Pod => {
   world.settle()
   const one = { name: 'main', image: 'nginx', runtimeId: 'c1', state: 'running', exitCode: null } as const
@@ -37,33 +37,36 @@ const run = (world: World): Pod => {
 const start = (facts: Partial<WorkloadSpec> = {}, one: Partial<ContainerSpec> = {}): World =>
   apply(new World().init('ash', 'birch', 'cedar'), plain(facts, one))
 
-const again = (world: World): Pod => {
+const restartAndRun = (world: World): Pod => {
   world.ok({ type: 'workload/Restart', name: 'db' })
   return run(world)
 }
 
-test('each start after an exit goes on with the containers of the first pod, on its node', () => {
+test('each start after an exit reuses the containers of the first pod, on its node', () => {
   const world = start()
   const first = run(world)
   for (let round = 0; round < 8; round++) {
     world.report(last(world), { state: round % 2 === 0 ? 'failed' : 'succeeded' })
-    assert.is(world.settle().live('db').length, 0, 'it does not start by itself')
-    const next = again(world)
+    assert.is(world.settle().live('db').length, 0, 'the container does not restart automatically')
+    const next = restartAndRun(world)
     assert.is(next.resumes, first.id)
     assert.is(next.node, first.node)
   }
   assert.is(last(world).decision.strategy, 'kept containers')
-  const told = explain(world.state, 'db.1', world.nowMs)!.sentences
+  const sentences = explain(world.state, 'db.1', world.nowMs)!.sentences
   const name = nameOf(world, first)
-  assert.ok(told.includes(`It reuses the containers of an earlier pod, which are on ${name}.`), String(told))
+  assert.ok(
+    sentences.includes(`It reuses the containers of an earlier pod, which are on ${name}.`),
+    String(sentences),
+  )
 })
 
-test('so does a start after a stop, a restart while it runs, and a start under another name', () => {
+test('containers are reused after a stop, a restart and a rename', () => {
   const world = start()
   const first = run(world)
   world.ok({ type: 'workload/Stop', name: 'db' }).settle()
-  assert.is(again(world).resumes, first.id)
-  assert.is(again(world).resumes, first.id)
+  assert.is(restartAndRun(world).resumes, first.id)
+  assert.is(restartAndRun(world).resumes, first.id)
   world.ok({ type: 'workload/Stop', name: 'db' }).settle()
   world.ok({ type: 'workload/Rename', name: 'db', to: 'old' }).ok({ type: 'workload/Restart', name: 'old' })
   world.settle()
@@ -73,12 +76,12 @@ test('so does a start after a stop, a restart while it runs, and a start under a
   )
 })
 
-test('each start gets the host ports of the one before, as far as they are free', () => {
+test('each start reuses the previous host ports that are still free', () => {
   const port = (name: string) => ({ name, container: 80, host: null, protocol: 'tcp' }) as const
   const world = start({}, { ports: [port('http'), port('admin')] })
   const hosts = (pod: Pod): readonly number[] => pod.ports.map(({ host }) => host)
   const first = run(world)
-  assert.equal(hosts(again(world)), hosts(first), 'after a restart')
+  assert.equal(hosts(restartAndRun(world)), hosts(first), 'after a restart')
   world.ok({ type: 'workload/Stop', name: 'db' }).settle()
   const [, admin] = hosts(first)
   const constraints = [constraint('node.name', '==', nameOf(world, first))]
@@ -93,7 +96,7 @@ test('each start gets the host ports of the one before, as far as they are free'
     }),
   )
   world.settle()
-  const [http, other] = hosts(again(world))
+  const [http, other] = hosts(restartAndRun(world))
   assert.is(http, first.ports[0]!.host)
   assert.not([http, admin].includes(other!), 'another workload has the second one now')
 })
@@ -104,13 +107,13 @@ test('a restart never runs two pods at a time', () => {
   world.ok({ type: 'workload/Restart', name: 'db' })
   for (let round = 0; round < 10; round++) {
     world.step()
-    assert.ok(world.live('db').length <= 1, 'the old pod ends first')
+    assert.ok(world.live('db').length <= 1, 'the old pod terminates first')
     world.obey()
   }
   assert.is(world.running('db')[0]?.generation, 2)
 })
 
-test('a pod of a dead node starts elsewhere from its image, and an event says what is lost', () => {
+test('a pod of a dead node is rescheduled with new containers, and an event reports the lost files', () => {
   const world = start()
   const first = run(world)
   const name = nameOf(world, first)
@@ -123,33 +126,33 @@ test('a pod of a dead node starts elsewhere from its image, and an event says wh
     `to ${nameOf(world, second)} (replace dead node ${name}; the files in its containers are lost)`,
   )
   world.verdict(name, 'alive').settle()
-  assert.is(again(world).resumes, second.id, 'the containers of the lost pod are not used again')
+  assert.is(restartAndRun(world).resumes, second.id, 'the containers of the lost pod are not used again')
 })
 
-test('a stopped pod of a dead node starts elsewhere, too', () => {
+test('a stopped pod of a dead node is also rescheduled', () => {
   const world = start()
   const first = run(world)
   world.ok({ type: 'workload/Stop', name: 'db' }).settle().verdict(nameOf(world, first), 'dead')
-  const second = again(world)
+  const second = restartAndRun(world)
   assert.is.not(second.node, first.node)
   assert.match(second.decision.cause, /the files in its containers are lost$/)
 })
 
-test('another template gets new containers, and another count or place keeps them', () => {
+test('a template change creates new containers, and a change of count, labels or networks reuses them', () => {
   const world = start()
   const first = run(world)
   apply(world, plain({ count: 2 }))
   world.settle()
   apply(world, plain({ count: 1, labels: { team: 'a' }, networks: [{ name: 'back', aliases: [] }] }))
-  assert.is(world.settle().live('db')[0]?.id, first.id, 'it runs on')
-  assert.is(again(world).resumes, first.id)
+  assert.is(world.settle().live('db')[0]?.id, first.id, 'the pod keeps running')
+  assert.is(restartAndRun(world).resumes, first.id)
   apply(world, plain({}, { image: 'nginx:2' }))
   const changed = run(world)
   assert.is(changed.resumes, undefined)
-  assert.is(again(world).resumes, changed.id)
+  assert.is(restartAndRun(world).resumes, changed.id)
 })
 
-test('a second slot, which another client has asked for, keeps its own containers', () => {
+test('a second slot reuses its own containers', () => {
   const world = start()
   const first = run(world)
   world.ok({ type: 'workload/Scale', name: 'db', count: 2 }).settle()
@@ -165,7 +168,7 @@ test('a second slot, which another client has asked for, keeps its own container
   )
 })
 
-test('containers that failed many times start again, and no update goes back for it', () => {
+test('containers that failed repeatedly still restart, without a rollback', () => {
   const world = start()
   const first = run(world)
   for (let round = 0; round < 5; round++) {
@@ -173,11 +176,11 @@ test('containers that failed many times start again, and no update goes back for
     world.settle(() => 'failed')
     assert.is(last(world).generation, round + 2)
   }
-  assert.is(again(world).resumes, first.id)
+  assert.is(restartAndRun(world).resumes, first.id)
   assert.is(last(world).state, 'running')
 })
 
-test('a full node makes its container wait, and the reason names it', () => {
+test('a retained container waits while its node is full, and the reason names the node', () => {
   const half = { resources: { cpuMillis: 3_000, memoryBytes: 0 } }
   const world = start({}, half)
   const first = run(world)
@@ -194,11 +197,11 @@ test('a full node makes its container wait, and the reason names it', () => {
   assert.is(run(world).resumes, first.id)
 })
 
-test('a cordon and a drain by the cluster leave containers where they are, and a drain by an operator does not', () => {
+test("a cordon and an automatic drain leave containers in place, and an operator's drain moves them", () => {
   const world = start()
   const first = run(world)
   world.ok({ type: 'node/Set', id: first.node, cordoned: true })
-  assert.is(again(world).resumes, first.id)
+  assert.is(restartAndRun(world).resumes, first.id)
   world.ok({ type: 'node/Drain', id: first.node, ailing: 'its clock is wrong' }).settle()
   assert.is(last(world).node, first.node)
   world.ok({ type: 'node/Drain', id: first.node }).settle()
@@ -206,7 +209,7 @@ test('a cordon and a drain by the cluster leave containers where they are, and a
   assert.is(last(world).decision.cause, `drain ${nameOf(world, first)}; the files in its containers are lost`)
 })
 
-test('containers never move for a more even load', () => {
+test('retained containers are never rebalanced', () => {
   const world = new World().init('ash')
   for (const name of ['a', 'b', 'c', 'd']) apply(world, plain({ name }))
   world.settle().join('birch')
@@ -220,7 +223,7 @@ test('containers never move for a more even load', () => {
   )
 })
 
-test('what cannot go together is refused', () => {
+test('keepContainers is rejected with start-first or a batch, and networks are validated', () => {
   const problems = (facts: Partial<WorkloadSpec>) =>
     validateSpec(plain(facts)).map(({ path, message }) => `${path}: ${message}`)
   assert.equal(problems({}), [])

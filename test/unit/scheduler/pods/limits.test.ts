@@ -1,4 +1,4 @@
-/** Limits of kept containers that change while they run. */
+/** In-place resizing of retained containers. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ContainerSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
@@ -12,7 +12,8 @@ const plain = (one: Partial<ContainerSpec> = {}, facts: Partial<WorkloadSpec> = 
     ...facts,
   })
 
-const change = (wanted: WorkloadSpec) => ({ type: 'workload/Apply', spec: wanted, checkIndex: null }) as const
+const change = (workload: WorkloadSpec) =>
+  ({ type: 'workload/Apply', spec: workload, checkIndex: null }) as const
 const cpus = (cpuMillis: number) => ({ resources: { cpuMillis, memoryBytes: 0 } })
 
 const start = (): World =>
@@ -21,7 +22,7 @@ const start = (): World =>
     .ok(change(plain({ dockerOptions: { ShmSize: 1, PidsLimit: 9 } })))
     .settle()
 
-test('limits, reservations and the restart policy change without another pod', () => {
+test('limits, reservations and the restart policy change in place', () => {
   const world = start()
   const { id } = world.slot('db.1')
   const limits = { limits: { memoryBytes: 2 ** 20 }, dockerOptions: { ShmSize: 1, CpuShares: 512 } }
@@ -36,16 +37,16 @@ test('limits, reservations and the restart policy change without another pod', (
   assert.is(world.state.workloads.get('db')?.versions, undefined)
 })
 
-test('what only a new container can have replaces the pod', () => {
+test('a setting that requires a new container replaces the pod', () => {
   const world = start()
   world.ok(change(plain({ dockerOptions: { ShmSize: 2, PidsLimit: 9 } }))).settle()
   assert.is(world.slot('db.1').generation, 2)
   world.apply({ name: 'web', count: 1 }, cpus(100)).settle()
   world.apply({ name: 'web', count: 1 }, cpus(200)).settle()
-  assert.is(world.slot('web.1').generation, 2, 'pods without kept containers are replaced as before')
+  assert.is(world.slot('web.1').generation, 2, 'a pod without retained containers is replaced on a resize')
 })
 
-test('a reservation that the node has no room for is refused, and nothing changes', () => {
+test("a reservation that exceeds the node's free capacity is rejected, and nothing changes", () => {
   const world = start()
   world.apply({ name: 'web', count: 1 }, cpus(3_000)).settle()
   world.refused(change(plain({ dockerOptions: { ShmSize: 1, PidsLimit: 9 }, ...cpus(2_000) })), 'E_CONFLICT')
@@ -58,18 +59,18 @@ test('a reservation that the node has no room for is refused, and nothing change
   world.ok({ ...change(plain({ dockerOptions: { ShmSize: 1 }, ...cpus(2_000) })), stopped: true })
 })
 
-test('new pods have the room that a changed reservation leaves', () => {
+test('placement uses the changed reservation', () => {
   const world = start()
   const reserve = (cpuMillis: number) =>
     world.ok(change(plain({ dockerOptions: { ShmSize: 1, PidsLimit: 9 }, ...cpus(cpuMillis) }))).settle()
   reserve(3_000)
   world.apply({ name: 'web', count: 1 }, cpus(2_000)).settle()
-  assert.is(world.running('web').length, 0, 'one processor is free')
+  assert.is(world.running('web').length, 0, 'only one CPU is free')
   reserve(1_000)
   assert.is(world.running('web').length, 1)
 })
 
-test('a stopped container goes on with its new limits', () => {
+test('a stopped container restarts with its new limits', () => {
   const world = start()
   const { id } = world.slot('db.1')
   world.ok({ type: 'workload/Stop', name: 'db' }).settle()

@@ -1,4 +1,4 @@
-/** What must hold with volumes and dependencies, whatever users, nodes and leaders do. */
+/** Properties of volumes and dependencies that hold whatever users, nodes and leaders do. */
 
 import fc from 'fast-check'
 import { test } from 'uvu'
@@ -48,7 +48,7 @@ test('a new pod never uses a volume that a pod on another node uses', () => {
   )
 })
 
-test('a cluster comes to rest, and each wanted slot has a pod, is done, or has a reason', () => {
+test('a cluster converges, and each desired slot has a pod, is complete, or has a pending reason', () => {
   fc.assert(
     fc.property(runs, list => {
       const world = startCluster(new World())
@@ -71,7 +71,7 @@ test('a cluster comes to rest, and each wanted slot has a pod, is done, or has a
   )
 })
 
-test('a state restored from a snapshot goes on the same way', () => {
+test('a state restored from a snapshot stays equal under further commands', () => {
   fc.assert(
     fc.property(runs, runs, (list, more) => {
       const world = startCluster(new World())

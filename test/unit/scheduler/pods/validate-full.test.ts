@@ -1,4 +1,4 @@
-/** Every field that pods have since protocol 3: what is taken, and what is refused with its path. */
+/** Validation of all pod fields added since protocol 3: what is accepted, and the error path of what is rejected. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -16,10 +16,10 @@ import { container, spec } from '../fixtures.ts'
 const problems = (facts: Partial<WorkloadSpec>, one?: Partial<ContainerSpec>): readonly string[] =>
   validateSpec(spec(facts, one)).map(({ path }) => path)
 
-const ofPod = (facts: Partial<PodTemplate>) =>
+const podProblems = (facts: Partial<PodTemplate>) =>
   problems({ pod: { labels: {}, containers: [container()], ...facts } }).map(path => path.replace('pod.', ''))
 
-const ofContainer = (facts: Partial<ContainerSpec>) =>
+const containerProblems = (facts: Partial<ContainerSpec>) =>
   problems({}, facts).map(path => path.replace('pod.containers[0].', ''))
 
 const http = { name: 'http', container: 80, host: null, protocol: 'tcp' } as const
@@ -80,7 +80,7 @@ const POD: Partial<PodTemplate> = {
   serviceAccountToken: true,
 }
 
-test('a pod in full is valid', () => {
+test('a pod with every field set is valid', () => {
   const pod: PodTemplate = {
     labels: {},
     containers: [
@@ -93,8 +93,8 @@ test('a pod in full is valid', () => {
   assert.equal(validateSpec(spec({ pod, dependsOn: ['db', 'comp_cache_1'] })), [])
 })
 
-test('what a pod shares is checked', () => {
-  assert.equal(ofPod({ hostAliases: { cache: 'redis' } }), [], 'an alias may name a workload')
+test('each pod-level field is validated', () => {
+  assert.equal(podProblems({ hostAliases: { cache: 'redis' } }), [], 'an alias may name a workload')
   const wrong: readonly (readonly [Partial<PodTemplate>, string])[] = [
     [{ hostname: 'a b' }, 'hostname'],
     [{ hostname: '$(NAME)' }, 'hostname'],
@@ -121,10 +121,10 @@ test('what a pod shares is checked', () => {
       'containers[0].ports[0].host',
     ],
   ]
-  for (const [facts, path] of wrong) assert.equal(ofPod(facts), [path], JSON.stringify(facts))
+  for (const [facts, path] of wrong) assert.equal(podProblems(facts), [path], JSON.stringify(facts))
 })
 
-test('each field of a container is checked', () => {
+test('each container field is validated', () => {
   const mount = (source: object, more: object = {}) =>
     ({ mounts: [{ path: '/a', source, ...more }] }) as object
   const wrong: readonly (readonly [Partial<ContainerSpec>, string])[] = [
@@ -189,33 +189,33 @@ test('each field of a container is checked', () => {
     [{ dockerOptions: { Binds: ['/:/host'] } }, 'dockerOptions'],
     [{ dockerOptions: { ShmSize: '64m' } }, 'dockerOptions.ShmSize'],
   ]
-  for (const [facts, path] of wrong) assert.equal(ofContainer(facts), [path], JSON.stringify(facts))
+  for (const [facts, path] of wrong) assert.equal(containerProblems(facts), [path], JSON.stringify(facts))
 })
 
-test('all pod info and all options of Docker have a name that is taken', () => {
+test('every pod info field and Docker option is accepted', () => {
   const envFrom = POD_INFO.map((podInfo, number) => ({ name: `A${number}`, podInfo }))
-  assert.equal(ofContainer({ envFrom }), [])
+  assert.equal(containerProblems({ envFrom }), [])
   assert.ok(isPodInfo('node.labels.zone'), 'a single label is pod info')
-  assert.not(isPodInfo('node.labels.'), 'a label without a name is none')
+  assert.not(isPodInfo('node.labels.'), 'a label without a name is not pod info')
   const examples = { number: 1, string: 'a', boolean: true, list: [], record: {} }
   const dockerOptions = Object.fromEntries(
     Object.entries(DOCKER_OPTIONS).map(([name, kind]) => [name, examples[kind]]),
   )
-  assert.equal(ofContainer({ dockerOptions }), [])
+  assert.equal(containerProblems({ dockerOptions }), [])
 })
 
-test('an init container has neither checks nor hooks', () => {
+test('hooks are rejected on an init container', () => {
   const prepare = container({ name: 'prepare', role: 'init', hooks: { preStop: { sleepMs: 1 } } })
-  assert.equal(ofPod({ containers: [prepare, container()] }), ['containers[0].hooks'])
+  assert.equal(podProblems({ containers: [prepare, container()] }), ['containers[0].hooks'])
 })
 
-test('the volume of a slot has a name with that of its workload, which is limited', () => {
+test('the length limit of a per-slot volume name includes the workload name', () => {
   const mounts = [{ path: '/data', source: { volume: 'v'.repeat(200), perSlot: true } }] as const
   assert.equal(problems({ name: 'w'.repeat(40) }, { mounts }), [])
   assert.equal(problems({ name: 'w'.repeat(50) }, { mounts }), ['pod.containers[0].mounts[0].source.volume'])
 })
 
-test('a workload depends on others of its namespace, each named once', () => {
+test('dependencies must be other workloads of the same namespace, without duplicates', () => {
   assert.equal(problems({ name: 'prod/web', dependsOn: ['web'] }), ['dependsOn[0]'])
   assert.equal(problems({ dependsOn: ['db', 'db'] }), ['dependsOn[1]'])
   assert.equal(problems({ dependsOn: ['prod/db'] }), ['dependsOn[0]'])

@@ -1,4 +1,4 @@
-/** What a workload may ask of the sockets that a node opens for it. */
+/** Validation of the settings for socket activation. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type ContainerSpec, type SocketFile, validateSpec } from '../../../../scheduler/index.ts'
@@ -12,7 +12,7 @@ const problems = (facts: Partial<ContainerSpec>): readonly string[] =>
     spec({}, { image: null, command: ['serve'], socketActivation: true, ports: [tcp], ...facts }),
   ).map(({ path }) => path.replace('pod.containers[0].', ''))
 
-const RIGHT: readonly Partial<ContainerSpec>[] = [
+const VALID: readonly Partial<ContainerSpec>[] = [
   {},
   { socketActivation: 'all', ports: [udp] },
   { ports: [], socketFiles: { '/run/a.sock': { mode: 0o600, type: 'packet' }, '@a': {} } },
@@ -26,13 +26,13 @@ const RIGHT: readonly Partial<ContainerSpec>[] = [
   { startsForEachConnection: true, ports: [tcp, udp] },
 ]
 
-for (const facts of RIGHT)
-  test(`${JSON.stringify(facts)} is taken`, () => {
+for (const facts of VALID)
+  test(`${JSON.stringify(facts)} is accepted`, () => {
     assert.equal(problems(facts), [])
   })
 
 const file = (path: string, settings: SocketFile = {}) => ({ socketFiles: { [path]: settings } })
-const WRONG: readonly (readonly [Partial<ContainerSpec>, string])[] = [
+const INVALID: readonly (readonly [Partial<ContainerSpec>, string])[] = [
   [{ ports: [udp] }, 'socketActivation'],
   [{ ports: [udp], socketActivation: 'all', startsForEachConnection: true }, 'startsForEachConnection'],
   [{ ...file('/run/a', { type: 'fifo' }), startsForEachConnection: true }, 'startsForEachConnection'],
@@ -49,12 +49,12 @@ const WRONG: readonly (readonly [Partial<ContainerSpec>, string])[] = [
   [file('/run/a', { mode: 0o1777 }), 'socketFiles.mode'],
 ]
 
-for (const [facts, path] of WRONG)
-  test(`${JSON.stringify(facts).slice(0, 100)} is refused`, () => {
+for (const [facts, path] of INVALID)
+  test(`${JSON.stringify(facts).slice(0, 100)} is rejected`, () => {
     assert.equal(problems(facts), [path])
   })
 
-test('what is for sockets needs socketActivation', () => {
+test('socket settings require socketActivation', () => {
   for (const facts of [
     file('/run/a'),
     { socketStreams: ['stdin'] },

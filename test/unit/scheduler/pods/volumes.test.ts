@@ -1,4 +1,4 @@
-/** Pods run where their volumes are. */
+/** Pods are placed on the nodes that hold their volumes. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { explain, type MountSource, type ObjectSpec, type WorkloadSpec } from '../../../../scheduler/index.ts'
@@ -35,7 +35,7 @@ const put = (world: World, name: string, facts: Partial<ObjectSpec>): World =>
     checkIndex: null,
   })
 
-test('the first pod makes the volume, and all others of it run on the same node', () => {
+test('the first pod creates the volume, and all other pods that mount it run on the same node', () => {
   const world = start({ count: 3 })
   const [home] = nodesOf(world)
   assert.equal(nodesOf(world), [home, home, home])
@@ -57,17 +57,17 @@ test('the volume is in the namespace of the workload, and outlives it', () => {
   }
 })
 
-test('a volume without a name goes with a container that is removed after its end, and only then', () => {
-  const unnamed = 'ab'.repeat(32)
+test('an anonymous volume is removed only with an automatically removed container', () => {
+  const anonymous = 'ab'.repeat(32)
   const kept = { labels: {}, keepContainers: true } as const
-  const mounts = [unnamed, 'data'].map(volume => ({ path: `/${volume}`, source: { volume } }))
+  const mounts = [anonymous, 'data'].map(volume => ({ path: `/${volume}`, source: { volume } }))
   for (const ttl of [{ ttlAfterEndMs: 0 }, {}]) {
     const world = new World().init('ash')
     const pod = { ...kept, containers: [container({ mounts })] }
     world.apply({ name: 'job', count: 1, pod, ...ttl }).settle()
-    assert.is(homeOf(world, unnamed), 'ash')
+    assert.is(homeOf(world, anonymous), 'ash')
     world.ok({ type: 'workload/Remove', name: 'job' }).settle()
-    assert.is(world.state.objects.has(`volume/${unnamed}`), !('ttlAfterEndMs' in ttl))
+    assert.is(world.state.objects.has(`volume/${anonymous}`), !('ttlAfterEndMs' in ttl))
     assert.is(homeOf(world, 'data'), 'ash')
   }
 })
@@ -86,7 +86,7 @@ test('each slot may have a volume of its own', () => {
   assert.is(world.do({ type: 'workload/Rename', name: 'db', to: 'sql' }).ok, false)
 })
 
-test('a shared volume binds nobody', () => {
+test('a shared volume binds no pod to a node', () => {
   const world = new World().init('ash', 'birch', 'cedar')
   put(world, 'data', { shared: true } as Partial<ObjectSpec>)
   world.apply({ name: 'db', count: 3 }, DATA).settle()
@@ -94,7 +94,7 @@ test('a shared volume binds nobody', () => {
   assert.is(homeOf(world, 'data'), null)
 })
 
-test('a pod is not replaced while its node is dead, and runs on when the node is back', () => {
+test('a pod with a volume is not replaced while its node is dead, and resumes when the node returns', () => {
   const world = start()
   const { id: pod, node } = world.slot('db.1')
   const home = world.state.nodes.get(node)!.name
@@ -104,15 +104,15 @@ test('a pod is not replaced while its node is dead, and runs on when the node is
     `its volume data is on node ${home}, which is dead: it waits for that node`,
   ])
   assert.is(world.nextPlan(), null, 'the reason is written once')
-  const told = explain(world.state, 'db.1', world.nowMs)?.sentences.join(' ') ?? ''
-  assert.match(told, /is dead, and only it has the volume data: db\.1 resumes when \w+ is back/)
+  const explanation = explain(world.state, 'db.1', world.nowMs)?.sentences.join(' ') ?? ''
+  assert.match(explanation, /is dead, and only it has the volume data: db\.1 resumes when \w+ is back/)
   assert.is(world.slot('db.1').id, pod)
   world.verdict(home, 'alive').settle()
-  assert.is(world.slot('db.1').id, pod, 'the same pod runs on')
+  assert.is(world.slot('db.1').id, pod, 'the same pod keeps running')
   assert.equal(reasonsOf(world), [])
 })
 
-test('a stopped slot waits for the node of its volume, whatever is wrong with it', () => {
+test('a slot waits for the node of its volume when that node is stopped or has left', () => {
   const world = start()
   const home = homeOf(world, 'data')!
   world.ok({ type: 'workload/Stop', name: 'db' }).settle()
@@ -121,8 +121,11 @@ test('a stopped slot waits for the node of its volume, whatever is wrong with it
   world.step()
   const reason = `its volume data is on node ${home}, which is stopped: it waits for that node`
   assert.equal(reasonsOf(world), [reason])
-  const told = explain(world.state, 'db.1', world.nowMs)
-  assert.ok(told?.type === 'slot' && told.pendingReason === reason, 'explain gives the same reason')
+  const explanation = explain(world.state, 'db.1', world.nowMs)
+  assert.ok(
+    explanation?.type === 'slot' && explanation.pendingReason === reason,
+    'explain gives the same reason',
+  )
   world.ok({ type: 'node/Leave', id: id(home) })
   world.step()
   assert.match(reasonsOf(world)[0]!, /has left the cluster: move the volume to another node, or remove it$/)
@@ -131,7 +134,7 @@ test('a stopped slot waits for the node of its volume, whatever is wrong with it
   assert.equal(nodesOf(world), [other])
 })
 
-test('two pods never write at once: updates stop the old pod first', () => {
+test('an update of a pod with a volume stops the old pod first, so two pods never write at once', () => {
   const world = start({ update: { parallelism: 1, order: 'start-first' } })
   const home = homeOf(world, 'data')!
   world.apply(
@@ -148,7 +151,7 @@ test('two pods never write at once: updates stop the old pod first', () => {
   assert.is(world.slot('db.1').generation, 2)
 })
 
-test('a drained node stops the pod, which then waits for it', () => {
+test('a drain stops a pod with a volume, which then waits for the node', () => {
   const world = start()
   const home = homeOf(world, 'data')!
   world.ok({ type: 'node/Drain', id: id(home) }).settle()
@@ -160,7 +163,7 @@ test('a drained node stops the pod, which then waits for it', () => {
   assert.equal(nodesOf(world), [home])
 })
 
-test('the pods follow a volume that moves, once those on the old node have ended', () => {
+test('pods follow a moved volume once those on the old node have terminated', () => {
   const world = start({ count: 2 })
   const home = homeOf(world, 'data')!
   const target = ['ash', 'birch', 'cedar'].find(name => name !== home)!
@@ -175,7 +178,7 @@ test('the pods follow a volume that moves, once those on the old node have ended
   assert.equal(nodesOf(world.settle()), [target, target])
 })
 
-test('while a volume is copied to another node none of its pods runs, and then they run there', () => {
+test('no pod runs while its volume is being copied, and pods then start on the target node', () => {
   const world = start({ count: 2 })
   const home = homeOf(world, 'data')!
   const target = ['ash', 'birch', 'cedar'].find(name => name !== home)!
@@ -187,7 +190,7 @@ test('while a volume is copied to another node none of its pods runs, and then t
   assert.equal(nodesOf(world), [target, target])
 })
 
-test('a pod that an update does not reach makes way for its volume all the same', () => {
+test('a pod excluded from an update by a partition still stops for a volume move', () => {
   const world = start()
   const home = homeOf(world, 'data')!
   const target = ['ash', 'birch', 'cedar'].find(name => name !== home)!
@@ -211,7 +214,7 @@ test('a moved volume waits for a dead node that may still write to it, until the
   assert.equal(nodesOf(world), [target])
 })
 
-test('a client that writes a volume without a node leaves it where it is', () => {
+test('writing a volume without a node keeps its current node', () => {
   const world = start()
   const home = homeOf(world, 'data')!
   put(world, 'data', { bytes: 2 ** 30 } as Partial<ObjectSpec>)
@@ -220,7 +223,7 @@ test('a client that writes a volume without a node leaves it where it is', () =>
   world.refused({ type: 'object/Put', spec, checkIndex: null }, 'E_NOT_FOUND')
 })
 
-test('the pods of a global workload find their own volumes again, also among new nodes', () => {
+test('the pods of a recreated global workload regain their volumes, even after new nodes join', () => {
   const world = start({ kind: 'global' }, OWN_DATA)
   const homes = () => [1, 2, 3].map(slot => homeOf(world, `data-db.${slot}`))
   const before = homes()
@@ -232,7 +235,7 @@ test('the pods of a global workload find their own volumes again, also among new
   assert.equal(reasonsOf(world), [])
 })
 
-test('scaling down keeps the pods that run, not one on a dead node', () => {
+test('scaling down removes a pod on a dead node before running pods', () => {
   const world = start({ count: 3 }, OWN_DATA)
   const lost = world.slot('db.1')
   world.verdict(world.state.nodes.get(lost.node)!.name, 'dead')
@@ -246,7 +249,7 @@ test('scaling down keeps the pods that run, not one on a dead node', () => {
   )
 })
 
-test('a volume in use is not removed', () => {
+test('a volume in use cannot be removed', () => {
   const world = start()
   const remove = { type: 'object/Remove', key: 'volume/data', checkIndex: null } as const
   world.refused(remove, 'E_CONFLICT')

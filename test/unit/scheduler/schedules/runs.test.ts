@@ -4,7 +4,7 @@ import { DAY, HOUR, MINUTE, ScheduleWorld, template } from './template.ts'
 
 const HOURLY = { cron: '0 * * * *' }
 
-test('while a run goes on, the next one is skipped, runs beside it or replaces it', () => {
+test('the overlap policy skips, allows or replaces a run that is due while another is running', () => {
   const runs = (overlap: 'allow' | 'skip' | 'replace'): string[] => {
     const world = new ScheduleWorld('2026-12-20T02:30:00Z')
     world.takesMs = 100 * MINUTE
@@ -16,7 +16,7 @@ test('while a run goes on, the next one is skipped, runs beside it or replaces i
   assert.equal(runs('replace'), ['12-20 03:00 failed', '12-20 04:00 running'])
 })
 
-test('events tell of times without a run', () => {
+test('a skipped run produces an event', () => {
   const world = new ScheduleWorld('2026-12-20T02:30:00Z')
   world.takesMs = 100 * MINUTE
   world.put(template(HOURLY)).pass(2 * HOUR)
@@ -26,13 +26,13 @@ test('events tell of times without a run', () => {
   )
 })
 
-test('a run that replaces another begins when the pods of that one have stopped', () => {
+test('a replacing run starts only after the pods of the previous run have stopped', () => {
   const world = new ScheduleWorld('2026-12-20T02:30:00Z')
   world.takesMs = DAY
   world.put(template({ ...HOURLY, overlap: 'replace' })).pass(HOUR)
   world.wait(HOUR)
-  while (world.step()) assert.ok(world.live().length <= 1, 'never two at a time')
-  assert.equal([...world.state.workloads.keys()], ['backup'], 'the old pod still stops')
+  while (world.step()) assert.ok(world.live().length <= 1, 'at most one pod is live')
+  assert.equal([...world.state.workloads.keys()], ['backup'], 'the old pod is still stopping')
   assert.is(world.events.findLast(({ verb }) => verb === 'removed')?.text, 'the next run replaces it')
   world.pass(0)
   assert.equal(
@@ -41,7 +41,7 @@ test('a run that replaces another begins when the pods of that one have stopped'
   )
 })
 
-test('older runs are removed with their pods, and their results stay', () => {
+test('older runs are removed with their pods, and their results are retained', () => {
   const world = new ScheduleWorld('2026-12-20T02:30:00Z')
   world.results = { 'backup-2': 'failed', 'backup-4': 'failed' }
   world.put(template({ ...HOURLY, keep: { succeeded: 2, failed: 1 } })).pass(6 * HOUR)
@@ -58,21 +58,21 @@ test('older runs are removed with their pods, and their results stay', () => {
   )
 })
 
-test('the results of years take a limited space', () => {
+test('the history of results is bounded', () => {
   const world = new ScheduleWorld('2026-12-20T02:30:00Z')
   world.put(template(HOURLY)).pass(4 * DAY)
   assert.is(world.runs().length, 50)
   assert.is(world.state.workloads.get('backup')!.runs!.succeeded, 96)
 })
 
-test('a name that another workload has is left out', () => {
+test('a run name that another workload uses is skipped', () => {
   const world = new ScheduleWorld('2026-12-20T02:30:00Z')
   world.put(template(undefined, { name: 'backup-1' }))
   world.put(template(HOURLY)).pass(HOUR)
   assert.is(world.runs()[0]!.workload, 'backup-2')
 })
 
-test('a run that a client removes or stops does not hold up the next one', () => {
+test('a removed or stopped run does not block the next one', () => {
   for (const type of ['workload/Remove', 'workload/Stop'] as const) {
     const world = new ScheduleWorld('2026-12-20T02:30:00Z')
     world.takesMs = DAY
@@ -89,7 +89,7 @@ test('removing a template removes its runs', () => {
   assert.is(world.state.workloads.size, 0)
 })
 
-test('a batch runs after all that it follows have succeeded again', () => {
+test('a batch runs each time all its predecessors have succeeded again', () => {
   const world = new ScheduleWorld('2026-12-20T02:30:00Z')
   world.results = { 'extract-2': 'failed' }
   world.put(template({ cron: '0 * * * *' }, { name: 'extract' }))
@@ -106,7 +106,7 @@ test('a batch runs after all that it follows have succeeded again', () => {
   assert.equal(begun('report'), ['04:31', '06:31'])
 })
 
-test('a batch without a schedule that has succeeded already counts, once', () => {
+test('an earlier success of an unscheduled predecessor triggers one run', () => {
   const world = new ScheduleWorld('2026-12-20T02:30:00Z')
   world.put(template(undefined, { name: 'extract' })).pass(HOUR)
   world.put(template({ after: ['extract'] }, { name: 'report' })).pass(DAY)
@@ -115,7 +115,7 @@ test('a batch without a schedule that has succeeded already counts, once', () =>
   assert.is(world.runs('report').length, 2)
 })
 
-test('batches that wait for each other are refused, also across several', () => {
+test('a cycle of predecessors is rejected, even an indirect one', () => {
   const world = new ScheduleWorld('2026-12-20T02:30:00Z')
   const after = (name: string, other: string) => ({
     type: 'workload/Apply' as const,
@@ -128,11 +128,11 @@ test('batches that wait for each other are refused, also across several', () => 
   assert.match(outcome.ok ? '' : outcome.refusal.message, /a waits for c waits for b waits for a/)
 })
 
-test('a run has its parameters as variables, and needs those without a default', () => {
+test('a run gets its parameters as environment variables, and requires those without a default', () => {
   const world = new ScheduleWorld('2026-12-20T02:30:00Z')
   const facts = { name: 'report', parameters: { DATE: null, FORMAT: 'pdf' } }
   world.put(template(undefined, facts)).pass(HOUR)
-  assert.is(world.runs('report').length, 0, 'none begins by itself')
+  assert.is(world.runs('report').length, 0, 'no run starts automatically')
   world.refused({ type: 'workload/Run', name: 'report' }, 'E_INVALID')
   world.refused({ type: 'workload/Run', name: 'report', parameters: { DATE: '1', DAY: '2' } }, 'E_INVALID')
   world.ok({ type: 'workload/Run', name: 'report', parameters: { DATE: '2026-12-24' } })

@@ -1,4 +1,4 @@
-/** A world with a template, whose plans know the calendar. */
+/** A test cluster for scheduled workloads, whose plans evaluate cron expressions and intervals. */
 import { loadCalendar, nextTime } from '../../../../node/schedules/calendar.ts'
 import { nextDueMs, type Run, type Schedule, type WorkloadSpec } from '../../../../scheduler/index.ts'
 import { spec, World } from '../fixtures.ts'
@@ -23,7 +23,7 @@ export class ScheduleWorld extends World {
   override nextTime = nextTime
   /** How long the pods of each run take. */
   takesMs = MINUTE
-  /** The results of runs by name. Absent: succeeded. */
+  /** The result of each run, by name. Runs that are not listed succeed. */
   results: Record<string, 'failed'> = {}
 
   constructor(at: string) {
@@ -32,11 +32,11 @@ export class ScheduleWorld extends World {
     this.init('ash')
   }
 
-  put(wanted: WorkloadSpec): this {
-    return this.ok({ type: 'workload/Apply', spec: wanted, checkIndex: null })
+  put(workload: WorkloadSpec): this {
+    return this.ok({ type: 'workload/Apply', spec: workload, checkIndex: null })
   }
 
-  /** Plans and reports as a cluster would, at each time when something is due. */
+  /** Advances the clock by `ms`, and plans and reports whenever something is due. */
   pass(ms: number): this {
     const untilMs = this.nowMs + ms
     for (;;) {
@@ -59,14 +59,14 @@ export class ScheduleWorld extends World {
       )
       if (!isPlanned && !isObeyed) return
     }
-    throw new Error('planning never rests')
+    throw new Error('planning does not converge')
   }
 
   runs(name = 'backup'): readonly Run[] {
     return this.state.workloads.get(name)?.runs?.recent ?? []
   }
 
-  /** `12-24 03:00 succeeded`: when each was due, in UTC. */
+  /** Formats each run with its due time in UTC, such as `12-24 03:00 succeeded`. */
   history(name = 'backup'): string[] {
     return this.runs(name).map(({ dueAtMs, atMs, state, times }) => {
       const at = new Date(dueAtMs ?? atMs).toISOString()

@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { DAY, HOUR, MINUTE, ScheduleWorld, template } from './template.ts'
 
-test('a run begins at each time of the schedule, as a batch that the template owns', () => {
+test('a run starts at each scheduled time, as a batch that the template owns', () => {
   const world = new ScheduleWorld('2026-12-20T02:00:00Z')
   world.put(template({ cron: '0 3 * * *', overlap: 'allow' })).pass(3 * DAY)
   assert.equal(
@@ -21,7 +21,7 @@ test('a run begins at each time of the schedule, as a batch that the template ow
   assert.is(world.pods('backup-3')[0]!.createdAtMs, Date.parse('2026-12-22T03:00:00Z'))
 })
 
-test('of several times without a leader only the newest begins, and the others are missed', () => {
+test('after several times pass without a leader, only the latest runs and the others are missed', () => {
   const world = new ScheduleWorld('2026-12-20T02:30:00Z')
   world.put(template({ cron: '*/15 * * * *' }))
   world.wait(HOUR)
@@ -30,7 +30,7 @@ test('of several times without a leader only the newest begins, and the others a
   assert.is(world.state.workloads.get('backup')!.runs!.missed, 3)
 })
 
-test('a run that cannot begin within its time is missed', () => {
+test('a run that cannot start within startWithinMs is missed', () => {
   const world = new ScheduleWorld('2026-12-20T02:30:00Z')
   world.put(template({ cron: '0 3 * * *', startWithinMs: 10 * MINUTE }))
   world.wait(HOUR)
@@ -41,17 +41,17 @@ test('a run that cannot begin within its time is missed', () => {
   assert.equal(world.history(), ['12-20 03:00 missed', '12-21 03:00 running'])
 })
 
-test('a month without a leader takes no long search', () => {
+test('catching up after a month without a leader is fast', () => {
   const world = new ScheduleWorld('2026-11-20T02:30:00Z')
   world.put(template({ cron: '* * * * *' }))
   world.wait(30 * DAY)
   const before = process.cpuUsage()
   world.pass(0)
-  assert.ok(process.cpuUsage(before).user < 2_000_000, 'it does not look at all 43,200 times')
+  assert.ok(process.cpuUsage(before).user < 2_000_000, 'the search does not visit all 43,200 times')
   assert.equal(world.history(), ['12-20 02:30 missed 100', '12-20 02:30 running'])
 })
 
-test('two leaders that decide on the same time begin one run', () => {
+test('two plans for the same scheduled time start one run', () => {
   const world = new ScheduleWorld('2026-12-20T02:30:00Z')
   world.put(template({ cron: '0 3 * * *' }))
   world.wait(HOUR)
@@ -61,7 +61,7 @@ test('two leaders that decide on the same time begin one run', () => {
   assert.is(world.runs().length, 1)
 })
 
-test('a changed or resumed schedule has no runs for the time before', () => {
+test('a changed or resumed schedule does not catch up on earlier times', () => {
   const world = new ScheduleWorld('2026-12-20T03:30:00Z')
   world.put(template({ cron: '0 3 * * *' }))
   world.wait(DAY)
@@ -74,7 +74,7 @@ test('a changed or resumed schedule has no runs for the time before', () => {
   assert.equal(world.history().length, 1)
 })
 
-test('another image does not lose a run that is overdue', () => {
+test('a change outside the schedule does not drop an overdue run', () => {
   const world = new ScheduleWorld('2026-12-20T02:30:00Z')
   world.put(template({ cron: '0 3 * * *' }))
   world.wait(HOUR)
@@ -94,7 +94,7 @@ test('a leader whose clock is ahead by less than a period repeats no run', () =>
   assert.is(world.runs().length, 2)
 })
 
-test('a clock that was a year ahead does not hold up later runs', () => {
+test('a clock that was a year ahead does not delay later runs', () => {
   const world = new ScheduleWorld('2026-12-20T02:30:00Z')
   world.put(template({ cron: '0 3 * * *', overlap: 'allow' }))
   world.wait(365 * DAY)

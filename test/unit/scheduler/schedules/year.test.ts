@@ -1,4 +1,6 @@
-/** A whole year with both changes of the clocks, in three time zones. One of them changes by half an hour. */
+/**
+ * Schedules over a whole year with both daylight saving changes, in three time zones. One zone shifts by half an hour.
+ */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { nextTime } from '../../../../node/schedules/calendar.ts'
@@ -18,7 +20,10 @@ const timesOf = (time: ScheduleTime, timeZone: string, { from, to } = YEAR): rea
 const dayIn = (timeZone: string, atMs: number): string =>
   new Intl.DateTimeFormat('sv-SE', { timeZone, dateStyle: 'short', timeStyle: 'short' }).format(atMs)
 
-/** Each with the minute that summer time skips, the one that comes twice, and what the skipped day has in place of it. */
+/**
+ * A time zone, a cron time that daylight saving skips or repeats, and when a skipped time runs instead (null if
+ * repeated).
+ */
 const ZONES = [
   ['Europe/Berlin', '30 2 * * *', '2026-03-29 03:00'],
   ['America/New_York', '30 2 * * *', '2026-03-08 03:00'],
@@ -31,16 +36,16 @@ for (const [timeZone, cron, replaced] of ZONES) {
   test(`${cron} runs once on each day of a year in ${timeZone}`, () => {
     const days = timesOf({ cron }, timeZone).map(at => dayIn(timeZone, at))
     const [minute = '', hour = ''] = cron.split(' ')
-    const usual = `${hour.padStart(2, '0')}:${minute}`
+    const expectedTime = `${hour.padStart(2, '0')}:${minute}`
     assert.is(new Set(days.map(day => day.slice(0, 10))).size, 365)
     assert.is(days.length, 365)
     assert.equal(
-      days.filter(day => !day.endsWith(usual)),
+      days.filter(day => !day.endsWith(expectedTime)),
       replaced === null ? [] : [replaced],
     )
   })
 
-  test(`an interval of a day at ${cron} does the same in ${timeZone}`, () => {
+  test(`a daily interval matches ${cron} in ${timeZone}`, () => {
     const [minute = '', hour = ''] = cron.split(' ')
     const interval = `R/2025-12-31T${hour.padStart(2, '0')}:${minute}/P1D`
     assert.equal(timesOf({ interval }, timeZone), timesOf({ cron }, timeZone))
@@ -61,12 +66,12 @@ for (const [timeZone, day] of CHANGES)
     assert.is(timesOf({ interval: 'PT1H' }, timeZone, range).length, 48)
   })
 
-test('a month after the 31st is the last day of a shorter one, and the 31st again', () => {
+test('a monthly interval from the 31st uses the last day of shorter months, and returns to the 31st', () => {
   const days = timesOf({ interval: 'R/2026-01-31T12:00/P1M' }, 'UTC').map(at => dayIn('UTC', at).slice(5, 10))
   assert.equal(days.slice(0, 5), ['01-31', '02-28', '03-31', '04-30', '05-31'])
 })
 
-/** What has become of each night. */
+/** Returns the history of a nightly schedule that `disturb` interrupts just before the change to summer time. */
 const nights = (
   facts: { readonly startWithinMs?: number },
   disturb: (world: ScheduleWorld) => void,
@@ -86,17 +91,17 @@ test('an hour without quorum over the change to summer time delays the run', () 
   )
 })
 
-test('with a limit, the run of that hour is missed', () => {
-  const told = nights({ startWithinMs: HOUR / 4 }, world => world.wait(HOUR))
-  assert.equal(told.slice(0, 3), ['03-28 01:30 succeeded', '03-29 01:00 missed', '03-30 00:30 succeeded'])
+test('with startWithinMs, the run in an hour without quorum is missed', () => {
+  const history = nights({ startWithinMs: HOUR / 4 }, world => world.wait(HOUR))
+  assert.equal(history.slice(0, 3), ['03-28 01:30 succeeded', '03-29 01:00 missed', '03-30 00:30 succeeded'])
 })
 
 test('a new leader with a clock that is some seconds behind does not repeat the run', () => {
-  const told = nights({}, world => {
+  const history = nights({}, world => {
     world.pass(HOUR / 2)
     world.wait(-20_000)
   })
-  assert.is(told.filter(run => run.startsWith('03-29')).length, 1)
+  assert.is(history.filter(run => run.startsWith('03-29')).length, 1)
 })
 
 test.run()

@@ -1,4 +1,4 @@
-/** Every node parses the proxy labels of every workload, so no text may crash the parsers or take long. */
+/** Every node parses the proxy labels of every workload, so no input may crash or stall the parsers. */
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -8,7 +8,7 @@ import { sitesInLabels } from '../../../../scheduler/services/sites/label-sites.
 
 /** The slowest input takes a few dozen milliseconds. Quadratic work on these sizes takes many seconds. */
 const CPU_MS_MAX = 750
-/** Of all labels of a workload. */
+/** The maximum total length of a workload's labels. */
 const LABELS_LENGTH_MAX = 256 * 1024
 
 const withinBudget = <Result>(act: () => Result): Result => {
@@ -30,10 +30,10 @@ const long = fc
   .tuple(short, fc.array(piece, { minLength: 1, maxLength: 3 }), short, fc.constantFrom(15_000, 200_000))
   .map(([head, unit, tail, length]) => head + flood(unit.join(''), length) + tail)
 
-test('any rule yields a limited list of places', () => {
+test('any rule parses into a bounded list of routes', () => {
   const check = (text: string): void => {
     const { places } = withinBudget(() => parseRule(text))
-    assert.ok(places.length > 0 && places.length <= 51, `${places.length} places`)
+    assert.ok(places.length > 0 && places.length <= 51, `${places.length} routes`)
   }
   fc.assert(fc.property(short, check), { numRuns: 500 })
   fc.assert(fc.property(long, check), { numRuns: 60 })
@@ -46,7 +46,7 @@ test('any rule yields a limited list of places', () => {
       check(head + flood(unit, 16_000) + tail)
 })
 
-test('any value of a label or annotation is read in limited time', () => {
+test('any label or annotation value is parsed in bounded time', () => {
   const base = {
     caddy: 'a.org',
     'caddy.reverse_proxy': '{{upstreams}}',

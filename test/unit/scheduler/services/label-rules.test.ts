@@ -33,14 +33,16 @@ const caddy = (directives: Labels): Labels => ({
   ...prefixed('caddy.', directives),
 })
 
-/** The rules of the only site, which must have no warning. */
+/** Returns the rules of the only site, and asserts that the labels cause no warning. */
 const rulesIn = (labels: Labels) => {
   assert.equal(reviewSiteLabels({ pod: { labels } }), { warnings: [], rejections: [] })
   const [site, ...others] = sitesInLabels(labels, 80)
   assert.equal(others, [])
   return site?.rules
 }
-/** Each site with its pattern, its plain HTTP and the types of its rules. */
+/**
+ * Summarises each site: its host and path, its path pattern, whether it allows plain HTTP, and the types of its rules.
+ */
 const outline = (labels: Labels): readonly string[] =>
   sitesInLabels(labels, 80).map(({ host, path = '', pathPattern, https, rules = [], problem }) =>
     [host + path, pathPattern, https && 'http', ...rules.map(({ type }) => type), problem && 'denied']
@@ -85,13 +87,13 @@ test("middlewares become rules with Traefik's defaults", () => {
     assert.equal(rulesIn(middleware(options)), rules, JSON.stringify(options))
 })
 
-test('the members of a chain take its place in the order', () => {
+test('a chain middleware expands to its members in order', () => {
   assert.equal(outline(routers({ 'a.rule': 'Host(`a.org`)', 'a.middlewares': 'both@docker,zip' })), [
     'a.org http ip-filter basic-auth compress',
   ])
 })
 
-test('a password holds beside a router that redirects, and beside an open one', () => {
+test('basic auth still applies beside a redirecting or unprotected router', () => {
   const secure = { 's.rule': 'Host(`a.org`)', 's.tls': 'true', 's.middlewares': 'pw' }
   const plain = { 'p.rule': 'Host(`a.org`)', 'p.entrypoints': 'web' }
   assert.equal(outline(routers({ ...plain, 'p.middlewares': 'tls', ...secure })), ['a.org basic-auth'])
@@ -108,7 +110,7 @@ test('a password holds beside a router that redirects, and beside an open one', 
   ])
 })
 
-test('a router that redirects all of HTTP by a pattern exposes no path over HTTPS', () => {
+test('a router that redirects all HTTP by regex exposes no path over HTTPS', () => {
   const secure = routers({ 's.rule': 'Host(`a.org`) && PathPrefix(`/app`)', 's.tls': 'true' })
   for (const regex of ['^http://(.*)', '^http://([^/]+)/(.*)$']) {
     const plain = middleware({ 'redirectregex.regex': regex, 'redirectregex.replacement': 'https://$1' })
@@ -142,7 +144,7 @@ test('a protected router keeps the requests that its priority gives it in Traefi
   ])
 })
 
-test('a site with a password takes the place of an older open one, but only in its namespace', () => {
+test('a password-protected site shadows an older open one, but only within its namespace', () => {
   const shadowedBeside = (name: string): readonly string[] => {
     const world = new World().init('ash')
     world.apply({ name: 'shop/open', labels: { 'tutti.sites': 'a.org' } })
@@ -155,7 +157,7 @@ test('a site with a password takes the place of an older open one, but only in i
   )
 })
 
-test('beside older nodes, only what they would not enforce is a rejection', () => {
+test('with older nodes in the cluster, only rules that they would not enforce are rejected', () => {
   const rejections = (labels: Labels): number =>
     reviewSiteLabels({ pod: { labels } }, { hasOlderNodes: true }).rejections.length
   const below = 'Host(`a.org`) && PathPrefix(`/a/`)'
@@ -212,7 +214,7 @@ test("Caddy's directives become rules, in Caddy's order", () => {
   ])
 })
 
-test('a path matcher of Caddy makes a site of its own, and so does a block that only redirects', () => {
+test('a Caddy path matcher or a redirect-only block creates a separate site', () => {
   assert.equal(outline(caddy({ encode: 'gzip', basic_auth: '/admin/*', 'basic_auth.me': BCRYPT })), [
     'a.org compress',
     'a.org/admin/ basic-auth compress',
@@ -222,7 +224,7 @@ test('a path matcher of Caddy makes a site of its own, and so does a block that 
   assert.is(sitesInLabels(www, 80)[0]?.port, 'none', 'the pods of an unchanged Compose file get no new port')
 })
 
-test('a Caddy directive that Tutti cannot follow in full denies its site', () => {
+test('a Caddy directive that Tutti cannot fully enforce denies its site', () => {
   for (const directives of [
     { basic_auth: '@some', 'basic_auth.me': BCRYPT, '@some.path': '/a' },
     { basic_auth: '/*.php', 'basic_auth.me': BCRYPT },

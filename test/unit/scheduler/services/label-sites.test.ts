@@ -1,4 +1,4 @@
-// Sites in the labels of published files, as the manuals of Traefik and of Caddy's Docker proxy write them.
+// Sites derived from the labels of Traefik and caddy-docker-proxy, written as in their manuals.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { sitesOf } from '../../../../scheduler/index.ts'
@@ -8,8 +8,8 @@ import { World } from '../fixtures.ts'
 type Labels = Readonly<Record<string, string>>
 const http = (labels: Labels): Labels =>
   Object.fromEntries(Object.entries(labels).map(([name, value]) => [`traefik.http.${name}`, value]))
-/** `host/path port`, and what is special. */
-const meant = (labels: Labels): readonly string[] =>
+/** Formats each site as `host/path port`, followed by its options and its problem. */
+const formatSites = (labels: Labels): readonly string[] =>
   sitesInLabels(labels, 80).map(({ host, path = '', port, problem, ...rest }) =>
     [
       `${host}${path} ${port}`,
@@ -21,17 +21,17 @@ const meant = (labels: Labels): readonly string[] =>
       .join(' ')
       .trim(),
   )
-const ruled = (rule: string): readonly string[] =>
-  meant(http({ 'routers.app.rule': rule, 'routers.app.tls': 'true' }))
+const sitesOfRule = (rule: string): readonly string[] =>
+  formatSites(http({ 'routers.app.rule': rule, 'routers.app.tls': 'true' }))
 
 test('rules become hosts and paths', () => {
-  assert.equal(ruled('Host(`Example.com`)'), ['example.com 80'])
-  assert.equal(ruled('Host("a.org") || Host(`b.org`, `c.org`)'), ['a.org 80', 'b.org 80', 'c.org 80'])
-  assert.equal(ruled('Host(`a.org`) && (PathPrefix(`/api/`) || Path(`/one`))'), [
+  assert.equal(sitesOfRule('Host(`Example.com`)'), ['example.com 80'])
+  assert.equal(sitesOfRule('Host("a.org") || Host(`b.org`, `c.org`)'), ['a.org 80', 'b.org 80', 'c.org 80'])
+  assert.equal(sitesOfRule('Host(`a.org`) && (PathPrefix(`/api/`) || Path(`/one`))'), [
     'a.org/api/ 80 isStringPrefix=true',
     'a.org/one 80 isExact=true',
   ])
-  assert.equal(ruled('PathPrefix(`/`)'), [' 80'.trim()])
+  assert.equal(sitesOfRule('PathPrefix(`/`)'), [' 80'.trim()])
   for (const [rule, problem] of [
     ['Host(`a.org`) && Host(`b.org`)', 'two parts of the rule exclude each other'],
     ['Host(`a.org`) && Headers(`X`, `1`)', 'the rule has Headers, which Tutti does not support'],
@@ -40,21 +40,21 @@ test('rules become hosts and paths', () => {
     ['!Host(`a.org`)', 'the rule has !, which Tutti does not support'],
     ['(Host(`a.org`)', 'the rule has an unclosed parenthesis'],
   ] as const)
-    assert.match(ruled(rule)[0]!, problem, rule)
+    assert.match(sitesOfRule(rule)[0]!, problem, rule)
 })
 
-test('ports, certificates, sticky clients and middlewares', () => {
+test('labels set the port, TLS, sticky sessions and middlewares of a site', () => {
   const app = {
     'routers.app.rule': 'Host(`a.org`) && PathPrefix(`/app`)',
     'routers.app.tls.certresolver': 'le',
   }
-  assert.equal(meant(http({ ...app, 'services.app.loadbalancer.server.port': '3000' })), [
+  assert.equal(formatSites(http({ ...app, 'services.app.loadbalancer.server.port': '3000' })), [
     'a.org/app 3000 isStringPrefix=true',
   ])
-  assert.equal(meant(http({ 'routers.app.rule': 'Host(`a.org`)' })), ['a.org 80 https=optional'])
-  assert.equal(meant({ ...http(app), 'traefik.enable': 'false' }), [])
+  assert.equal(formatSites(http({ 'routers.app.rule': 'Host(`a.org`)' })), ['a.org 80 https=optional'])
+  assert.equal(formatSites({ ...http(app), 'traefik.enable': 'false' }), [])
   assert.equal(
-    meant(
+    formatSites(
       http({
         ...app,
         'routers.app.middlewares': 'cut@docker, secure',
@@ -67,20 +67,23 @@ test('ports, certificates, sticky clients and middlewares', () => {
   )
 })
 
-test('nobody gets past a password that Tutti cannot check', () => {
+test('a site with authentication that Tutti cannot enforce is denied', () => {
   const app = { 'routers.app.rule': 'Host(`a.org`)', 'routers.app.tls': 'true' }
   const basic = {
     ...app,
     'routers.app.middlewares': 'auth',
     'middlewares.auth.basicauth.users': 'ann:$apr1$x',
   }
-  assert.match(meant(http(basic))[0]!, 'auth.basicauth.users is not supported: user 1 must be NAME:HASH')
   assert.match(
-    meant(http({ ...app, 'routers.app.middlewares': 'auth@file' }))[0]!,
+    formatSites(http(basic))[0]!,
+    'auth.basicauth.users is not supported: user 1 must be NAME:HASH',
+  )
+  assert.match(
+    formatSites(http({ ...app, 'routers.app.middlewares': 'auth@file' }))[0]!,
     'which no label describes',
   )
   assert.match(
-    meant({ caddy: 'a.org', 'caddy.reverse_proxy': '{{upstreams}}', 'caddy.basic_auth.ann': 'x' })[0]!,
+    formatSites({ caddy: 'a.org', 'caddy.reverse_proxy': '{{upstreams}}', 'caddy.basic_auth.ann': 'x' })[0]!,
     'caddy.basic_auth.ann is not supported',
   )
 })
@@ -95,7 +98,7 @@ const withMiddleware = (option: string, value = 'x'): Labels => ({
 })
 const CADDY = { caddy: 'a.org', 'caddy.reverse_proxy': '{{upstreams}}' }
 
-test('a protective or unknown setting is a rejection, and its route is denied', () => {
+test('an unsupported security setting or an unknown setting is rejected, and its route is denied', () => {
   const middlewares =
     `basicauth.users digestauth.users forwardauth.address ipallowlist.sourcerange ipWhiteList.sourceRange ratelimit.average
     inflightreq.amount plugin.geoblock.countries future.option basicauth.usersfile ipallowlist.ipstrategy.depth ipallowlist.rejectstatuscode redirectregex.regex chain.middlewares
@@ -157,13 +160,17 @@ test('a redirecting router beside an HTTPS router is one site, and the stricter 
     'routers.app.entrypoints': 'https',
     'routers.app.tls': 'true',
   })
-  assert.equal([meant(pair), review(pair)], [['a.org 80'], { warnings: [], rejections: [] }])
+  assert.equal([formatSites(pair), review(pair)], [['a.org 80'], { warnings: [], rejections: [] }])
   const guarded = { ...pair, ...withMiddleware('basicauth.users') }
-  assert.equal([meant(guarded).length, deniedIn(guarded)], [1, ['a.org']])
+  assert.equal([formatSites(guarded).length, deniedIn(guarded)], [1, ['a.org']])
   const narrow = { ...pair, ...http({ 'routers.app.rule': 'Host(`a.org`) && PathPrefix(`/app`)' }) }
-  assert.equal(meant(narrow), ['a.org/app 80 isStringPrefix=true'], 'the redirect exposes no further path')
+  assert.equal(
+    formatSites(narrow),
+    ['a.org/app 80 isStringPrefix=true'],
+    'the redirect exposes no further path',
+  )
   const { 'traefik.http.routers.plain.middlewares': _redirect, ...both } = pair
-  assert.equal(meant(both), ['a.org 80 https=optional'])
+  assert.equal(formatSites(both), ['a.org 80 https=optional'])
 })
 
 test('a denial covers every request that its router could get in Traefik', () => {
@@ -178,24 +185,26 @@ test('a denial covers every request that its router could get in Traefik', () =>
   assert.equal(guarded('Host(`a.org`)', { ...api, 'routers.app.priority': '100' }), ['a.org', 'a.org/api'])
 })
 
-test('a label of Tutti itself', () => {
-  assert.equal(meant({ 'tutti.sites': 'Example.com, example.com/shop/' }), [
+test('the tutti.sites label defines sites', () => {
+  assert.equal(formatSites({ 'tutti.sites': 'Example.com, example.com/shop/' }), [
     'example.com 80',
     'example.com/shop 80',
   ])
-  assert.equal(meant({ 'tutti.sites': 'example.com', 'tutti.sites.port': '3000' }), ['example.com 3000'])
+  assert.equal(formatSites({ 'tutti.sites': 'example.com', 'tutti.sites.port': '3000' }), [
+    'example.com 3000',
+  ])
 })
 
-test("labels of Caddy's Docker proxy", () => {
+test('caddy-docker-proxy labels define sites', () => {
   const proxied = (caddy: string, proxy = '{{upstreams 8080}}') =>
-    meant({ caddy, 'caddy.reverse_proxy': proxy })
+    formatSites({ caddy, 'caddy.reverse_proxy': proxy })
   assert.equal(proxied('example.com'), ['example.com 8080'])
   assert.equal(proxied('example.com, www.example.com', '{{upstreams}}'), [
     'example.com 80',
     'www.example.com 80',
   ])
   assert.equal(proxied('http://example.com/api*'), ['example.com/api 8080 https=off'])
-  assert.equal(meant({ caddy: 'example.com' }), [])
+  assert.equal(formatSites({ caddy: 'example.com' }), [])
 })
 
 test('a workload has the sites of its labels, on the first port of its container', () => {

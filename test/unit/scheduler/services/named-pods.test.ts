@@ -1,15 +1,15 @@
-/** The pods that DNS knows by their addresses. */
+/** The pods that have DNS records of their own. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { namedPodsOf } from '../../../../scheduler/index.ts'
 import { container, World } from '../fixtures.ts'
 
-test('pods with an address are known before they are ready, with host name and network, until they end', () => {
+test('a pod with an address is listed with its hostname and networks, from before it is ready until it terminates', () => {
   const world = new World().init('ash')
   const network = { name: 'default', aliases: ['database'] }
   const pod = { labels: {}, containers: [container()], hostname: 'db-$(INDEX).$(NODE)', networks: [network] }
   world.apply({ name: 'shop/db', count: 2, pod }).step()
-  assert.equal(namedPodsOf(world.state), [], 'a pod without an address is not known')
+  assert.equal(namedPodsOf(world.state), [], 'a pod without an address is not listed')
   const first = world.slot('shop/db.1')
   world.report(first, { state: 'starting', address: '10.80.1.2' })
   const known = {
@@ -28,7 +28,7 @@ test('pods with an address are known before they are ready, with host name and n
   assert.equal(
     namedPodsOf(world.state),
     [{ ...known, networks: [other] }],
-    'it joins and leaves while it runs',
+    'a running pod joins and leaves networks',
   )
   world.report(world.slot('shop/db.1'), { state: 'failed' })
   assert.equal(namedPodsOf(world.state), [])

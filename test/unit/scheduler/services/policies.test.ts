@@ -1,4 +1,4 @@
-// Who may reach whom, as addresses of pods.
+// Network policies, resolved to the addresses and ports that each pod may connect with.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { policyOfDocument } from '../../../../node/dialects/kubernetes/kinds/networking/network-policy.ts'
@@ -27,23 +27,23 @@ const listed = (intervals: NonNullable<Allowed['peers']>, format: (number: numbe
     .map(({ first, last }) => (first === last ? [first] : [first, last]).map(format).join('-'))
     .join(',')
 
-/** `10.80.1.2 from 10.80.1.3 tcp 5432`; `-`: nobody. */
-const shown = ({ state }: NetworkWorld): readonly string[] =>
+/** Formats each rule, such as `10.80.1.2 from 10.80.1.3 tcp 5432`. `-` means that nothing is allowed. */
+const formatRules = ({ state }: NetworkWorld): readonly string[] =>
   podPoliciesOf(state, id('ash')).flatMap(({ address, from, to }) =>
     (
       [
         ['from', from],
         ['to', to],
       ] as const
-    ).flatMap(([way, allowed]) =>
+    ).flatMap(([direction, allowed]) =>
       allowed === null
         ? []
         : allowed.length === 0
-          ? [`${address} ${way} -`]
+          ? [`${address} ${direction} -`]
           : allowed.map(({ peers, ports }) =>
               [
                 address,
-                way,
+                direction,
                 peers === null ? 'all' : listed(peers, addressOfNumber),
                 ...Object.entries(ports ?? {}).flatMap(([protocol, own]) =>
                   own.length === 0 ? [] : `${protocol} ${listed(own, String)}`,
@@ -53,7 +53,7 @@ const shown = ({ state }: NetworkWorld): readonly string[] =>
     ),
   )
 
-test('without policies nothing is looked at, and a change elsewhere makes no new list', () => {
+test('without policies the list is empty, and an unrelated change returns the cached list', () => {
   const one = world()
   const none = podPoliciesOf(one.state, id('ash'))
   assert.equal(none, [])
@@ -63,21 +63,21 @@ test('without policies nothing is looked at, and a change elsewhere makes no new
   assert.is(podPoliciesOf(one.state, id('ash')), before)
 })
 
-test('a policy is for the pods of its namespace that it selects', () => {
+test('a policy applies to the pods that it selects in its namespace', () => {
   const one = world()
   put(one, 'shop/closed', { podSelector: { matchLabels: { role: 'db' } } })
-  assert.equal(shown(one), ['10.80.1.2 from -'])
+  assert.equal(formatRules(one), ['10.80.1.2 from -'])
   put(one, 'shop/sql', {
     podSelector: { matchLabels: { role: 'db' } },
     ingress: [{ from: [{ podSelector: { matchLabels: { role: 'web' } } }], ports: [{ port: 'sql' }] }],
   })
-  // Each policy allows something more.
-  assert.equal(shown(one), ['10.80.1.2 from 10.80.1.3-10.80.1.4 tcp 5432'])
+  // Policies are additive.
+  assert.equal(formatRules(one), ['10.80.1.2 from 10.80.1.3-10.80.1.4 tcp 5432'])
   one.ok({ type: 'object/Remove', key: 'networkpolicies/shop/sql', checkIndex: null })
-  assert.equal(shown(one), ['10.80.1.2 from -'])
+  assert.equal(formatRules(one), ['10.80.1.2 from -'])
 })
 
-test('peers of other namespaces, ranges of addresses and ports', () => {
+test('a rule can match other namespaces, CIDR blocks and port ranges', () => {
   const one = world()
   put(one, 'shop/any', {
     podSelector: { matchExpressions: [{ key: 'role', operator: 'In', values: ['db'] }] },
@@ -93,29 +93,29 @@ test('peers of other namespaces, ranges of addresses and ports', () => {
     ],
     egress: [{}],
   })
-  assert.equal(shown(one), [
+  assert.equal(formatRules(one), [
     '10.80.1.2 from 10.80.1.5,11.0.0.0-11.0.255.255,11.2.0.0-11.255.255.255 tcp 80-90 udp 1-65535',
     '10.80.1.2 to all',
   ])
 })
 
-test('a workload names the others that may connect to it', () => {
+test('allowFrom lists the workloads that may connect', () => {
   const one = world()
   const db = one.state.workloads.get('shop/db')!.spec
   one.ok({ type: 'workload/Apply', spec: { ...db, allowFrom: ['web'] }, checkIndex: null })
-  assert.equal(shown(one), ['10.80.1.2 from 10.80.1.3-10.80.1.4'])
+  assert.equal(formatRules(one), ['10.80.1.2 from 10.80.1.3-10.80.1.4'])
   one.ok({ type: 'workload/Apply', spec: { ...db, allowFrom: ['blog/web'] }, checkIndex: null })
-  assert.equal(shown(one), ['10.80.1.2 from 10.80.1.5'])
+  assert.equal(formatRules(one), ['10.80.1.2 from 10.80.1.5'])
 })
 
 const DB = { podSelector: { matchLabels: { role: 'db' } } }
 const block = (cidr: string, ...except: readonly string[]) => ({ ipBlock: { cidr, except } })
 
-/** What one stored ingress rule allows. Nothing has validated the rule. */
+/** Returns what one stored, unvalidated ingress rule allows. */
 const allowedBy = (rule: object): string => {
   const one = world()
   put(one, 'shop/db', { ...DB, ingress: [rule] })
-  return shown(one).join('; ').replaceAll('10.80.1.2 from ', '')
+  return formatRules(one).join('; ').replaceAll('10.80.1.2 from ', '')
 }
 
 test('an exception belongs to its own block, and blocks may overlap', () => {
@@ -127,7 +127,7 @@ test('an exception belongs to its own block, and blocks may overlap', () => {
   )
 })
 
-test('an invalid or IPv6 peer or port allows nothing, and the rest of its rule holds', () => {
+test('an invalid or IPv6 peer or port allows nothing, and the rest of its rule still applies', () => {
   const peers = [
     ...['::/0', '', '1.2.3.4', '1.0.0.0/33', '01.0.0.0/8', '1.0.0.0/8\n', '1.0.0.0/8/x'].map(cidr =>
       block(cidr),
@@ -152,16 +152,16 @@ test('an invalid or IPv6 peer or port allows nothing, and the rest of its rule h
   }
 })
 
-test('empty policyTypes have their default', () => {
+test('empty policyTypes fall back to the default', () => {
   const one = world()
   put(one, 'shop/db', { ...DB, policyTypes: [], egress: [] })
-  assert.equal(shown(one), ['10.80.1.2 from -'])
+  assert.equal(formatRules(one), ['10.80.1.2 from -'])
 })
 
 test('a named port of a destination opens that number on no other destination', () => {
   const one = world()
   put(one, 'blog/out', { podSelector: {}, policyTypes: ['Egress'], egress: [{ ports: [{ port: 'sql' }] }] })
-  assert.equal(shown(one), ['10.80.1.5 to 10.80.1.2 tcp 5432'])
+  assert.equal(formatRules(one), ['10.80.1.5 to 10.80.1.2 tcp 5432'])
 })
 
 test('a pod has its policy before it has reported an address', () => {
@@ -185,7 +185,7 @@ test('a policy over the limits of its namespace allows nothing, and changes no o
     put(one, 'shop/huge', { ...DB, ingress: ingress.slice(1) })
     put(one, 'shop/small', { ...DB, ingress: [{ ports: [{ protocol: 'UDP', port: 53 }] }] })
     put(one, 'blog/small', { podSelector: {}, ingress: [{ ports: [{ port: 80 }] }] })
-    assert.equal(shown(one).slice(1), ['10.80.1.2 from all udp 53', '10.80.1.5 from all tcp 80'])
+    assert.equal(formatRules(one).slice(1), ['10.80.1.2 from all udp 53', '10.80.1.5 from all tcp 80'])
     assert.equal(podPoliciesOf(one.state, id('ash'))[0]?.overLimit, ['networkpolicies/shop/huge'])
   }
 })

@@ -1,4 +1,4 @@
-/** Arithmetic with address ranges. */
+/** CIDR arithmetic. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -15,7 +15,7 @@ import {
   validateCidrs,
 } from '../../../../scheduler/rules/network/ranges.ts'
 
-test('each node has a subnet of the pods’ range, and is its first address', () => {
+test('each node has a subnet of the pod CIDR, whose first address is the gateway', () => {
   assert.is(nodeNumberMax(NETWORK_DEFAULT), 1_023)
   assert.is(subnetOf(NETWORK_DEFAULT, 1), '10.80.1.0/24')
   assert.is(subnetOf(NETWORK_DEFAULT, 1_023), '10.83.255.0/24')
@@ -23,7 +23,7 @@ test('each node has a subnet of the pods’ range, and is its first address', ()
   assert.is(otherDnsOf(NETWORK_DEFAULT), '10.84.0.53')
 })
 
-test('only addresses that no other machine reaches are loopback', () => {
+test('only 127.0.0.0/8, ::1 and localhost count as loopback', () => {
   const own = ['127.0.0.1', '127.255.255.254', '::1', '::ffff:127.0.0.1', '::ffff:7f00:1', 'localhost']
   for (const host of [...own, '[::1]', '[::ffff:127.0.0.1]', 'LOCALHOST']) assert.ok(isLoopback(host), host)
   const addresses = [
@@ -51,7 +51,7 @@ test('only addresses that no other machine reaches are loopback', () => {
     assert.not.ok(isLoopback(host), host)
 })
 
-test('a range is an address and a length, without bits behind it', () => {
+test('a CIDR is an address and a prefix length, with no host bits set', () => {
   assert.equal(parseRange('10.84.0.0/16'), { first: 0x0a540000, size: 65_536 })
   for (const text of ['10.84.0.1/16', '10.84.0.0', '10.84.0/16', '10.84.0.0/33', '10.284.0.0/16', 'x/8', ''])
     assert.is(parseRange(text), null, text)
@@ -66,16 +66,16 @@ test('ranges overlap when they share an address', () => {
   assert.not(isInRange('10.84.0.0', '10.80.0.0/14'))
 })
 
-test('a cluster needs two ranges apart, with room for nodes and services', () => {
-  const ask = (facts: object) => validateCidrs({ ...NETWORK_DEFAULT, ...facts })
-  assert.is(ask({}), null)
-  assert.is(ask({ pods: '10.80.0.0' }), '"10.80.0.0" is no range such as 10.80.0.0/14')
-  assert.is(ask({ services: '10.80.0.0/16' }), '10.80.0.0/14 and 10.80.0.0/16 overlap')
-  assert.match(ask({ pods: '10.1.0.0/24' })!, 'each node has a /24 of it')
-  assert.match(ask({ services: '10.1.0.0/24' })!, 'its first 256 addresses are for the cluster itself')
+test('the pod and service CIDRs must be disjoint and large enough', () => {
+  const validate = (facts: object) => validateCidrs({ ...NETWORK_DEFAULT, ...facts })
+  assert.is(validate({}), null)
+  assert.is(validate({ pods: '10.80.0.0' }), '"10.80.0.0" is no range such as 10.80.0.0/14')
+  assert.is(validate({ services: '10.80.0.0/16' }), '10.80.0.0/14 and 10.80.0.0/16 overlap')
+  assert.match(validate({ pods: '10.1.0.0/24' })!, 'each node has a /24 of it')
+  assert.match(validate({ services: '10.1.0.0/24' })!, 'its first 256 addresses are for the cluster itself')
 })
 
-test('a service gets the first free address from its place in the range', () => {
+test('a service gets the first free address from its offset, wrapping around', () => {
   const network = { ...NETWORK_DEFAULT, services: '10.84.0.0/23' }
   assert.is(freeServiceAddress(network, 0, new Set()), '10.84.1.0')
   assert.is(freeServiceAddress(network, 254, new Set(['10.84.1.254'])), '10.84.1.0')

@@ -1,4 +1,4 @@
-/** The views of services: right after every change, and the same objects where nothing has changed. */
+/** Service views are correct after every change, and unchanged views keep their identity. */
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -38,7 +38,7 @@ const ports = fc.constantFrom(
 )
 const selectors = fc.constantFrom([constraint('app', '==', 'web')], [constraint('app', '!=', 'web')], [])
 
-/** Services come, go and change while pods and nodes do. */
+/** Random actions that create, change and remove services while pods and nodes change. */
 const steps = fc.oneof(
   { weight: 4, arbitrary: actions },
   {
@@ -78,7 +78,7 @@ const steps = fc.oneof(
 const checkUnique = (values: readonly unknown[]): void =>
   assert.is(new Set(values).size, values.length, values.join(' '))
 
-test('a service whose workload is stopped, or has a count of 0, says so', () => {
+test('a service is marked as stopped when its workload is stopped or scaled to zero', () => {
   const world = new World().init('ash').ok(setNetwork)
   const service = { ports: [port()] }
   const stoppedOf = () => servicesOf(world.state).map(({ isStopped }) => isStopped)
@@ -90,7 +90,7 @@ test('a service whose workload is stopped, or has a count of 0, says so', () => 
   assert.equal(stoppedOf(), [true])
 })
 
-test('kept views equal those of a fresh copy of the state, and lead to ready pods of living nodes', () => {
+test('cached views equal freshly computed ones, and contain only ready pods on live nodes', () => {
   fc.assert(
     fc.property(fc.array(steps, { minLength: 10, maxLength: 50 }), list => {
       const world = startCluster(new World()).ok(setNetwork)
@@ -112,7 +112,7 @@ test('kept views equal those of a fresh copy of the state, and lead to ready pod
   )
 })
 
-test('a change of one pod makes only the views of its services anew', () => {
+test('a change of one pod rebuilds only the views of its services', () => {
   const world = new World().init('ash', 'birch').ok(setNetwork)
   for (const name of ['web', 'api'])
     world.apply({ name, count: 2, pod: { labels: { app: name }, containers: [container()] } })
@@ -124,12 +124,12 @@ test('a change of one pod makes only the views of its services anew', () => {
     return servicesOf(world.state).flatMap(view => (known.has(view) ? [] : view.name))
   }
   world.report(world.slot('web.1'), { reason: 'still fine' })
-  assert.equal(changed(), [], 'news that no client needs')
+  assert.equal(changed(), [], 'an irrelevant report rebuilds no view')
   world.report(world.slot('web.1'), { health: 'unhealthy' })
   assert.equal(changed(), ['front', 'web'])
 })
 
-test('an endpoint has the port of its protocol, and none on another machine that only its node reaches', () => {
+test('an endpoint uses the port of its protocol, and omits a host port bound to loopback', () => {
   const world = new World().init('ash').ok(setNetwork)
   const dns = { name: 'dns', container: 53, host: 5_300, protocol: 'udp' } as const
   const tcp = { name: 'dns-tcp', container: 53, host: 5_301, protocol: 'tcp' } as const

@@ -1,4 +1,4 @@
-/** Which sites the cluster answers, and which it refuses. */
+/** Which sites the cluster serves, and which it rejects. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { forkOf, type ServedSite, type Site, sitesOf } from '../../../../scheduler/index.ts'
@@ -12,24 +12,24 @@ const ingress = (name: string, sites: readonly ServedSite[], siteClass?: string)
     spec: { type: 'stored', kind: 'ingresses', name, sites, ...(siteClass ? { siteClass } : {}) },
     checkIndex: null,
   }) as const
-const shownIn = ({ state }: World): readonly string[] =>
+const formatSites = ({ state }: World): readonly string[] =>
   sitesOf(state).map(
     ({ host, owner, service: name, certificate }) => `${host} ${owner} ${name} ${certificate}`,
   )
 
-test('sites of workloads and objects lead to services of their namespace, the oldest first', () => {
+test('sites of workloads and objects route to services of their namespace, oldest first', () => {
   const world = new World().init('ash')
   world.apply({ name: 'prod/web', service, sites: [site('b.example.org', { certificate: 'tls' })] })
   world.ok(ingress('prod/front', [{ ...site('a.example.org'), service: 'api' }]))
   const before = sitesOf(world.state)
-  assert.equal(shownIn(world), [
+  assert.equal(formatSites(world), [
     'b.example.org workload/prod/web prod/web config/prod/tls',
     'a.example.org ingresses/prod/front prod/api null',
   ])
   world.apply({ name: 'other' })
-  assert.is(sitesOf(world.state), before, 'a change elsewhere makes no new list')
+  assert.is(sitesOf(world.state), before, 'an unrelated change returns the cached list')
   world.ok({ type: 'workload/Remove', name: 'prod/web' })
-  assert.is(shownIn(world).length, 1)
+  assert.is(formatSites(world).length, 1)
 })
 
 test('a scan of all rows keeps the sites of workloads', () => {
@@ -40,20 +40,20 @@ test('a scan of all rows keeps the sites of workloads', () => {
   assert.equal([sitesOf(state).length, sitesOf(state).length], [1, 1])
 })
 
-test('an ingress counts unless the cluster has a controller for its class', () => {
+test('an ingress is served unless the cluster has a controller for its class', () => {
   const world = new World().init('ash')
   const nginx = { type: 'stored', kind: 'ingressclasses', name: 'nginx' } as const
   world.ok(ingress('front', [{ ...site('a.example.org'), service: 'api' }], 'nginx'))
-  assert.is(shownIn(world).length, 1)
+  assert.is(formatSites(world).length, 1)
   world.ok({ type: 'object/Put', spec: nginx, checkIndex: null })
-  assert.is(shownIn(world).length, 0)
+  assert.is(formatSites(world).length, 0)
   world.ok({ type: 'object/Remove', key: 'ingressclasses/nginx', checkIndex: null })
-  assert.is(shownIn(world).length, 1)
+  assert.is(formatSites(world).length, 1)
 })
 
-test('a site needs a host name, a path and a port of its service', () => {
+test('a site requires a valid hostname, a valid path and a port of its service', () => {
   const world = new World().init('ash')
-  const refuse = (sites: readonly Site[], kind: 'service' | 'batch' = 'service'): void =>
+  const assertRejected = (sites: readonly Site[], kind: 'service' | 'batch' = 'service'): void =>
     world.refused(
       {
         type: 'workload/Apply',
@@ -71,12 +71,12 @@ test('a site needs a host name, a path and a port of its service', () => {
     '-a.org',
     `${'a'.repeat(64)}.org`,
   ])
-    refuse([site(host)])
-  for (const path of ['api', '/a b', '/a?b', '/ä']) refuse([site('example.org', { path })])
-  refuse([site('example.org', { port: 'https' })])
-  refuse([site('example.org'), site('example.org')])
-  refuse([site('example.org', { certificate: 'prod/tls' })])
-  refuse([site('example.org')], 'batch')
+    assertRejected([site(host)])
+  for (const path of ['api', '/a b', '/a?b', '/ä']) assertRejected([site('example.org', { path })])
+  assertRejected([site('example.org', { port: 'https' })])
+  assertRejected([site('example.org'), site('example.org')])
+  assertRejected([site('example.org', { certificate: 'prod/tls' })])
+  assertRejected([site('example.org')], 'batch')
   for (const host of ['', '*.example.org', 'xn--bcher-kva.example', 'localhost'])
     world.apply({
       name: 'web',

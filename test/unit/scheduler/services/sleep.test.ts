@@ -1,4 +1,4 @@
-/** Workloads that have no pods while nobody uses them. */
+/** Scale to zero: workloads that sleep, with no pods, while they are idle. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { explain, nextDueMs, servicesOf, type WorkloadSpec } from '../../../../scheduler/index.ts'
@@ -17,7 +17,7 @@ const apply = (facts?: Partial<WorkloadSpec>) =>
 const use = { type: 'workload/Use', name: 'web' } as const
 const rowOf = ({ state }: World) => state.workloads.get('web')!
 
-/** Its pods run, and its time has not come. */
+/** Returns a cluster whose workload is running and has not been idle long enough to sleep. */
 const started = (): World => {
   const world = new World().init('ash', 'birch').ok(apply())
   while (world.step() !== null || world.obey());
@@ -29,7 +29,7 @@ const asleep = (): World => {
   return world
 }
 
-test('a workload that nobody uses falls asleep, keeps its count, and says so', () => {
+test('an idle workload falls asleep, keeps its count, and is explained as asleep', () => {
   const world = started()
   assert.is(world.running().length, 2)
   assert.is(nextDueMs(world.state, world.nowMs), world.nowMs + SLEEP_AFTER_MS)
@@ -47,7 +47,7 @@ test('a workload that nobody uses falls asleep, keeps its count, and says so', (
   assert.is(servicesOf(world.state)[0]!.sleeper, 'web')
 })
 
-test('a use wakes it at once, and each further one keeps it awake', () => {
+test('a use wakes a workload at once, and further uses keep it awake', () => {
   const world = asleep()
   world.ok(use)
   while (world.step() !== null || world.obey());
@@ -60,7 +60,7 @@ test('a use wakes it at once, and each further one keeps it awake', () => {
   assert.equal(world.told('workload/web'), ['created', 'asleep', 'woken'])
 })
 
-test('a plan does not put to sleep what is used meanwhile', () => {
+test('a plan to sleep is stale if the workload was used meanwhile', () => {
   const world = started()
   world.wait(SLEEP_AFTER_MS)
   const plan = world.nextPlan()!
@@ -69,7 +69,7 @@ test('a plan does not put to sleep what is used meanwhile', () => {
   assert.is(world.step(), null)
 })
 
-test('a plan from before the sleep starts no pod', () => {
+test('a plan computed before the workload fell asleep starts no pod', () => {
   const world = started()
   world.ok({ type: 'pod/Remove', id: world.slot('web.1').id }).obey()
   const plan = world.nextPlan()!
@@ -79,7 +79,7 @@ test('a plan from before the sleep starts no pod', () => {
   world.refused({ type: 'plan/Apply', plan }, 'E_STALE_PLAN')
 })
 
-test('it stays awake until all its pods have been ready for that time', () => {
+test('the idle timer starts only when all pods are ready', () => {
   const world = new World().init('ash').ok(apply())
   world.step()
   world.wait(10 * SLEEP_AFTER_MS)
@@ -88,19 +88,19 @@ test('it stays awake until all its pods have been ready for that time', () => {
   assert.is(nextDueMs(world.state, world.nowMs), world.nowMs + SLEEP_AFTER_MS)
 })
 
-test('it stays awake while an update replaces its pods', () => {
+test('a workload stays awake while an update replaces its pods', () => {
   const world = started()
   world.ok(apply({ pod: spec({}, { image: 'next' }).pod, sleepAfterMs: 1_000 }))
   while (world.step() !== null || world.obey());
   assert.is(world.running().filter(({ generation }) => generation === 2).length, 1)
   world.wait(1_500)
-  assert.is(world.step(), null, 'the first new pod is on trial')
+  assert.is(world.step(), null, 'the first new pod is still within minReady')
   world.settle()
   assert.equal(world.live('web'), [])
   assert.is(world.pods('web').filter(({ generation }) => generation === 2).length, 2)
 })
 
-test('a client that changes, scales or restarts it wakes it; an equal spec does not', () => {
+test('a change, scale or restart wakes a workload, and an unchanged spec does not', () => {
   const acts = [
     apply({ count: 1 }),
     { type: 'workload/Scale', name: 'web', count: 3 },
@@ -120,19 +120,19 @@ test('a client that changes, scales or restarts it wakes it; an equal spec does 
   assert.not('usedAtMs' in rowOf(world))
 })
 
-test('a stopped workload does not wake by a use', () => {
+test('a use does not wake a stopped workload', () => {
   const world = asleep().ok({ type: 'workload/Stop', name: 'web' }).ok(use).settle()
   assert.equal(world.live('web'), [])
   assert.equal(explain(world.state, 'web', world.nowMs)?.sentences, ['web is stopped.'])
 })
 
-test('a batch that depends on a sleeping workload starts, because its first connection wakes that one', () => {
+test('a batch that depends on a sleeping workload starts, because its first connection wakes the dependency', () => {
   const world = asleep().apply({ name: 'job', kind: 'batch', count: 1, dependsOn: ['web'] })
   world.step()
   assert.is(world.live('job').length, 1)
 })
 
-test('a time ahead, from a wrong clock, keeps no workload awake', () => {
+test('a last-use time in the future, from clock skew, does not keep a workload awake', () => {
   const world = started()
   world.nowMs += 100 * SLEEP_AFTER_MS
   world.ok(use)

@@ -1,4 +1,4 @@
-/** What the service of a workload, a service object and a sleeping workload must satisfy. */
+/** Validation of workload services, service objects and sleeping workloads. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -22,44 +22,44 @@ const port = (facts: Partial<ServicePort> = {}): ServicePort => ({
 const http = { name: 'http', container: 80, host: 8_000, protocol: 'tcp' } as const
 const dns = { name: 'dns', container: 53, host: null, protocol: 'udp' } as const
 
-const textsOf = (problems: ReturnType<typeof validateSpec>): readonly string[] =>
+const formatProblems = (problems: ReturnType<typeof validateSpec>): readonly string[] =>
   problems.map(({ path, message }) => `${path}: ${message}`)
-const ofWorkload = (service: ServiceSpec, facts: Partial<WorkloadSpec> = {}): readonly string[] =>
-  textsOf(validateSpec({ ...spec({}, { ports: [http, dns] }), service, ...facts }))
-const ofObject = (service: Partial<Service>): readonly string[] =>
-  textsOf(validateObject({ type: 'service', name: 'web', ...service } as ObjectSpec))
+const workloadProblems = (service: ServiceSpec, facts: Partial<WorkloadSpec> = {}): readonly string[] =>
+  formatProblems(validateSpec({ ...spec({}, { ports: [http, dns] }), service, ...facts }))
+const objectProblems = (service: Partial<Service>): readonly string[] =>
+  formatProblems(validateObject({ type: 'service', name: 'web', ...service } as ObjectSpec))
 
-test('all fields together are taken', () => {
+test('a service with every field set is valid', () => {
   const ports = [port(), port({ name: 'b', port: 53, targetPort: 'dns', protocol: 'udp', nodePort: null })]
   const service = { ports, address: '10.84.3.4', sessionAffinityMs: 60_000, localOnly: true } as const
-  assert.equal(ofWorkload({ ...service, balance: 'least-connections' }, { sleepAfterMs: 60_000 }), [])
+  assert.equal(workloadProblems({ ...service, balance: 'least-connections' }, { sleepAfterMs: 60_000 }), [])
   const externalEndpoints = [{ address: '192.168.1.9', port: 5_432 }]
-  assert.equal(ofObject({ ...service, externalEndpoints, publishNotReady: true }), [])
-  assert.equal(ofObject({ externalName: 'db.example.com' }), [])
+  assert.equal(objectProblems({ ...service, externalEndpoints, publishNotReady: true }), [])
+  assert.equal(objectProblems({ externalName: 'db.example.com' }), [])
 })
 
 test('a target port is a number, or names a port of the pod with its protocol', () => {
-  assert.equal(ofWorkload({ ports: [port({ targetPort: 'admin' })] }), [
+  assert.equal(workloadProblems({ ports: [port({ targetPort: 'admin' })] }), [
     'service.ports[0].targetPort: the pod has no port "admin": it has http, dns',
   ])
-  assert.equal(ofWorkload({ ports: [port({ targetPort: 'dns' })] }), [
+  assert.equal(workloadProblems({ ports: [port({ targetPort: 'dns' })] }), [
     'service.ports[0].targetPort: port dns of the pod is for udp, not tcp',
   ])
-  assert.equal(ofWorkload({ ports: [port({ targetPort: 9_999 })] }), [])
+  assert.equal(workloadProblems({ ports: [port({ targetPort: 9_999 })] }), [])
   assert.equal(
-    ofObject({ ports: [port({ targetPort: 'admin' })] }),
+    objectProblems({ ports: [port({ targetPort: 'admin' })] }),
     [],
     'pods of other workloads may have it',
   )
 })
 
-test('ports are unique within the service, and one of the nodes is none of the pod', () => {
+test('ports are unique within a service, and a node port cannot also be a host port of the pod', () => {
   const ports = [
     port({ nodePort: 90 }),
     port({ nodePort: 90 }),
     port({ name: 'b', port: 0, nodePort: 8_000 }),
   ]
-  assert.equal(ofWorkload({ ports }), [
+  assert.equal(workloadProblems({ ports }), [
     'service.ports[1].name: another port is named "web"',
     'service.ports[1].port: port 80/tcp is declared twice',
     'service.ports[1].nodePort: port 90/tcp of the nodes is declared twice',
@@ -68,37 +68,37 @@ test('ports are unique within the service, and one of the nodes is none of the p
   ])
 })
 
-test('an address, a time and a protocol are what they must be', () => {
+test('the address, session affinity and PROXY protocol are validated', () => {
   const ports = [port({ targetPort: 'dns', protocol: 'udp' })]
-  assert.equal(ofWorkload({ ports, address: 'any', sessionAffinityMs: -1, sendsProxyHeader: true }), [
+  assert.equal(workloadProblems({ ports, address: 'any', sessionAffinityMs: -1, sendsProxyHeader: true }), [
     'service.ports[0].protocol: only TCP connections can begin with the PROXY protocol',
     'service.address: "any" is neither an IPv4 address nor none',
     'service.sessionAffinityMs: must be an integer from 0 to 86400000',
   ])
 })
 
-test('only a service that a connection can reach sleeps', () => {
+test('only a service that a connection can wake may sleep', () => {
   const ports = [port()]
-  assert.equal(ofWorkload({ ports }, { sleepAfterMs: 5, kind: 'global' }), [
+  assert.equal(workloadProblems({ ports }, { sleepAfterMs: 5, kind: 'global' }), [
     'sleepAfterMs: must be an integer from 1000 to 31536000000',
     'sleepAfterMs: only a workload of kind service can sleep, not a global one',
   ])
-  assert.equal(ofWorkload({}, { sleepAfterMs: 5_000 }), [
+  assert.equal(workloadProblems({}, { sleepAfterMs: 5_000 }), [
     'sleepAfterMs: needs a port in service.ports: a connection to it wakes the pods',
   ])
-  assert.equal(ofWorkload({ ports, address: 'none' }, { sleepAfterMs: 5_000 }), [
+  assert.equal(workloadProblems({ ports, address: 'none' }, { sleepAfterMs: 5_000 }), [
     'service.address: a workload that sleeps needs one: a connection to it wakes the pods',
   ])
   const published = { ports: [port({ nodePort: null })], address: 'none' }
-  assert.equal(ofWorkload(published, { sleepAfterMs: 5_000 }), [])
+  assert.equal(workloadProblems(published, { sleepAfterMs: 5_000 }), [])
 })
 
-test('an alias of a host is nothing else, and addresses outside belong to one machine', () => {
+test('externalName excludes other addresses, and external endpoints must be routable IPv4 addresses', () => {
   const externalEndpoints = [
     { address: '169.254.1.1', port: 80 },
     { address: 'db.example', port: 0 },
   ]
-  assert.equal(ofObject({ externalName: '1.2.3.4', address: 'none', externalEndpoints }), [
+  assert.equal(objectProblems({ externalName: '1.2.3.4', address: 'none', externalEndpoints }), [
     'externalEndpoints[0].address: 169.254.1.1 is not a routable unicast address',
     'externalEndpoints[1].address: "db.example" is not a valid IPv4 address',
     'externalEndpoints[1].port: must be an integer from 1 to 65535',
@@ -108,7 +108,7 @@ test('an alias of a host is nothing else, and addresses outside belong to one ma
   ])
 })
 
-test('an endpoint on loopback needs a cluster on one machine', () => {
+test('a loopback endpoint requires a single-machine cluster', () => {
   const act = {
     type: 'object/Put',
     spec: { type: 'service', name: 'db', externalEndpoints: [{ address: '127.0.0.1', port: 5_432 }] },

@@ -1,4 +1,7 @@
-/** A full cluster in virtual time: frameworks with short tasks of random sizes, and workloads whose pods wait. */
+/**
+ * A saturated cluster in virtual time, with frameworks that run short tasks of random sizes, and workloads with pending
+ * pods.
+ */
 import {
   type Consumer,
   type NodeId,
@@ -10,7 +13,7 @@ import {
 const GIB = 2 ** 30
 const FILTER_MS = 5_000
 const CYCLE_MS = 1_000
-/** Large enough that little is lost between the tasks. */
+/** Nodes are large so that fragmentation is low. */
 const NODE: Resources = { cpuMillis: 64_000, memoryBytes: 256 * GIB }
 
 export type Random = () => number
@@ -19,7 +22,7 @@ export type Kind = {
   readonly id: string
   readonly weight: number
   readonly isFramework: boolean
-  /** Of an average task. */
+  /** The size of an average task. */
   readonly task: Resources
   readonly durationMs: number
 }
@@ -35,8 +38,8 @@ const plus = (to: Amount, size: Resources, sign: 1 | -1): void => {
   to.cpuMillis += sign * size.cpuMillis
   to.memoryBytes += sign * size.memoryBytes
 }
-export const fits = (size: Resources, room: Resources): boolean =>
-  size.cpuMillis <= room.cpuMillis && size.memoryBytes <= room.memoryBytes
+export const fits = (size: Resources, free: Resources): boolean =>
+  size.cpuMillis <= free.cpuMillis && size.memoryBytes <= free.memoryBytes
 export const shareOf = (used: Resources, total: Resources): number =>
   Math.max(used.cpuMillis / total.cpuMillis, used.memoryBytes / total.memoryBytes)
 
@@ -50,7 +53,7 @@ export const randomFrom = (seed: number): Random => {
   }
 }
 
-/** Progressive filling: all shares grow alike, by weight, until the first resource is used up. */
+/** Progressive filling: all shares grow in proportion to their weights until the first resource is exhausted. */
 export const fairShares = (kinds: readonly Kind[], total: Resources): readonly number[] => {
   const usedAt = (level: number): Amount => {
     const used = { cpuMillis: 0, memoryBytes: 0 }
@@ -61,7 +64,7 @@ export const fairShares = (kinds: readonly Kind[], total: Resources): readonly n
     return used
   }
   let [low, high] = [0, 1]
-  for (let turn = 0; turn < 50; turn++) {
+  for (let iteration = 0; iteration < 50; iteration++) {
     const middle = (low + high) / 2
     if (fits(usedAt(middle), total)) low = middle
     else high = middle
@@ -103,7 +106,7 @@ export class BusyCluster {
     }))
     this.#used = new Map(this.kinds.map(({ id }) => [id, { cpuMillis: 0, memoryBytes: 0 }]))
   }
-  /** The first task that waits. There is always one. */
+  /** Returns the first waiting task, after refilling the queue. */
   #next(kind: Kind): Resources {
     const { id, task } = kind
     const queue = this.#waiting.get(id) ?? []
@@ -127,7 +130,7 @@ export class BusyCluster {
     this.#tasks.push({ kind, node, size, endsAtMs })
   }
 
-  #takerOf(kind: Kind): Consumer {
+  #consumerOf(kind: Kind): Consumer {
     this.#next(kind)
     const { id, isFramework } = kind
     const common = { id, tenant: id, used: this.#used.get(id)! }
@@ -152,7 +155,7 @@ export class BusyCluster {
         freeLater: NODE,
       })),
       tenants: this.kinds.map(({ id, weight }) => ({ name: id, weight, used: { ...this.#used.get(id)! } })),
-      consumers: this.kinds.map(kind => this.#takerOf(kind)),
+      consumers: this.kinds.map(kind => this.#consumerOf(kind)),
       seed,
     }
   }
@@ -177,7 +180,7 @@ export class BusyCluster {
         plus(rest, this.#next(kind), -1)
         this.#start(kind, Number(node))
       }
-      // It declines the rest, and for a while all that is not larger.
+      // The framework declines the rest, which filters out offers that are no larger for `FILTER_MS`.
       this.#filters.set(`${consumer} ${node}`, { declined: rest, untilMs: this.#nowMs + FILTER_MS })
     }
   }

@@ -1,4 +1,4 @@
-/** Shares over time on full clusters, against progressive filling. */
+/** Compares mean shares on saturated clusters with progressive filling. */
 import assert from 'node:assert/strict'
 import { test } from 'uvu'
 import { BusyCluster, fairShares } from './busy-cluster.ts'
@@ -9,7 +9,7 @@ const WARM_UP_CYCLES = 40
 const CYCLES = 80
 const DEVIATION_MAX = 0.05
 
-test('a thousand tenants on full clusters have what progressive filling gives them', () => {
+test('the shares of a thousand tenants on saturated clusters match progressive filling', () => {
   let worst = { deviation: 0, name: '' }
   for (let seed = 1; seed <= CLUSTERS; seed++) {
     const cluster = new BusyCluster(seed, TENANTS)

@@ -1,4 +1,4 @@
-/** What each tenant may have. */
+/** The share of the cluster that each tenant is entitled to. */
 import assert from 'node:assert/strict'
 import { test } from 'uvu'
 import { partsOf, type Resources, type Tenant } from '../../../../scheduler/index.ts'
@@ -10,7 +10,7 @@ const tenant = (name: string, facts: Partial<Tenant> = {}): Tenant => ({
   used: of(0),
   ...facts,
 })
-const shown = (tenants: readonly Tenant[]): Record<string, string> =>
+const formatShares = (tenants: readonly Tenant[]): Record<string, string> =>
   Object.fromEntries(
     [...partsOf(tenants, of(100))].map(([name, { share, by }]) => [
       name,
@@ -18,28 +18,31 @@ const shown = (tenants: readonly Tenant[]): Record<string, string> =>
     ]),
   )
 
-test('weights divide what guarantees and limits leave', () => {
-  assert.deepEqual(shown([tenant('a'), tenant('b', { weight: 3 })]), { a: '25 by weight', b: '75 by weight' })
-  assert.deepEqual(shown([tenant('a', { limit: of(10) }), tenant('b'), tenant('c')]), {
+test('weights divide what remains after guarantees and limits', () => {
+  assert.deepEqual(formatShares([tenant('a'), tenant('b', { weight: 3 })]), {
+    a: '25 by weight',
+    b: '75 by weight',
+  })
+  assert.deepEqual(formatShares([tenant('a', { limit: of(10) }), tenant('b'), tenant('c')]), {
     a: '10 by limit',
     b: '45 by weight',
     c: '45 by weight',
   })
-  assert.deepEqual(shown([tenant('a', { guarantee: of(60, 0) }), tenant('b'), tenant('c')]), {
+  assert.deepEqual(formatShares([tenant('a', { guarantee: of(60, 0) }), tenant('b'), tenant('c')]), {
     a: '60 by guarantee',
     b: '20 by weight',
     c: '20 by weight',
   })
 })
 
-test('parts of a tenant divide its share', () => {
+test("nested tenants divide their parent's share", () => {
   const tenants = [tenant('ops'), tenant('eng/dev', { weight: 3 }), tenant('eng/qa', { weight: 2 })]
   const outer = { ops: '50 by weight', eng: '50 by weight' }
-  assert.deepEqual(shown(tenants), { ...outer, 'eng/dev': '30 by weight', 'eng/qa': '20 by weight' })
+  assert.deepEqual(formatShares(tenants), { ...outer, 'eng/dev': '30 by weight', 'eng/qa': '20 by weight' })
   assert.deepEqual(
-    shown([...tenants, tenant('eng')]),
+    formatShares([...tenants, tenant('eng')]),
     { ...outer, 'eng/dev': '25 by weight', 'eng/qa': '17 by weight' },
-    'what eng has itself competes with them',
+    'eng itself competes with its children',
   )
 })
 

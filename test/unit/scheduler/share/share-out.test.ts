@@ -62,7 +62,7 @@ test('two frameworks share the only node', () => {
   assert.deepEqual(sumOf(shares, 'b'), of(2, 2))
 })
 
-test('a guarantee comes before lower shares, and nobody gets more than the limit', () => {
+test('a guarantee takes precedence over lower shares, and no tenant exceeds its limit', () => {
   const shares = shareOut({
     total: of(10, 10),
     nodes: nodesOf(4, of(1, 1)),
@@ -77,7 +77,7 @@ test('a guarantee comes before lower shares, and nobody gets more than the limit
   assert.deepEqual(sumOf(shares, 'b'), of(0.5, 0.5))
 })
 
-test('a tenant whose CPU is used up takes memory once, and the work ends', () => {
+test('a tenant at its CPU limit is offered memory once, and allocation terminates', () => {
   const limit = { cpuMillis: 500, memoryBytes: Number.POSITIVE_INFINITY }
   const input = {
     total: of(4, 4),
@@ -89,7 +89,7 @@ test('a tenant whose CPU is used up takes memory once, and the work ends', () =>
   const steps = shareSteps(input)
   let step = steps.next()
   for (let count = 0; !step.done && count < 100; count++) step = steps.next()
-  assert.ok(step.done, 'it ends within 100 steps')
+  assert.ok(step.done, 'allocation terminates within 100 steps')
   assert.equal(sumOf(step.value, 'a').cpuMillis, 500)
 })
 
@@ -107,7 +107,7 @@ test('nested tenants share what their parent gets', () => {
   )
 })
 
-test('waiting pods take room one by one, and a refused node goes to others', () => {
+test('pending pods are allocated one by one, and a declined node goes to other consumers', () => {
   const shares = shareOut({
     total: of(8, 8),
     nodes: nodesOf(2, of(2, 2)),
@@ -129,7 +129,7 @@ test('waiting pods take room one by one, and a refused node goes to others', () 
   assert.equal(shares.find(share => share.consumer === 'pods')?.node, 'n1')
 })
 
-test('a pod too large for what is free waits where it will fit first, and small tasks leave it the room', () => {
+test('a pod that does not fit yet holds the node where it will fit first, so small tasks cannot starve it', () => {
   const [a, b, c] = ['a', 'b', 'c'] as unknown as NodeId[]
   const input = {
     total: of(12, 12),
@@ -155,7 +155,7 @@ test('a pod too large for what is free waits where it will fit first, and small 
   }
 })
 
-test('a guarantee of CPU alone leaves memory open', () => {
+test('a CPU-only guarantee does not restrict memory', () => {
   const shares = shareOut({
     total: of(8, 8),
     nodes: nodesOf(1, of(2, 6)),
@@ -173,19 +173,19 @@ test('offers below 10 CPU millis and 32 MiB are not made', () => {
   assert.equal(shareOut({ ...input, nodes: nodesOf(3, { ...crumbs, cpuMillis: 10 }) }).length, 3)
 })
 
-test('frameworks that refuse everything do not keep the others from a turn', () => {
-  let asked = 0
-  const refuses = (): boolean => ++asked > 0
+test('frameworks that decline everything do not starve the others', () => {
+  let checkCount = 0
+  const refuses = (): boolean => ++checkCount > 0
   const idle = Array.from({ length: 300 }, (_, index) => ({ ...framework(`idle${index}`), refuses }))
   const nodes = nodesOf(2000, of(1, 1))
   const input = { total: of(4000, 4000), nodes, tenants: [], seed: 1 }
   const tenants = [{ name: 'busy', weight: 1, used: of(2000, 2000) }]
   const shares = shareOut({ ...input, tenants, consumers: [...idle, framework('busy')] })
   assert.deepEqual(sumOf(shares, 'busy'), of(2000, 2000))
-  assert.ok(asked < 50_000, `${asked} questions are few`)
+  assert.ok(checkCount < 50_000, `the decline filters were checked ${checkCount} times`)
 })
 
-test('pods without room do not keep smaller ones behind them from a place', () => {
+test('pods that do not fit do not block smaller ones behind them', () => {
   const shares = shareOut({
     total: of(4, 4),
     nodes: nodesOf(1, of(2, 2)),

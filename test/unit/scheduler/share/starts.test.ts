@@ -1,4 +1,4 @@
-/** Pods of users' own workloads by the shares of their namespaces. */
+/** Pods of ordinary workloads start according to the fair shares of their namespaces. */
 import assert from 'node:assert/strict'
 import { test } from 'uvu'
 import type { ShareSettings } from '../../../../scheduler/index.ts'
@@ -20,17 +20,17 @@ test('namespaces fill a cluster by their weights', () => {
   assert.deepEqual(countsOf(world, 'web', 'prod/web'), [4, 12])
 })
 
-test('a guarantee comes first when room becomes free', () => {
+test('a guarantee is served first when capacity becomes free', () => {
   const world = new World().init('ash').apply({ name: 'web', count: 20 }, POD)
   world.settle()
   share(world, 'prod', { guarantee: { cpuMillis: 1_000 }, weight: 0.001 })
   world.apply({ name: 'prod/web', count: 8 }, POD).settle()
-  assert.deepEqual(countsOf(world, 'web', 'prod/web'), [16, 0], 'nobody stops for it')
+  assert.deepEqual(countsOf(world, 'web', 'prod/web'), [16, 0], 'a guarantee preempts no pod')
   world.apply({ name: 'web', count: 10 }, POD).apply({ name: 'api', count: 10 }, POD).settle()
   assert.deepEqual(countsOf(world, 'web', 'prod/web', 'api'), [10, 4, 2])
 })
 
-test('a namespace never has more than its limit, and its pods say why they wait', () => {
+test('a namespace never exceeds its limit, and its pending slots give the reason', () => {
   const world = share(new World().init('ash'), 'test', { limit: { cpuMillis: 1_000 } })
   world.apply({ name: 'test/web', count: 6 }, POD).settle()
   assert.deepEqual(countsOf(world, 'test/web'), [4])
@@ -43,11 +43,11 @@ test('a namespace never has more than its limit, and its pods say why they wait'
   assert.deepEqual(countsOf(world, 'test/web'), [6])
 })
 
-test('an update within a limit goes on', () => {
+test('an update completes in a namespace at its limit', () => {
   const world = share(new World().init('ash'), 'test', { limit: { cpuMillis: 1_000 } })
   world.apply({ name: 'test/web', count: 4 }, POD).settle()
   world.apply({ name: 'test/web', count: 4 }, { ...POD, env: { VERSION: '2' } })
-  for (let turn = 0; turn < 20; turn++) {
+  for (let round = 0; round < 20; round++) {
     world.settle()
     world.wait(30_000)
   }
@@ -56,7 +56,7 @@ test('an update within a limit goes on', () => {
   assert.equal(new Set(generations).size, 1, 'all pods are new')
 })
 
-test('pods that have no room do not keep others from a place', () => {
+test('pods that do not fit do not block other namespaces', () => {
   const world = share(new World().init('ash', 'birch'), 'prod', { weight: 9 })
   world.apply({ name: 'web', count: 3 }, { resources: { cpuMillis: 1_500, memoryBytes: 0 } }).settle()
   world.apply({ name: 'prod/large', count: 1 }, { resources: { cpuMillis: 3_000, memoryBytes: 0 } })

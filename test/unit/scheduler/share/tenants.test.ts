@@ -1,4 +1,4 @@
-/** Which tenant has what. */
+/** How workloads map to tenants, and what each tenant uses. */
 import assert from 'node:assert/strict'
 import { test } from 'uvu'
 import {
@@ -25,7 +25,7 @@ const framework = (id: string, role: string): Act => ({
 })
 const POD = { resources: { cpuMillis: 500, memoryBytes: GIB / 4 } }
 
-test('namespaces without settings are one tenant, and a framework takes for its role', () => {
+test("namespaces without settings share one tenant, and a framework's usage counts towards its role", () => {
   const world = new World()
     .init('ash')
     .ok(share('prod', { weight: 2, limit: { cpuMillis: 4_000 } }))
@@ -54,14 +54,14 @@ test('namespaces without settings are one tenant, and a framework takes for its 
   )
 })
 
-test('a namespace is the tenant of the role with its name', () => {
+test('a namespace and a role with the same name are one tenant', () => {
   const world = new World().init('ash')
   assert.equal(tenantOf(world.state, 'eng/web'), 'default')
   world.ok(framework('f-1', 'eng'))
   assert.equal(tenantOf(world.state, 'eng/web'), 'eng')
 })
 
-test('each tenant has an object of its own', () => {
+test('each tenant name maps to a distinct object', () => {
   const names = ['eng', 'eng/dev', 'eng/dev/web', 'Eng/dev', 'role:x', 'node/ash', 'ü b']
   for (const name of names) assert.equal(tenantOfObject(shareObjectOf(name)), name)
   const world = new World().init('ash')
@@ -69,7 +69,7 @@ test('each tenant has an object of its own', () => {
   assert.equal(world.state.objects.size, names.length)
 })
 
-test('impossible settings are refused', () => {
+test('invalid share settings are rejected', () => {
   const world = new World().init('ash')
   for (const settings of [
     { weight: 0 },
@@ -80,7 +80,7 @@ test('impossible settings are refused', () => {
     world.refused(share('eng', settings), 'E_INVALID')
 })
 
-test('what tenants have is right after each change of a pod', () => {
+test('cached tenant usage is correct after each pod change', () => {
   const world = new World().init('ash', 'birch').ok(share('prod', {}))
   const check = (): void => {
     const copy = restoreState(snapshotOf(world.state))

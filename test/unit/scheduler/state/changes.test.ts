@@ -11,7 +11,7 @@ import {
 import { restoreState, snapshotOf } from '../../../../scheduler/state/snapshot.ts'
 import { World } from '../fixtures.ts'
 
-/** With the name of the row, unique over all tables. */
+/** Returns a change with a row name that is unique across all tables. */
 const described = ({ table, before, after }: RowChange) => {
   const row = (after ?? before)!
   return { name: `${table} ${'spec' in row ? row.spec.name : row.id}`, before, after }
@@ -39,13 +39,13 @@ test('an entry that changes no row records nothing', () => {
   world.apply()
   assert.equal(world.changes, [], 'an equal spec')
   world.refused({ type: 'workload/Stop', name: 'other' }, 'E_NOT_FOUND')
-  assert.equal(world.changes, [], 'a refused command')
+  assert.equal(world.changes, [], 'a rejected command')
   const index = world.state.index
   world.do({ type: 'workload/Scale', name: 'web', count: 5 }, `r${index}`)
   assert.equal(world.changes, [], 'a repeated request')
 })
 
-test('the changes of a log add up to the rows of its state', () => {
+test('replaying the row changes of a log reproduces its state', () => {
   const world = new World().init('ash', 'birch', 'cedar').apply({ count: 4 }).settle()
   world.apply({ count: 3 }, { image: 'nginx:2' }).settle()
   world.report(world.slot('web.1'), { state: 'failed' }).settle()
@@ -58,7 +58,11 @@ test('the changes of a log add up to the rows of its state', () => {
     apply(state, request, { index, term: 1 })
     for (const change of takeChanges(state)) {
       const { name, before, after } = described(change)
-      assert.is(rows.get(name) ?? null, before, `entry ${index}: ${name} was what the last change left`)
+      assert.is(
+        rows.get(name) ?? null,
+        before,
+        `entry ${index}: ${name} equals the result of its previous change`,
+      )
       if (after === null) rows.delete(name)
       else rows.set(name, after)
     }
@@ -86,7 +90,7 @@ const entry = (index: number, changeCount = 1): EntryChanges => ({
 })
 const indexesOf = (entries: readonly EntryChanges[]): number[] => entries.map(({ index }) => index)
 
-test('the log returns entries from an index on, a few at a time', () => {
+test('the change log returns entries from an index, up to a limit', () => {
   const log = new ChangeLog(5)
   for (const index of [5, 7, 8, 12]) log.add(entry(index), 10)
   log.add(entry(13, 0), 10)
@@ -97,7 +101,7 @@ test('the log returns entries from an index on, a few at a time', () => {
   assert.equal(indexesOf(log.from(13, 2)), [], 'an entry without changes is not kept')
 })
 
-test('the log deletes whole entries, oldest first, and knows where it begins', () => {
+test('the change log evicts whole entries, oldest first, and tracks its first index', () => {
   const log = new ChangeLog(1, { changesMax: 5 })
   log.add(entry(1, 3), 0)
   log.add(entry(3, 2), 0)
@@ -107,7 +111,7 @@ test('the log deletes whole entries, oldest first, and knows where it begins', (
   assert.equal(indexesOf(log.from(0, 100)), [3, 4])
 })
 
-test('the log is bounded by the size of its entries too', () => {
+test('the change log is also bounded in bytes', () => {
   const log = new ChangeLog(1, { bytesMax: 1_000 })
   for (let index = 1; index <= 50; index++) log.add(entry(index), 300)
   assert.equal(indexesOf(log.from(0, 100)), [48, 49, 50])

@@ -1,4 +1,4 @@
-/** Every command against a model of a few lines: who may do what, and what a user would see afterwards. */
+/** Model-based test of commands: compares their rejections and resulting rows with a small reference model. */
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -26,7 +26,7 @@ type ModelWorkload = {
   modifiedIndex: number
 }
 
-/** What a person would keep on a sheet of paper. Each act returns the refusal to expect, or null. */
+/** The reference model. `do` returns the expected rejection code, or null for success. */
 class Model {
   isInitialised = false
   readonly nodes = new Map<NodeId, ModelNode>()
@@ -201,7 +201,7 @@ const acts: fc.Arbitrary<Act> = fc.oneof(
     .map(([name, type]): Act => ({ type, name })),
 )
 
-test('each command does what the model does, and is refused when the model refuses', () => {
+test('each command has the effect and the rejection that the model predicts', () => {
   const seen = new Set<string>()
   fc.assert(
     fc.property(fc.array(acts, { minLength: 10, maxLength: 60 }), list => {
@@ -257,7 +257,7 @@ test('each command does what the model does, and is refused when the model refus
   assert.ok(seen.size >= 30, `${seen.size} kinds of outcome were seen`)
 })
 
-/** One of each kind; a new kind of command does not compile until it is here. */
+/** One example of each command type. A new type does not compile until it is added here. */
 const examples: Readonly<Record<CommandType, Act>> = {
   'cluster/Init': { type: 'cluster/Init', cluster: CLUSTER, node: nodeFacts('ash') },
   'cluster/SetVoters': { type: 'cluster/SetVoters', votersMax: 7 },
@@ -324,7 +324,7 @@ const examples: Readonly<Record<CommandType, Act>> = {
   },
 }
 
-test('every kind of command has an outcome on an empty state, and is remembered', () => {
+test('every command type has an outcome on an empty state, which is recorded for retries', () => {
   for (const act of Object.values(examples)) {
     const state = emptyState()
     const command = { ...act, atMs: 1 } as Command
@@ -334,7 +334,7 @@ test('every kind of command has an outcome on an empty state, and is remembered'
   }
 })
 
-test('an unknown kind of command is a bug, not a refusal', () => {
+test('an unknown command type throws instead of being rejected', () => {
   const command = { type: 'tea/Brew', atMs: 1 } as unknown as Command
   assert.throws(() => apply(emptyState(), { requestId: 'r', command }, { index: 1, term: 1 }), /no function/)
 })

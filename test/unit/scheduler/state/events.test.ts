@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import { constraint, id, nodeFacts, spec, World } from '../fixtures.ts'
 
 /** The events of one step, as `tutti events` prints them. */
-const told = (world: World, act: () => unknown): readonly string[] => {
+const eventsDuring = (world: World, act: () => unknown): readonly string[] => {
   const count = world.events.length
   act()
   return world.events
@@ -11,14 +11,14 @@ const told = (world: World, act: () => unknown): readonly string[] => {
     .map(({ subject, verb, text }) => `${subject} ${verb}${text && `: ${text}`}`)
 }
 
-test('each new pod is told with the name of its node, also in a plan that records no candidates', () => {
+test('each assigned event names the node, even in a plan that records no candidates', () => {
   const world = new World().init('ash', 'birch').apply({ count: 200 })
-  const texts = new Set(told(world, () => world.step()).map(text => text.split(': ')[1]))
+  const texts = new Set(eventsDuring(world, () => world.step()).map(text => text.split(': ')[1]))
   assert.equal(texts, new Set(['to ash (scale)', 'to birch (scale)']))
 })
 
-// Scripts filter by these names, so they stay.
-test('each command tells what it changed', () => {
+// Scripts filter by these subjects and verbs, so they must not change.
+test('each command produces events for what it changed', () => {
   const world = new World()
   const steps: readonly (readonly [act: () => unknown, ...events: string[]])[] = [
     [
@@ -128,7 +128,7 @@ test('each command tells what it changed', () => {
     [() => world.ok({ type: 'token/Revoke', id: 't1' }), 'token/t1 revoked'],
     [() => world.ok({ type: 'workload/Remove', name: 'web' }), 'workload/web removed'],
   ]
-  for (const [act, ...events] of steps) assert.equal(told(world, act), events)
+  for (const [act, ...events] of steps) assert.equal(eventsDuring(world, act), events)
 })
 
 test.run()

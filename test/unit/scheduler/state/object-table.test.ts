@@ -72,7 +72,7 @@ test('indexes and order equal those of a plain table after any writes, rollbacks
   )
 })
 
-test('a fork selects its own writes, and its base does not', () => {
+test('the indexes of a fork include its writes, and those of its base do not', () => {
   fc.assert(
     fc.property(fc.array(specs), fc.array(fc.tuple(specs, fc.boolean())), (stored, writes) => {
       const state = emptyState()

@@ -1,4 +1,4 @@
-/** The versions of a workload that clients see: its indexes, its times and its documents. */
+/** The version data of a workload that clients see: its indexes, timestamps and manifests. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { PROTOCOL, type Workload } from '../../../../scheduler/index.ts'
@@ -17,7 +17,7 @@ const applied = (world: World, text: string, image = 'nginx', dialect?: string):
 test('the status index of a workload is the last entry that changed one of its pods or pending slots', () => {
   const world = new World().init('ash').apply({ count: 1 })
   const { modifiedIndex } = web(world)
-  assert.is(web(world).statusIndex, undefined, 'nothing but the client has written it')
+  assert.is(web(world).statusIndex, undefined, 'only the client has written the workload')
   world.step()
   const assignedIndex = world.state.index
   assert.is(web(world).statusIndex, assignedIndex, 'a pod was assigned')
@@ -25,12 +25,12 @@ test('the status index of a workload is the last entry that changed one of its p
   assert.is(web(world).statusIndex, world.state.index, 'the pod reported that it runs')
   const reportedIndex = world.state.index
   world.report(world.slot('web.1'))
-  assert.is(web(world).statusIndex, reportedIndex, 'a report without news changes nothing')
-  assert.is(web(world).modifiedIndex, modifiedIndex, 'the status of pods breaks no lock')
+  assert.is(web(world).statusIndex, reportedIndex, 'an unchanged report changes nothing')
+  assert.is(web(world).modifiedIndex, modifiedIndex, 'pod status does not invalidate an optimistic lock')
   world.ok({ type: 'workload/Apply', spec: spec({ count: 1 }), checkIndex: modifiedIndex })
 })
 
-test('a slot that waits for a node changes the status index, when it begins to wait and when it stops waiting', () => {
+test('the status index changes when a slot becomes pending and when it gets a pod', () => {
   const world = new World()
     .init('ash')
     .apply({ count: 1, place: { strategy: 'spread', constraints: [], spread: [], maxPerNode: 1 } })
@@ -51,7 +51,7 @@ test('only the workloads whose pods have changed get a new status index', () => 
   assert.is(world.state.workloads.get('api'), before)
 })
 
-test('a workload knows when a client created and last changed it, and no two changes have the same time', () => {
+test('a workload records its creation and modification times, and no two changes share a time', () => {
   const world = new World().init('ash').apply()
   const createdAtMs = world.nowMs
   assert.is(web(world).createdAtMs, createdAtMs)
@@ -63,12 +63,12 @@ test('a workload knows when a client created and last changed it, and no two cha
   assert.is(web(world).createdAtMs, createdAtMs)
 })
 
-test('a document is stored by dialect, and is a change of its own', () => {
+test('manifests are stored by dialect, and changing one modifies the workload but replaces no pod', () => {
   const world = applied(new World().init('ash'), '{"a":1}').settle()
   const pods = world.running().map(pod => pod.id)
   const { modifiedIndex } = web(world)
   applied(world, '{"a":1}')
-  assert.is(web(world).modifiedIndex, modifiedIndex, 'the same document changes nothing')
+  assert.is(web(world).modifiedIndex, modifiedIndex, 'the same manifest changes nothing')
   applied(world, '{"a":2}')
   assert.is(web(world).modifiedIndex, world.state.index)
   applied(world, '{"b":1}', 'nginx', 'docker')
@@ -77,7 +77,7 @@ test('a document is stored by dialect, and is a change of its own', () => {
   assert.ok(pods.every(known => world.running().some(pod => pod.id === known), 'no pod is replaced'))
 })
 
-test('a rollback brings back the documents of that version, and keeps those of other dialects', () => {
+test('a rollback restores the manifests of that version, and keeps those of other dialects', () => {
   const world = applied(new World().init('ash'), 'one', 'one').settle()
   applied(world, 'two', 'two').settle()
   applied(world, 'other', 'two', 'docker').settle()
@@ -85,7 +85,7 @@ test('a rollback brings back the documents of that version, and keeps those of o
   assert.equal(web(world).manifests, { kubernetes: 'one', docker: 'other' })
 })
 
-test('a rollback leaves alone how a workload scales itself', () => {
+test('a rollback keeps the autoscale settings', () => {
   const world = applied(new World().init('ash'), 'one', 'one').settle()
   applied(world, 'two', 'two').settle()
   const autoscale = { min: 1, max: 5, cpuPercent: 70 }
@@ -94,7 +94,7 @@ test('a rollback leaves alone how a workload scales itself', () => {
   assert.equal(web(world).spec.autoscale, autoscale)
 })
 
-test('a document needs a valid dialect and has a limit', () => {
+test('a manifest requires a valid dialect and has a size limit', () => {
   const world = new World().init('ash')
   const act = { type: 'workload/Apply', spec: spec(), checkIndex: null } as const
   world.refused({ ...act, manifest: manifest('{}', 'No Dialect') }, 'E_INVALID')

@@ -30,7 +30,7 @@ test('a snapshot is plain data and restores to the same digest, plan and outcome
   )
 })
 
-test('the digest is that of the whole snapshot as one text, as members of other versions make it', () => {
+test("the digest equals the hash of the whole snapshot's canonical JSON, as other versions compute it", () => {
   for (const { state } of [new World(), busy(), new World().init('ash').apply({ count: 130 }).settle()]) {
     const text = canonicalText(snapshotOf(state))
     const digits = [0, 0x9e3779b9].map(seed => hashText(text, seed).toString(16).padStart(8, '0'))
@@ -44,7 +44,7 @@ test('pods of one plan are restored in the order in which they were inserted', (
   assert.equal([...copy.pods.keys()], [...world.state.pods.keys()])
 })
 
-test('a snapshot taken earlier is not touched by what is applied later', () => {
+test('later commands do not mutate an earlier snapshot', () => {
   const world = busy()
   const snapshot = snapshotOf(world.state)
   const text = JSON.stringify(snapshot)
@@ -52,7 +52,7 @@ test('a snapshot taken earlier is not touched by what is applied later', () => {
   assert.is(JSON.stringify(snapshot), text)
 })
 
-test('a broken snapshot is refused with the broken rule', () => {
+test('a corrupt snapshot is rejected with the violated invariant', () => {
   const good = snapshotOf(busy().state)
   const bad = (change: object, rule: RegExp): void =>
     assert.throws(
@@ -68,7 +68,7 @@ test('a broken snapshot is refused with the broken rule', () => {
   bad({ index: 1 }, /newer/)
 })
 
-test('entries without a command move the place in the log only, and only forward', () => {
+test('entries without a command only advance the log position, and never move it back', () => {
   const world = busy()
   const before = digestOf(world.state)
   const { index } = world.state

@@ -1,4 +1,4 @@
-/** Workloads that scale themselves, in the state that all nodes share. */
+/** Autoscaled workloads in the replicated state. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { explain, type Workload, type WorkloadSpec } from '../../../../scheduler/index.ts'
@@ -13,13 +13,13 @@ const grow = (count: number) =>
   ({ type: 'workload/Autoscale', name: 'web', count, reason: 'it is busy' }) as const
 const scaled = (): World => new World().init('ash').ok(apply()).ok(grow(7))
 
-test('an update keeps the count that the cluster has found, within new limits', () => {
+test('an apply keeps the autoscaled count, clamped to the new limits', () => {
   const world = scaled()
   assert.is(web(world.ok(apply({ count: 3 }))).spec.count, 7)
   assert.is(web(world.ok(apply({ autoscale: { ...AUTOSCALE, max: 5 } }))).spec.count, 5)
 })
 
-test('a workload that was scaled to none has no pods until a client asks for some', () => {
+test('a workload scaled to zero stays at zero until a client sets a count', () => {
   const world = scaled().ok(scale(0))
   world.refused(grow(2), 'E_CONFLICT')
   assert.is(web(world.ok(apply({ count: 0, labels: { team: 'a' } }))).spec.count, 0)
@@ -30,7 +30,7 @@ test('a workload that was scaled to none has no pods until a client asks for som
   assert.is(web(world.ok(apply({ count: 4 }))).spec.count, 4)
 })
 
-test('a change of the count by the cluster is no use of a workload that sleeps', () => {
+test('autoscaling does not reset the idle timer of a workload that can sleep', () => {
   const service = { ports: [{ name: 'http', port: 80, targetPort: 80, protocol: 'tcp' }] } as const
   const world = new World().init('ash').ok(apply({ service, sleepAfterMs: 600_000 }))
   const { usedAtMs } = web(world)
@@ -38,7 +38,7 @@ test('a change of the count by the cluster is no use of a workload that sleeps',
   assert.is(web(world.ok(grow(4))).usedAtMs, usedAtMs)
 })
 
-test('the audit trail has no records of what the cluster scales', () => {
+test('autoscaling is not recorded in the audit trail', () => {
   const world = new World().init('ash')
   world.do(apply(), 'begin', world.state.index, { who: 'local', from: null, node: id('ash') })
   const { next } = world.state.audit.done

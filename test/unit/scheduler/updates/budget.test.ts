@@ -1,4 +1,4 @@
-/** A workload never misses more pods than it allows because of what the cluster stops. */
+/** Disruption budgets: voluntary stops never make more pods unavailable than a workload allows. */
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -23,7 +23,7 @@ const readyCount = (world: World, name = 'web'): number =>
 const isUp = ({ state }: World, node: string): boolean =>
   [...state.nodes.values()].some(one => one.id === node && one.state === 'alive')
 
-/** The lowest number of ready slots until nothing happens for a minute. */
+/** Runs for two minutes, and returns the lowest number of ready slots. */
 const leastReady = (world: World): number => {
   let least = Number.POSITIVE_INFINITY
   for (let round = 0; round < 240; round++) {
@@ -38,7 +38,7 @@ const leastReady = (world: World): number => {
 const reasonsOf = (world: World): readonly string[] =>
   world.state.workloads.get('web')!.pending.map(({ reason }) => reason)
 
-test('an update stops no more pods than may be missing, whatever its parallelism', () => {
+test('an update respects maxUnavailable, whatever its parallelism', () => {
   const facts: Partial<WorkloadSpec> = { count: 4, update: stopFirst, maxUnavailable: 1 }
   const world = new World().init('ash', 'birch').apply(facts).settle().apply(facts, { image: 'new' })
   assert.is(leastReady(world), 3)
@@ -48,7 +48,7 @@ test('an update stops no more pods than may be missing, whatever its parallelism
   assert.is(leastReady(world.apply(half, { image: 'newest' })), 2)
 })
 
-test('a pod that is lost with its node counts, too', () => {
+test('a pod that is lost with its node counts against the budget', () => {
   const update = { ...stopFirst, progressDeadlineMs: null }
   const facts: Partial<WorkloadSpec> = { count: 3, update, maxUnavailable: 1, place: onePerNode }
   const world = new World().init('ash', 'birch', 'cedar').apply(facts).settle()
@@ -60,7 +60,7 @@ test('a pod that is lost with its node counts, too', () => {
   assert.ok(world.running().every(({ generation }) => generation === 2))
 })
 
-test('without a budget of its own, a workload is updated also while a slot finds no place', () => {
+test('without a budget, an update proceeds even while a slot is unschedulable', () => {
   const world = new World().init('ash', 'birch').apply({ place: onePerNode }).settle()
   world.apply({ place: onePerNode }, { image: 'new' })
   assert.is(leastReady(world), 1)
@@ -77,7 +77,7 @@ test('a pod that is not ready may always be stopped', () => {
   )
 })
 
-test('with a budget of 0 a pod stops only when its successor is ready beside it', () => {
+test('with a budget of 0, a pod stops only after its replacement is ready', () => {
   const facts: Partial<WorkloadSpec> = { update: stopFirst, maxUnavailable: 0 }
   const world = new World().init('ash', 'birch').apply(facts).settle()
   assert.is(leastReady(world.apply(facts, { image: 'new' })), 3)
@@ -86,7 +86,7 @@ test('with a budget of 0 a pod stops only when its successor is ready beside it'
   assert.is(world.spread().ash, 0)
 })
 
-test('a drain waits where no pod may be missing, and says why', () => {
+test('a drain waits when the budget is 0, and gives the reason', () => {
   const facts: Partial<WorkloadSpec> = { count: 2, maxUnavailable: 0, place: onePerNode }
   const world = new World().init('ash', 'birch').apply(facts).settle()
   assert.is(leastReady(world.ok({ type: 'node/Drain', id: id('ash') })), 2)
@@ -104,7 +104,7 @@ test('a drain waits where no pod may be missing, and says why', () => {
   assert.equal(world.spread(), { ash: 0, birch: 1, cedar: 1 })
 })
 
-test('users stop what they want, whatever the budget', () => {
+test('stops that users request ignore the budget', () => {
   const world = new World().init('ash', 'birch').apply({ count: 4, maxUnavailable: 0 }).settle()
   world.ok({ type: 'workload/Scale', name: 'web', count: 2 }).settle()
   assert.is(world.running().length, 2)
@@ -114,7 +114,7 @@ test('users stop what they want, whatever the budget', () => {
   assert.is(world.live().length, 0)
 })
 
-test('a batch that takes too long is stopped by drains, unless it has a budget', () => {
+test('a drain stops overdue batch pods all at once, unless the batch has a budget', () => {
   const batch = { name: 'web', kind: 'batch', count: 4 } as const
   const free = new World().init('ash', 'birch').apply(batch).settle()
   free.ok({ type: 'node/Drain', id: id('ash') }).step()
@@ -131,7 +131,7 @@ test('a batch that takes too long is stopped by drains, unless it has a budget',
   assert.equal(kept.spread(), { ash: 0, birch: 4 })
 })
 
-test('the leader drains no node where a pod would have to stop first and may not', () => {
+test('a node is not drainable if a pod must stop first and its budget forbids that', () => {
   const world = new World()
     .init('ash', 'birch')
     .apply({ kind: 'batch', count: 2, maxUnavailable: 0 })
@@ -157,7 +157,7 @@ const budgeted: fc.Arbitrary<Action> = fc.tuple(specs, budgets).map(([one, budge
   return { name, run, toString: () => name }
 })
 
-/** The most that may be missing; null: the workload has no budget of its own, or no count. */
+/** Returns how many pods may be unavailable. Null if the workload has no budget or is not a service. */
 const maxOf = ({ kind, count, maxUnavailable, maxUnavailablePercent }: WorkloadSpec): number | null => {
   if (kind !== 'service') return null
   return maxUnavailablePercent === undefined
@@ -165,19 +165,19 @@ const maxOf = ({ kind, count, maxUnavailable, maxUnavailablePercent }: WorkloadS
     : Math.ceil((count * maxUnavailablePercent) / 100)
 }
 
-const missingCount = (world: World, name: string): number => {
+const unavailableCount = (world: World, name: string): number => {
   const workload = world.state.workloads.get(name)
   if (workload === undefined || workload.stopped) return 0
   const ready = world.running(name).filter(pod => isReady(pod) && isUp(world, pod.node))
   return desiredSlots(workload).filter(slot => !ready.some(pod => pod.slot === slot)).length
 }
 
-/** Pods that the last plan has stopped for others of higher priority. */
-const gaveWayNow = (world: World, name: string): number =>
+/** Counts the pods that the last plan preempted. */
+const preemptedCount = (world: World, name: string): number =>
   world.live(name).filter(pod => pod.gaveWayTo !== undefined && pod.modifiedIndex === world.state.index)
     .length
 
-test('no plan takes more pods than a budget allows, and all ends as wanted', () => {
+test('no plan exceeds a disruption budget, and all updates eventually complete', () => {
   const runs = fc.array(fc.oneof({ weight: 2, arbitrary: budgeted }, { weight: 7, arbitrary: actions }), {
     minLength: 20,
     maxLength: 80,
@@ -188,16 +188,16 @@ test('no plan takes more pods than a budget allows, and all ends as wanted', () 
       const plan = (): boolean => {
         const before = [...world.state.workloads.values()].map(({ spec }) => ({
           spec,
-          count: missingCount(world, spec.name),
+          count: unavailableCount(world, spec.name),
         }))
         const isPlanned = world.step() !== null
         for (const { spec, count } of before) {
           const max = maxOf(spec)
-          // Where no other pod can give way to one of higher priority, a budget does not protect it.
-          const after = missingCount(world, spec.name) - gaveWayNow(world, spec.name)
+          // A budget does not protect a pod from preemption if no other victim exists.
+          const after = unavailableCount(world, spec.name) - preemptedCount(world, spec.name)
           assert.ok(
             max === null || after <= Math.max(count, max),
-            `${after} pods of ${spec.name} are missing`,
+            `${after} pods of ${spec.name} are unavailable`,
           )
         }
         return isPlanned
@@ -212,9 +212,9 @@ test('no plan takes more pods than a budget allows, and all ends as wanted', () 
       for (const { spec } of [...world.state.workloads.values()]) {
         const { maxUnavailable: _max, maxUnavailablePercent: _share, ...rest } = spec
         const pod = { labels: {}, containers: [container({ image: 'last' })] }
-        const roomy = { place: { ...spec.place, constraints: [], maxPerNode: null }, pod }
-        // Pods of a batch never overlap, so a budget of 0 keeps them for good.
-        const last = spec.kind === 'batch' ? { ...rest, ...roomy } : { ...spec, ...roomy }
+        const fitting = { place: { ...spec.place, constraints: [], maxPerNode: null }, pod }
+        // Pods of a batch never overlap, so a budget of 0 would block their update forever.
+        const last = spec.kind === 'batch' ? { ...rest, ...fitting } : { ...spec, ...fitting }
         world.ok({ type: 'workload/Apply', spec: last, checkIndex: null })
       }
       for (let round = 0; round < 500; round++) {

@@ -1,4 +1,4 @@
-/** Updates whose new pods do not stay up: each ends, and says why. */
+/** Updates whose new pods never become available. Each such update finishes, and records the reason. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -15,7 +15,7 @@ const rollout = (world: World): Rollout => web(world).rollout!
 const image = (world: World): string | null => web(world).spec.pod.containers[0]!.image
 const policy = (facts: Partial<WorkloadSpec['update']> = {}) => ({ update: { ...spec().update, ...facts } })
 
-/** Runs `good`, and then an update to `bad`. */
+/** Runs the image `good`, and then starts an update to `bad`. */
 const updating = (facts: Partial<WorkloadSpec['update']> = {}, count = 3): World =>
   new World()
     .init('ash', 'birch')
@@ -23,7 +23,7 @@ const updating = (facts: Partial<WorkloadSpec['update']> = {}, count = 3): World
     .settle()
     .apply({ count, ...policy(facts) }, { image: 'bad' })
 
-/** New pods with a bad image start again and again, as their node tells it. */
+/** Simulates a crash loop for `untilMs`: pods with a bad image report another failure every second. */
 const crash = (world: World, untilMs = 60_000, isBad = (name: string): boolean => name === 'bad'): World => {
   const endMs = world.nowMs + untilMs
   while (world.nowMs < endMs) {
@@ -48,7 +48,7 @@ const crash = (world: World, untilMs = 60_000, isBad = (name: string): boolean =
   return world
 }
 
-test('an update whose first pod has been tried for two minutes goes back by itself', () => {
+test('an update whose first pod exhausts two minutes of backoff rolls back automatically', () => {
   const world = crash(updating())
   assert.is(image(world), 'good')
   assert.equal(
@@ -69,19 +69,25 @@ test('an update whose first pod has been tried for two minutes goes back by itse
   )
 })
 
-test('a first start is given up by the rule that ends updates', () => {
+test('a first start is given up by the same rule that fails an update', () => {
   const start = (facts: Partial<WorkloadSpec['update']> = {}): World =>
     new World().init('ash').apply({ count: 1, ...policy(facts) }, { image: 'bad' })
   const isOver = (world: World): boolean => isGivenUp(web(world), world.live()[0]!, world.nowMs)
   const world = crash(start(), 5_000)
   assert.is(world.live()[0]!.failures, 5)
-  assert.not.ok(isOver(world), 'after five quick exits, the next try is still worth the wait')
-  assert.ok(isOver(crash(world)), 'after two minutes of pauses, it is not')
-  assert.not.ok(isOver(crash(start({ progressDeadlineMs: 30_000 }), 20_000)), 'within its deadline')
-  assert.ok(isOver(crash(start({ progressDeadlineMs: 30_000 }), 40_000)), 'after its deadline')
+  assert.not.ok(isOver(world), 'five quick exits are not enough to give up')
+  assert.ok(isOver(crash(world)), 'two minutes of backoff are enough to give up')
+  assert.not.ok(
+    isOver(crash(start({ progressDeadlineMs: 30_000 }), 20_000)),
+    'the start is not given up within its deadline',
+  )
+  assert.ok(
+    isOver(crash(start({ progressDeadlineMs: 30_000 }), 40_000)),
+    'the start is given up after its deadline',
+  )
 })
 
-test('only one pod at a time meets a bad version', () => {
+test('a bad version runs in only one pod at a time', () => {
   const world = updating({}, 5)
   let worst = 0
   for (let second = 0; second < 60; second++) {
@@ -137,7 +143,7 @@ test('a failed restart leaves no new pod beside an old one that is ready', () =>
   assert.is(world.nextPlan(), null, 'nothing is left to do')
 })
 
-test('with onFailure continue, the update reaches all pods and ends as failed', () => {
+test('with onFailure continue, the update reaches all pods and finishes as failed', () => {
   const world = crash(updating({ onFailure: 'continue' }))
   assert.equal(
     world.running().map(({ generation }) => generation),
@@ -147,7 +153,7 @@ test('with onFailure continue, the update reaches all pods and ends as failed', 
   assert.match(rollout(world).reason!, /^3 of 3 new pods have failed, such as web.1 has/)
 })
 
-test('as many new pods may fail as maxFailureRatio allows', () => {
+test('an update tolerates failed pods up to maxFailureRatio', () => {
   const fail = (facts: Partial<WorkloadSpec['update']>): World => {
     const world = updating(facts, 4)
     for (let round = 0; round < 60; round++) {
@@ -164,13 +170,13 @@ test('as many new pods may fail as maxFailureRatio allows', () => {
   assert.equal([image(world), rollout(world).state], ['bad', 'done'])
 })
 
-test('a new pod that ends as failed fails the update', () => {
+test('a new pod that terminates as failed fails the update', () => {
   const world = updating().settle(pod => (pod.generation === 2 ? 'failed' : null))
   assert.is(image(world), 'good')
   assert.is(rollout(world).undoes?.reason, 'web.1 has failed: exit code 1')
 })
 
-test('an update without another good pod for ten minutes goes back, and says what it waited for', () => {
+test('an update without progress for ten minutes rolls back, and reports what it waited for', () => {
   const world = updating().settle()
   const startMs = world.nowMs
   world.apply({}, { image: 'huge', resources: { cpuMillis: 64_000, memoryBytes: 0 } }).settle()
@@ -195,7 +201,7 @@ test('an update without another good pod for ten minutes goes back, and says wha
   )
 })
 
-test('a deadline that has passed while there was no leader begins again', () => {
+test('a progress deadline that expired without a leader restarts', () => {
   const world = updating()
   world.step()
   world.obey()
@@ -210,14 +216,14 @@ test('a deadline that has passed while there was no leader begins again', () => 
   assert.match(rollout(world).undoes!.reason, /^no new pod became available within 10 minutes/)
 })
 
-test('a way back that fails too ends as failed, and goes nowhere else', () => {
+test('a failed rollback is not rolled back again', () => {
   const world = crash(updating(), 3_600_000, () => true)
   const { state, reason, undoes } = rollout(world)
   assert.equal([image(world), web(world).generation, state, undoes?.generation], ['good', 3, 'failed', 2])
   assert.match(reason!, /This was already a rollback/)
 })
 
-test('without a version to go back to, the update fails and leaves the other pods alone', () => {
+test('without a version to roll back to, the update fails and leaves the other pods alone', () => {
   const world = new World().init('ash').apply({}, { image: 'bad' })
   crash(world, 10_000)
   world.apply({}, { image: 'worse' })
@@ -233,7 +239,7 @@ test('without a version to go back to, the update fails and leaves the other pod
   )
 })
 
-test('a restart that fails has no other version to go back to', () => {
+test('a failed restart has no other version to roll back to', () => {
   const world = updating().settle().ok({ type: 'workload/Restart', name: 'web' })
   crash(world)
   assert.is(image(world), 'bad')
@@ -247,7 +253,7 @@ test('a restart that fails has no other version to go back to', () => {
   )
 })
 
-test('two bad versions in a row lead back to the last one that had stayed up', () => {
+test('two consecutive bad versions roll back to the last version that became available', () => {
   const world = updating()
   world.step()
   world.apply({}, { image: 'worse' })
@@ -256,7 +262,7 @@ test('two bad versions in a row lead back to the last one that had stayed up', (
   assert.is(rollout(world).state, 'done')
 })
 
-test('a version that returned and was replaced at once is still the one to go back to', () => {
+test('a version that was restored and replaced at once is still the rollback target', () => {
   const world = updating()
   world.step()
   world.ok({ type: 'workload/Rollback', name: 'web', version: null }).step()
@@ -276,14 +282,14 @@ test('a dead node does not fail an update', () => {
   assert.equal([rollout(world).state, rollout(world).readyCount], ['done', 4])
 })
 
-test('a first start is no update, and neither is one after a stop', () => {
+test('neither a first start nor a start after a stop is an update', () => {
   const world = new World().init('ash').apply()
   assert.is(web(world).rollout, undefined)
   world.settle().ok({ type: 'workload/Stop', name: 'web' }).settle().apply({}, { image: 'new' }).settle()
   assert.is(web(world).rollout, undefined)
 })
 
-test('a stop ends an update, and a start after it is a first start', () => {
+test('a stop fails a running update, and the next start is a first start', () => {
   const world = updating().ok({ type: 'workload/Stop', name: 'web' })
   assert.equal(
     [rollout(world).state, rollout(world).reason],

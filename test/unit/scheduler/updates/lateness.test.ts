@@ -1,4 +1,4 @@
-/** Updates whose new pods need something that comes late: an image, a database, a config. */
+/** Updates whose new pods depend on something that becomes available late, such as an image, a database or a config. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ContainerStatus, Pod, Rollout, WorkloadSpec } from '../../../../scheduler/index.ts'
@@ -21,11 +21,11 @@ const updating = (facts: Partial<WorkloadSpec['update']> = {}, count = 2): World
     .apply({ count, update }, { image: 'new' })
 }
 
-/** Of the pods of each world. */
+/** The time of each pod's last attempt, per world. */
 const tries = new WeakMap<World, Map<Pod['id'], number>>()
 
-/** As its node tells it: the program ends, and is tried again after a pause that doubles. */
-const triedAgain = (world: World, pod: Pod, status: Partial<ContainerStatus> = {}): void => {
+/** Reports another exit of the pod's process once its exponential backoff has elapsed, as its node would. */
+const reportCrash = (world: World, pod: Pod, status: Partial<ContainerStatus> = {}): void => {
   const { failures = 0, createdAtMs } = pod
   const lastTries = tries.get(world) ?? new Map<Pod['id'], number>()
   tries.set(world, lastTries)
@@ -42,18 +42,18 @@ const triedAgain = (world: World, pod: Pod, status: Partial<ContainerStatus> = {
   })
 }
 
-/** For so long, new pods fail before `isThere`, and are well after it. */
+/** Runs for `seconds`. New pods fail until `isDependencyUp` returns true, and are healthy afterwards. */
 const run = (
   world: World,
   seconds: number,
-  isThere: () => boolean = () => false,
+  isDependencyUp: () => boolean = () => false,
   status: Partial<ContainerStatus> = {},
 ): World => {
   for (let second = 0; second < seconds; second++) {
     while (world.step());
     for (const pod of world.live()) {
       if (pod.desired === 'stopped') world.report(pod, { state: 'stopped' })
-      else if (pod.generation === 2 && !isThere()) triedAgain(world, pod, status)
+      else if (pod.generation === 2 && !isDependencyUp()) reportCrash(world, pod, status)
       else if (pod.state !== 'running' || pod.health !== 'none')
         world.report(pod, { state: 'running', health: 'none', failures: 0, containers: [] })
     }
@@ -62,24 +62,24 @@ const run = (
   return world
 }
 
-test('an update goes on as soon as what its pods need is there', () => {
+test('an update continues as soon as the dependency of its pods is available', () => {
   for (const onFailure of ['rollback', 'pause', 'continue', 'wait'] as const) {
     const world = updating({ onFailure })
     const readyMs = world.nowMs + 60_000
     run(world, 55)
-    assert.is(rollout(world).state, 'running', `${onFailure}: it waits`)
+    assert.is(rollout(world).state, 'running', `${onFailure}: the update waits`)
     run(world, 60, () => world.nowMs >= readyMs)
     assert.equal([rollout(world).state, generations(world)], ['done', [2, 2]], onFailure)
   }
 })
 
-test('while it waits, no other pod is replaced', () => {
+test('while an update waits for a failing pod, no other pod is replaced', () => {
   assert.equal(generations(run(updating({}, 4), 60)), [1, 1, 1, 2])
-  assert.equal(generations(run(updating({ maxFailureRatio: 0.25 }, 4), 60)), [1, 1, 2, 2], 'one may fail')
+  assert.equal(generations(run(updating({ maxFailureRatio: 0.25 }, 4), 60)), [1, 1, 2, 2], 'one pod may fail')
   assert.equal(generations(run(updating({ onFailure: 'continue' }, 4), 60)), [2, 2, 2, 2])
 })
 
-test('a deadline of the update counts for programs that end again and again, too', () => {
+test('the progress deadline also applies to crash-looping pods', () => {
   const long = run(updating({ progressDeadlineMs: 1_800_000 }), 1_790)
   assert.is(rollout(long).state, 'running')
   run(long, 60)
@@ -89,7 +89,7 @@ test('a deadline of the update counts for programs that end again and again, too
   assert.is(rollout(run(updating({ progressDeadlineMs: null }), 3_600)).state, 'running', 'never')
 })
 
-test('a program that cannot be run, or that fails after it was ready, ends the update after three tries', () => {
+test('a command that cannot run, or fails after it was ready, fails the update after three attempts', () => {
   const faults = [
     { refusedFor: 'command' },
     { exitCode: 127 },
@@ -101,7 +101,7 @@ test('a program that cannot be run, or that fails after it was ready, ends the u
   assert.is(rollout(run(updating(), 60, () => false, { refusedFor: 'image' })).undoes, undefined)
 })
 
-test('with onFailure wait, an update is overdue after its deadline, and goes on when a pod is ready', () => {
+test('with onFailure wait, an update past its deadline waits, and continues when a pod is ready', () => {
   const world = run(updating({ onFailure: 'wait', progressDeadlineMs: 30_000 }), 600)
   assert.equal([rollout(world).state, rollout(world).endedAtMs], ['waiting', undefined])
   assert.equal(world.told('workload/web'), ['created', 'changed', 'waiting'])
@@ -109,7 +109,7 @@ test('with onFailure wait, an update is overdue after its deadline, and goes on 
   assert.equal([rollout(world).state, generations(world)], ['done', [2, 2]])
 })
 
-test('with onFailure wait, earlier failures of a ready pod hold up no other', () => {
+test('with onFailure wait, earlier failures of a ready pod do not delay the next pod', () => {
   const isUpdated = (pod: Pod): boolean => pod.generation === 2
   const secondsUntilNext = (onFailure: 'wait' | 'pause'): number => {
     const world = updating({ onFailure })

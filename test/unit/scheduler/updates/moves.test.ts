@@ -1,4 +1,4 @@
-/** Pods on nodes that their constraints forbid now: moved as an update would do it. */
+/** Pods on nodes that their constraints no longer allow are moved according to the update policy. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { WorkloadSpec } from '../../../../scheduler/index.ts'
@@ -12,8 +12,8 @@ const place = (...constraints: WorkloadSpec['place']['constraints']): WorkloadSp
 })
 const notOnAsh = place(constraint('node.name', '!=', 'ash'))
 
-/** Lowest and highest count of running pods on the way to rest. */
-const onTheWay = (world: World): readonly [number, number] => {
+/** Runs for a minute, and returns the lowest and highest number of running pods. */
+const runningRange = (world: World): readonly [number, number] => {
   const counts: number[] = []
   for (let round = 0; round < 60; round++) {
     world.step()
@@ -28,12 +28,12 @@ for (const [order, expected] of [
   ['stop-first', [3, 4]],
   ['start-first', [4, 5]],
 ] as const)
-  test(`a constraint that is added later moves the pods that it forbids, ${order}`, () => {
+  test(`a new constraint moves the pods that violate it, ${order}`, () => {
     const update = { parallelism: 1, order }
     const world = new World().init('ash', 'birch').apply({ count: 4, update }).settle()
     const staying = world.running().filter(pod => pod.node === id('birch'))
     world.apply({ count: 4, update, place: notOnAsh })
-    assert.equal(onTheWay(world), expected)
+    assert.equal(runningRange(world), expected)
     assert.equal(world.spread(), { ash: 0, birch: 4 })
     assert.ok(staying.every(pod => world.running().some(other => other.id === pod.id)))
     assert.ok(
@@ -41,14 +41,14 @@ for (const [order, expected] of [
     )
   })
 
-test('misplaced pods without another place run on, and their slots have the reason', () => {
+test('misplaced pods that fit nowhere else keep running, and their slots give the reason', () => {
   const world = new World().init('ash', 'birch').apply().settle()
   world.apply({ place: place(constraint('disk', '==', 'ssd')) }).settle()
   assert.is(world.running().length, 3)
   assert.match(world.state.workloads.get('web')!.pending[0]?.reason ?? '', /2 nodes lack label disk=ssd/)
 })
 
-test('a misplaced batch pod runs to its end', () => {
+test('a misplaced batch pod runs to completion', () => {
   const world = new World().init('ash', 'birch').apply({ kind: 'batch', count: 4 }).settle()
   assert.equal(world.apply({ kind: 'batch', count: 4, place: notOnAsh }).settle().spread(), {
     ash: 2,

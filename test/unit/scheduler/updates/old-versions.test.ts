@@ -1,4 +1,4 @@
-/** While an update goes no further, a slot that loses its old pod gets one of the same version. */
+/** While an update is halted, a slot that loses its old pod gets a replacement of the same version. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -39,7 +39,7 @@ const change = (world: World, image: string, facts: Policy = {}, one: Partial<Co
 const running = (facts: Policy = {}): World =>
   change(new World().init('ash', 'birch', 'cedar'), 'old', facts).settle()
 
-/** Each ends with the new version in one slot, or in none, and the old one in all others. */
+/** Ways to halt an update. Each leaves the new version in at most one slot, and the old version in all others. */
 const HALTED: Readonly<Record<string, () => World>> = {
   'is paused': () => change(running().ok(steer('pause')), 'new').settle(),
   'waits after its canary': () => change(running({ canary: 1 }), 'new', { canary: 1 }).settle(),
@@ -74,13 +74,13 @@ for (const [state, begin] of Object.entries(HALTED)) {
       world.verdict(name, 'alive').settle()
       world.ok({ type: 'node/Drain', id: id(name) }).settle()
       assert.is(versions(world), before, `after the drain of ${name}`)
-      assert.is(world.spread()[name], 0, 'the drain ends')
+      assert.is(world.spread()[name], 0, 'the drain completes')
       world.ok({ type: 'node/Activate', id: id(name) }).settle()
     }
   })
 }
 
-test('an update that goes on reaches pods that were replaced by their own version', () => {
+test('a resumed update reaches pods that were recreated with the old version', () => {
   for (const [state, action] of [
     ['is paused', 'resume'],
     ['waits after its canary', 'promote'],
@@ -91,7 +91,7 @@ test('an update that goes on reaches pods that were replaced by their own versio
   }
 })
 
-test('an aborted update leaves pods alone that were replaced by their own version', () => {
+test('an aborted update keeps pods that were recreated with the old version', () => {
   const world = HALTED['waits after its canary']!().verdict('ash', 'dead').settle()
   const before = world.running().filter(({ generation }) => generation === 1)
   world.ok(steer('abort')).settle()
@@ -99,7 +99,7 @@ test('an aborted update leaves pods alone that were replaced by their own versio
   for (const { id: pod } of before) assert.is(world.state.pods.get(pod)!.desired, 'running')
 })
 
-test('slots that are added while an update waits get the version that has stayed up', () => {
+test('slots added while an update is halted get the last version that became available', () => {
   for (const [state, begin] of Object.entries(HALTED)) {
     if (state.includes('partition')) continue
     const world = begin()
@@ -119,7 +119,7 @@ test('a slot keeps its version when all nodes are lost, and when the workload is
   assert.is(versions(world.settle(), 'shop'), 'new old old old')
 })
 
-test('of several older versions, each slot keeps its own', () => {
+test('with several older versions, each slot keeps its own', () => {
   const world = HALTED['has failed']!()
   change(world.ok(steer('pause')), 'newer').settle()
   assert.is(versions(world), 'new old old old')
@@ -129,7 +129,7 @@ test('of several older versions, each slot keeps its own', () => {
   assert.is(versions(world), 'new old old old old', 'a failed version gets no new slot')
 })
 
-test('a pod of an older version has its resources, ports and volumes', () => {
+test("a pod recreated with an older version has that version's resources, ports and volumes", () => {
   const small = {
     resources: { cpuMillis: 100, memoryBytes: 2 ** 20 },
     ports: [{ name: 'http', container: 80, host: 8_080, protocol: 'tcp' }],
@@ -146,10 +146,10 @@ test('a pod of an older version has its resources, ports and volumes', () => {
   )
 })
 
-test('while a blue-green update waits, the old version starts again beside the new one', () => {
+test('while a blue-green update waits, lost old pods are recreated beside the new ones', () => {
   for (let seed = 1; seed <= 10; seed++) {
     const world = change(running({ blueGreen: true }), 'new', { blueGreen: true }).settle()
-    // Where the pods of a slot go, and which of them must leave a node, depends on it.
+    // The seed determines where the pods of a slot are placed, and so which pods must leave a node.
     world.seed = seed
     const serving = (): number[] =>
       servicesOf(world.state)

@@ -7,7 +7,9 @@ import { id, World } from '../fixtures.ts'
 const ordered: Partial<WorkloadSpec> = { ordered: true, count: 3 }
 const db = (...names: string[]): World => new World().init(...names).apply(ordered)
 
-/** The slots in the order in which their pods started or stopped. No two did at the same time. */
+/**
+ * Returns the slots in the order in which their pods started or stopped, and asserts that they did so one at a time.
+ */
 const orderOf = (world: World, what: 'start' | 'stop'): readonly number[] => {
   const slots: number[] = []
   for (let round = 0; round < 60; round++) {
@@ -29,7 +31,7 @@ const orderOf = (world: World, what: 'start' | 'stop'): readonly number[] => {
   return slots
 }
 
-test('each slot starts when the one before is ready, also when scaling up', () => {
+test('each slot starts when the previous one is ready, also when scaling up', () => {
   const world = db('ash', 'birch')
   world.step()
   assert.equal(
@@ -45,7 +47,7 @@ test('each slot starts when the one before is ready, also when scaling up', () =
   assert.equal(world.state.workloads.get('web')!.pending, [])
 })
 
-test('scaling down and stopping end the highest slot first, each after the one above', () => {
+test('scaling down and stopping terminate slots one at a time, from the highest', () => {
   const world = db('ash', 'birch').ok({ type: 'workload/Scale', name: 'web', count: 5 }).settle()
   assert.equal(orderOf(world.ok({ type: 'workload/Scale', name: 'web', count: 3 }), 'stop'), [5, 4])
   assert.equal(orderOf(world.ok({ type: 'workload/Stop', name: 'web' }), 'stop'), [3, 2, 1])
@@ -62,7 +64,7 @@ for (const parallelism of [1, 3])
     assert.ok(world.running().every(({ generation }) => generation === 2))
   })
 
-test('drains move one pod at a time, and never two of a slot run', () => {
+test('drains move one pod at a time, from the highest slot', () => {
   const world = db('ash', 'birch', 'cedar').settle()
   world.ok({ type: 'node/Drain', id: id('ash') }).ok({ type: 'node/Drain', id: id('birch') })
   const slots = orderOf(world, 'stop')
@@ -82,20 +84,20 @@ test('a lower slot that fails stops no higher one', () => {
   assert.is(world.running().length, 3)
 })
 
-test('the slots of a dead node come back in order', () => {
+test('the slots of a dead node are rescheduled in order', () => {
   const world = db('ash', 'birch').settle()
   const { name } = world.state.nodes.get(world.slot('web.1').node)!
   const lost = world.running().flatMap(pod => (pod.node === id(name) ? [pod.slot] : []))
   assert.equal(orderOf(world.verdict(name, 'dead'), 'start'), lost)
 })
 
-test('what would run two pods of a slot is refused', () => {
+test('settings that would run two pods in one slot are rejected', () => {
   const world = new World().init('ash')
-  const refuses = (facts: Partial<WorkloadSpec>): void => {
+  const assertRejected = (facts: Partial<WorkloadSpec>): void => {
     assert.throws(() => world.apply({ ...ordered, ...facts }), /each pod stops before its successor starts/)
   }
-  refuses({ update: { parallelism: 1, order: 'start-first' } })
-  refuses({ maxUnavailable: 0 })
+  assertRejected({ update: { parallelism: 1, order: 'start-first' } })
+  assertRejected({ maxUnavailable: 0 })
 })
 
 test.run()

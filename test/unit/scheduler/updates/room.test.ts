@@ -1,4 +1,4 @@
-/** Updates and drains where a successor finds no room beside the pod that it replaces. */
+/** Updates and drains in which there is no capacity for a replacement beside the old pod. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { WorkloadSpec } from '../../../../scheduler/index.ts'
@@ -26,7 +26,7 @@ for (const [what, facts, one] of [
   ['one pod per node', onePerNode, {}],
   ['a fixed port', { update: startFirst }, fixedPort],
 ] as const)
-  test(`with ${what} a start-first update ends: each old pod stops first, one after the other`, () => {
+  test(`with ${what}, a start-first update falls back to stopping each old pod first`, () => {
     const world = new World().init('ash', 'birch', 'cedar').apply(facts, one).settle()
     world.apply(facts, { ...one, image: 'new' })
     assert.is(leastRunning(world), 2)
@@ -38,7 +38,7 @@ for (const [what, facts, one] of [
   })
 
 for (const order of ['stop-first', 'start-first'] as const)
-  test(`a version that fits on no node costs no pod, ${order}`, () => {
+  test(`a version that fits on no node stops no old pod, ${order}`, () => {
     const update = { parallelism: 1, order, progressDeadlineMs: null }
     const world = new World().init('ash', 'birch', 'cedar').apply({ update }).settle()
     world.apply({ update }, { resources: { cpuMillis: 64_000, memoryBytes: 0 } }).settle()
@@ -50,7 +50,7 @@ for (const order of ['stop-first', 'start-first'] as const)
   })
 
 for (const order of ['stop-first', 'start-first'] as const)
-  test(`room that an update has made is for its new pods, whoever else waits, ${order}`, () => {
+  test(`capacity that an update frees goes to its new pods, not to other pending pods, ${order}`, () => {
     const update = { parallelism: 1, order }
     const resources = { cpuMillis: 3_000, memoryBytes: 0 }
     const world = new World().init('ash').apply({ count: 1, update }, { resources }).settle()
@@ -117,7 +117,7 @@ test('a slot that a drain has emptied does not delay an update', () => {
   )
 })
 
-test('a misplaced pod without another place does not delay an update', () => {
+test('a misplaced pod that fits nowhere else does not delay an update', () => {
   const world = new World().init('ash', 'birch', 'cedar').apply(onePerNode).settle()
   const { node } = world.slot('web.1')
   const place = { ...onePerNode.place!, constraints: [constraint('node.id', '!=', node)] }
@@ -131,7 +131,7 @@ test('a misplaced pod without another place does not delay an update', () => {
   )
 })
 
-test('an automatic drain stops no pod without a successor', () => {
+test('an automatic drain stops no pod without a replacement', () => {
   const world = new World()
     .init('ash', 'birch')
     .apply({ ...onePerNode, count: 2 })

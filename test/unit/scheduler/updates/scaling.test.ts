@@ -1,4 +1,4 @@
-/** Which pods go when fewer are wanted, and which slots come back. */
+/** Which pods are removed when scaling down, and which slots return when scaling up. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { desiredSlots } from '../../../../scheduler/index.ts'
@@ -7,7 +7,7 @@ import { nodeFacts, spec, World } from '../fixtures.ts'
 const scale = (world: World, count: number): World =>
   world.ok({ type: 'workload/Scale', name: 'web', count }).settle()
 
-/** Nodes that join one after the other get their pods one after the other: web.1 to web.3 run on the first. */
+/** Returns a cluster that grew node by node, so that web.1 to web.3 run on the first node, and so on. */
 const grown = (facts: World['facts'] = {}): World => {
   const world = new World()
   world.facts = facts
@@ -23,7 +23,7 @@ test('scaling down keeps the spread', () => {
   assert.equal(scale(world, 6).spread(), { ash: 2, birch: 2, cedar: 2 })
   assert.ok(
     world.running().every(({ id }) => before.has(id)),
-    'nothing is moved for it',
+    'no pod is moved',
   )
   assert.equal(scale(world, 3).spread(), { ash: 1, birch: 1, cedar: 1 })
 })
@@ -38,7 +38,7 @@ test('scaling up fills the excluded slots first and changes no other slot', () =
   assert.is(world.state.workloads.get('web')!.excludedSlots, undefined)
 })
 
-test('labels to spread over come before nodes', () => {
+test('when scaling down, spreading by label takes precedence over spreading by node', () => {
   const place = { strategy: 'spread', constraints: [], spread: ['zone'], maxPerNode: null } as const
   const world = new World().init()
   for (const [name, zone] of [
@@ -64,7 +64,7 @@ test('scaling down removes pods that are not ready first', () => {
   )
 })
 
-test('an apply without a count keeps the present one', () => {
+test('an apply without a count keeps the current one', () => {
   const world = scale(new World().init('ash').apply({ count: 1 }).settle(), 5)
   world.ok({
     type: 'workload/Apply',

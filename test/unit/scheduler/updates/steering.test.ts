@@ -1,4 +1,4 @@
-/** Updates that reach pods in parts, and those that wait for a client: canaries, blue-green, partitions, pauses. */
+/** Staged updates, and updates that wait for a client: canaries, blue-green, partitions and pauses. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -34,7 +34,7 @@ const updating = (facts: Partial<WorkloadSpec['update']>, count = 4): World => {
     .apply({ count, update }, { ...port, image: 'new' })
 }
 
-/** Generations that take connections of the service. */
+/** Returns the generations of the pods that receive the service's connections. */
 const serving = (world: World): number[] =>
   servicesOf(world.state)
     .find(({ name }) => name === 'web')!
@@ -51,13 +51,13 @@ test('after its canaries, an update waits until it is promoted', () => {
   assert.equal(world.told('workload/web'), ['created', 'changed', 'waiting', 'promoted', 'updated'])
 })
 
-test('a canary that fails while the update waits leads back', () => {
+test('a canary that fails while the update waits triggers a rollback', () => {
   const world = updating({ canary: 1 }).settle()
   world.report(world.slot('web.1'), { health: 'unhealthy', failures: 9 }).settle()
   assert.equal([image(world), rollout(world).state], ['old', 'done'])
 })
 
-test('as many canaries as pods need no promotion', () => {
+test('an update whose canaries cover all pods needs no promotion', () => {
   assert.is(rollout(updating({ canary: 4 }).settle()).state, 'done')
 })
 
@@ -91,7 +91,7 @@ test('an aborted blue-green update leaves the old pods as they were', () => {
   assert.equal([image(world), rollout(world).undoes?.reason], ['old', 'it was aborted'])
 })
 
-test('blue-green pods without room stop no old pod, and the update goes back', () => {
+test('a blue-green update without capacity stops no old pod, and rolls back', () => {
   const place = { strategy: 'spread', constraints: [], spread: [], maxPerNode: 1 } as const
   const update = { ...spec().update, blueGreen: true } as const
   const world = new World().init('ash', 'birch').apply({ count: 2, update, place }).settle()
@@ -104,7 +104,7 @@ test('blue-green pods without room stop no old pod, and the update goes back', (
   assert.match(rollout(world).undoes!.reason, /web.1 waits: /)
 })
 
-test('pods that cannot run beside each other have no blue-green updates', () => {
+test('blue-green is rejected for pods that cannot run side by side', () => {
   const world = new World().init('ash')
   const update = { ...spec().update, blueGreen: true } as const
   const apply = (facts: Partial<WorkloadSpec>, one: Partial<ContainerSpec>) =>
@@ -116,13 +116,13 @@ test('pods that cannot run beside each other have no blue-green updates', () => 
   apply({ kind: 'global' }, { ports: [{ name: 'http', container: 80, host: 8_080, protocol: 'tcp' }] })
 })
 
-test('a node that dies while a blue-green update waits leaves no slot without connections', () => {
+test('every slot keeps serving when a node dies while a blue-green update waits', () => {
   const world = updating({ blueGreen: true }).settle().verdict('ash', 'dead').settle()
   assert.is(serving(world).length, 4)
   assert.equal(generations(world.ok(act('promote')).settle()), [2, 2, 2, 2])
 })
 
-test('slots up to the partition keep their version, and follow when it shrinks', () => {
+test('slots up to the partition keep their version until it is lowered', () => {
   const world = updating({ partition: 3 }).settle()
   assert.equal([generations(world), rollout(world).state], [[1, 1, 1, 2], 'done'])
   assert.is(world.slot('web.4').generation, 2)
@@ -130,7 +130,7 @@ test('slots up to the partition keep their version, and follow when it shrinks',
   assert.equal([generations(world), rollout(world).state], [[2, 2, 2, 2], 'done'])
 })
 
-test('a share of the pods is rounded up', () => {
+test('parallelismPercent is rounded up', () => {
   const begun = (parallelismPercent: number, count: number): number =>
     updating({ parallelismPercent }, count)
       .step()!
@@ -138,7 +138,7 @@ test('a share of the pods is rounded up', () => {
   assert.equal([begun(25, 4), begun(30, 4), begun(1, 4), begun(100, 3)], [1, 2, 1, 3])
 })
 
-test('as many pods as surge allows run beside their successors', () => {
+test('surge limits how many old pods run beside their replacements', () => {
   const first = (facts: Partial<WorkloadSpec['update']>): string[] =>
     updating({ parallelism: 3, ...facts })
       .step()!
@@ -149,7 +149,7 @@ test('as many pods as surge allows run beside their successors', () => {
   assert.equal(first({ order: 'start-first' }), ['start', 'start', 'start'])
 })
 
-test('delayMs passes after each good pod', () => {
+test('an update waits delayMs after each available pod', () => {
   const world = updating({ delayMs: 60_000, minReadyMs: 0 }, 3)
   const startMs = world.nowMs
   world.settle()
@@ -180,7 +180,7 @@ test('while a workload is paused, no running pod is replaced', () => {
   }
 })
 
-test('an aborted update goes back, also when it was paused or has failed', () => {
+test('an aborted update rolls back, even if it was paused or has failed', () => {
   const world = updating({})
     .settle()
     .apply({ count: 4 }, { ...port, image: 'newer' })
@@ -201,7 +201,7 @@ test('an aborted update goes back, also when it was paused or has failed', () =>
   assert.equal([image(world), rollout(world).state], ['new', 'done'])
 })
 
-test('steps that make no sense are refused, and say why', () => {
+test('rollout actions that do not fit the current state are rejected', () => {
   const world = new World().init('ash')
   world.refused(act('pause'), 'E_NOT_FOUND')
   world.apply().settle()
@@ -212,7 +212,7 @@ test('steps that make no sense are refused, and say why', () => {
   world.apply({ name: 'job', kind: 'batch' }).refused({ ...act('pause'), name: 'job' }, 'E_CONFLICT')
 })
 
-test('versions tell who sent them and how their updates went, also after a restore', () => {
+test('versions record their author and the result of their update, and survive a snapshot', () => {
   const world = new World().init('ash').apply().settle()
   const by = { who: 'token/b7k', from: null, node: 'id-ash' }
   const command = { type: 'workload/Apply', spec: spec({}, { image: 'new' }), checkIndex: null } as const
