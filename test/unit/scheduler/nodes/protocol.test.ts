@@ -28,7 +28,7 @@ test('the protocol level is the lowest of all members, dead ones included', () =
   assert.is(protocolLevel(world.state), 2)
 })
 
-test('a node with a neighbouring protocol may join, others are refused with advice', () => {
+test('a node with an adjacent protocol may join, and others are rejected with advice', () => {
   const world = upgraded().ok(join('cedar', 3))
   assert.is(protocolLevel(world.state), 2)
   world.refused(join('doug', 4), 'E_VERSION')
@@ -36,7 +36,7 @@ test('a node with a neighbouring protocol may join, others are refused with advi
   assert.match(refusal?.message ?? '', /protocol 4 and node ash still 2.*upgrade one version at a time/)
 })
 
-test('once all members are upgraded, older programs are refused', () => {
+test('once all members are upgraded, older versions are rejected', () => {
   const world = upgraded()
   world.refused(join('cedar', 1), 'E_VERSION')
   world.refused(update('ash', 1), 'E_VERSION')
