@@ -128,10 +128,10 @@ export class World {
   }
 
   refused(act: Act, code: string): void {
-    const before = tablesText(this.state)
+    const before = serialiseTables(this.state)
     const outcome = this.do(act)
     assert.is(outcome.ok ? 'ok' : outcome.refusal.code, code)
-    assert.is(tablesText(this.state), before, 'a rejected command changes nothing')
+    assert.is(serialiseTables(this.state), before, 'a rejected command changes nothing')
   }
 
   init(...names: string[]): this {
@@ -258,7 +258,7 @@ export class World {
   }
 
   /** Returns the verbs of all events about a subject, in order. */
-  told(subject: string): string[] {
+  eventVerbs(subject: string): string[] {
     return this.events.filter(event => event.subject === subject).map(({ verb }) => verb)
   }
 }
@@ -269,7 +269,7 @@ const WORKLOAD_STEPS: ReadonlySet<PlanChange['type']> = new Set(['rollout', 'bat
 const isAboutWorkload = ({ type }: PlanChange): boolean => WORKLOAD_STEPS.has(type)
 
 /** Serialises the state without the log position, the request table and the audit trail. */
-export const tablesText = (state: State): string => {
+export const serialiseTables = (state: State): string => {
   const {
     index: _index,
     term: _term,

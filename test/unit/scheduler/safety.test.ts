@@ -15,7 +15,7 @@ import {
   takeChanges,
 } from '../../../scheduler/index.ts'
 import { actions, startCluster } from './arbitrary.ts'
-import { tablesText, World } from './fixtures.ts'
+import { serialiseTables, World } from './fixtures.ts'
 
 const runs = fc.array(actions, { minLength: 10, maxLength: 60 })
 
@@ -134,11 +134,12 @@ test('a rejected command changes only the request table and the audit trail', ()
     fc.property(runs, list => {
       const world = startCluster(new World())
       for (const { run } of list) {
-        const before = tablesText(world.state)
+        const before = serialiseTables(world.state)
         const from = world.log.length
         run(world)
         const done = world.log.slice(from).map(({ request }) => world.state.requests.get(request.requestId)!)
-        if (done.length > 0 && done.every(outcome => !outcome.ok)) assert.is(tablesText(world.state), before)
+        if (done.length > 0 && done.every(outcome => !outcome.ok))
+          assert.is(serialiseTables(world.state), before)
       }
     }),
     { numRuns: 150, seed: 46 },
@@ -154,7 +155,7 @@ test('a delayed plan is applied or rejected atomically', () => {
       first.run(world)
       second.run(world)
       if (!late) return
-      const before = tablesText(world.state)
+      const before = serialiseTables(world.state)
       const events = world.events.length
       const outcome = world.do({ type: 'plan/Apply', plan: late })
       if (outcome.ok) {
@@ -165,7 +166,7 @@ test('a delayed plan is applied or rejected atomically', () => {
         return
       }
       assert.is(outcome.refusal.code, 'E_STALE_PLAN')
-      assert.is(tablesText(world.state), before)
+      assert.is(serialiseTables(world.state), before)
       assert.is(world.events.length, events)
     }),
     { numRuns: 300, seed: 47 },

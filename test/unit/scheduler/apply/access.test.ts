@@ -15,8 +15,8 @@ test('a cluster is initialised once', () => {
   const world = new World().init('ash')
   const cluster = { id: 'c2', name: 'other', publicKey: 'p', privateKey: 'k', createdAtMs: 0 }
   world.refused({ type: 'cluster/Init', cluster, node: nodeFacts('birch') }, 'E_ALREADY_INITIALISED')
-  assert.equal(world.told('cluster'), ['initialised'])
-  assert.equal(world.told('node/ash'), ['joined'])
+  assert.equal(world.eventVerbs('cluster'), ['initialised'])
+  assert.equal(world.eventVerbs('node/ash'), ['joined'])
 })
 
 test('the voter limit must be three, five or seven, and defaults to five', () => {
@@ -26,13 +26,13 @@ test('the voter limit must be three, five or seven, and defaults to five', () =>
   assert.is(world.state.cluster?.votersMax, undefined)
   for (const votersMax of [5, 7, 7, 3]) world.ok({ type: 'cluster/SetVoters', votersMax })
   assert.is(world.state.cluster?.votersMax, 3)
-  assert.equal(world.told('cluster'), ['initialised', 'changed', 'changed'])
+  assert.equal(world.eventVerbs('cluster'), ['initialised', 'changed', 'changed'])
 })
 
 test('a join spends one use of the token, and a repeated join of the same node spends none', () => {
   const world = withToken({ uses: 2 }).ok(join('birch')).ok(join('birch'))
   assert.is(world.state.tokens.get('t2')?.usesLeft, 1)
-  assert.equal(world.told('node/birch'), ['joined'])
+  assert.equal(world.eventVerbs('node/birch'), ['joined'])
 })
 
 test('a spent, expired, revoked or unknown token admits no node', () => {
@@ -78,7 +78,7 @@ test('a token is created once, with at least one use, and revoked by id', () => 
   world.refused({ type: 'token/Create', token: { ...token, id: 't3', uses: 0 } }, 'E_INVALID')
   world.refused({ type: 'token/Revoke', id: 't3' }, 'E_NOT_FOUND')
   world.ok({ type: 'token/Revoke', id: 't2' }).ok({ type: 'token/Revoke', id: 't2' })
-  assert.equal(world.told('token/t2'), ['created', 'revoked'])
+  assert.equal(world.eventVerbs('token/t2'), ['created', 'revoked'])
 })
 
 test('a node name in use is rejected, and is free again after its node has left', () => {

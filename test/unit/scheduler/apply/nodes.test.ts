@@ -10,7 +10,7 @@ test('all commands for a node that has left are rejected', () => {
   world.refused({ type: 'node/Verdict', id: id('birch'), state: 'alive', reason: '' }, 'E_NODE_LEFT')
   world.refused({ type: 'node/Drain', id: id('birch') }, 'E_NODE_LEFT')
   world.ok({ type: 'node/Leave', id: id('birch') })
-  assert.equal(world.told('node/birch'), ['joined', 'left'])
+  assert.equal(world.eventVerbs('node/birch'), ['joined', 'left'])
 })
 
 test('an unknown node is not found', () => {
@@ -27,7 +27,7 @@ test('a repeated registration or state change changes no row', () => {
   const before = world.node('birch')
   world.ok({ type: 'node/Update', node: nodeFacts('birch') }).verdict('birch', 'alive')
   assert.is(world.node('birch'), before)
-  assert.equal(world.told('node/birch'), ['joined'])
+  assert.equal(world.eventVerbs('node/birch'), ['joined'])
 })
 
 test('a member that has lost its Raft log cannot join again with its key', () => {
@@ -41,7 +41,7 @@ test('a member that has lost its Raft log cannot join again with its key', () =>
   world.refused(join('birch'), 'E_LOG_LOST')
   assert.is(world.node('birch').state, 'dead', 'the rejected join does not revive the node')
   world.refused(join('ash'), 'E_LOG_LOST')
-  assert.equal(world.told('node/birch'), ['joined', 'dead'])
+  assert.equal(world.eventVerbs('node/birch'), ['joined', 'dead'])
 })
 
 test('an update of a dead node revives it, with its new address', () => {
@@ -51,7 +51,7 @@ test('an update of a dead node revives it, with its new address', () => {
   assert.is(world.node('birch').state, 'alive')
   assert.is(world.node('birch').address, '10.9.9.9')
   assert.is(world.node('birch').stateChangedAtMs, world.nowMs)
-  assert.equal(world.told('node/birch'), ['joined', 'dead', 'alive'])
+  assert.equal(world.eventVerbs('node/birch'), ['joined', 'dead', 'alive'])
 })
 
 test('a revived node gets no lost pod back', () => {
@@ -71,7 +71,7 @@ test('a drain is one event, and the node stays a member', () => {
   assert.not(world.node('ash').schedulable)
   assert.is(world.node('ash').state, 'alive')
   world.ok({ type: 'node/Activate', id: id('ash') })
-  assert.equal(world.told('node/ash'), ['joined', 'drained', 'activated'])
+  assert.equal(world.eventVerbs('node/ash'), ['joined', 'drained', 'activated'])
 })
 
 test('an update keeps a drained node drained', () => {

@@ -34,7 +34,7 @@ test('creating, changing and removing an object each produce an event', () => {
   assert.is(createdIndex, created.createdIndex)
   assert.is(modifiedIndex, world.state.index)
   world.ok(remove('config/prod/db')).refused(remove('config/prod/db'), 'E_NOT_FOUND')
-  assert.equal(world.told('config/prod/db'), ['created', 'changed', 'removed'])
+  assert.equal(world.eventVerbs('config/prod/db'), ['created', 'changed', 'removed'])
 })
 
 test('a name is unique among the objects of one kind', () => {

@@ -163,9 +163,9 @@ test('a malformed pod in a plan is rejected', () => {
 test('an applied plan produces events for assigned, lost and pending pods', () => {
   const world = new World().init('ash', 'birch').apply({ count: 1 }).settle()
   world.verdict(world.state.nodes.get(world.slot('web.1').node)!.name, 'dead').step()
-  assert.equal(world.told('pod/web.1'), ['assigned', 'running', 'lost', 'assigned'])
+  assert.equal(world.eventVerbs('pod/web.1'), ['assigned', 'running', 'lost', 'assigned'])
   world.apply({ count: 9, place: { strategy: 'spread', constraints: [], spread: [], maxPerNode: 1 } }).step()
-  assert.equal(world.told('pod/web.2'), ['pending'])
+  assert.equal(world.eventVerbs('pod/web.2'), ['pending'])
 })
 
 test.run()

@@ -43,7 +43,7 @@ test('a renamed workload keeps its pods, its history and its identity', () => {
   world.ok({ type: 'workload/Rollback', name: 'shop', version: null }).settle()
   assert.is(row(world, 'shop').spec.name, 'shop', 'a rollback does not restore the old name')
   assert.is(row(world, 'shop').spec.pod.containers[0]!.image, 'one')
-  assert.equal(world.told('workload/shop').slice(0, 1), ['renamed'])
+  assert.equal(world.eventVerbs('workload/shop').slice(0, 1), ['renamed'])
 })
 
 test('the old name is free at once, as docker-compose expects when it replaces a container', () => {

@@ -35,7 +35,7 @@ test('health and restarts can be reported without a state change', () => {
   const world = oneRunning()
   world.report(world.slot('web.1'), { health: 'unhealthy', reason: 'timeout' })
   world.report(world.slot('web.1'), { health: 'healthy', restarts: 1, reason: null })
-  assert.equal(world.told('pod/web.1'), ['assigned', 'running', 'unhealthy', 'restarted', 'healthy'])
+  assert.equal(world.eventVerbs('pod/web.1'), ['assigned', 'running', 'unhealthy', 'restarted', 'healthy'])
   assert.is(world.slot('web.1').reason, null)
   world.report(world.slot('web.1'), { restarts: 0 })
   assert.is(world.slot('web.1').restarts, 1)

@@ -21,7 +21,7 @@ test('an equal spec, with its keys in another order, changes nothing', () => {
   const before = world.state.workloads.get('web')
   world.apply({}, { env: { B: '2', A: '1' } })
   assert.is(world.state.workloads.get('web'), before)
-  assert.equal(world.told('workload/web'), ['created'])
+  assert.equal(world.eventVerbs('workload/web'), ['created'])
 })
 
 test('a stale checkIndex cannot overwrite a newer change', () => {
@@ -64,7 +64,7 @@ test('scaling rejects unknown and global workloads and invalid counts', () => {
   world
     .ok({ type: 'workload/Scale', name: 'web', count: 7 })
     .ok({ type: 'workload/Scale', name: 'web', count: 7 })
-  assert.equal(world.told('workload/web'), ['created', 'scaled'])
+  assert.equal(world.eventVerbs('workload/web'), ['created', 'scaled'])
 })
 
 test('stop, restart and remove of an unknown workload are rejected', () => {

@@ -40,7 +40,7 @@ test('a batch succeeds when all its slots have succeeded', () => {
   world.settle(succeed)
   assert.equal(endOf(world), { as: 'succeeded', atMs: world.nowMs, succeededCount: 3 })
   assert.is(world.events.at(-1)?.text, '3 of 3 pods, after 5 s')
-  assert.is(world.told('workload/job').at(-1), 'succeeded')
+  assert.is(world.eventVerbs('workload/job').at(-1), 'succeeded')
 })
 
 test('a batch with a failed slot fails only after its other pods have finished', () => {

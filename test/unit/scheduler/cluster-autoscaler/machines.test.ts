@@ -355,7 +355,7 @@ test('invalid settings are rejected, and without settings no machine is requeste
   world.ok({ type: 'cluster/SetMachines', settings: null })
   world.apply({ count: 20 }, CPU).settle().check()
   assert.equal(world.calls, [])
-  assert.equal(world.told('machines'), ['changed', 'changed'])
+  assert.equal(world.eventVerbs('machines'), ['changed', 'changed'])
 })
 
 test.run()

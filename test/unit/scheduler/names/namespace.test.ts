@@ -57,7 +57,7 @@ test('the same name in two namespaces denotes two workloads with separate pods',
   world.apply({ name: 'web', count: 2 }).apply({ name: 'prod/web', count: 3 }).settle()
   assert.is(world.running('web').length, 2)
   assert.is(world.running('prod/web').length, 3)
-  assert.equal(world.told('workload/prod/web').slice(0, 1), ['created'])
+  assert.equal(world.eventVerbs('workload/prod/web').slice(0, 1), ['created'])
   world.ok({ type: 'workload/Remove', name: 'prod/web' }).settle()
   assert.is(world.running('web').length, 2)
   world.refused(

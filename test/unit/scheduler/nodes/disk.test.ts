@@ -22,7 +22,7 @@ test('a node with a full disk keeps its pods and gets no new ones until it has s
   assert.equal(snapshotOf(restoreState(snapshotOf(world.state))), snapshotOf(world.state))
   world.ok(setDisk('birch', null)).apply({ count: 6 }).settle()
   assert.equal(world.spread(), { ash: 3, birch: 3 })
-  assert.equal(world.told('node/birch').slice(-2), ['disk', 'disk'])
+  assert.equal(world.eventVerbs('node/birch').slice(-2), ['disk', 'disk'])
 })
 
 test('when no node has a usable disk, the pending reason names the disks', () => {

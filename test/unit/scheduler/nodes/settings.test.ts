@@ -29,7 +29,7 @@ test('a cordoned node keeps its pods and gets no new ones', () => {
     .ok({ type: 'workload/Scale', name: 'web', count: 6 })
     .settle()
   assert.equal(world.spread(), { ash: 3, birch: 3 })
-  assert.equal(world.told('node/ash').slice(-2), ['cordoned', 'uncordoned'])
+  assert.equal(world.eventVerbs('node/ash').slice(-2), ['cordoned', 'uncordoned'])
 })
 
 test('a global workload runs on cordoned nodes too', () => {

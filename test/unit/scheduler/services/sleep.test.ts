@@ -57,7 +57,7 @@ test('a use wakes a workload at once, and further uses keep it awake', () => {
     world.ok(use)
     assert.is(world.step(), null)
   }
-  assert.equal(world.told('workload/web'), ['created', 'asleep', 'woken'])
+  assert.equal(world.eventVerbs('workload/web'), ['created', 'asleep', 'woken'])
 })
 
 test('a plan to sleep is stale if the workload was used meanwhile', () => {

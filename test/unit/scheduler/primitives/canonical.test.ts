@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { canonicalText, isSame } from '../../../scheduler/primitives/canonical.ts'
+import { canonicalText, isSame } from '../../../../scheduler/primitives/canonical.ts'
 
 const value = fc.jsonValue({ maxDepth: 4 })
 

@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { findDrainBlocker } from '../../../../scheduler/index.ts'
-import { id, tablesText, World } from '../fixtures.ts'
+import { id, serialiseTables, World } from '../fixtures.ts'
 
 const drainBlocker = (world: World, name = 'ash') => findDrainBlocker(world.state, id(name), world.nowMs)
 
@@ -19,9 +19,9 @@ test('a node is drainable if the others have capacity; otherwise the first unsch
 
 test('checking whether a node is drainable changes no row', () => {
   const world = new World().init('ash', 'birch').apply().settle()
-  const before = tablesText(world.state)
+  const before = serialiseTables(world.state)
   drainBlocker(world)
-  assert.is(tablesText(world.state), before)
+  assert.is(serialiseTables(world.state), before)
 })
 
 test('a node without pods, or with global ones only, is always drainable', () => {

@@ -48,7 +48,7 @@ test('after its canaries, an update waits until it is promoted', () => {
   assert.equal([world.nextPlan(), nextDueMs(world.state, world.nowMs)], [null, null])
   world.ok(act('promote')).settle()
   assert.equal([generations(world), rollout(world).state], [[2, 2, 2, 2], 'done'])
-  assert.equal(world.told('workload/web'), ['created', 'changed', 'waiting', 'promoted', 'updated'])
+  assert.equal(world.eventVerbs('workload/web'), ['created', 'changed', 'waiting', 'promoted', 'updated'])
 })
 
 test('a canary that fails while the update waits triggers a rollback', () => {

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { compilePattern } from '../../../scheduler/primitives/pattern.ts'
+import { compilePattern } from '../../../../scheduler/primitives/pattern.ts'
 
 const matches = (pattern: string, value: string): boolean => {
   const compiled = compilePattern(pattern)

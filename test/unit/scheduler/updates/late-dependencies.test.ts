@@ -104,7 +104,7 @@ test('a command that cannot run, or fails after it was ready, fails the update a
 test('with onFailure wait, an update past its deadline waits, and continues when a pod is ready', () => {
   const world = run(updating({ onFailure: 'wait', progressDeadlineMs: 30_000 }), 600)
   assert.equal([rollout(world).state, rollout(world).endedAtMs], ['waiting', undefined])
-  assert.equal(world.told('workload/web'), ['created', 'changed', 'waiting'])
+  assert.equal(world.eventVerbs('workload/web'), ['created', 'changed', 'waiting'])
   run(world, 30, () => true)
   assert.equal([rollout(world).state, generations(world)], ['done', [2, 2]])
 })
