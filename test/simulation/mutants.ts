@@ -261,9 +261,9 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'old-leader-hands-over',
     file: 'raft/receive.ts',
-    find: 'if (message.term < core.term) return answerOldTerm(core, from, message)',
+    find: 'if (message.term < core.term) return rejectOldTerm(core, from, message)',
     replace:
-      "if (message.term < core.term && message.type !== 'timeoutNow') return answerOldTerm(core, from, message)",
+      "if (message.term < core.term && message.type !== 'timeoutNow') return rejectOldTerm(core, from, message)",
     why: 'a timeoutNow from an old leader deposes the current one (thesis §3.10)',
     profile: 'stalled-leaders',
   },

@@ -32,8 +32,8 @@ export const POD_MUTANTS: readonly Mutant[] = [
   {
     name: 'config-without-new-pods',
     file: 'scheduler/apply/objects/objects.ts',
-    find: "if (workload.spec.kind !== 'batch' && !isResting(workload)) replacePods(tables, workload, step)",
-    replace: 'void [isResting, replacePods, workload, step]',
+    find: "if (workload.spec.kind !== 'batch' && !isDormant(workload)) replacePods(tables, workload, step)",
+    replace: 'void [isDormant, replacePods, workload, step]',
     why: 'pods keep running with the old value of a changed config',
     profile: 'configs',
     only: 'configs',
@@ -68,7 +68,7 @@ export const POD_MUTANTS: readonly Mutant[] = [
   {
     name: 'needed-images-removed',
     file: 'node/images/garbage-collector.ts',
-    find: 'isWanted: name => wantedImages(state(), self).has(name)',
+    find: 'isWanted: name => requiredImages(state(), self).has(name)',
     replace: 'isWanted: () => false',
     why: 'a pull that frees disk space removes the image that another pod has just pulled',
     profile: 'small-disks',
