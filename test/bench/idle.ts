@@ -9,7 +9,7 @@ import { IDLE_MS_MAX } from '../../node/transport/idle.ts'
 import { pause } from './contender.ts'
 import { medianOf } from './failover.ts'
 import { converged, startFleet } from './fleet.ts'
-import { type Cost, costOf } from './process-cost.ts'
+import { type Cost, measureCost } from './process-cost.ts'
 import { type BenchOptions, type Result, type Row, rowOf } from './row.ts'
 
 const RSS_MB_MAX = 130
@@ -63,7 +63,7 @@ const idleCost = async (count: number) => {
   try {
     const convergedMs = await converged(cluster, CONVERGED_WITHIN_MS)
     await pause(count > FULL_MESH_MAX ? REST_LARGE_MS : REST_MS)
-    const costs = await costOf(
+    const costs = await measureCost(
       cluster.nodes.flatMap(node => node.pid ?? []),
       MEASURED_MS,
     )

@@ -15,7 +15,7 @@ export type Load = {
   readonly ownMicros: number
 }
 
-export type Figures = Pick<Load, 'nodeMicros' | 'ownMicros'> & {
+export type LoadSummary = Pick<Load, 'nodeMicros' | 'ownMicros'> & {
   readonly perSecond: number
   readonly p99Ms: number
 }
@@ -62,7 +62,7 @@ const microsOf = (pids: readonly number[]): number => {
 }
 
 /** Summarizes several rounds as one result. */
-export const figuresOf = (rounds: readonly Load[]): Figures => {
+export const summarize = (rounds: readonly Load[]): LoadSummary => {
   const latenciesMs = rounds.flatMap(round => round.latenciesMs).sort((a, b) => a - b)
   const tookMs = rounds.reduce((sum, round) => sum + round.tookMs, 0)
   return {

@@ -7,12 +7,12 @@
 import { loadavg } from 'node:os'
 import { pause } from './contender.ts'
 import { medianOf } from './failover.ts'
+import { type Detection, FAULTS, type Fault, measureDetection } from './membership/faults.ts'
 import { type FalseAlarm, Fleet, type Joined } from './membership/fleet.ts'
 import type { Program } from './membership/program.ts'
 import { serfProgram } from './membership/serf.ts'
-import { type Known, STRIKES, type Strike, strike } from './membership/strike.ts'
 import { tuttiProgram } from './membership/tutti.ts'
-import { costOf } from './process-cost.ts'
+import { measureCost } from './process-cost.ts'
 import { type BenchOptions, type Result, type Row, rowOf } from './row.ts'
 
 const NODES = [5, 20, 50] as const
@@ -26,10 +26,10 @@ const JOINS = 2
 const REST_MS = 10_000
 const IDLE_MS = 20_000
 
-const NEVER: Known = { allMs: Number.POSITIVE_INFINITY, appliedMs: Number.POSITIVE_INFINITY }
+const NEVER: Detection = { allMs: Number.POSITIVE_INFINITY, appliedMs: Number.POSITIVE_INFINITY }
 
 type Measured = {
-  readonly known: Map<Strike, Known[]>
+  readonly known: Map<Fault, Detection[]>
   readonly joins: Joined[]
   /** Averages over the agents, one entry per round. */
   readonly idle: { readonly cpuPercent: number; readonly rssMB: number; readonly bytesPerSecond: number }[]
@@ -108,10 +108,10 @@ const measure = async (
   await pause(REST_MS)
   idle.push(await idleCost(fleet))
   for (let trial = round; trial < trials; trial += rounds)
-    for (const [position, how] of STRIKES.entries()) {
-      const victim = fleet.agents[(trial * STRIKES.length + position) % count]!
-      const note = (figures: Known): void => void known.set(how, [...(known.get(how) ?? []), figures])
-      const figures = await strike(fleet, victim, how).catch((thrown: unknown) => {
+    for (const [position, how] of FAULTS.entries()) {
+      const victim = fleet.agents[(trial * FAULTS.length + position) % count]!
+      const note = (figures: Detection): void => void known.set(how, [...(known.get(how) ?? []), figures])
+      const figures = await measureDetection(fleet, victim, how).catch((thrown: unknown) => {
         note(NEVER)
         throw thrown
       })
@@ -125,7 +125,7 @@ const measure = async (
 const idleCost = async (fleet: Fleet): Promise<Measured['idle'][number]> => {
   const sent = (): number => fleet.agents.reduce((sum, agent) => sum + agent.sentBytes, 0)
   const [before, startedMs] = [sent(), performance.now()]
-  const costs = await costOf(
+  const costs = await measureCost(
     fleet.agents.flatMap(agent => agent.pid ?? []),
     IDLE_MS,
   )
@@ -142,12 +142,12 @@ const rowsOf = (count: number, ours: Measured, theirs: Measured): readonly Row[]
     const [our, their] = [of(ours), ofTheirs(theirs)]
     return our === 0 ? { ...rowOf(name, count, our, their), ratio: 0 } : rowOf(name, count, our, their)
   }
-  const alls = (how: Strike) => (measured: Measured) =>
+  const alls = (how: Fault) => (measured: Measured) =>
     (measured.known.get(how) ?? []).map(known => known.allMs)
-  const applied = (how: Strike) => (measured: Measured) =>
+  const applied = (how: Fault) => (measured: Measured) =>
     (measured.known.get(how) ?? []).map(known => known.appliedMs ?? Number.NaN)
   return [
-    ...STRIKES.flatMap(how => [
+    ...FAULTS.flatMap(how => [
       row(`${how} ms`, measured => medianOf(alls(how)(measured))),
       row(`${how} ms, worst`, measured => Math.max(...alls(how)(measured))),
       row(

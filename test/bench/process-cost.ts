@@ -19,7 +19,7 @@ export type Cost = {
 }
 
 /** Measures all processes over the same interval, and returns one cost per process. */
-export const costOf = async (pids: readonly number[], forMs: number): Promise<readonly Cost[]> => {
+export const measureCost = async (pids: readonly number[], forMs: number): Promise<readonly Cost[]> => {
   const [cpuBefore, trafficBefore] = [pids.map(cpuMsOf), trafficOf(pids)]
   const startedMs = performance.now()
   await pause(forMs)

@@ -10,7 +10,7 @@ import { type Contender, VALUE_BYTES } from './contender.ts'
 import { etcdVersion, startEtcd } from './etcd.ts'
 import { failOver, medianOf } from './failover.ts'
 import { diskFloor } from './floor.ts'
-import { type Figures, figuresOf, type Load, load } from './load.ts'
+import { type Load, type LoadSummary, load, summarize } from './load.ts'
 import { type BenchOptions, type Result, type Row, rowOf } from './row.ts'
 import { startTutti } from './tutti.ts'
 
@@ -74,10 +74,10 @@ const record = ({ loads }: Measured, clients: number, result: Load): void => {
 const loadRows = (ours: Measured, theirs: Measured): readonly Row[] => {
   const all = [...ours.loads].map(([clients, rounds]) => ({
     clients,
-    our: figuresOf(rounds),
-    their: figuresOf(theirs.loads.get(clients) ?? []),
+    our: summarize(rounds),
+    their: summarize(theirs.loads.get(clients) ?? []),
   }))
-  const rows = (name: string, of: (figures: Figures) => number): readonly Row[] =>
+  const rows = (name: string, of: (figures: LoadSummary) => number): readonly Row[] =>
     all.map(({ clients, our, their }) => rowOf(name, clients, of(our), of(their)))
   return [
     ...rows('commits/s', figures => figures.perSecond),

@@ -7,11 +7,11 @@
 import { parseArgs } from 'node:util'
 import { docker } from './docker/docker.ts'
 import { network } from './network/network.ts'
-import type { Effort } from './scenarios/effort.ts'
 import { fuzz } from './scenarios/fuzz.ts'
 import { linear } from './scenarios/linear.ts'
 import { machines } from './scenarios/machines.ts'
 import { neverTwice } from './scenarios/never-twice.ts'
+import type { ChaosOptions } from './scenarios/options.ts'
 import { quorum } from './scenarios/quorum.ts'
 import { flapping } from './scenarios/verdicts/flapping.ts'
 import { pair } from './scenarios/verdicts/pair.ts'
@@ -20,7 +20,7 @@ import { zoneLoss } from './scenarios/verdicts/zone-loss.ts'
 import { zones } from './scenarios/zones.ts'
 
 /** The scenarios, in execution order. Each creates and tears down its own cluster. */
-const SCENARIOS: Readonly<Record<string, (effort: Effort) => Promise<void>>> = {
+const SCENARIOS: Readonly<Record<string, (effort: ChaosOptions) => Promise<void>>> = {
   machines,
   'never-twice': neverTwice,
   network,

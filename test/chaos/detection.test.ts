@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { FAULTS, measureDetection } from '../bench/membership/faults.ts'
 import { Fleet } from '../bench/membership/fleet.ts'
-import { STRIKES, strike } from '../bench/membership/strike.ts'
 import { tuttiProgram } from '../bench/membership/tutti.ts'
 
 /**
@@ -18,12 +18,12 @@ test.after(async context => {
   await context.fleet?.close()
 })
 
-for (const [position, how] of STRIKES.entries())
+for (const [position, how] of FAULTS.entries())
   test(`all nodes detect a failure (${how}) through gossip and the Raft log, and the node rejoins`, async ({
     fleet,
   }) => {
     const victim = fleet.agents[position]!
-    const { allMs, appliedMs } = await strike(fleet, victim, how)
+    const { allMs, appliedMs } = await measureDetection(fleet, victim, how)
     assert.ok(allMs > 0)
     assert.ok(appliedMs !== null && appliedMs > 0)
   })

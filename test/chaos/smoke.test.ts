@@ -2,11 +2,11 @@ import { suite } from 'uvu'
 import { prng } from '../harness/prng.ts'
 import { LabCluster } from './cluster.ts'
 import { allAddressesChange, allNodesDie } from './scenarios/blackout.ts'
+import { engineHangs, imageIsMissing } from './scenarios/engine-failures.ts'
 import { builtImageSpreads } from './scenarios/images.ts'
 import { killRounds, runTen } from './scenarios/killing.ts'
 import { podNeverRunsTwice } from './scenarios/never-twice.ts'
 import { leaderIsCutOff } from './scenarios/partition.ts'
-import { engineDies, imageIsMissing } from './scenarios/refusals.ts'
 import { seedDies } from './scenarios/seed.ts'
 
 /** Short versions of the machine failure scenarios. The tests share one cluster and run in order. */
@@ -43,7 +43,7 @@ test('a missing image is reported and does not affect other workloads', ({ clust
 test('an image that was built on one host runs on all', ({ cluster }) => builtImageSpreads(cluster))
 
 test('doctor reports a hung engine, and the node recovers when the engine resumes', ({ cluster }) =>
-  engineDies(cluster))
+  engineHangs(cluster))
 
 test('daemons that are all killed at once adopt their containers after a restart', ({ cluster }) =>
   allNodesDie(cluster))

@@ -38,7 +38,7 @@ export class WatchedVoters {
     labelsOf?: (position: number) => readonly string[],
   ): Promise<WatchedVoters> {
     const voters = new WatchedVoters(await LocalCluster.start(count, labelsOf))
-    await voters.rested()
+    await voters.settled()
     return voters
   }
 
@@ -57,7 +57,7 @@ export class WatchedVoters {
   }
 
   /** Returns the leader and its term, or null if there is no leader with a quorum. */
-  async reign(): Promise<{ readonly leader: DemoNode; readonly term: number } | null> {
+  async leadership(): Promise<{ readonly leader: DemoNode; readonly term: number } | null> {
     const views = await this.#views()
     const view = views.find(one => one.role === 'leader' && one.hasQuorum)
     const leader = this.cluster.nodes.find(node => node.name === view?.node)
@@ -65,18 +65,18 @@ export class WatchedVoters {
   }
 
   /** Waits for a leader other than `leader`, and returns it with its term. */
-  async reignAfter(leader: DemoNode): Promise<{ readonly leader: DemoNode; readonly term: number }> {
+  async leadershipAfter(leader: DemoNode): Promise<{ readonly leader: DemoNode; readonly term: number }> {
     const untilMs = performance.now() + ACCEPTED_WITHIN_MS
     for (;;) {
-      const reign = await this.reign()
-      if (reign !== null && reign.leader !== leader) return reign
+      const leadership = await this.leadership()
+      if (leadership !== null && leadership.leader !== leader) return leadership
       if (performance.now() > untilMs) throw new Error(`no leader has succeeded ${leader.name}`)
       await pause(POLL_MS)
     }
   }
 
   /** Waits until the voter set has not changed for `REST_MS`. */
-  async rested(): Promise<void> {
+  async settled(): Promise<void> {
     const sinceMs = performance.now()
     const untilMs = sinceMs + REST_WITHIN_MS
     while (performance.now() - Math.max(sinceMs, this.#changedAtMs) < REST_MS) {
@@ -133,7 +133,7 @@ export class WatchedVoters {
   }
 
   /** Waits until every running node has every accepted write. Throws with the missing writes on timeout. */
-  async keptEverything(): Promise<void> {
+  async checkNoWriteLost(): Promise<void> {
     const untilMs = performance.now() + REST_WITHIN_MS
     for (const node of this.alive)
       for (;;) {

@@ -16,9 +16,9 @@ const BAD_STARTS_FACTOR = 5
 
 /** Calls `hasFaults` at each start. The n-th start of a container on a host is the same in each run of a seed. */
 export const drawBehaviors =
-  (dice: Prng, hasFaults: () => boolean, { hasBadStarts } = { hasBadStarts: false }): BehaviorOf =>
+  (rng: Prng, hasFaults: () => boolean, { hasBadStarts } = { hasBadStarts: false }): BehaviorOf =>
   (run, startCount) => {
-    const own = dice.fork(`${idOf(run.key)} ${startCount}`)
+    const own = rng.fork(`${idOf(run.key)} ${startCount}`)
     const steady = {
       ...steadyBehavior,
       prepareMs: own.between(1, 200),

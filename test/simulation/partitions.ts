@@ -37,7 +37,7 @@ const FAULTS = [
   'stopping engine',
 ] as const
 
-const specOf = (name: string, dice: Prng, hasLease: boolean): WorkloadSpec => ({
+const specOf = (name: string, rng: Prng, hasLease: boolean): WorkloadSpec => ({
   name,
   kind: 'service',
   count: 3,
@@ -54,12 +54,12 @@ const specOf = (name: string, dice: Prng, hasLease: boolean): WorkloadSpec => ({
         health: null,
       },
     ],
-    stopGraceMs: dice.between(200, 2_000),
+    stopGraceMs: rng.between(200, 2_000),
   },
   place: { strategy: 'spread', constraints: [], spread: [], maxPerNode: null },
   restart: { policy: 'always', backoffMs: 200, backoffMsMax: 2_000, attemptsMax: null },
-  update: { parallelism: 1, order: dice.pick(['stop-first', 'start-first']) },
-  ...(hasLease ? { unreachable: { stopAfterMs: dice.between(1_000, 5_000) } } : {}),
+  update: { parallelism: 1, order: rng.pick(['stop-first', 'start-first']) },
+  ...(hasLease ? { unreachable: { stopAfterMs: rng.between(1_000, 5_000) } } : {}),
 })
 
 /** Creates the checker and its counters. The workload `free` has no leases, so its overlaps are only counted. */
@@ -91,17 +91,17 @@ const watchSlots = (): { check: Check; moves: () => number; overlaps: () => numb
 }
 
 /** Injects a random fault, and returns the function that ends it. */
-const injectFault = (world: World, dice: Prng): (() => void) => {
+const injectFault = (world: World, rng: Prng): (() => void) => {
   const { network, machines, timeline, trace } = world
-  const leader = world.leader() ?? dice.pick(machines)
-  const [one, two] = dice.shuffle(machines) as [Machine, Machine]
+  const leader = world.leader() ?? rng.pick(machines)
+  const [one, two] = rng.shuffle(machines) as [Machine, Machine]
   const cut = (group: readonly Machine[], isOneWay = false) =>
     network.part({ group: new Set(group.map(({ id }) => id)), isOneWay })
   const kill = (): (() => void) => {
     world.kill(one)
     return () => world.start(one)
   }
-  const fault = dice.pick(FAULTS)
+  const fault = rng.pick(FAULTS)
   trace.event('fault', `${fault}: ${one.name}`)
   switch (fault) {
     case 'one alone':
@@ -115,7 +115,7 @@ const injectFault = (world: World, dice: Prng): (() => void) => {
     case 'leader link':
       return network.sever(
         leader.id,
-        machines.filter(machine => machine !== leader && dice.chance(0.6)).map(({ id }) => id),
+        machines.filter(machine => machine !== leader && rng.chance(0.6)).map(({ id }) => id),
       )
     case 'flapping': {
       let heal: (() => void) | null = cut([one])
@@ -124,9 +124,9 @@ const injectFault = (world: World, dice: Prng): (() => void) => {
         if (isOver) return
         heal?.()
         heal = heal === null ? cut([one]) : null
-        timeline.plan(dice.between(100, heal === null ? 2_000 : 8_000), toggle)
+        timeline.plan(rng.between(100, heal === null ? 2_000 : 8_000), toggle)
       }
-      timeline.plan(dice.between(500, 5_000), toggle)
+      timeline.plan(rng.between(500, 5_000), toggle)
       return () => {
         isOver = true
         heal?.()
@@ -150,15 +150,15 @@ const injectFault = (world: World, dice: Prng): (() => void) => {
       const heal = cut([one])
       const start = kill()
       // The daemon restarts while it is still partitioned.
-      timeline.plan(dice.between(100, 6_000), start)
+      timeline.plan(rng.between(100, 6_000), start)
       return heal
     }
     case 'stopping engine': {
       const heal = cut([one])
       // The engine's outage is shorter than the margin that the leader allows for killing the pod.
-      const atMs = dice.between(0, 10_000)
+      const atMs = rng.between(0, 10_000)
       timeline.plan(atMs, () => one.host.setAvailable(false))
-      timeline.plan(atMs + dice.between(100, 2_000), () => one.host.setAvailable(true))
+      timeline.plan(atMs + rng.between(100, 2_000), () => one.host.setAvailable(true))
       return heal
     }
   }
@@ -169,10 +169,10 @@ export const runPartitions = async (
   partitionCount = PARTITIONS_PER_SEED,
   print: ((line: string) => void) | null = null,
 ): Promise<PartitionResult> => {
-  const dice = prng(seed, 'partitions')
+  const rng = prng(seed, 'partitions')
   const slots = watchSlots()
   const world = new World({
-    dice: dice.fork('world'),
+    rng: rng.fork('world'),
     machineCount: MACHINES,
     diskFactor: 1,
     snapshotEntries: 200,
@@ -186,7 +186,7 @@ export const runPartitions = async (
     print,
     isVerbose: false,
   })
-  for (const { clock } of world.machines) clock.setRate(1 + DRIFT_MAX * (2 * dice.random() - 1))
+  for (const { clock } of world.machines) clock.setRate(1 + DRIFT_MAX * (2 * rng.random() - 1))
   const pass = (ms: number, isDone?: () => boolean) => world.run(world.timeline.nowMs() + ms, isDone)
   world.createCluster(world.machines.map(() => 300))
   await pass(READY_MS, () => world.machines.every(({ node }) => node?.consensus.status().voters.length === 5))
@@ -195,7 +195,7 @@ export const runPartitions = async (
       {
         type: 'workload/Apply',
         atMs: world.machines[0]!.clock.wallMs(),
-        spec: specOf(name, dice, name !== 'free'),
+        spec: specOf(name, rng, name !== 'free'),
         checkIndex: null,
       },
       name,
@@ -204,12 +204,12 @@ export const runPartitions = async (
   let count = 0
   for (; count < partitionCount && world.failed === null; count++) {
     // Some containers crash, fail to start, or ignore their stop signal.
-    world.hasFaults = dice.chance(0.3)
-    const end = injectFault(world, dice)
-    await pass(dice.between(1_000, 25_000))
+    world.hasFaults = rng.chance(0.3)
+    const end = injectFault(world, rng)
+    await pass(rng.between(1_000, 25_000))
     end()
     world.hasFaults = false
-    await pass(dice.between(500, 8_000))
+    await pass(rng.between(500, 8_000))
   }
   const failed = world.failed === null ? null : `${world.failed.checker}: ${world.failed.what}`
   return { seed, partitionCount: count, moveCount: slots.moves(), overlapCount: slots.overlaps(), failed }

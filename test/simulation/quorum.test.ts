@@ -53,19 +53,19 @@ const assertRepaired = (voting: VoterScenario, what: string): void => {
   )
 }
 
-type PickVictim = (voting: VoterScenario, dice: Prng) => Machine
+type PickVictim = (voting: VoterScenario, rng: Prng) => Machine
 
 const descendAndReturn = async (seed: number, pick: PickVictim): Promise<void> => {
   const voting = await VoterScenario.start(COUNT, seed)
   const { scenario, history } = voting
-  const dice = prng(seed, 'descent')
+  const rng = prng(seed, 'descent')
   assert.is(voting.spread, '2,2,1')
   const killed: Machine[] = []
   while (voting.alive.length > 1) {
-    const victim = pick(voting, dice)
+    const victim = pick(voting, rng)
     const isVoter = voting.voters.includes(victim)
     const changesBefore = history.length
-    if (dice.chance(0.5)) scenario.world.kill(victim)
+    if (rng.chance(0.5)) scenario.world.kill(victim)
     else scenario.world.cutPower(victim)
     killed.push(victim)
     await step(voting, `death of ${victim.name}`)
@@ -73,7 +73,7 @@ const descendAndReturn = async (seed: number, pick: PickVictim): Promise<void> =
     if (!isVoter) assert.is(history.length, changesBefore, 'the death of a learner changes nothing')
   }
   assert.is(voting.hasMajority, false, 'one of three voters is left')
-  for (const machine of dice.shuffle(killed)) {
+  for (const machine of rng.shuffle(killed)) {
     scenario.revive(machine)
     await step(voting, `return of ${machine.name}`)
   }
@@ -84,10 +84,10 @@ const descendAndReturn = async (seed: number, pick: PickVictim): Promise<void> =
 
 for (const seed of [1, 2, 3]) {
   test(`dead voters are replaced while nine nodes shrink to one and return, the leader dying each time (seed ${seed})`, () =>
-    descendAndReturn(seed, ({ scenario, alive }, dice) => scenario.leader() ?? dice.pick(alive)))
+    descendAndReturn(seed, ({ scenario, alive }, rng) => scenario.leader() ?? rng.pick(alive)))
 
   test(`dead voters are replaced while nine nodes shrink to one and return, in random order (seed ${seed})`, () =>
-    descendAndReturn(seed, ({ alive }, dice) => dice.pick(alive)))
+    descendAndReturn(seed, ({ alive }, rng) => rng.pick(alive)))
 }
 
 for (const zone of ['north', 'south', 'west'])

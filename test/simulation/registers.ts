@@ -33,20 +33,20 @@ type Reply<Result> = { readonly result: Result } | null
 
 export class Registers {
   readonly #world: SimulationContext
-  readonly #dice: Prng
+  readonly #rng: Prng
   readonly #gateways = new WeakMap<Program, Gateway>()
   #isOpen = true
   #stepCount = 0
   /** The number of operations in flight. */
   waitingCount = 0
 
-  constructor(world: SimulationContext, dice: Prng) {
+  constructor(world: SimulationContext, rng: Prng) {
     this.#world = world
-    this.#dice = dice
+    this.#rng = rng
   }
 
   /** Starts the clients. They run until `close`. */
-  open(paceMs = this.#dice.between(PACE_MS_MIN, PACE_MS_MAX)): void {
+  open(paceMs = this.#rng.between(PACE_MS_MIN, PACE_MS_MAX)): void {
     for (let client = 0; client < CLIENT_COUNT; client++) void this.#work(client, paceMs)
   }
 
@@ -56,16 +56,16 @@ export class Registers {
 
   async #work(client: number, paceMs: number): Promise<void> {
     for (let number = 1; ; number++) {
-      await this.#pause(this.#dice.between(1, 2 * paceMs))
+      await this.#pause(this.#rng.between(1, 2 * paceMs))
       if (!this.#isOpen) return
       this.waitingCount++
-      await this.#act(client, this.#dice.pick(KEYS), `${client}-${number}`)
+      await this.#act(client, this.#rng.pick(KEYS), `${client}-${number}`)
       this.waitingCount--
     }
   }
 
   async #act(client: number, key: string, value: string): Promise<void> {
-    const roll = this.#dice.random()
+    const roll = this.#rng.random()
     if (roll < 0.3) return void (await this.#read(client, key, 0))
     if (roll < 0.4) return void (await this.#read(client, key, BOUND_MS))
     if (roll < 0.7) return this.#write(client, key, value, null)
@@ -115,7 +115,7 @@ export class Registers {
 
   #call<Result>(act: (gateway: Gateway) => Promise<Result>): Promise<Reply<Result>> {
     const running = this.#world.machines.filter(machine => machine.node !== null)
-    const machine = running.length === 0 ? null : this.#dice.pick(running)
+    const machine = running.length === 0 ? null : this.#rng.pick(running)
     const program = machine?.program ?? null
     if (machine === null || program?.node == null) return Promise.resolve(null)
     const { consensus } = program.node

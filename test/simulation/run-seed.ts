@@ -122,40 +122,40 @@ export const allChecks = (further: readonly Check[] = []): readonly Check[] => {
 }
 
 export const runSeed = async (seed: number, options: RunOptions = {}): Promise<SeedResult> => {
-  const dice = prng(seed, 'simulation')
+  const rng = prng(seed, 'simulation')
   const profile: Profile = PROFILES[options.profile ?? 'mixed']
-  const { relays, ...kind } = drawKind(dice)
+  const { relays, ...kind } = drawKind(rng)
   const isElectionTest = profile.isElectionTest ?? kind.isElectionTest
-  const drawn = isElectionTest ? dice.pick([3, 3, 4, 5]) : dice.pick([1, 2, 3, 3, 3, 4, 5, 5, 5, 7])
+  const drawn = isElectionTest ? rng.pick([3, 3, 4, 5]) : rng.pick([1, 2, 3, 3, 3, 4, 5, 5, 5, 7])
   const machineCount = profile.world?.machineCount ?? relays.machineCount ?? drawn
   const world = new World({
-    dice,
+    rng,
     machineCount,
-    snapshotEntries: dice.pick([20, 60, 200, 2_000]),
-    tickMs: dice.pick([25, 50]),
-    hasClockDrift: dice.fork('clock drift').chance(CLOCK_DRIFT_RATE),
-    diskFactor: dice.pick([1, 1, 5, 20]),
-    appendBytesMax: isElectionTest ? 64 : dice.pick([64, 4 * 1024, 256 * 1024]),
+    snapshotEntries: rng.pick([20, 60, 200, 2_000]),
+    tickMs: rng.pick([25, 50]),
+    hasClockDrift: rng.fork('clock drift').chance(CLOCK_DRIFT_RATE),
+    diskFactor: rng.pick([1, 1, 5, 20]),
+    appendBytesMax: isElectionTest ? 64 : rng.pick([64, 4 * 1024, 256 * 1024]),
     directLearnersMax: relays.directLearnersMax,
     relayFanOut: relays.fanOut,
     votersMax: relays.votersMax,
     // A separate random stream keeps the other draws of the seed unchanged.
-    features: drawFeatures(dice.fork('features')),
+    features: drawFeatures(rng.fork('features')),
     ...profile.world,
     checks: allChecks(),
     only: options.only ?? null,
     print: options.print ?? null,
     isVerbose: options.isVerbose ?? false,
   })
-  const faultsMs = dice.between(FAULTS_MS_MIN, FAULTS_MS_MAX)
+  const faultsMs = rng.between(FAULTS_MS_MIN, FAULTS_MS_MAX)
   const quietAtMs = FAULTS_FROM_MS + (isElectionTest ? ELECTION_FACTOR * faultsMs : faultsMs)
   const window = { fromMs: FAULTS_FROM_MS, toMs: quietAtMs }
-  const faultDice = dice.fork('faults')
+  const faultRng = rng.fork('faults')
   const planned =
-    profile.drawFaults?.(faultDice, window) ??
-    (isElectionTest ? drawElectionFaults(faultDice, window) : drawFaults(faultDice, machineCount, window))
+    profile.drawFaults?.(faultRng, window) ??
+    (isElectionTest ? drawElectionFaults(faultRng, window) : drawFaults(faultRng, machineCount, window))
   const faults = options.hasFaults === false ? [] : planned
-  const joins = dice.fork('joins')
+  const joins = rng.fork('joins')
   // Most nodes join before the faults, and some during them.
   const joinAtMs = world.machines.map(() =>
     joins.chance(0.9) ? joins.between(300, 2_500) : joins.between(2_500, quietAtMs - 2_000),
@@ -164,9 +164,9 @@ export const runSeed = async (seed: number, options: RunOptions = {}): Promise<S
     faults,
     joinAtMs,
     quietAtMs,
-    paceMs: profile.paceMs ?? dice.between(50, 400),
+    paceMs: profile.paceMs ?? rng.between(50, 400),
     registerPaceMs: profile.registerPaceMs,
-    liarDice: dice.fork('liar'),
+    liarRng: rng.fork('liar'),
   })
   return {
     seed,
@@ -189,7 +189,7 @@ const runPhases = async (
     readonly quietAtMs: number
     readonly paceMs: number
     readonly registerPaceMs: number | undefined
-    readonly liarDice: Prng
+    readonly liarRng: Prng
   },
 ): Promise<number | null> => {
   const injector = createFaultInjector(world, plan.faults)
@@ -217,7 +217,7 @@ const runPhases = async (
       ?.node?.consensus.transferLeadership({ timeoutMs: STABLE_MS })
       .catch(() => undefined)
     world.isCalm = true
-    spreadFalseSuspicions(world, plan.liarDice, STABLE_MS)
+    spreadFalseSuspicions(world, plan.liarRng, STABLE_MS)
     // Late effects of the faults may still show. No node may be declared dead any more.
     await world.run(world.timeline.nowMs() + STABLE_MS)
     await settle(world, world.timeline.nowMs() + MOVE_MS_MAX)

@@ -41,7 +41,7 @@ export class Scenario {
     }: ScenarioOptions = {},
   ) {
     this.world = new World({
-      dice: prng(seed, 'stage'),
+      rng: prng(seed, 'stage'),
       machineCount,
       diskFactor: 1,
       snapshotEntries: 40,

@@ -25,7 +25,7 @@ const SECOND_NODE_RATE = 0.1
 
 export class WriteClient {
   readonly #world: SimulationContext
-  readonly #dice: Prng
+  readonly #rng: Prng
   readonly #mix: WriteMix
   readonly #secrets: SecretWrites
   #writeCount = 0
@@ -35,20 +35,20 @@ export class WriteClient {
   acknowledgedCount = 0
   #acknowledgedIndex = 0
 
-  constructor(world: SimulationContext, dice: Prng, mix: WriteMix = drawWriteMix(dice)) {
+  constructor(world: SimulationContext, rng: Prng, mix: WriteMix = drawWriteMix(rng)) {
     this.#world = world
-    this.#dice = dice
+    this.#rng = rng
     this.#mix = mix
-    this.#secrets = new SecretWrites(dice.fork('secrets'), world.features.hasSecrets)
+    this.#secrets = new SecretWrites(rng.fork('secrets'), world.features.hasSecrets)
   }
 
   /** Writes at random times until `close`. */
   open(paceMs: number): void {
     const next = (): void => {
       if (!this.#isOpen) return
-      if (this.#dice.chance(0.2)) this.read(this.#pickNode())
+      if (this.#rng.chance(0.2)) this.read(this.#pickNode())
       else this.#draw()
-      this.#world.timeline.plan(this.#dice.between(1, 2 * paceMs), next)
+      this.#world.timeline.plan(this.#rng.between(1, 2 * paceMs), next)
     }
     next()
   }
@@ -83,14 +83,14 @@ export class WriteClient {
 
   #draw(first?: Machine): void {
     const { machines } = this.#world
-    const clock = this.#dice.pick(machines).clock
+    const clock = this.#rng.pick(machines).clock
     const nodeIds = machines.map(machine => machine.id)
     const { hasVolumeMoves, hasServices, imagesMax } = this.#world.features
     const state = hasVolumeMoves ? this.#pickNode()?.node?.consensus.state() : undefined
-    const move = state === undefined ? null : drawMove(this.#dice, state, clock.wallMs())
+    const move = state === undefined ? null : drawMove(this.#rng, state, clock.wallMs())
     if (move !== null) return void this.write(move, undefined, first)
     const options = { ...this.#mix, nodeIds, hasVolumeMoves, hasDigests: imagesMax !== null }
-    const command = drawCommand(this.#dice, clock.wallMs(), options)
+    const command = drawCommand(this.#rng, clock.wallMs(), options)
     if (hasServices) return this.#drawServed(command, clock.wallMs(), first)
     if (this.#secrets.isChangeDue()) void this.#changeSecret(first ?? this.#pickNode(), clock.wallMs())
     else void this.write(this.#secrets.used(command), undefined, first)
@@ -98,11 +98,9 @@ export class WriteClient {
 
   #drawServed(command: Command, atMs: number, first?: Machine): void {
     const state = this.#pickNode()?.node?.consensus.state()
-    const write = state === undefined ? null : drawServiceWrite(this.#dice, state, atMs)
+    const write = state === undefined ? null : drawServiceWrite(this.#rng, state, atMs)
     const served =
-      command.type === 'workload/Apply'
-        ? { ...command, spec: withService(this.#dice, command.spec) }
-        : command
+      command.type === 'workload/Apply' ? { ...command, spec: withService(this.#rng, command.spec) } : command
     void this.write(write ?? served, undefined, first)
   }
 
@@ -134,7 +132,7 @@ export class WriteClient {
       act()
     }
     const cancel = timeline.plan(CLIENT_TIMEOUT_MS, once(again))
-    if (this.#dice.chance(SECOND_NODE_RATE)) timeline.plan(RETRY_MS, () => this.#attempt(write, settle))
+    if (this.#rng.chance(SECOND_NODE_RATE)) timeline.plan(RETRY_MS, () => this.#attempt(write, settle))
     const { requestId, command } = write
     machine.node.consensus.submit(command, { requestId, timeoutMs: TIMEOUT_MS }).then(
       outcome => {
@@ -183,7 +181,7 @@ export class WriteClient {
 
   #pickNode(): Machine | null {
     const running = this.#world.machines.filter(machine => machine.node !== null)
-    return running.length === 0 ? null : this.#dice.pick(running)
+    return running.length === 0 ? null : this.#rng.pick(running)
   }
 }
 

@@ -42,10 +42,10 @@ const CONFIG_COMMAND_RATE = 0.08
 export const CONFIG = { name: 'settings', key: 'mode', variable: 'MODE' } as const
 
 /** Each choice has a random stream of its own, so that it changes no other draw. */
-export const drawWriteMix = (dice: Prng): WriteMix => ({
-  hasRoles: dice.fork('init').chance(ROLES_RATE),
-  hasStorage: dice.fork('storage').chance(STORAGE_RATE),
-  hasConfigs: dice.fork('configs').chance(CONFIG_RATE),
+export const drawWriteMix = (rng: Prng): WriteMix => ({
+  hasRoles: rng.fork('init').chance(ROLES_RATE),
+  hasStorage: rng.fork('storage').chance(STORAGE_RATE),
+  hasConfigs: rng.fork('configs').chance(CONFIG_RATE),
 })
 
 /** The interval at which a tag moves to another image. */
@@ -61,22 +61,22 @@ const withDigests = (spec: WorkloadSpec, atMs: number): WorkloadSpec => {
   }
 }
 
-export const drawCommand = (dice: Prng, atMs: number, options: DrawOptions): Command => {
-  const command = drawConfiguredCommand(dice, atMs, options)
+export const drawCommand = (rng: Prng, atMs: number, options: DrawOptions): Command => {
+  const command = drawConfiguredCommand(rng, atMs, options)
   if (!options.hasDigests || command.type !== 'workload/Apply') return command
   return { ...command, spec: withDigests(command.spec, atMs) }
 }
 
-const drawConfiguredCommand = (dice: Prng, atMs: number, options: DrawOptions): Command => {
-  const command = drawStorageCommand(dice, atMs, options)
+const drawConfiguredCommand = (rng: Prng, atMs: number, options: DrawOptions): Command => {
+  const command = drawStorageCommand(rng, atMs, options)
   if (!options.hasConfigs) return command
-  const more = dice.fork(`configs at ${atMs}`)
+  const more = rng.fork(`configs at ${atMs}`)
   if (more.chance(CONFIG_COMMAND_RATE)) return drawConfigCommand(more, atMs)
   return command.type === 'workload/Apply' ? { ...command, spec: withConfig(command.spec) } : command
 }
 
-const drawConfigCommand = (dice: Prng, atMs: number): Command => {
-  const data = { [CONFIG.key]: Buffer.from(`mode ${dice.between(1, 9)}`).toString('base64') }
+const drawConfigCommand = (rng: Prng, atMs: number): Command => {
+  const data = { [CONFIG.key]: Buffer.from(`mode ${rng.between(1, 9)}`).toString('base64') }
   return { type: 'object/Put', atMs, spec: { type: 'config', name: CONFIG.name, data }, checkIndex: null }
 }
 
@@ -88,110 +88,110 @@ const withConfig = (spec: WorkloadSpec): WorkloadSpec => {
   }
 }
 
-const drawStorageCommand = (dice: Prng, atMs: number, options: DrawOptions): Command => {
-  const command = drawBasicCommand(dice, atMs, options)
+const drawStorageCommand = (rng: Prng, atMs: number, options: DrawOptions): Command => {
+  const command = drawBasicCommand(rng, atMs, options)
   // A forked generator leaves the other draws unchanged, so volumes do not affect a run's other commands.
   if (!options.hasVolumeMoves && !options.hasStorage) return command
-  const more = dice.fork(`storage at ${atMs}`)
+  const more = rng.fork(`storage at ${atMs}`)
   if (!options.hasVolumeMoves && more.chance(VOLUME_COMMAND_RATE))
     return drawVolumeCommand(more, atMs, options.nodeIds)
   return command.type === 'workload/Apply' ? { ...command, spec: withStorage(more, command.spec) } : command
 }
 
-const drawVolumeCommand = (dice: Prng, atMs: number, nodeIds: readonly NodeId[]): Command =>
-  dice.chance(0.3)
+const drawVolumeCommand = (rng: Prng, atMs: number, nodeIds: readonly NodeId[]): Command =>
+  rng.chance(0.3)
     ? { type: 'object/Remove', atMs, key: 'volume/data', checkIndex: null }
     : {
         type: 'object/Put',
         atMs,
-        spec: { type: 'volume', name: 'data', node: dice.pick(nodeIds) },
+        spec: { type: 'volume', name: 'data', node: rng.pick(nodeIds) },
         checkIndex: null,
       }
 
 /**
  * Adds volumes and dependencies at random. Some workloads share the volume `data`, and others have one volume per slot.
  */
-const withStorage = (dice: Prng, spec: WorkloadSpec): WorkloadSpec => {
-  const perSlot = spec.kind === 'global' || dice.chance(0.5) ? ({ perSlot: true } as const) : {}
+const withStorage = (rng: Prng, spec: WorkloadSpec): WorkloadSpec => {
+  const perSlot = spec.kind === 'global' || rng.chance(0.5) ? ({ perSlot: true } as const) : {}
   const mounts = [{ path: '/data', source: { volume: 'data', ...perSlot } }]
-  const containers = dice.chance(0.6)
+  const containers = rng.chance(0.6)
     ? spec.pod.containers.map(one => ({ ...one, mounts }))
     : spec.pod.containers
-  const others = dice.shuffle(NAMES.filter(name => name !== spec.name)).slice(0, dice.between(1, 2))
-  const dependsOn = dice.chance(0.4) ? { dependsOn: others } : {}
+  const others = rng.shuffle(NAMES.filter(name => name !== spec.name)).slice(0, rng.between(1, 2))
+  const dependsOn = rng.chance(0.4) ? { dependsOn: others } : {}
   return { ...spec, pod: { ...spec.pod, containers }, ...dependsOn }
 }
 
-const drawBasicCommand = (dice: Prng, atMs: number, { nodeIds, hasRoles }: DrawOptions): Command => {
-  const name = dice.pick(NAMES)
-  const roll = dice.random()
+const drawBasicCommand = (rng: Prng, atMs: number, { nodeIds, hasRoles }: DrawOptions): Command => {
+  const name = rng.pick(NAMES)
+  const roll = rng.random()
   if (roll < 0.45)
-    return { type: 'workload/Apply', atMs, spec: drawSpec(dice, name, hasRoles), checkIndex: null }
-  if (roll < 0.75) return { type: 'workload/Scale', atMs, name, count: dice.between(0, 8) }
+    return { type: 'workload/Apply', atMs, spec: drawSpec(rng, name, hasRoles), checkIndex: null }
+  if (roll < 0.75) return { type: 'workload/Scale', atMs, name, count: rng.between(0, 8) }
   if (roll < 0.82) return { type: 'workload/Restart', atMs, name }
   if (roll < 0.87) return { type: 'workload/Stop', atMs, name }
   if (roll < 0.92) return { type: 'workload/Remove', atMs, name }
-  const id = dice.pick(nodeIds)
-  return dice.chance(0.4) ? { type: 'node/Drain', atMs, id } : { type: 'node/Activate', atMs, id }
+  const id = rng.pick(nodeIds)
+  return rng.chance(0.4) ? { type: 'node/Drain', atMs, id } : { type: 'node/Activate', atMs, id }
 }
 
 export const zoneOf = (machine: number): string => ZONES[machine % ZONES.length] as string
 
-const drawSpec = (dice: Prng, name: keyof typeof KINDS, hasRoles: boolean): WorkloadSpec => {
-  const ports: readonly Port[] = dice.chance(0.6)
+const drawSpec = (rng: Prng, name: keyof typeof KINDS, hasRoles: boolean): WorkloadSpec => {
+  const ports: readonly Port[] = rng.chance(0.6)
     ? [{ name: 'http', container: 80, host: null, protocol: 'tcp' }]
     : []
   const kind = KINDS[name]
   const constraints: Constraint[] = []
-  if (dice.chance(0.25)) {
+  if (rng.chance(0.25)) {
     constraints.push({
       attribute: 'zone',
-      operator: dice.pick(['==', '!='] as const),
-      values: [dice.pick(ZONES)],
-      hard: dice.chance(0.6),
+      operator: rng.pick(['==', '!='] as const),
+      values: [rng.pick(ZONES)],
+      hard: rng.chance(0.6),
       weight: 50,
     })
   }
   return {
     name,
     kind,
-    count: dice.between(0, 7),
+    count: rng.between(0, 7),
     pod: {
-      labels: { version: String(dice.between(1, 3)) },
+      labels: { version: String(rng.between(1, 3)) },
       containers: [
         {
           name: 'main',
-          image: `registry/${name}:${dice.between(1, 3)}`,
+          image: `registry/${name}:${rng.between(1, 3)}`,
           command: [],
           env: {},
           ports,
           resources: {
-            cpuMillis: dice.between(0, 4) * 100,
-            memoryBytes: dice.between(0, 4) * 64 * 1024 ** 2,
+            cpuMillis: rng.between(0, 4) * 100,
+            memoryBytes: rng.between(0, 4) * 64 * 1024 ** 2,
           },
-          health: ports.length > 0 && kind !== 'batch' && dice.chance(0.7) ? HEALTH : null,
+          health: ports.length > 0 && kind !== 'batch' && rng.chance(0.7) ? HEALTH : null,
         },
-        ...(hasRoles ? drawFurther(dice) : []),
+        ...(hasRoles ? drawFurther(rng) : []),
       ],
     },
     place: {
-      strategy: dice.pick(['spread', 'spread', 'binpack', 'random'] as const),
+      strategy: rng.pick(['spread', 'spread', 'binpack', 'random'] as const),
       constraints,
-      spread: dice.chance(0.4) ? ['zone'] : [],
-      maxPerNode: dice.chance(0.2) ? dice.between(1, 3) : null,
+      spread: rng.chance(0.4) ? ['zone'] : [],
+      maxPerNode: rng.chance(0.2) ? rng.between(1, 3) : null,
     },
     restart: {
       policy: kind === 'batch' ? 'on-failure' : 'always',
       backoffMs: 200,
       backoffMsMax: 5_000,
-      attemptsMax: dice.chance(0.5) ? 3 : null,
+      attemptsMax: rng.chance(0.5) ? 3 : null,
     },
-    update: { parallelism: dice.between(1, 3), order: dice.pick(['stop-first', 'start-first'] as const) },
+    update: { parallelism: rng.between(1, 3), order: rng.pick(['stop-first', 'start-first'] as const) },
   }
 }
 
 /** Draws init containers, a sidecar and a second main container, in random order. */
-const drawFurther = (dice: Prng): readonly ContainerSpec[] => {
+const drawFurther = (rng: Prng): readonly ContainerSpec[] => {
   const further = (name: string, role?: ContainerSpec['role']): ContainerSpec => ({
     name,
     image: 'registry/further:1',
@@ -208,7 +208,7 @@ const drawFurther = (dice: Prng): readonly ContainerSpec[] => {
     further('proxy', 'sidecar'),
     further('worker'),
   ]
-  return dice.shuffle(possible).slice(0, dice.between(1, possible.length))
+  return rng.shuffle(possible).slice(0, rng.between(1, possible.length))
 }
 
 const HEALTH = {

@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { Client } from '../../../cli/client/client.ts'
 import { socketPath } from '../../../node/files/paths.ts'
 import { pause } from '../contender.ts'
-import { costOf } from '../process-cost.ts'
+import { measureCost } from '../process-cost.ts'
 import { type BenchOptions, type Result, type Row, rowOf } from '../row.ts'
 import type { HostOrder } from './host.ts'
 
@@ -81,7 +81,7 @@ class Crowd {
       return nodes.alive === this.#size && voters.length >= Math.min(this.#size, 3)
     })
     await pause(REST_MS)
-    const [cost] = await costOf([this.#hosts[0]!.pid!], MEASURED_MS)
+    const [cost] = await measureCost([this.#hosts[0]!.pid!], MEASURED_MS)
     const { leader } = await first.status()
     if (leader !== nameOf(0))
       throw new Error(`the leader is ${leader}, which shares its process with other nodes`)

@@ -32,17 +32,17 @@ const ADMIN: Caller = { role: 'admin', name: 'local', via: null, from: null, nam
 
 export const benchDashboard = async ({ trials }: BenchOptions): Promise<Result> => {
   const names = Array.from({ length: NODES }, (_, at) => `node-${at}`)
-  const home = await startApiCluster(names)
+  const cluster = await startApiCluster(names)
   const browser = await openBrowser()
   try {
-    const { world, local, remote } = home
+    const { world, local, remote } = cluster
     const { pod } = spec('app')
     const containers = pod.containers.map(each => ({ ...each, resources: { cpuMillis: 10, memoryBytes: 1 } }))
     for (let at = 0; at < WORKLOADS; at++)
       world.apply(spec(`app-${at}`, { count: PODS_EACH, pod: { ...pod, containers } }))
     world.settle()
     const changes = trials ?? CHANGES
-    const node = nodeCosts(home, changes)
+    const node = nodeCosts(cluster, changes)
 
     const link = await ask(local, '/tutti/v1/login-links', { method: 'POST', body: {} })
     const visit = await browser.visit()
@@ -51,7 +51,7 @@ export const benchDashboard = async ({ trials }: BenchOptions): Promise<Result> 
       .locator('.pod')
       .nth(WORKLOADS * PODS_EACH - 1)
       .waitFor()
-    const page = await pageCost(home, visit, changes)
+    const page = await pageCost(cluster, visit, changes)
     return {
       head: [
         `${NODES} nodes and ${WORKLOADS * PODS_EACH} pods; CPU time over ${changes} changes; peer: the target`,
@@ -76,11 +76,11 @@ const threadCpuMs = (): number => {
 const somePod = ({ world }: ApiCluster, at: number): Pod => [...world.log.state.pods.values()][at * 7] as Pod
 
 const nodeCosts = (
-  home: ApiCluster,
+  cluster: ApiCluster,
   changes: number,
 ): { readonly wholeMs: number; readonly changeMs: number } => {
-  const own = home.world.deps('node-0')
-  const gateway = { state: () => home.world.log.state, status: () => own.consensus.status() }
+  const own = cluster.world.deps('node-0')
+  const gateway = { state: () => cluster.world.log.state, status: () => own.consensus.status() }
   const deps = { ...own, gateway } as unknown as ViewInputDeps
   /** Returns the CPU time of the slowest chunk of one update. */
   const timeOf = (liveView: ReturnType<typeof createLiveView>): number => {
@@ -99,7 +99,7 @@ const nodeCosts = (
   timeOf(liveView)
   for (let at = 0; at < changes; at++) {
     whole.push(timeOf(createLiveView(ADMIN)))
-    home.world.report({ id: somePod(home, at).id, restarts: at + 1 })
+    cluster.world.report({ id: somePod(cluster, at).id, restarts: at + 1 })
     change.push(timeOf(liveView))
   }
   return { wholeMs: medianOf(whole), changeMs: medianOf(change) }
@@ -109,7 +109,7 @@ const nodeCosts = (
  * Returns the page's CPU time per change, including background work such as the once-a-second updates. Painting is
  * excluded, because it is not representative without a GPU.
  */
-const pageCost = async (home: ApiCluster, { page }: Visit, changes: number): Promise<number> => {
+const pageCost = async (cluster: ApiCluster, { page }: Visit, changes: number): Promise<number> => {
   const session = await page.context().newCDPSession(page)
   await session.send('Performance.enable', { timeDomain: 'threadTicks' })
   const busyMs = async (): Promise<number> => {
@@ -118,11 +118,11 @@ const pageCost = async (home: ApiCluster, { page }: Visit, changes: number): Pro
   }
   const startedMs = await busyMs()
   for (let at = 0; at < changes; at++) {
-    home.world.report({ id: somePod(home, at).id, health: 'unhealthy' })
+    cluster.world.report({ id: somePod(cluster, at).id, health: 'unhealthy' })
     await pause(EVERY_MS)
   }
   const spentMs = (await busyMs()) - startedMs
-  const { workload, slot } = somePod(home, changes - 1)
+  const { workload, slot } = somePod(cluster, changes - 1)
   await page.locator(`.bad[data-slot="${workload}.${slot}"]`).waitFor()
   return spentMs / changes
 }

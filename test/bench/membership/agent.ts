@@ -7,7 +7,7 @@ import type { Cable } from '../../harness/bridge.ts'
 
 /** A command line, with extra environment variables. */
 export type Launch = {
-  readonly words: readonly string[]
+  readonly argv: readonly string[]
   readonly env?: Readonly<Record<string, string>>
 }
 
@@ -32,11 +32,11 @@ export class Agent implements Cable {
   }
 
   /** Calls `onLine` for each line of output until the agent is killed. */
-  start({ words, env = {} }: Launch, onLine: (line: string) => void): void {
+  start({ argv, env = {} }: Launch, onLine: (line: string) => void): void {
     // nsenter and setpriv both exec the program, so signals reach it directly. `--pdeathsig` kills it when this process
     // exits.
     const enter = ['nsenter', `--net=/run/netns/${this.namespace}`, '--', 'setpriv', '--pdeathsig', 'KILL']
-    const [command = '', ...args] = [...enter, ...words]
+    const [command = '', ...args] = [...enter, ...argv]
     const child = spawn(command, args, {
       stdio: ['ignore', 'pipe', 'pipe'],
       // Each agent gets its own session, like a service, because the kernel shares CPU time between sessions.

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Bridge, setAddress } from '../../harness/bridge.ts'
 import { Agent, type Launch } from './agent.ts'
-import type { News, Program } from './program.ts'
+import type { MemberEvent, Program } from './program.ts'
 import { untilIdle } from './until-idle.ts'
 
 const BRIDGE = 'br-agents'
@@ -142,12 +142,12 @@ export class Fleet {
   #start(agent: Agent, launch: Launch): void {
     this.#views.set(agent, new Map())
     agent.start(launch, line => {
-      const event = this.program.news(line)
+      const event = this.program.parseEvent(line)
       if (event !== null) this.#apply(agent, event)
     })
   }
 
-  #apply(agent: Agent, event: News): void {
+  #apply(agent: Agent, event: MemberEvent): void {
     if (event.type === 'self') this.#ids.set(agent, event.id)
     else {
       const views = this.#views.get(agent)

@@ -2,7 +2,7 @@
 import type { Agent, Launch } from './agent.ts'
 
 /** An event from an agent's log: its own ID, or the state of another agent in its view. A suspect counts as alive. */
-export type News =
+export type MemberEvent =
   | { readonly type: 'self'; readonly id: string }
   | { readonly type: 'view'; readonly about: string; readonly state: 'alive' | 'dead' }
 
@@ -17,7 +17,7 @@ export type Program = {
   /** Returns the command that restarts a killed agent with its old data. */
   resume(agent: Agent, seed: Agent): Launch
   /** Parses a line of an agent's output. Returns null if the line is not about membership. */
-  news(line: string): News | null
+  parseEvent(line: string): MemberEvent | null
   /**
    * Resolves with the time at which `observer` applied the verdict on `about`. Null if the program has no replicated
    * log.

@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process'
 import { SERF } from '../../harness/prerequisites/peers.ts'
 import { need } from '../../harness/prerequisites/prerequisite.ts'
 import type { Agent, Launch } from './agent.ts'
-import type { News, Program } from './program.ts'
+import type { MemberEvent, Program } from './program.ts'
 
 const PORT = 7946
 const VIEWS = { Join: 'alive', Failed: 'dead', Leave: 'dead' } as const
@@ -21,16 +21,16 @@ export const serfProgram = (): Program => {
     create: agent => launch(agent, []),
     join: async (agent, seed) => launch(agent, [`-join=${seed.address}`]),
     resume: (agent, seed) => launch(agent, [`-join=${seed.address}`]),
-    news: newsOf,
+    parseEvent: parseEvent,
     appliedDeath: null,
   }
 }
 
 const launch = (agent: Agent, more: readonly string[]): Launch => ({
-  words: ['serf', 'agent', `-node=${agent.name}`, `-bind=${agent.address}:${PORT}`, ...more],
+  argv: ['serf', 'agent', `-node=${agent.name}`, `-bind=${agent.address}:${PORT}`, ...more],
 })
 
-export const newsOf = (line: string): News | null => {
+export const parseEvent = (line: string): MemberEvent | null => {
   const event = EVENT.exec(line)
   return event === null
     ? null

@@ -5,7 +5,7 @@ import { socketPath } from '../../../node/files/paths.ts'
 import { LAUNCHER } from '../../harness/program/launcher.ts'
 import { until } from '../../harness/run-command.ts'
 import type { Agent, Launch } from './agent.ts'
-import type { News, Program } from './program.ts'
+import type { MemberEvent, Program } from './program.ts'
 
 const PEER_PORT = 7701
 const TOKEN_USES = 100
@@ -26,7 +26,7 @@ export const tuttiProgram = (): Program => {
       return launch(agent, ['--join', `${seed.address}:${PEER_PORT}`], { TUTTI_TOKEN: token })
     },
     resume: agent => launch(agent, []),
-    news: newsOf,
+    parseEvent: parseEvent,
     appliedDeath,
   }
 }
@@ -36,7 +36,7 @@ const launch = (
   more: readonly string[],
   env: Readonly<Record<string, string>> = {},
 ): Launch => ({
-  words: [
+  argv: [
     process.execPath,
     LAUNCHER,
     'start',
@@ -48,7 +48,7 @@ const launch = (
 
 const dataOf = (agent: Agent): string => join(agent.directory, 'data')
 
-export const newsOf = (line: string): News | null => {
+export const parseEvent = (line: string): MemberEvent | null => {
   const identity = IDENTITY.exec(line)?.[1]
   if (identity !== undefined) return { type: 'self', id: identity }
   if (!line.startsWith('{')) return null

@@ -2,7 +2,7 @@
 import { connect } from 'node:net'
 
 const REQUEST = 'GET / HTTP/1.1\r\nhost: web\r\n\r\n'
-export const ANSWER = 'HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nhello'
+export const RESPONSE = 'HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nhello'
 export const LARGE_REQUEST = 'large'
 export const LARGE_BYTES = 256 * 1024 * 1024
 
@@ -61,7 +61,7 @@ export const connections = async (port: number, clients: number, forMs: number):
   return rateOf(latenciesMs, startedMs)
 }
 
-export const largeAnswer = (port: number): Promise<{ readonly mbPerSecond: number }> =>
+export const largeResponse = (port: number): Promise<{ readonly mbPerSecond: number }> =>
   new Promise((resolve, reject) => {
     const startedMs = performance.now()
     let bytes = 0

@@ -9,7 +9,7 @@ import { answers } from '../../contract/runtime-ports.ts'
 import { endpoint, startProxy, viewOf, waitForListener } from '../../harness/network/proxy-world.ts'
 import { site } from '../../harness/network/site-world.ts'
 import { until } from '../../harness/run-command.ts'
-import { ANSWER, LARGE_BYTES, LARGE_REQUEST } from './load.ts'
+import { LARGE_BYTES, LARGE_REQUEST, RESPONSE } from './load.ts'
 import { PORTS, SITE } from './sites.ts'
 
 const CHUNK = Buffer.alloc(256 * 1024)
@@ -31,7 +31,7 @@ const serve = (): void => {
     socket.on('error', () => undefined)
     socket.on('data', request => {
       if (request[0] === LARGE_REQUEST.charCodeAt(0)) sendLarge(socket)
-      else socket.write(ANSWER)
+      else socket.write(RESPONSE)
     })
   })
   server.listen({ port: 0, host: '127.0.0.1', backlog: 4_096 }, () =>

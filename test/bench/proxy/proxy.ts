@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { medianOf } from '../failover.ts'
 import { type BenchOptions, type Result, type Row, rowOf } from '../row.ts'
-import { connections, largeAnswer, type Rate, requests } from './load.ts'
+import { connections, largeResponse, type Rate, requests } from './load.ts'
 import { benchSites } from './sites.ts'
 
 /** Measurements alternate over several rounds, because the machine's background load varies. */
@@ -57,8 +57,8 @@ export const benchProxy = async ({ clients, seconds }: BenchOptions): Promise<Re
         const micros = median(round => round.micros).toFixed(0)
         head.push(`${count} clients, ${what}: ${micros} µs of proxy CPU time each`)
       }
-    const peer = await largeAnswer(server.port)
-    const ours = await largeAnswer(proxy.port)
+    const peer = await largeResponse(server.port)
+    const ours = await largeResponse(proxy.port)
     rows.push(rowOf('MB/s', 1, ours.mbPerSecond, peer.mbPerSecond))
     rows.push(...(await benchSites(server.port, seconds / 4)))
     head.push('web sites: requests per CPU-second of the proxy; peer: nginx with one worker')

@@ -97,7 +97,7 @@ const KUBERNETES: readonly Case[] = [
     machines: machines(1_000),
     before: [workload('first', 4_000, {}, LARGE_POD)],
     measured: one(1_000, { priority: 10 }, { ...POD, cpuMillis: 3_000 }),
-    between: core => core.obey(),
+    between: core => core.syncPods(),
   },
   {
     name: 'PreemptionAsync/5000Nodes',
@@ -105,7 +105,7 @@ const KUBERNETES: readonly Case[] = [
     machines: machines(5_000),
     before: [workload('first', 20_000, {}, LARGE_POD)],
     measured: one(5_000, { priority: 10 }, { ...POD, cpuMillis: 3_000 }),
-    between: core => core.obey(),
+    between: core => core.syncPods(),
   },
   {
     name: 'Unschedulable/5kNodes/100Init/10kPods',

@@ -90,7 +90,7 @@ export class Core {
   }
 
   /** Simulates the nodes: every pod immediately reports its desired state, running or stopped. */
-  obey(): void {
+  syncPods(): void {
     const waiting = [...this.state.pods.values()].filter(
       pod => !isEnded(pod.state) && (pod.desired === 'stopped' || pod.state !== 'running'),
     )

@@ -1,11 +1,11 @@
 /** Runs a scheduling case through the Raft log of three voters. Each voter is a local process that uses fsync. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
-import type { LogFigures, Order, Peer } from './voter.ts'
+import type { LogTimings, Order, Peer } from './voter.ts'
 
 const VOTERS = 3
 
-export const measureLog = async (name: string): Promise<LogFigures> => {
+export const measureLog = async (name: string): Promise<LogTimings> => {
   const children = Array.from({ length: VOTERS }, (_, number) =>
     fork(new URL('voter.ts', import.meta.url), {
       env: { ...process.env, IS_FIRST: number === 0 ? 'yes' : 'no' },
@@ -16,7 +16,7 @@ export const measureLog = async (name: string): Promise<LogFigures> => {
     const peers = await Promise.all(children.map(child => nextMessage<Peer>(child)))
     for (const child of children) child.send({ type: 'meet', peers } satisfies Order)
     const [leader] = children as [ChildProcess]
-    const figures = nextMessage<LogFigures>(leader)
+    const figures = nextMessage<LogTimings>(leader)
     leader.send({ type: 'run', name, voters: peers.map(({ id }) => id) } satisfies Order)
     return await figures
   } finally {

@@ -31,7 +31,7 @@ const measureCluster = (size: number): ReadonlyMap<string, number> => {
   const heapBefore = heapBytes()
   core.run(workload('many', count))
   const { tookMs } = core.place()
-  core.obey()
+  core.syncPods()
   const podBytes = (heapBytes() - heapBefore) / count
   return new Map([
     ['each of many pods µs', (tookMs / count) * 1_000],
@@ -52,7 +52,7 @@ const death = (core: Core, number: number): number => {
     core.do({ type: 'node/Verdict', atMs: core.nowMs, id: node, state, reason: 'bench' })
   verdict('dead')
   const { tookMs } = core.place()
-  core.obey()
+  core.syncPods()
   verdict('alive')
   core.place()
   return tookMs

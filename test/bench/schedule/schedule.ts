@@ -7,12 +7,12 @@ import { rowOf } from '../row.ts'
 import { CASES, type Case } from './cases.ts'
 import { Core } from './core.ts'
 import { measureLog } from './log.ts'
-import { tracesOf } from './traces.ts'
+import { loadTraces } from './traces.ts'
 
 const HOLD_MS_MAX = 10
 
 export const benchSchedule = async ({ match, traces }: BenchOptions): Promise<Result> => {
-  const all = traces === null ? CASES : [...CASES, ...tracesOf(traces)]
+  const all = traces === null ? CASES : [...CASES, ...loadTraces(traces)]
   const cases = all.filter(({ name, isLong }) => name.includes(match) && (match !== '' || !isLong))
   const rows: Row[] = []
   for (const each of cases) rows.push(...coreRows(each), ...(await logRows(each)))
@@ -37,7 +37,7 @@ const coreRows = ({
   const core = new Core(machines)
   for (const spec of before) core.run(spec)
   core.place()
-  core.obey()
+  core.syncPods()
   prepare?.(core)
   for (const spec of measured) core.run(spec)
   let number = 0

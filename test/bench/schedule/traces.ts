@@ -37,7 +37,7 @@ const workloadOf = (row: Row) => {
   return workload(row.name!, 1, { place: { strategy: 'binpack', constraints } }, resourcesOf(row))
 }
 
-export const tracesOf = (folder: string): readonly Case[] => {
+export const loadTraces = (folder: string): readonly Case[] => {
   const machines = rowsOf(join(folder, NODES)).map(machineOf)
   return readdirSync(folder).flatMap((file): readonly Case[] => {
     const [, name] = PODS.exec(file) ?? []

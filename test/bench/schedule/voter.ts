@@ -24,7 +24,7 @@ export type Peer = { readonly id: string; readonly address: string }
 export type Order =
   | { readonly type: 'meet'; readonly peers: readonly Peer[] }
   | { readonly type: 'run'; readonly name: string; readonly voters: readonly string[] }
-export type LogFigures = {
+export type LogTimings = {
   readonly podCount: number
   readonly tookMs: number
   /** The longest event loop stall during scheduling, and after all pods run. */
@@ -125,7 +125,7 @@ const countDesired = ({ machines }: Case, specs: readonly WorkloadSpec[]): numbe
 const runAll = (specs: readonly WorkloadSpec[]): Promise<void> =>
   writeAll(specs.map(spec => ({ type: 'workload/Apply', atMs: Date.now(), spec, checkIndex: null })))
 
-const measure = async (one: Case): Promise<LogFigures> => {
+const measure = async (one: Case): Promise<LogTimings> => {
   const { before = [], measured } = one
   await createCluster(one.machines)
   const earlier = countDesired(one, before)

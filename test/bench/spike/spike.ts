@@ -10,7 +10,7 @@ import { buildProgram } from '../../harness/program/build.ts'
 import { until } from '../../harness/run-command.ts'
 import { pause } from '../contender.ts'
 import { type Result, rowOf } from '../row.ts'
-import { Visitors } from './visitors.ts'
+import { LoadGenerator } from './load-generator.ts'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const HOST = '127.0.77.200'
@@ -60,7 +60,7 @@ class Spike {
   }
 
   async measure(): Promise<Result> {
-    const load = new Visitors(`http://${this.#cluster.node(0).address}:8080/`)
+    const load = new LoadGenerator(`http://${this.#cluster.node(0).address}:8080/`)
     const prometheus = createServer((_request, response) => {
       const result = { resultType: 'scalar', result: [0, String(load.rate)] }
       response.end(JSON.stringify({ status: 'success', data: result }))
@@ -153,17 +153,17 @@ class Spike {
     this.#samples.push({ atMs, machines, reservedCores: reserved })
   }
 
-  #resultOf({ answers }: Visitors, startedMs: number): Result {
+  #resultOf({ results }: LoadGenerator, startedMs: number): Result {
     const seconds = (atMs: number): string => `${((atMs - startedMs) / 1_000).toFixed(0)} s`
     const [first, last] = [this.#samples[0]!.atMs, this.#samples.at(-1)!.atMs]
-    const failed = answers.filter(({ problem }) => problem !== null)
+    const failed = results.filter(({ problem }) => problem !== null)
     const reserve = Math.ceil(Math.ceil(HIGH / PER_POD) / PODS_PER_NODE)
     const problems = [...Map.groupBy(failed, ({ problem }) => problem)].map(
       ([why, all]) => `${all.length} × ${why}`,
     )
     const times = failed.map(({ atMs }) => atMs)
     const head = [
-      `${answers.length} requests; the load grows from ${LOW} to ${HIGH} a second within ${GROWTH_MS / 1_000} s, from 0 s on`,
+      `${results.length} requests; the load grows from ${LOW} to ${HIGH} a second within ${GROWTH_MS / 1_000} s, from 0 s on`,
       `peer: 1 % of the requests; ${reserve} machines all the time, as the peak needs`,
       ...this.#hook.machines.map(
         ({ node, startedMs: from, endedMs }) =>
@@ -178,7 +178,7 @@ class Spike {
     return {
       head,
       rows: [
-        rowOf('failed requests %', 1, (100 * failed.length) / answers.length, 100 * FAILED_MAX),
+        rowOf('failed requests %', 1, (100 * failed.length) / results.length, 100 * FAILED_MAX),
         rowOf('idle cores before', 1, ...this.#idleCores(first, first + REST_MS, reserve)),
         rowOf('idle cores after', 1, ...this.#idleCores(last - REST_MS, last, reserve)),
         rowOf('idle cores, whole run', 1, ...this.#idleCores(first, last, reserve)),

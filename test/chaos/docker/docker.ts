@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path'
 import { COMPOSE_1, COMPOSE_2, COMPOSE_5, DOCKER_29 } from '../../harness/prerequisites/catalog.ts'
 import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { LabCluster } from '../cluster.ts'
-import { timed } from '../scenarios/effort.ts'
+import { timed } from '../scenarios/options.ts'
 import { type Compose, composeUpToDown, PROJECTS } from './projects.ts'
 
 export type NamedCompose = Compose & { readonly name: string }
@@ -15,7 +15,7 @@ export const composeClients = (): readonly NamedCompose[] => {
   const environment = { PATH: `${dirname(need(DOCKER_29))}:/usr/bin:/bin`, HOME: home }
   return [COMPOSE_1, COMPOSE_2, COMPOSE_5].map(compose => ({
     name: compose.name,
-    words: [need(compose)],
+    argv: [need(compose)],
     // Compose 2 has buildx built in, which the manual says to turn off.
     environment: compose === COMPOSE_2 ? { ...environment, DOCKER_BUILDKIT: '0' } : environment,
   }))

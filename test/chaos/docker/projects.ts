@@ -10,7 +10,7 @@ const MOVED_WITHIN_MS = 60_000
 
 export type Compose = {
   /** The command prefix: `docker-compose`, or `docker compose`. */
-  readonly words: readonly string[]
+  readonly argv: readonly string[]
   readonly environment: Readonly<Record<string, string>>
 }
 
@@ -84,7 +84,7 @@ export class ProjectRun {
   compose(...args: readonly string[]): Promise<string> {
     const folder = fileURLToPath(new URL(`${this.#project.name}/`, import.meta.url))
     const projectFlags = ['--project-directory', folder, '-f', `${folder}compose.yaml`]
-    return this.#client([...this.#compose.words, ...projectFlags, ...this.#project.options, ...args])
+    return this.#client([...this.#compose.argv, ...projectFlags, ...this.#project.options, ...args])
   }
 
   docker(...args: readonly string[]): Promise<string> {

@@ -7,9 +7,9 @@ import { runInNewContext } from 'node:vm'
 import * as assert from 'uvu/assert'
 import { BUDGETS } from '../../../node/transport/rate-limits.ts'
 import { type Prng, prng } from '../../harness/prng.ts'
-import { callDoor, type Door, frameDoor, joinDoor, tokenDoor } from './doors.ts'
-import { anythings, brokenValue } from './mutate.ts'
-import { foundTown, type Spoken, type Town } from './town.ts'
+import { createFuzzCluster, type FuzzCluster, type MessageKind } from './cluster.ts'
+import { mutateValue, randomValues } from './mutate.ts'
+import { callTarget, type FuzzTarget, frameTarget, joinTarget, tokenTarget } from './targets.ts'
 
 export type FuzzReport = {
   readonly count: number
@@ -27,7 +27,7 @@ const BURST = 100
  * Paces the bursts below the per-member rate limit. Above the limit, the sender would be disconnected and its messages
  * ignored.
  */
-const burstIntervalMs = (kind: Spoken): number =>
+const burstIntervalMs = (kind: MessageKind): number =>
   Math.max(20, (1_500 * BURST) / BUDGETS[kind].messages.perSecond)
 
 setFlagsFromString('--expose-gc')
@@ -47,50 +47,55 @@ export const fuzz = async ({
   readonly count: number
   readonly seed: number
 }): Promise<FuzzReport> => {
-  const dice = prng(seed, 'fuzz')
-  const cluster = await foundTown()
+  const rng = prng(seed, 'fuzz')
+  const cluster = await createFuzzCluster()
   const kinds = [...cluster.recorded.keys()]
   assert.equal([...kinds].sort(), ['propose', 'raft', 'rumors', 'swim'], 'traffic of every kind was recorded')
   const messages = [...cluster.recorded.values()].flat()
-  const targets = [frameDoor(messages), tokenDoor(), joinDoor(), callDoor()]
+  const targets = [frameTarget(messages), tokenTarget(), joinTarget(), callTarget()]
   const countOf: Record<string, number> = {}
   const shareOf = {
-    doors: Math.floor((count * 0.6) / targets.length),
-    town: Math.floor((count * 0.4) / kinds.length),
+    targets: Math.floor((count * 0.6) / targets.length),
+    cluster: Math.floor((count * 0.4) / kinds.length),
   }
 
   // Warm-up: allocate long-lived memory (compiled code, name tables) before the heap is measured.
-  for (const target of targets) await fuzzTarget(target, 500, dice)
-  for (const kind of kinds) await fuzzChannel(cluster, kind, 500, dice)
+  for (const target of targets) await fuzzTarget(target, 500, rng)
+  for (const kind of kinds) await fuzzChannel(cluster, kind, 500, rng)
   await cluster.pass(SETTLE_MS)
   const before = heapBytes()
-  for (const target of targets) countOf[target.name] = await fuzzTarget(target, shareOf.doors, dice)
-  for (const kind of kinds) countOf[kind] = await fuzzChannel(cluster, kind, shareOf.town, dice)
-  assert.ok(await cluster.isWell(), 'a write succeeds, and all members are alive')
+  for (const target of targets) countOf[target.name] = await fuzzTarget(target, shareOf.targets, rng)
+  for (const kind of kinds) countOf[kind] = await fuzzChannel(cluster, kind, shareOf.cluster, rng)
+  assert.ok(await cluster.isHealthy(), 'a write succeeds, and all members are alive')
   const grownBytes = heapBytes() - before
   assert.ok(grownBytes < GROWTH_BYTES_MAX, `the heap grew by ${Math.round(grownBytes / 1024 / 1024)} MiB`)
   return { count: Object.values(countOf).reduce((sum, each) => sum + each, 0), countOf, grownBytes }
 }
 
-const fuzzTarget = async (target: Door, count: number, dice: Prng): Promise<number> => {
-  for (let done = 0; done < count; done++) await target.knock(dice)
+const fuzzTarget = async (target: FuzzTarget, count: number, rng: Prng): Promise<number> => {
+  for (let done = 0; done < count; done++) await target.feed(rng)
   return count
 }
 
 /** Sends mutated copies of recorded messages. Every tenth message is a random value instead. */
-const fuzzChannel = async (cluster: Town, kind: Spoken, count: number, dice: Prng): Promise<number> => {
+const fuzzChannel = async (
+  cluster: FuzzCluster,
+  kind: MessageKind,
+  count: number,
+  rng: Prng,
+): Promise<number> => {
   const recorded = cluster.recorded.get(kind) ?? []
-  const before = cluster.picture()
-  const invented = anythings(1_000, Math.floor(dice.random() * 2 ** 31))
+  const before = cluster.snapshot()
+  const invented = randomValues(1_000, Math.floor(rng.random() * 2 ** 31))
   for (let done = 1; done <= count; done++) {
-    const one = recorded[Math.floor(dice.random() * recorded.length)]
+    const one = recorded[Math.floor(rng.random() * recorded.length)]
     const message =
-      done % 10 === 0 ? invented[(done / 10) % invented.length] : brokenValue(one, recorded, dice)
-    cluster.say(kind, message)
+      done % 10 === 0 ? invented[(done / 10) % invented.length] : mutateValue(one, recorded, rng)
+    cluster.send(kind, message)
     if (done % BURST === 0) await cluster.pass(burstIntervalMs(kind))
     if (done % BATCH !== 0 && done !== count) continue
     await cluster.pass(SETTLE_MS)
-    assert.is(cluster.picture(), before, `${kind}: a malformed message changed the cluster's state`)
+    assert.is(cluster.snapshot(), before, `${kind}: a malformed message changed the cluster's state`)
   }
   return count
 }

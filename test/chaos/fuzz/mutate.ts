@@ -28,11 +28,11 @@ const EDGE_CASES: readonly (() => unknown)[] = [
   nested,
 ]
 
-const below = (dice: Prng, limit: number): number => Math.floor(dice.random() * limit)
-const pick = <Item>(dice: Prng, items: readonly Item[]): Item => items[below(dice, items.length)] as Item
+const below = (rng: Prng, limit: number): number => Math.floor(rng.random() * limit)
+const pick = <Item>(rng: Prng, items: readonly Item[]): Item => items[below(rng, items.length)] as Item
 
 /** Generates `count` random values of any shape, occasionally large. */
-export const anythings = (count: number, seed: number): readonly unknown[] =>
+export const randomValues = (count: number, seed: number): readonly unknown[] =>
   fc.sample(fc.oneof(fc.anything({ maxDepth: 3 }), fc.object(), fc.jsonValue(), fc.uint8Array()), {
     numRuns: count,
     seed,
@@ -41,26 +41,26 @@ export const anythings = (count: number, seed: number): readonly unknown[] =>
 /**
  * Applies one to four mutations: flip a bit, replace a byte, truncate, repeat a chunk, or splice in another message.
  */
-export const brokenBytes = (bytes: Uint8Array, others: readonly Uint8Array[], dice: Prng): Uint8Array => {
+export const mutateBytes = (bytes: Uint8Array, others: readonly Uint8Array[], rng: Prng): Uint8Array => {
   let broken = Buffer.from(bytes)
-  for (let faults = 1 + below(dice, 4); faults > 0; faults--) {
-    const at = below(dice, broken.length + 1)
-    switch (below(dice, 5)) {
+  for (let faults = 1 + below(rng, 4); faults > 0; faults--) {
+    const at = below(rng, broken.length + 1)
+    switch (below(rng, 5)) {
       case 0:
-        if (at < broken.length) broken[at] = (broken[at] as number) ^ (1 << below(dice, 8))
+        if (at < broken.length) broken[at] = (broken[at] as number) ^ (1 << below(rng, 8))
         break
       case 1:
-        if (at < broken.length) broken[at] = pick(dice, [0, 0x7f, 0x80, 0xc1, 0xdd, 0xdf, 0xff])
+        if (at < broken.length) broken[at] = pick(rng, [0, 0x7f, 0x80, 0xc1, 0xdd, 0xdf, 0xff])
         break
       case 2:
         broken = broken.subarray(0, at)
         break
       case 3:
-        broken = Buffer.concat([broken.subarray(0, at), broken.subarray(below(dice, at + 1))])
+        broken = Buffer.concat([broken.subarray(0, at), broken.subarray(below(rng, at + 1))])
         break
       default: {
-        const other = pick(dice, others)
-        broken = Buffer.concat([broken.subarray(0, at), other.subarray(below(dice, other.length))])
+        const other = pick(rng, others)
+        broken = Buffer.concat([broken.subarray(0, at), other.subarray(below(rng, other.length))])
       }
     }
   }
@@ -82,20 +82,20 @@ const listFields = (value: unknown, found: [Holder, string][] = []): [Holder, st
 /**
  * Mutates one or two fields: deletes the field, or replaces it with an edge-case value or a field of another message.
  */
-export const brokenValue = (value: unknown, others: readonly unknown[], dice: Prng): unknown => {
+export const mutateValue = (value: unknown, others: readonly unknown[], rng: Prng): unknown => {
   const broken = structuredClone(value)
-  for (let faults = 1 + below(dice, 2); faults > 0; faults--) {
+  for (let faults = 1 + below(rng, 2); faults > 0; faults--) {
     const fields = listFields(broken)
-    const [holder, key] = fields.length === 0 ? [null, ''] : pick(dice, fields)
-    if (holder === null) return pick(dice, EDGE_CASES)()
-    const chance = dice.random()
+    const [holder, key] = fields.length === 0 ? [null, ''] : pick(rng, fields)
+    if (holder === null) return pick(rng, EDGE_CASES)()
+    const chance = rng.random()
     const current = holder[key]
-    if (current instanceof Uint8Array && chance < 0.7) holder[key] = brokenBytes(current, [current], dice)
+    if (current instanceof Uint8Array && chance < 0.7) holder[key] = mutateBytes(current, [current], rng)
     else if (chance < 0.2) delete holder[key]
-    else if (chance < 0.8) holder[key] = pick(dice, EDGE_CASES)()
+    else if (chance < 0.8) holder[key] = pick(rng, EDGE_CASES)()
     else {
-      const foreign = listFields(pick(dice, others))
-      const [from, name] = foreign.length === 0 ? [null, ''] : pick(dice, foreign)
+      const foreign = listFields(pick(rng, others))
+      const [from, name] = foreign.length === 0 ? [null, ''] : pick(rng, foreign)
       holder[key] = structuredClone(from?.[name])
     }
   }

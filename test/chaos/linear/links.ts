@@ -10,7 +10,7 @@ const inside = (host: Host, args: readonly string[]): readonly string[] => [
 ]
 
 /** Makes `to` drop all packets from `from`. */
-export const deafen = (to: Host, from: Host): void =>
+export const dropTraffic = (to: Host, from: Host): void =>
   void must('nsenter', inside(to, ['-A', 'INPUT', '-s', from.address, '-j', 'DROP']))
 
 /** Removes all partitions. */

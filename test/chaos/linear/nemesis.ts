@@ -8,7 +8,7 @@ import { Client } from '../../../cli/client/client.ts'
 import { socketPath } from '../../../node/files/paths.ts'
 import type { Prng } from '../../harness/prng.ts'
 import type { Host } from '../host.ts'
-import { deafen, healLinks } from './links.ts'
+import { dropTraffic, healLinks } from './links.ts'
 
 const NODE_FAULTS = ['kill', 'kill', 'pause', 'pause', 'stop', 'power', 'silent power'] as const
 const LINK_FAULTS = ['minority', 'minority', 'leader alone', 'leader deaf', 'leader mute', 'thirds'] as const
@@ -25,21 +25,21 @@ const QUERY_TIMEOUT_MS = 500
 export class Nemesis {
   readonly counts = new Map<FaultKind, number>()
   readonly #hosts: readonly Host[]
-  readonly #dice: Prng
+  readonly #rng: Prng
   readonly #log: (line: string) => void
   readonly #over = new AbortController()
 
-  constructor(hosts: readonly Host[], dice: Prng, log: (line: string) => void) {
+  constructor(hosts: readonly Host[], rng: Prng, log: (line: string) => void) {
     this.#hosts = hosts
-    this.#dice = dice
+    this.#rng = rng
     this.#log = log
   }
 
   /** Injects and heals faults until `end` is called. Leaves all faults healed. */
   async run(): Promise<void> {
     await Promise.all([
-      this.#repeat(this.#dice.fork('programs'), dice => this.#breakNodes(dice)),
-      this.#repeat(this.#dice.fork('links'), dice => this.#breakLinks(dice)),
+      this.#repeat(this.#rng.fork('programs'), rng => this.#breakNodes(rng)),
+      this.#repeat(this.#rng.fork('links'), rng => this.#breakLinks(rng)),
     ])
   }
 
@@ -47,13 +47,13 @@ export class Nemesis {
     this.#over.abort()
   }
 
-  async #repeat(dice: Prng, breakSome: (dice: Prng) => Promise<() => Promise<void>>): Promise<void> {
+  async #repeat(rng: Prng, breakSome: (rng: Prng) => Promise<() => Promise<void>>): Promise<void> {
     while (!this.#over.signal.aborted) {
-      await this.#wait(dice.between(0, CALM_MS_MAX))
+      await this.#wait(rng.between(0, CALM_MS_MAX))
       if (this.#over.signal.aborted) return
-      const heal = await breakSome(dice)
+      const heal = await breakSome(rng)
       // Durations are log-uniform, because short outages expose different bugs than long ones.
-      await this.#wait(FAULT_MS_MIN * (FAULT_MS_MAX / FAULT_MS_MIN) ** dice.random())
+      await this.#wait(FAULT_MS_MIN * (FAULT_MS_MAX / FAULT_MS_MIN) ** rng.random())
       await heal()
     }
   }
@@ -62,10 +62,10 @@ export class Nemesis {
     await pause(ms, undefined, { signal: this.#over.signal }).catch(() => undefined)
   }
 
-  async #breakNodes(dice: Prng): Promise<() => Promise<void>> {
-    const kind = dice.pick(NODE_FAULTS)
-    const count = dice.pick([1, 1, 1, 1, 1, 2, 2, 2, 3, 5])
-    const victims = await this.#victims(dice, count)
+  async #breakNodes(rng: Prng): Promise<() => Promise<void>> {
+    const kind = rng.pick(NODE_FAULTS)
+    const count = rng.pick([1, 1, 1, 1, 1, 2, 2, 2, 3, 5])
+    const victims = await this.#victims(rng, count)
     this.#note(kind, victims)
     for (const host of victims) inject(host, kind)
     return async () => {
@@ -73,9 +73,9 @@ export class Nemesis {
     }
   }
 
-  async #breakLinks(dice: Prng): Promise<() => Promise<void>> {
-    const kind = dice.pick(LINK_FAULTS)
-    const all = dice.shuffle(this.#hosts)
+  async #breakLinks(rng: Prng): Promise<() => Promise<void>> {
+    const kind = rng.pick(LINK_FAULTS)
+    const all = rng.shuffle(this.#hosts)
     const leader = (await this.#leader()) ?? (all[0] as Host)
     const others = all.filter(host => host !== leader)
     switch (kind) {
@@ -86,10 +86,10 @@ export class Nemesis {
         partition([[leader], others])
         break
       case 'leader deaf':
-        for (const host of others) deafen(leader, host)
+        for (const host of others) dropTraffic(leader, host)
         break
       case 'leader mute':
-        for (const host of others) deafen(host, leader)
+        for (const host of others) dropTraffic(host, leader)
         break
       case 'thirds':
         partition([all.slice(0, 2), all.slice(2, 4), all.slice(4)])
@@ -103,9 +103,9 @@ export class Nemesis {
     this.#log(`${kind}: ${hosts.map(host => host.name).join(' ')}`)
   }
 
-  async #victims(dice: Prng, count: number): Promise<readonly Host[]> {
-    const all = dice.shuffle(this.#hosts)
-    const isLeaderFirst = dice.chance(LEADER_RATE)
+  async #victims(rng: Prng, count: number): Promise<readonly Host[]> {
+    const all = rng.shuffle(this.#hosts)
+    const isLeaderFirst = rng.chance(LEADER_RATE)
     const leader = isLeaderFirst ? await this.#leader() : null
     return leader === null
       ? all.slice(0, count)
@@ -152,5 +152,5 @@ const recover = async (host: Host, kind: (typeof NODE_FAULTS)[number]): Promise<
 const partition = (groups: readonly (readonly Host[])[]): void => {
   for (const group of groups)
     for (const other of groups)
-      if (group !== other) for (const to of group) for (const from of other) deafen(to, from)
+      if (group !== other) for (const to of group) for (const from of other) dropTraffic(to, from)
 }

@@ -13,7 +13,7 @@ const CLIENT_TIMEOUT_MS = 4_000
 /** A value and the log index that wrote it. The index is 0 if the register was never written. */
 export type Version = { readonly value: Value; readonly index: number }
 
-export type Answer =
+export type RegisterResult =
   | { readonly type: 'done'; readonly version: Version }
   /** The compare-and-set failed, and nothing changed. */
   | { readonly type: 'conflict' }
@@ -31,7 +31,7 @@ export class Register {
     this.#socket = socket
   }
 
-  async read(key: string, consistency: string): Promise<Answer> {
+  async read(key: string, consistency: string): Promise<RegisterResult> {
     const path = `/tutti/v1/workloads/${key}?consistency=${consistency}&timeout=${TIMEOUT_MS}`
     const reply = await this.#exchange('GET', path, null)
     if ('type' in reply) return reply
@@ -44,7 +44,7 @@ export class Register {
   }
 
   /** Writes only if the register has not changed since `checkIndex`. Null writes unconditionally. */
-  async write(key: string, value: string, checkIndex: number | null): Promise<Answer> {
+  async write(key: string, value: string, checkIndex: number | null): Promise<RegisterResult> {
     const spec = {
       name: key,
       kind: 'service',
@@ -63,7 +63,7 @@ export class Register {
     this.#agent.destroy()
   }
 
-  #exchange(method: string, path: string, body: string | null): Promise<Reply | Answer> {
+  #exchange(method: string, path: string, body: string | null): Promise<Reply | RegisterResult> {
     return new Promise((resolve, reject) => {
       const call = request(
         {
@@ -113,7 +113,7 @@ type Reply = { readonly status: number; readonly body: unknown }
 /** Errors that a node may return during faults. Any other error is a bug. */
 const EXPECTED = ['E_NO_LEADER', 'E_NO_QUORUM', 'E_TIMEOUT', 'E_BUSY', 'E_UNREACHABLE']
 
-const classifyError = ({ status, body }: Reply): Answer => {
+const classifyError = ({ status, body }: Reply): RegisterResult => {
   const { code = '', why = '' } =
     (body as { readonly error?: { readonly code?: string; readonly why?: string } }).error ?? {}
   if (code === 'E_CONFLICT') return { type: 'conflict' }

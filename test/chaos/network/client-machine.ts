@@ -43,7 +43,7 @@ export class ClientMachine implements Cable {
   }
 
   /** Sends a GET request. Returns null on a connection error or timeout. */
-  async ask(url: string, timeoutS = 3): Promise<{ readonly pod: string; readonly client: string } | null> {
+  async get(url: string, timeoutS = 3): Promise<{ readonly pod: string; readonly client: string } | null> {
     const { code, stdout } = await this.run('curl', ['-s', '-m', String(timeoutS), url])
     return code === 0 ? JSON.parse(stdout) : null
   }

@@ -65,7 +65,7 @@ export const clientsKeepTheirAddress = async ({ cluster, client }: Lab): Promise
     const pods = new Set<string>()
     // On a busy machine a pod may not be ready for a moment.
     await until(`${host.name} to route to pods on all hosts`, HEALTHY_WITHIN_MS, async () => {
-      const response = await client.ask(urlOf(host))
+      const response = await client.get(urlOf(host))
       assert.is(response?.client, client.address, `through ${host.name} the pod sees the client's source IP`)
       return pods.add(response?.pod ?? '').size === 3 ? true : null
     })
@@ -101,7 +101,7 @@ const assertNoneFailed = (results: readonly LoadResult[], hosts: readonly Host[]
 }
 
 /** Under load: a rolling update of ten pods, two at a time, then a node drain, then a daemon restart. */
-export const updateRefusesNothing = async (lab: Lab): Promise<void> => {
+export const updateDropsNoRequest = async (lab: Lab): Promise<void> => {
   const { cluster } = lab
   const { hosts } = cluster.lab
   const [first, second, third] = hosts as [Host, Host, Host]
@@ -138,7 +138,7 @@ export const updateRefusesNothing = async (lab: Lab): Promise<void> => {
  * The bad version is ready for one second and returns errors. The update must end with all pods on the previous
  * version.
  */
-export const badVersionGoesBack = async (lab: Lab): Promise<void> => {
+export const badVersionRollsBack = async (lab: Lab): Promise<void> => {
   const { cluster } = lab
   const { hosts } = cluster.lab
   const [first] = hosts as [Host]
@@ -176,7 +176,7 @@ export const deadNodeGetsNothing = async (lab: Lab): Promise<number> => {
   // After 50 consecutive successes, it is very unlikely that a dead pod is still among the ten backends.
   for (let good = 0; good < 50; ) {
     const sentMs = performance.now()
-    const response = await client.ask(urlOf(first), 1)
+    const response = await client.get(urlOf(first), 1)
     if (response !== null) good++
     else {
       good = 0
@@ -190,7 +190,7 @@ export const deadNodeGetsNothing = async (lab: Lab): Promise<number> => {
   return lastFailureMs - diedMs
 }
 
-export const sleeperWakes = async ({ cluster, client }: Lab): Promise<void> => {
+export const scalesFromZero = async ({ cluster, client }: Lab): Promise<void> => {
   const [first, second] = cluster.lab.hosts as [Host, Host]
   await apply(first, serverFile({ name: 'idle', count: '0..1', published: 8_001, sleepAfter: '2s' }))
   await cluster.healthy('idle', 1, first, HEALTHY_WITHIN_MS)
@@ -198,20 +198,20 @@ export const sleeperWakes = async ({ cluster, client }: Lab): Promise<void> => {
     const pods = (await cluster.pods(first)).filter(pod => pod.name.startsWith('idle.'))
     return pods.every(pod => pod.state !== 'running') ? true : null
   })
-  const responses = await Promise.all(Array.from({ length: 200 }, () => client.ask(urlOf(second, 8_001), 30)))
+  const responses = await Promise.all(Array.from({ length: 200 }, () => client.get(urlOf(second, 8_001), 30)))
   assert.is(responses.filter(response => response === null).length, 0, 'all 200 connections are served')
 }
 
 /** A non-member with a route to the pod network can reach neither pods nor services. */
-export const strangersGetNothing = async ({ cluster, client }: Lab): Promise<void> => {
+export const nonMembersAreBlocked = async ({ cluster, client }: Lab): Promise<void> => {
   const [first] = cluster.lab.hosts as [Host]
   client.addRoute('10.80.0.0/14', first.address)
   client.addRoute('10.84.0.0/16', first.address)
   const [pod] = (await cluster.pods(first)).filter(({ name }) => name.startsWith('web.'))
-  assert.is(await client.ask(`http://${pod!.ownAddress}:8080/`, 1), null)
+  assert.is(await client.get(`http://${pod!.ownAddress}:8080/`, 1), null)
   const services = JSON.parse(await must(first, 'services', '-o', 'json')).items
   const { address } = services.find((service: { name: string }) => service.name === 'web')
-  assert.is(await client.ask(`http://${address}:80/`, 1), null)
+  assert.is(await client.get(`http://${address}:80/`, 1), null)
 }
 
 /** Returns the Tutti-related interfaces, firewall rules and routes of a host. */

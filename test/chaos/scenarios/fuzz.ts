@@ -3,9 +3,9 @@
  * thousand.
  */
 import { fuzz as attack } from '../fuzz/fuzz.ts'
-import { type Effort, timed } from './effort.ts'
+import { type ChaosOptions, timed } from './options.ts'
 
-export const fuzz = async ({ count, seed }: Pick<Effort, 'count' | 'seed'>): Promise<void> => {
+export const fuzz = async ({ count, seed }: Pick<ChaosOptions, 'count' | 'seed'>): Promise<void> => {
   await timed(`${count} malformed messages, seed ${seed}`, async () => {
     const { countOf, grownBytes } = await attack({ count, seed })
     for (const [kind, sent] of Object.entries(countOf)) console.log(`  ${kind}: ${sent}`)

@@ -71,7 +71,7 @@ const runCommands = async (cluster: LabCluster): Promise<void> => {
 export const killRounds = async (
   cluster: LabCluster,
   rounds: number,
-  dice: Prng,
+  rng: Prng,
 ): Promise<readonly KillRound[]> => {
   await runCommands(cluster)
   const writes = new Writes(cluster)
@@ -80,9 +80,9 @@ export const killRounds = async (
     const on = cluster.lab.hosts.filter(host => host.isOn())
     const leader = await cluster.leader(on[0] as Host)
     // Every third victim is the leader, so that short runs also kill a leader.
-    const victim = round % 3 === 1 ? leader : dice.pick(on)
-    const wasSilent = dice.chance(0.5)
-    const witness = dice.pick(on.filter(host => host !== victim))
+    const victim = round % 3 === 1 ? leader : rng.pick(on)
+    const wasSilent = rng.chance(0.5)
+    const witness = rng.pick(on.filter(host => host !== victim))
     const podCount = victim.runningPods().length
     victim.kill({ silent: wasSilent })
     const healthyMs = await cluster.healthy('web', POD_COUNT, witness, 30_000)

@@ -11,9 +11,9 @@ import { formatOperation } from '../../harness/operation.ts'
 import { prng } from '../../harness/prng.ts'
 import { until } from '../../harness/run-command.ts'
 import { LabCluster } from '../cluster.ts'
-import { Crowd, lostWrites, type Recorded } from '../linear/crowd.ts'
+import { lostWrites, type Recorded, RegisterClients } from '../linear/clients.ts'
 import { Nemesis } from '../linear/nemesis.ts'
-import type { Effort } from './effort.ts'
+import type { ChaosOptions } from './options.ts'
 
 const NODE_COUNT = 5
 const CONVERGED_WITHIN_MS = 60_000
@@ -31,7 +31,7 @@ export type LinearOptions = {
 
 export type LinearResult = {
   readonly history: readonly Recorded[]
-  readonly counts: Readonly<Crowd['counts']>
+  readonly counts: Readonly<RegisterClients['counts']>
   readonly faults: ReadonlyMap<string, number>
   readonly longestGapMs: number
   readonly lost: readonly Recorded[]
@@ -41,7 +41,7 @@ export type LinearResult = {
   readonly digest: string
 }
 
-export const linear = async ({ minutes, clients, seed, out }: Effort): Promise<void> => {
+export const linear = async ({ minutes, clients, seed, out }: ChaosOptions): Promise<void> => {
   const log = (line: string): void => console.log(`  ${line}`)
   const result = await runLinear({ seconds: 60 * minutes, clients, seed, log })
   if (out !== null) await writeHistory(out, result.history)
@@ -60,12 +60,13 @@ export const runLinear = async ({ seconds, clients, seed, log }: LinearOptions):
     const stamped = (line: string): void =>
       log(`${((performance.now() - startedMs) / 1_000).toFixed(1).padStart(6)} s  ${line}`)
     await waitForAllVoters(cluster)
-    const dice = prng(seed, 'linear')
-    const crowd = new Crowd(hosts, dice.fork('crowd'))
-    const nemesis = new Nemesis(hosts, dice.fork('nemesis'), stamped)
-    const working = crowd.open(clients)
+    const rng = prng(seed, 'linear')
+    const workers = new RegisterClients(hosts, rng.fork('crowd'))
+    const nemesis = new Nemesis(hosts, rng.fork('nemesis'), stamped)
+    const working = workers.open(clients)
     const watch = setInterval(() => {
-      if (crowd.silentMs() > STALL_MS_MAX) void logStall(cluster, crowd.silentMs(), stamped)
+      if (workers.sinceLastWriteMs() > STALL_MS_MAX)
+        void logStall(cluster, workers.sinceLastWriteMs(), stamped)
     }, WATCH_MS)
     try {
       const breaking = nemesis.run()
@@ -77,20 +78,20 @@ export const runLinear = async ({ seconds, clients, seed, log }: LinearOptions):
     } finally {
       clearInterval(watch)
       nemesis.end()
-      crowd.close()
+      workers.close()
     }
     await working
-    if (crowd.fault !== null) throw crowd.fault
-    const versions = await crowd.readAll()
+    if (workers.fault !== null) throw workers.fault
+    const versions = await workers.readAll()
     const { index, digest } = await waitForSameState(cluster)
     stamped('all replicas have converged')
     return {
-      history: crowd.history,
-      counts: crowd.counts,
+      history: workers.history,
+      counts: workers.counts,
       faults: nemesis.counts,
-      longestGapMs: crowd.longestGap.ms,
-      lost: lostWrites(crowd.history, versions),
-      verdict: checkHistory(crowd.history),
+      longestGapMs: workers.longestGap.ms,
+      lost: lostWrites(workers.history, versions),
+      verdict: checkHistory(workers.history),
       index,
       digest,
     }

@@ -2,14 +2,14 @@
 import { prng } from '../../harness/prng.ts'
 import { LabCluster } from '../cluster.ts'
 import { allAddressesChange, allNodesDie } from './blackout.ts'
-import { type Effort, timed } from './effort.ts'
+import { engineHangs, imageIsMissing } from './engine-failures.ts'
 import { builtImageSpreads } from './images.ts'
 import { type KillRound, killRounds, runTen } from './killing.ts'
+import { type ChaosOptions, timed } from './options.ts'
 import { leaderIsCutOff } from './partition.ts'
-import { engineDies, imageIsMissing } from './refusals.ts'
 import { seedDies } from './seed.ts'
 
-export const machines = async ({ rounds, seed }: Effort): Promise<void> => {
+export const machines = async ({ rounds, seed }: ChaosOptions): Promise<void> => {
   const cluster = await LabCluster.found(5)
   try {
     await timed('ten containers, spread evenly', () => runTen(cluster))
@@ -19,7 +19,7 @@ export const machines = async ({ rounds, seed }: Effort): Promise<void> => {
     await timed('the leader is partitioned into a minority', () => leaderIsCutOff(cluster))
     await timed('an image is missing', () => imageIsMissing(cluster))
     await timed('an image is on one host only', () => builtImageSpreads(cluster))
-    await timed('an engine hangs', () => engineDies(cluster))
+    await timed('an engine hangs', () => engineHangs(cluster))
     await timed('all daemons are killed at once', () => allNodesDie(cluster))
     await timed('all nodes restart with new addresses', () => allAddressesChange(cluster))
     await timed('the seed node dies and a sixth node joins', () => seedDies(cluster))

@@ -5,7 +5,7 @@
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../../cli/demo/demo-node.ts'
 import { WatchedVoters } from '../voters.ts'
-import { timed } from './effort.ts'
+import { timed } from './options.ts'
 import { step } from './quorum.ts'
 
 const COUNT = 9
@@ -25,7 +25,9 @@ export const zones = async (): Promise<void> => {
         await step(voters, `${zone} is back`)
         assert.is(spread(voters), '2,2,1')
       })
-    await timed(`all nodes have the ${voters.accepted.length} accepted writes`, () => voters.keptEverything())
+    await timed(`all nodes have the ${voters.accepted.length} accepted writes`, () =>
+      voters.checkNoWriteLost(),
+    )
     console.log(`  ${voters.history.length - 1} voter changes since the cluster was created`)
   } finally {
     await voters.stop()
@@ -33,7 +35,7 @@ export const zones = async (): Promise<void> => {
 }
 
 const loseAll = async (voters: WatchedVoters, lost: readonly DemoNode[], zone: string): Promise<void> => {
-  const leader = (await voters.reign())?.leader ?? null
+  const leader = (await voters.leadership())?.leader ?? null
   for (const node of lost) node.kill()
   while (!lost.every(node => node.hasEnded())) await new Promise(resolve => setImmediate(resolve))
   await step(voters, `${zone} dies${leader !== null && lost.includes(leader) ? ' (leader)' : ''}`)

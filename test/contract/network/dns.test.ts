@@ -14,7 +14,7 @@ import { silentLog } from '../../../node/diagnostics/log.ts'
 import { createDns, type Dns } from '../../../node/network/dns/dns.ts'
 import type { NameServer } from '../../../node/network/dns/host-name-servers.ts'
 import { asStream, messageIn } from '../../../node/network/dns/message.ts'
-import { brokenBytes } from '../../chaos/fuzz/mutate.ts'
+import { mutateBytes } from '../../chaos/fuzz/mutate.ts'
 import { type Reply, startNameServer } from '../../harness/name-server.ts'
 import { NetworkWorld } from '../../harness/network-world.ts'
 import { needRoot } from '../../harness/prerequisites/prerequisite.ts'
@@ -191,7 +191,7 @@ test('broken messages do not keep others from their answers', async () => {
   const client = createSocket('udp4').bind(0, WEB)
   await once(client, 'listening')
   const samples = [ask('web'), ask('many'), ask('example.org')]
-  const broken = (): Buffer => Buffer.from(brokenBytes(dice.pick(samples), samples, dice))
+  const broken = (): Buffer => Buffer.from(mutateBytes(dice.pick(samples), samples, dice))
   for (let round = 0; round < 2_000; round++) client.send(broken(), dns.ports().get(GATEWAY)!, GATEWAY)
   const streams = Array.from({ length: 100 }, async () => {
     const socket = connect({ port: dns.ports().get(GATEWAY)!, host: GATEWAY, localAddress: API })

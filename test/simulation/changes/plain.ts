@@ -43,14 +43,14 @@ export const keepsFiles: Check = fail => ({
 type Submit = (command: object) => Promise<void>
 
 export class PlainContainers {
-  readonly #dice: Prng
+  readonly #rng: Prng
   readonly #submit: Submit
   /** Whether each container should be running, by name. */
   readonly #desired = new Map<string, boolean>()
   #renamedCount = 0
 
-  constructor(dice: Prng, submit: Submit) {
-    this.#dice = dice
+  constructor(rng: Prng, submit: Submit) {
+    this.#rng = rng
     this.#submit = submit
   }
 
@@ -62,8 +62,8 @@ export class PlainContainers {
   }
 
   async act(): Promise<void> {
-    const name = this.#dice.pick([...this.#desired.keys()])
-    const type = this.#dice.pick(['workload/Restart', 'workload/Restart', 'workload/Stop', 'workload/Rename'])
+    const name = this.#rng.pick([...this.#desired.keys()])
+    const type = this.#rng.pick(['workload/Restart', 'workload/Restart', 'workload/Stop', 'workload/Rename'])
     if (type !== 'workload/Rename') {
       await this.#submit({ type, name })
       this.#desired.set(name, type === 'workload/Restart')

@@ -51,25 +51,25 @@ const missingSlots = (state: State, name: string): readonly number[] => {
   return desiredSlots(state.workloads.get(name)!).filter(slot => !slots.has(slot))
 }
 
-const specOf = (dice: Prng, image: string, count: number): WorkloadSpec => ({
+const specOf = (rng: Prng, image: string, count: number): WorkloadSpec => ({
   ...web(count, image),
   update: {
-    parallelism: dice.between(1, 3),
-    order: dice.pick(['stop-first', 'start-first']),
+    parallelism: rng.between(1, 3),
+    order: rng.pick(['stop-first', 'start-first']),
     // Longer than the bad version runs before it crashes.
-    minReadyMs: dice.between(3, 5) * 1_000,
+    minReadyMs: rng.between(3, 5) * 1_000,
   },
-  maxUnavailable: dice.between(1, 2),
+  maxUnavailable: rng.between(1, 2),
 })
 
 /** Throws if a checker fails or the cluster does not converge. Returns a description of each step, for debugging. */
 export const runSequence = async (seed: number): Promise<readonly string[]> => {
-  const dice = prng(seed, 'changes')
+  const rng = prng(seed, 'changes')
   const scenario = await Scenario.start(MACHINES, [], { seed, checks: [budget, keepsFiles] })
   const { world } = scenario
   const steps: string[] = []
   const desired: Desired = {
-    spec: specOf(dice, 'registry/web:0', dice.between(2, 8)),
+    spec: specOf(rng, 'registry/web:0', rng.between(2, 8)),
     image: 'registry/web:0',
   }
 
@@ -81,18 +81,18 @@ export const runSequence = async (seed: number): Promise<readonly string[]> => {
     await scenario.answer(scenario.submit(leader, { ...command, atMs } as never)).catch(() => submit(command))
   }
   const apply = async (image: string): Promise<void> => {
-    desired.spec = specOf(dice, image, desired.spec.count)
+    desired.spec = specOf(rng, image, desired.spec.count)
     desired.image = image === CRASHING_IMAGE ? null : image
     await submit({ type: 'workload/Apply', spec: desired.spec, checkIndex: null })
   }
-  const plain = new PlainContainers(dice.fork('plain'), submit)
+  const plain = new PlainContainers(rng.fork('plain'), submit)
   const isOn = (machine: Machine): boolean => machine.hasPower
 
   const acts: Readonly<Record<string, (number: number) => Promise<void>>> = {
     update: number => apply(`registry/web:${number}`),
     'bad version': () => apply(CRASHING_IMAGE),
     scale: async () => {
-      const count = dice.between(1, 9)
+      const count = rng.between(1, 9)
       desired.spec = { ...desired.spec, count }
       await submit({ type: 'workload/Scale', name: 'web', count })
     },
@@ -100,10 +100,10 @@ export const runSequence = async (seed: number): Promise<readonly string[]> => {
       desired.image = null
       await submit({ type: 'workload/Rollback', name: 'web', version: null })
     },
-    drain: () => submit({ type: 'node/Drain', id: dice.pick(world.machines).id }),
-    activate: () => submit({ type: 'node/Activate', id: dice.pick(world.machines).id }),
+    drain: () => submit({ type: 'node/Drain', id: rng.pick(world.machines).id }),
+    activate: () => submit({ type: 'node/Activate', id: rng.pick(world.machines).id }),
     kill: async () => {
-      if (world.machines.filter(isOn).length === MACHINES) world.cutPower(dice.pick(world.machines))
+      if (world.machines.filter(isOn).length === MACHINES) world.cutPower(rng.pick(world.machines))
     },
     'plain container': () => plain.act(),
     return: async () => {
@@ -115,8 +115,8 @@ export const runSequence = async (seed: number): Promise<readonly string[]> => {
   await submit({ type: 'workload/Apply', spec: desired.spec, checkIndex: null })
   await plain.create()
   for (let number = 1; number <= STEPS; number++) {
-    const name = dice.pick(Object.keys(acts))
-    const pauseMs = dice.between(0, PAUSE_MS_MAX)
+    const name = rng.pick(Object.keys(acts))
+    const pauseMs = rng.between(0, PAUSE_MS_MAX)
     steps.push(`${name}, ${pauseMs} ms`)
     await acts[name]?.(number)
     await scenario.pass(pauseMs)

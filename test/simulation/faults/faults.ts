@@ -133,16 +133,16 @@ const FAULT_MS_MAX = 10_000
 const HUNT_FACTOR = 4
 
 /** All faults start within the window, and most end within it. The caller ends the rest. */
-export const drawFaults = (dice: Prng, machineCount: number, window: Window): readonly Fault[] => {
-  const weights = KINDS.map(kind => (dice.chance(LEFT_OUT_RATE) ? 0 : WEIGHTS[kind]))
+export const drawFaults = (rng: Prng, machineCount: number, window: Window): readonly Fault[] => {
+  const weights = KINDS.map(kind => (rng.chance(LEFT_OUT_RATE) ? 0 : WEIGHTS[kind]))
   const total = weights.reduce((sum, weight) => sum + weight, 0)
   if (total === 0) return []
-  const faults = Array.from({ length: dice.between(2, FAULTS_MAX) }, () => {
-    const atMs = dice.between(window.fromMs, window.toMs - 1_000)
+  const faults = Array.from({ length: rng.between(2, FAULTS_MAX) }, () => {
+    const atMs = rng.between(window.fromMs, window.toMs - 1_000)
     // Durations are log-uniform, because short outages expose different bugs than long ones.
-    const forMs = Math.floor(FAULT_MS_MIN * (FAULT_MS_MAX / FAULT_MS_MIN) ** dice.random())
+    const forMs = Math.floor(FAULT_MS_MIN * (FAULT_MS_MAX / FAULT_MS_MIN) ** rng.random())
     const time = { atMs, forMs: Math.min(forMs, window.toMs - atMs) }
-    return drawFault(dice, pickWeighted(dice, weights, total), machineCount, time)
+    return drawFault(rng, pickWeighted(rng, weights, total), machineCount, time)
   })
   return faults.sort((a, b) => a.atMs - b.atMs)
 }
@@ -151,25 +151,25 @@ export const drawFaults = (dice: Prng, machineCount: number, window: Window): re
  * Draws a lossy network and constant leader failures. The result is dozens of elections, crashes right after votes, and
  * entries of many terms on few disks, as in figure 8 of the Raft paper.
  */
-export const drawElectionFaults = (dice: Prng, window: Window): readonly Fault[] => {
+export const drawElectionFaults = (rng: Prng, window: Window): readonly Fault[] => {
   const time = { atMs: window.fromMs, forMs: window.toMs - window.fromMs }
-  const strike = { moment: 'vote', isPowerCut: dice.chance(0.5), rate: 0.2, awayMsMax: 20 } as const
+  const strike = { moment: 'vote', isPowerCut: rng.chance(0.5), rate: 0.2, awayMsMax: 20 } as const
   return [
-    { ...drawHunt(dice, time), graceMs: dice.pick([50, 120, 250]), reachRate: dice.pick([0.5, 0.7]) },
+    { ...drawHunt(rng, time), graceMs: rng.pick([50, 120, 250]), reachRate: rng.pick([0.5, 0.7]) },
     {
       ...time,
       type: 'network',
-      dropRate: dice.random() * 0.2,
+      dropRate: rng.random() * 0.2,
       duplicateRate: 0.05,
-      delayMsMax: dice.between(1, 50),
+      delayMsMax: rng.between(1, 50),
     },
-    ...(dice.chance(0.5) ? [{ ...time, type: 'strike', ...strike } as const] : []),
-    ...(dice.chance(0.4) ? [{ ...time, type: 'regroup', paceMs: dice.between(50, 800) } as const] : []),
+    ...(rng.chance(0.5) ? [{ ...time, type: 'strike', ...strike } as const] : []),
+    ...(rng.chance(0.4) ? [{ ...time, type: 'regroup', paceMs: rng.between(50, 800) } as const] : []),
   ]
 }
 
-const pickWeighted = (dice: Prng, weights: readonly number[], total: number): FaultType => {
-  let left = dice.random() * total
+const pickWeighted = (rng: Prng, weights: readonly number[], total: number): FaultType => {
+  let left = rng.random() * total
   const found = KINDS.find((_, position) => {
     left -= weights[position] as number
     return left < 0
@@ -178,13 +178,13 @@ const pickWeighted = (dice: Prng, weights: readonly number[], total: number): Fa
 }
 
 const drawFault = (
-  dice: Prng,
+  rng: Prng,
   type: FaultType,
   machineCount: number,
   time: { readonly atMs: number; readonly forMs: number },
 ): Fault => {
-  const machine = dice.between(0, machineCount - 1)
-  const target: Target = dice.chance(0.4) ? 'leader' : machine
+  const machine = rng.between(0, machineCount - 1)
+  const target: Target = rng.chance(0.4) ? 'leader' : machine
   switch (type) {
     case 'kill':
     case 'power':
@@ -192,31 +192,31 @@ const drawFault = (
     case 'full-disk':
       return { ...time, type, machine: target }
     case 'pause':
-      return { ...time, type, machine: target, isSuspended: dice.chance(0.5) }
+      return { ...time, type, machine: target, isSuspended: rng.chance(0.5) }
     case 'blackout': {
-      const all = dice.shuffle(Array.from({ length: machineCount }, (_, position) => position))
-      return { ...time, type, group: dice.chance(0.5) ? all : all.slice(0, dice.between(1, machineCount)) }
+      const all = rng.shuffle(Array.from({ length: machineCount }, (_, position) => position))
+      return { ...time, type, group: rng.chance(0.5) ? all : all.slice(0, rng.between(1, machineCount)) }
     }
     case 'strike':
-      return drawStrike(dice, time)
+      return drawStrike(rng, time)
     case 'hunt':
-      return { ...drawHunt(dice, time), forMs: HUNT_FACTOR * time.forMs }
+      return { ...drawHunt(rng, time), forMs: HUNT_FACTOR * time.forMs }
     case 'regroup':
-      return { ...time, type, paceMs: dice.between(50, 2_000) }
+      return { ...time, type, paceMs: rng.between(50, 2_000) }
     case 'partition':
-      return { ...time, type, ...drawGroup(dice, machineCount), isOneWay: dice.chance(0.25) }
+      return { ...time, type, ...drawGroup(rng, machineCount), isOneWay: rng.chance(0.25) }
     case 'network':
       return {
         ...time,
         type,
-        dropRate: dice.random() * 0.3,
-        duplicateRate: dice.random() * 0.2,
-        delayMsMax: dice.between(5, 400),
+        dropRate: rng.random() * 0.3,
+        duplicateRate: rng.random() * 0.2,
+        delayMsMax: rng.between(5, 400),
       }
     case 'slow-disk':
-      return { ...time, type, machine: target, factor: dice.between(10, 300) }
+      return { ...time, type, machine: target, factor: rng.between(10, 300) }
     case 'skew':
-      return { ...time, type, machine, skewMs: dice.between(-120_000, 120_000) }
+      return { ...time, type, machine, skewMs: rng.between(-120_000, 120_000) }
     case 'container':
     case 'engine':
       return { ...time, type, machine }
@@ -224,29 +224,29 @@ const drawFault = (
 }
 
 const drawHunt = (
-  dice: Prng,
+  rng: Prng,
   time: { readonly atMs: number; readonly forMs: number },
 ): Fault & { readonly type: 'hunt' } => ({
   ...time,
   type: 'hunt',
-  writesMax: dice.pick([0, 3, 12]),
-  graceMs: dice.pick([10, 50, 250]),
-  reachRate: dice.pick([0.3, 0.6, 1]),
-  awayMsMax: dice.pick([200, 600, 1_500]),
+  writesMax: rng.pick([0, 3, 12]),
+  graceMs: rng.pick([10, 50, 250]),
+  reachRate: rng.pick([0.3, 0.6, 1]),
+  awayMsMax: rng.pick([200, 600, 1_500]),
 })
 
 /** Rare moments such as votes get a high crash rate. Frequent ones such as appends get a low rate. */
-const drawStrike = (dice: Prng, time: { readonly atMs: number; readonly forMs: number }): Fault => {
-  const moment = dice.pick(MOMENTS)
+const drawStrike = (rng: Prng, time: { readonly atMs: number; readonly forMs: number }): Fault => {
+  const moment = rng.pick(MOMENTS)
   const rate = moment === 'receipt' || moment === 'append' ? 0.02 : 0.5
-  const awayMsMax = dice.pick([20, 200, 2_000])
-  return { ...time, type: 'strike', moment, isPowerCut: dice.chance(0.5), rate, awayMsMax }
+  const awayMsMax = rng.pick([20, 200, 2_000])
+  return { ...time, type: 'strike', moment, isPowerCut: rng.chance(0.5), rate, awayMsMax }
 }
 
-const drawGroup = (dice: Prng, machineCount: number) => {
-  const size = dice.between(1, Math.max(1, Math.floor(machineCount / 2)))
+const drawGroup = (rng: Prng, machineCount: number) => {
+  const size = rng.between(1, Math.max(1, Math.floor(machineCount / 2)))
   const all = Array.from({ length: machineCount }, (_, position) => position)
-  return { group: dice.shuffle(all).slice(0, size), withLeader: dice.chance(0.4) }
+  return { group: rng.shuffle(all).slice(0, size), withLeader: rng.chance(0.4) }
 }
 
 export const describeFault = (fault: Fault): string => {

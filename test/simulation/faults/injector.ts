@@ -34,11 +34,11 @@ export const createFaultInjector = (world: World, faults: readonly Fault[]): Fau
   const takeDown = (machine: Machine, awayMsMax: number): void => {
     const { program } = machine
     if (isOver || program === null) return
-    const awayMs = world.dice.between(20, awayMsMax)
+    const awayMs = world.rng.between(20, awayMsMax)
     trace.event('fault', `takes ${machine.name} down for ${awayMs} ms`)
-    const method = world.dice.pick(['kill', 'power', 'cut off', 'freeze'] as const)
+    const method = world.rng.pick(['kill', 'power', 'cut off', 'freeze'] as const)
     if (method === 'freeze') {
-      timeline.plan(awayMs, freeze(machine, world.dice.chance(0.5)))
+      timeline.plan(awayMs, freeze(machine, world.rng.chance(0.5)))
       return
     }
     if (method === 'cut off') {
@@ -53,13 +53,13 @@ export const createFaultInjector = (world: World, faults: readonly Fault[]): Fau
 
   /** Partially partitions the leader, sends it writes, and takes it down. */
   const hunt = (machine: Machine, { graceMs, reachRate, awayMsMax, writesMax }: Hunt): void => {
-    const others = world.machines.filter(other => other !== machine && !world.dice.chance(reachRate))
+    const others = world.machines.filter(other => other !== machine && !world.rng.chance(reachRate))
     const heal = network.sever(
       machine.id,
       others.map(({ id }) => id),
     )
-    world.writeClient.burst(machine, world.dice.between(0, writesMax))
-    timeline.plan(world.dice.random() * graceMs, () => {
+    world.writeClient.burst(machine, world.rng.between(0, writesMax))
+    timeline.plan(world.rng.random() * graceMs, () => {
       takeDown(machine, awayMsMax)
       heal()
     })
@@ -75,8 +75,8 @@ export const createFaultInjector = (world: World, faults: readonly Fault[]): Fau
     const { voters, learners } = consensus.status()
     const hasStarted = (id: string): boolean =>
       world.machines.some(other => other.id === id && other.isMember)
-    const known = world.dice.shuffle([...voters, ...learners].filter(hasStarted))
-    const count = world.dice.between(1, known.length)
+    const known = world.rng.shuffle([...voters, ...learners].filter(hasStarted))
+    const count = world.rng.between(1, known.length)
     const others = learners.filter(id => !hasStarted(id))
     const target = { voters: known.slice(0, count), learners: [...known.slice(count), ...others] }
     trace.event('fault', `requests the voters ${target.voters.join(' ')}`)
@@ -88,7 +88,7 @@ export const createFaultInjector = (world: World, faults: readonly Fault[]): Fau
     for (const machine of world.machines) {
       if (machine === elected || machine.node?.consensus.status().role !== 'leader') continue
       for (let count = 0; count < OLD_LEADER_READS; count++)
-        timeline.plan(world.dice.between(1, OLD_LEADER_MS), () => world.writeClient.read(machine))
+        timeline.plan(world.rng.between(1, OLD_LEADER_MS), () => world.writeClient.read(machine))
     }
   }
 
@@ -145,8 +145,7 @@ export const createFaultInjector = (world: World, faults: readonly Fault[]): Fau
       case 'blackout': {
         const struck = fault.group.flatMap(position => world.machines[position] ?? [])
         for (const machine of struck) world.cutPower(machine)
-        for (const machine of struck)
-          timeline.plan(world.dice.between(1, fault.forMs), () => restart(machine))
+        for (const machine of struck) timeline.plan(world.rng.between(1, fault.forMs), () => restart(machine))
         return () => undefined
       }
       case 'stop':
@@ -165,7 +164,7 @@ export const createFaultInjector = (world: World, faults: readonly Fault[]): Fau
           if (!hunts.has(fault)) return
           const leader = world.leader()
           if (leader !== null) hunt(leader, fault)
-          timeline.plan(world.dice.between(1, HUNT_EVERY_MS_MAX), repeat)
+          timeline.plan(world.rng.between(1, HUNT_EVERY_MS_MAX), repeat)
         }
         repeat()
         return () => hunts.delete(fault)
@@ -176,7 +175,7 @@ export const createFaultInjector = (world: World, faults: readonly Fault[]): Fau
           if (!regroups.has(fault)) return
           for (const machine of world.machines)
             if (machine.node?.consensus.status().role === 'leader') regroup(machine)
-          timeline.plan(world.dice.between(1, 2 * fault.paceMs), repeat)
+          timeline.plan(world.rng.between(1, 2 * fault.paceMs), repeat)
         }
         repeat()
         return () => regroups.delete(fault)
@@ -188,7 +187,7 @@ export const createFaultInjector = (world: World, faults: readonly Fault[]): Fau
         return network.part({ group, isOneWay: fault.isOneWay })
       }
       case 'network':
-        return network.addTrouble(fault)
+        return network.addImpairment(fault)
       case 'slow-disk':
         return on(fault.machine, machine => {
           machine.disk.setSlowness(machine.diskFactor * fault.factor)
@@ -205,7 +204,7 @@ export const createFaultInjector = (world: World, faults: readonly Fault[]): Fau
       case 'container':
         return on(fault.machine, machine => {
           const running = machine.host.containers().filter(({ state }) => state.state === 'running')
-          if (running.length > 0) machine.host.kill(world.dice.pick(running).state.key, 137)
+          if (running.length > 0) machine.host.kill(world.rng.pick(running).state.key, 137)
           return () => undefined
         })
       case 'engine':
@@ -235,9 +234,9 @@ export const createFaultInjector = (world: World, faults: readonly Fault[]): Fau
       const [first] = hunts
       if (moment === 'election' && first !== undefined) hunt(machine, first)
       const strike = [...armed].find(candidate => candidate.moment === moment)
-      if (strike === undefined || !world.dice.chance(strike.rate)) return
+      if (strike === undefined || !world.rng.chance(strike.rate)) return
       const { program } = machine
-      const awayMs = world.dice.between(1, strike.awayMsMax)
+      const awayMs = world.rng.between(1, strike.awayMsMax)
       // Wait until after the current event, so that the machine finishes its current step.
       timeline.plan(0, () => {
         if (machine.program !== program || isOver) return

@@ -96,11 +96,11 @@ class Informer {
 
 test('an informer misses no change during an hour of leader changes', async () => {
   const scenario = await Scenario.start(3)
-  const dice = prng(11, 'informer')
+  const rng = prng(11, 'informer')
   await scenario.answer(scenario.apply(scenario.leader(), 1))
   const informer = new Informer(
     () => scenario.world.machines.filter(({ node }) => node?.isReady()),
-    count => Math.floor(dice.random() * count),
+    count => Math.floor(rng.random() * count),
   )
   const over = new AbortController()
   const running = informer.run(over.signal)
@@ -109,11 +109,11 @@ test('an informer misses no change during an hour of leader changes', async () =
   let leaders = 0
   let leaderAtMs = 0
   while (scenario.world.timeline.nowMs() < untilMs) {
-    await scenario.pass(dice.random() * 2 * WRITE_EVERY_MS)
+    await scenario.pass(rng.random() * 2 * WRITE_EVERY_MS)
     const leader = scenario.leader()
     if (leader === null) continue
     if (scenario.world.timeline.nowMs() > leaderAtMs) {
-      leaderAtMs = scenario.world.timeline.nowMs() + dice.random() * 2 * LEADER_EVERY_MS
+      leaderAtMs = scenario.world.timeline.nowMs() + rng.random() * 2 * LEADER_EVERY_MS
       leaders++
       void leader.node?.consensus.transferLeadership({ timeoutMs: 3_000 }).catch(() => undefined)
     }

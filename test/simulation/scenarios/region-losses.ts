@@ -70,9 +70,9 @@ const countOn = (scenario: Scenario, machines: readonly Machine[], workload: str
     .length
 
 /** Partitions or powers off the machines. The returned function restores them. */
-const lose = (scenario: Scenario, lost: readonly Machine[], dice: Prng): (() => void) => {
+const lose = (scenario: Scenario, lost: readonly Machine[], rng: Prng): (() => void) => {
   const { world } = scenario
-  if (dice.chance(0.5))
+  if (rng.chance(0.5))
     return world.network.part({ group: new Set(lost.map(({ id }) => id)), isOneWay: false })
   for (const machine of lost) world.cutPower(machine)
   return () => {
@@ -83,7 +83,7 @@ const lose = (scenario: Scenario, lost: readonly Machine[], dice: Prng): (() => 
 /**
  * Writes in the background, and reports each acknowledgement to the checkers. The returned function stops the writes.
  */
-const keepWriting = ({ world }: Scenario, dice: Prng): (() => void) => {
+const keepWriting = ({ world }: Scenario, rng: Prng): (() => void) => {
   let cancel = (): void => undefined
   const next = (number: number): void => {
     const spec = {
@@ -92,19 +92,19 @@ const keepWriting = ({ world }: Scenario, dice: Prng): (() => void) => {
       name: `note-${number % 10}`,
       labels: { n: `${number}` },
     } as const
-    const atMs = dice.pick(world.machines).clock.wallMs()
+    const atMs = rng.pick(world.machines).clock.wallMs()
     void world.writeClient.write({ type: 'object/Put', atMs, spec, checkIndex: null })
-    cancel = world.timeline.plan(dice.between(1, 2 * WRITE_MS), () => next(number + 1))
+    cancel = world.timeline.plan(rng.between(1, 2 * WRITE_MS), () => next(number + 1))
   }
   next(1)
   return () => cancel()
 }
 
 const play = async (seed: number): Promise<Omit<RegionLoss, 'seed' | 'failed'>> => {
-  const dice = prng(seed, 'region losses')
-  const [home, ...others] = dice.shuffle(REGIONS) as [string, ...string[]]
-  const count = dice.between(2, 4)
-  const standbyPercent = dice.pick([50, 100])
+  const rng = prng(seed, 'region losses')
+  const [home, ...others] = rng.shuffle(REGIONS) as [string, ...string[]]
+  const count = rng.between(2, 4)
+  const standbyPercent = rng.pick([50, 100])
   const scenario = await Scenario.start(6, [], {
     seed,
     labelsOf: machine => ({ region: regionOf(machine) }),
@@ -121,15 +121,15 @@ const play = async (seed: number): Promise<Omit<RegionLoss, 'seed' | 'failed'>> 
 
   await run({ name: 'shop', kind: 'service', count, regions: [home, ...others], standbyPercent })
   await run({ name: 'rival', kind: 'service', count: 40, regions: others })
-  const image = dice.chance(0.5) ? { image: STUBBORN_IMAGE } : {}
+  const image = rng.chance(0.5) ? { image: STUBBORN_IMAGE } : {}
   await run({ name: 'guest', kind: 'batch', count: 40, regions: others, priority: -1, ...image })
-  const endWrites = keepWriting(scenario, dice.fork('writes'))
+  const endWrites = keepWriting(scenario, rng.fork('writes'))
   await scenario.pass(15_000)
 
   const lost = machines.filter(machine => regionOf(machine) === home)
   const rest = machines.filter(machine => !lost.includes(machine))
   const borrowers = countOn(scenario, rest, 'guest')
-  const heal = lose(scenario, lost, dice)
+  const heal = lose(scenario, lost, rng)
   const sinceMs = timeline.nowMs()
   const expected = Math.ceil((count * standbyPercent) / 100)
   await scenario.until(
@@ -140,7 +140,7 @@ const play = async (seed: number): Promise<Omit<RegionLoss, 'seed' | 'failed'>> 
   const tookMs = timeline.nowMs() - sinceMs
   const preempted = borrowers - countOn(scenario, rest, 'guest')
 
-  await scenario.pass(dice.between(0, 20_000))
+  await scenario.pass(rng.between(0, 20_000))
   heal()
   await scenario.until(
     'all pods are back in their region, and none runs twice',

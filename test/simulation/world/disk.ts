@@ -62,13 +62,13 @@ export class SimulatedDisk {
   #slownessFactor = 1
   #isFull = false
   readonly #clock: Clock
-  readonly #dice: Prng
+  readonly #rng: Prng
   readonly #onWriting: (writes: readonly LogWrite[]) => void
 
   /** `onWriting` is called with each group of writes when its fsync begins. */
-  constructor(clock: Clock, dice: Prng, onWriting: (writes: readonly LogWrite[]) => void = () => undefined) {
+  constructor(clock: Clock, rng: Prng, onWriting: (writes: readonly LogWrite[]) => void = () => undefined) {
     this.#clock = clock
-    this.#dice = dice
+    this.#rng = rng
     this.#onWriting = onWriting
   }
 
@@ -85,7 +85,7 @@ export class SimulatedDisk {
     this.#life++
     for (const { write } of this.#waiting) {
       // After a failed write, no later write may succeed, or the log would have a gap.
-      if (this.#isBroken || !this.#dice.chance(0.5)) break
+      if (this.#isBroken || !this.#rng.chance(0.5)) break
       this.#content = applyWrite(this.#content ?? EMPTY, write)
     }
     this.#waiting = []
@@ -155,7 +155,7 @@ export class SimulatedDisk {
         return found === undefined ? null : this.#readerOf(found.data)
       },
       save: async snapshot => {
-        await this.#delay(2 + this.#dice.between(0, 6))
+        await this.#delay(2 + this.#rng.between(0, 6))
         if (life !== this.#life) return never()
         if (this.#isFull) throw diskIsFull()
         const others = this.#snapshots.filter(stored => byAge(stored.meta, snapshot.meta) !== 0)
@@ -182,7 +182,7 @@ export class SimulatedDisk {
     if (this.#isSyncing) return
     this.#isSyncing = true
     const life = this.#life
-    const delayMs = (0.2 + this.#dice.random() * 2) * this.#slownessFactor
+    const delayMs = (0.2 + this.#rng.random() * 2) * this.#slownessFactor
     const group = this.#waiting.length
     this.#onWriting(this.#waiting.map(({ write }) => write))
     this.#clock.after(delayMs, () => {

@@ -32,15 +32,15 @@ const SERVICES_RATE = 0.1
 /** The share of all seeds that have `hasBadStarts`. */
 const BAD_STARTS_RATE = 0.2
 
-export const drawFeatures = (dice: Prng): Features => {
-  const hasBadStarts = dice.fork('bad starts').chance(BAD_STARTS_RATE)
-  if (!dice.chance(FEATURES_RATE))
-    return { ...NO_FEATURES, hasBadStarts, hasServices: dice.fork('networks').chance(SERVICES_RATE) }
+export const drawFeatures = (rng: Prng): Features => {
+  const hasBadStarts = rng.fork('bad starts').chance(BAD_STARTS_RATE)
+  if (!rng.chance(FEATURES_RATE))
+    return { ...NO_FEATURES, hasBadStarts, hasServices: rng.fork('networks').chance(SERVICES_RATE) }
   return {
     hasBadStarts,
-    hasVolumeMoves: dice.chance(FEATURE_RATE),
-    hasSecrets: dice.chance(FEATURE_RATE),
-    imagesMax: dice.chance(FEATURE_RATE) ? IMAGES_MAX : null,
+    hasVolumeMoves: rng.chance(FEATURE_RATE),
+    hasSecrets: rng.chance(FEATURE_RATE),
+    imagesMax: rng.chance(FEATURE_RATE) ? IMAGES_MAX : null,
     hasServices: false,
   }
 }

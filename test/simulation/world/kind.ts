@@ -7,19 +7,19 @@ const ELECTION_RATE = 0.35
 const RELAY_ELECTION_RATE = 0.05
 
 /** Call this with the seed's root generator, before any other draw. */
-export const drawKind = (dice: Prng) => {
-  const relays = drawRelays(dice.fork('relays'))
-  return { relays, isElectionTest: dice.chance(ELECTION_RATE) || relays.isElectionTest }
+export const drawKind = (rng: Prng) => {
+  const relays = drawRelays(rng.fork('relays'))
+  return { relays, isElectionTest: rng.chance(ELECTION_RATE) || relays.isElectionTest }
 }
 
 /** Uses a separate random stream, so that seeds without learners do not change. */
-const drawRelays = (dice: Prng) => {
-  const isElectionTest = dice.chance(RELAY_ELECTION_RATE)
+const drawRelays = (rng: Prng) => {
+  const isElectionTest = rng.chance(RELAY_ELECTION_RATE)
   return {
     isElectionTest,
-    machineCount: isElectionTest ? dice.pick([5, 6, 7]) : null,
+    machineCount: isElectionTest ? rng.pick([5, 6, 7]) : null,
     votersMax: isElectionTest ? 3 : 5,
-    directLearnersMax: isElectionTest ? dice.pick([0, 1]) : dice.pick([0, 1, 8]),
-    fanOut: dice.pick([1, 2, 16]),
+    directLearnersMax: isElectionTest ? rng.pick([0, 1]) : rng.pick([0, 1, 8]),
+    fanOut: rng.pick([1, 2, 16]),
   }
 }

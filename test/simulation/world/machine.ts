@@ -35,7 +35,7 @@ export type MachineParts = {
   readonly position: number
   readonly timeline: Timeline
   readonly network: MemoryNetwork
-  readonly dice: Prng
+  readonly rng: Prng
   readonly cluster: Cluster
   readonly diskFactor: number
   readonly behaviorOf: BehaviorOf
@@ -92,19 +92,19 @@ export class Machine {
   readonly #volumeDisk: VolumeDisk = { copies: '' }
 
   constructor(parts: MachineParts) {
-    const { position, timeline, dice } = parts
+    const { position, timeline, rng } = parts
     this.#parts = parts
     this.position = position
     this.name = `n${position + 1}`
     this.id = `node-${position + 1}` as NodeId
     this.clock = createProgramClock(timeline)
     this.#machineClock = createMachineClock(timeline, this.clock)
-    this.disk = new SimulatedDisk(this.#machineClock, dice.fork('disk'), writes =>
+    this.disk = new SimulatedDisk(this.#machineClock, rng.fork('disk'), writes =>
       parts.watcher.writing(this, writes),
     )
     this.diskFactor = parts.diskFactor
     this.disk.setSlowness(parts.diskFactor)
-    const capacity = { cpuMillis: 2_000 + 1_000 * dice.between(0, 2), memoryBytes: 4 * 1024 ** 3 }
+    const capacity = { cpuMillis: 2_000 + 1_000 * rng.between(0, 2), memoryBytes: 4 * 1024 ** 3 }
     const { behaviorOf, features } = parts
     this.host = new FakeHost({
       clock: this.#machineClock,
@@ -144,7 +144,7 @@ export class Machine {
 
   start(): void {
     if (this.program !== null || !this.hasPower) return
-    const { network, dice, cluster, watcher, consensusOptions } = this.#parts
+    const { network, rng, cluster, watcher, consensusOptions } = this.#parts
     const life = ++this.#lifeCount
     const log = watcher.logOf(this, life)
     const transport = network.transport({ self: this.id, listen: this.facts.peerAddress, log })
@@ -164,7 +164,7 @@ export class Machine {
     this.program = program
     const origin: Origin =
       this.position === 0 && !this.isClusterInLog ? { type: 'create', cluster } : { type: 'member' }
-    const ownDice = dice.fork(`life ${life}`)
+    const ownRng = rng.fork(`life ${life}`)
     // Like the real daemon, bind the port before reading the disk.
     const isBound = transport.start()
     const assembled = assembleNode({
@@ -172,7 +172,7 @@ export class Machine {
       origin,
       registration: this.facts,
       clock: this.clock,
-      random: () => ownDice.random(),
+      random: () => ownRng.random(),
       log,
       transport,
       logStore: this.disk.logStore(),
@@ -180,7 +180,7 @@ export class Machine {
       runtime,
       prober: virtualProber(this.host, this.#machineClock),
       guard: this.#guard,
-      keys: virtualKeys(this.id, () => ownDice.random()),
+      keys: virtualKeys(this.id, () => ownRng.random()),
       knownPeers: this.#knownPeers,
       rememberPeers: peers => {
         if (this.program === program) this.#knownPeers = peers

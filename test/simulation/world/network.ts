@@ -5,7 +5,7 @@ import type { Trace } from '../trace.ts'
 
 export type Partition = { readonly group: ReadonlySet<string>; readonly isOneWay: boolean }
 
-export type NetworkTrouble = {
+export type NetworkImpairment = {
   readonly dropRate: number
   readonly duplicateRate: number
   readonly delayMsMax: number
@@ -15,18 +15,18 @@ export type NetworkTrouble = {
 const NEEDS_DAEMON: ReadonlySet<TrafficKind> = new Set<TrafficKind>(['dial', 'ping', 'gossip'])
 
 export class SimulatedNetwork implements MemoryFaults {
-  readonly #dice: Prng
+  readonly #rng: Prng
   readonly #trace: Trace
   readonly #off = new Set<string>()
   readonly #frozen = new Set<string>()
   readonly #partitions = new Set<Partition>()
   readonly #severed = new Set<{ readonly one: string; readonly others: ReadonlySet<string> }>()
-  readonly #impairments = new Set<NetworkTrouble>()
+  readonly #impairments = new Set<NetworkImpairment>()
   /** Returns the extra one-way latency between two machines, for example between regions. */
   delayMsOf: (from: string, to: string) => number = () => 0
 
-  constructor(dice: Prng, trace: Trace) {
-    this.#dice = dice
+  constructor(rng: Prng, trace: Trace) {
+    this.#rng = rng
     this.#trace = trace
   }
 
@@ -60,7 +60,7 @@ export class SimulatedNetwork implements MemoryFaults {
   }
 
   /** Adds message loss, duplication and delay. The returned function removes them. */
-  addTrouble(impairment: NetworkTrouble): () => void {
+  addImpairment(impairment: NetworkImpairment): () => void {
     this.#impairments.add(impairment)
     return () => this.#impairments.delete(impairment)
   }
@@ -85,14 +85,14 @@ export class SimulatedNetwork implements MemoryFaults {
   }
 
   #draw(distanceMs: number): readonly number[] {
-    const baseMs = distanceMs + 0.2 + this.#dice.random()
+    const baseMs = distanceMs + 0.2 + this.#rng.random()
     let delayMs = baseMs
     let isDoubled = false
     for (const { dropRate, duplicateRate, delayMsMax } of this.#impairments) {
-      if (this.#dice.chance(dropRate)) return []
-      delayMs += this.#dice.random() * delayMsMax
-      isDoubled ||= this.#dice.chance(duplicateRate)
+      if (this.#rng.chance(dropRate)) return []
+      delayMs += this.#rng.random() * delayMsMax
+      isDoubled ||= this.#rng.chance(duplicateRate)
     }
-    return isDoubled ? [delayMs, delayMs + this.#dice.random() * 200] : [delayMs]
+    return isDoubled ? [delayMs, delayMs + this.#rng.random() * 200] : [delayMs]
   }
 }

@@ -18,7 +18,7 @@ export type Profile = {
   readonly paceMs?: number
   /** The mean time between two operations of a register client. */
   readonly registerPaceMs?: number
-  readonly drawFaults?: (dice: Prng, window: Window) => readonly Fault[]
+  readonly drawFaults?: (rng: Prng, window: Window) => readonly Fault[]
 }
 
 const PLAIN_WRITES: WriteMix = { hasRoles: false, hasStorage: false, hasConfigs: false }
@@ -26,27 +26,27 @@ const PLAIN = { features: NO_FEATURES, writeMix: PLAIN_WRITES } as const
 
 const throughout = ({ fromMs, toMs }: Window) => ({ atMs: fromMs, forMs: toMs - fromMs })
 
-const drawHunts = (dice: Prng, window: Window): readonly Fault[] =>
-  drawElectionFaults(dice, window).filter(({ type }) => type !== 'regroup')
+const drawHunts = (rng: Prng, window: Window): readonly Fault[] =>
+  drawElectionFaults(rng, window).filter(({ type }) => type !== 'regroup')
 
 /** Draws `count` faults of one kind at random times. */
-const drawRepeated = (dice: Prng, window: Window, count: number, draw: (atMs: number) => Fault): Fault[] =>
-  Array.from({ length: count }, () => draw(dice.between(window.fromMs, window.toMs - 1_000)))
+const drawRepeated = (rng: Prng, window: Window, count: number, draw: (atMs: number) => Fault): Fault[] =>
+  Array.from({ length: count }, () => draw(rng.between(window.fromMs, window.toMs - 1_000)))
 
 const reconfiguring = (machineCount: number): Profile => ({
   isElectionTest: true,
   world: { ...PLAIN, machineCount, votersMax: 5, directLearnersMax: 8 },
-  drawFaults: (dice, window) => [
-    ...drawHunts(dice, window),
-    { ...throughout(window), type: 'regroup', paceMs: dice.between(50, 200) },
+  drawFaults: (rng, window) => [
+    ...drawHunts(rng, window),
+    { ...throughout(window), type: 'regroup', paceMs: rng.between(50, 200) },
   ],
 })
 
 /** Three machines, and `count` faults of one kind. */
-const repeating = (count: number, draw: (dice: Prng, atMs: number) => Fault): Profile => ({
+const repeating = (count: number, draw: (rng: Prng, atMs: number) => Fault): Profile => ({
   isElectionTest: false,
   world: { ...PLAIN, machineCount: 3 },
-  drawFaults: (dice, window) => drawRepeated(dice, window, count, atMs => draw(dice, atMs)),
+  drawFaults: (rng, window) => drawRepeated(rng, window, count, atMs => draw(rng, atMs)),
 })
 
 /** Three healthy machines with a busy client. Only their containers fail. */
@@ -58,12 +58,12 @@ const pods = (features: Partial<Features>, writeMix: Partial<WriteMix> = {}): Pr
     writeMix: { ...PLAIN_WRITES, ...writeMix },
   },
   paceMs: 100,
-  drawFaults: (dice, window) =>
-    drawRepeated(dice, window, 20, atMs => ({
+  drawFaults: (rng, window) =>
+    drawRepeated(rng, window, 20, atMs => ({
       type: 'container',
       atMs,
       forMs: 0,
-      machine: dice.between(0, 2),
+      machine: rng.between(0, 2),
     })),
 })
 
@@ -79,13 +79,13 @@ export const PROFILES = {
   'slow-disks': {
     isElectionTest: true,
     world: { ...PLAIN, machineCount: 3, votersMax: 5, diskFactor: 20 },
-    drawFaults: (dice, window) => [
-      ...drawHunts(dice, window),
-      ...drawRepeated(dice, window, 10, atMs => ({
+    drawFaults: (rng, window) => [
+      ...drawHunts(rng, window),
+      ...drawRepeated(rng, window, 10, atMs => ({
         type: 'slow-disk',
         atMs,
         forMs: 2_000,
-        machine: dice.between(0, 2),
+        machine: rng.between(0, 2),
         factor: 10,
       })),
     ],
@@ -105,38 +105,38 @@ export const PROFILES = {
     isElectionTest: false,
     world: { ...PLAIN, machineCount: 3, snapshotEntries: 20 },
     paceMs: 50,
-    drawFaults: (dice, window) => [
+    drawFaults: (rng, window) => [
       {
         ...throughout(window),
         type: 'strike',
         moment: 'compaction',
-        isPowerCut: dice.chance(0.5),
+        isPowerCut: rng.chance(0.5),
         rate: 0.5,
         awayMsMax: 200,
       },
     ],
   },
   /** Machines are partitioned long enough to be declared dead, and then return. */
-  partitions: repeating(4, (dice, atMs) => ({
+  partitions: repeating(4, (rng, atMs) => ({
     type: 'partition',
     atMs,
-    forMs: dice.between(1_000, 6_000),
-    group: [dice.between(0, 2)],
+    forMs: rng.between(1_000, 6_000),
+    group: [rng.between(0, 2)],
     withLeader: false,
     isOneWay: false,
   })),
   /** Daemons are killed, declared dead, and started again. */
-  restarts: repeating(4, (dice, atMs) => ({
+  restarts: repeating(4, (rng, atMs) => ({
     type: 'kill',
     atMs,
-    forMs: dice.between(1_000, 6_000),
-    machine: dice.between(0, 2),
+    forMs: rng.between(1_000, 6_000),
+    machine: rng.between(0, 2),
   })),
   /** Leaders are suspended until they are replaced, and wake up believing that they lead. */
-  'stalled-leaders': repeating(10, (dice, atMs) => ({
+  'stalled-leaders': repeating(10, (rng, atMs) => ({
     type: 'pause',
     atMs,
-    forMs: dice.between(800, 2_500),
+    forMs: rng.between(800, 2_500),
     machine: 'leader',
     isSuspended: true,
   })),

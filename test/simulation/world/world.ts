@@ -22,7 +22,7 @@ import { SimulatedMulticast } from './multicast.ts'
 import { SimulatedNetwork } from './network.ts'
 
 export type WorldOptions = {
-  readonly dice: Prng
+  readonly rng: Prng
   readonly machineCount: number
   /** The latency multiplier of disks without a fault. */
   readonly diskFactor: number
@@ -61,7 +61,7 @@ const JOIN_RETRY_MS = 200
 
 export class World {
   readonly timeline: Timeline = createTimeline()
-  readonly dice: Prng
+  readonly rng: Prng
   readonly trace: Trace
   readonly network: SimulatedNetwork
   readonly machines: readonly Machine[]
@@ -87,16 +87,16 @@ export class World {
   #leader: Machine | null = null
 
   constructor(options: WorldOptions) {
-    const { dice, tickMs, snapshotEntries, features = NO_FEATURES } = options
+    const { rng, tickMs, snapshotEntries, features = NO_FEATURES } = options
     this.features = features
-    this.dice = dice.fork('world')
+    this.rng = rng.fork('world')
     this.trace = createTrace({
       nowMs: () => this.timeline.nowMs(),
       print: options.print,
       isVerbose: options.isVerbose,
     })
-    this.network = new SimulatedNetwork(dice.fork('weather'), this.trace)
-    const networkDice = dice.fork('network')
+    this.network = new SimulatedNetwork(rng.fork('weather'), this.trace)
+    const networkRng = rng.fork('network')
     const network = new MemoryNetwork({
       clock: {
         wallMs: () => this.timeline.nowMs(),
@@ -104,20 +104,20 @@ export class World {
         after: (delayMs, action) => this.timeline.plan(delayMs, action),
       },
       faults: this.network,
-      random: () => networkDice.random(),
+      random: () => networkRng.random(),
     })
-    const behaviors = dice.fork('behaviors')
+    const behaviors = rng.fork('behaviors')
     const core = defaultOptions(tickMs)
-    const clockRates = dice.fork('clock rates')
+    const clockRates = rng.fork('clock rates')
     const multicast =
       options.hasDiscovery === true ? new SimulatedMulticast(this.timeline, this.network) : null
     this.machines = Array.from({ length: options.machineCount }, (_, position) => {
-      const own = dice.fork(`machine ${position}`)
+      const own = rng.fork(`machine ${position}`)
       const machine = new Machine({
         position,
         timeline: this.timeline,
         network,
-        dice: own,
+        rng: own,
         cluster: { ...CLUSTER, votersMax: options.votersMax },
         diskFactor: options.diskFactor,
         behaviorOf: drawBehaviors(behaviors, () => this.hasFaults, features),
@@ -139,8 +139,8 @@ export class World {
       if (options.hasClockDrift === true) machine.clock.setRate(1 + DRIFT_MAX * (2 * clockRates.random() - 1))
       return machine
     })
-    this.writeClient = new WriteClient(this, dice.fork('customer'), options.writeMix)
-    this.registers = new Registers(this, dice.fork('registers'))
+    this.writeClient = new WriteClient(this, rng.fork('customer'), options.writeMix)
+    this.registers = new Registers(this, rng.fork('registers'))
     this.#only = options.only
     this.#checkers = options.checks.map(check => {
       const checker: Checker = check(what => this.fail(checker.name, what))

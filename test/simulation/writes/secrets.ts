@@ -11,18 +11,18 @@ export const SECRET_MARK = 'open-sesame'
 const CHANGE_RATE = 0.08
 
 export class SecretWrites {
-  readonly #dice: Prng
+  readonly #rng: Prng
   readonly #isUsed: boolean
   #valueCount = 0
 
   /** `isUsed` says whether the run has a secret. */
-  constructor(dice: Prng, isUsed: boolean) {
-    this.#dice = dice
+  constructor(rng: Prng, isUsed: boolean) {
+    this.#rng = rng
     this.#isUsed = isUsed
   }
 
   isChangeDue(): boolean {
-    return this.#isUsed && this.#dice.chance(CHANGE_RATE)
+    return this.#isUsed && this.#rng.chance(CHANGE_RATE)
   }
 
   /**

@@ -10,15 +10,15 @@ import type { Prng } from '../../harness/prng.ts'
 const MOVE_RATE = 0.1
 
 /** Returns null if no move is drawn this time. */
-export const drawMove = (dice: Prng, state: State, atMs: number): Command | null => {
-  if (!dice.chance(MOVE_RATE)) return null
+export const drawMove = (rng: Prng, state: State, atMs: number): Command | null => {
+  if (!rng.chance(MOVE_RATE)) return null
   const volumes = [...allObjects(state).values()].filter(({ spec }) => spec.type === 'volume')
   const nodes = [...state.nodes.values()]
   if (volumes.length === 0 || nodes.length === 0) return null
-  const { spec, modifiedIndex } = dice.pick(volumes)
+  const { spec, modifiedIndex } = rng.pick(volumes)
   if (spec.type !== 'volume') return null
   try {
-    const { desired } = planMove(state, spec, { to: dice.pick(nodes), isForced: false })
+    const { desired } = planMove(state, spec, { to: rng.pick(nodes), isForced: false })
     return desired === null ? null : { type: 'object/Put', atMs, spec: desired, checkIndex: modifiedIndex }
   } catch (thrown) {
     if (thrown instanceof Failure) return null

@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { newsOf as newsOfSerf } from '../../bench/membership/serf.ts'
-import { newsOf as newsOfTutti } from '../../bench/membership/tutti.ts'
+import { parseEvent as newsOfSerf } from '../../bench/membership/serf.ts'
+import { parseEvent as newsOfTutti } from '../../bench/membership/tutti.ts'
 
 const test = suite('log parsing of the membership benchmark')
 

@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { lostWrites, type Recorded } from '../../chaos/linear/crowd.ts'
+import { lostWrites, type Recorded } from '../../chaos/linear/clients.ts'
 import type { Act } from '../../harness/operation.ts'
 
 const recorded = (act: Act, index: number | null): Recorded => ({

@@ -6,8 +6,8 @@ import * as assert from 'uvu/assert'
 import { until } from '../../../harness/run-command.ts'
 import { LabCluster } from '../../cluster.ts'
 import type { Host } from '../../host.ts'
-import { timed } from '../effort.ts'
-import { countOn, heldToBe, nodeOf, openLab, runWeb, scaleWeb, text } from './work.ts'
+import { timed } from '../options.ts'
+import { countOn, formatSeconds, nodeOf, runWeb, scaleWeb, WITHOUT_ENGINE, waitForNodeState } from './work.ts'
 
 const COUNT = 3
 /** The scheduler's probation after the second loss. It doubles with each further loss. */
@@ -19,7 +19,7 @@ export type FlappingOptions = {
 }
 
 export const flapping = async ({ times }: FlappingOptions): Promise<void> => {
-  const cluster = await LabCluster.found(COUNT, openLab)
+  const cluster = await LabCluster.found(COUNT, WITHOUT_ENGINE)
   try {
     await runWeb(cluster.lab.host(1), COUNT)
     const leader = await cluster.leader(cluster.lab.host(1))
@@ -37,9 +37,9 @@ export const flapping = async ({ times }: FlappingOptions): Promise<void> => {
 const flap = async (cluster: LabCluster, victim: Host, witness: Host): Promise<void> => {
   victim.signalNode('SIGKILL')
   await victim.nodeIsGone()
-  await heldToBe(cluster, victim, { state: 'dead', witness })
+  await waitForNodeState(cluster, victim, { state: 'dead', witness })
   victim.startNode([])
-  await heldToBe(cluster, victim, { state: 'alive', witness })
+  await waitForNodeState(cluster, victim, { state: 'alive', witness })
 }
 
 const checkAvoided = async (
@@ -51,7 +51,10 @@ const checkAvoided = async (
   assert.is(node?.losses, times)
   const totalMs = PROBATION_MS * 2 ** (times - 2)
   const leftMs = node?.probationMs ?? 0
-  assert.ok(leftMs > totalMs / 2 && leftMs <= totalMs, `${text(leftMs)} of ${text(totalMs)}`)
+  assert.ok(
+    leftMs > totalMs / 2 && leftMs <= totalMs,
+    `${formatSeconds(leftMs)} of ${formatSeconds(totalMs)}`,
+  )
   const listed = await leader.tutti(['nodes'])
   assert.match(listed.stdout, new RegExp(`${victim.name} .*on probation`))
   const explained = await leader.tutti(['explain', `node/${victim.name}`])

@@ -6,15 +6,15 @@ import * as assert from 'uvu/assert'
 import { until } from '../../../harness/run-command.ts'
 import { LabCluster } from '../../cluster.ts'
 import type { Host } from '../../host.ts'
-import { timed } from '../effort.ts'
-import { countOn, heldToBe, openLab, runWeb, text } from './work.ts'
+import { timed } from '../options.ts'
+import { countOn, formatSeconds, runWeb, WITHOUT_ENGINE, waitForNodeState } from './work.ts'
 
 const POD_COUNT = 4
 /** Exit code for `no leader` and `no quorum`. */
 const EXIT_UNREACHABLE = 6
 
 export const pair = async (): Promise<void> => {
-  const cluster = await LabCluster.found(2, openLab)
+  const cluster = await LabCluster.found(2, WITHOUT_ENGINE)
   try {
     await runWeb(cluster.lab.host(1), POD_COUNT)
     const voter = await cluster.leader(cluster.lab.host(1))
@@ -36,8 +36,8 @@ export const pair = async (): Promise<void> => {
 const otherDies = async (cluster: LabCluster, voter: Host, other: Host): Promise<void> => {
   other.kill({ silent: true })
   const tookMs = await cluster.healthyOn('web', POD_COUNT, [voter], voter, 30_000)
-  console.log(`  all pods run on ${voter.name} after ${text(tookMs)}`)
-  await heldToBe(cluster, other, { state: 'dead', witness: voter })
+  console.log(`  all pods run on ${voter.name} after ${formatSeconds(tookMs)}`)
+  await waitForNodeState(cluster, other, { state: 'dead', witness: voter })
   await other.revive()
   other.startNode([])
   await cluster.memberIsKnown(other, voter)
@@ -70,7 +70,7 @@ const takeOver = async (cluster: LabCluster, voter: Host, other: Host): Promise<
   const done = await other.tutti(['recover', '--yes'])
   assert.is(done.code, 0, done.stderr)
   const tookMs = await cluster.healthyOn('web', 2 * POD_COUNT, [other], other, 60_000)
-  console.log(`  all pods run on ${other.name} ${text(tookMs)} after the recovery`)
+  console.log(`  all pods run on ${other.name} ${formatSeconds(tookMs)} after the recovery`)
   await voter.revive()
   voter.startNode([])
   await neverLeadsAlone(cluster, voter, other)

@@ -9,8 +9,8 @@ import { Distance } from '../../../harness/network/distance.ts'
 import { until } from '../../../harness/run-command.ts'
 import { LabCluster } from '../../cluster.ts'
 import type { Host } from '../../host.ts'
-import { timed } from '../effort.ts'
-import { openLab, text } from './work.ts'
+import { timed } from '../options.ts'
+import { formatSeconds, WITHOUT_ENGINE } from './work.ts'
 
 const REGIONS = ['asia', 'eu', 'us'] as const
 const ONE_WAY_MS = 100
@@ -61,7 +61,7 @@ const manifestOf = (home: string, others: readonly string[], cpu: number): strin
 /** With `isLong`, also partitions a region that does not contain the leader. */
 export const regionLoss = async ({ isLong }: { readonly isLong: boolean }): Promise<void> => {
   const cluster = await LabCluster.found(6, {
-    ...openLab,
+    ...WITHOUT_ENGINE,
     labelsOf: number => [`region=${regionOf({ number })}`],
   })
   try {
@@ -150,7 +150,7 @@ const lose = async (cluster: LabCluster, distance: Distance, isLeading: boolean)
     )
     return isServed ? probe(witness) : null
   })
-  console.log(`  served from another region after ${text(performance.now() - sinceMs)}`)
+  console.log(`  served from another region after ${formatSeconds(performance.now() - sinceMs)}`)
   await until('all pods of the shop to run elsewhere', FAIL_OVER_MS, () =>
     shopsOn(rest) === PODS ? true : null,
   )

@@ -6,7 +6,7 @@ import type { LabCluster } from '../../cluster.ts'
 import type { Host } from '../../host.ts'
 
 /** Lab options for hosts without container engines. */
-export const openLab = { hasEngine: false } as const
+export const WITHOUT_ENGINE = { hasEngine: false } as const
 
 /** Runs the workload `web` with `count` idle processes, and waits until all are running. */
 export const runWeb = async (host: Host, count: number): Promise<void> => {
@@ -34,7 +34,7 @@ export const nodeOf = async (cluster: LabCluster, host: Host, witness: Host): Pr
   (await cluster.nodes(witness)).find(({ name }) => name === host.name) ?? null
 
 /** Waits until `witness` lists the node in this state. Returns the milliseconds waited. */
-export const heldToBe = async (
+export const waitForNodeState = async (
   cluster: LabCluster,
   host: Host,
   { state, witness }: { readonly state: NodeView['state']; readonly witness: Host },
@@ -63,4 +63,4 @@ export const layout = async (cluster: LabCluster, witness: Host): Promise<string
 export const countOn = async (cluster: LabCluster, host: Host, witness: Host): Promise<number> =>
   (await cluster.pods(witness)).filter(pod => pod.node === host.name && pod.state === 'running').length
 
-export const text = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`
+export const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`

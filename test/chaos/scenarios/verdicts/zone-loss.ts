@@ -7,8 +7,8 @@ import { pause } from '../../../../cli/demo/demo-node.ts'
 import { until } from '../../../harness/run-command.ts'
 import { LabCluster } from '../../cluster.ts'
 import type { Host } from '../../host.ts'
-import { timed } from '../effort.ts'
-import { heldToBe, layout, openLab, runWeb, text } from './work.ts'
+import { timed } from '../options.ts'
+import { formatSeconds, layout, runWeb, WITHOUT_ENGINE, waitForNodeState } from './work.ts'
 
 const ZONES = ['north', 'south', 'west'] as const
 const COUNT = 6
@@ -26,7 +26,7 @@ export type ZoneLossOptions = {
 
 export const zoneLoss = async ({ isLong }: ZoneLossOptions): Promise<void> => {
   const cluster = await LabCluster.found(COUNT, {
-    ...openLab,
+    ...WITHOUT_ENGINE,
     labelsOf: number => [`zone=${zoneOf(number)}`],
   })
   try {
@@ -72,7 +72,7 @@ const blip = async (cluster: LabCluster): Promise<void> => {
   const members = await leader.tutti(['members'])
   assert.match(members.stdout, /zone \w+ is down: its pods fail over in \d+ s/)
   for (const host of lost) host.plug()
-  for (const host of lost) await heldToBe(cluster, host, { state: 'alive', witness })
+  for (const host of lost) await waitForNodeState(cluster, host, { state: 'alive', witness })
   assert.is(await layout(cluster, witness), before)
 }
 
@@ -81,11 +81,11 @@ const dies = async (cluster: LabCluster, isLeading: boolean): Promise<void> => {
   for (const host of lost) host.kill({ silent: true })
   const startedMs = performance.now()
   const [first] = lost
-  const deadMs = await heldToBe(cluster, first as Host, { state: 'dead', witness })
-  assert.ok(deadMs >= WAIT_MS, `declared dead after ${text(deadMs)}`)
+  const deadMs = await waitForNodeState(cluster, first as Host, { state: 'dead', witness })
+  assert.ok(deadMs >= WAIT_MS, `declared dead after ${formatSeconds(deadMs)}`)
   await cluster.healthyOn('web', COUNT, rest, witness, 30_000)
   console.log(
-    `  declared dead after ${text(deadMs)}, all pods rescheduled after ${text(performance.now() - startedMs)}`,
+    `  declared dead after ${formatSeconds(deadMs)}, all pods rescheduled after ${formatSeconds(performance.now() - startedMs)}`,
   )
   const events = await witness.tutti(['events'])
   assert.match(events.stdout, new RegExp(`${first?.name}.*dead.*zone \\w+ is down`))
@@ -109,5 +109,5 @@ const waits = async (cluster: LabCluster): Promise<void> => {
 const restart = async (cluster: LabCluster, lost: readonly Host[], witness: Host): Promise<void> => {
   for (const host of lost) await host.revive()
   for (const host of lost) host.startNode([])
-  for (const host of lost) await heldToBe(cluster, host, { state: 'alive', witness })
+  for (const host of lost) await waitForNodeState(cluster, host, { state: 'alive', witness })
 }

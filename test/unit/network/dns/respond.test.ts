@@ -4,7 +4,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Forward } from '../../../../node/network/dns/forward.ts'
 import { createResponder } from '../../../../node/network/dns/respond.ts'
-import { brokenBytes } from '../../../chaos/fuzz/mutate.ts'
+import { mutateBytes } from '../../../chaos/fuzz/mutate.ts'
 import { NetworkWorld } from '../../../harness/network-world.ts'
 import { prng } from '../../../harness/prng.ts'
 
@@ -101,7 +101,7 @@ test('ten thousand malformed messages never make the responder throw', async () 
   let count = 0
   const respond = responderWith(async query => {
     count++
-    return brokenBytes(query, [query], rng) as Buffer
+    return mutateBytes(query, [query], rng) as Buffer
   })
   const rng = prng(1)
   const options = packet.answer.encode({ name: '.', type: 'OPT', udpPayloadSize: 1_232 })
@@ -120,7 +120,7 @@ test('ten thousand malformed messages never make the responder throw', async () 
       return [query, longer]
     })
   for (let round = 0; round < 10_000; round++) {
-    const message = Buffer.from(brokenBytes(rng.pick(samples), samples, rng))
+    const message = Buffer.from(mutateBytes(rng.pick(samples), samples, rng))
     const reply = await respond(message, POD, rng.pick(['datagram', 'stream'] as const))
     if (reply !== null && reply.length >= 12 && message.length >= 12)
       assert.ok(reply.length <= 65_535, 'a response fits into 65,535 bytes')

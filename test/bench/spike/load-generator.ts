@@ -4,12 +4,12 @@ import { request } from 'node:http'
 const TIMEOUT_MS = 5_000
 const STEP_MS = 50
 
-export type Answer = { readonly atMs: number; readonly problem: string | null }
+export type RequestResult = { readonly atMs: number; readonly problem: string | null }
 
-export class Visitors {
+export class LoadGenerator {
   /** Requests per second. */
   rate = 0
-  readonly answers: Answer[] = []
+  readonly results: RequestResult[] = []
   readonly #url: URL
   readonly #timer: NodeJS.Timeout
   #due = 0
@@ -35,7 +35,7 @@ export class Visitors {
     const call = request(this.#url, { agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) })
     let isDone = false
     const end = (problem: string | null): void => {
-      if (!isDone) this.answers.push({ atMs, problem })
+      if (!isDone) this.results.push({ atMs, problem })
       isDone = true
     }
     call.on('response', response => {

@@ -11,30 +11,30 @@ import type { Channel } from '../../../node/transport/transport.ts'
 import { type Command, type NodeId, snapshotOf } from '../../../scheduler/index.ts'
 import { createCluster, tokenCommand, type World } from '../../unit/consensus/world.ts'
 
-export type Spoken = Channel | 'rumors'
-export type Recorded = ReadonlyMap<Spoken, readonly unknown[]>
+export type MessageKind = Channel | 'rumors'
+export type Recorded = ReadonlyMap<MessageKind, readonly unknown[]>
 
-export type Town = {
+export type FuzzCluster = {
   readonly recorded: Recorded
   /** Sends a message from the learner to all voters. */
-  say(kind: Spoken, message: unknown): void
+  send(kind: MessageKind, message: unknown): void
   pass(ms: number): Promise<void>
   /** Serializes what must not change: the replicated state, the Raft configuration and the membership views. */
-  picture(): string
+  snapshot(): string
   /** Whether a write still succeeds and all members are alive. */
-  isWell(): Promise<boolean>
+  isHealthy(): Promise<boolean>
 }
 
 const VOTERS = ['a', 'b', 'c'] as const
 const LIAR = 'd'
 const RECORDED_MAX = 400
 
-export const foundTown = async (): Promise<Town> => {
+export const createFuzzCluster = async (): Promise<FuzzCluster> => {
   const world = await createCluster(VOTERS)
   const liar = await world.start(LIAR)
   const { consensus } = world.leader()
   await world.settle(consensus.changeConfiguration({ voters: VOTERS, learners: [LIAR] }))
-  const recorded = new Map<Spoken, unknown[]>()
+  const recorded = new Map<MessageKind, unknown[]>()
   for (const { transport } of world.nodes.values()) recordTraffic(transport, recorded)
   const views = new Map([...world.nodes.keys()].map(id => [id, startGossip(world, id)]))
   for (let count = 0; count < 20; count++) await world.settle(submit(world))
@@ -44,12 +44,12 @@ export const foundTown = async (): Promise<Town> => {
   recorded.set('propose', [...withForbidden(recorded.get('propose') ?? [])])
   return {
     recorded,
-    say(kind, message) {
+    send(kind, message) {
       if (kind === 'rumors') liar.transport.publish('rumors', message)
       else for (const id of VOTERS) liar.transport.send(id, kind, message)
     },
     pass: ms => world.pass(ms),
-    picture: () =>
+    snapshot: () =>
       JSON.stringify([
         VOTERS.map(id => {
           const node = world.nodes.get(id)
@@ -61,7 +61,7 @@ export const foundTown = async (): Promise<Town> => {
         }),
         alive(),
       ]),
-    async isWell() {
+    async isHealthy() {
       const outcome = await world.settle(submit(world))
       await world.pass(1_000)
       return outcome.ok && alive().every(line => line.endsWith(' alive'))
@@ -88,8 +88,8 @@ const withForbidden = (proposals: readonly unknown[]): readonly unknown[] =>
     return { ...(proposal as object), data: encodeRequest({ requestId: `forged ${at}`, command }) }
   })
 
-const recordTraffic = (transport: MemoryTransport, recorded: Map<Spoken, unknown[]>): void => {
-  const record = (kind: Spoken, message: unknown): void => {
+const recordTraffic = (transport: MemoryTransport, recorded: Map<MessageKind, unknown[]>): void => {
+  const record = (kind: MessageKind, message: unknown): void => {
     const messages = recorded.get(kind) ?? []
     recorded.set(kind, messages)
     if (messages.length < RECORDED_MAX) messages.push(structuredClone(message))

@@ -6,10 +6,10 @@ import type { Fleet } from './fleet.ts'
 import { untilIdle } from './until-idle.ts'
 
 /** `unplugged` takes the agent's network link down. */
-export const STRIKES = ['kill -9', 'SIGSTOP', 'unplugged'] as const
-export type Strike = (typeof STRIKES)[number]
+export const FAULTS = ['kill -9', 'SIGSTOP', 'unplugged'] as const
+export type Fault = (typeof FAULTS)[number]
 
-export type Known = {
+export type Detection = {
   /** Milliseconds until all other agents see the victim as dead. */
   readonly allMs: number
   /** Milliseconds until a member has applied the leader's verdict. Null if the program has no leader. */
@@ -24,7 +24,7 @@ const REJOIN_MS = 5_000
 const REST_MS = 1_500
 
 /** Injects the fault and measures its detection. Afterwards all agents see each other as alive again. */
-export const strike = async (fleet: Fleet, victim: Agent, how: Strike): Promise<Known> => {
+export const measureDetection = async (fleet: Fleet, victim: Agent, how: Fault): Promise<Detection> => {
   const controller = new AbortController()
   const applied = fleet.program.appliedDeath?.(victim, fleet.otherThan(victim), controller.signal) ?? null
   // The error is handled by the `await` below.
@@ -45,13 +45,13 @@ export const strike = async (fleet: Fleet, victim: Agent, how: Strike): Promise<
   }
 }
 
-const INJECT: Readonly<Record<Strike, (victim: Agent) => Promise<void>>> = {
+const INJECT: Readonly<Record<Fault, (victim: Agent) => Promise<void>>> = {
   'kill -9': victim => victim.kill(),
   SIGSTOP: async victim => victim.signal('SIGSTOP'),
   unplugged: async victim => plug(victim, false),
 }
 
-const repair = async (fleet: Fleet, victim: Agent, how: Strike): Promise<void> => {
+const repair = async (fleet: Fleet, victim: Agent, how: Fault): Promise<void> => {
   if (how === 'SIGSTOP') victim.signal('SIGCONT')
   if (how === 'unplugged') plug(victim, true)
   const hasRejoined =

@@ -1,7 +1,7 @@
 /** The options and the timing helper that the scenarios of `npm run chaos` share. */
 
 /** The command-line options. Each scenario uses only those that apply to it. */
-export type Effort = {
+export type ChaosOptions = {
   readonly rounds: number
   readonly seed: number
   readonly minutes: number

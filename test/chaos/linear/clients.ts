@@ -8,7 +8,7 @@ import { socketPath } from '../../../node/files/paths.ts'
 import type { Act, Operation, Value } from '../../harness/operation.ts'
 import type { Prng } from '../../harness/prng.ts'
 import type { Host } from '../host.ts'
-import { type Answer, Register, type Version } from './register.ts'
+import { Register, type RegisterResult, type Version } from './register.ts'
 
 /**
  * The size of the sliding window of hot keys. The window advances by one key every `OPERATIONS_PER_MOVE` operations.
@@ -28,7 +28,7 @@ export type Recorded = Operation & {
   readonly index: number | null
 }
 
-export class Crowd {
+export class RegisterClients {
   readonly history: Recorded[] = []
   /** The number of operations by outcome. */
   readonly counts = { done: 0, conflict: 0, refused: 0, unknown: 0 }
@@ -37,13 +37,13 @@ export class Crowd {
   /** The first error that a client got and that no node should ever return. */
   fault: unknown = null
   readonly #hosts: readonly Host[]
-  readonly #dice: Prng
+  readonly #rng: Prng
   #isOpen = true
   #acknowledgedAtMs = performance.now()
 
-  constructor(hosts: readonly Host[], dice: Prng) {
+  constructor(hosts: readonly Host[], rng: Prng) {
     this.#hosts = hosts
-    this.#dice = dice
+    this.#rng = rng
   }
 
   /** Runs the clients until `close` is called. */
@@ -67,7 +67,7 @@ export class Crowd {
   }
 
   /** Returns the time since the last acknowledged write. */
-  silentMs(): number {
+  sinceLastWriteMs(): number {
     return performance.now() - this.#acknowledgedAtMs
   }
 
@@ -89,23 +89,23 @@ export class Crowd {
   }
 
   async #work(client: number): Promise<void> {
-    const dice = this.#dice.fork(`client ${client}`)
+    const rng = this.#rng.fork(`client ${client}`)
     const registers = this.#hosts.map(host => ({ host, register: registerOf(host) }))
     for (let number = 1; this.#isOpen; number++) {
-      const target = { client, key: this.#pickKey(dice), ...dice.pick(registers) }
-      const result = await this.#act(target, dice, `${client}-${number}`)
-      await pause(result.type === 'done' ? dice.between(0, THINK_MS_MAX) : BACKOFF_MS)
+      const target = { client, key: this.#pickKey(rng), ...rng.pick(registers) }
+      const result = await this.#act(target, rng, `${client}-${number}`)
+      await pause(result.type === 'done' ? rng.between(0, THINK_MS_MAX) : BACKOFF_MS)
     }
     for (const { register } of registers) register.close()
   }
 
-  #pickKey(dice: Prng): string {
+  #pickKey(rng: Prng): string {
     const first = Math.floor(this.history.length / OPERATIONS_PER_MOVE)
-    return `k-${(first + dice.between(0, KEYS_HOT - 1)) % KEYS_ALL}`
+    return `k-${(first + rng.between(0, KEYS_HOT - 1)) % KEYS_ALL}`
   }
 
-  async #act(target: Target, dice: Prng, value: string): Promise<Answer> {
-    const roll = dice.random()
+  async #act(target: Target, rng: Prng, value: string): Promise<RegisterResult> {
+    const roll = rng.random()
     if (roll < 0.3) return this.#read(target, 0)
     if (roll < 0.4) return this.#read(target, BOUND_MS)
     if (roll < 0.7) return this.#write(target, value, null)
@@ -114,7 +114,7 @@ export class Crowd {
   }
 
   /** A bounded read may be `boundMs` stale, so it is recorded as if it had been called that much earlier. */
-  async #read(target: Target, boundMs: number): Promise<Answer> {
+  async #read(target: Target, boundMs: number): Promise<RegisterResult> {
     const calledAt = performance.now() - boundMs
     const consistency = boundMs === 0 ? 'linear' : `bounded:${boundMs}ms`
     const result = await target.register.read(target.key, consistency)
@@ -124,7 +124,7 @@ export class Crowd {
     return result
   }
 
-  async #write(target: Target, value: string, seen: Version | null): Promise<Answer> {
+  async #write(target: Target, value: string, seen: Version | null): Promise<RegisterResult> {
     const calledAt = performance.now()
     const result = await target.register.write(target.key, value, seen?.index ?? null)
     const isDone = result.type !== 'conflict'
@@ -136,7 +136,7 @@ export class Crowd {
     return result
   }
 
-  #record({ client, key, host }: Target, calledAt: number, act: Act, result: Answer): void {
+  #record({ client, key, host }: Target, calledAt: number, act: Act, result: RegisterResult): void {
     const answeredAt = result.type === 'unknown' ? null : performance.now()
     const index = result.type === 'done' ? result.version.index : null
     this.history.push({ client, key, calledAt, answeredAt, act, node: host.name, index })

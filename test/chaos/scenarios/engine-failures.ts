@@ -32,7 +32,7 @@ export const imageIsMissing = async (cluster: LabCluster): Promise<void> => {
 }
 
 /** The engine hangs and later resumes. The daemon must keep running and report the problem. */
-export const engineDies = async (cluster: LabCluster): Promise<void> => {
+export const engineHangs = async (cluster: LabCluster): Promise<void> => {
   const host = cluster.lab.host(3)
   const pidBefore = host.nodePid()
   host.signalEngine('SIGSTOP')

@@ -16,12 +16,12 @@ import type { NodeId, NodeRegistration } from '../../../scheduler/index.ts'
 import { fakeLog } from '../../harness/fake-consensus.ts'
 import type { Prng } from '../../harness/prng.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
-import { brokenBytes, brokenValue } from './mutate.ts'
+import { mutateBytes, mutateValue } from './mutate.ts'
 
-export type Door = {
+export type FuzzTarget = {
   readonly name: string
   /** Feeds one malformed input to the target. Throws or rejects if the input is not rejected cleanly. */
-  knock(dice: Prng): void | Promise<void>
+  feed(rng: Prng): void | Promise<void>
 }
 
 /** Invalid input must be reported as a `Failure`. Any other exception is a bug. */
@@ -39,20 +39,20 @@ const attempt = (action: () => unknown): void => {
 }
 
 /** Feeds corrupted frames in chunks of random size. */
-export const frameDoor = (messages: readonly unknown[]): Door => {
+export const frameTarget = (messages: readonly unknown[]): FuzzTarget => {
   // The last frame holds arrays nested deeply enough to overflow the stack.
   const frames = [...messages.map(encode), Buffer.alloc(100_000, 0x91)].map(frameOf)
   return {
     name: 'frames',
-    knock(dice) {
-      const frame = frames[Math.floor(dice.random() * frames.length)] as Uint8Array
-      const bytes = Buffer.concat([brokenBytes(frame, frames, dice), frame])
+    feed(rng) {
+      const frame = frames[Math.floor(rng.random() * frames.length)] as Uint8Array
+      const bytes = Buffer.concat([mutateBytes(frame, frames, rng), frame])
       const reader = new FrameReader(
         payload => attempt(() => decode(new Uint8Array(payload))),
         FRAME_BYTES_MAX,
       )
       for (let at = 0; at < bytes.length; ) {
-        const end = at + 1 + Math.floor(dice.random() * bytes.length)
+        const end = at + 1 + Math.floor(rng.random() * bytes.length)
         if (!reader.feed(bytes.subarray(at, end))) return
         at = end
       }
@@ -61,7 +61,7 @@ export const frameDoor = (messages: readonly unknown[]): Door => {
 }
 
 /** Feeds corrupted tokens to the token parser and to API authentication. */
-export const tokenDoor = (): Door => {
+export const tokenTarget = (): FuzzTarget => {
   const cluster = generateCluster(0)
   const { publicKey } = cluster
   const { state } = fakeLog()
@@ -82,10 +82,10 @@ export const tokenDoor = (): Door => {
   const bytes = texts.map(text => Buffer.from(text))
   return {
     name: 'tokens',
-    knock(dice) {
-      const whole = bytes[Math.floor(dice.random() * bytes.length)] as Buffer
-      const text = Buffer.from(brokenBytes(whole, bytes, dice)).toString(
-        dice.random() < 0.5 ? 'utf8' : 'latin1',
+    feed(rng) {
+      const whole = bytes[Math.floor(rng.random() * bytes.length)] as Buffer
+      const text = Buffer.from(mutateBytes(whole, bytes, rng)).toString(
+        rng.random() < 0.5 ? 'utf8' : 'latin1',
       )
       attempt(() => parseToken(text))
       let isAccepted = true
@@ -103,7 +103,7 @@ export const tokenDoor = (): Door => {
 }
 
 /** Feeds corrupted join requests from a non-member. The member's log must not change. */
-export const joinDoor = (): Door => {
+export const joinTarget = (): FuzzTarget => {
   const cluster = generateCluster(0)
   const ledger = fakeLog()
   const clock = virtualClock()
@@ -147,11 +147,11 @@ export const joinDoor = (): Door => {
   const before = ledger.state.index
   return {
     name: 'requests to join',
-    async knock(dice) {
-      const one = recorded[Math.floor(dice.random() * recorded.length)]
-      const request = brokenValue(one, recorded, dice)
+    async feed(rng) {
+      const one = recorded[Math.floor(rng.random() * recorded.length)]
+      const request = mutateValue(one, recorded, rng)
       // Use a new source address each time, to stay below the per-address rate limit.
-      const host = String(Math.floor(dice.random() * 2 ** 32))
+      const host = String(Math.floor(rng.random() * 2 ** 32))
       const signal = AbortSignal.abort()
       try {
         const responses = responder?.({ from: 'stranger', host, request, signal })
@@ -165,7 +165,7 @@ export const joinDoor = (): Door => {
 }
 
 /** Feeds corrupted node-to-node RPC requests to their parser. */
-export const callDoor = (): Door => {
+export const callTarget = (): FuzzTarget => {
   const recorded = [
     { type: 'clock' },
     { type: 'digest' },
@@ -185,9 +185,9 @@ export const callDoor = (): Door => {
   ]
   return {
     name: 'calls',
-    knock(dice) {
-      const one = recorded[Math.floor(dice.random() * recorded.length)]
-      attempt(() => parseCall(brokenValue(one, recorded, dice)))
+    feed(rng) {
+      const one = recorded[Math.floor(rng.random() * recorded.length)]
+      attempt(() => parseCall(mutateValue(one, recorded, rng)))
     },
   }
 }
