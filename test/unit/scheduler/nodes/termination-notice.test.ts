@@ -78,7 +78,7 @@ test('a batch pod runs until shortly before termination', () => {
 test('a termination notice is cleared when the node is activated, or restarts after the deadline', () => {
   const world = giveNotice(new World().init('ash', 'birch'), 'ash')
   assert.not.ok(isPastNotice(world.node('ash'), world.nowMs))
-  assert.match(world.events.at(-1)!.text, /gone in 120 s/)
+  assert.match(world.events.at(-1)!.text, /its machine terminates in 120 s/)
   world.wait(WITHIN_MS)
   assert.ok(isPastNotice(world.node('ash'), world.nowMs))
   world.verdict('ash', 'dead').ok({ type: 'node/Update', node: nodeFacts('ash') })

@@ -13,10 +13,10 @@ test('the delay before the pods of a lost zone are rescheduled is configurable',
   assert.is(zoneLossMsOf(world.state.cluster), ZONE_LOSS_MS_DEFAULT)
   world.ok({ type: 'cluster/SetZoneLoss', waitMs: 90_000 })
   assert.is(zoneLossMsOf(world.state.cluster), 90_000)
-  assert.match(world.events.at(-1)?.text ?? '', /moves after 90 s/)
+  assert.match(world.events.at(-1)?.text ?? '', /are rescheduled after 90 s/)
   world.ok({ type: 'cluster/SetZoneLoss', waitMs: null })
   assert.is(zoneLossMsOf(world.state.cluster), null)
-  assert.match(world.events.at(-1)?.text ?? '', /waits until it is back/)
+  assert.match(world.events.at(-1)?.text ?? '', /are not rescheduled/)
   const eventCount = world.events.length
   world.ok({ type: 'cluster/SetZoneLoss', waitMs: null })
   assert.is(world.events.length, eventCount, 'nothing has changed')
