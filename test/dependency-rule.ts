@@ -1,22 +1,22 @@
-/** The dependency rule as data: which part of the house may import which, and why. `tidy/imports.test.ts` holds everybody to it. */
+/** The dependency rule as data: which folder may import what, and why. `tidy/imports.test.ts` enforces it. */
 
 export const TOP_FOLDERS = ['raft', 'gossip', 'scheduler', 'node', 'cli', 'test']
 
 export type Rule = {
-  /** Path prefix the rule holds for; the longest matching prefix wins. */
+  /** The path prefix that the rule applies to. The longest matching prefix wins. */
   readonly from: string
   /** Path prefixes inside the project that may be imported besides the folder itself. */
   readonly may: readonly string[]
-  /** Modules of Node itself. */
+  /** The built-in modules of Node.js that may be imported. */
   readonly node: 'all' | readonly string[]
-  /** npm packages; `*` for all. */
+  /** The npm packages that may be imported; `*` for all. */
   readonly npm: readonly string[]
   readonly why: string
 }
 
 const CORES = ['raft/index.ts', 'gossip/index.ts', 'scheduler/index.ts']
 /** Basic modules that most folders of node/ may import. `layers.ts` has the order of the folders. */
-const EDGES = [
+const BASICS = [
   'node/async/clock.ts',
   'node/diagnostics/errors.ts',
   'node/diagnostics/log.ts',
@@ -48,7 +48,7 @@ const INTERFACES = [
 
 const API = [
   ...CORES,
-  ...EDGES,
+  ...BASICS,
   ...INTERFACES,
   'node/peers/',
   'node/secrets/vault.ts',
@@ -75,11 +75,10 @@ const API = [
   'node/network/sites/rules/validate.ts',
 ]
 
-/** Who may import what. */
 export const RULES: readonly Rule[] = [
-  { from: 'raft/', may: [], node: ['assert'], npm: [], why: 'a core is pure and knows no other room' },
-  { from: 'gossip/', may: [], node: ['assert'], npm: [], why: 'a core is pure and knows no other room' },
-  { from: 'scheduler/', may: [], node: ['assert'], npm: [], why: 'a core is pure and knows no other room' },
+  { from: 'raft/', may: [], node: ['assert'], npm: [], why: 'a core is pure and self-contained' },
+  { from: 'gossip/', may: [], node: ['assert'], npm: [], why: 'a core is pure and self-contained' },
+  { from: 'scheduler/', may: [], node: ['assert'], npm: [], why: 'a core is pure and self-contained' },
   {
     from: 'scheduler/state/audit-trail.ts',
     may: ['scheduler/'],
@@ -97,69 +96,69 @@ export const RULES: readonly Rule[] = [
     ],
     node: ['assert'],
     npm: [],
-    why: 'actors get time and dice injected',
+    why: 'the clock and the RNG are injected into actors',
   },
   {
     from: 'node/transport/',
-    may: [...CORES, ...EDGES],
+    may: [...CORES, ...BASICS],
     node: 'all',
     npm: ['libp2p', '@libp2p/', '@multiformats/', '@noble/'],
-    why: 'libp2p has one home, and the keys of the nodes are its keys',
+    why: 'only the transport uses libp2p, and node keys are libp2p keys',
   },
   {
     from: 'node/runtime/',
-    may: [...CORES, ...EDGES],
+    may: [...CORES, ...BASICS],
     node: 'all',
     npm: ['dockerode'],
-    why: 'dockerode has one home',
+    why: 'only the runtime uses dockerode',
   },
   {
     from: 'node/runtime/docker/',
-    may: [...CORES, ...EDGES, 'node/runtime/'],
+    may: [...CORES, ...BASICS, 'node/runtime/'],
     node: 'all',
     npm: ['dockerode', 'tar-stream'],
-    why: 'an engine takes and gives files as archives',
+    why: 'an engine transfers files as tar archives',
   },
   {
     from: 'node/runtime/process/',
-    may: [...CORES, ...EDGES, 'node/runtime/'],
+    may: [...CORES, ...BASICS, 'node/runtime/'],
     node: 'all',
     npm: ['@lydell/', 'tar-fs'],
-    why: 'an engine has terminals and archives; for commands of the host, two packages make them',
+    why: 'host processes need two packages for the terminals and archives that an engine provides',
   },
   {
     from: 'node/consensus/',
-    may: [...CORES, ...EDGES, ...INTERFACES, 'node/measures/memory-use.ts'],
+    may: [...CORES, ...BASICS, ...INTERFACES, 'node/measures/memory-use.ts'],
     node: 'all',
     npm: [],
-    why: 'agreement talks through the transport interface',
+    why: 'consensus communicates through the transport interface',
   },
   {
     from: 'node/membership/',
-    may: [...CORES, ...EDGES, ...INTERFACES, 'node/transport/identity.ts', 'node/peers/shape.ts'],
+    may: [...CORES, ...BASICS, ...INTERFACES, 'node/transport/identity.ts', 'node/peers/shape.ts'],
     node: 'all',
     npm: [],
-    why: 'membership talks through the transport interface',
+    why: 'membership communicates through the transport interface',
   },
   {
     from: 'node/schedules/',
     may: [...CORES],
     node: [],
     npm: ['croner', 'temporal-polyfill'],
-    why: 'calendars and time zones have one home, which reads no clock',
+    why: 'only this folder uses calendars and time zones, and it reads no clock',
   },
   {
     from: 'node/control/',
-    may: [...CORES, ...EDGES, ...INTERFACES, 'node/membership/metadata/', 'node/schedules/calendar.ts'],
+    may: [...CORES, ...BASICS, ...INTERFACES, 'node/membership/metadata/', 'node/schedules/calendar.ts'],
     node: ['assert'],
     npm: [],
-    why: 'deciding needs interfaces only',
+    why: 'controllers depend on interfaces only',
   },
   {
     from: 'node/agent/',
     may: [
       ...CORES,
-      ...EDGES,
+      ...BASICS,
       ...INTERFACES,
       'node/runtime/pod-address.ts',
       'node/runtime/port-variables.ts',
@@ -167,21 +166,21 @@ export const RULES: readonly Rule[] = [
     ],
     node: ['assert'],
     npm: [],
-    why: 'running pods needs interfaces only',
+    why: 'the agent depends on interfaces only',
   },
   {
     from: 'node/agent/prober',
-    may: [...CORES, ...EDGES, ...INTERFACES, 'node/agent'],
+    may: [...CORES, ...BASICS, ...INTERFACES, 'node/agent'],
     node: 'all',
     npm: [],
-    why: 'the one place where probes touch sockets',
+    why: 'the prober is the only part of the agent that opens sockets',
   },
   {
     from: 'node/peers/',
-    may: [...CORES, ...EDGES, ...INTERFACES],
+    may: [...CORES, ...BASICS, ...INTERFACES],
     node: 'all',
     npm: [],
-    why: 'calls between nodes know no API: the API hands them requests and answers them',
+    why: 'peer calls do not depend on the API, which sends and handles their requests',
   },
   {
     from: 'node/api/',
@@ -195,7 +194,7 @@ export const RULES: readonly Rule[] = [
     may: [...API, 'node/api/'],
     node: 'all',
     npm: ['ws'],
-    why: 'ws has one home',
+    why: 'only this folder uses ws',
   },
   {
     from: 'node/dialects/',
@@ -221,13 +220,13 @@ export const RULES: readonly Rule[] = [
     may: [...CORES, 'node/membership/token.ts'],
     node: 'all',
     npm: ['@peculiar/'],
-    why: 'certificates are made of the cluster’s key and nothing else',
+    why: 'certificates depend on nothing but the cluster key',
   },
   {
     from: 'node/acme/',
     may: [
       ...CORES,
-      ...EDGES,
+      ...BASICS,
       ...INTERFACES,
       'node/ca/certificate.ts',
       'node/network/',
@@ -236,13 +235,13 @@ export const RULES: readonly Rule[] = [
     ],
     node: 'all',
     npm: ['acme-client'],
-    why: 'ACME has one home',
+    why: 'only this folder uses acme-client',
   },
   {
     from: 'node/network/sites/',
     may: [
       ...CORES,
-      ...EDGES,
+      ...BASICS,
       'node/async/in-flight.ts',
       'node/config.ts',
       'node/network/',
@@ -250,30 +249,30 @@ export const RULES: readonly Rule[] = [
     ],
     node: 'all',
     npm: ['undici', 're2js', 'bcryptjs', 'apache-md5', 'ipaddr.js'],
-    why: 'requests for web sites pass through here only',
+    why: 'only the reverse proxy handles requests for web sites',
   },
   {
     from: 'node/network/dns/',
-    may: [...CORES, ...EDGES, 'node/async/in-flight.ts', 'node/network/view.ts'],
+    may: [...CORES, ...BASICS, 'node/async/in-flight.ts', 'node/network/view.ts'],
     node: 'all',
     npm: ['dns-packet'],
-    why: 'dns-packet has one home',
+    why: 'only this folder uses dns-packet',
   },
   {
     from: 'node/encoding/codec.ts',
     may: ['node/diagnostics/errors.ts'],
     node: 'all',
     npm: ['msgpackr'],
-    why: 'msgpackr has one home',
+    why: 'only this file uses msgpackr',
   },
   {
     from: 'node/encoding/protobuf.ts',
     may: [],
     node: [],
     npm: ['protons-runtime'],
-    why: 'protons-runtime has one home',
+    why: 'only this file uses protons-runtime',
   },
-  { from: 'node/diagnostics/log.ts', may: [], node: 'all', npm: ['pino'], why: 'pino has one home' },
+  { from: 'node/diagnostics/log.ts', may: [], node: 'all', npm: ['pino'], why: 'it wraps pino' },
   {
     from: 'node/',
     may: ['node/', ...CORES],
@@ -287,7 +286,7 @@ export const RULES: readonly Rule[] = [
     may: ['cli/output/', 'node/dialects/native/', 'scheduler/index.ts'],
     node: [],
     npm: ['preact', '@preact/', '@xterm/'],
-    why: 'it runs in browsers, and knows the API’s shapes only',
+    why: 'the dashboard runs in browsers, and depends only on the API schema',
   },
   {
     from: 'cli/',
@@ -331,7 +330,7 @@ export const RULES: readonly Rule[] = [
     ],
     node: 'all',
     npm: ['commander', 'string-width', 'tar-fs', 'tar-stream', 'yaml'],
-    why: 'the CLI knows the API’s shapes only',
+    why: 'the CLI depends only on the API schema',
   },
   {
     from: 'cli/units/',
@@ -343,7 +342,7 @@ export const RULES: readonly Rule[] = [
     ],
     node: 'all',
     npm: [],
-    why: 'unit files mean the same here and in the API of fleet',
+    why: 'the CLI and the fleet API must interpret unit files identically',
   },
   {
     from: 'cli/images/',
@@ -366,7 +365,7 @@ export const RULES: readonly Rule[] = [
     may: ['cli/', 'node/main.ts', 'node/config.ts', 'node/diagnostics/errors.ts', 'node/files/paths.ts'],
     node: 'all',
     npm: ['commander'],
-    why: 'only `tutti start` becomes a node',
+    why: 'only `tutti start` runs the daemon',
   },
   {
     from: 'cli/commands/recovery/',
@@ -384,13 +383,13 @@ export const RULES: readonly Rule[] = [
     ],
     node: 'all',
     npm: [],
-    why: 'these verbs also work on files and data directories, where no node runs',
+    why: 'these commands also work offline, on files and data directories',
   },
   {
     from: 'test/',
     may: [...TOP_FOLDERS.map(room => `${room}/`)],
     node: 'all',
     npm: ['*'],
-    why: 'tests see everything',
+    why: 'tests may import everything',
   },
 ]

@@ -12,14 +12,14 @@ export type Step = {
   readonly rule: string
   /** What the user sees. Observations must not contain the hostname, which differs between the platforms. */
   observe(session: Session): Promise<unknown>
-  /** The observation on Docker, and therefore on Tutti. It keeps a session that fails on both from passing. */
+  /** The expected observation on both platforms, so that a step which fails the same way on both does not pass. */
   readonly expected: unknown
-  /** For what Docker cannot do. */
+  /** Set for steps that Docker cannot perform. */
   readonly isTuttiOnly?: true
 }
 
 export type Application = {
-  /** Its folder beside this file. */
+  /** The name of the application's folder, next to this file. */
   readonly name: string
   /** Whether it is deployed with a token for its namespace only. */
   readonly isTenant: boolean

@@ -1,6 +1,6 @@
 /**
- * Real applications, deployed from a client that is no node. Each step of a session runs against `docker compose up` of the same folder, and
- * against Tutti. Both must show the same.
+ * Real applications, deployed from a client machine outside the cluster. Each step of a session runs against
+ * `docker compose up` of the same folder, and against Tutti. Both must produce the same result.
  */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -53,7 +53,7 @@ test.after(async () => {
 
 const compare = async (application: Application, { observe, expected, isTuttiOnly }: Step): Promise<void> => {
   const platforms = isTuttiOnly ? PLATFORMS.filter(platform => platform === 'tutti') : PLATFORMS
-  // Both end before the next step begins, even if one fails.
+  // Waits for both platforms before the next step begins, even if one fails.
   const results = await Promise.allSettled(platforms.map(each => sessionOf(each, application).then(observe)))
   for (const [at, result] of results.entries()) {
     const platform = `on ${platforms[at]}`
@@ -62,14 +62,17 @@ const compare = async (application: Application, { observe, expected, isTuttiOnl
   }
 }
 
-/** Also frees the CPU that health checks and pages would take from later applications. */
+/**
+ * The step that removes a project. It also frees the CPU that health checks and pages would take from later
+ * applications.
+ */
 const removal = ({ name }: Application): Step => ({
   rule: 'one command removes all containers of the project',
   async observe({ project, page }) {
     await page.context().close()
     await project.remove()
     const isEmpty = (): true | null => project.countContainers() === 0 || null
-    return until(`the containers of ${name} to end`, WITHIN_MS, isEmpty, undefined, 500)
+    return until(`the containers of ${name} to stop`, WITHIN_MS, isEmpty, undefined, 500)
   },
   expected: true,
 })

@@ -28,7 +28,7 @@ export const BLOG: Application = {
   isTenant: true,
   steps: [
     {
-      rule: 'the site asks for its password, and every response has HSTS',
+      rule: 'the site requires basic auth, and every response has HSTS',
       async observe(session) {
         const responses = await Promise.all(
           [undefined, 'guest:wrong', GUEST].map(auth => download(session, '/readme.html', auth)),

@@ -66,7 +66,7 @@ export const CHAT: Application = {
       expected: ['closed with 1001', CONNECTED, 'ada joined release 1'],
     },
     {
-      rule: 'a changed variable deploys a new version',
+      rule: 'changing an environment variable deploys a new version',
       async observe(session) {
         await send(session.page, '/quit')
         await awaitLine(session.page, 'closed')
@@ -77,7 +77,7 @@ export const CHAT: Application = {
       expected: [CONNECTED, 'eve joined release 2'],
     },
     {
-      rule: 'the output of the previous version is readable after the deploy',
+      rule: 'the logs of the previous version are readable after the deploy',
       isTuttiOnly: true,
       async observe({ project, environment: { cluster, dataHost } }) {
         const hasStopped = async (): Promise<true | null> =>

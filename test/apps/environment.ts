@@ -18,14 +18,14 @@ export type Platform = 'docker' | 'tutti'
 
 export type Environment = {
   readonly cluster: LabCluster
-  /** The node with the databases, which also answers for all sites. The two other nodes have the label `tier=web`. */
+  /** The node that runs the databases and serves all sites. The two other nodes have the label `tier=web`. */
   readonly dataHost: Host
-  /** No node. It runs the reference, and clients that come as containers. */
+  /** A host outside the cluster. It runs the Docker Compose reference, and containerised clients. */
   readonly dockerHost: Host
-  /** The file of the CA that signs the certificates of all sites. */
+  /** The certificate file of the CA that signs the certificates of all sites. */
   readonly caFile: string
   readonly browser: TestBrowser
-  /** Copies an application's folder to where no node sees it, and logs in. */
+  /** Copies an application's folder to a directory that no node can see, and logs in. */
   openProject(platform: Platform, name: string, isTenant: boolean): Promise<Project>
 }
 
@@ -42,7 +42,8 @@ export const openEnvironment = async (defer: (cleanUp: () => unknown) => void): 
   const dataHost = lab.host(1)
   const projects = join(lab.directory, 'projects')
   mkdirSync(projects)
-  // Hosts share this machine's files. A bind mount from the user's folder must not work by that accident.
+  // Hosts share this machine's file system. Hide the projects, so that a bind mount from the user's folder cannot work
+  // by accident.
   for (const host of lab.hosts) host.inside(['mount', '-t', 'tmpfs', '-o', 'ro', 'tmpfs', projects])
   await lab.add(1)
   const dockerHost = lab.host(4)

@@ -22,7 +22,7 @@ export const NOTES: Application = {
   isTenant: false,
   steps: [
     {
-      rule: 'a user is sent to HTTPS, logs in over HTTP/2, and writes a note',
+      rule: 'a user is redirected to HTTPS, logs in over HTTP/2, and writes a note',
       async observe({ page, project, takeErrors }) {
         await page.goto(`http://${project.hostname}/`)
         await page.getByLabel('User').fill('admin')

@@ -19,7 +19,7 @@ export const WORDS: Application = {
   isTenant: true,
   steps: [
     {
-      rule: 'the migration has ended, and all other services run',
+      rule: 'the migration has completed, and all other services run',
       observe: ({ project }) => project.listRunning(),
       expected: ['db', 'redis', 'static', 'web', 'worker'],
     },
@@ -79,7 +79,7 @@ export const WORDS: Application = {
       },
     },
     {
-      rule: 'a service of the front network reaches the database neither by name nor by address',
+      rule: 'a service on the front network cannot reach the database by name or by address',
       async observe({ project }) {
         const [address] = (await project.exec('web', ['getent', 'hosts', 'db'])).split(' ')
         const probe = ['python3', '-c', PROBE, 'web:8000', 'db:5432', `${address}:5432`]
@@ -89,7 +89,7 @@ export const WORDS: Application = {
       expected: { web: 'open\nopen\nopen\n', front: 'open\nclosed\nclosed\n' },
     },
     {
-      rule: 'the logs of the project have the output of all services, also of the ended migration',
+      rule: 'the project logs include the output of all services, including the completed migration',
       async observe({ project }) {
         const logs = await project.readLogs()
         const lines = ['Applying words.0001_initial... OK', 'counted 3 words', 'GET /static/css/site.css']

@@ -9,7 +9,7 @@ import { until } from '../harness/run-command.ts'
 
 const SERVER = fileURLToPath(new URL('../../cli/demo/web.mjs', import.meta.url))
 const WITHIN_MS = 60_000
-/** By process id, so that two runs of `npm test` on one machine do not collide. */
+/** Derived from the process id, so that two runs of `npm test` on one machine do not collide. */
 const NETWORK = `127.${128 + ((process.pid >> 8) % 127)}.${process.pid % 256}`
 const PUBLISHED_PORT = 18_080
 

@@ -1,4 +1,7 @@
-/** One node's agent on a virtual clock, a fake host and a log of one: for tests of what an agent does with its pods. */
+/**
+ * One node's agent with a virtual clock, a fake host and a single-node log, for tests of how the agent manages its
+ * pods.
+ */
 import type { ActorRef } from '../../node/actor/actor.ts'
 import { type ActorSystem, createActorSystem } from '../../node/actor/system.ts'
 import { type AgentMessage, agentActor } from '../../node/agent/agent.actor.ts'
@@ -33,7 +36,7 @@ const NODE = 'node-1' as NodeId
 const STEP_MS = 10
 const CLUSTER = 'cluster-1'
 
-/** The fake host answers every kind of check as its behaviour says. */
+/** A prober for which every type of check reports the container's health on the fake host. */
 export const fakeProber = (host: FakeHost): Prober => ({
   async probe(check, { key }) {
     const ok = host.isHealthy(key)
@@ -44,7 +47,7 @@ export const fakeProber = (host: FakeHost): Prober => ({
 
 const SECRET_KEY = keyOf(new Uint8Array(KEY_BYTES))
 
-/** Values as clients give them, for a config or secret of the world. */
+/** Builds a config or secret from plaintext values. */
 export const configSpec = (
   name: string,
   data: Readonly<Record<string, string>>,
@@ -104,12 +107,12 @@ const nodeFacts: NodeRegistration = {
   protocol: PROTOCOL,
 }
 
-/** A log with one writer: applied at once, or unreachable when the test says so. */
-class LogOfOne implements Pick<Consensus, 'state' | 'subscribe' | 'submit' | 'barrier'> {
+/** A log with a single writer. Commands are applied immediately, unless the test makes the log unreachable. */
+class SingleNodeLog implements Pick<Consensus, 'state' | 'subscribe' | 'submit' | 'barrier'> {
   readonly #state = emptyState()
   readonly #listeners = new Set<(change: StateUpdate) => void>()
   isReachable = true
-  /** Says yes and writes nothing, as a leader that is replaced at the wrong moment seems to. */
+  /** Acknowledges commands without writing them, as can appear to happen when the leader changes. */
   isForgetful = false
   submitted: Command[] = []
 
@@ -144,7 +147,7 @@ class LogOfOne implements Pick<Consensus, 'state' | 'subscribe' | 'submit' | 'ba
 
 export class AgentWorld {
   readonly clock = virtualClock(1_000_000)
-  readonly log = new LogOfOne()
+  readonly log = new SingleNodeLog()
   readonly host: FakeHost
   agent: ActorRef<AgentMessage> | null = null
   system: ActorSystem | null = null
@@ -161,8 +164,8 @@ export class AgentWorld {
     })
   }
 
-  /** Starts the node program; what the host runs already is still there. */
-  boot(disguise: (runtime: Runtime) => Runtime = runtime => runtime, prober?: Prober): void {
+  /** Starts the daemon. Containers that already run on the host are preserved. */
+  boot(wrapRuntime: (runtime: Runtime) => Runtime = runtime => runtime, prober?: Prober): void {
     const { clock, host } = this
     const system = createActorSystem({ clock, random: prng(1).random, log: silentLog })
     this.system = system
@@ -170,7 +173,7 @@ export class AgentWorld {
       agentActor({
         self: NODE,
         consensus: this.log,
-        runtime: disguise(createFakeRuntime(host, { cluster: CLUSTER, node: NODE })),
+        runtime: wrapRuntime(createFakeRuntime(host, { cluster: CLUSTER, node: NODE })),
         prober: prober ?? fakeProber(host),
         configs,
         podHooks: createDialectHooks({
@@ -186,7 +189,7 @@ export class AgentWorld {
     )
   }
 
-  /** kill -9 of the node program: containers run on. */
+  /** Simulates `kill -9` of the daemon. Containers keep running. */
   kill(): void {
     this.system?.stop()
     this.system = null
@@ -197,7 +200,7 @@ export class AgentWorld {
     if (!outcome.ok) throw new Error(outcome.refusal.message)
   }
 
-  /** What the leader would do: puts one pod of the workload, already applied, on this node. */
+  /** Acts as the leader: assigns one pod of an existing workload to this node. */
   assign(workload: string, slot = 1): PodId {
     const row = this.log.state().workloads.get(workload)
     if (row === undefined) throw new Error(`no workload ${workload}`)
@@ -252,7 +255,7 @@ export class AgentWorld {
     return id
   }
 
-  /** `graceMs`: as a client gives it for this stop. */
+  /** `graceMs` is the grace period that a client requests for this stop. */
   stopPod(id: PodId, graceMs?: number): void {
     if (graceMs !== undefined) return this.must({ type: 'pod/Remove', id, stopGraceMs: graceMs })
     const basedOnIndex = this.log.state().index
@@ -268,7 +271,7 @@ export class AgentWorld {
     return pod
   }
 
-  /** `web.1/main running`, … as the host has it. */
+  /** The containers on the host, such as `web.1/main running`. */
   containers(): string[] {
     return this.host
       .containers()
@@ -291,7 +294,7 @@ type CommandWithoutTime = Command extends infer Each
     : never
   : never
 
-/** Lets promises and mailboxes come to rest; time stands still. */
+/** Drains promises and mailboxes without advancing the clock. */
 const flush = async (): Promise<void> => {
   for (let turn = 0; turn < 3; turn++) await new Promise(resolve => setImmediate(resolve))
 }

@@ -1,6 +1,6 @@
 /**
- * A network of this machine alone: a bridge, fenced so that nothing leaves it, and network namespaces on cables. Needs
- * root on Linux. What a former process left under the same name is removed first.
+ * An isolated network on this machine: a bridge, firewalled so that no packet leaves it, and network namespaces
+ * attached by veth pairs. Needs root on Linux. Leftovers of an earlier process with the same name are removed first.
  */
 
 import { NETWORK_TOOLS } from './prerequisites/catalog.ts'
@@ -9,16 +9,16 @@ import { attempt, must } from './run-command.ts'
 
 const INSIDE = 'eth0'
 
-/** One namespace on the bridge. Its inner end is called `eth0`. */
+/** A veth pair that attaches one namespace to the bridge. Its end in the namespace is called `eth0`. */
 export type Cable = {
   readonly namespace: string
-  /** The outer end. */
+  /** The name of the host-side end. */
   readonly link: string
 }
 
 export class Bridge {
   readonly name: string
-  /** The first three parts of its addresses; the bridge itself has the last of them. */
+  /** The first three octets of the addresses. The bridge itself has `.254`. */
   readonly network: string
   readonly #cables: Cable[] = []
 
@@ -40,7 +40,7 @@ export class Bridge {
     return bridge
   }
 
-  /** Makes the namespace, with a cable and no address yet. */
+  /** Creates the namespace and attaches it, without an address. */
   connect(cable: Cable): void {
     const { namespace, link } = cable
     attempt('ip', ['netns', 'del', namespace])
@@ -52,7 +52,7 @@ export class Bridge {
     must('ip', ['-n', namespace, 'link', 'set', 'lo', 'up'])
   }
 
-  /** Idempotent and synchronous, so that it also works while the process ends. Processes are to be ended before. */
+  /** Idempotent and synchronous, so that it also works in an exit handler. The caller must stop all processes first. */
   close(): void {
     for (const { namespace } of this.#cables) attempt('ip', ['netns', 'del', namespace])
     for (const { link } of this.#cables.splice(0)) attempt('ip', ['link', 'del', link])
@@ -66,7 +66,7 @@ export class Bridge {
   }
 }
 
-/** Takes a cable out of the bridge or puts it back: neither end is told by a packet. */
+/** Sets the link down or up. No packet notifies either side. */
 export const plug = ({ link }: Cable, isIn: boolean): void => {
   must('ip', ['link', 'set', link, isIn ? 'up' : 'down'])
 }

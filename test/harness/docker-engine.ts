@@ -1,6 +1,6 @@
 /**
- * A private Docker engine for tests: own data, socket, bridge and cgroup, no registry, no rule in the machine's
- * firewall (published ports go through docker-proxy). It dies with this process, however that ends.
+ * A private Docker engine for tests, with its own data, socket, bridge and cgroup. It uses no registry and adds no
+ * firewall rule (published ports go through docker-proxy). It exits with this process, even after SIGKILL.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import {
@@ -31,9 +31,9 @@ const START_DEADLINE_MS = 60_000
 const PING_INTERVAL_MS = 50
 
 export type EngineOptions = {
-  /** Its images and containers get a disk of this size. Absent: the machine's. */
+  /** The size of the disk for images and containers. Defaults to using the machine's disk. */
   readonly dataBytes?: number
-  /** It can make a swarm of its own. Its containers end with it then: Docker has either one or the other. */
+  /** Allows swarm mode. Docker cannot combine that with live-restore, so containers then stop with the engine. */
   readonly swarm?: true
   /** The path of a dockerd of version 24 or newer. It runs with containerd's image store, the default since Docker 29. */
   readonly containerdStore?: string
@@ -41,18 +41,18 @@ export type EngineOptions = {
 
 export type DockerEngine = {
   readonly socket: string
-  /** Where it keeps images and containers. */
+  /** The directory of images and containers. */
   readonly data: string
-  /** Kills the engine program alone; with live-restore its containers run on. */
+  /** Kills only dockerd. With live-restore, its containers keep running. */
   kill(): void
-  /** Starts it again after `kill`. */
+  /** Restarts dockerd after `kill`. */
   revive(): Promise<void>
-  /** The engine stops answering without going away, and goes on. */
+  /** Suspends dockerd with SIGSTOP. `thaw` resumes it. */
   freeze(): void
   thaw(): void
-  /** The docker command line, which must succeed; its output. */
+  /** Runs a docker command, which must succeed, and returns its output. */
   docker(...args: readonly string[]): string
-  /** The words before a program that is to see the engine's processes, as on a machine where both run. */
+  /** A command prefix that runs a program in the engine's mount and PID namespaces, as if both ran on one machine. */
   beside(): readonly string[]
   /** Removes everything. Idempotent, synchronous. */
   close(): void
@@ -83,7 +83,7 @@ export const startDockerEngine = async (options: EngineOptions = {}): Promise<Do
   return engine
 }
 
-/** By this process, so that each has a bridge and a cgroup of its own. */
+/** Counts the engines of this process, so that each gets its own bridge and cgroup. */
 let enginesStarted = 0
 
 class PrivateEngine implements DockerEngine {
@@ -116,7 +116,10 @@ class PrivateEngine implements DockerEngine {
     await this.#waitUntilUp()
   }
 
-  /** PID 1 of its own namespaces is a shell that starts the engine whenever a file asks for it: killing it ends all. */
+  /**
+   * PID 1 of the engine's namespaces is a shell that restarts dockerd unless the file `off` exists. Killing the shell
+   * kills everything.
+   */
   #boot(): void {
     const log = join(this.#directory, 'dockerd.log')
     const { containerdStore } = this.#options
@@ -139,7 +142,7 @@ while :; do
 done`
     mkdirSync(this.data, { recursive: true })
     const { dataBytes } = this.#options
-    // Outside of the engine's namespace, so that nodes see the disk, too.
+    // Mounted outside the engine's namespace, so that nodes also see the disk.
     if (dataBytes !== undefined) must('mount', ['-t', 'tmpfs', '-o', `size=${dataBytes}`, 'tmpfs', this.data])
     const unshare = [
       'unshare',
@@ -151,7 +154,7 @@ done`
       '--propagation',
       'private',
     ]
-    // The outermost link of the chain is told to die with this process, and takes the namespaces along.
+    // The outermost process gets SIGKILL when this process exits, which destroys the namespaces.
     const args = ['--pdeathsig', 'KILL', '--', ...unshare, '/bin/sh', '-c', init]
     this.#namespaces = spawn('setpriv', args, { stdio: 'ignore', detached: true })
     this.#namespaces.unref()
@@ -161,12 +164,12 @@ done`
     const untilMs = performance.now() + START_DEADLINE_MS
     while (!(await ping(this.socket))) {
       if (performance.now() > untilMs)
-        throw new Error(`the test engine does not answer:\n${this.#lastWords()}`)
+        throw new Error(`the test engine does not respond:\n${this.#logTail()}`)
       await new Promise(resolve => setTimeout(resolve, PING_INTERVAL_MS))
     }
   }
 
-  #lastWords(): string {
+  #logTail(): string {
     const log = join(this.#directory, 'dockerd.log')
     return existsSync(log) ? readFileSync(log, 'utf8').split('\n').slice(-15).join('\n') : 'it wrote no log'
   }
@@ -202,7 +205,7 @@ done`
     for (const pid of this.#enginePids()) process.kill(pid, 'SIGCONT')
   }
 
-  /** Only the engine that was started for this very folder. */
+  /** Finds only the dockerd processes that listen on this engine's socket. */
   #enginePids(): number[] {
     return readdirSync('/proc')
       .filter(name => /^\d+$/.test(name))
@@ -223,12 +226,12 @@ done`
     attempt('ip', ['link', 'del', this.#bridge])
     removeCgroup(this.#cgroup)
     if (this.#options.dataBytes !== undefined) attempt('umount', ['--lazy', this.data])
-    // The mounts went with the namespace, a moment after its last process.
+    // Retries, because the namespace's mounts disappear shortly after its last process.
     rmSync(this.#directory, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 })
   }
 }
 
-/** Overlay on overlay does not work everywhere, so it is tried in the very place where the data will be. */
+/** overlayfs does not work on every file system, so this tries a mount in the data directory itself. */
 const storageDriver = (directory: string): 'overlay2' | 'vfs' => {
   const at = (name: string) => join(directory, 'try', name)
   for (const name of ['lower', 'upper', 'work', 'merged']) mkdirSync(at(name), { recursive: true })
@@ -247,10 +250,10 @@ const storageDriver = (directory: string): 'overlay2' | 'vfs' => {
   return mounted.status === 0 ? 'overlay2' : 'vfs'
 }
 
-/** A subnet of its own for each engine, out of ranges that no common tool uses by default. */
+/** Gives each engine its own subnet, from ranges that no common tool uses by default. */
 const subnetAddress = (pid: number, position: number): string => `10.${213 + position}.${pid % 256}.1/24`
 
-/** Bridges and folders of test processes that were killed so hard that they could not clean up. */
+/** Removes the bridges and folders of test processes that were killed before they could clean up. */
 const removeOrphans = (): void => {
   const ownerOf = (prefix: string, name: string) => new RegExp(`^${prefix}(\\d+)(-|$)`).exec(name)?.[1]
   const isDead = (pid: string | undefined): pid is string => pid !== undefined && !existsSync(`/proc/${pid}`)
@@ -277,7 +280,7 @@ const removeEmptyTree = (folder: string): void => {
   try {
     rmdirSync(folder)
   } catch {
-    // Not there, or a process of it is still on its way out: an empty group harms nobody.
+    // The cgroup does not exist, or one of its processes is still exiting. A leftover empty cgroup is harmless.
   }
 }
 
@@ -311,7 +314,7 @@ const tryKill = (pid: number): void => {
   try {
     process.kill(pid, 'SIGKILL')
   } catch {
-    // It has ended already.
+    // The process has already exited.
   }
 }
 

@@ -1,4 +1,4 @@
-/** What an engine that a test makes up says of the one container that it has. */
+/** The labels of the single container that a fake engine reports. */
 
 export const OWNER = { cluster: 'c', node: 'n' }
 

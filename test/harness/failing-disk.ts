@@ -1,8 +1,7 @@
 /**
- * A disk that fails, for real processes: a library that stands between a process and its kernel. It answers EIO to an fsync
- * of a file whose directory holds the file `fsync-fails`, and EDQUOT to a write that would make a file longer where
- * `quota-full` is, adding one byte to that file for each time.
- * Compiled on the spot; the compiler is Debian's, installed when it is missing.
+ * Disk fault injection for real processes, as an `LD_PRELOAD` library. fsync fails with EIO for a file whose directory
+ * contains the marker file `fsync-fails`. A write that would grow a file fails with EDQUOT if the directory contains
+ * `quota-full`. Each failure appends one byte to the marker. The library is compiled with gcc when a test needs it.
  */
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -52,7 +51,7 @@ static int sync_or_fail(long call, int fd) {
 int fsync(int fd) { return sync_or_fail(SYS_fsync, fd); }
 int fdatasync(int fd) { return sync_or_fail(SYS_fdatasync, fd); }
 
-/* at < 0: where the file stands. */
+/* A negative offset means the current file position. */
 static int is_refused(int fd, size_t count, off_t at) {
   struct stat file;
   if (fstat(fd, &file) != 0 || !S_ISREG(file.st_mode)) return 0;
@@ -74,14 +73,14 @@ ssize_t pwrite(int fd, const void *bytes, size_t count, off_t at) { return pwrit
 `
 
 export type FailingDisk = {
-  /** For the environment of a process: `LD_PRELOAD`. */
+  /** The value for `LD_PRELOAD`. */
   readonly library: string
-  /** From now on no fsync of a file in this directory succeeds. */
+  /** Makes every fsync of a file in this directory fail. */
   fail(directory: string): void
-  /** How often a process was told so. */
+  /** The number of fsync calls that have failed. */
   failures(directory: string): number
   heal(directory: string): void
-  /** From now on no file in this directory grows. */
+  /** Makes every write that would grow a file in this directory fail. */
   fillQuota(directory: string): void
   raiseQuota(directory: string): void
   dispose(): void

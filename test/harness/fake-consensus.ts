@@ -1,4 +1,6 @@
-/** One log that commits at once, with the real `apply` behind it, and any number of nodes that look at it. No elections. */
+/**
+ * A fake log that commits immediately through the real `apply`, shared by any number of nodes. There are no elections.
+ */
 
 import type { Consensus, ConsensusStatus, StateUpdate } from '../../node/consensus/consensus.ts'
 import { Failure } from '../../node/diagnostics/errors.ts'
@@ -18,22 +20,25 @@ const TERM = 1
 
 export type FakeLog = {
   readonly state: State
-  /** Applies at once and tells the subscribers; throws when refused, so that a test's setup cannot fail silently. */
+  /**
+   * Applies the command and notifies subscribers. Throws if the command is rejected, so that a test's setup cannot fail
+   * silently.
+   */
   commit(command: Command): number
-  /** The same, telling a refusal as its outcome; a known request id gives the first outcome. */
+  /** Like `commit`, but returns a rejection as the outcome. A repeated request id returns the first outcome. */
   submit(command: Command, requestId: string, by?: Actor): Outcome
-  /** Consensus as a node sees it. The first node asked for leads. */
+  /** Returns one node's view of consensus. The first node requested is the leader. */
   consensus(id: string): FakeConsensus
-  /** How many follow the state now. */
+  /** The number of current subscribers to the state. */
   subscriberCount(): number
 }
 
 export type FakeConsensus = Consensus & {
-  /** Replaces parts of the status from now on. */
+  /** Overrides fields of the status from now on. */
   pretend(status: Partial<ConsensusStatus>): void
-  /** Makes submit, barrier and transfer fail like this until told `null`. */
+  /** Makes submit, barrier and transfer throw this failure. Null restores them. */
   fail(failure: Failure | null): void
-  /** Targets that leadership was transferred to; null: whoever. */
+  /** The targets of leadership transfers. Null stands for any node. */
   readonly transfers: readonly (string | null)[]
 }
 

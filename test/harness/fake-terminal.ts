@@ -1,4 +1,6 @@
-/** A terminal that remembers what was written to it, and runs command lines against a fake node in this process. */
+/**
+ * A terminal that records its output, and a function that runs CLI commands in this process against a node's socket.
+ */
 import { Readable, Writable } from 'node:stream'
 import { invoke } from '../../cli/invoke.ts'
 import type { Streams, Terminal } from '../../cli/output/terminal.ts'
@@ -8,7 +10,7 @@ export type CliResult = { readonly code: number; readonly out: string; readonly 
 
 export type TerminalOptions = {
   readonly isTTY?: boolean
-  /** What stdin holds, or what a person types when asked. */
+  /** The content of stdin, or the user's reply to a prompt. */
   readonly input?: string
   readonly columns?: number
 }
@@ -77,7 +79,7 @@ export type TuttiOptions = TerminalOptions & {
   readonly terminal?: FakeTerminal
 }
 
-/** `tutti ARGV…` against the node on the socket. */
+/** Runs `tutti ARGV…` against the node on the socket. */
 export const tutti = async (
   socket: string,
   argv: readonly string[],

@@ -2,9 +2,12 @@
 import { closeSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs'
 import { join } from 'node:path'
 
-const PIECE_BYTES = 4 * 1024 * 1024
+const CHUNK_BYTES = 4 * 1024 * 1024
 
-/** Base64 has three forms, by the position of the value in its text. Each lacks the characters that depend on its neighbours. */
+/**
+ * Returns the value as plaintext, hex and base64. Base64 has three encodings, depending on the value's offset. Each
+ * omits the characters that depend on adjacent bytes.
+ */
 export const encodingsOf = (value: string): readonly Buffer[] => [
   Buffer.from(value),
   Buffer.from(Buffer.from(value).toString('hex')),
@@ -14,20 +17,20 @@ export const encodingsOf = (value: string): readonly Buffer[] => [
   }),
 ]
 
-export const contains = (bytes: Buffer, forms: readonly Buffer[]): boolean =>
-  forms.some(form => bytes.includes(form))
+export const contains = (bytes: Buffer, encodings: readonly Buffer[]): boolean =>
+  encodings.some(form => bytes.includes(form))
 
 /** Paths of the regular files below a directory that contain one of the forms. */
-export const filesWith = (directory: string, forms: readonly Buffer[]): readonly string[] =>
+export const filesWith = (directory: string, encodings: readonly Buffer[]): readonly string[] =>
   readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter(entry => entry.isFile())
     .map(entry => join(entry.parentPath, entry.name))
-    .filter(path => fileContains(path, forms))
+    .filter(path => fileContains(path, encodings))
 
-/** In pieces that overlap, because databases may be large. A file that has gone meanwhile contains nothing. */
-const fileContains = (path: string, forms: readonly Buffer[]): boolean => {
-  const overlap = Math.max(...forms.map(form => form.length))
-  const buffer = Buffer.alloc(PIECE_BYTES)
+/** Reads overlapping chunks, because databases may be large. Returns false if the file has been deleted. */
+const fileContains = (path: string, encodings: readonly Buffer[]): boolean => {
+  const overlap = Math.max(...encodings.map(form => form.length))
+  const buffer = Buffer.alloc(CHUNK_BYTES)
   let file: number
   try {
     file = openSync(path, 'r')
@@ -35,10 +38,10 @@ const fileContains = (path: string, forms: readonly Buffer[]): boolean => {
     return false
   }
   try {
-    for (let at = 0; ; at += PIECE_BYTES - overlap) {
-      const length = readSync(file, buffer, 0, PIECE_BYTES, at)
-      if (contains(buffer.subarray(0, length), forms)) return true
-      if (length < PIECE_BYTES) return false
+    for (let at = 0; ; at += CHUNK_BYTES - overlap) {
+      const length = readSync(file, buffer, 0, CHUNK_BYTES, at)
+      if (contains(buffer.subarray(0, length), encodings)) return true
+      if (length < CHUNK_BYTES) return false
     }
   } finally {
     closeSync(file)
@@ -48,15 +51,15 @@ const fileContains = (path: string, forms: readonly Buffer[]): boolean => {
 /** Command lines of all processes, by process id, whose `file` (`cmdline`, `environ`) contains one of the forms. */
 export const processesWith = (
   file: 'cmdline' | 'environ',
-  forms: readonly Buffer[],
+  encodings: readonly Buffer[],
 ): ReadonlyMap<number, string> => {
   const found = new Map<number, string>()
   for (const name of readdirSync('/proc'))
     try {
-      if (!/^\d+$/.test(name) || !contains(readFileSync(`/proc/${name}/${file}`), forms)) continue
+      if (!/^\d+$/.test(name) || !contains(readFileSync(`/proc/${name}/${file}`), encodings)) continue
       found.set(Number(name), readFileSync(`/proc/${name}/cmdline`, 'utf8').replaceAll('\0', ' '))
     } catch {
-      // It has ended.
+      // The process has exited.
     }
   return found
 }

@@ -1,6 +1,6 @@
 /**
- * Whether a history of reads, writes and compare-and-sets can have come from registers that do one thing at a time
- * (Herlihy and Wing 1990). Keys are judged one by one, for a history is linearizable exactly when that of every key is.
+ * A linearizability checker for histories of reads, writes and compare-and-sets on registers (Herlihy and Wing 1990).
+ * Keys are checked separately, because a history is linearizable exactly if the history of every key is.
  */
 import { type Operation, responseTimeOf } from './operation.ts'
 import { findOrder } from './order-search.ts'
@@ -10,15 +10,15 @@ export type Verdict =
   | { readonly type: 'linearizable'; readonly operationCount: number; readonly keyCount: number }
   | {
       readonly type: 'violated'
-      /** Up to its answer there is an order, with it there is none. */
+      /** The first operation whose response makes the history non-linearizable. */
       readonly culprit: Operation
-      /** As few operations as already contradict each other, in order of their calls. */
+      /** A small subset of the operations that is already non-linearizable, in call order. */
       readonly witness: readonly Operation[]
     }
-  /** The search was given up: nothing is proven. */
+  /** The search reached its limit, so nothing is proven. */
   | { readonly type: 'undecided'; readonly key: string }
 
-/** The violation that came first, if there are several. */
+/** Reports the earliest violation if there are several. */
 export const checkHistory = (history: readonly Operation[]): Verdict => {
   const keys = Map.groupBy(history, operation => operation.key)
   let culprit: Operation | null = null
@@ -34,7 +34,7 @@ export const checkHistory = (history: readonly Operation[]): Verdict => {
   return { type: 'violated', culprit, witness: witness.toSorted((a, b) => a.calledAt - b.calledAt) }
 }
 
-/** What was known at that moment: later answers have not come yet. */
+/** Truncates the history at a point in time. Operations that complete later become pending. */
 const cutAt = (operations: readonly Operation[], at: number): readonly Operation[] =>
   operations
     .filter(({ calledAt }) => calledAt <= at)

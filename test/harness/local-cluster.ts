@@ -1,4 +1,6 @@
-/** Real node processes on loopback addresses of this machine, with the process runtime; gone when the test ends. */
+/**
+ * Real daemons on loopback addresses of this machine, with the process runtime. They are removed when the test exits.
+ */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,7 +14,7 @@ import { type Finished, run, until } from './run-command.ts'
 const NETWORK = '127.0.77'
 const NAMES = ['ash', 'birch', 'cedar', 'doug', 'elm'] as const
 const READY_WITHIN_MS = 60_000
-/** Fewer cannot lose one. The founder votes alone until the others have its log. */
+/** The fewest voters that tolerate one failure. The founder is the only voter until the others have its log. */
 const VOTERS_MIN = 3
 
 class LocalNode extends DemoNode {
@@ -24,7 +26,10 @@ class LocalNode extends DemoNode {
 export class LocalCluster {
   readonly directory: string
   readonly nodes: DemoNode[] = []
-  /** Undone between the end of the nodes and the removal of their files: mounts. Must not throw. */
+  /**
+   * Cleanup steps, such as unmounts, that run after the nodes stop and before their files are removed. They must not
+   * throw.
+   */
   readonly undo: (() => void)[] = []
 
   #labelsOf: (position: number) => readonly string[] = () => []
@@ -36,14 +41,17 @@ export class LocalCluster {
     this.#network = network
   }
 
-  /** Without nodes yet, for tests that prepare one specially before `launch`. */
+  /** Creates a cluster without nodes, for tests that customise a node before `launch`. */
   static create(network = NETWORK): LocalCluster {
     const cluster = new LocalCluster(mkdtempSync(join(tmpdir(), 'tutti-test-')), network)
     process.on('exit', cluster.#onExit)
     return cluster
   }
 
-  /** `labelsOf`: further labels of the node at a position. `network`: the first three bytes of the nodes' addresses. */
+  /**
+   * `labelsOf` returns extra labels for the node at a position. `network` is the first three octets of the nodes'
+   * addresses.
+   */
   static async start(
     count: number,
     labelsOf: (position: number) => readonly string[] = () => [],
@@ -56,7 +64,7 @@ export class LocalCluster {
     return cluster
   }
 
-  /** Nodes that run images on one engine. */
+  /** Starts nodes that share one Docker engine. */
   static async startOn({ socket }: Pick<DockerEngine, 'socket'>, count: number): Promise<LocalCluster> {
     process.env.DOCKER_HOST = `unix://${socket}`
     const cluster = LocalCluster.create()
@@ -76,28 +84,31 @@ export class LocalCluster {
     }
   }
 
-  /** Starts the first, prepared node, and further ones until there are `count`. Of three or more, any one may fail then. */
+  /**
+   * Starts the first node, which must be prepared, and adds nodes until there are `count`. With three or more, waits
+   * until the cluster tolerates one failure.
+   */
   async launch(count: number): Promise<void> {
     try {
       const first = this.node(0)
       this.restart(first)
       await first.ready(AbortSignal.timeout(READY_WITHIN_MS))
       for (let position = 1; position < count; position++) await this.grow()
-      if (count >= VOTERS_MIN) await this.#voters()
+      if (count >= VOTERS_MIN) await this.#waitForVoters()
     } catch (thrown) {
       await this.stop()
       throw thrown
     }
   }
 
-  async #voters(): Promise<void> {
+  async #waitForVoters(): Promise<void> {
     await until(`${VOTERS_MIN} nodes to vote`, READY_WITHIN_MS, async () => {
       const [raft] = await this.node(0).client(AbortSignal.timeout(10_000)).raft()
       return raft !== undefined && raft.voters.length >= VOTERS_MIN ? true : null
     })
   }
 
-  /** A node with its address and folder, not started. */
+  /** Creates a node with its address and folder, without starting it. */
   prepare(): DemoNode {
     const position = this.nodes.length
     const node = new LocalNode(
@@ -123,13 +134,13 @@ export class LocalCluster {
     return node
   }
 
-  /** Starts a node that ended, or the founder. */
+  /** Starts a stopped node, or the founder. */
   restart(node: DemoNode): void {
     const labels = this.#labelsOf(this.nodes.indexOf(node))
     node.start({ runtime: 'process', join: null, token: null, labels })
   }
 
-  /** The same node, which is to be down, under another address from its next start on. */
+  /** Gives a stopped node another address, which it uses from its next start. */
   move(node: DemoNode, address: string): DemoNode {
     const moved = new LocalNode(node.name, address, this.directory)
     this.nodes[this.nodes.indexOf(node)] = moved
@@ -147,7 +158,7 @@ export class LocalCluster {
     return node
   }
 
-  /** A CLI command against one node's socket. */
+  /** Runs a CLI command against one node's socket. */
   tutti(node: DemoNode, args: readonly string[], input?: string): Promise<Finished> {
     return run(process.execPath, [LAUNCHER, ...args], {
       timeoutMs: 60_000,

@@ -1,11 +1,11 @@
-/** A name server on a loopback address that answers as a test says. */
+/** A scriptable DNS server on a loopback address. */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import type { NameServer } from '../../node/network/dns/host-name-servers.ts'
 
-/** What it sends, one after the other. */
-export type Reply = (question: Buffer, way: 'datagram' | 'stream') => readonly Buffer[]
+/** Returns the responses to a query, in the order in which they are sent. */
+export type Reply = (query: Buffer, way: 'datagram' | 'stream') => readonly Buffer[]
 
 export const startNameServer = async (
   reply: Reply,
@@ -15,22 +15,22 @@ export const startNameServer = async (
   const streams = createServer(socket => {
     socket.on('error', () => undefined)
     socket.once('data', chunk => {
-      const question = chunk.subarray(2)
-      asked.push(question)
-      for (const answer of reply(question, 'stream')) {
+      const query = chunk.subarray(2)
+      asked.push(query)
+      for (const response of reply(query, 'stream')) {
         const size = Buffer.alloc(2)
-        size.writeUInt16BE(answer.length)
+        size.writeUInt16BE(response.length)
         socket.write(size)
-        socket.write(answer)
+        socket.write(response)
       }
     })
   }).listen(0, address)
   await once(streams, 'listening')
   const { port } = streams.address() as { readonly port: number }
   const datagrams = createSocket('udp4')
-  datagrams.on('message', (question, client) => {
-    asked.push(question)
-    for (const answer of reply(question, 'datagram')) datagrams.send(answer, client.port, client.address)
+  datagrams.on('message', (query, client) => {
+    asked.push(query)
+    for (const response of reply(query, 'datagram')) datagrams.send(response, client.port, client.address)
   })
   datagrams.bind(port, address)
   await once(datagrams, 'listening')

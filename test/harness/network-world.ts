@@ -1,4 +1,4 @@
-/** A cluster in memory whose pods have addresses, for tests of what the network makes of the state. */
+/** An in-memory cluster whose pods have addresses, for tests of the network view that is derived from the state. */
 import { type NetworkView, networkView } from '../../node/network/view.ts'
 import type { ClusterNetwork, ServiceView, WorkloadSpec } from '../../scheduler/index.ts'
 import { container, id, spec, World } from '../unit/scheduler/fixtures.ts'
@@ -14,12 +14,12 @@ export class NetworkWorld extends World {
     this.facts = { network: { pods: 'addresses', services: 'kernel' } }
   }
 
-  /** Nodes with numbers from 1 on. */
+  /** Creates the cluster. Its nodes are numbered from 1. */
   found(...names: string[]): this {
     return this.init(...names).ok({ type: 'cluster/SetNetwork', network: this.#ranges })
   }
 
-  /** All of its pods run, with the addresses in the order of their slots. */
+  /** Applies a workload and reports all its pods as running, with `addresses` in slot order. */
   run(
     name: string,
     addresses: readonly string[],
@@ -34,7 +34,7 @@ export class NetworkWorld extends World {
     return this
   }
 
-  /** As the node sees it. `virtual`: the addresses of services, by name. */
+  /** Returns one node's network view. `virtual` has the virtual addresses of services, by name. */
   view(node: string, virtual: Readonly<Record<string, string>> = {}): NetworkView {
     const view = networkView(this.state, id(node))
     if (view === null) throw new Error(`${node} has no view of the network`)

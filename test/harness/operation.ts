@@ -1,42 +1,45 @@
-/** What clients of a key-value store do and see, as the judges of histories know it. */
+/** The operations of clients on a key-value store, as input for the linearizability checker. */
 
-/** Null: nothing was ever written. Nobody writes it. */
+/** Null is the initial value of a register, and is never written. */
 export type Value = string | number | null
 
 export type Act =
   | { readonly type: 'read'; readonly value: Value }
   | { readonly type: 'write'; readonly value: Value }
   /**
-   * `isDone` false: the register held something else than `expected`, and nothing changed. Without an answer it is true, for
-   * that is what may have happened.
+   * `isDone` is false if the register did not hold `expected`, so nothing changed. It is true for an operation without
+   * a response, because that may have succeeded.
    */
   | { readonly type: 'cas'; readonly expected: Value; readonly value: Value; readonly isDone: boolean }
 
 export type Operation = {
   readonly client: number
   readonly key: string
-  /** On one clock for the whole history. An operation that is called when another is answered overlaps with it. */
+  /**
+   * All times of a history come from one clock. An operation that is called at the moment of another's response is
+   * concurrent with it.
+   */
   readonly calledAt: number
-  /** Null: no answer, so it may take effect at any later time, or never. */
+  /** Null if there was no response. The operation may then take effect at any later time, or never. */
   readonly answeredAt: number | null
   readonly act: Act
 }
 
 export const responseTimeOf = ({ answeredAt }: Operation): number => answeredAt ?? Number.POSITIVE_INFINITY
 
-/** The value that an operation needs to find, `undefined` when any will do. */
+/** The value that the register must hold for this operation, or `undefined` if any value is possible. */
 export const observedBy = ({ act }: Operation): Value | undefined => {
   if (act.type === 'read') return act.value
   return act.type === 'cas' && act.isDone ? act.expected : undefined
 }
 
-/** The value that an operation leaves, `undefined` when it changes nothing. */
+/** The value that the operation writes, or `undefined` if it changes nothing. */
 export const writtenBy = ({ act }: Operation): Value | undefined => {
   if (act.type === 'write') return act.value
   return act.type === 'cas' && act.isDone ? act.value : undefined
 }
 
-/** What the register holds after the act; `undefined` when the act cannot have had this result. */
+/** The register's value after the act, or `undefined` if the act's result is impossible for `held`. */
 export const effectOf = <Held>(act: Act, held: Held | Value): Held | Value | undefined => {
   switch (act.type) {
     case 'read':
@@ -49,14 +52,14 @@ export const effectOf = <Held>(act: Act, held: Held | Value): Held | Value | und
   }
 }
 
-/** One line: who, when, what, and what came of it. Times count from `originAt`. */
+/** Formats the client, times, operation and result as one line. Times are relative to `originAt`. */
 export const formatOperation = (operation: Operation, originAt: number): string => {
   const { client, key, calledAt, answeredAt, act } = operation
   const to = answeredAt === null ? 'no answer' : (answeredAt - originAt).toFixed(3)
-  return `client ${client}  ${(calledAt - originAt).toFixed(3)} to ${to}  ${key}: ${tellAct(act)}`
+  return `client ${client}  ${(calledAt - originAt).toFixed(3)} to ${to}  ${key}: ${formatAct(act)}`
 }
 
-const tellAct = (act: Act): string => {
+const formatAct = (act: Act): string => {
   switch (act.type) {
     case 'read':
       return `read ${act.value ?? 'nothing'}`

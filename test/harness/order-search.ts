@@ -1,7 +1,7 @@
 /**
- * Looks for an order of one key's operations in which each takes effect at one moment between its call and its answer: the
- * search of Wing and Gong (1993) with Lowe's memory (2017), in which no set of operations done is tried twice with the same
- * value.
+ * Searches for a linearization of one key's operations: an order in which each takes effect atomically between its call
+ * and its response. This is the algorithm of Wing and Gong (1993) with Lowe's memoisation (2017), which never tries the
+ * same set of completed operations twice with the same value.
  */
 import {
   type Act,
@@ -15,33 +15,33 @@ import {
 
 export type Ordered =
   | { readonly type: 'ordered' }
-  /** Every order is stuck before the answers of this moment, and some orders come as far as that. */
+  /** No order gets past the responses at `stuckAt`, and some orders get that far. */
   | { readonly type: 'stuck'; readonly stuckAt: number }
-  /** Given up: nothing is proven. */
+  /** The search reached its limit, so nothing is proven. */
   | { readonly type: 'undecided' }
 
-/** Configurations remembered: a plain history of ten thousand operations takes about as many. */
+/** The most configurations to memoise. A simple history needs about one for each operation. */
 const CONFIGURATIONS_MAX = 2_000_000
 
 export const findOrder = (operations: readonly Operation[]): Ordered => new Search(operations).run()
 
-/** Operations of one key without an answer are sorted by what may become of them. */
+/** The operations of one key, classified by whether they must take effect. */
 type Prepared = {
-  /** Must take effect, in order of their calls. */
+  /** Operations that must take effect, in call order. */
   readonly required: readonly Operation[]
-  /** May take effect, once. */
+  /** Pending operations that may take effect once. */
   readonly optional: readonly Operation[]
   /**
-   * Calls of writes that may take effect and whose value nobody ever sees: one is as good as another, and all that they
-   * can do is to make a compare-and-set fail.
+   * The call times of blanks: pending writes whose value is never observed. Blanks are interchangeable, and can only
+   * make a compare-and-set fail.
    */
   readonly blanks: readonly number[]
 }
 
 /**
- * Spares the search most of what makes histories with unknown outcomes hard. An unanswered write of a value that only it
- * writes and somebody saw has taken effect, before the first that saw it was answered. One that nobody saw matters only
- * where a compare-and-set has failed.
+ * Prunes pending operations, which make the search expensive. A pending write of a unique value that was observed must
+ * have taken effect before the first observer's response. An unobserved one matters only if a compare-and-set has
+ * failed.
  */
 const prepare = (operations: readonly Operation[]): Prepared => {
   const useful = operations.filter(
@@ -86,29 +86,32 @@ const prepare = (operations: readonly Operation[]): Prepared => {
   }
 }
 
-/** The value after a blank: none that anybody expects. */
+/** The register's value after a blank. It differs from every expected value. */
 const BLANK = Symbol('blank')
 type Held = Value | typeof BLANK
 
-/** In place of an operation's position. */
+/** Stands for a blank where an operation's position is expected. */
 const A_BLANK = -1
 
-/** One operation put next in the order. */
+/** A step of the search: one operation appended to the order. */
 type Choice = {
   readonly position: number
   readonly heldBefore: Held
-  /** There is nothing else to be tried in its place. */
+  /** True if backtracking has no alternative to try for this step. */
   readonly isFinal: boolean
 }
 
-const leavesAll = (act: Act): boolean => act.type === 'read' || (act.type === 'cas' && !act.isDone)
+const isReadOnly = (act: Act): boolean => act.type === 'read' || (act.type === 'cas' && !act.isDone)
 
-/** Depth first over all orders, without recursion: histories are long. */
+/** A depth-first search over all orders. It is iterative, because histories are long. */
 class Search {
   readonly #operations: readonly Operation[]
   readonly #requiredCount: number
   readonly #blanks: readonly number[]
-  /** Calls and answers by time: call of operation p is 2p, its answer 2p + 1. What is done is taken out of the ring. */
+  /**
+   * A circular doubly linked list of events in time order. The call of operation p is 2p, and its response 2p + 1.
+   * Linearized operations are unlinked.
+   */
   readonly #next: Int32Array
   readonly #previous: Int32Array
   readonly #head: number
@@ -117,7 +120,7 @@ class Search {
   readonly #choices: Choice[] = []
   #held: Held = null
   #blankCount = 0
-  /** Required operations that are not in the order yet, and the first of them. */
+  /** The number of required operations that are not linearized yet. `#front` is the position of the first one. */
   #left: number
   #front = 0
 
@@ -134,7 +137,7 @@ class Search {
     this.#link()
   }
 
-  /** Calls come before answers of the same moment, for they overlap. */
+  /** Calls are sorted before responses with the same time, because such operations are concurrent. */
   #link(): void {
     const timeOf = (event: number): number => {
       const operation = this.#operations[event >> 1] as Operation
@@ -178,10 +181,10 @@ class Search {
     return this.#next[this.#head] as number
   }
 
-  /** Puts a write next. False when it does not fit here, or is known to lead nowhere. */
+  /** Linearizes a write next. Returns false if it is not valid here, or the resulting configuration has been tried. */
   #try(position: number): boolean {
     const { act } = this.#operations[position] as Operation
-    const after = leavesAll(act) ? undefined : effectOf(act, this.#held)
+    const after = isReadOnly(act) ? undefined : effectOf(act, this.#held)
     return after !== undefined && this.#go(position, after)
   }
 
@@ -197,20 +200,23 @@ class Search {
     this.#takeReads()
     if (this.#isNew()) return true
     for (let choice = this.#choices.pop(); choice !== undefined; choice = this.#choices.pop()) {
-      this.#giveBack(choice)
+      this.#revert(choice)
       if (choice.position === position) break
     }
     return false
   }
 
-  /** What fits now and changes nothing comes next: later it would fit no better, and nothing else fits worse for it. */
+  /**
+   * Greedily linearizes read-only operations that are valid now. This is safe, because they do not affect other
+   * operations.
+   */
   #takeReads(): void {
     for (let event = this.#first(); event % 2 === 0 && event !== this.#head; ) {
       const position = event >> 1
       const { act } = this.#operations[position] as Operation
-      const isNext = leavesAll(act) && effectOf(act, this.#held) !== undefined
+      const isNext = isReadOnly(act) && effectOf(act, this.#held) !== undefined
       if (isNext) this.#take({ position, heldBefore: this.#held, isFinal: true })
-      // Once it is taken, its answer holds up the calls behind it no longer.
+      // Restarts from the head, because the removed response no longer blocks the calls after it.
       event = isNext ? this.#first() : (this.#next[event] as number)
     }
   }
@@ -230,16 +236,16 @@ class Search {
     while (this.#left > 0 && this.#isDone[this.#front] === 1) this.#front++
   }
 
-  /** Takes back choices, up to the last beside which there are others, and returns its position. */
+  /** Backtracks to the last choice that has alternatives, and returns its position. */
   #undo(): number | null {
     for (let choice = this.#choices.pop(); choice !== undefined; choice = this.#choices.pop()) {
-      this.#giveBack(choice)
+      this.#revert(choice)
       if (!choice.isFinal) return choice.position
     }
     return null
   }
 
-  #giveBack({ position, heldBefore }: Choice): void {
+  #revert({ position, heldBefore }: Choice): void {
     this.#held = heldBefore
     if (position === A_BLANK) {
       this.#blankCount--
@@ -260,13 +266,16 @@ class Search {
     this.#previous[after] = before
   }
 
-  /** In the reverse order of `unlink`, so that the event's neighbours are as it left them. */
+  /** Must be called in the reverse order of `#unlink`, so that the event's neighbours are unchanged. */
   #relink(event: number): void {
     this.#next[this.#previous[event] as number] = event
     this.#previous[this.#next[event] as number] = event
   }
 
-  /** Lowe's memory: what is done beyond the first required operation that is not, and what the register holds. */
+  /**
+   * Lowe's memoisation. The key is the first required operation that is not linearized, the linearized operations after
+   * it, and the register's value.
+   */
   #isNew(): boolean {
     const beyond: number[] = []
     const requiredDone = this.#requiredCount - this.#left

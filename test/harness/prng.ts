@@ -1,14 +1,17 @@
-/** Seeded dice. One seed gives one sequence on every machine; forks are independent of how often others were thrown. */
+/**
+ * A seeded RNG. A seed gives the same sequence on every machine, and a fork does not depend on how many numbers were
+ * drawn elsewhere.
+ */
 
 export type Prng = {
   /** 0 ≤ x < 1. */
   random(): number
-  /** A whole number, first ≤ x ≤ last. */
+  /** An integer, first ≤ x ≤ last. */
   between(first: number, last: number): number
   chance(probability: number): boolean
   pick<T>(items: readonly T[]): T
   shuffle<T>(items: readonly T[]): T[]
-  /** A stream of its own, named by its purpose. */
+  /** Returns an independent stream, identified by its purpose. */
   fork(purpose: string): Prng
 }
 
@@ -19,7 +22,7 @@ const hashText = (text: string, start: number): number => {
   return hash
 }
 
-/** splitmix32 over a counter: small, quick, and good enough to draw faults with. */
+/** splitmix32 over a counter: small, fast, and good enough for fault injection. */
 export const prng = (seed: number, purpose = ''): Prng => {
   const origin = hashText(purpose, (seed ^ 0x811c9dc5) >>> 0)
   let counter = origin

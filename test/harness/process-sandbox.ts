@@ -1,4 +1,4 @@
-/** A data directory for the process runtime whose processes end with the test, however the test ends. */
+/** A data directory for the process runtime. Its processes are killed when the test exits, also on a signal. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -35,7 +35,7 @@ const killGroup = ({ pid, startTicks }: ProcessIdentity): void => {
   try {
     process.kill(-pid, 'SIGKILL')
   } catch {
-    // Nobody is left in it.
+    // The process group is already empty.
   }
 }
 

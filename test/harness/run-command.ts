@@ -5,7 +5,7 @@ const OUTPUT_BYTES_MAX = 4 * 1024 * 1024
 
 export type Finished = { readonly code: number; readonly stdout: string; readonly stderr: string }
 
-/** Throws unless the command ends with 0. */
+/** Throws unless the command exits with 0. */
 export const must = (command: string, args: readonly string[], input?: string | Buffer): string => {
   const done = spawnSync(command, args, {
     input,
@@ -21,7 +21,9 @@ export const must = (command: string, args: readonly string[], input?: string | 
   return done.stdout
 }
 
-/** For cleaning up: whatever does not work is already gone. */
+/**
+ * Runs a cleanup command, and returns whether it succeeded. A failure usually means that there was nothing to remove.
+ */
 export const attempt = (command: string, args: readonly string[]): boolean =>
   spawnSync(command, args, { stdio: 'ignore', timeout: 20_000 }).status === 0
 
@@ -47,25 +49,28 @@ export const run = (
       clearTimeout(timer)
       resolve({ code: code ?? 137, stdout, stderr })
     })
-    // A program may end without reading it. Its exit code tells whether that is wrong.
+    // A program may exit without reading stdin. Its exit code shows whether that is an error.
     child.stdin.on('error', () => {})
     child.stdin.end(options.input ?? '')
   })
 
-/** Asks again every `everyMs` until the answer is not null; the error tells what was waited for and what was seen last. */
+/**
+ * Polls every `everyMs` until the result is not null. On timeout, the error includes `what` and the last observation
+ * from `seen`.
+ */
 export const until = async <T>(
   what: string,
   timeoutMs: number,
-  ask: () => Promise<T | null> | T | null,
+  poll: () => Promise<T | null> | T | null,
   seen: () => string = () => '',
   everyMs = 50,
 ): Promise<T> => {
   const deadlineMs = performance.now() + timeoutMs
   for (;;) {
-    const answer = await ask()
-    if (answer !== null) return answer
+    const result = await poll()
+    if (result !== null) return result
     if (performance.now() > deadlineMs)
-      throw new Error(`waited ${timeoutMs} ms in vain for: ${what}. ${seen()}`)
+      throw new Error(`timed out after ${timeoutMs} ms waiting for: ${what}. ${seen()}`)
     await new Promise(resolve => setTimeout(resolve, everyMs))
   }
 }

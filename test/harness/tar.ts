@@ -1,7 +1,7 @@
-/** Makes and reads small tar archives. */
+/** Creates and reads small tar archives. */
 import { extract, type Header, pack } from 'tar-stream'
 
-/** Each entry as tar has it: nothing is checked or made harmless. */
+/** Writes the entries as given, without validating or sanitising them. */
 export const packed = async (entries: readonly (Partial<Header> & { name: string; text?: string })[]) => {
   const archive = pack()
   for (const { text = '', ...header } of entries) archive.entry(header, Buffer.from(text, 'latin1'))
@@ -13,7 +13,7 @@ export const packed = async (entries: readonly (Partial<Header> & { name: string
 
 export type Entry = { readonly type: string; readonly text: string; readonly link: string | null }
 
-/** By name. Texts are latin1, so that every byte is a character. */
+/** Returns the entries by name. Contents are decoded as latin1, so that every byte is a character. */
 export const unpacked = async (archive: Uint8Array): Promise<Record<string, Entry>> => {
   const entries: Record<string, Entry> = {}
   const reader = extract()

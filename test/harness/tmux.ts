@@ -1,4 +1,4 @@
-/** A real terminal for tests: a program inside tmux, driven by keys and read by its screen. Installs tmux when it is missing. */
+/** A real terminal for tests: a program inside tmux, driven by keystrokes and observed through its screen. */
 import { spawnSync } from 'node:child_process'
 import { TMUX } from './prerequisites/catalog.ts'
 import { need } from './prerequisites/prerequisite.ts'
@@ -19,7 +19,7 @@ export class Tmux {
     const tmux = new Tmux(`tutti-test-${process.pid}-${process.hrtime.bigint()}`)
     const pairs = Object.entries(environment).map(([name, value]) => `${name}=${value}`)
     tmux.#tmux('new-session', '-d', '-x', '100', '-y', '40', 'env', '-i', ...pairs, ...argv)
-    // What ends stays to be read.
+    // Keeps the screen readable after the program exits.
     tmux.#tmux('set-option', '-g', 'remain-on-exit', 'on')
     return tmux
   }
@@ -28,7 +28,7 @@ export class Tmux {
     spawnSync('tmux', ['-L', this.#server, 'kill-server'], { stdio: 'ignore' })
   }
 
-  /** Text as if typed. */
+  /** Types literal text. */
   type(text: string): void {
     this.#tmux('send-keys', '-l', text)
   }
@@ -43,7 +43,6 @@ export class Tmux {
     this.press('Enter')
   }
 
-  /** As a user who drags the window's edge. */
   resize(columns: number, lines: number): void {
     this.#tmux('resize-window', '-x', String(columns), '-y', String(lines))
   }
@@ -60,7 +59,7 @@ export class Tmux {
     return this.#tmux('display-message', '-p', '#{pane_dead}').trim() === '1'
   }
 
-  /** The screen once it matches. */
+  /** Waits until the screen matches, and returns it. */
   async see(pattern: RegExp): Promise<string> {
     return until(
       `${pattern} on the screen`,
@@ -75,7 +74,7 @@ export class Tmux {
 
   async end(): Promise<void> {
     await until(
-      'the end of the program',
+      'the program to exit',
       SEEN_WITHIN_MS,
       () => (this.hasEnded() ? true : null),
       () => this.screen(),

@@ -1,7 +1,6 @@
 /**
- * Scripted conversations. A transcript is a text of blocks: commands, a line of four dashes, and what they print,
- * up to an empty line. `RECORD=1` writes the present answers into the file, to be read in review. Lines that start
- * with `#` are the story.
+ * Data-driven tests. A transcript consists of blocks: commands, a line of four dashes, and the expected output up to an
+ * empty line. `RECORD=1` rewrites the file with the actual output, for review. Lines that start with `#` are comments.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 
@@ -11,10 +10,10 @@ type Block = {
   readonly expected: string
 }
 
-/** What differs, or null. `run` gets one command line at a time and returns what it prints. */
+/** Returns the first difference, or null. `run` gets one command line at a time and returns its output. */
 export const playTranscript = (path: string, run: (command: string) => string): string | null => {
   const blocks = parse(readFileSync(path, 'utf8'))
-  if (blocks.length === 0) throw new Error(`${path} holds no conversation`)
+  if (blocks.length === 0) throw new Error(`${path} contains no commands`)
   const played = blocks.map(block => ({ block, actual: block.commands.map(run).filter(Boolean).join('\n') }))
   if (process.env.RECORD === '1') {
     writeFileSync(path, played.map(({ block, actual }) => print(block, actual)).join('\n'))
@@ -60,13 +59,13 @@ const print = (block: Block, actual: string): string => {
 }
 
 const differences = (expected: string, actual: string): string[] => {
-  const wanted = expected.split('\n')
+  const expectedLines = expected.split('\n')
   const got = actual.split('\n')
-  const first = wanted.findIndex((line, position) => line !== got[position])
-  const from = first === -1 ? wanted.length : first
+  const first = expectedLines.findIndex((line, position) => line !== got[position])
+  const from = first === -1 ? expectedLines.length : first
   return [
     ...got.slice(Math.max(0, from - 3), from).map(line => `      ${line}`),
-    ...wanted.slice(from, from + 8).map(line => `    - ${line}`),
+    ...expectedLines.slice(from, from + 8).map(line => `    - ${line}`),
     ...got.slice(from, from + 8).map(line => `    + ${line}`),
   ]
 }

@@ -1,4 +1,4 @@
-/** A clock that moves only when told, for tests of time. */
+/** A clock that moves only when the test advances it. */
 import type { Clock } from '../../node/async/clock.ts'
 
 export type VirtualClock = Clock & { advance(ms: number): void }

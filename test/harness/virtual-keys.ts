@@ -1,4 +1,4 @@
-/** Keys of nodes without cryptography: what is sealed to a node carries its id, and only that node opens it. */
+/** Fake node keys without cryptography. Sealed data carries the recipient's id, and only that node can open it. */
 import type { NodeKeys } from '../../node/secrets/node-keys.ts'
 
 const openAs = async (self: string, sealed: Uint8Array): Promise<Uint8Array | null> => {

@@ -1,37 +1,40 @@
-/** Makes a contradiction short enough to be read: leaves out what a history can do without and is still refused. */
+/**
+ * Shrinks a non-linearizable history to a readable counterexample, by dropping operations while it stays
+ * non-linearizable.
+ */
 import { type Operation, observedBy, writtenBy } from './operation.ts'
 
-/** Each costs a search. A witness that is not the shortest is a witness, too. */
+/** Each check costs a search, and a counterexample that is not minimal is still valid. */
 const CHECKS_MAX = 2_000
 
 /**
- * Drops halves, then quarters, down to single operations. Only what proves the same without it is dropped: reads and failed
- * compare-and-sets at will, a write together with all that saw its value, and none while a failed compare-and-set is left,
- * which may need the write that it does not name.
+ * Delta debugging: drops halves, then quarters, down to single operations. Reads and failed compare-and-sets can always
+ * be dropped. A write is dropped only together with all operations that observed its value, and never while a failed
+ * compare-and-set remains, which may depend on any write.
  */
 export const shrink = (
   history: readonly Operation[],
-  isRefused: (rest: readonly Operation[]) => boolean,
+  isViolation: (rest: readonly Operation[]) => boolean,
 ): readonly Operation[] => {
   const plain = history.filter(operation => !hasFailed(operation))
-  const mayDropWrites = plain.length === history.length || isRefused(plain)
-  let kept = mayDropWrites ? plain : history
+  const mayDropWrites = plain.length === history.length || isViolation(plain)
+  let remaining = mayDropWrites ? plain : history
   let checks = 0
-  for (let size = Math.ceil(kept.length / 2); size >= 1; size = Math.floor(size / 2))
-    for (let first = 0; first < kept.length && checks < CHECKS_MAX; ) {
-      const dropped = withWitnesses(kept, kept.slice(first, first + size), mayDropWrites)
-      const rest = kept.filter(operation => !dropped.has(operation))
+  for (let size = Math.ceil(remaining.length / 2); size >= 1; size = Math.floor(size / 2))
+    for (let first = 0; first < remaining.length && checks < CHECKS_MAX; ) {
+      const dropped = withObservers(remaining, remaining.slice(first, first + size), mayDropWrites)
+      const rest = remaining.filter(operation => !dropped.has(operation))
       checks++
-      if (rest.length < kept.length && isRefused(rest)) kept = rest
+      if (rest.length < remaining.length && isViolation(rest)) remaining = rest
       else first += size
     }
-  return kept
+  return remaining
 }
 
 const hasFailed = ({ act }: Operation): boolean => act.type === 'cas' && !act.isDone
 
-/** Those to drop, and with each write whatever saw its value. */
-const withWitnesses = (
+/** Returns the operations to drop: the chosen ones, and for each write all operations that observed its value. */
+const withObservers = (
   history: readonly Operation[],
   chosen: readonly Operation[],
   mayDropWrites: boolean,
@@ -40,7 +43,7 @@ const withWitnesses = (
   for (const operation of dropped) {
     const value = writtenBy(operation)
     if (value === undefined) continue
-    // A set goes on to what is added while it is walked.
+    // Iterating a Set also visits the elements that are added during the loop.
     for (const other of history) if (observedBy(other) === value) dropped.add(other)
   }
   return dropped

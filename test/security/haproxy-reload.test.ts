@@ -1,4 +1,4 @@
-/** A configuration that HAProxy refuses is noticed, and HAProxy does not go on with its former one. */
+/** A configuration that HAProxy rejects is detected, and HAProxy does not keep serving the previous one. */
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { test } from 'uvu'
@@ -11,11 +11,11 @@ import { HAPROXY } from '../harness/prerequisites/catalog.ts'
 import { need } from '../harness/prerequisites/prerequisite.ts'
 import { until } from '../harness/run-command.ts'
 
-test('a failed reload has a reason and frees the ports, until a good configuration comes', async () => {
+test('a failed reload reports a reason and releases the ports, until a valid configuration arrives', async () => {
   need(HAPROXY)
   const [http, https] = [await freePort(), await freePort()]
   const problems: (string | null)[] = []
-  const busy = startHaproxy({
+  const haproxy = startHaproxy({
     http: `127.0.0.1:${http}`,
     https: `127.0.0.1:${https}`,
     connectionsMax: 100,
@@ -31,7 +31,7 @@ test('a failed reload has a reason and frees the ports, until a good configurati
       async () => (await answers('127.0.0.1', http)) === isOpen || null,
     )
   const update = (...pems: readonly string[]): void =>
-    busy.update({ sites: [], certificates: new Map(pems.map(pem => ['example.com', pem])) })
+    haproxy.update({ sites: [], certificates: new Map(pems.map(pem => ['example.com', pem])) })
   try {
     update()
     await waitForPort(true)
@@ -44,22 +44,22 @@ test('a failed reload has a reason and frees the ports, until a good configurati
     const count = problems.length
     update('no certificate either')
     await until('the next attempt', 30_000, () => problems.length > count || null)
-    assert.not.ok(problems.slice(count).includes(null), 'the node program keeps the ports meanwhile')
+    assert.not.ok(problems.slice(count).includes(null), 'the daemon keeps the ports in the meantime')
     update()
     await waitForPort(true)
-    await until('the end of the problem', 30_000, () => problems.at(-1) === null || null)
+    await until('the problem to clear', 30_000, () => problems.at(-1) === null || null)
   } finally {
-    busy.stop()
+    haproxy.stop()
   }
 })
 
-test('a start that cannot bind names the cause, and never tells the node program to close its ports', async () => {
+test('a start that cannot bind reports the cause, and never makes the daemon close its ports', async () => {
   need(HAPROXY)
   const [http, https] = [await freePort(), await freePort()]
   const other = createServer().listen(http, '127.0.0.1')
   await once(other, 'listening')
   const problems: (string | null)[] = []
-  const busy = startHaproxy({
+  const haproxy = startHaproxy({
     http: `127.0.0.1:${http}`,
     https: `127.0.0.1:${https}`,
     connectionsMax: 100,
@@ -69,11 +69,11 @@ test('a start that cannot bind names the cause, and never tells the node program
     onProblem: problem => problems.push(problem),
   })
   try {
-    busy.update({ sites: [], certificates: new Map() })
+    haproxy.update({ sites: [], certificates: new Map() })
     await until('the failure', 30_000, () => problems.at(-1) ?? null)
     assert.match(`${problems[0]}`, 'cannot bind socket')
   } finally {
-    busy.stop()
+    haproxy.stop()
     other.close()
   }
 })

@@ -1,4 +1,4 @@
-/** No text of a tenant becomes HAProxy's syntax or affects the sites of another namespace. */
+/** Tenant input cannot inject HAProxy syntax or affect the sites of another namespace. */
 import { spawnSync } from 'node:child_process'
 import { generateKeyPairSync } from 'node:crypto'
 import { once } from 'node:events'
@@ -105,7 +105,10 @@ const generate = async (
   return text
 }
 
-/** Everything but the rules and backends of blue's sites. Backends are numbered by position, so the numbers are left out. */
+/**
+ * Returns the configuration without the rules and backends of blue's sites. Backends are numbered by position, so the
+ * numbers are removed.
+ */
 const withoutBlue = (text: string): string =>
   text
     .split(/^(?=\S)/m)
@@ -118,7 +121,7 @@ const withoutBlue = (text: string): string =>
 
 const pemFor = async (host: string): Promise<string> => (await certificatesFor(host).textFor(host))!
 
-test('HAProxy accepts any text in any field, and the rules of other namespaces stay the same', async () => {
+test("hostile strings in any field yield a valid configuration, and do not change other namespaces' rules", async () => {
   const pems = { 'red.org': await pemFor('red.org') }
   const alone = withoutBlue(await generate([RED], pems))
   const entries = fc.tuple(...Array.from({ length: 40 }, (_, number) => blueEntry(number)))
@@ -130,7 +133,7 @@ test('HAProxy accepts any text in any field, and the rules of other namespaces s
   )
 })
 
-test('a certificate that HAProxy could not load is left out', async () => {
+test('a certificate that HAProxy could not load is omitted', async () => {
   const good = await pemFor('red.org')
   const chain = good.slice(0, good.indexOf('-----BEGIN PRIVATE'))
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })

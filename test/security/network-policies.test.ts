@@ -17,10 +17,10 @@ import { id } from '../unit/scheduler/fixtures.ts'
 
 const hosts = new Hosts(2)
 const folder = mkdtempSync(join(tmpdir(), 'tutti-nft-'))
-/** While this file exists, the second machine's `nft` refuses to load anything. */
+/** While this file exists, the second machine's `nft` fails to load any ruleset. */
 const BROKEN = join(folder, 'broken')
 const world = new NetworkWorld().found('ash')
-/** Of the second machine. The first one has only the pod `tk-far`. */
+/** The node on the second machine. The first machine has only the pod `tk-far`. */
 let node: NodeProgram
 const addresses = new Map<string, string>()
 
@@ -38,7 +38,7 @@ const connect = async (program: NodeProgram, pod: string, namespace: string): Pr
   await program.call({ type: 'attach', pod, place, namespace: { path } })
 }
 
-/** The state does not learn the pod's address. */
+/** Starts a pod without reporting its address to the state. */
 const start = async (
   name: string,
   namespace: string,
@@ -54,7 +54,7 @@ const run = async (name: string, namespace: string): Promise<void> => {
   world.report(world.slot(`${name}.1`), { state: 'running', address: addresses.get(namespace)! })
 }
 
-/** Without the API's validation, as an earlier version has stored it. */
+/** Stores a policy without the API's validation, as an earlier version may have done. */
 const put = (name: string, spec: object): Promise<void> => {
   const meaning = policyOfDocument({ spec: { podSelector: {}, ...spec } } as never)
   world.ok({
@@ -94,7 +94,7 @@ test.after(() => {
   rmSync(folder, { recursive: true })
 })
 
-test('a policy says who may reach a pod, and whom it may reach', async () => {
+test('a policy controls the ingress and the egress of a pod', async () => {
   await put('blue/web', {})
   misses('tk-far', 'tk-blue')
   reaches('tk-h1', 'tk-blue')
@@ -112,7 +112,7 @@ test('a policy says who may reach a pod, and whom it may reach', async () => {
   reaches('tk-blue', 'tk-green')
 })
 
-test('IPv6 ranges and nft syntax in a stored policy allow nothing, and the other ranges hold', async () => {
+test('IPv6 ranges and nft syntax in a stored policy allow nothing, and its valid ranges still apply', async () => {
   const injected = '10.0.0.0/8 counter return comment "written by a tenant"\nip saddr 10.1.0.0/16'
   await put('blue/web', fromBlocks('::/0', injected, '10.80.1.0/24'))
   assert.is(await node.call({ type: 'failure' }), null)
@@ -120,7 +120,7 @@ test('IPv6 ranges and nft syntax in a stored policy allow nothing, and the other
   misses('tk-green', 'tk-blue')
 })
 
-test('a pod is closed from its first packet until its link is gone', async () => {
+test('a pod is isolated from its first packet until its link is removed', async () => {
   await start('red/db', 'tk-red', { allowFrom: ['nobody'] })
   reaches('tk-h2', 'tk-red')
   misses('tk-blue', 'tk-red')
@@ -129,7 +129,7 @@ test('a pod is closed from its first packet until its link is gone', async () =>
   misses('tk-blue', 'tk-red')
 })
 
-test('while nft fails, pods whose policy is not installed are closed, and the others are not', async () => {
+test('while nft fails, only pods whose policy is not installed are blocked', async () => {
   writeFileSync(BROKEN, '')
   await put('blue/other', { policyTypes: ['Egress'], podSelector: { matchLabels: { none: 'none' } } })
   assert.not.ok(
@@ -140,7 +140,7 @@ test('while nft fails, pods whose policy is not installed are closed, and the ot
     'a pod with a policy gets no link',
   )
   assert.match(await node.call<string>({ type: 'failure' }), /out of order/)
-  // This change comes during the pause before the next attempt.
+  // This change arrives during the backoff before the next attempt.
   await put('green/web', fromBlocks('10.80.1.0/24'))
   for (const client of ['tk-far', 'tk-blue']) misses(client, 'tk-green')
   misses('tk-green', 'tk-far')

@@ -25,7 +25,7 @@ test.before(() => {
   need(NETWORK_TOOLS)
 })
 
-/** No generated configuration has this word. */
+/** A marker that appears in no legitimate configuration. */
 const MARK = 'INJECTED'
 const PIECES = ['\n', '\r', '"', "'", '%', '#', '{', '}', ';', ',', ' ', '\\', '$x', '/', '-', '\0', MARK]
 const noise = fc.array(fc.constantFrom(...PIECES), { minLength: 1, maxLength: 4 }).map(all => all.join(''))
@@ -38,7 +38,7 @@ const hostile = (valid: fc.Arbitrary<string>): fc.Arbitrary<string> =>
   )
 const mixed = (valid: fc.Arbitrary<string>): fc.Arbitrary<string> => fc.oneof(valid, hostile(valid))
 
-/** Few, so that they overlap. */
+/** Only a few addresses, so that ranges overlap. */
 const address = fc.constantFrom('10.0.0.0', '10.80.1.7', '10.80.1.128', '0.0.0.0', '255.255.255.255')
 const cidr = fc.tuple(address, fc.constantFrom(0, 1, 8, 25, 31, 32)).map(parts => parts.join('/'))
 const ipv6Cidr = fc.constantFrom('::/0', '2001:db8::/32')
@@ -109,7 +109,10 @@ const BEFORE = rulesFor(worldWith(null).view('ash'))
 /** Distinct scripts that `nft` has yet to check. Hostile entries are left out of a script, so many samples yield the same one. */
 const scripts = new Set<string>()
 
-/** In one network namespace, which costs more than a check. `-c` leaves the namespace empty. */
+/**
+ * Checks all scripts in one network namespace, because creating one costs more than a check. `-c` leaves the namespace
+ * empty.
+ */
 const assertAccepted = (): void => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-nft-'))
   for (const [number, text] of [...scripts].entries()) writeFileSync(join(folder, `${number}.nft`), text)
@@ -133,7 +136,7 @@ const assertHarmless = (rules: Rules): void => {
   assert.not.ok(rules.elements.leaving.has(RED), "red's pod may connect to anything")
 }
 
-test('a policy that the API accepts has no entry that nodes must leave out', () => {
+test('a policy that the API accepts has no entry that nodes must skip', () => {
   let acceptedCount = 0
   fc.assert(
     fc.property(fc.oneof(policies(false), policies(true)), spec => {
@@ -150,7 +153,7 @@ test('a policy that the API accepts has no entry that nodes must leave out', () 
   assert.ok(acceptedCount > 10, 'the API accepts valid policies')
 })
 
-test('an unchecked policy of an earlier version is never syntax, and still isolates its pods', () => {
+test('an unvalidated policy from an earlier version cannot inject syntax, and still isolates its pods', () => {
   fc.assert(
     fc.property(policies(true), spec => {
       const rules = rulesFor(worldWith(spec).view('ash'))
@@ -162,12 +165,12 @@ test('an unchecked policy of an earlier version is never syntax, and still isola
   assertAccepted()
 })
 
-test('names, addresses, ports and keys of services, pods and nodes are never syntax', () => {
+test('names, addresses, ports and keys of services, pods and nodes cannot inject syntax', () => {
   const protocol = mixed(fc.constantFrom('tcp', 'udp')) as fc.Arbitrary<'tcp'>
   const anyPort = fc.oneof(anyNumber, hostile(word)) as fc.Arbitrary<number>
   const place = fc.record({ address: mixed(fc.constant('10.80.1.9')), port: anyPort })
   const endpoints = few(place.map(own => ({ pod: null, node: null, own, host: null })))
-  // 8000 is red's. The log gives each published port to one service.
+  // Port 8000 belongs to red, and the state machine gives each published port to only one service.
   const nodePort = anyPort.filter(number => number !== 8_000)
   const ports = few(
     fc.record({ name: mixed(word), port: anyPort, targetPort: port, protocol, nodePort, endpoints }),

@@ -1,4 +1,7 @@
-/** For `network-policies.test.ts`: a node's whole network, with a protected service that only the proxy forwards. Sends its virtual address. */
+/**
+ * A child process of `network-policies.test.ts`: a node's network with a protected service that only the proxy
+ * forwards. It sends the service's virtual address to its parent.
+ */
 import { tmpdir } from 'node:os'
 import { systemClock } from '../../node/async/clock.ts'
 import type { ConsensusStatus } from '../../node/consensus/consensus.ts'

@@ -28,14 +28,14 @@ import {
 import { DEPLOYMENT, SAMPLES } from './costs/documents.ts'
 
 const NODES = 3
-const ANSWER_MS_MAX = 1_000
+const RESPONSE_MS_MAX = 1_000
 const GROWTH_BYTES_MAX = 200 * 1000 * 1000
 /** A node that allocates this much more is killed, so that a failing test cannot exhaust the machine. */
 const CAP_BYTES = 3 * GROWTH_BYTES_MAX
-const GIVE_UP_MS = 30_000
+const TIMEOUT_MS = 30_000
 const MS_PER_TICK = 10
 
-/** This route reads no body, and its purpose is a new term. With the query, it refuses. */
+/** This route reads no body, and would start a new term. The query makes it reject the request. */
 const QUERIES: Readonly<Record<string, string>> = { '/v2/leader': '?backup=none' }
 
 /** Routes for protobuf and forms. */
@@ -47,24 +47,24 @@ let termBefore: number
 let residentBefore: readonly number[]
 const slow: string[] = []
 
-const memoryOf = ({ pid }: DemoNode, figure: 'VmRSS' | 'VmHWM' | 'VmData'): number =>
-  1024 * Number(new RegExp(`${figure}:\\s+(\\d+)`).exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1])
+const memoryOf = ({ pid }: DemoNode, field: 'VmRSS' | 'VmHWM' | 'VmData'): number =>
+  1024 * Number(new RegExp(`${field}:\\s+(\\d+)`).exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1])
 
-/** Of the main thread, in user and system mode. */
+/** The CPU time of the main thread, in user and system mode. */
 const cpuMsOf = ({ pid }: DemoNode): number => {
   const fields = readFileSync(`/proc/${pid}/task/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ')
   return (Number(fields[11]) + Number(fields[12])) * MS_PER_TICK
 }
 
-const raftOf = async (node: DemoNode) => (await node.client(AbortSignal.timeout(GIVE_UP_MS)).raft())[0]!
+const raftOf = async (node: DemoNode) => (await node.client(AbortSignal.timeout(TIMEOUT_MS)).raft())[0]!
 
-type Answer = { readonly status: number; readonly text: string }
+type Result = { readonly status: number; readonly text: string }
 
-/** A node may close the connection while the client still writes a body that it has refused. */
-const CLOSED: Answer = { status: 413, text: '' }
+/** A node may close the connection while the client is still writing a rejected body. */
+const CLOSED: Result = { status: 413, text: '' }
 
-/** As curl sends large bodies: after `100 Continue`. */
-const exchange = (method: string, path: string, body?: Body): Promise<Answer> =>
+/** Sends the body after `100 Continue`, as curl does with large bodies. */
+const exchange = (method: string, path: string, body?: Body): Promise<Result> =>
   new Promise((resolve, reject) => {
     const type =
       body?.type ??
@@ -74,7 +74,7 @@ const exchange = (method: string, path: string, body?: Body): Promise<Answer> =>
       'content-length': body.content.length,
       expect: '100-continue',
     }
-    const signal = AbortSignal.timeout(GIVE_UP_MS)
+    const signal = AbortSignal.timeout(TIMEOUT_MS)
     const sent = request(
       { socketPath: socketPath(leader.directory), method, path, headers, signal, agent: false },
       response => {
@@ -95,14 +95,14 @@ const exchange = (method: string, path: string, body?: Body): Promise<Answer> =>
     else sent.on('continue', () => sent.end(body.content))
   })
 
-const send = async (method: string, path: string, body?: Body): Promise<Answer> => {
+const send = async (method: string, path: string, body?: Body): Promise<Result> => {
   const [startMs, startCpuMs] = [performance.now(), cpuMsOf(leader)]
-  const answer = await exchange(method, path, body)
+  const result = await exchange(method, path, body)
   const [tookMs, cpuMs] = [Math.round(performance.now() - startMs), cpuMsOf(leader) - startCpuMs]
-  const what = `${method} ${path}, ${body?.name ?? 'no body'}: ${answer.status}`
-  if (tookMs > ANSWER_MS_MAX) slow.push(`${what} after ${tookMs} ms, ${cpuMs} ms of CPU time`)
-  assert.is.not(answer.status, 500, `${what} ${answer.text}`)
-  return answer
+  const what = `${method} ${path}, ${body?.name ?? 'no body'}: ${result.status}`
+  if (tookMs > RESPONSE_MS_MAX) slow.push(`${what} after ${tookMs} ms, ${cpuMs} ms of CPU time`)
+  assert.is.not(result.status, 500, `${what} ${result.text}`)
+  return result
 }
 
 const asBody = (document: unknown): Body => ({
@@ -111,7 +111,7 @@ const asBody = (document: unknown): Body => ({
 })
 
 const assertUnharmed = async (): Promise<void> => {
-  assert.equal(slow.splice(0), [], `each answer comes within ${ANSWER_MS_MAX} ms`)
+  assert.equal(slow.splice(0), [], `each response arrives within ${RESPONSE_MS_MAX} ms`)
   for (const [position, node] of cluster.nodes.entries()) {
     const growth = memoryOf(node, 'VmHWM') - residentBefore[position]!
     assert.ok(growth <= GROWTH_BYTES_MAX, `${node.name} has grown by ${Math.round(growth / 1e6)} MB`)
@@ -120,9 +120,9 @@ const assertUnharmed = async (): Promise<void> => {
 }
 
 const writeRoutes = async (): Promise<readonly TrackedRoute[]> => {
-  const noted = trackRoutes(DIALECTS)
-  await startApiCluster(['ash'], {}, noted.factories)
-  const routes = await noted.all()
+  const tracked = trackRoutes(DIALECTS)
+  await startApiCluster(['ash'], {}, tracked.factories)
+  const routes = await tracked.all()
   await closeAll()
   // Deletions come last, so that the other routes find their objects.
   return routes
@@ -136,7 +136,10 @@ const pathOf = ({ path }: TrackedRoute): string =>
     .replace('/:namespace/', '/default/')
     .replace(/:[^/]+|\*/g, 'big') + (QUERIES[path] ?? '')
 
-/** Through `bin.mjs`, as installed: it configures the C library's allocator, which the launcher of other system tests leaves out. */
+/**
+ * Starts the nodes through `bin.mjs`, as when installed, because it configures the C library's allocator. The launcher
+ * of other system tests does not.
+ */
 const startCluster = async (): Promise<void> => {
   const launcher = NODE_LAUNCHER === LAUNCHER ? LAUNCHER : join(dirname(NODE_LAUNCHER), 'cli', 'bin.mjs')
   cluster = LocalCluster.create()
@@ -145,9 +148,9 @@ const startCluster = async (): Promise<void> => {
     const [peer, token] =
       position === 0 ? [null, null] : [cluster.node(0).peerAddress, await cluster.createToken(1)]
     node.start({ runtime: 'process', join: peer, token, launcher })
-    await node.ready(AbortSignal.timeout(GIVE_UP_MS))
+    await node.ready(AbortSignal.timeout(TIMEOUT_MS))
   }
-  await until('all nodes to vote', GIVE_UP_MS, async () =>
+  await until('all nodes to vote', TIMEOUT_MS, async () =>
     (await raftOf(cluster.node(0))).voters.length === NODES ? true : null,
   )
 }
@@ -159,8 +162,8 @@ test.before(async () => {
   // The first request of each API loads its code.
   for (const { method, path, document, created } of SAMPLES) {
     const { status, text } = await exchange(method, path, asBody(document))
-    // Nodes without an engine translate a container, and then refuse it.
-    assert.ok(status < 300 || path.includes('/containers/'), `${path} takes its sample: ${text}`)
+    // Nodes without an engine translate a container, and then reject it.
+    assert.ok(status < 300 || path.includes('/containers/'), `${path} accepts its sample: ${text}`)
     await exchange('DELETE', created)
   }
   termBefore = (await raftOf(leader)).term
@@ -171,7 +174,7 @@ test.before(async () => {
 
 test.after(() => cluster?.stop())
 
-test('costly YAML and patches are answered quickly by the Kubernetes API', async () => {
+test('the Kubernetes API responds quickly to costly YAML and patches', async () => {
   assert.is((await send('POST', DEPLOYMENT.path, asBody(DEPLOYMENT.document))).status, 201)
   for (const body of PATCHES) await send('PATCH', DEPLOYMENT.created, body)
   const configMaps = '/api/v1/namespaces/default/configmaps'
@@ -188,7 +191,7 @@ test('costly YAML and patches are answered quickly by the Kubernetes API', async
   await assertUnharmed()
 })
 
-test('oversized and deeply nested bodies are answered quickly by every write route of every API', async () => {
+test('every write route of every API responds quickly to oversized and deeply nested bodies', async () => {
   const routes = await writeRoutes()
   assert.ok(new Set(routes.map(({ dialect }) => dialect)).size >= DIALECTS.length - 1, 'all APIs but metrics')
   for (const route of routes) {
@@ -199,11 +202,11 @@ test('oversized and deeply nested bodies are answered quickly by every write rou
   await assertUnharmed()
 })
 
-test('a document with one huge text, list or map is answered quickly by every API', async () => {
+test('every API responds quickly to a document with one huge string, list or map', async () => {
   for (const { method, path, document, created, dryRun } of SAMPLES)
     for (const body of grownBodies(document)) {
       const { status } = await send(method, `${path}${dryRun ?? ''}`, body)
-      assert.is.not(status, 409, `${path}, ${body.name}: no earlier object is in the way`)
+      assert.is.not(status, 409, `${path}, ${body.name}: no conflict with an earlier object`)
       if (status < 300 && dryRun === undefined) await send('DELETE', created)
     }
   await assertUnharmed()

@@ -1,4 +1,7 @@
-/** For `network-policies.test.ts`: a node's network stops, and starts again with a state that lacks the last entry of its log, a policy. */
+/**
+ * A child process of `network-policies.test.ts`: a node's network restarts with a state that lacks the last entry of
+ * its log, a policy change.
+ */
 import { execFileSync } from 'node:child_process'
 import { tmpdir } from 'node:os'
 import type { ConsensusStatus } from '../../node/consensus/consensus.ts'
@@ -10,7 +13,7 @@ import { id } from '../unit/scheduler/fixtures.ts'
 
 const [address = ''] = process.argv.slice(2)
 
-/** Prints whether the pod is guarded after a run of the program. */
+/** Starts and stops the network, and prints whether the pod's policy is installed. */
 const run = async (facts: { allowFrom?: string[] }, unappliedCount: number): Promise<void> => {
   const { state } = new NetworkWorld().found('ash').run('db', ['10.80.1.2'], facts)
   const clock = virtualClock()

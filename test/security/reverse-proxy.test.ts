@@ -47,7 +47,7 @@ const tutti = async (args: readonly string[], input?: string): Promise<void> => 
   assert.is(code, 0, `${stdout}${stderr}`)
 }
 
-const ask = async (front: Front, path: string, headers = {}): Promise<Response> => {
+const get = async (front: Front, path: string, headers = {}): Promise<Response> => {
   const client = new Client(front)
   return client.http1(path, { headers }).finally(() => client.close())
 }
@@ -92,12 +92,12 @@ const startNode = async (siteProxy: 'own' | 'haproxy'): Promise<void> => {
 const waitForBackends = (front: Front, log = 'node'): Promise<true> =>
   waitUntil('all backends', log, async () => {
     const client = new Client(front)
-    const answers = Promise.all([
+    const responses = Promise.all([
       client.http2('/'),
       client.http2('/api'),
       client.http2('/rpc.Orders/State', { method: 'POST', headers: { 'content-type': 'application/grpc' } }),
     ])
-    return (await answers.finally(() => client.close())).every(({ status }) => status === 200)
+    return (await responses.finally(() => client.close())).every(({ status }) => status === 200)
   })
 
 const workloadOf = (name: string, sites: readonly object[]): object => {
@@ -151,7 +151,7 @@ test.before(async () => {
       { ...site, host: RULES, hsts: true, compress: true },
     ])
   })
-  // A service of their own, or HAProxy would hand the open sites to the built-in proxy too.
+  // The guarded sites need their own service, or HAProxy would also forward the open sites to the built-in proxy.
   const workloads = [...open, workloadOf('guarded', guarded)]
   await tutti(['apply', '-f', '-'], workloads.map(workload => JSON.stringify(workload)).join('\n---\n'))
 })
@@ -162,23 +162,23 @@ test.after(async () => {
   attempt('ip', ['link', 'delete', LINK])
 })
 
-/** Fails with every clause that the proxy does not keep, and with every listed difference that it no longer has. */
+/** Fails for every clause that the proxy violates, and for every listed difference that no longer exists. */
 const checkContract = async (front: Front, differences: Differences): Promise<void> => {
-  const surprises: string[] = []
+  const mismatches: string[] = []
   for (const clause of CONTRACT) {
     const { observed: expected } = differences[clause.rule] ?? { observed: clause.expected }
     if (expected === undefined) continue
     const observed = await observe(clause, front).catch(thrown => `${thrown}`)
     if (!isDeepStrictEqual(observed, expected))
-      surprises.push(`${clause.rule}: ${JSON.stringify(observed)} instead of ${JSON.stringify(expected)}`)
+      mismatches.push(`${clause.rule}: ${JSON.stringify(observed)} instead of ${JSON.stringify(expected)}`)
   }
-  assert.ok(surprises.length === 0, surprises.join('\n'))
+  assert.ok(mismatches.length === 0, mismatches.join('\n'))
 }
 
 for (const siteProxy of ['own', 'haproxy'] as const) {
   const name = siteProxy === 'own' ? 'the built-in proxy' : 'HAProxy'
 
-  test(`${name} has the ports 80 and 443, beside services with the same ports`, async () => {
+  test(`${name} listens on ports 80 and 443, alongside services with the same ports`, async () => {
     if (siteProxy === 'haproxy') await startNode(siteProxy)
     await waitForBackends(frontOf(PLAIN))
     await waitForBackends(frontOf(RULES))
@@ -190,47 +190,47 @@ for (const siteProxy of ['own', 'haproxy'] as const) {
       Array(4).fill(siteProxy === 'haproxy'),
       listeners.join('\n'),
     )
-    assert.is(parseEcho(await ask(frontOf(PLAIN, SERVICES.api), '/')).name, 'api')
+    assert.is(parseEcho(await get(frontOf(PLAIN, SERVICES.api), '/')).name, 'api')
     assert.is(
-      (await ask(frontOf(PLAIN, '10.84.7.8'), '/')).end,
+      (await get(frontOf(PLAIN, '10.84.7.8'), '/')).end,
       'broken',
-      'an unused virtual address is no site',
+      'an unused virtual address serves no site',
     )
   })
 
-  test(`${name} keeps the HTTP contract`, () =>
+  test(`${name} satisfies the HTTP contract`, () =>
     checkContract(frontOf(PLAIN), siteProxy === 'own' ? {} : HAPROXY_ALONE))
 
-  test(`${name} keeps the HTTP contract for a site with rules`, () =>
+  test(`${name} satisfies the HTTP contract for a site with rules`, () =>
     checkContract(frontOf(RULES), siteProxy === 'own' ? {} : HAPROXY_IN_FRONT))
 
-  test(`${name} answers by IPv6`, async () => {
+  test(`${name} serves IPv6 clients`, async () => {
     const client = new Client(frontOf(PLAIN, NODE_6))
     for (const version of ['http1', 'http2'] as const)
       assert.equal(parseEcho(await client[version]('/')).headers['x-forwarded-for'], [NODE_6])
     client.close()
   })
 
-  test(`${name} enforces rules with secrets, services and the true address of the client`, async () => {
-    const statusOf = async (...asked: Parameters<typeof ask>): Promise<number> => (await ask(...asked)).status
+  test(`${name} enforces basic auth, forward auth, and IP allowlists by the real client address`, async () => {
+    const statusOf = async (...args: Parameters<typeof get>): Promise<number> => (await get(...args)).status
     const login = { authorization: `Basic ${btoa('ann:myPassword')}` }
     for (const path of ['/admin', '//ADMIN'])
       assert.equal(
         [await statusOf(frontOf('guarded.test'), path), await statusOf(frontOf('guarded.test'), path, login)],
         [401, 200],
       )
-    assert.is((await ask(frontOf('sso.test'), '/')).body, 'no')
+    assert.is((await get(frontOf('sso.test'), '/')).body, 'no')
     const forged = { 'x-forwarded-for': '203.0.113.9', 'x-tutti-peer': '203.0.113.9' }
     const from = (source: string, host: string): Front => ({ ...frontOf(host, source), source })
     const statuses = [NODE, NODE_6, TRUSTED].map(source => statusOf(from(source, 'office.test'), '/', forged))
     assert.equal(await Promise.all(statuses), [403, 200, 200])
-    assert.equal(parseEcho(await ask(from(TRUSTED, PLAIN), '/', forged)).headers['x-forwarded-for'], [
+    assert.equal(parseEcho(await get(from(TRUSTED, PLAIN), '/', forged)).headers['x-forwarded-for'], [
       '203.0.113.9',
     ])
   })
 }
 
-test('Traefik keeps the same contract', async () => {
+test('Traefik satisfies the same contract', async () => {
   const routers = Object.entries(PATHS).flatMap(([service, path]) => {
     const router = { service, rule: `Host(\`${PLAIN}\`) && PathPrefix(\`${path}\`)` }
     return [

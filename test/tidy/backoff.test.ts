@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { backoffMs } from '../../scheduler/index.ts'
 import { FILES, textOf } from './sources.ts'
 
-const HOME = 'scheduler/primitives/backoff.ts'
+const BACKOFF_FILE = 'scheduler/primitives/backoff.ts'
 
 /** A duration times a variable power of two, or a duration doubled up to a limit. */
 const FORMULAS = [
@@ -23,7 +23,7 @@ test('the delay doubles up to its maximum, and stays a number after any number o
   assert.is(backoffMs(0, 500, 5_000), 0)
 })
 
-test('the check tells backoff formulas from other arithmetic', () => {
+test('the check distinguishes backoff formulas from other arithmetic', () => {
   const formulas = [
     'RETRY_MS * 2 ** failures',
     'Math.min(2 * delayMs, MAX)',
@@ -41,7 +41,7 @@ test('no source file has a backoff formula of its own', () => {
   const files = FILES.filter(file => /^(?:scheduler|node|cli)\//.test(file))
   assert.equal(
     files.filter(file => hasFormula(textOf(file))),
-    [HOME],
+    [BACKOFF_FILE],
     'call backoffMs',
   )
 })

@@ -21,26 +21,26 @@ const TOP_LEVEL = [
 const LINES_MAX = 400
 const FILES_PER_FOLDER_MAX = 25
 
-/** These may not be named in a core nor in an actor: time and dice are injected. */
+/** Globals that cores and actors must not use, because the clock and the RNG are injected. */
 const AMBIENT =
   /\b(Date\.now|new Date\(\)|Math\.random|setTimeout|setInterval|setImmediate|queueMicrotask|performance\.now|process\.(env|hrtime|argv|exit)|fetch\(|console\.)/
 
-test('the walk finds the project', () => {
+test('the file scan finds sources in every top-level folder', () => {
   assert.ok(FILES.length > 50, `only ${FILES.length} files were found`)
-  for (const room of TOP_FOLDERS)
+  for (const folder of TOP_FOLDERS)
     assert.ok(
-      FILES.some(file => file.startsWith(`${room}/`)),
-      `no source below ${room}/`,
+      FILES.some(file => file.startsWith(`${folder}/`)),
+      `no source below ${folder}/`,
     )
 })
 
-test('the top level is fixed', () => {
+test('the repository root contains only the listed entries', () => {
   // What `npm pack` leaves there is ignored by git.
-  const strangers = readdirSync(ROOT).filter(name => !/^\.|\.tgz$/.test(name) && !TOP_LEVEL.includes(name))
-  assert.equal(strangers, [])
+  const unexpected = readdirSync(ROOT).filter(name => !/^\.|\.tgz$/.test(name) && !TOP_LEVEL.includes(name))
+  assert.equal(unexpected, [])
 })
 
-test('cores and actors use no ambient time, dice or IO', () => {
+test('cores and actors use no global clock, randomness or IO', () => {
   const offences = FILES.filter(
     file => /^(raft|gossip|scheduler)\//.test(file) || file.endsWith('.actor.ts'),
   ).flatMap(file => {
@@ -60,7 +60,7 @@ test(`no file is over ${LINES_MAX} lines, no folder over ${FILES_PER_FOLDER_MAX}
   )
 })
 
-test('paths are kebab-case and say what they hold', () => {
+test('file names are kebab-case, and no path has a vague name', () => {
   const vague = /(^|\/)(util|utils|helper|helpers|common|types|lib|shared|misc|manager)(\/|\.ts$|$)/
   assert.equal(
     FILES.filter(file => vague.test(file)),
@@ -78,14 +78,14 @@ test('paths are kebab-case and say what they hold', () => {
   )
 })
 
-test('every source file starts with a sentence about itself', () => {
-  const silent = FILES.filter(
+test('every source file starts with a comment', () => {
+  const uncommented = FILES.filter(
     file => !file.endsWith('.test.ts') && !/^(#!.*\n)?\s*(\/\*\*|\/\/)/.test(textOf(file)),
   )
-  assert.equal(silent, [])
+  assert.equal(uncommented, [])
 })
 
-test('every test file runs its tests, and none is skipped or singled out', () => {
+test('every test file runs its tests, and none uses skip or only', () => {
   const tests = FILES.filter(file => file.endsWith('.test.ts'))
   assert.equal(
     tests.filter(file => !/\.run\(\)\s*$/.test(textOf(file).trimEnd())),
@@ -108,7 +108,7 @@ test('every test file belongs to exactly one tier', () => {
   assert.equal(problems, [])
 })
 
-test('nothing unfinished is left in the code', () => {
+test('no file contains a to-do marker or a suppressed type error', () => {
   const marks = new RegExp(
     ['TO' + 'DO', 'FIX' + 'ME', 'XX' + 'X', '@ts-' + 'ignore', '@ts-expect-' + 'error'].join('|'),
   )

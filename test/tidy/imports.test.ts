@@ -25,72 +25,79 @@ const IMPORTS = new Map(FILES.map(file => [file, filesImportedBy(file)]))
 const ruleFor = (file: string): Rule | undefined =>
   RULES.filter(rule => file.startsWith(rule.from)).sort((a, b) => b.from.length - a.from.length)[0]
 
-/** Null when allowed, else the offence in words. */
-const offence = (file: string, specifier: string, rule: Rule): string | null => {
-  const tell = (what: string) => `${file} imports ${specifier}: ${what} (${rule.why})`
+/** Describes how an import violates the rule. Returns null if the import is allowed. */
+const findViolation = (file: string, specifier: string, rule: Rule): string | null => {
+  const describe = (what: string) => `${file} imports ${specifier}: ${what} (${rule.why})`
   if (specifier.startsWith('.')) {
     const target = normalize(join(dirname(file), specifier))
     const home = rule.from.endsWith('/') ? rule.from : `${dirname(rule.from)}/`
-    if (target.startsWith('test/') && !file.startsWith('test/')) return tell('nothing imports test/')
+    if (target.startsWith('test/') && !file.startsWith('test/')) return describe('nothing imports test/')
     if (target.startsWith(home))
-      return isStrangerDialect(file, target) ? tell('a dialect knows no other dialect') : null
+      return isOtherDialect(file, target) ? describe('a dialect may not import another dialect') : null
     return rule.may.some(prefix => target.startsWith(prefix))
       ? null
-      : tell('not allowed by the dependency rule')
+      : describe('not allowed by the dependency rule')
   }
   const bare = specifier.replace(/^node:/, '')
   if (specifier.startsWith('node:') || builtinModules.includes(bare)) {
-    if (!specifier.startsWith('node:')) return tell('write the node: prefix')
+    if (!specifier.startsWith('node:')) return describe('write the node: prefix')
     if (rule.node === 'all' || rule.node.includes(bare)) return null
-    return tell(`only node:${rule.node.join(' and node:')} here`)
+    return describe(`only node:${rule.node.join(' and node:')} here`)
   }
   const isAllowed = rule.npm.some(
     name =>
       name === '*' || specifier === name || specifier.startsWith(name.endsWith('/') ? name : `${name}/`),
   )
-  return isAllowed ? null : tell('this package is at home elsewhere')
+  return isAllowed ? null : describe('this package is not allowed in this folder')
 }
 
-const isStrangerDialect = (file: string, target: string): boolean => {
+const isOtherDialect = (file: string, target: string): boolean => {
   const dialectOf = (path: string) => /^node\/dialects\/([^/]+)\//.exec(path)?.[1]
   const [own, other] = [dialectOf(file), dialectOf(target)]
   return own !== undefined && other !== undefined && own !== other
 }
 
-test('every import keeps the dependency rule', () => {
-  const offences = FILES.flatMap(file => {
+test('every import follows the dependency rule', () => {
+  const violations = FILES.flatMap(file => {
     const rule = ruleFor(file)
     if (rule === undefined) return [`${file}: no rule covers this file`]
     return importsOf(file)
-      .map(specifier => offence(file, specifier, rule))
+      .map(specifier => findViolation(file, specifier, rule))
       .filter(found => found !== null)
   })
-  assert.equal(offences, [])
+  assert.equal(violations, [])
 })
 
-test('the rule catches planted offences', () => {
+test('the dependency check catches planted violations', () => {
   const core = ruleFor('raft/raft.ts') as Rule
-  assert.match(offence('raft/raft.ts', 'node:fs', core) ?? '', /only node:assert/)
-  assert.match(offence('raft/raft.ts', '../gossip/index.ts', core) ?? '', /not allowed/)
-  assert.match(offence('raft/raft.ts', '../node/clock.ts', core) ?? '', /not allowed/)
+  assert.match(findViolation('raft/raft.ts', 'node:fs', core) ?? '', /only node:assert/)
+  assert.match(findViolation('raft/raft.ts', '../gossip/index.ts', core) ?? '', /not allowed/)
+  assert.match(findViolation('raft/raft.ts', '../node/clock.ts', core) ?? '', /not allowed/)
   assert.match(
-    offence('node/agent/pod/pod.actor.ts', 'dockerode', ruleFor('node/agent/pod/pod.actor.ts') as Rule) ?? '',
-    /at home elsewhere/,
+    findViolation(
+      'node/agent/pod/pod.actor.ts',
+      'dockerode',
+      ruleFor('node/agent/pod/pod.actor.ts') as Rule,
+    ) ?? '',
+    /not allowed in this folder/,
   )
   assert.match(
-    offence(
+    findViolation(
       'node/agent/agent.actor.ts',
       '../../scheduler/apply.ts',
       ruleFor('node/agent/agent.actor.ts') as Rule,
     ) ?? '',
     /not allowed/,
   )
-  assert.match(offence('cli/main.ts', '../node/main.ts', ruleFor('cli/main.ts') as Rule) ?? '', /not allowed/)
-  assert.is(offence('raft/raft.ts', './log.ts', core), null)
+  assert.match(
+    findViolation('cli/main.ts', '../node/main.ts', ruleFor('cli/main.ts') as Rule) ?? '',
+    /not allowed/,
+  )
+  assert.is(findViolation('raft/raft.ts', './log.ts', core), null)
 })
 
-test('packages in the older module format are loaded late by their default only', () => {
-  // Bundled, they have no other name then.
+test('dynamic imports of CommonJS packages use only the default export', () => {
+  // Once bundled, such packages have no named exports.
   const formatOf = (specifier: string): string => {
     const name = specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/')
     return JSON.parse(readFileSync(join(ROOT, 'node_modules', name, 'package.json'), 'utf8')).type

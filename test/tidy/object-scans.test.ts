@@ -3,7 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { FILES, textOf } from './sources.ts'
 
-test('only snapshots and forks reach the whole table of objects', () => {
+test('only snapshots and forks scan the whole object table', () => {
   const users = FILES.filter(file => !file.startsWith('test/') && /\ballObjects\(/.test(textOf(file)))
   assert.equal(
     users.sort(),

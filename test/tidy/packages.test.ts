@@ -5,13 +5,13 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ROOT, textOf } from './sources.ts'
 
-test('the lockfile has every package that some machine would install', () => {
+test('the lockfile has every dependency, including the optional ones of other platforms', () => {
   const locked = (
     JSON.parse(textOf('package-lock.json')) as {
       packages: Record<string, Record<'dependencies' | 'optionalDependencies', Record<string, string>>>
     }
   ).packages
-  /** In the package's own folder, or in one above. */
+  /** Resolves a dependency as Node does: in the package's own `node_modules`, or in an ancestor's. */
   const isLocked = (path: string, name: string): boolean => {
     if (locked[join(path, 'node_modules', name)] !== undefined) return true
     return path !== '' && isLocked(path.slice(0, Math.max(0, path.lastIndexOf('/node_modules/'))), name)

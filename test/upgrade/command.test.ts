@@ -1,4 +1,7 @@
-/** `tutti upgrade` takes a cluster of the released version to this one under load, and stops when a node gets worse. */
+/**
+ * `tutti upgrade` upgrades a cluster from the released version to this one under load, and stops when a node becomes
+ * unhealthy.
+ */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,14 +15,14 @@ import { MixedCluster } from './mixed-cluster.ts'
 
 const ALL_WITHIN_MS = 300_000
 const POLL_MS = 100
-/** What stands for the program in one file. */
-const PRESENT = '#!/bin/sh\n# the present version\n'
+/** Stand-ins for the single-file executable. */
+const CURRENT = '#!/bin/sh\n# the current version\n'
 const BROKEN = '#!/bin/sh\n# a version that does not start\n'
 const SUDO = '#!/bin/sh\nexec "$@"\n'
 
 /**
- * A folder for the machine of each node, with its programs. `ssh` leads into them, and what restarts the nodes is this process: under the
- * version that is installed there.
+ * Simulates each node's machine as a folder with its programs. A fake `ssh` runs commands in these folders. This
+ * process acts as the service manager, and restarts each node with the version that is installed in its folder.
  */
 class Machines {
   readonly folder = mkdtempSync(join(tmpdir(), 'tutti-machines-'))
@@ -29,22 +32,22 @@ class Machines {
 
   constructor(cluster: MixedCluster) {
     this.#cluster = cluster
-    this.#place(
+    this.#install(
       'ssh',
       `#!/bin/sh\nMACHINE=${this.folder}/$1\nexport MACHINE\nPATH=$MACHINE:$PATH exec sh -c "$2"\n`,
     )
     for (const { address } of cluster.nodes) {
       mkdirSync(join(this.folder, address))
-      this.#place(`${address}/tutti`, '#!/bin/sh\n# the released version\n')
-      this.#place(`${address}/sudo`, SUDO)
+      this.#install(`${address}/tutti`, '#!/bin/sh\n# the released version\n')
+      this.#install(`${address}/sudo`, SUDO)
     }
-    this.#timer = setInterval(() => this.#restartWanted(), POLL_MS)
+    this.#timer = setInterval(() => this.#restartRequested(), POLL_MS)
   }
 
-  /** On the machine of this node. */
+  /** Runs `tutti upgrade` on the machine of this node. */
   async upgrade(node: DemoNode, text: string, ...flags: string[]): Promise<Finished> {
     const machine = join(this.folder, node.address)
-    this.#place('package', text)
+    this.#install('package', text)
     const restart = ['--restart', 'touch "$MACHINE/restart"']
     const args = [
       'upgrade',
@@ -66,7 +69,7 @@ class Machines {
     })
   }
 
-  /** Nodes with this version on their machine. */
+  /** Returns the nodes on whose machine this version is installed. */
   with(text: string): readonly DemoNode[] {
     return this.#cluster.nodes.filter(node => this.#installedOn(node) === text)
   }
@@ -81,18 +84,18 @@ class Machines {
     return readFileSync(join(this.folder, address, 'tutti'), 'utf8')
   }
 
-  #place(path: string, text: string): void {
+  #install(path: string, text: string): void {
     writeFileSync(join(this.folder, path), text, { mode: 0o755 })
   }
 
-  #restartWanted(): void {
+  #restartRequested(): void {
     for (const node of this.#cluster.nodes) {
-      const wish = join(this.folder, node.address, 'restart')
-      if (!existsSync(wish)) continue
-      rmSync(wish)
+      const marker = join(this.folder, node.address, 'restart')
+      if (!existsSync(marker)) continue
+      rmSync(marker)
       const isBroken = this.#installedOn(node) === BROKEN
-      // A node that does not come up shows in what the command reports.
-      this.#restarting = (isBroken ? node.stop() : this.#cluster.replace(node, 'present')).catch(() => {})
+      // The command itself reports a node that fails to start.
+      this.#restarting = (isBroken ? node.stop() : this.#cluster.replace(node, 'current')).catch(() => {})
     }
   }
 }
@@ -113,12 +116,13 @@ test('all nodes are upgraded, and no acknowledged write is lost', async ({ clust
   const by = { version: 'released', node: await cluster.leader() } as const
   await cluster.tutti(by, ['run', '--name', 'web', '--count', '3', '--', 'sleep', '1000'])
   const ledger = new Ledger(cluster.nodes)
-  // On a busy machine, the start of the pods may have moved the lead. The command takes its order from the leader of its start.
+  // On a busy machine, starting the pods may have changed the leader. The command orders the nodes by the leader at its
+  // start.
   const leader = await cluster.leader()
-  const { code, stderr } = await machines.upgrade(leader, PRESENT)
+  const { code, stderr } = await machines.upgrade(leader, CURRENT)
   assert.is(code, 0, stderr)
   assert.not.match(stderr, /stale: data/)
-  assert.is(machines.with(PRESENT).length, 3)
+  assert.is(machines.with(CURRENT).length, 3)
   assert.match(
     stderr.trim().split('\n').at(-1) ?? '',
     new RegExp(`${leader.name} runs`),
@@ -134,17 +138,20 @@ test('all nodes are upgraded, and no acknowledged write is lost', async ({ clust
   await cluster.checkStates()
 })
 
-test('an upgrade stops at the first node that gets worse, and goes back', async ({ cluster, machines }) => {
+test('an upgrade stops at the first node that becomes unhealthy, and --force repairs that node', async ({
+  cluster,
+  machines,
+}) => {
   const leader = await cluster.leader()
   const { code, stderr } = await machines.upgrade(leader, BROKEN, '--wait', '2s')
   assert.is(code, 8, stderr)
   const [victim, ...others] = machines.with(BROKEN)
   assert.ok(victim !== undefined && others.length === 0, 'one node was touched')
   assert.match(stderr, new RegExp(`stopped at ${victim.name}; \\w+, \\w+ not touched`))
-  const refused = await machines.upgrade(leader, PRESENT)
+  const refused = await machines.upgrade(leader, CURRENT)
   assert.is(refused.code, 4, refused.stderr)
   assert.match(refused.stderr, /not ready for an upgrade/)
-  const repaired = await machines.upgrade(leader, PRESENT, '--node', victim.name, '--force')
+  const repaired = await machines.upgrade(leader, CURRENT, '--node', victim.name, '--force')
   assert.is(repaired.code, 0, repaired.stderr)
 })
 

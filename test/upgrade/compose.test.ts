@@ -42,25 +42,25 @@ const SERVICES = [
   'depends_on: { s0: { condition: service_healthy } }, deploy: { update_config: { parallelism: 2 } }',
 ]
 
-test('the readers of both versions make the same pod templates', async () => {
+test('the Compose parsers of both versions produce the same pod templates', async () => {
   const released = installReleased('last')
-  const former = {
+  const previous = {
     ...(await import(join(released, 'cli/compose/read-compose.ts'))),
     ...(await import(join(released, 'cli/run/publish.ts'))),
     ...(await import(join(released, 'node/api/native/workload-file.ts'))),
   }
-  const present = { readCompose, openOnEveryNode, parseWorkload }
+  const current = { readCompose, openOnEveryNode, parseWorkload }
   const text = `services:\n${SERVICES.map((fields, at) => `  s${at}: { image: a, ${fields} }\n`).join('')}`
   const options = { projectName: 'shop', profiles: [], envFiles: [], environment: {} }
-  const templatesBy = (version: typeof present) =>
+  const templatesBy = (version: typeof current) =>
     version.readCompose(new Map([['-', text]]), options).workloads.map(({ at: _, ...workload }) => {
       const parsed = version.parseWorkload(version.openOnEveryNode(workload))
       return parsed.ok ? parsed.spec.pod : assert.unreachable(JSON.stringify(parsed.issues))
     })
-  assert.equal(templatesBy(present), templatesBy(former))
+  assert.equal(templatesBy(current), templatesBy(previous))
 })
 
-test('an unchanged project keeps its pods and images, with a new command line and then with a new node', async () => {
+test('an unchanged project keeps its pods and images, with a new CLI and then with a new node', async () => {
   for (const folder of ['web', 'www']) mkdirSync(join(directory, folder))
   writeFileSync(join(directory, 'www/index.html'), 'page\n')
   writeFileSync(
@@ -85,15 +85,15 @@ test('an unchanged project keeps its pods and images, with a new command line an
     }
     await cluster.tutti({ version: 'released', node }, apply)
     const before = await running()
-    for (const nodeVersion of ['released', 'present'] as const) {
-      if (nodeVersion === 'present') await cluster.replace(node, 'present')
-      const { stderr } = await cluster.tutti({ version: 'present', node }, apply)
+    for (const nodeVersion of ['released', 'current'] as const) {
+      if (nodeVersion === 'current') await cluster.replace(node, 'current')
+      const { stderr } = await cluster.tutti({ version: 'current', node }, apply)
       assert.not.match(stderr, /building/)
       assert.equal(await running(), before, `with a ${nodeVersion} node: ${stderr}`)
     }
     const script = 'wget -qO- http://store/; true'
     await until('web to reach db by its alias', 30_000, async () => {
-      const { stdout } = await cluster.tutti({ version: 'present', node }, [
+      const { stdout } = await cluster.tutti({ version: 'current', node }, [
         'exec',
         'shop/web',
         '--',

@@ -1,13 +1,13 @@
-/** Writes to a cluster all the time, and checks that each node knows every write that was acknowledged. */
+/** Writes to a cluster continuously, and checks that every node has every acknowledged write. */
 import { setTimeout as pause } from 'node:timers/promises'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
 
 const PAUSE_MS = 50
-const ANSWERED_WITHIN_MS = 10_000
+const REQUEST_TIMEOUT_MS = 10_000
 const PREFIX = 'entry-'
-/** After a failed test nothing closes the ledger, and the process must still end. */
-const UNHELD = { ref: false }
+/** Timers must not keep the process alive, because nothing closes the ledger after a failed test. */
+const UNREF = { ref: false }
 
 export class Ledger {
   readonly #nodes: readonly DemoNode[]
@@ -16,7 +16,7 @@ export class Ledger {
   #isOver = false
   #lost: readonly string[] = []
 
-  /** Goes round all nodes, also those that are down at times. */
+  /** Uses the nodes round-robin, including those that are temporarily down. */
   constructor(nodes: readonly DemoNode[]) {
     this.#nodes = nodes
     this.#working = Promise.all([this.#write(), this.#read()])
@@ -36,50 +36,51 @@ export class Ledger {
     }
   }
 
-  /** Ends the load, and checks all nodes. */
+  /** Stops the load, and checks all nodes. */
   async close(): Promise<void> {
     this.#isOver = true
     await this.#working
     assert.equal(this.#lost, [], 'no reader missed an acknowledged write')
-    for (const node of this.#nodes) assert.equal(await this.#missingOn(node), [], `${node.name} has them all`)
+    for (const node of this.#nodes)
+      assert.equal(await this.#missingOn(node), [], `${node.name} has all acknowledged writes`)
   }
 
-  /** A workload without pods: an entry in the log and a row in the state, as any other write. */
+  /** Each write creates a workload without pods, which adds a log entry and a row in the state like any other write. */
   async #write(): Promise<void> {
     for (let number = 0; !this.#isOver; number++) {
       const name = `${PREFIX}${number}`
       const spec = { name, count: 0, pod: { containers: [{ command: ['true'] }] } }
-      const isDone = await this.#client(this.#turn(number))
+      const isDone = await this.#client(this.#nodeAt(number))
         .apply({ spec })
         .then(
           () => true,
           () => false,
         )
       if (isDone) this.#acknowledged.push(name)
-      await pause(PAUSE_MS, undefined, UNHELD)
+      await pause(PAUSE_MS, undefined, UNREF)
     }
   }
 
   async #read(): Promise<void> {
     for (let number = 0; !this.#isOver; number++) {
-      const missing = await this.#missingOn(this.#turn(number)).catch(() => [])
+      const missing = await this.#missingOn(this.#nodeAt(number)).catch(() => [])
       if (missing.length > 0) this.#lost = missing
-      await pause(4 * PAUSE_MS, undefined, UNHELD)
+      await pause(4 * PAUSE_MS, undefined, UNREF)
     }
   }
 
-  /** Of the writes that were acknowledged before it asks. */
+  /** Returns the writes that were acknowledged before this call, and that the node lacks. */
   async #missingOn(node: DemoNode): Promise<readonly string[]> {
-    const wanted = [...this.#acknowledged]
-    const present = new Set((await this.#client(node).workloads()).map(({ name }) => name))
-    return wanted.filter(name => !present.has(name))
+    const expected = [...this.#acknowledged]
+    const found = new Set((await this.#client(node).workloads()).map(({ name }) => name))
+    return expected.filter(name => !found.has(name))
   }
 
-  #turn(number: number): DemoNode {
+  #nodeAt(number: number): DemoNode {
     return this.#nodes[number % this.#nodes.length] as DemoNode
   }
 
   #client(node: DemoNode): ReturnType<DemoNode['client']> {
-    return node.client(AbortSignal.timeout(ANSWERED_WITHIN_MS)).with({ consistency: 'linear' })
+    return node.client(AbortSignal.timeout(REQUEST_TIMEOUT_MS)).with({ consistency: 'linear' })
   }
 }

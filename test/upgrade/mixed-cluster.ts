@@ -10,27 +10,30 @@ import { installReleased } from '../harness/prerequisites/released.ts'
 import { NODE_LAUNCHER } from '../harness/program/launcher.ts'
 import { type Finished, run, until } from '../harness/run-command.ts'
 
-/** They work side by side. */
-export const VERSIONS = ['released', 'present'] as const
+/** These versions can run in one cluster. */
+export const VERSIONS = ['released', 'current'] as const
 /** A cluster of the `first` or `second` release is upgraded while all of its nodes are stopped. */
 export type Version = (typeof VERSIONS)[number] | 'first' | 'second'
 type Seed = { readonly join: string | null; readonly token: string | null }
 
 /** A node takes a snapshot after so many bytes of entries (`snapshotBytes` in node/consensus/create.ts, in both versions). */
 const SNAPSHOT_BYTES = 8 * 1024 * 1024
-/** Nearly what one request may have. */
+/** Padding that almost reaches the size limit of one request. */
 const BALLAST = Array<string>(31).fill('x'.repeat(32_000))
 const SETTLED_WITHIN_MS = 60_000
 
 const snapshotsOf = (node: DemoNode): readonly string[] =>
   readdirSync(join(node.directory, 'snapshots')).sort()
 
-/** Pods by name, each with its node and what runs it there: equal for pods that were not restarted. */
+/** Describes each pod by name, node and runtime id. The description stays the same unless the pod restarts. */
 export const processesOf = (pods: readonly PodView[]): readonly string[] =>
   pods.map(pod => `${pod.name} on ${pod.node} is ${pod.containers[0]?.runtimeId}`)
 
-/** The test runner prints only the message of an error, and the reason is what the node has logged. */
-const isReady = async (node: DemoNode): Promise<void> => {
+/**
+ * Waits until the node is ready. The error message includes the node's logged reason, because the test runner prints
+ * only the message.
+ */
+const waitUntilReady = async (node: DemoNode): Promise<void> => {
   try {
     await node.ready(AbortSignal.timeout(SETTLED_WITHIN_MS))
   } catch (thrown) {
@@ -45,7 +48,7 @@ export class MixedCluster {
   readonly #versions = new Map<DemoNode, Version>()
   /** Installs a release when it is first needed. */
   readonly #launcherOf = (version: Version): string =>
-    version === 'present'
+    version === 'current'
       ? NODE_LAUNCHER
       : join(installReleased(version === 'released' ? 'last' : version), 'cli', 'bin.mjs')
 
@@ -68,7 +71,7 @@ export class MixedCluster {
   async join(version: Version, seed: DemoNode): Promise<DemoNode> {
     const node = this.#cluster.prepare()
     this.#launch(node, version, { join: seed.peerAddress, token: await this.#cluster.createToken(1, seed) })
-    await isReady(node)
+    await waitUntilReady(node)
     return node
   }
 
@@ -76,10 +79,10 @@ export class MixedCluster {
     return this.#cluster.nodes
   }
 
-  /** Starts a node that is down, under this version from now on, and waits until it follows a leader. */
+  /** Starts a stopped node with this version, and waits until it follows a leader. */
   async restart(node: DemoNode, version: Version = this.versionOf(node)): Promise<void> {
     this.#launch(node, version)
-    await isReady(node)
+    await waitUntilReady(node)
   }
 
   /** Stops a node, and starts it under this version. */
@@ -88,10 +91,10 @@ export class MixedCluster {
     await this.restart(node, version)
   }
 
-  /** Starts a node under a version that the cluster refuses. Returns what it said in the end. */
+  /** Starts a node with a version that the cluster rejects. Returns the node's last error. */
   async refusalOf(node: DemoNode, version: Version): Promise<string> {
     this.#launch(node, version)
-    await until('its end', SETTLED_WITHIN_MS, () => (node.hasEnded() ? true : null))
+    await until('the node to exit', SETTLED_WITHIN_MS, () => (node.hasEnded() ? true : null))
     const log = readFileSync(join(this.#cluster.directory, `${node.name}.log`), 'utf8')
     return log.slice(log.lastIndexOf('error:'))
   }
@@ -125,7 +128,7 @@ export class MixedCluster {
     })
   }
 
-  /** Runs a command line of either version against a node. Fails with what it printed, unless another exit code is expected. */
+  /** Runs the CLI of either version against a node. Fails with the CLI's output unless it exits with `code`. */
   async tutti(
     { version, node }: { readonly version: Version; readonly node: DemoNode },
     args: readonly string[],
@@ -137,11 +140,11 @@ export class MixedCluster {
       input,
     })
     const what = `${version} tutti ${args.join(' ')} on ${node.name}`
-    assert.is(done.code, code, `${what} ended with ${done.code}:\n${done.stdout}${done.stderr}`)
+    assert.is(done.code, code, `${what} exited with ${done.code}:\n${done.stdout}${done.stderr}`)
     return done
   }
 
-  /** The pods of a workload, once as many run as are wanted, none of them on a node that is down. */
+  /** Waits until exactly `count` pods of the workload run, all on running nodes, and returns them. */
   async runningPods(workload: string, count: number): Promise<readonly PodView[]> {
     let seen: readonly PodView[] = []
     return until(
@@ -159,7 +162,7 @@ export class MixedCluster {
     )
   }
 
-  /** All running nodes have computed the same state from the log. */
+  /** Asserts that all running nodes have computed the same state from the log. */
   async checkStates(): Promise<void> {
     const running = this.nodes.filter(node => !node.hasEnded())
     const digests = await until('nodes that have applied the same entries', SETTLED_WITHIN_MS, async () => {
@@ -170,7 +173,10 @@ export class MixedCluster {
       assert.is(digest, digests[0]?.digest, `${running[position]?.name} has the state of ${running[0]?.name}`)
   }
 
-  /** Stops a node, writes more than the log of the others keeps, and starts it again: it has to be sent a snapshot. */
+  /**
+   * Stops a node, writes until the others have compacted their logs, and restarts it, so that it must be sent a
+   * snapshot.
+   */
   async missEntries(node: DemoNode): Promise<void> {
     await node.stop()
     const leader = await this.leader()
@@ -182,7 +188,11 @@ export class MixedCluster {
     await this.client(leader).remove('ballast')
     await this.restart(node)
     const [own, others] = [snapshotsOf(node), snapshotsOf(leader)]
-    assert.not.equal(own, others, `${node.name} has not made the snapshots of ${leader.name} from the log`)
+    assert.not.equal(
+      own,
+      others,
+      `${node.name} installed a snapshot from ${leader.name} instead of replaying the log`,
+    )
   }
 
   stop(): Promise<void> {

@@ -1,4 +1,7 @@
-/** A cluster of one node of the released version and two of this one works as one, whichever leads, and survives each loss. */
+/**
+ * A cluster with one node of the released version and two of the current one works with either version as leader, and
+ * survives the loss of each node.
+ */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
@@ -12,7 +15,7 @@ const test = suite<{ cluster: MixedCluster }>('mixed cluster')
 
 test.before(async context => {
   context.cluster = new MixedCluster()
-  await context.cluster.found(['released', 'present', 'present'])
+  await context.cluster.found(['released', 'current', 'current'])
 })
 test.after(({ cluster }) => cluster.stop())
 
@@ -24,7 +27,7 @@ pod:
 update: { parallelism: 2 }
 `
 
-/** Every field that the released version has, on no node. */
+/** A workload file that uses every field of the released version, and whose constraints match no node. */
 const fullFile = (name: string): string => `name: ${name}
 kind: service
 count: 3
@@ -49,7 +52,7 @@ restart: { policy: on-failure, backoff: 1s }
 update: { parallelism: 2, order: start-first }
 `
 
-/** What a user does with a workload, by one version's command line, through one node. */
+/** Runs, updates, scales, inspects and removes a workload, with one version's CLI through one node. */
 const useAll = async (cluster: MixedCluster, name: string, by: Caller): Promise<void> => {
   const tutti = (args: readonly string[], input?: string) => cluster.tutti(by, args, { input })
   await tutti(['run', '--name', name, '--count', '2', '--', 'sleep', '1000'])
@@ -62,7 +65,7 @@ const useAll = async (cluster: MixedCluster, name: string, by: Caller): Promise<
     items.map(pod => `${pod.name} ${pod.state}`),
     [1, 2, 3].map(slot => `${name}.${slot} running`),
   )
-  assert.is(new Set(items.map(pod => pod.node)).size, 3, 'each node runs one')
+  assert.is(new Set(items.map(pod => pod.node)).size, 3, 'each node runs one pod')
   const { stdout } = await tutti(['logs', name])
   assert.is(stdout.match(/updated/g)?.length, 3, stdout)
   await tutti(['rm', name])
@@ -70,16 +73,16 @@ const useAll = async (cluster: MixedCluster, name: string, by: Caller): Promise<
 
 type Caller = { readonly version: Version; readonly node: DemoNode }
 
-/** Command lines of both versions, each through a node of the other one. */
+/** Pairs the CLI of each version with a node of the other version. */
 const crossed = (cluster: MixedCluster): readonly Caller[] => [
-  { version: 'released', node: cluster.nodeOf('present') },
-  { version: 'present', node: cluster.nodeOf('released') },
+  { version: 'released', node: cluster.nodeOf('current') },
+  { version: 'current', node: cluster.nodeOf('released') },
 ]
 
 const useFrom = (cluster: MixedCluster, callers: readonly Caller[]): Promise<unknown> =>
   Promise.all(callers.map((by, position) => useAll(cluster, `web-${position}`, by)))
 
-test('while the released version leads, both command lines work through both kinds of node', async ({
+test('with a leader of the released version, both CLIs work through nodes of both versions', async ({
   cluster,
 }) => {
   assert.is(cluster.versionOf(await cluster.leader()), 'released')
@@ -87,7 +90,7 @@ test('while the released version leads, both command lines work through both kin
   await useFrom(cluster, [...crossed(cluster), ...straight])
 })
 
-test('each node passes requests on to each other, with their bodies, streams and errors', async ({
+test('each node forwards requests to every other node, with their bodies, streams and errors', async ({
   cluster,
 }) => {
   for (const node of cluster.nodes)
@@ -99,35 +102,37 @@ test('each node passes requests on to each other, with their bodies, streams and
         count: 0,
         pod: { containers: [{ command: ['true', node.name, other.name] }] },
       }
-      assert.ok((await client.apply({ spec })).changed, `${node.name} passes a write on to ${other.name}`)
+      assert.ok((await client.apply({ spec })).changed, `${node.name} forwards a write to ${other.name}`)
       const events = await Array.fromAsync(client.events({ from: 1, follow: false }))
-      assert.ok(events.length > 0, `${node.name} passes on the events of ${other.name}`)
+      assert.ok(events.length > 0, `${node.name} forwards the events of ${other.name}`)
       const failure = await client.workload('nothing').catch((thrown: unknown) => thrown)
       assert.is((failure as Failure).code, 'E_NOT_FOUND')
     }
 })
 
-test('a file that one version has applied is no change for the other', async ({ cluster }) => {
+test('a file applied by one version is unchanged for the other', async ({ cluster }) => {
   for (const first of VERSIONS) {
     const input = fullFile(`from-${first}`)
     const apply = (version: Version) =>
       cluster.tutti({ version, node: cluster.nodeOf(version) }, ['apply', '--detach', '-f', '-'], { input })
     await apply(first)
-    assert.match((await apply(first === 'present' ? 'released' : 'present')).stderr, /no changes/)
+    assert.match((await apply(first === 'current' ? 'released' : 'current')).stderr, /no changes/)
     await cluster.client(cluster.nodeOf(first)).remove(`from-${first}`)
   }
 })
 
-test('a node that was away for long gets the state from a leader of the other version', async ({
+test('a node that is far behind installs a snapshot from a leader of the other version', async ({
   cluster,
 }) => {
-  await cluster.missEntries(cluster.nodeOf('present'))
+  await cluster.missEntries(cluster.nodeOf('current'))
   await cluster.checkStates()
 })
 
-test('a drain hands leadership over, and the present version leads as well', async ({ cluster }) => {
-  const [old, node] = [cluster.nodeOf('released'), cluster.nodeOf('present')]
-  await cluster.tutti({ version: 'present', node }, [
+test('a drain transfers leadership, and the cluster works with a leader of the current version', async ({
+  cluster,
+}) => {
+  const [old, node] = [cluster.nodeOf('released'), cluster.nodeOf('current')]
+  await cluster.tutti({ version: 'current', node }, [
     'run',
     '--name',
     'web',
@@ -137,7 +142,7 @@ test('a drain hands leadership over, and the present version leads as well', asy
     'sleep',
     '1000',
   ])
-  await cluster.tutti({ version: 'present', node }, ['drain', old.name])
+  await cluster.tutti({ version: 'current', node }, ['drain', old.name])
   const pods = await cluster.runningPods('web', 3)
   assert.not.ok(pods.some(pod => pod.node === old.name))
   await until('another leader', 20_000, async () => ((await cluster.leader()) === old ? null : true))
@@ -147,14 +152,16 @@ test('a drain hands leadership over, and the present version leads as well', asy
   await cluster.checkStates()
 })
 
-test('each node may die: the work moves, and no acknowledged write is lost', async ({ cluster }) => {
+test('after each node is killed in turn, its pods are replaced and no acknowledged write is lost', async ({
+  cluster,
+}) => {
   const ledger = new Ledger(cluster.nodes)
   await ledger.progress()
   const leader = await cluster.leader()
   const victims = [leader, ...cluster.nodes.filter(node => node !== leader)]
   for (const node of victims) {
     node.kill()
-    await until('its end', 10_000, () => (node.hasEnded() ? true : null))
+    await until('the node to exit', 10_000, () => (node.hasEnded() ? true : null))
     await cluster.runningPods('web', 3)
     await ledger.progress()
     await cluster.restart(node)
@@ -163,13 +170,11 @@ test('each node may die: the work moves, and no acknowledged write is lost', asy
   await cluster.checkStates()
 })
 
-test('a node of the released version may still join, through one of this version, and leave', async ({
-  cluster,
-}) => {
-  const node = await cluster.join('released', cluster.nodeOf('present'))
+test('a node of the released version can join through a current node, and leave', async ({ cluster }) => {
+  const node = await cluster.join('released', cluster.nodeOf('current'))
   await cluster.checkStates()
   await cluster.tutti({ version: 'released', node }, ['leave'])
-  await until('its end', 30_000, () => (node.hasEnded() ? true : null))
+  await until('the node to exit', 30_000, () => (node.hasEnded() ? true : null))
 })
 
 test.run()

@@ -1,4 +1,7 @@
-/** A cluster of the released version is upgraded to this one, node by node and under load, and back while that is possible. */
+/**
+ * A rolling upgrade from the released version to the current one under load, with a rollback while that is still
+ * possible.
+ */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
@@ -17,8 +20,8 @@ test.after(({ cluster }) => cluster.stop())
 
 const SLEEP = ['--', 'sleep', '1000']
 
-/** A node tells the cluster what it speaks once it follows a leader again, so the news comes after the node is ready. */
-const allSpeakPresent = (cluster: MixedCluster, node: DemoNode): Promise<true> => {
+/** A node reports its protocol only once it follows a leader again, so the report arrives after the node is ready. */
+const waitForCurrentProtocol = (cluster: MixedCluster, node: DemoNode): Promise<true> => {
   let seen: readonly unknown[] = []
   return until(
     `all nodes to speak protocol ${PROTOCOL}`,
@@ -48,7 +51,7 @@ const balancedPods = (cluster: MixedCluster): Promise<readonly PodView[]> => {
   )
 }
 
-test('three nodes are upgraded under load, and one goes back in between', async ({ cluster }) => {
+test('three nodes are upgraded under load, and one is rolled back in between', async ({ cluster }) => {
   await cluster.found(['released', 'released', 'released'])
   const leader = await cluster.leader()
   const [first, second] = cluster.nodes.filter(node => node !== leader) as [DemoNode, DemoNode]
@@ -62,11 +65,11 @@ test('three nodes are upgraded under load, and one goes back in between', async 
   ])
   const ledger = new Ledger(cluster.nodes)
   const steps = [
-    { node: first, version: 'present' },
+    { node: first, version: 'current' },
     { node: first, version: 'released' },
-    { node: first, version: 'present' },
-    { node: second, version: 'present', isDrained: true },
-    { node: leader, version: 'present' },
+    { node: first, version: 'current' },
+    { node: second, version: 'current', isDrained: true },
+    { node: leader, version: 'current' },
   ] as const
   for (const step of steps) {
     const { node, version } = step
@@ -77,18 +80,18 @@ test('three nodes are upgraded under load, and one goes back in between', async 
     if ('isDrained' in step) await cluster.tutti(by, ['activate', node.name])
     await ledger.progress()
     const after = processesOf(await balancedPods(cluster))
-    for (const pod of processesOf(elsewhere)) assert.ok(after.includes(pod), `${pod}, as before`)
+    for (const pod of processesOf(elsewhere)) assert.ok(after.includes(pod), `${pod} was not restarted`)
   }
   await ledger.close()
   await cluster.checkStates()
 
-  await allSpeakPresent(cluster, leader)
-  const by = { version: 'present', node: first } as const
+  await waitForCurrentProtocol(cluster, leader)
+  const by = { version: 'current', node: first } as const
   const input =
     'name: web\npod: { containers: [{ command: sleep 2000 }] }\nupdate: { parallelism: 3, minReady: 100ms }\n'
   await cluster.tutti(by, ['apply', '-f', '-'], { input })
   const pods = processesOf(await balancedPods(cluster))
-  await cluster.replace(second, 'present')
+  await cluster.replace(second, 'current')
   assert.equal(processesOf(await cluster.runningPods('web', 3)), pods, 'a restart keeps all pods from now on')
   await cluster.tutti(by, ['rollback', '--detach', 'web'])
 })

@@ -1,4 +1,7 @@
-/** Clusters of the first two releases are upgraded to this version while they are stopped: what runs on them goes on. */
+/**
+ * Clusters of the first two releases are upgraded to this version while their daemons are stopped. Their pods keep
+ * running.
+ */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
@@ -11,7 +14,10 @@ test.after.each(async () => {
   for (const cluster of clusters.splice(0)) await cluster.stop()
 })
 
-/** Returns the cluster, its node and what ran there before. */
+/**
+ * Starts a node of an old release with one pod, and upgrades it. Returns the node, and its processes from before the
+ * upgrade.
+ */
 const upgrade = async (
   cluster: MixedCluster,
   what: readonly string[],
@@ -22,26 +28,26 @@ const upgrade = async (
   const [ash] = cluster.nodes as [DemoNode]
   await cluster.tutti({ version, node: ash }, ['run', '--name', 'web', ...what])
   const before = processesOf(await cluster.runningPods('web', 1))
-  await cluster.replace(ash, 'present')
-  assert.equal(processesOf(await cluster.runningPods('web', 1)), before, 'it runs on')
+  await cluster.replace(ash, 'current')
+  assert.equal(processesOf(await cluster.runningPods('web', 1)), before, 'the pod keeps running')
   return [ash, before]
 }
 
-test('processes run on, and the released version does not come back', async () => {
+test('processes survive the upgrade, and a downgrade is rejected', async () => {
   const cluster = new MixedCluster()
   const [ash, before] = await upgrade(cluster, ['--', 'sleep', '1000'])
   await ash.stop()
   const refusal = await cluster.refusalOf(ash, 'first')
   assert.match(refusal, /it speaks protocol 2 .*; install the version that the members run/)
-  await cluster.restart(ash, 'present')
+  await cluster.restart(ash, 'current')
   assert.equal(
     processesOf(await cluster.runningPods('web', 1)),
     before,
-    'the refused start has ended nothing',
+    'the rejected start has stopped no pod',
   )
 })
 
-test('a node of the second release skips a protocol, and its processes run on', async () => {
+test('a node of the second release skips a protocol version, and its processes keep running', async () => {
   await upgrade(new MixedCluster(), ['--', 'sleep', '1000'], 'second')
 })
 
@@ -62,25 +68,25 @@ test('three nodes that are upgraded while all are stopped form their cluster aga
   ])
   await cluster.runningPods('web', 3)
   await birch.stop()
-  assert.match(await cluster.refusalOf(birch, 'present'), /only neighbours understand each other/)
+  assert.match(await cluster.refusalOf(birch, 'current'), /only neighbours understand each other/)
   await Promise.all(cluster.nodes.map(node => node.stop()))
-  await Promise.all(cluster.nodes.map(node => cluster.restart(node, 'present')))
+  await Promise.all(cluster.nodes.map(node => cluster.restart(node, 'current')))
   await cluster.runningPods('web', 3)
-  await cluster.tutti({ version: 'present', node: ash }, ['scale', 'web=4'])
+  await cluster.tutti({ version: 'current', node: ash }, ['scale', 'web=4'])
   await cluster.runningPods('web', 4)
   await cluster.checkStates()
 })
 
-test('containers run on, and the new version reads their output, runs commands in them and ends them', async () => {
+test('containers survive the upgrade, and the new version can read their logs, exec into them and stop them', async () => {
   const engine = await startDockerEngine()
   process.env.DOCKER_HOST = `unix://${engine.socket}`
   const cluster = new MixedCluster('docker')
   const [ash] = await upgrade(cluster, [TEST_IMAGE, '--', 'sh', '-c', 'echo begun; exec sleep 1000'])
-  const by = { version: 'present', node: ash } as const
+  const by = { version: 'current', node: ash } as const
   assert.match((await cluster.tutti(by, ['logs', 'web'])).stdout, /begun/)
   assert.match((await cluster.tutti(by, ['exec', 'web', 'echo', 'hello'])).stdout, /hello/)
   await cluster.tutti(by, ['rm', 'web'])
-  await until('the end of the container', 20_000, () => (engine.docker('ps', '-q') === '' ? true : null))
+  await until('the container to stop', 20_000, () => (engine.docker('ps', '-q') === '' ? true : null))
 })
 
 test.run()

@@ -7,7 +7,7 @@ import { WITHIN_MS } from './platform.ts'
 const HANDSHAKE_MS_MAX = 10_000
 const POLL_MS = 300
 
-/** Null: the handshake has succeeded. */
+/** Returns null if the TLS handshake succeeds. */
 const findHandshakeError = (hostname: string, ca: Buffer): Promise<string | null> =>
   new Promise(resolve => {
     const socket = connect({ host: hostname, servername: hostname, port: 443, ca }, () => {

@@ -1,4 +1,6 @@
-/** The reference: Docker Compose on a host that is no node, behind a real Traefik that reads the labels. */
+/**
+ * The reference platform: Docker Compose on a host outside the cluster, behind a real Traefik that reads the labels.
+ */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Host } from '../../chaos/host.ts'
@@ -10,13 +12,13 @@ import { awaitCertificate } from './certificate.ts'
 import { assertSuccess, type Project, type ProjectSource, type Variables, WITHIN_MS } from './platform.ts'
 
 const DOMAIN = 'docker.example.com'
-/** Added to `compose.yaml` where that file names its site in a way that Traefik does not read. */
+/** An override file, for projects whose `compose.yaml` declares its site in a way that Traefik does not read. */
 const TRAEFIK_LABELS = 'on-docker.yaml'
 
 /** Debian's client builds without the buildx plugin. */
 export const runDocker = async ({ dockerSocket }: Host, args: readonly string[]): Promise<string> => {
-  const words = ['--host', `unix://${dockerSocket}`, ...args]
-  return assertSuccess(['docker', ...args], await run(need(DOCKER_20), words, { timeoutMs: WITHIN_MS }))
+  const argv = ['--host', `unix://${dockerSocket}`, ...args]
+  return assertSuccess(['docker', ...args], await run(need(DOCKER_20), argv, { timeoutMs: WITHIN_MS }))
 }
 
 export const startTraefik = (host: Host, acme: AcmeServer): void => {
@@ -41,7 +43,7 @@ export const startTraefik = (host: Host, acme: AcmeServer): void => {
 
 type TraefikService = { readonly serverStatus?: Readonly<Record<string, string>> }
 
-/** Traefik learns of a healthy container a moment after Compose does. */
+/** Waits for Traefik, which sees a healthy container slightly later than Compose does. */
 const awaitRoutes = async (host: Host, project: string): Promise<void> => {
   const labels = [`com.docker.compose.project=${project}`, 'traefik.enable=true']
   const ids = await runDocker(host, ['ps', '--quiet', ...labels.map(label => `--filter=label=${label}`)])

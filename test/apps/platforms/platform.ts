@@ -2,7 +2,7 @@
 import * as assert from 'uvu/assert'
 import type { Finished } from '../../harness/run-command.ts'
 
-/** For every step. It only ends a test that hangs. */
+/** The timeout of every step. It is generous, and only stops a test that hangs. */
 export const WITHIN_MS = 300_000
 
 export type Variables = Readonly<Record<string, string>>
@@ -23,7 +23,7 @@ export type Project = {
   readLogs(flags?: readonly string[]): Promise<string>
   restart(): Promise<void>
   remove(): Promise<void>
-  /** How many containers of the project run, according to the engines. */
+  /** The number of running containers of the project, according to the engines. */
   countContainers(): number
 }
 
@@ -36,6 +36,6 @@ export type ProjectSource = {
 }
 
 export const assertSuccess = (command: readonly string[], { code, stdout, stderr }: Finished): string => {
-  assert.is(code, 0, `${command.join(' ')} has ended with ${code}: ${stdout}${stderr}`)
+  assert.is(code, 0, `${command.join(' ')} exited with ${code}: ${stdout}${stderr}`)
   return stdout
 }

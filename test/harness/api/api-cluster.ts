@@ -17,7 +17,7 @@ export type ApiCluster = {
   readonly world: ApiWorld
   readonly directory: string
   readonly consensus: FakeConsensus
-  /** The unix socket and the TCP address of the first node. */
+  /** The unix socket of the first node. `remote` is its TCP address. */
   readonly local: Endpoint
   readonly remote: { readonly host: string; readonly port: number }
   readonly apis: readonly ApiServer[]
@@ -29,7 +29,7 @@ const open: { close(): Promise<void> }[] = []
 /** Starts a node for each name. The first one also listens on TCP. */
 export const startApiCluster = async (
   names = ['ash'],
-  /** For all nodes, or by the name of each. */
+  /** Overrides of dependencies, for all nodes or by node name. */
   changes: Partial<ApiDeps> | ((name: string) => Partial<ApiDeps>) = {},
   dialects = DIALECTS,
 ): Promise<ApiCluster> => {
@@ -44,7 +44,7 @@ export const startApiCluster = async (
   })
   for (const [position, name] of names.entries()) {
     const own = typeof changes === 'function' ? changes(name) : changes
-    // Nodes write files there, which must not reach other tests.
+    // Nodes write files, so each gets a data directory that no other test sees.
     const dataDirectory = join(directory, name)
     mkdirSync(dataDirectory, { mode: 0o700 })
     const deps = world.deps(name, own)
@@ -63,8 +63,8 @@ export const startApiCluster = async (
     apis,
     async tokenFor(role, more = {}) {
       const body = { kind: 'api', role, ...more }
-      const answer = await ask(local, '/tutti/v1/tokens', { method: 'POST', body })
-      return answer.json<TokenCreated>().token
+      const response = await ask(local, '/tutti/v1/tokens', { method: 'POST', body })
+      return response.json<TokenCreated>().token
     },
   }
 }
@@ -92,11 +92,14 @@ export const closeAll = async (): Promise<void> => {
 type Sample = {
   readonly path?: string
   readonly body?: unknown
-  /** The status for an allowed caller. Absent: 200. */
+  /** The expected status for an authorised caller. Defaults to 200. */
   readonly status?: number
 }
 
-/** A valid request for each route, in a cluster of ash, birch and a dead cedar. The order matters: later ones remove things. */
+/**
+ * A valid request for each route, in a cluster of ash, birch and a dead cedar. The order matters, because later
+ * requests remove objects.
+ */
 const SAMPLES: { readonly [Route in keyof typeof ACCESS]: Sample } = {
   'GET /whoami': {},
   'GET /version': {},
@@ -132,7 +135,7 @@ const SAMPLES: { readonly [Route in keyof typeof ACCESS]: Sample } = {
   'GET /services/:name': { path: '/services/web' },
   'POST /services': { body: { name: 'db', to: ['192.0.2.7:5432'] } },
   'DELETE /services/:name': { path: '/services/db' },
-  // Its pods have no addresses of their own.
+  // The pods of this cluster have no addresses of their own.
   'GET /names': { path: '/names?name=web', status: 404 },
   'GET /configs': {},
   'GET /configs/:name': { path: '/configs/app' },
@@ -143,20 +146,20 @@ const SAMPLES: { readonly [Route in keyof typeof ACCESS]: Sample } = {
   'POST /secrets': { body: { name: 'db', data: { password: 'aHVudGVyMg==' } } },
   'DELETE /secrets/:name': { path: '/secrets/db' },
   'POST /recovery-key': { body: {} },
-  // Of another cluster.
+  // The key belongs to another cluster.
   'POST /unlock': { body: { key: `tuttikey_${'A'.repeat(43)}` }, status: 401 },
-  // They go on as frames, which a plain request does not ask for.
+  // Sessions require a connection upgrade, which a plain request lacks.
   'POST /exec/:target': { path: '/exec/web', body: { command: ['true'] }, status: 400 },
   'POST /debug/:target': { path: '/debug/web', body: {}, status: 400 },
   'POST /attach/:target': { path: '/attach/web', body: {}, status: 400 },
   'POST /one-off': { body: { like: 'web', name: 'once' }, status: 400 },
-  // The fake runtime takes no signals.
+  // The fake runtime does not support signals.
   'POST /signal/:target': { path: '/signal/web', body: { signal: 'INT' }, status: 400 },
-  // It needs a WebSocket.
+  // This route requires a WebSocket.
   'GET /terminal/:target': { path: '/terminal/web', status: 400 },
   'GET /forward/:target': { path: '/forward/web?port=80' },
   'POST /forward/:target': { path: '/forward/web', body: { port: 80 }, status: 400 },
-  // Its node does not allow it.
+  // Fault injection is not enabled on the node.
   'POST /chaos': { body: { fault: 'pause', forMs: 100 }, status: 403 },
   'GET /files/:target': { path: '/files/web?path=/' },
   'PUT /files/:target': { path: '/files/web?path=/' },
@@ -174,7 +177,7 @@ const SAMPLES: { readonly [Route in keyof typeof ACCESS]: Sample } = {
   'POST /workloads/:name/restart': { path: '/workloads/web/restart', body: {} },
   'POST /workloads/:name/rollback': { path: '/workloads/web/rollback', body: {} },
   'POST /workloads/:name/rollout': { path: '/workloads/web/rollout', body: { action: 'pause' } },
-  // It has pods of its own.
+  // `web` is a service, so it has no runs.
   'POST /workloads/:name/run': { path: '/workloads/web/run', body: {}, status: 400 },
   'DELETE /workloads/:name': { path: '/workloads/web' },
   'POST /nodes/:name/drain': { path: '/nodes/birch/drain', body: {} },
@@ -193,7 +196,7 @@ const SAMPLES: { readonly [Route in keyof typeof ACCESS]: Sample } = {
   'POST /leave': { body: {} },
 }
 
-/** Routes that refuse every caller on TCP, whatever its role. */
+/** Routes that reject every caller on TCP, regardless of role. */
 export const LOCAL_ONLY_ROUTES: ReadonlySet<string> = new Set(['POST /recovery', 'POST /readmission'])
 
 export type RouteSample = {

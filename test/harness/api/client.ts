@@ -1,4 +1,4 @@
-/** A plain HTTP client for tests of the API. It also sends malformed requests, and returns the whole answer. */
+/** A plain HTTP client for tests of the API. It can send malformed requests, and returns the complete response. */
 import { type ClientRequest, request as httpRequest, type IncomingMessage } from 'node:http'
 import { connect } from 'node:net'
 import { Readable } from 'node:stream'
@@ -12,7 +12,7 @@ export type Endpoint =
 export type RequestOptions = {
   readonly method?: string
   readonly headers?: Readonly<Record<string, string>>
-  /** Texts are sent as they are, other values as JSON. */
+  /** Strings are sent unchanged, other values as JSON. */
   readonly body?: unknown
 }
 
@@ -72,18 +72,18 @@ export const ask = async (
   }
 }
 
-/** Sends pieces while it reads the answer, and gives that as bytes. */
+/** Streams the chunks while reading the response, and returns the response body. */
 export const upload = async (
   endpoint: Endpoint,
   path: string,
-  pieces: readonly Uint8Array[],
+  parts: readonly Uint8Array[],
   headers: Readonly<Record<string, string>> = {},
 ): Promise<Buffer> => {
   const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>()
   const request = httpRequest({ ...endpoint, path, method: 'POST', headers, agent: false }, resolve)
   request.on('error', reject)
-  // The server may close the connection when it has every byte, before this side has ended.
-  pipeline(Readable.from(pieces), request).catch(reject)
+  // The server may close the connection once it has every byte, before the client has ended the request.
+  pipeline(Readable.from(parts), request).catch(reject)
   const chunks: Buffer[] = []
   for await (const chunk of await promise) chunks.push(chunk as Buffer)
   return Buffer.concat(chunks)
@@ -92,9 +92,9 @@ export const upload = async (
 export type Stream = {
   readonly status: number
   readonly headers: IncomingMessage['headers']
-  /** The next line; null at the end. Rejects when the connection breaks. */
+  /** Returns the next line as JSON, or null at the end. Rejects if the connection breaks. */
   next<T>(): Promise<T | null>
-  /** The same as text. */
+  /** Like `next`, but returns the line unparsed. */
   nextLine(): Promise<string | null>
   /** Closes the connection. */
   close(): void
@@ -131,7 +131,10 @@ async function* linesOf(response: IncomingMessage): AsyncGenerator<string> {
   }
 }
 
-/** Sends these bytes, and returns all that comes until the server closes the connection. `isEnded`: half-closes after them. */
+/**
+ * Sends raw bytes, and returns everything received until the server closes the connection. `isEnded` half-closes the
+ * connection after sending.
+ */
 export const raw = (endpoint: Endpoint, bytes: string, { isEnded = false } = {}): Promise<string> =>
   new Promise((resolve, reject) => {
     const socket = 'socketPath' in endpoint ? connect({ path: endpoint.socketPath }) : connect(endpoint)

@@ -1,4 +1,4 @@
-/** A fake node for tests of the command line. It answers with sample data on a unix socket, and records the requests. */
+/** A fake node for tests of the command line. It serves sample data on a unix socket, and records the requests. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { tmpdir } from 'node:os'
@@ -56,14 +56,14 @@ export class FakeApi {
   stats: ContainerStatsView[] = []
   nodeStats: NodeStatsView[] = []
   history: HistoryView[] = []
-  /** The age and index in its answers; null: those of the status. */
+  /** The staleness and the log index in responses. A null `readIndex` means the index of `status`. */
   ageMs: number | null = 0
   readIndex: number | null = null
-  /** Answers every write with this instead. */
+  /** If set, every write fails with this error. */
   refusal: Refusal | null = null
-  /** Changes every value of its answers, to play a malicious node. */
+  /** Transforms every value in responses, to simulate a malicious node. */
   alter: (key: string, value: unknown) => unknown = (_key, value) => value
-  /** A path that this node does not know, like an older version. */
+  /** A path that returns 404, as on an older version. */
   missingPath: string | null = null
   readonly #server = createServer((request, response) => void this.#serve(request, response))
   readonly #open = new Set<ServerResponse>()
@@ -122,7 +122,7 @@ export class FakeApi {
     if (path === this.missingPath) {
       const facts = { method: 'GET', path: `/tutti/v1/${path}` }
       const error = { code: 'E_NOT_FOUND', message: `there is no GET ${facts.path}`, facts }
-      return this.#answer(404, { apiVersion: 'tutti/v1', error }, response)
+      return this.#respond(404, { apiVersion: 'tutti/v1', error }, response)
     }
     const [head = '', name = '', part] = path.split('/').map(decodeURIComponent)
     const isFollow = query.get('follow') === '1'
@@ -134,7 +134,7 @@ export class FakeApi {
         response,
       )
     }
-    if (head === 'explain') return this.#answer(200, this.explain, response)
+    if (head === 'explain') return this.#respond(200, this.explain, response)
     if (head === 'workloads' && name !== '') {
       const found = this.workloads.find(workload => workload.name === name)
       if (found === undefined)
@@ -142,7 +142,7 @@ export class FakeApi {
       const { status } = this
       const meta = { node: status.node, index: status.index, term: status.term, ageMs: 0 }
       const list = { apiVersion: 'tutti/v1', items: this.history, meta }
-      return this.#answer(200, part === 'history' ? list : found, response)
+      return this.#respond(200, part === 'history' ? list : found, response)
     }
     const lists: Readonly<Record<string, readonly unknown[]>> = {
       status: [
@@ -165,34 +165,34 @@ export class FakeApi {
     const items = lists[head]
     if (items === undefined)
       return this.#refuse({ code: 'E_NOT_FOUND', message: `no route ${path}` }, response)
-    // A linear read has the results of all earlier writes.
+    // A linearizable read reflects all earlier writes.
     const index = query.get('consistency') === 'linear' ? null : this.readIndex
     const { node, term } = this.status
     const meta = { node, index: index ?? this.status.index, term, ageMs: this.ageMs }
-    this.#answer(200, { apiVersion: 'tutti/v1', items, meta }, response)
+    this.#respond(200, { apiVersion: 'tutti/v1', items, meta }, response)
   }
 
   #write(what: string, response: ServerResponse): void {
     if (this.refusal !== null) return this.#refuse(this.refusal, response)
     if (what === 'POST tokens') {
       const expiresAt = new Date(Date.now() + 3_600_000).toISOString()
-      return this.#answer(
+      return this.#respond(
         201,
         { id: 'b7k', token: sample.TOKEN, expiresAt, joinAddress: '10.0.0.11:7701' },
         response,
       )
     }
     const message = `${what.replace(/^\w+ /, '')} done`
-    this.#answer(200, { apiVersion: 'tutti/v1', index: this.status.index, changed: true, message }, response)
+    this.#respond(200, { apiVersion: 'tutti/v1', index: this.status.index, changed: true, message }, response)
   }
 
-  #answer(status: number, body: unknown, response: ServerResponse): void {
+  #respond(status: number, body: unknown, response: ServerResponse): void {
     response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body, this.alter))
   }
 
   #refuse(refusal: Refusal, response: ServerResponse): void {
     const error = { ...refusal, facts: {} }
-    this.#answer(ERRORS[refusal.code].status, { apiVersion: 'tutti/v1', error }, response)
+    this.#respond(ERRORS[refusal.code].status, { apiVersion: 'tutti/v1', error }, response)
   }
 
   #stream(values: readonly unknown[], isFollow: boolean, response: ServerResponse): void {

@@ -16,10 +16,10 @@ export const addWidget = ({ world }: ApiCluster, name: string): void =>
   })
 
 export const startWithWidgets = async (count: number): Promise<ApiCluster> => {
-  const one = await startApiCluster()
-  one.world.apply(spec('shop/web'))
-  for (let number = 0; number < count; number++) addWidget(one, `widget-${number}`)
-  return one
+  const cluster = await startApiCluster()
+  cluster.world.apply(spec('shop/web'))
+  for (let number = 0; number < count; number++) addWidget(cluster, `widget-${number}`)
+  return cluster
 }
 
 const send = async ({ local }: ApiCluster, method: string, path: string, body?: unknown): Promise<void> => {
@@ -34,25 +34,25 @@ const document = (kind: string, fields: object) => ({
   ...fields,
 })
 
-/** Run in this order, they can be repeated. `round` differs each time. */
-export const REQUESTS: Readonly<Record<string, (one: ApiCluster, round: number) => unknown>> = {
-  'Kubernetes: create a ConfigMap': one =>
-    send(one, 'POST', `${CORE}/configmaps`, document('ConfigMap', { data: { a: 'b' } })),
-  'Kubernetes: get a ConfigMap': one => send(one, 'GET', `${CORE}/configmaps/one`),
-  'Kubernetes: list ConfigMaps': one => send(one, 'GET', `${CORE}/configmaps`),
-  'Kubernetes: delete a ConfigMap': one => send(one, 'DELETE', `${CORE}/configmaps/one`),
-  'Kubernetes: create a Service': one =>
-    send(one, 'POST', `${CORE}/services`, document('Service', { spec: { ports: [{ port: 80 }] } })),
-  'Kubernetes: delete a Service': one => send(one, 'DELETE', `${CORE}/services/one`),
-  'Kubernetes: list namespaces': one => send(one, 'GET', '/api/v1/namespaces'),
-  'Marathon: deploy an app': (one, round) =>
-    send(one, 'PUT', '/v2/apps/app?force=true', {
+/** In this order, the requests can be repeated. `round` must differ each time. */
+export const REQUESTS: Readonly<Record<string, (cluster: ApiCluster, round: number) => unknown>> = {
+  'Kubernetes: create a ConfigMap': cluster =>
+    send(cluster, 'POST', `${CORE}/configmaps`, document('ConfigMap', { data: { a: 'b' } })),
+  'Kubernetes: get a ConfigMap': cluster => send(cluster, 'GET', `${CORE}/configmaps/one`),
+  'Kubernetes: list ConfigMaps': cluster => send(cluster, 'GET', `${CORE}/configmaps`),
+  'Kubernetes: delete a ConfigMap': cluster => send(cluster, 'DELETE', `${CORE}/configmaps/one`),
+  'Kubernetes: create a Service': cluster =>
+    send(cluster, 'POST', `${CORE}/services`, document('Service', { spec: { ports: [{ port: 80 }] } })),
+  'Kubernetes: delete a Service': cluster => send(cluster, 'DELETE', `${CORE}/services/one`),
+  'Kubernetes: list namespaces': cluster => send(cluster, 'GET', '/api/v1/namespaces'),
+  'Marathon: deploy an app': (cluster, round) =>
+    send(cluster, 'PUT', '/v2/apps/app?force=true', {
       container: { docker: { image: 'nginx' } },
       cpus: 0.1,
       instances: 1 + (round % 2),
     }),
-  'Marathon: get an app': one => send(one, 'GET', '/v2/apps/app'),
-  'Marathon: list deployments': one => send(one, 'GET', '/v2/deployments'),
+  'Marathon: get an app': cluster => send(cluster, 'GET', '/v2/apps/app'),
+  'Marathon: list deployments': cluster => send(cluster, 'GET', '/v2/deployments'),
   'scheduler: scale and plan': ({ world }, round) => {
     world.apply(spec('shop/web', { count: 1 + (round % 2) }))
     world.settle()

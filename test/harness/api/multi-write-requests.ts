@@ -1,4 +1,4 @@
-/** Requests of clients for which a handler writes several times: a row for each such place. */
+/** Client requests whose handlers submit several writes, with one case for each such handler. */
 import type { Json } from '../../../node/api/manifests/json.ts'
 
 export type Sent = readonly [
@@ -24,7 +24,7 @@ const deployment = (spec: object = {}, image = 'nginx') => ({
   metadata: { name: 'web' },
   spec: { replicas: 2, selector: { matchLabels: labels }, template: template(image), ...spec },
 })
-const made = (spec?: object): Sent => ['POST', `${APPS}/deployments`, deployment(spec)]
+const created = (spec?: object): Sent => ['POST', `${APPS}/deployments`, deployment(spec)]
 const scaler: Sent = [
   'POST',
   SCALING,
@@ -95,18 +95,18 @@ const named = (name: string): Sent => ['POST', `/v1.41/images/busybox/tag?repo=$
 
 export const CASES: Readonly<Record<string, Case>> = {
   'kubectl apply of a Deployment that is changed and paused': {
-    before: [made()],
+    before: [created()],
     request: ['PUT', `${APPS}/deployments/web`, deployment({ paused: true }, 'nginx:2')],
   },
   'kubectl apply of a Deployment that is changed and resumed': {
-    before: [made({ paused: true })],
+    before: [created({ paused: true })],
     request: ['PUT', `${APPS}/deployments/web`, deployment({ paused: false }, 'nginx:2')],
   },
   'kubectl delete of the ReplicaSet of a Deployment': {
-    before: [made()],
+    before: [created()],
     request: ['DELETE', `${APPS}/replicasets?labelSelector=app%3Dweb`],
   },
-  'kubectl scale of a workload that tutti has made and stopped': {
+  'kubectl scale of a workload that tutti has created and stopped': {
     before: [
       [
         'POST',
@@ -121,15 +121,15 @@ export const CASES: Readonly<Record<string, Case>> = {
       { apiVersion: 'autoscaling/v1', kind: 'Scale', metadata: { name: 'web' }, spec: { replicas: 3 } },
     ],
   },
-  'kubectl create of a paused Deployment': { before: [], request: made({ paused: true }) },
-  'kubectl create of a Deployment that has an autoscaler': { before: [scaler], request: made() },
-  'kubectl autoscale': { before: [made()], request: scaler },
-  'kubectl delete hpa': { before: [made(), scaler], request: ['DELETE', `${SCALING}/web`] },
+  'kubectl create of a paused Deployment': { before: [], request: created({ paused: true }) },
+  'kubectl create of a Deployment that has an autoscaler': { before: [scaler], request: created() },
+  'kubectl autoscale': { before: [created()], request: scaler },
+  'kubectl delete hpa': { before: [created(), scaler], request: ['DELETE', `${SCALING}/web`] },
   'kubectl delete of a StatefulSet with claims': {
     before: [['POST', `${APPS}/statefulsets`, withClaims]],
     request: ['DELETE', `${APPS}/statefulsets/db`],
   },
-  'kubectl patch node, with a label, a cordon and a note': {
+  'kubectl patch node, with a label, a cordon and an annotation': {
     before: [],
     request: [
       'PATCH',
@@ -143,11 +143,11 @@ export const CASES: Readonly<Record<string, Case>> = {
     before: [service, endpoints],
     request: ['DELETE', `${CORE}/services/db`],
   },
-  'kubectl delete of the service account that the cluster makes again': {
+  'kubectl delete of the service account that the cluster recreates': {
     before: [['PATCH', `${CORE}/serviceaccounts/default`, { metadata: { labels } }, MERGE]],
     request: ['DELETE', `${CORE}/serviceaccounts/default`],
   },
-  'kubectl delete of the root certificate that the cluster makes again': {
+  'kubectl delete of the root certificate that the cluster recreates': {
     before: [['PATCH', `${CORE}/configmaps/kube-root-ca.crt`, { metadata: { labels } }, MERGE]],
     request: ['DELETE', `${CORE}/configmaps/kube-root-ca.crt`],
   },

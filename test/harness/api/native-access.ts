@@ -10,7 +10,7 @@ const admin = { role: 'admin', scope: 'cluster' } as const
 export const ACCESS = {
   'GET /whoami': { role: 'viewer', scope: 'any' },
   'GET /version': { role: 'viewer', scope: 'any' },
-  // With the rights of the caller.
+  // The link has the permissions of the caller.
   'POST /login-links': { role: 'viewer', scope: 'any' },
 
   'GET /workloads': viewer,
@@ -44,7 +44,7 @@ export const ACCESS = {
   'GET /configs/:name': viewer,
   'POST /configs': operator,
   'DELETE /configs/:name': operator,
-  // Without a value.
+  // These routes return no secret values.
   'GET /secrets': viewer,
   'GET /secrets/:name': viewer,
   'POST /secrets': { ...operator, grant: 'secrets' },
@@ -55,7 +55,7 @@ export const ACCESS = {
   'GET /terminal/:target': { ...operator, grant: 'exec' },
   'POST /debug/:target': { ...operator, grant: 'exec' },
   'POST /attach/:target': { ...operator, grant: 'exec' },
-  // Input and a terminal take `exec`, too.
+  // Stdin and a terminal also require the `exec` grant.
   'POST /one-off': operator,
   'POST /signal/:target': operator,
   'GET /forward/:target': { ...operator, grant: 'exec' },
@@ -97,9 +97,9 @@ export const ACCESS = {
   'POST /tokens': admin,
   'DELETE /tokens/:id': admin,
   'GET /audit': admin,
-  // It holds the cluster's key.
+  // A backup contains the cluster's key.
   'GET /backup': { ...admin, grant: 'secrets' },
-  // Further checks of their own: only the local admin, only a member itself.
+  // These routes have further checks: recovery is for the local admin only, and readmission for the member itself.
   'POST /recovery': admin,
   'POST /readmission': admin,
 } as const satisfies Readonly<Record<string, Access>>

@@ -72,11 +72,11 @@ export type ApiWorld = {
   readonly members: Map<string, Member>
   /** The logs of the pods, by pod id. */
   readonly lines: Map<string, LocalLogLine[]>
-  /** Calls `watcher` with each request between nodes. The returned function ends it. */
+  /** Calls `watcher` with each request between nodes. Returns a function that unsubscribes. */
   watchCalls(watcher: (request: unknown) => void): () => void
-  /** How many calls between nodes are open now. */
+  /** The number of open calls between nodes. */
   openCallCount(): number
-  /** Peers that take no calls. */
+  /** Peers to which calls fail. */
   readonly unreachable: Set<string>
   deps(name: string, changes?: Partial<ApiDeps>): ApiDeps & { readonly consensus: FakeConsensus }
   apply(workload: WorkloadSpec): void
@@ -85,8 +85,11 @@ export type ApiWorld = {
   report(report: Pick<PodReport, 'id'> & Partial<PodReport>): void
 }
 
-/** A file ends with its last test, not with the last timer: collecting what has no owner waits for seconds. */
-const freeClock = (): Clock => ({
+/**
+ * A clock whose timers do not keep the process alive, because the garbage collection of ownerless objects waits for
+ * seconds.
+ */
+const unrefClock = (): Clock => ({
   ...systemClock(),
   after(delayMs, action) {
     const timer = setTimeout(action, delayMs).unref()
@@ -151,7 +154,7 @@ export const apiWorld = (names: readonly string[], log = fakeLog()): ApiWorld =>
     }
     openCalls.add(ended)
     const values = responder(sent)[Symbol.asyncIterator]()
-    // As with the real transport, that ends the call even when its values are not read any more.
+    // As with the real transport, an abort ends the call even if nobody reads its values any more.
     signal?.addEventListener('abort', () => {
       openCalls.delete(ended)
       ended.abort()
@@ -172,11 +175,11 @@ export const apiWorld = (names: readonly string[], log = fakeLog()): ApiWorld =>
 
   const localLogs = (nodeId: string): LocalLogs =>
     async function* (podId, container, { tail }) {
-      const kept = lines.get(podId)
-      if (kept === undefined || log.state.pods.get(podId)?.node !== nodeId)
+      const stored = lines.get(podId)
+      if (stored === undefined || log.state.pods.get(podId)?.node !== nodeId)
         throw new Failure('E_NOT_FOUND', `the logs of pod ${podId} are not kept here`)
-      const wanted = kept.filter(line => container === null || line.container === container)
-      yield* tail === null ? wanted : wanted.slice(Math.max(0, wanted.length - tail))
+      const matching = stored.filter(line => container === null || line.container === container)
+      yield* tail === null ? matching : matching.slice(Math.max(0, matching.length - tail))
     }
 
   /** Each container uses a tenth of a core and 10 MB. */
@@ -220,9 +223,9 @@ export const apiWorld = (names: readonly string[], log = fakeLog()): ApiWorld =>
     deps(name, changes = {}) {
       const id = `peer-${name}`
       const own = consensus.get(name)
-      if (own === undefined) throw new Error(`${name} is no node of this world`)
+      if (own === undefined) throw new Error(`${name} is not a node of this cluster`)
       let randomCount = 0
-      const clock = { ...freeClock(), wallMs: () => AT_MS + 60_000 }
+      const clock = { ...unrefClock(), wallMs: () => AT_MS + 60_000 }
       return {
         node: { id, name, version: '0.1.0', runtime: 'fake', startedAtMs: 0, dataDirectory: '/tmp' },
         transport: {
@@ -280,7 +283,7 @@ export const apiWorld = (names: readonly string[], log = fakeLog()): ApiWorld =>
           else if (pod.state === 'assigned') this.report({ id: pod.id, state: 'running', health: 'none' })
         }
       }
-      throw new Error('the plan does not come to rest')
+      throw new Error('the scheduler does not converge')
     },
     report(report) {
       const pod = log.state.pods.get(report.id)
@@ -296,10 +299,10 @@ export const apiWorld = (names: readonly string[], log = fakeLog()): ApiWorld =>
   }
 }
 
-/** Every container answers as one of the fake runtime that behaves well. */
+/** Opens a session with a healthy container of the fake runtime. */
 const openFakeSession: ApiDeps['openSession'] = async (request, { signal }) => {
   const host = new FakeHost({
-    clock: freeClock(),
+    clock: unrefClock(),
     behaviorOf: () => steadyBehavior,
     capacity: { cpuMillis: 1_000, memoryBytes: 1_024 },
   })
@@ -308,7 +311,7 @@ const openFakeSession: ApiDeps['openSession'] = async (request, { signal }) => {
 }
 
 const { publicKey: PUBLIC_KEY, privateKey } = generateCluster(AT_MS)
-/** Of the cluster. No answer may contain it. */
+/** The cluster's private key. No response may contain it. */
 export const PRIVATE_KEY = privateKey
 
 const join = (log: FakeLog, node: NodeRegistration): void => {

@@ -1,4 +1,4 @@
-/** A real browser for tests of the dashboard, with what a person can't see: errors of the console and faults that hinder some readers. */
+/** A real browser for tests of the dashboard. It also reports console errors and accessibility violations. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -23,21 +23,24 @@ const AXE = readFileSync(fileURLToPath(import.meta.resolve('axe-core/axe.min.js'
 
 export type Visit = {
   readonly page: Page
-  /** Errors of the page and its console since the last call. A breach of the content security policy is one. */
+  /**
+   * Returns the errors of the page and its console since the last call, including violations of the content security
+   * policy.
+   */
   takeErrors(): readonly string[]
-  /** What axe finds wrong on the page as it is. */
+  /** Returns the accessibility violations that axe finds on the current page. */
   axe(): Promise<readonly string[]>
   /** By how many pixels the page is wider than its window. */
   overflow(): Promise<number>
 }
 
 export type TestBrowser = {
-  /** As another person: without the sessions of the others. */
+  /** Opens a page in a new browser context, which shares no session with the others. */
   visit(size?: { readonly width: number; readonly height: number }): Promise<Visit>
   close(): Promise<void>
 }
 
-/** `trusts`: the file of an authority that signs certificates of web sites. */
+/** `trusts` is the certificate file of a CA that the browser should trust. */
 export const openBrowser = async ({ trusts }: { readonly trusts?: string } = {}): Promise<TestBrowser> => {
   need(CHROMIUM)
   const home = trusts === undefined ? null : homeThatTrusts(trusts)
@@ -48,7 +51,7 @@ export const openBrowser = async ({ trusts }: { readonly trusts?: string } = {})
   })
   return {
     async visit(viewport = { width: 1280, height: 800 }) {
-      // Moving things have other colours for a moment.
+      // Animations change colours temporarily, which would affect contrast checks.
       return visitOf(await browser.newContext({ viewport, reducedMotion: 'reduce' }))
     },
     async close() {
@@ -58,13 +61,13 @@ export const openBrowser = async ({ trusts }: { readonly trusts?: string } = {})
   }
 }
 
-/** Chromium reads this database of its user. */
-const homeThatTrusts = (authority: string): string => {
+/** Creates a home directory whose NSS database, which Chromium reads, trusts the CA. */
+const homeThatTrusts = (caFile: string): string => {
   const home = mkdtempSync(join(tmpdir(), 'tutti-browser-'))
   const folder = join(home, '.pki', 'nssdb')
   mkdirSync(folder, { recursive: true })
   must('certutil', ['-N', '-d', `sql:${folder}`, '--empty-password'])
-  must('certutil', ['-A', '-d', `sql:${folder}`, '-t', 'C,,', '-n', 'test', '-i', authority])
+  must('certutil', ['-A', '-d', `sql:${folder}`, '-t', 'C,,', '-n', 'test', '-i', caFile])
   return home
 }
 
@@ -84,7 +87,7 @@ const visitOf = async (context: BrowserContext): Promise<Visit> => {
       return taken
     },
     async axe() {
-      // An expression, so that the policy of the page allows it.
+      // Evaluated as an expression, so that the content security policy allows it.
       const found = await page.evaluate<AxeResult>(`${AXE}; axe.run({ resultTypes: ['violations'] })`)
       return found.violations.flatMap(({ id, nodes }) =>
         nodes.map(({ html, failureSummary }) => `${id}: ${html.slice(0, 200)} ${failureSummary}`),

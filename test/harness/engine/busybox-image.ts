@@ -1,9 +1,9 @@
-/** No registry: a folder with one static program and its links becomes an image. */
+/** Builds a test image without a registry, from a static busybox and its symlinks. */
 import { cpSync, mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { must } from '../run-command.ts'
 
-/** Writes a tar for an engine's `import`; its path. */
+/** Writes a tar archive for `docker import`, and returns its path. */
 export const busyboxArchive = (directory: string): string => {
   const root = join(directory, 'image')
   for (const folder of ['bin', 'tmp', 'etc', 'dev', 'proc', 'sys', 'root'])

@@ -1,6 +1,6 @@
 /**
- * A private engine for tests, as an ordinary user runs it: own data, socket and user, no bridge and no rule on the
- * machine. Its containers have addresses that the machine cannot reach. It dies with this process.
+ * A private rootless engine for tests, with its own data, socket and user. It adds no bridge and no firewall rule to
+ * the machine, which cannot reach its containers' addresses. It exits with this process.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -27,7 +27,7 @@ const USER = 'tutti-test'
 const USER_ID = 64_321
 const SUBORDINATE_IDS = `${USER}:700000:65536\n`
 
-/** Hard limits may be lower here than the ones that Podman sets by itself. */
+/** The machine's hard ulimits may be lower than Podman's defaults. */
 const SETTINGS = `[containers]
 default_ulimits = ["nofile=1024:1024", "nproc=4096:4096"]
 [engine]
@@ -35,13 +35,16 @@ cgroup_manager = "cgroupfs"
 events_logger = "file"
 `
 
-/** What the user starts. Docker's is the script of Debian's package `docker.io`. */
+/** The command that starts each engine. Docker's is the script from Debian's package `docker.io`. */
 const COMMANDS: Readonly<Record<RootlessKind, string>> = {
   docker: '/usr/share/docker.io/contrib/dockerd-rootless.sh --storage-driver vfs --log-level warn',
   podman: 'podman --storage-driver vfs system service --time 0 unix://$XDG_RUNTIME_DIR/docker.sock',
 }
 
-/** In namespaces of its own: the user exists only there, and killing the first process ends all. */
+/**
+ * The init script. It runs in its own namespaces, so the user exists only inside them, and killing PID 1 kills
+ * everything.
+ */
 const initOf = (directory: string, kind: RootlessKind): string => `set -e
 cd ${directory}
 for file in passwd group subuid subgid; do
@@ -78,7 +81,7 @@ export const startRootlessEngine = async (kind: RootlessKind): Promise<RootlessE
 
 const boot = async (directory: string, kind: RootlessKind): Promise<RootlessEngine> => {
   const namespaces = 'unshare --mount --pid --fork --kill-child=KILL --mount-proc --propagation private'
-  // The outermost link of the chain is told to die with this process, and takes the namespaces along.
+  // The outermost process gets SIGKILL when this process exits, which destroys the namespaces.
   const args = [
     '--pdeathsig',
     'KILL',
@@ -89,20 +92,20 @@ const boot = async (directory: string, kind: RootlessKind): Promise<RootlessEngi
     initOf(directory, kind),
   ]
   const first = spawn('setpriv', args, { stdio: ['ignore', 'pipe', 'pipe'], detached: true })
-  let words = ''
+  let output = ''
   for (const stream of [first.stdout, first.stderr])
     stream.on('data', chunk => {
-      words = (words + chunk).slice(-4_000)
+      output = (output + chunk).slice(-4_000)
     })
   const close = () => end(first, directory)
   process.once('exit', close)
   const socket = join(directory, 'run', 'docker.sock')
   try {
     await until(
-      `${kind} to answer`,
+      `${kind} to respond`,
       START_DEADLINE_MS,
       async () => (await ping(socket)) || null,
-      () => words,
+      () => output,
     )
   } catch (thrown) {
     close()
@@ -113,6 +116,6 @@ const boot = async (directory: string, kind: RootlessKind): Promise<RootlessEngi
 
 const end = (first: ChildProcess, directory: string): void => {
   first.kill('SIGKILL')
-  // The mounts go with the namespaces, a moment after their last process.
+  // Retries, because the namespaces' mounts disappear shortly after their last process.
   rmSync(directory, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 })
 }

@@ -1,6 +1,6 @@
 /**
- * The very same swim actors with ten or a hundred members on virtual time: mailbox, timers, the door for malformed
- * messages and the encoding of the wire included. Dearer than the bare cores of `swim-fleet.ts`, with which it must agree.
+ * Runs ten to a hundred real SWIM actors on virtual time, including mailboxes, timers, message validation and wire
+ * encoding. This costs more than the bare cores of `swim-fleet.ts`, whose results it must match.
  */
 import { type Fact, lan, type NodeId } from '../../../gossip/index.ts'
 import type { ActorRef } from '../../../node/actor/actor.ts'
@@ -15,16 +15,16 @@ import { meshOf } from './mesh.ts'
 import { TimeWheel } from './time-wheel.ts'
 
 type Event = { atMs: number; readonly act: () => void }
-type Door = (from: NodeId, message: unknown) => void
+type Handler = (from: NodeId, message: unknown) => void
 
 export type ActorMember = {
   readonly id: NodeId
   readonly index: number
   isFrozen: boolean
   swim: ActorRef<SwimMessage> | null
-  onMessage: Door
-  onPublished: Door
-  /** Indices of those to whom it passes on what is published. */
+  onMessage: Handler
+  onPublished: Handler
+  /** The indices of the members to which this member forwards published messages. */
   readonly mesh: readonly number[]
 }
 
@@ -34,15 +34,15 @@ export class ActorFleet {
   readonly members: readonly ActorMember[]
   onFact: (by: ActorMember, fact: Fact) => void = () => {}
   readonly #byId: ReadonlyMap<NodeId, ActorMember>
-  readonly #dice: Prng
+  readonly #rng: Prng
   readonly #lossRate: number
   readonly #wheel = new TimeWheel<Event>(event => event.act())
 
   constructor(settings: { readonly size: number; readonly seed: number; readonly lossRate: number }) {
-    this.#dice = prng(settings.seed, 'actors')
+    this.#rng = prng(settings.seed, 'actors')
     this.#lossRate = settings.lossRate
     const ids = Array.from({ length: settings.size }, (_, index) => `node-${index}`)
-    this.members = meshOf(ids, this.#dice.random).map(({ mesh }, index) => ({
+    this.members = meshOf(ids, this.#rng.random).map(({ mesh }, index) => ({
       id: `node-${index}`,
       index,
       isFrozen: false,
@@ -70,9 +70,9 @@ export class ActorFleet {
   #start(member: ActorMember): void {
     const system = createActorSystem({
       clock: this.#clockOf(member),
-      random: this.#dice.fork(member.id).random,
+      random: this.#rng.fork(member.id).random,
       log: silentLog,
-      yieldTo: turn => this.#plan(0, member, turn),
+      yieldTo: turn => this.#schedule(0, member, turn),
     })
     const roster = this.members.map(({ id }) => ({
       id,
@@ -99,11 +99,11 @@ export class ActorFleet {
     })
     member.swim = system.spawn('swim', actor.create, SWIM_SPAWN)
     actor.listen(member.swim, {
-      onMessage: (_, door) => {
-        member.onMessage = door
+      onMessage: (_, handler) => {
+        member.onMessage = handler
       },
-      onPublished: (_, door) => {
-        member.onPublished = door
+      onPublished: (_, handler) => {
+        member.onPublished = handler
       },
       onPeer: () => {},
     })
@@ -135,8 +135,8 @@ export class ActorFleet {
   }
 
   #carry(target: ActorMember, bytes: Uint8Array, arrive: (bytes: Uint8Array) => void): void {
-    if (this.#dice.random() < this.#lossRate) return
-    this.#plan(1 + this.#dice.random() * LATENCY_MS_MAX, target, () => arrive(bytes))
+    if (this.#rng.random() < this.#lossRate) return
+    this.#schedule(1 + this.#rng.random() * LATENCY_MS_MAX, target, () => arrive(bytes))
   }
 
   #clockOf(member: ActorMember): Clock {
@@ -145,7 +145,7 @@ export class ActorFleet {
       monotonicMs: () => this.nowMs,
       after: (delayMs, action) => {
         let isCancelled = false
-        this.#plan(delayMs, member, () => {
+        this.#schedule(delayMs, member, () => {
           if (!isCancelled) action()
         })
         return () => {
@@ -155,8 +155,8 @@ export class ActorFleet {
     }
   }
 
-  /** Nothing happens any more at a frozen member. */
-  #plan(delayMs: number, member: ActorMember, act: () => void): void {
+  /** Schedules an action, which is skipped if the member is frozen by then. */
+  #schedule(delayMs: number, member: ActorMember, act: () => void): void {
     const unlessFrozen = () => {
       if (!member.isFrozen) act()
     }

@@ -1,17 +1,20 @@
-/** Who is connected to whom, and who passes published rumours on to whom: gossipsub's mesh is made of what connections there are. */
+/**
+ * The topology of a simulated fleet: the connections between members, and the gossipsub mesh, which is a subset of
+ * them.
+ */
 import { computeNeighbours } from '../../../gossip/neighbours.ts'
 
-/** gossipsub keeps six links on average; each is asked for by one side. */
-const LINKS_ASKED = 3
+/** gossipsub keeps six mesh links on average, and each link is initiated by one side. */
+const LINKS_INITIATED = 3
 
 export type Links = {
-  /** Indices of those with a connection: whoever publishes sends it to all of them. */
+  /** The indices of connected members. A publisher sends to all of them. */
   readonly neighbours: readonly number[]
-  /** Indices of those who pass rumours on to each other. */
+  /** The indices of mesh peers, which forward published rumours to each other. */
   readonly mesh: readonly number[]
 }
 
-/** For each node its links, by index. */
+/** Returns the links of each node, by index. */
 export const meshOf = (ids: readonly string[], random: () => number): readonly Links[] => {
   const indices = new Map(ids.map((id, index) => [id, index]))
   const neighbours = ids.map(self =>
@@ -24,14 +27,14 @@ export const meshOf = (ids: readonly string[], random: () => number): readonly L
   )
   const meshes = ids.map(() => new Set<number>())
   for (const [index, near] of neighbours.entries())
-    for (const other of sample(near, LINKS_ASKED, random)) {
+    for (const other of sample(near, LINKS_INITIATED, random)) {
       meshes[index]!.add(other)
       meshes[other]!.add(index)
     }
   return meshes.map((mesh, index) => ({ neighbours: neighbours[index]!, mesh: [...mesh] }))
 }
 
-/** Up to `count` different ones. */
+/** Draws up to `count` distinct items. */
 export const sample = <Item>(items: readonly Item[], count: number, random: () => number): Item[] => {
   const drawn = items.map(item => ({ item, order: random() }))
   drawn.sort((left, right) => left.order - right.order)

@@ -1,7 +1,7 @@
 /**
- * The very same gossip core with 10, 100 or 1,000 members on virtual time: messages are lost and delayed, members are
- * frozen, crashed, or slow. Connections stand between neighbours only: to others a message waits for a dial. Pub/sub floods a
- * mesh among neighbours, as gossipsub does. One seed gives one history.
+ * Runs the real gossip core with 10 to 1,000 members on virtual time. Messages can be lost or delayed, and members
+ * frozen, crashed or slow. Only neighbours are connected: a message to any other member waits for a dial. Pub/sub
+ * floods a mesh of neighbours, as gossipsub does. A run is deterministic for its seed.
  */
 import {
   type Effects,
@@ -21,19 +21,19 @@ import { meshOf, sample } from './mesh.ts'
 import { TimeWheel } from './time-wheel.ts'
 
 /**
- * `late`: whatever reaches the member and whatever is due there is handled so much later, in order.
- * `standing`: it stands still for so long, comes to itself for a moment, and stands still again; when it wakes its
- * timers run before it reads its sockets, as after a long turn of an event loop.
+ * `late`: the member handles every message and timer `ms` later, in order.
+ * `standing`: the member stalls for `ms`, runs briefly, and stalls again. After a stall its timers fire before it reads
+ * its sockets, as after a blocked event loop.
  */
 export type Slowness = { readonly kind: 'late' | 'standing'; readonly ms: number }
 
 export type FleetOptions = {
   readonly seed: number
   readonly options: Options
-  /** Of each message, and of each hop of pub/sub. */
+  /** The probability of losing each message, and each pub/sub hop. */
   readonly lossRate?: number
   readonly latencyMsMax?: number
-  /** What becomes of a message on its way; null drops it. For a protocol that lacks something. */
+  /** Transforms a message in transit, or drops it by returning null. Used to disable protocol features. */
   readonly censor?: (message: Message, to: NodeId) => Message | null
 }
 
@@ -43,15 +43,15 @@ export type FleetMember = {
   swim: Swim
   state: 'up' | 'frozen' | 'crashed'
   slow: Slowness | null
-  /** Set while it stands still. */
+  /** The inputs that queue up during a stall. Null if the member is not stalled. */
   waiting: Input[] | null
-  /** Indices of those it has a connection to. */
+  /** The indices of connected members. */
   readonly neighbours: number[]
-  /** Those of them that pass published rumours on. */
+  /** The neighbours that forward published rumours. */
   readonly mesh: number[]
-  /** Members that know already that this one refuses connections. */
+  /** The members that have already been notified that this member refuses connections. */
   readonly refusedTo: Set<NodeId>
-  /** Sent by this member while bytes are counted. */
+  /** The bytes that this member has sent while `isCounting` was set. */
   bytes: number
 }
 
@@ -67,18 +67,18 @@ type Event = { atMs: number } & (
   | { readonly type: 'act'; readonly act: () => void }
 )
 
-type Said = Input extends infer I ? (I extends Input ? Omit<I, 'nowMs'> : never) : never
+type UntimedInput = Input extends infer I ? (I extends Input ? Omit<I, 'nowMs'> : never) : never
 
-/** How long a member that stands still comes to itself between two standstills. */
-const BREATHER_MS_MAX = 1_000
-/** A frame's length, and the encryption of the stream. */
+/** The longest time that a stalling member runs between two stalls. */
+const AWAKE_MS_MAX = 1_000
+/** The length prefix of a frame, and the overhead of stream encryption. */
 const FRAME_OVERHEAD_BYTES = 24
-/** TCP, the handshake and the negotiation of the stream, in crossings. */
+/** The one-way trips of a dial: TCP, the security handshake and stream negotiation. */
 const DIAL_CROSSINGS = 7
 const INDEX_MAX = 2 ** 20
-/** Connections of a newcomer that join gossipsub's mesh. */
+/** The number of a new member's connections that join the gossipsub mesh. */
 const MESH_LINKS = 6
-/** The signature, key, topic and sequence of gossipsub. */
+/** The signature, key, topic and sequence number of a gossipsub message. */
 const PUBLISH_OVERHEAD_BYTES = 180
 
 export class SwimFleet {
@@ -88,49 +88,49 @@ export class SwimFleet {
   isCounting = false
   #isFounding = false
   readonly #settings: Required<FleetOptions>
-  readonly #dice: Prng
-  /** Pairs beside the neighbours that have a connection, as one number. */
+  readonly #rng: Prng
+  /** Connected pairs that are not neighbours, each encoded as one number. */
   readonly #dialled = new Set<number>()
   readonly #wheel: TimeWheel<Event>
 
   constructor(settings: FleetOptions) {
     this.#settings = { lossRate: 0, latencyMsMax: 5, censor: message => message, ...settings }
-    this.#dice = prng(settings.seed, 'fleet')
-    this.#wheel = new TimeWheel(event => this.#happen(event))
+    this.#rng = prng(settings.seed, 'fleet')
+    this.#wheel = new TimeWheel(event => this.#dispatch(event))
   }
 
   get nowMs(): number {
     return this.#wheel.nowMs
   }
 
-  /** A cluster whose members have known each other for long: nothing that they say on starting is heard. */
+  /** Creates a cluster in steady state: all members know each other, and their startup messages are dropped. */
   found(size: number): void {
     for (let index = 0; index < size; index++) this.add(index)
     const ids = this.members.map(({ id }) => id)
-    for (const [index, links] of meshOf(ids, this.#dice.random).entries()) {
+    for (const [index, links] of meshOf(ids, this.#rng.random).entries()) {
       this.members[index]!.neighbours.push(...links.neighbours)
       this.members[index]!.mesh.push(...links.mesh)
     }
     const all = this.members.map(({ swim }) => swim.status().self)
-    const told: Message = { type: 'sync', wantsReply: false, rumors: [] }
+    const sync: Message = { type: 'sync', wantsReply: false, rumors: [] }
     this.#isFounding = true
     for (const member of this.members) {
       this.tell(member, { type: 'join', members: all.filter(({ id }) => id !== member.id) })
       this.tell(member, { type: 'start' })
       const from = all[(member.index + 1) % size]!.id
-      this.tell(member, { type: 'receive', from, message: told })
+      this.tell(member, { type: 'receive', from, message: sync })
     }
     this.#isFounding = false
   }
 
-  /** A newcomer that the roster of everybody admits; it knows who is admitted, and has heard nobody yet. */
+  /** Adds a member that is in every roster. It knows the admitted members, but has received no message yet. */
   join(): FleetMember {
     const size = this.members.length
     const newcomer = this.add(size)
     const others = this.members.slice(0, size).map(({ id }) => id)
     const near = [...computeNeighbours(newcomer.id, others)].map(id => this.byId.get(id)!.index)
     for (const index of near) this.link('neighbours', newcomer.index, index)
-    for (const index of sample(near, MESH_LINKS, this.#dice.random)) this.link('mesh', newcomer.index, index)
+    for (const index of sample(near, MESH_LINKS, this.#rng.random)) this.link('mesh', newcomer.index, index)
     for (const { id } of this.members)
       if (id !== newcomer.id) this.tell(newcomer, { type: 'admit', id, addresses: [], metadata: {} })
     for (const member of this.members)
@@ -142,11 +142,11 @@ export class SwimFleet {
 
   add(index: number): FleetMember {
     const id = `12D3KooW${String(index).padStart(44, '0')}`
-    const random = this.#dice.fork(id).random
+    const random = this.#rng.fork(id).random
     const member: FleetMember = {
       id,
       index,
-      swim: new Swim(portrait(id, index), this.#settings.options, random),
+      swim: new Swim(buildMember(id, index), this.#settings.options, random),
       state: 'up',
       slow: null,
       waiting: null,
@@ -166,7 +166,7 @@ export class SwimFleet {
     this.members[other]![kind].push(one)
   }
 
-  /** Pairs that have spoken to each other without being neighbours. */
+  /** The number of non-neighbour pairs that have connected. */
   get dialledCount(): number {
     return this.#dialled.size
   }
@@ -175,16 +175,16 @@ export class SwimFleet {
     return this.#wheel.run(this.nowMs + forMs, isDone)
   }
 
-  /** No word from it and no answer, and its connections stay open: SIGSTOP, or a power cut. */
+  /** Simulates SIGSTOP or a power cut: the member sends nothing, and its connections stay open. */
   freeze(member: FleetMember): void {
     member.state = 'frozen'
   }
 
-  /** kill -9: its connections close, and its host refuses new ones. */
+  /** Simulates `kill -9`: the member's connections close, and its host refuses new ones. */
   crash(member: FleetMember): void {
     member.state = 'crashed'
     for (const index of member.neighbours)
-      this.#wheel.plan(1 + this.#dice.random() * this.#settings.latencyMsMax, {
+      this.#wheel.plan(1 + this.#rng.random() * this.#settings.latencyMsMax, {
         atMs: 0,
         type: 'act',
         act: () => {
@@ -196,31 +196,31 @@ export class SwimFleet {
 
   slow(member: FleetMember, slowness: Slowness): void {
     member.slow = slowness
-    if (slowness.kind === 'standing') this.#standStill(member, slowness.ms)
+    if (slowness.kind === 'standing') this.#stall(member, slowness.ms)
   }
 
-  tell(member: FleetMember, said: Said): void {
-    this.#step(member, { ...said, nowMs: this.nowMs } as Input)
+  tell(member: FleetMember, input: UntimedInput): void {
+    this.#step(member, { ...input, nowMs: this.nowMs } as Input)
   }
 
-  /** Speaks in a member's name, whatever its core would say. */
+  /** Sends a forged message from a member, bypassing its core. */
   forge(from: FleetMember, to: FleetMember, message: Message): void {
     this.#transmit(from, to, { type: 'receive', nowMs: 0, from: from.id, message })
   }
 
-  /** Publishes in a member's name. */
+  /** Publishes a forged rumour from a member. */
   forgePublished(from: FleetMember, rumor: Rumor): void {
     this.#publish(from, rumor)
   }
 
-  #happen(event: Event): void {
+  #dispatch(event: Event): void {
     if (event.type === 'act') return event.act()
     if (event.type === 'flood') return this.#flood(event)
-    this.#reach(event.member, event.input)
+    this.#deliver(event.member, event.input)
   }
 
-  /** A slow member gets to it later. */
-  #reach(member: FleetMember, input: Input): void {
+  /** Delivers an input, with a delay if the member is slow. */
+  #deliver(member: FleetMember, input: Input): void {
     if (member.state !== 'up') return
     if (member.waiting !== null) member.waiting.push(input)
     else if (member.slow?.kind === 'late')
@@ -228,7 +228,7 @@ export class SwimFleet {
     else this.#step(member, input)
   }
 
-  #standStill(member: FleetMember, ms: number): void {
+  #stall(member: FleetMember, ms: number): void {
     member.waiting = []
     const wake = () => {
       const waiting = member.waiting ?? []
@@ -236,15 +236,15 @@ export class SwimFleet {
       const isTimer = (input: Input) => input.type === 'timerFired'
       for (const input of waiting.filter(isTimer)) this.#step(member, input)
       for (const input of waiting.filter(input => !isTimer(input))) this.#step(member, input)
-      const act = () => this.#standStill(member, ms)
-      this.#wheel.plan(this.#dice.random() * BREATHER_MS_MAX, { atMs: 0, type: 'act', act })
+      const act = () => this.#stall(member, ms)
+      this.#wheel.plan(this.#rng.random() * AWAKE_MS_MAX, { atMs: 0, type: 'act', act })
     }
     this.#wheel.plan(ms, { atMs: 0, type: 'act', act: wake })
   }
 
   #step(member: FleetMember, input: Input): void {
     if (member.state !== 'up') return
-    // The one place that sets the time: when the input is handled, not when it was made.
+    // The input's time is set only here: when it is handled, not when it was created.
     const handled: { nowMs: number } = input
     handled.nowMs = this.nowMs
     this.#carryOut(member, member.swim.step(input))
@@ -278,7 +278,7 @@ export class SwimFleet {
     })
   }
 
-  /** Between those who are not neighbours the first message waits for a connection. */
+  /** The first message between non-neighbours waits for a connection. */
   #dialMs(from: FleetMember, to: FleetMember): number {
     const pair = Math.min(from.index, to.index) * INDEX_MAX + Math.max(from.index, to.index)
     if (this.#dialled.has(pair) || (from.swim.neighbours()?.has(to.id) ?? true)) return 0
@@ -288,7 +288,7 @@ export class SwimFleet {
     return dialMs
   }
 
-  /** Told once to each, as the transport does it. */
+  /** Notifies each dialler only once, as the real transport does. */
   #refuse(crashed: FleetMember, dialler: FleetMember): void {
     if (crashed.refusedTo.has(dialler.id)) return
     crashed.refusedTo.add(dialler.id)
@@ -311,7 +311,7 @@ export class SwimFleet {
     if (member.slow === null) act()
     else this.#wheel.plan(member.slow.ms, { atMs: 0, type: 'act', act })
     const { rumor, from } = flood
-    this.#reach(member, { type: 'rumorReceived', nowMs: 0, from, rumor })
+    this.#deliver(member, { type: 'rumorReceived', nowMs: 0, from, rumor })
   }
 
   #spread(member: FleetMember, to: readonly number[], flood: Flood, via: number): void {
@@ -319,7 +319,7 @@ export class SwimFleet {
       if (index === via) continue
       member.bytes += flood.bytes
       const target = this.members[index]!
-      // Whoever has it already would ignore it.
+      // A member that already has the rumour would ignore it.
       if (flood.seen[index] === 1 || this.#isLost()) continue
       this.#wheel.plan(this.#latencyMs(), {
         atMs: 0,
@@ -332,16 +332,16 @@ export class SwimFleet {
   }
 
   #isLost(): boolean {
-    return this.#settings.lossRate > 0 && this.#dice.random() < this.#settings.lossRate
+    return this.#settings.lossRate > 0 && this.#rng.random() < this.#settings.lossRate
   }
 
   #latencyMs(): number {
-    return 1 + this.#dice.random() * this.#settings.latencyMsMax
+    return 1 + this.#rng.random() * this.#settings.latencyMsMax
   }
 }
 
-/** As large as a real member's. */
-const portrait = (id: NodeId, index: number): Member => ({
+/** Builds a member record of realistic size. */
+const buildMember = (id: NodeId, index: number): Member => ({
   id,
   incarnation: 1,
   state: 'alive',

@@ -1,9 +1,9 @@
 /**
- * Virtual time in whole milliseconds for millions of events: a ring of slots, so that planning and running an event
- * cost the same however many there are. Within a slot, events run in the order in which they were planned.
+ * A timing wheel with millisecond slots, for millions of events on virtual time. Scheduling and running an event take
+ * constant time. Within a slot, events run in the order in which they were scheduled.
  */
 
-/** A power of two: beyond the longest timers, so that a slot rarely holds an event of a later round. */
+/** A power of two that exceeds the longest timers, so that a slot rarely holds an event of a later revolution. */
 const SLOTS = 1 << 17
 
 export class TimeWheel<Event extends { atMs: number }> {
@@ -15,7 +15,10 @@ export class TimeWheel<Event extends { atMs: number }> {
     this.#run = run
   }
 
-  /** Never before `delayMs` have passed; with 0, later in the present millisecond. Sets the event's `atMs`. */
+  /**
+   * Schedules the event at least `delayMs` from now, and sets its `atMs`. With 0, it runs later in the current
+   * millisecond.
+   */
   plan(delayMs: number, event: Event): void {
     event.atMs = this.nowMs + Math.max(0, Math.ceil(delayMs))
     const index = event.atMs & (SLOTS - 1)
@@ -24,7 +27,9 @@ export class TimeWheel<Event extends { atMs: number }> {
     else slot.push(event)
   }
 
-  /** Until `untilMs`, or until `isDone` holds at the end of a millisecond; tells whether it did. */
+  /**
+   * Runs until `untilMs`, or until `isDone` is true at the end of a millisecond. Returns whether `isDone` became true.
+   */
   run(untilMs: number, isDone: () => boolean = () => false): boolean {
     for (;;) {
       this.#runSlot()
@@ -39,7 +44,7 @@ export class TimeWheel<Event extends { atMs: number }> {
     const slot = this.#slots[index]
     if (slot === undefined) return
     const later: Event[] = []
-    // What is planned for this very millisecond meanwhile is appended, and run as well.
+    // Events that are scheduled for this millisecond during the loop are appended, and also run.
     for (let position = 0; position < slot.length; position++) {
       const event = slot[position] as Event
       if (event.atMs === this.nowMs) this.#run(event)

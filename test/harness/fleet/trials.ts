@@ -10,7 +10,7 @@ export type Trial = {
 
 /** Virtual time after the start, before the measurement. */
 const SETTLE_MS = 3_000
-const PATIENCE_MS = 30_000
+const TIMEOUT_MS = 30_000
 
 const settled = ({ size, seed, lossRate }: Trial): SwimFleet => {
   const fleet = new SwimFleet({ seed, options: lan(size), lossRate })
@@ -20,7 +20,7 @@ const settled = ({ size, seed, lossRate }: Trial): SwimFleet => {
 }
 
 export type Detection = {
-  /** Until it was dead for all others. */
+  /** The time until all other members have declared the victim dead. */
   readonly allMs: number
   /** Other members that were declared dead. */
   readonly falseDeaths: number
@@ -39,11 +39,13 @@ export const detection = (trial: Trial, failure: 'freeze' | 'crash'): Detection 
   }
   const sinceMs = fleet.nowMs
   fleet[failure](victim)
-  const isKnown = fleet.run(PATIENCE_MS, () => knowing.size === trial.size - 1)
+  const isKnown = fleet.run(TIMEOUT_MS, () => knowing.size === trial.size - 1)
   return { allMs: isKnown ? fleet.nowMs - sinceMs : Number.POSITIVE_INFINITY, falseDeaths }
 }
 
-/** From the start of a new member until it and all others have each other's own claims. */
+/**
+ * Measures the time from the start of a new member until it and all others have received each other's member records.
+ */
 export const joining = (trial: Trial): number => {
   const fleet = settled(trial)
   const sinceMs = fleet.nowMs
@@ -55,7 +57,7 @@ export const joining = (trial: Trial): number => {
     if ((fact.member.id === newcomer.id) !== (by === newcomer)) missing--
   }
   newcomer = fleet.join()
-  const isDone = fleet.run(PATIENCE_MS, () => missing === 0)
+  const isDone = fleet.run(TIMEOUT_MS, () => missing === 0)
   return isDone ? fleet.nowMs - sinceMs : Number.POSITIVE_INFINITY
 }
 
@@ -68,7 +70,7 @@ export const traffic = (trial: Trial, forMs: number): { readonly mean: number; r
   return { mean: rates.reduce((sum, rate) => sum + rate, 0) / rates.length, most: Math.max(...rates) }
 }
 
-/** The connections of one member, and the number of pairs that connected in an idle cluster. */
+/** Returns the most connections of any member, and the number of pairs that connected in an idle cluster. */
 export const connectionCounts = (
   trial: Trial,
   forMs: number,
@@ -85,7 +87,7 @@ export const connectionCounts = (
 export type Alarms = {
   /** Deaths of healthy members, counted for each observer. */
   readonly ofHealthy: number
-  /** Deaths of slow members, which were silent for longer than a suspicion lasts. */
+  /** Deaths of slow members, which were unresponsive for longer than the suspicion timeout. */
   readonly ofSlow: number
   /** Suspicions of healthy members. */
   readonly suspicions: number
@@ -98,7 +100,7 @@ export type AlarmTrial = Trial & {
   readonly isLifeguardOff: boolean
 }
 
-/** No member fails. Some are slow, and the network loses messages. */
+/** Counts false positives: no member fails, but some are slow, and the network loses messages. */
 export const alarms = (trial: AlarmTrial): Alarms => {
   const { size, seed, lossRate, isLifeguardOff } = trial
   const fleet = new SwimFleet({
@@ -132,7 +134,10 @@ const withoutLifeguard = (options: Options): Options => ({
   stallMs: 1e9,
 })
 
-/** Removes the rumours that tell a suspect of its suspicion, and the nacks of helpers. */
+/**
+ * Disables Lifeguard's buddy system and nacks: drops the rumours that inform a suspect of its suspicion, and the nacks
+ * of indirect probes.
+ */
 const withoutBuddies = (message: Message, to: NodeId): Message | null =>
   message.type === 'nack'
     ? null

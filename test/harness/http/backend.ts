@@ -1,9 +1,11 @@
-/** Applications for the HTTP contract. They report what they received, and answer in the ways that proxies get wrong. */
+/**
+ * Backends for the HTTP contract. They echo what they receive, and send the responses that proxies tend to mishandle.
+ */
 import { createHash } from 'node:crypto'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { createServer as createHttp2Server, type Http2Server } from 'node:http2'
 
-/** What `/echo` and all unknown paths answer. */
+/** The response body of `/echo` and of all unknown paths. */
 export type Received = {
   readonly name: string
   readonly method: string
@@ -15,7 +17,7 @@ export type Received = {
 
 type Page = (request: IncomingMessage, response: ServerResponse) => unknown
 
-/** Bytes that Node's server would not write. */
+/** Responds with raw bytes that Node's server would not write. */
 const raw =
   (text: string): Page =>
   ({ socket }) =>
@@ -52,10 +54,10 @@ const PAGES: Readonly<Record<string, Page>> = {
   '/hop': (_, response) => response.writeHead(200, { connection: 'x-hop', 'x-hop': '1', 'x-end': '2' }).end(),
 }
 
-/** `/state?ID` tells what became of the request whose query was `ID`: `open`, `complete`, `incomplete` or `closed`. */
+/** `/state?ID` returns the state of the request whose query was `ID`: `open`, `complete`, `incomplete` or `closed`. */
 export const createBackend = (name: string): Server => {
   const states = new Map<string, string>()
-  const answer: Page = (request, response) => {
+  const handle: Page = (request, response) => {
     const [path = '', id = ''] = (request.url ?? '').split('?')
     if (path === '/state') return response.end(states.get(id) ?? 'unknown')
     states.set(id, 'open')
@@ -75,10 +77,10 @@ export const createBackend = (name: string): Server => {
   }
   const isAccepted = ({ url, headers }: IncomingMessage): boolean =>
     url === '/chat' && headers.upgrade === 'websocket'
-  const server = createServer({ maxHeaderSize: 64 * 1024, shouldUpgradeCallback: isAccepted }, answer)
+  const server = createServer({ maxHeaderSize: 64 * 1024, shouldUpgradeCallback: isAccepted }, handle)
   server.on('checkContinue', (request, response) => {
     if (request.url !== '/refused') response.writeContinue()
-    answer(request, response)
+    handle(request, response)
   })
   server.on('upgrade', ({ headers }, socket) => {
     const accept = createHash('sha1')

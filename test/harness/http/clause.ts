@@ -18,25 +18,25 @@ export const observe = async (clause: Clause, front: Front): Promise<unknown> =>
 
 type Version = 'http1' | 'http2'
 
-/** Observes by both versions, and expects the same of both. */
+/** A clause that is observed over HTTP/1.1 and HTTP/2, and expects the same result from both. */
 export const inBoth = (
   rule: string,
-  look: (client: Client, version: Version) => Promise<unknown>,
+  probe: (client: Client, version: Version) => Promise<unknown>,
   expected: unknown,
 ): Clause => ({
   rule,
-  observe: async client => [await look(client, 'http1'), await look(client, 'http2')],
+  observe: async client => [await probe(client, 'http1'), await probe(client, 'http2')],
   expected: [expected, expected],
 })
 
-/** The first state of a request at the application that is none of `passing`. */
+/** Polls the backend's state of a request, and returns the first state that is not in `passing`. */
 export const waitForState = async (
-  ask: () => Promise<Response>,
+  fetchState: () => Promise<Response>,
   ...passing: readonly string[]
 ): Promise<string> => {
   let state = ''
   await waitFor(`a state after ${passing}`, async () => {
-    state = (await ask()).body
+    state = (await fetchState()).body
     return !passing.includes(state)
   })
   return state

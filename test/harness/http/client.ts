@@ -17,7 +17,7 @@ export type Front = {
   readonly http: number
   readonly https: number
   readonly host: string
-  /** The client's own address for `http1`. Absent: the system chooses. */
+  /** The source address for `http1`. By default the system chooses one. */
   readonly source?: string
 }
 
@@ -30,11 +30,14 @@ export type Response = {
   trailers: Fields
   /** The statuses of interim responses. */
   readonly interim: number[]
-  /** `headers`: HTTP/2 ended the stream with the first frame. `broken`: the client can tell that the response is incomplete. */
+  /**
+   * `headers` means that HTTP/2 ended the stream with the first frame, and `broken` that the client detected an
+   * incomplete response.
+   */
   end: 'open' | 'headers' | 'complete' | 'broken'
 }
 
-type Asked = {
+type RequestOptions = {
   readonly method?: string
   readonly headers?: Readonly<Record<string, string | string[]>>
   readonly body?: string
@@ -62,7 +65,7 @@ export const ended = async (response: Response): Promise<Response> => {
 
 export const parseEcho = ({ body }: Response): Received => JSON.parse(body)
 
-/** The example of RFC 6455. */
+/** The WebSocket handshake from the example in RFC 6455. */
 export const HANDSHAKE =
   'connection: Upgrade\r\nupgrade: websocket\r\nsec-websocket-version: 13\r\nsec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\n'
 
@@ -75,8 +78,11 @@ export class Client {
     this.front = front
   }
 
-  /** By HTTP/1.1. With `Expect`, the body follows the first 100 (Continue). */
-  http1(path: string, { method = 'GET', headers = {}, body, trailers }: Asked = {}): Promise<Response> {
+  /** Sends an HTTP/1.1 request. With `Expect`, the body follows the first 100 (Continue). */
+  http1(
+    path: string,
+    { method = 'GET', headers = {}, body, trailers }: RequestOptions = {},
+  ): Promise<Response> {
     const { address, http, host } = this.front
     const response = emptyResponse()
     const options = { host: address, port: http, path, method, agent: false, maxHeaderSize: 64 * 1024 }
@@ -90,13 +96,13 @@ export class Client {
     }
     sent.on('information', ({ statusCode }) => response.interim.push(statusCode))
     sent.on('error', () => Object.assign(response, { end: 'broken' }))
-    sent.on('response', answer => {
-      Object.assign(response, { status: answer.statusCode, headers: answer.headers })
-      answer.setEncoding('latin1').on('data', part => {
+    sent.on('response', incoming => {
+      Object.assign(response, { status: incoming.statusCode, headers: incoming.headers })
+      incoming.setEncoding('latin1').on('data', part => {
         response.body += part
       })
-      answer.on('error', () => Object.assign(response, { end: 'broken' }))
-      answer.on('end', () => Object.assign(response, { trailers: answer.trailers, end: 'complete' }))
+      incoming.on('error', () => Object.assign(response, { end: 'broken' }))
+      incoming.on('end', () => Object.assign(response, { trailers: incoming.trailers, end: 'complete' }))
     })
     if (headers.expect === undefined) finish()
     else sent.once('continue', finish)
@@ -115,7 +121,7 @@ export class Client {
   /** An HTTP/2 stream that the caller writes and ends. `cancel` resets it without ending it first. */
   stream(
     path: string,
-    { method = 'POST', headers }: Asked = {},
+    { method = 'POST', headers }: RequestOptions = {},
   ): { stream: ClientHttp2Stream; response: Response; cancel(): void } {
     const response = emptyResponse()
     const abort = new AbortController()
@@ -125,8 +131,8 @@ export class Client {
       if (response.end === 'open') response.end = how
     }
     stream.on('headers', interim => response.interim.push(Number(interim[':status'])))
-    stream.on('response', (answer, flags) => {
-      Object.assign(response, { status: answer[':status'], headers: answer })
+    stream.on('response', (incoming, flags) => {
+      Object.assign(response, { status: incoming[':status'], headers: incoming })
       if (flags & constants.NGHTTP2_FLAG_END_STREAM) end('headers')
     })
     stream.on('trailers', trailers => Object.assign(response, { trailers }))
@@ -139,19 +145,19 @@ export class Client {
     return { stream, response, cancel: () => abort.abort() }
   }
 
-  http2(path: string, { method = 'GET', body, ...asked }: Asked = {}): Promise<Response> {
-    const { stream, response } = this.stream(path, { method, ...asked })
+  http2(path: string, { method = 'GET', body, ...options }: RequestOptions = {}): Promise<Response> {
+    const { stream, response } = this.stream(path, { method, ...options })
     if (stream.writable) stream.end(body)
     return ended(response)
   }
 
-  grpc(method: string, headers: Asked['headers'] = {}): ReturnType<Client['stream']> {
+  grpc(method: string, headers: RequestOptions['headers'] = {}): ReturnType<Client['stream']> {
     return this.stream(`/rpc.Orders/${method}`, {
       headers: { 'content-type': 'application/grpc', te: 'trailers', ...headers },
     })
   }
 
-  /** Sends the text as it is. `heard` is all that has come back. */
+  /** Sends raw text. `heard` returns everything received so far. */
   raw(text: string, { isSecure = false } = {}): { readonly socket: Socket; heard(): string } {
     const { address, http, https, host } = this.front
     const tls = { servername: host, rejectUnauthorized: false, ALPNProtocols: ['http/1.1'] }
@@ -166,14 +172,17 @@ export class Client {
     return { socket, heard: () => heard }
   }
 
-  /** The status of the first response to the text. */
+  /** Sends raw text, and returns the status of the first response. */
   async rawStatus(text: string): Promise<number> {
     const { heard } = this.raw(text)
     await waitFor('a status line', () => heard().includes('\r\n'))
     return Number(heard().split(' ')[1])
   }
 
-  /** As a browser that has an HTTP/2 connection: by extended CONNECT if the server announces it (RFC 8441), else by a new connection. */
+  /**
+   * Opens a WebSocket like a browser that has an HTTP/2 connection: by extended CONNECT if the server announces it (RFC
+   * 8441), otherwise on a new connection.
+   */
   async openWebSocket(path: string): Promise<{ write(text: string): unknown; heard(): string }> {
     const [settings] = await once(this.session(), 'remoteSettings')
     if (settings.enableConnectProtocol) {

@@ -7,22 +7,24 @@ import { type Clause, inBoth, waitForState } from './clause.ts'
 import { type Client, parseEcho, waitFor } from './client.ts'
 import { GRPC, UPGRADES } from './protocols.ts'
 
-/** Begins a request, and aborts it once the application has it. Returns what the application noticed. */
+/** Begins a request, and aborts it once the backend has received it. Returns the state that the backend recorded. */
 const abortAfter = async (client: Client, begin: (id: string) => () => unknown): Promise<string> => {
   const id = randomUUID()
-  const ask = () => client.http1(`/state?${id}`)
+  const fetchState = () => client.http1(`/state?${id}`)
   const abort = begin(id)
-  await waitForState(ask, 'unknown')
+  await waitForState(fetchState, 'unknown')
   abort()
-  return waitForState(ask, 'open')
+  return waitForState(fetchState, 'open')
 }
 
 const REQUESTS: readonly Clause[] = [
   inBoth(
     'method, target, repeated fields and body arrive unchanged',
     async (client, version) => {
-      const asked = { method: 'PATCH', headers: { 'x-list': ['a', 'b'] }, body: 'text' }
-      const { method, url, headers, body } = parseEcho(await client[version]('/a%2Fb/c?x=%20&y=/../z', asked))
+      const request = { method: 'PATCH', headers: { 'x-list': ['a', 'b'] }, body: 'text' }
+      const { method, url, headers, body } = parseEcho(
+        await client[version]('/a%2Fb/c?x=%20&y=/../z', request),
+      )
       return [method, url, headers['x-list']?.join(', '), body]
     },
     ['PATCH', '/a%2Fb/c?x=%20&y=/../z', 'a, b', 'text'],
@@ -48,7 +50,7 @@ const REQUESTS: readonly Clause[] = [
     [],
   ),
   {
-    rule: 'hop-by-hop headers end at the proxy, but cannot remove its own',
+    rule: "hop-by-hop headers are dropped, but Connection cannot remove the proxy's own headers",
     async observe(client) {
       const headers = {
         connection: ['x-one', 'x-two, x-forwarded-for'],
@@ -63,7 +65,7 @@ const REQUESTS: readonly Clause[] = [
     expected: ['te', 'x-forwarded-for'],
   },
   {
-    rule: 'an absolute target decides the host',
+    rule: 'an absolute request target determines the host',
     async observe(client, host) {
       const { name, url, headers } = parseEcho(await client.http1(`http://${host}/api/x?y`))
       const other = await client.rawStatus(`GET http://other.test/ HTTP/1.1\r\nhost: ${host}\r\n\r\n`)
@@ -100,26 +102,26 @@ const REQUESTS: readonly Clause[] = [
   {
     rule: 'request trailers arrive',
     async observe(client) {
-      const asked = {
+      const request = {
         method: 'POST',
         headers: { trailer: 'x-sum' },
         body: 'text',
         trailers: { 'x-sum': '42' },
       }
-      const { body, trailers } = parseEcho(await client.http1('/', asked))
+      const { body, trailers } = parseEcho(await client.http1('/', request))
       return [body, trailers['x-sum']]
     },
     expected: ['text', '42'],
   },
   {
-    rule: 'the application decides about Expect: 100-continue',
+    rule: 'the backend decides how to respond to Expect: 100-continue',
     async observe(client) {
-      const asked = {
+      const request = {
         method: 'PUT',
         headers: { expect: '100-continue', 'content-length': '4' },
         body: 'text',
       }
-      const [taken, refused] = [await client.http1('/', asked), await client.http1('/refused', asked)]
+      const [taken, refused] = [await client.http1('/', request), await client.http1('/refused', request)]
       return [
         [...new Set(taken.interim)],
         parseEcho(taken).headers.expect,
@@ -147,19 +149,19 @@ const RESPONSES: readonly Clause[] = [
   ),
   inBoth('early hints arrive', async (client, version) => (await client[version]('/hints')).interim, [103]),
   inBoth(
-    'a 100 that nobody asked for is no error',
+    'an unsolicited 100 response is not an error',
     async (client, version) => (await client[version]('/unasked-100')).body,
     'ok',
   ),
   inBoth(
     'HEAD, 204 and 304 have no body',
     async (client, version) => {
-      const answers = [
+      const responses = [
         await client[version]('/sized', { method: 'HEAD' }),
         await client[version]('/204'),
         await client[version]('/304'),
       ]
-      return answers.map(({ status, headers, body, end }) => [
+      return responses.map(({ status, headers, body, end }) => [
         status,
         headers['content-length'],
         body,
@@ -173,17 +175,17 @@ const RESPONSES: readonly Clause[] = [
     ],
   ),
   inBoth(
-    'a reason phrase in UTF-8 is no error',
+    'a reason phrase in UTF-8 is not an error',
     async (client, version) => (await client[version]('/reason')).status,
     404,
   ),
   inBoth(
-    'a body that ends with the connection arrives',
+    'a body delimited by connection close arrives',
     async (client, version) => (await client[version]('/until-close')).body,
     'all of it',
   ),
   inBoth(
-    'hop-by-hop headers of a response end at the proxy',
+    'hop-by-hop headers of a response are dropped',
     async (client, version) => {
       const { headers } = await client[version]('/hop')
       return [headers['x-hop'], headers['x-end']]
@@ -199,7 +201,7 @@ const RESPONSES: readonly Clause[] = [
     [5, 502],
   ),
   inBoth(
-    'a client notices a response that breaks off',
+    'a client detects a truncated response',
     async (client, version) => {
       const { status, end } = await client[version]('/broken')
       return end === 'broken' || status === 502
@@ -209,11 +211,11 @@ const RESPONSES: readonly Clause[] = [
   {
     rule: 'an HTTP/1.0 client gets neither chunks nor interim responses',
     async observe(client, host) {
-      const answers = ['/trailers', '/hints'].map(path =>
+      const responses = ['/trailers', '/hints'].map(path =>
         client.raw(`GET ${path} HTTP/1.0\r\nhost: ${host}\r\n\r\n`),
       )
-      await waitFor('the ends', () => answers.every(({ socket }) => socket.destroyed))
-      return answers.map(({ heard }) => [heard().split(' ')[1], heard().split('\r\n\r\n').at(-1)])
+      await waitFor('the connections to close', () => responses.every(({ socket }) => socket.destroyed))
+      return responses.map(({ heard }) => [heard().split(' ')[1], heard().split('\r\n\r\n').at(-1)])
     },
     expected: [
       ['200', 'body'],
@@ -221,16 +223,19 @@ const RESPONSES: readonly Clause[] = [
     ],
   },
   {
-    rule: 'the head of an event stream arrives before its first event',
+    rule: 'the headers of an event stream arrive before its first event',
     async observe(client, host) {
       const { heard } = client.raw(`GET /events HTTP/1.1\r\nhost: ${host}\r\n\r\n`)
       const { response } = client.stream('/events', { method: 'GET' })
-      return waitFor('both heads', () => heard().endsWith('\r\n\r\n') && response.status === 200)
+      return waitFor(
+        'the headers of both responses',
+        () => heard().endsWith('\r\n\r\n') && response.status === 200,
+      )
     },
     expected: true,
   },
   {
-    rule: 'the application notices a client that leaves',
+    rule: 'the backend detects a client that disconnects',
     observe: async (client, host) => [
       await abortAfter(client, id => {
         const { socket } = client.raw(`GET /never?${id} HTTP/1.1\r\nhost: ${host}\r\n\r\n`)

@@ -1,4 +1,6 @@
-/** Where other proxies do not keep the HTTP contract: what they do instead, by the rule of the clause, and why. */
+/**
+ * Known deviations of other proxies from the HTTP contract, keyed by the clause's rule: what they do instead, and why.
+ */
 
 /** Without `observed`, the result depends on timing, and is not compared. */
 export type Differences = Readonly<Record<string, { readonly observed?: unknown; readonly reason: string }>>
@@ -11,15 +13,15 @@ const AUTHORITY_WINS: Differences = {
   },
 }
 
-/** Version 2.6. These also hold for the requests that it hands to the built-in proxy. */
+/** HAProxy 2.6. These differences also apply to the requests that it forwards to the built-in proxy. */
 export const HAPROXY_IN_FRONT: Differences = {
   ...AUTHORITY_WINS,
-  'an absolute target decides the host': {
+  'an absolute request target determines the host': {
     observed: ['api', '/api/x?y', true, 400],
     reason: 'It rejects a Host that differs from the target.',
   },
   'an unknown transfer coding is rejected': { observed: 422, reason: 'It rejects with another status.' },
-  'a client notices a response that breaks off': {
+  'a client detects a truncated response': {
     reason: 'It ends the HTTP/2 stream of a response without a length normally, instead of resetting it.',
   },
   'a cancelled gRPC stream does not look finished': {
@@ -29,7 +31,7 @@ export const HAPROXY_IN_FRONT: Differences = {
 
 export const HAPROXY_ALONE: Differences = {
   ...HAPROXY_IN_FRONT,
-  'hop-by-hop headers of a response end at the proxy': {
+  'hop-by-hop headers of a response are dropped': {
     observed: Array(2).fill(['1', '2']),
     reason: 'It forwards the headers that Connection names, and cannot remove a header by a computed name.',
   },

@@ -11,13 +11,13 @@ const H2C = {
 
 export const UPGRADES: readonly Clause[] = [
   {
-    rule: 'after an offer of h2c, the next request of the connection is routed anew',
+    rule: 'after an h2c upgrade offer, the next request on the connection is routed separately',
     async observe(client, host) {
       const offer = Object.entries(H2C).map(([name, value]) => `${name}: ${value}\r\n`)
       const { socket, heard } = client.raw(`GET /one HTTP/1.1\r\nhost: ${host}\r\n${offer.join('')}\r\n`)
-      await waitFor('the first answer', () => heard().includes('"/one"'))
+      await waitFor('the first response', () => heard().includes('"/one"'))
       socket.write(`GET /api/two HTTP/1.1\r\nhost: ${host}\r\nx-forwarded-for: 203.0.113.9\r\n\r\n`)
-      await waitFor('the second answer', () => heard().includes('"/api/two"'))
+      await waitFor('the second response', () => heard().includes('"/api/two"'))
       return [
         [...heard().matchAll(/"name":"(\w+)"/g)].map(([, name]) => name),
         heard().includes('203.0.113.9'),
@@ -41,9 +41,9 @@ export const UPGRADES: readonly Clause[] = [
     rule: 'a declined WebSocket handshake opens no tunnel',
     async observe(client, host) {
       const { socket, heard } = client.raw(`GET /one HTTP/1.1\r\nhost: ${host}\r\n${HANDSHAKE}\r\n`)
-      await waitFor('the refusal', () => heard().includes('"/one"'))
+      await waitFor('the declined handshake', () => heard().includes('"/one"'))
       socket.write(`GET /api/two HTTP/1.1\r\nhost: ${host}\r\nconnection: close\r\n\r\n`)
-      await waitFor('the end', () => socket.destroyed)
+      await waitFor('the connection to close', () => socket.destroyed)
       return heard().includes('"name":"web","method":"GET","url":"/api/two"')
     },
     expected: false,
@@ -60,13 +60,13 @@ export const UPGRADES: readonly Clause[] = [
   },
 ]
 
-/** Cancels a call after its first answer. Returns what the server noticed. */
+/** Cancels a call after its first message. Returns the state that the server recorded. */
 const cancelCall = async (client: Client, method: 'Watch' | 'Echo'): Promise<string> => {
   const headers = { 'x-id': randomUUID() }
   const { stream, response, cancel } = client.grpc(method, headers)
   if (method === 'Watch') stream.end('one')
   else stream.write('one')
-  await waitFor('the first answer', () => response.body === 'one')
+  await waitFor('the first message', () => response.body === 'one')
   cancel()
   return waitForState(() => {
     const state = client.grpc('State', headers)
@@ -77,7 +77,7 @@ const cancelCall = async (client: Client, method: 'Watch' | 'Echo'): Promise<str
 
 export const GRPC: readonly Clause[] = [
   {
-    rule: 'a gRPC call that fails at once keeps its status in one frame',
+    rule: 'a gRPC call that fails immediately keeps its trailers-only response',
     async observe(client) {
       const { stream, response } = client.grpc('Missing')
       stream.end('question')
@@ -87,7 +87,7 @@ export const GRPC: readonly Clause[] = [
     expected: ['5', 'no such order', 'headers'],
   },
   {
-    rule: 'a gRPC stream carries messages both ways at once, and then its status',
+    rule: 'a gRPC stream carries messages in both directions, and then its status',
     async observe(client) {
       const { stream, response } = client.grpc('Echo')
       for (const message of ['one', 'two']) {
@@ -111,7 +111,7 @@ export const GRPC: readonly Clause[] = [
     expected: 'reset',
   },
   {
-    rule: 'a gRPC call that the server resets does not end well',
+    rule: 'a gRPC call that the server resets does not report status OK',
     async observe(client) {
       const { stream, response } = client.grpc('Crash')
       stream.end('one')
@@ -123,12 +123,12 @@ export const GRPC: readonly Clause[] = [
   inBoth(
     'gRPC-Web reaches an application that speaks HTTP/1.1',
     async (client, version) => {
-      const asked = {
+      const request = {
         method: 'POST',
         headers: { 'content-type': 'application/grpc-web+proto' },
         body: 'call',
       }
-      return parseEcho(await client[version]('/api/Orders', asked)).body
+      return parseEcho(await client[version]('/api/Orders', request)).body
     },
     'call',
   ),

@@ -8,7 +8,7 @@ import { Client, type Front } from './client.ts'
 
 export const HOST = 'example.com'
 
-/** Answers plain HTTP too. */
+/** A site that also serves plain HTTP. */
 export const openSite = (service: string, over: Partial<SiteView> = {}): SiteView =>
   site(HOST, service, { https: 'optional', ...over })
 
@@ -16,7 +16,7 @@ export class HttpWorld {
   readonly sites = new SiteWorld()
   /** The ports of the backends by service. */
   readonly services: Record<string, readonly number[]> = {}
-  readonly #ends: (() => unknown)[] = []
+  readonly #cleanUps: (() => unknown)[] = []
 
   async start(options: Parameters<SiteWorld['start']>[2] = {}): Promise<void> {
     await this.sites.start(certificatesFor(HOST), false, options)
@@ -27,8 +27,8 @@ export class HttpWorld {
 
   /** Returns the port. */
   async add(service: string, server: Server): Promise<number> {
-    server.on('connection', (socket: Socket) => this.#ends.push(() => socket.destroy()))
-    this.#ends.push(() => server.close())
+    server.on('connection', (socket: Socket) => this.#cleanUps.push(() => socket.destroy()))
+    this.#cleanUps.push(() => server.close())
     await once(server.listen(0, '127.0.0.1'), 'listening')
     const { port } = server.address() as AddressInfo
     this.services[service] = [port]
@@ -45,12 +45,12 @@ export class HttpWorld {
 
   client(over: Partial<Front> = {}): Client {
     const client = new Client({ ...this.front, ...over })
-    this.#ends.push(() => client.close())
+    this.#cleanUps.push(() => client.close())
     return client
   }
 
   async end(): Promise<void> {
-    for (const end of this.#ends.splice(0)) end()
+    for (const end of this.#cleanUps.splice(0)) end()
     await this.sites.end()
   }
 }

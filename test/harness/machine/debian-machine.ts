@@ -1,4 +1,7 @@
-/** A fresh Debian in a folder, without Node.js. Its programs have the processes and the network of this machine. Needs root on Linux. */
+/**
+ * A chroot with a fresh Debian, without Node.js. It shares the PID and network namespaces of this machine. Needs root
+ * on Linux.
+ */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,7 +9,7 @@ import { FRESH_DEBIAN } from '../prerequisites/catalog.ts'
 import { need, needRoot } from '../prerequisites/prerequisite.ts'
 import { type Finished, must, run } from '../run-command.ts'
 
-/** The mount ends with the last process in its namespace. */
+/** The mount disappears with the last process in its namespace. */
 const ENTER = 'mount -t proc proc "$0/proc" && exec chroot "$0" /usr/bin/env -i "$@"'
 const ENVIRONMENT = [
   'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
@@ -22,14 +25,14 @@ export class DebianMachine {
     must('tar', ['-xf', need(FRESH_DEBIAN), '-C', this.root])
   }
 
-  /** The words that run a command there. The same process runs it in the end, so signals reach it. */
-  command(words: readonly string[], environment: readonly string[] = []): readonly [string, ...string[]] {
+  /** Wraps a command to run in the chroot. Every step uses exec, so signals reach the command. */
+  command(argv: readonly string[], environment: readonly string[] = []): readonly [string, ...string[]] {
     const enter = ['--mount', '--propagation', 'private', '--', '/bin/sh', '-c', ENTER, this.root]
-    return ['unshare', ...enter, ...ENVIRONMENT, ...environment, ...words]
+    return ['unshare', ...enter, ...ENVIRONMENT, ...environment, ...argv]
   }
 
-  async run(words: readonly string[], timeoutMs = 60_000): Promise<Finished> {
-    const [program, ...args] = this.command(words)
+  async run(argv: readonly string[], timeoutMs = 60_000): Promise<Finished> {
+    const [program, ...args] = this.command(argv)
     return run(program, args, { timeoutMs })
   }
 

@@ -1,20 +1,23 @@
-/** The webhook of an operator whose machines are node processes of this machine: it starts and stops them as the cluster asks. */
+/**
+ * A fake provider webhook for the cluster autoscaler. Its machines are daemons on this machine, which it starts and
+ * stops on request.
+ */
 import { createServer, type Server } from 'node:http'
 import type { DemoNode } from '../../../cli/demo/demo-node.ts'
 import type { HookCall } from '../../../scheduler/index.ts'
 import type { LocalCluster } from '../local-cluster.ts'
 
-/** When a machine was there. */
+/** A machine and its lifetime. */
 export type Machine = { readonly node: DemoNode; readonly startedMs: number; endedMs: number | null }
 
 export class ElasticMachines {
   readonly calls: HookCall[] = []
   readonly machines: Machine[] = []
-  /** Machines start when it resolves. */
+  /** New machines wait for this promise before they start. */
   mayStart: Promise<unknown> = Promise.resolve()
-  /** How long a machine takes until its node starts. */
+  /** The simulated boot time of a machine. */
   bootMs = 0
-  /** The program of their nodes, as `buildProgram` returns it. Absent: that of all tests. */
+  /** The launcher of the machines' nodes, from `buildProgram`. Defaults to the launcher of all tests. */
   launcher: string | undefined
   readonly #cluster: LocalCluster
   readonly #server: Server

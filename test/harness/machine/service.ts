@@ -1,10 +1,10 @@
-/** Stands for systemd where it is not the first process: starts and stops the service of a unit file. */
+/** A substitute for systemd on machines where it is not PID 1. It starts and stops the service of a unit file. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { readdirSync, readlinkSync } from 'node:fs'
 
-type Enter = (words: readonly string[]) => readonly string[]
+type Enter = (argv: readonly string[]) => readonly string[]
 
-/** The settings of systemd.service(5) and systemd.kill(5) that decide over the life of processes. */
+/** Implements the settings of systemd.service(5) and systemd.kill(5) that control the lifetime of processes. */
 export class Service {
   readonly #settings = new Map<string, string>()
   readonly #directory: string
@@ -12,13 +12,8 @@ export class Service {
   readonly #enter: Enter
   #main: ChildProcess | null = null
 
-  /** `enter`: the words that run a command where the service is installed. */
-  constructor(
-    unit: string,
-    directory: string,
-    environment: NodeJS.ProcessEnv,
-    enter: Enter = words => words,
-  ) {
+  /** `enter` wraps a command so that it runs where the service is installed. */
+  constructor(unit: string, directory: string, environment: NodeJS.ProcessEnv, enter: Enter = argv => argv) {
     for (const [, key = '', value = ''] of unit.matchAll(/^(\w+)=(.*)$/gm)) this.#settings.set(key, value)
     this.#directory = directory
     this.#environment = environment
@@ -26,14 +21,14 @@ export class Service {
   }
 
   start(): void {
-    const words = (this.#settings.get('ExecStart') ?? '')
+    const argv = (this.#settings.get('ExecStart') ?? '')
       .split(' ')
       .flatMap(word => (word.startsWith('$') ? (this.#environment[word.slice(1)] ?? '').split(' ') : [word]))
-    const [program = '', ...args] = this.#enter(words)
+    const [program = '', ...args] = this.#enter(argv)
     this.#main = spawn(program, args, { env: this.#environment, stdio: 'ignore', detached: true })
   }
 
-  /** All processes of its control group. */
+  /** Approximates the service's cgroup: the main process, and all processes that work in its directory. */
   members(): number[] {
     const isOwn = (pid: number): boolean => {
       try {
@@ -45,23 +40,23 @@ export class Service {
     return readdirSync('/proc').map(Number).filter(isOwn)
   }
 
-  /** Whom it reaches is up to KillMode. Resolves with the exit code of the main process. */
+  /** Sends SIGTERM to the processes that KillMode selects. Resolves with the exit code of the main process. */
   async stop(): Promise<number | null> {
     const main = this.#main
     if (main?.pid === undefined) return null
     const ended = new Promise<number | null>(resolve => main.once('exit', resolve))
-    const reached = this.#settings.get('KillMode') === 'process' ? [main.pid] : this.members()
-    for (const pid of reached)
+    const targets = this.#settings.get('KillMode') === 'process' ? [main.pid] : this.members()
+    for (const pid of targets)
       try {
         process.kill(pid, 'SIGTERM')
       } catch (thrown) {
-        // It may have ended by itself since.
+        // The process may have exited in the meantime.
         if ((thrown as NodeJS.ErrnoException).code !== 'ESRCH') throw thrown
       }
-    const patienceMs = Number(this.#settings.get('TimeoutStopSec')) * 1_000
-    const patience = setTimeout(() => main.kill('SIGKILL'), patienceMs)
+    const timeoutMs = Number(this.#settings.get('TimeoutStopSec')) * 1_000
+    const timer = setTimeout(() => main.kill('SIGKILL'), timeoutMs)
     const code = await ended
-    clearTimeout(patience)
+    clearTimeout(timer)
     this.#main = null
     return code
   }

@@ -1,6 +1,6 @@
 /**
- * A small Internet for web sites: a name server, and an authority that gives certificates to whoever answers under a name. Both see only this
- * machine. The test must have a mount namespace of its own, because the machine's list of name servers is replaced in it.
+ * A local DNS server and ACME server (Pebble) for tests of web sites. Both reach only this machine. The test needs its
+ * own mount namespace, because `/etc/resolv.conf` is replaced.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -16,15 +16,15 @@ import { attempt, must, until } from '../run-command.ts'
 import { hasOwnNetwork } from '../runner/own-network.ts'
 
 export type AcmeServer = {
-  /** Makes a cluster order its certificates here. */
+  /** The arguments of the `tutti` command that makes a cluster order its certificates from this server. */
   readonly command: readonly string[]
   /** The URL of the ACME directory. */
   readonly directory: string
-  /** A file: what ACME clients trust. */
+  /** The certificate file that ACME clients must trust. */
   readonly serverCertificate: string
-  /** A file: what visitors of the sites trust. */
+  /** The root certificate file that clients of the sites must trust. */
   readonly root: string
-  /** All names lead to these addresses from now on. */
+  /** Makes the hostname resolve to these addresses. */
   lead(host: string, addresses: readonly string[]): Promise<void>
   stop(): void
 }
@@ -36,11 +36,11 @@ export const startProgram = (args: readonly string[], settings: NodeJS.ProcessEn
   })
 
 type PebbleOptions = {
-  /** Of Pebble, and of the name server, which the caller starts. The whole test resolves names there. */
+  /** The address of Pebble and of the DNS server, which the caller starts. The whole test uses that DNS server. */
   readonly address: string
-  /** Further fields of its configuration file. */
+  /** Extra fields for Pebble's configuration file. */
   readonly config: object
-  /** The share of valid nonces that it rejects. */
+  /** The percentage of valid nonces that Pebble rejects. */
   readonly badNoncePercent?: number
 }
 
@@ -93,7 +93,7 @@ export const startPebble = async ({
   }
 }
 
-/** Its certificates are valid for `validSeconds`. Both servers listen on `address`. */
+/** Issued certificates are valid for `validSeconds`. Both servers listen on `address`. */
 export const startAcmeServer = async (validSeconds: number, address = '127.0.78.1'): Promise<AcmeServer> => {
   const pebble = await startPebble({ address, config: { certificateValidityPeriod: validSeconds } })
   const off = ['-http01', '', '-https01', '', '-tlsalpn01', '', '-defaultIPv4', '', '-defaultIPv6', '']
@@ -113,11 +113,11 @@ export const startAcmeServer = async (validSeconds: number, address = '127.0.78.
       ...['--from-literal', `directory=${pebble.directory}`, '--from-file', pebble.serverCertificate],
     ],
     async lead(host, addresses) {
-      const answer = await fetch(`http://${address}:8055/add-a`, {
+      const response = await fetch(`http://${address}:8055/add-a`, {
         method: 'POST',
         body: JSON.stringify({ host, addresses }),
       })
-      if (!answer.ok) throw new Error(`the name server refuses ${host}: ${await answer.text()}`)
+      if (!response.ok) throw new Error(`the name server refuses ${host}: ${await response.text()}`)
     },
     stop() {
       names.kill()
@@ -126,16 +126,16 @@ export const startAcmeServer = async (validSeconds: number, address = '127.0.78.
   }
 }
 
-/** Null: nobody answers yet. */
+/** Returns null if the server is not up yet. */
 const read = (url: string): Promise<string | null> =>
   new Promise(resolve => {
-    const asked = request(url, { rejectUnauthorized: false }, answer => {
+    const outgoing = request(url, { rejectUnauthorized: false }, response => {
       let text = ''
-      answer.on('data', part => {
+      response.on('data', part => {
         text += part
       })
-      answer.on('end', () => resolve(text))
+      response.on('end', () => resolve(text))
     })
-    asked.on('error', () => resolve(null))
-    asked.end()
+    outgoing.on('error', () => resolve(null))
+    outgoing.end()
   })

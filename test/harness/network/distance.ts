@@ -1,4 +1,7 @@
-/** Regions far from each other: packets between their hosts take longer, or don't arrive. Kernels without netem need a program for that. */
+/**
+ * Simulates latency and partitions between regions. A helper program forwards the packets, because some kernels lack
+ * netem.
+ */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
@@ -14,40 +17,40 @@ export class Distance {
     this.#program = program
   }
 
-  /** `delayMs`: one way. Hosts of one region reach each other as before. */
+  /** `delayMs` is the one-way delay. Traffic within a region is unaffected. */
   static async between(hosts: readonly DistantHost[], delayMs: number): Promise<Distance> {
     need(PYTHON_3)
-    const places = hosts.map(({ namespace, address, region }) => `${namespace}=${address}=${region}`)
-    const program = spawn('python3', [join(import.meta.dirname, 'distance.py'), String(delayMs), ...places], {
+    const specs = hosts.map(({ namespace, address, region }) => `${namespace}=${address}=${region}`)
+    const program = spawn('python3', [join(import.meta.dirname, 'distance.py'), String(delayMs), ...specs], {
       stdio: ['pipe', 'pipe', 'inherit'],
     })
     const distance = new Distance(program)
-    await distance.#answer()
+    await distance.#waitForAck()
     return distance
   }
 
-  /** A region hears nothing from the others, nor they from it. */
+  /** Partitions a region from all others, in both directions. */
   cut(region: string): Promise<void> {
-    return this.#tell(`cut ${region}`)
+    return this.#send(`cut ${region}`)
   }
 
   heal(region: string): Promise<void> {
-    return this.#tell(`heal ${region}`)
+    return this.#send(`heal ${region}`)
   }
 
-  /** Its routes go with the hosts. */
+  /** The routes are removed together with the hosts. */
   close(): void {
     this.#program.kill('SIGKILL')
   }
 
-  #tell(order: string): Promise<void> {
-    this.#program.stdin!.write(`${order}\n`)
-    return this.#answer()
+  #send(command: string): Promise<void> {
+    this.#program.stdin!.write(`${command}\n`)
+    return this.#waitForAck()
   }
 
-  async #answer(): Promise<void> {
+  async #waitForAck(): Promise<void> {
     const ended = once(this.#program, 'exit').then(([code]) => {
-      throw new Error(`the program between the regions has ended with ${code}`)
+      throw new Error(`distance.py exited with ${code}`)
     })
     await Promise.race([once(this.#program.stdout!, 'data'), ended])
   }

@@ -1,4 +1,4 @@
-/** Knot DNS as the primary name server of a few zones, which take dynamic updates with one TSIG key. */
+/** Knot DNS as the primary name server of a few zones, which accept dynamic updates with one TSIG key. */
 import { Resolver } from 'node:dns/promises'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -11,14 +11,14 @@ import { startProgram } from './acme-server.ts'
 export const TSIG = { name: 'tutti', secret: Buffer.alloc(32, 7).toString('base64') }
 
 export type Knot = {
-  /** A shell command that controls it. */
+  /** The knotc command for this server. */
   readonly knotc: string
-  /** The values of a name. */
+  /** Returns the TXT records of a name. */
   txt(name: string): Promise<readonly string[]>
   stop(): void
 }
 
-/** `zones`: the lines of each zone's file, without SOA and NS. */
+/** `zones` has the lines of each zone file, without SOA and NS. */
 export const startKnot = async (
   address: string,
   zones: Readonly<Record<string, readonly string[]>>,

@@ -1,4 +1,4 @@
-/** A node's proxy with services whose pods are servers of the test, for tests of what clients see. */
+/** A node's service proxy, with test servers as its pods, for tests of what clients observe. */
 import { createSocket } from 'node:dgram'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { systemClock } from '../../../node/async/clock.ts'
@@ -96,7 +96,7 @@ export const startProxy = (parts: Partial<ProxyParts> = {}): ServiceProxy =>
 
 type Pod = { readonly port: number; readonly sockets: Set<Socket>; stop(): Promise<void> }
 
-/** Answers each line with its name and the line. */
+/** By default, the pod echoes each line with its name as a prefix. */
 const startPod = (
   name: string,
   listening: { readonly port?: number; readonly host?: string; readonly backlog?: number } = {},
@@ -127,7 +127,9 @@ const startPod = (
     )
   })
 
-/** Sends one line and returns the first answer, or the error's code. `closed`: the other side ended without an answer. */
+/**
+ * Sends one line, and returns the first response, the error code, or `closed` if the peer closed without responding.
+ */
 export const ask = (
   port: number,
   line = 'hello',
@@ -140,19 +142,19 @@ export const ask = (
     )
     socket.on('error', error => resolve((error as NodeJS.ErrnoException).code ?? error.message))
     socket.on('close', () => resolve('closed'))
-    socket.on('data', answer => {
-      resolve(`${answer}`)
+    socket.on('data', response => {
+      resolve(`${response}`)
       socket.destroy()
     })
   })
 
-/** By UDP, repeated until there is an answer. */
+/** Sends a UDP datagram repeatedly until there is a response. */
 export const askUdp = (port: number, line = 'hello', host = '127.0.0.1'): Promise<string> =>
   new Promise((resolve, reject) => {
     const socket = createSocket('udp4')
     const send = (): void => socket.send(line, port, host)
     const again = setInterval(send, 200)
-    const late = setTimeout(() => socket.emit('error', new Error('no answer within 10 s')), 10_000)
+    const late = setTimeout(() => socket.emit('error', new Error('no response within 10 s')), 10_000)
     const end = (): void => {
       clearInterval(again)
       clearTimeout(late)
@@ -162,9 +164,9 @@ export const askUdp = (port: number, line = 'hello', host = '127.0.0.1'): Promis
       end()
       reject(error)
     })
-    socket.on('message', (answer, from) => {
+    socket.on('message', (response, from) => {
       end()
-      resolve(`${answer} from ${from.address}`)
+      resolve(`${response} from ${from.address}`)
     })
     send()
   })
@@ -178,30 +180,30 @@ const startUdpPod = (name: string): Promise<{ readonly port: number; stop(): voi
     )
   })
 
-/** Ends what a test has started. */
+/** Tracks the proxies and pods that a test starts, and stops them in `end`. */
 export class ProxyWorld {
-  readonly #ends: (() => unknown)[] = []
+  readonly #cleanUps: (() => unknown)[] = []
 
   proxy(parts?: Partial<ProxyParts>): ServiceProxy {
     const proxy = startProxy(parts)
-    this.#ends.push(() => proxy.stop())
+    this.#cleanUps.push(() => proxy.stop())
     return proxy
   }
 
   async pod(...args: Parameters<typeof startPod>): Promise<Pod> {
     const pod = await startPod(...args)
-    this.#ends.push(() => pod.stop())
+    this.#cleanUps.push(() => pod.stop())
     return pod
   }
 
   async udpPod(name: string): Promise<{ readonly port: number }> {
     const pod = await startUdpPod(name)
-    this.#ends.push(() => pod.stop())
+    this.#cleanUps.push(() => pod.stop())
     return pod
   }
 
   async end(): Promise<void> {
-    for (const end of this.#ends.splice(0)) await end()
+    for (const end of this.#cleanUps.splice(0)) await end()
   }
 }
 

@@ -1,4 +1,4 @@
-/** What denied routes and hostnames guarantee, as one suite for the node's own proxy and for HAProxy. */
+/** The guarantees of denied routes and hostname ownership, as one suite for the built-in proxy and for HAProxy. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { Test } from 'uvu'
@@ -7,17 +7,17 @@ import { until } from '../run-command.ts'
 import { certificatesFor, type SiteWorld, site } from './site-world.ts'
 
 const DENIED = { problem: 'it needs a password' }
-/** The example of RFC 6455. HAProxy checks the handshake. */
+/** From the example in RFC 6455, because HAProxy validates the handshake. */
 const KEY = 'sec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\n'
 const ACCEPT = 'sec-websocket-accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n'
 const HOST = 'example.com'
 
-/** `isBusy`: HAProxy answers. The caller ends the world after each test. */
+/** `isBusy` selects HAProxy. The caller must call `world.end` after each test. */
 export const addBoundaryTests = (test: Test, world: SiteWorld, isBusy: boolean): void => {
   const statusOf = async (host: string, path: string, isSecure = false): Promise<number> =>
     (await world.ask({ host, path, isSecure })).status
 
-  test('a denied route refuses every spelling of its host and path, over HTTP and HTTPS', async () => {
+  test('a denied route rejects every spelling of its host and path, over HTTP and HTTPS', async () => {
     await world.start(certificatesFor(HOST), isBusy)
     const app = await world.app('app')
     const open = { https: 'optional' } as const
@@ -43,7 +43,7 @@ export const addBoundaryTests = (test: Test, world: SiteWorld, isBusy: boolean):
       assert.is(await statusOf(host, '/admin'), 403, host)
   })
 
-  test('a denied route closes an older route of its namespace, but none of another', async () => {
+  test('a denied route blocks an older route of its own namespace, but not of another namespace', async () => {
     await world.start(certificatesFor(), isBusy)
     const app = await world.app('app')
     await world.serve(
@@ -64,9 +64,9 @@ export const addBoundaryTests = (test: Test, world: SiteWorld, isBusy: boolean):
 
   test('an upgrade opens no tunnel to a denied route', async () => {
     await world.start(certificatesFor(), isBusy)
-    const asked: string[] = []
+    const urls: string[] = []
     const app = await world.app('app', ({ url = '' }, response) => {
-      asked.push(url)
+      urls.push(url)
       response.end('declined')
     })
     const chat = await world.app('chat')
@@ -79,30 +79,30 @@ export const addBoundaryTests = (test: Test, world: SiteWorld, isBusy: boolean):
       [site(HOST), site(HOST, 'web', { path: '/admin', ...DENIED }), site(HOST, 'chat', { path: '/chat' })],
       { web: [app.port], chat: [chat.port] },
     )
-    const converse = async (path: string, protocol: string, next: string): Promise<string> => {
+    const upgradeAndSend = async (path: string, protocol: string, next: string): Promise<string> => {
       const client = connect(world.ports.http, '127.0.0.1').on('error', () => undefined)
       const closed = once(client, 'close').catch(() => undefined)
-      let heard = ''
+      let received = ''
       client.on('data', data => {
-        heard += data
+        received += data
       })
       client.write(
         `GET ${path} HTTP/1.1\r\nhost: ${HOST}\r\nconnection: upgrade\r\nupgrade: ${protocol}\r\n${KEY}\r\n`,
       )
-      await until('an answer', 10_000, () => heard.includes('\r\n\r\n') || null)
+      await until('a response', 10_000, () => received.includes('\r\n\r\n') || null)
       client.write(next)
       await closed
-      return heard
+      return received
     }
     const smuggled = `GET /admin HTTP/1.1\r\nhost: ${HOST}\r\nconnection: close\r\n\r\n`
     for (const protocol of ['websocket', 'h2c'])
-      assert.match(await converse('/', protocol, smuggled), 'declined')
-    assert.match(await converse('/admin', 'websocket', smuggled), ' 403 ')
-    assert.equal(asked, ['/', '/'])
-    assert.match(await converse('/chat', 'websocket', 'hello'), 'heard hello')
+      assert.match(await upgradeAndSend('/', protocol, smuggled), 'declined')
+    assert.match(await upgradeAndSend('/admin', 'websocket', smuggled), ' 403 ')
+    assert.equal(urls, ['/', '/'])
+    assert.match(await upgradeAndSend('/chat', 'websocket', 'hello'), 'heard hello')
   })
 
-  test("a catch-all neither answers nor redirects for another namespace's hostname", async () => {
+  test("a catch-all neither serves nor redirects another namespace's hostname", async () => {
     const any = certificatesFor('any.org')
     await world.start({ ...any, textFor: host => any.textFor(host || 'any.org') }, isBusy)
     const [red, blue] = [await world.app('red'), await world.app('blue')]
@@ -119,7 +119,7 @@ export const addBoundaryTests = (test: Test, world: SiteWorld, isBusy: boolean):
     for (const host of ['red.org', 'www.red.org']) assert.is(await statusOf(host, '/login'), 404, host)
   })
 
-  test('a path with a percent sign is served, and stripped', async () => {
+  test('a path prefix with a percent sign is matched and stripped', async () => {
     await world.start(certificatesFor(), isBusy)
     const app = await world.app('app')
     await world.serve([site(HOST, 'web', { path: '/my%20docs', stripsPath: true })], { web: [app.port] })

@@ -1,20 +1,20 @@
-/** Somebody who looks at a web site over HTTPS, and trusts one authority: rejects whenever a browser would warn. */
+/** An HTTPS client for web sites that trusts one CA. It rejects whenever a browser would show a warning. */
 import { Agent, request } from 'node:https'
 import type { TLSSocket } from 'node:tls'
 
 export type SiteResponse = {
   readonly text: string
-  /** Of the certificate. */
+  /** The serial number of the site's certificate. */
   readonly serial: string
 }
 
 export type SiteRequest = {
   readonly host: string
-  /** PEM. */
+  /** The CA certificate, as PEM. */
   readonly ca: Buffer
-  /** Of the node that answers. */
+  /** The address of the node to connect to. */
   readonly address: string
-  /** Absent: each look has a connection of its own. */
+  /** If absent, each request uses a new connection. */
   readonly agent?: Agent
 }
 
@@ -23,25 +23,28 @@ const WITHIN_MS = 40_000
 export const fetchSite = ({ host, ca, address, agent }: SiteRequest): Promise<SiteResponse> =>
   new Promise((resolve, reject) => {
     const options = { host: address, servername: host, headers: { host }, ca, timeout: WITHIN_MS }
-    const asked = request({ ...options, agent: agent ?? false }, answer => {
-      const { serialNumber } = (answer.socket as TLSSocket).getPeerCertificate()
+    const outgoing = request({ ...options, agent: agent ?? false }, response => {
+      const { serialNumber } = (response.socket as TLSSocket).getPeerCertificate()
       let text = ''
-      answer.on('data', part => {
+      response.on('data', part => {
         text += part
       })
-      answer.on('error', reject)
-      answer.on('end', () =>
-        answer.statusCode === 200
+      response.on('error', reject)
+      response.on('end', () =>
+        response.statusCode === 200
           ? resolve({ text, serial: serialNumber })
-          : reject(new Error(`${answer.statusCode}: ${text}`)),
+          : reject(new Error(`${response.statusCode}: ${text}`)),
       )
     })
-    asked.on('timeout', () => asked.destroy(new Error('no answer in time')))
-    asked.on('error', reject)
-    asked.end()
+    outgoing.on('timeout', () => outgoing.destroy(new Error('the request timed out')))
+    outgoing.on('error', reject)
+    outgoing.end()
   })
 
-/** Looks again and again at these nodes, on new and on kept connections. The returned function ends it, and tells what went wrong. */
+/**
+ * Requests the site from these nodes in a loop, on new and on keep-alive connections. The returned function stops the
+ * loop and returns the failures.
+ */
 export const pollSite = (
   addresses: readonly string[],
   site: Pick<SiteRequest, 'host' | 'ca'>,
@@ -49,7 +52,7 @@ export const pollSite = (
   const failures: string[] = []
   let count = 0
   let isOver = false
-  const visitors = addresses.flatMap(address =>
+  const clients = addresses.flatMap(address =>
     [new Agent({ keepAlive: true }), undefined].map(async agent => {
       while (!isOver)
         await fetchSite({ ...site, address, ...(agent === undefined ? {} : { agent }) }).then(
@@ -61,7 +64,7 @@ export const pollSite = (
   )
   return async () => {
     isOver = true
-    await Promise.all(visitors)
+    await Promise.all(clients)
     return { failures, count }
   }
 }

@@ -26,7 +26,7 @@ export type SiteResponse = {
   readonly text: string
 }
 
-type Asked = {
+type RequestOptions = {
   readonly host: string
   readonly path?: string
   readonly method?: string
@@ -40,7 +40,7 @@ const cluster = generateCluster(Date.now())
 /** The token of the cluster's pending ACME challenge. */
 export const OWN_TOKEN = 'abc'
 
-/** For these names only. */
+/** Issues a certificate for these hosts only. */
 export const certificatesFor = (...hosts: readonly string[]): Certificates => {
   const { key, cert } = issue(cluster, { name: 'sites', hosts, nowMs: Date.now() })
   const context = createSecureContext({ key, cert })
@@ -66,13 +66,13 @@ export type Application = { readonly port: number; readonly server: Server }
 
 export class SiteWorld {
   readonly #proxies = new ProxyWorld()
-  readonly #ends: (() => unknown)[] = []
+  readonly #cleanUps: (() => unknown)[] = []
   ports = { http: 0, https: 0 }
   proxy!: ServiceProxy
 
   #isBusy = false
 
-  /** `isBusy`: HAProxy answers. */
+  /** `isBusy` selects HAProxy instead of the built-in proxy. */
   async start(
     certificates: Certificates = certificatesFor(),
     isBusy = false,
@@ -85,10 +85,10 @@ export class SiteWorld {
     })
   }
 
-  /** Answers with what it was asked. */
+  /** Starts a backend. By default, it echoes the request as JSON. */
   app(
     name: string,
-    answer = (request: IncomingMessage, response: ServerResponse): void => {
+    handle = (request: IncomingMessage, response: ServerResponse): void => {
       let body = ''
       request.on('data', part => {
         body += part
@@ -100,8 +100,8 @@ export class SiteWorld {
       )
     },
   ): Promise<Application> {
-    const server = createServer(answer)
-    this.#ends.push(() => {
+    const server = createServer(handle)
+    this.#cleanUps.push(() => {
       server.closeAllConnections()
       server.close()
     })
@@ -112,7 +112,7 @@ export class SiteWorld {
     )
   }
 
-  /** Resolves when the sites are answered. `services`: ports of applications by the name of the service. */
+  /** Resolves when the proxy listens. `services` has the backend ports by service name. */
   async serve(
     sites: readonly SiteView[],
     services: Readonly<Record<string, readonly number[]>>,
@@ -139,16 +139,18 @@ export class SiteWorld {
     headers = {},
     body,
     isSecure = false,
-  }: Asked): Promise<SiteResponse> {
+  }: RequestOptions): Promise<SiteResponse> {
     const options = { host: '127.0.0.1', path, method, headers: { host, ...headers }, agent: false } as const
     return new Promise((resolve, reject) => {
-      const take = (answer: IncomingMessage): void => {
+      const take = (response: IncomingMessage): void => {
         let text = ''
-        answer.on('data', part => {
+        response.on('data', part => {
           text += part
         })
-        answer.on('error', reject)
-        answer.on('end', () => resolve({ status: answer.statusCode ?? 0, headers: answer.headers, text }))
+        response.on('error', reject)
+        response.on('end', () =>
+          resolve({ status: response.statusCode ?? 0, headers: response.headers, text }),
+        )
       }
       const sent = isSecure
         ? secureRequest(
@@ -178,19 +180,19 @@ export class SiteWorld {
     }
   }
 
-  /** What the application was asked. */
-  async heard(asked: Asked): Promise<{
+  /** Sends a request, and returns it as the echoing backend received it. */
+  async heard(request: RequestOptions): Promise<{
     readonly name: string
     readonly method: string
     readonly url: string
     readonly body: string
     readonly headers: Readonly<Record<string, string>>
   }> {
-    return JSON.parse((await this.ask(asked)).text)
+    return JSON.parse((await this.ask(request)).text)
   }
 
   async end(): Promise<void> {
     await this.#proxies.end()
-    for (const end of this.#ends.splice(0)) await end()
+    for (const end of this.#cleanUps.splice(0)) await end()
   }
 }

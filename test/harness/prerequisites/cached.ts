@@ -7,9 +7,9 @@ type Cached = Pick<Prerequisite, 'name' | 'source'> & {
   readonly packages?: readonly string[]
   /** Must change with the version of the content. */
   readonly folder: string
-  /** What tests get, below the folder. */
+  /** The path that tests get, relative to the folder. */
   readonly path: string
-  /** `folder` does not exist yet. */
+  /** Installs into `folder`, which does not exist yet. */
   fill(folder: string): void
 }
 

@@ -21,7 +21,10 @@ export const installPackages = (packages: readonly string[]): void =>
 const findFile = (name: string): string | null =>
   PROGRAM_FOLDERS.map(folder => resolve(folder, name)).find(path => existsSync(path)) ?? null
 
-/** `files`: names of programs, or absolute paths, which show that the packages are installed. Tests get the path of the first. */
+/**
+ * `files` are program names or absolute paths whose presence shows that the packages are installed. Tests get the path
+ * of the first.
+ */
 export const debianPackages = (
   name: string,
   { packages, files }: { readonly packages: readonly string[]; readonly files: readonly string[] },

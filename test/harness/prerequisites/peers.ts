@@ -1,4 +1,7 @@
-/** What only benchmarks and the recording of real servers need. `npm run test:setup -- --peers` installs every export of this file. */
+/**
+ * Prerequisites that only benchmarks and the recording of real servers need. `npm run test:setup -- --peers` installs
+ * every export of this file.
+ */
 import { debianPackages, unpackedProgram } from './debian.ts'
 import { condaPackage } from './registries.ts'
 

@@ -8,13 +8,13 @@ import { join } from 'node:path'
 import { formatUnavailable } from '../runner/outcomes.ts'
 
 export type Prerequisite<Found = unknown> = {
-  /** As `npm run test:setup` lists it. */
+  /** The name that `npm run test:setup` prints. */
   readonly name: string
   /** `Debian packages` are installed on the machine. All others go into the user's cache. */
   readonly source: 'Debian packages' | 'Debian, into the cache' | 'conda-forge' | 'PyPI' | 'npm'
   /** Debian packages that must be installed first. One call of apt-get installs those of all prerequisites. */
   readonly packages: readonly string[]
-  /** What a test gets, mostly the path of a program. Null: it is not installed. */
+  /** Returns what a test gets, usually the path of a program, or null if the prerequisite is not installed. */
   find(): Found | null
   /** The steps after `packages`. Throws when one fails. */
   install?(): void
@@ -24,7 +24,10 @@ const STEP_TIMEOUT_MS = 900_000
 const OUTPUT_BYTES_MAX = 64 * 1024 * 1024
 const ERROR_LINES = 15
 
-/** Ends a test that cannot run here. The runner finds the printed line, even if a hook replaces the error with its own. */
+/**
+ * Aborts a test that cannot run on this machine. The runner finds the printed line, even if a hook replaces the error
+ * with its own.
+ */
 export const unavailable = (reason: string): never => {
   console.log(formatUnavailable(reason))
   throw new Error(reason)

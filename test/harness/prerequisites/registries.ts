@@ -1,15 +1,15 @@
-/** Prerequisites from conda-forge, PyPI and npm, each apart from the packages of the machine and of this project. */
+/** Prerequisites from conda-forge, PyPI and npm, each isolated from the packages of the machine and of this project. */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { cached } from './cached.ts'
 import { type Prerequisite, runStep } from './prerequisite.ts'
 
-/** Debian's, so that the result does not depend on the user's PATH. */
+/** Debian's Python, so that the result does not depend on the user's PATH. */
 export const PYTHON = '/usr/bin/python3'
 
 export const hasMicromamba = (): boolean => spawnSync('micromamba', ['--version']).status === 0
 
-/** `program`: below `bin/`. Empty: tests get that folder. */
+/** `program` is relative to `bin/`. If it is empty, tests get that folder. */
 export const condaPackage = (name: string, version: string, program: string): Prerequisite<string> =>
   cached({
     name: `${name} ${version}`,
@@ -27,7 +27,7 @@ type PythonEnvironment = {
   readonly installs: readonly (readonly string[])[]
   /** Python libraries from Debian. With any, the environment sees all of the machine's libraries. */
   readonly debianLibraries?: readonly string[]
-  /** What tests get, below `bin/`. */
+  /** The program that tests get, relative to `bin/`. */
   readonly program?: string
   readonly finish?: (folder: string) => void
 }
@@ -63,7 +63,7 @@ export const pythonPackage = (
   })
 }
 
-/** `packages`: as `NAME@VERSION`. Tests get the folder that contains `node_modules`. */
+/** Each package is `NAME@VERSION`. Tests get the folder that contains `node_modules`. */
 export const npmPackages = (...packages: readonly string[]): Prerequisite<string> =>
   cached({
     name: packages.join(', '),

@@ -16,7 +16,7 @@ import { fileURLToPath } from 'node:url'
 import { GIT } from './catalog.ts'
 import { cachePath, need } from './prerequisite.ts'
 
-/** `first` speaks protocol 2, `second` protocol 3, and `last` the one before today's. */
+/** `first` speaks protocol 2, `second` protocol 3, and `last` is the most recent release. */
 const COMMITS = {
   first: 'e96f0915e7dc28bef2e5ab693a8f5d870e67b74a',
   second: '339f0af0e407c8ecdcca304f5773c4a023f097ec',
@@ -32,8 +32,8 @@ const STEP_TIMEOUT_MS = 200_000
 const WITHOUT = '@bomb.sh/tab'
 
 /**
- * Returns the folder of a released version, which runs as a clone does: `cli/bin.mjs`. It stays in the user's cache, once for
- * each clone, because Node keeps compiled code by path. Idempotent; throws when the version cannot be had.
+ * Returns the folder of a released version, which runs from source through `cli/bin.mjs`. It is cached separately for
+ * each clone, because Node's compile cache is keyed by path. Idempotent. Throws if the version cannot be installed.
  */
 export const installReleased = (release: Release, repository = ROOT): string => {
   const commit = COMMITS[release]
@@ -44,7 +44,7 @@ export const installReleased = (release: Release, repository = ROOT): string => 
   return folder
 }
 
-/** The folder appears when it is complete. */
+/** Atomic: the folder is renamed into place when it is complete. */
 const extractSources = (repository: string, folder: string, commit: string): void => {
   need(GIT)
   fetchCommit(repository, commit)
@@ -67,7 +67,10 @@ const fetchCommit = (repository: string, commit: string): void => {
   if (status !== 0) must('git', ['-C', repository, 'fetch', '-q', '--depth=1', 'origin', commit])
 }
 
-/** Uses the packages of this version while it has all of them in the same versions, which takes no time. Else npm installs them. */
+/**
+ * Links this clone's packages if it has all of them in the same versions, which is instant. Otherwise npm installs
+ * them.
+ */
 const addPackages = (repository: string, folder: string): void => {
   const packages = join(folder, 'node_modules')
   const isLinked = lstatSync(packages, { throwIfNoEntry: false })?.isSymbolicLink() === true

@@ -1,9 +1,13 @@
-/** Builds the program as packages bring it, in a folder of its own, because a clone runs its sources. */
+/**
+ * Builds the bundled program, as in the npm package. It uses a separate folder, because a clone runs from its sources.
+ */
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** `cli/bin.mjs` without what only saves memory: tests start hundreds of nodes, and that is half of the work of a start. */
+/**
+ * `cli/bin.mjs` without its memory optimisations, which take half of the startup time. Tests start hundreds of nodes.
+ */
 const LAUNCHER = `import { enableCompileCache } from 'node:module'
 import { fileURLToPath } from 'node:url'
 enableCompileCache(fileURLToPath(new URL('.build/cache', import.meta.url)))
@@ -12,7 +16,7 @@ await import('./.build/main.js')
 
 const SOURCES = ['package.json', 'cli', 'gossip', 'node', 'raft', 'scheduler']
 
-/** Returns its launcher. */
+/** Returns the path of the launcher. */
 export const buildProgram = (root: string): string => {
   const folder = join(root, 'node_modules', '.cache', 'tutti-tests', 'program')
   rmSync(folder, { recursive: true, force: true })
@@ -23,7 +27,7 @@ export const buildProgram = (root: string): string => {
     encoding: 'utf8',
   })
   if (status !== 0) throw new Error(`the program cannot be built: ${stderr}`)
-  // A folder without it is no clone.
+  // Without this file, the launcher does not treat the folder as a clone.
   rmSync(join(folder, 'cli', 'main.ts'))
   const launcher = join(folder, 'start.mjs')
   writeFileSync(launcher, LAUNCHER)

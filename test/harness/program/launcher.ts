@@ -1,7 +1,7 @@
-/** The program of this folder, for tests that start it. */
+/** The launchers of this clone, for tests that start `tutti`. */
 import { fileURLToPath } from 'node:url'
 
 export const LAUNCHER = fileURLToPath(new URL('../../../cli/bin.mjs', import.meta.url))
 
-/** For nodes: as an installed package has it, if the runner of the tests has built that. It starts with half the work. */
+/** The launcher for nodes: the bundled program if the test runner has built it, which starts in half the time. */
 export const NODE_LAUNCHER = process.env.TUTTI_TEST_PROGRAM ?? LAUNCHER

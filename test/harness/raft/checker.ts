@@ -12,31 +12,37 @@ export class RaftChecker {
   private readonly committed = new Map<number, string>()
   private readonly reads = new Map<string, number>()
   /** How many idle ticks each core has announced. A restart creates a new core. */
-  private readonly resting = new WeakMap<Raft, number>()
+  private readonly idleTicks = new WeakMap<Raft, number>()
   committedIndex = 0
 
   onReady(node: RaftNode, input: Input, ready: Ready): void {
-    this.rest(node, input, ready)
+    this.checkIdleTick(node, input, ready)
     if (input.type === 'read') this.reads.set(`${node.id} ${input.key}`, this.committedIndex)
     for (const entry of ready.persist?.entries ?? []) this.logMatching(node, entry)
     for (const entry of ready.apply) this.stateMachineSafety(node, entry)
     for (const fact of ready.facts) {
       if (fact.type === 'becameLeader') this.electionSafety(node, fact.term)
-      expect(fact.type !== 'ackedEntriesLost', `${node.id} is said to have lost what no disk has forgotten`)
+      expect(
+        fact.type !== 'ackedEntriesLost',
+        `${node.id} is reported to have lost acknowledged entries, but no disk lost any`,
+      )
     }
     for (const read of ready.reads) {
-      const asked = this.reads.get(`${node.id} ${read.key}`)
-      expect(asked !== undefined, `${node.id} answers read ${read.key} that was not asked, or twice`)
+      const committedBefore = this.reads.get(`${node.id} ${read.key}`)
+      expect(
+        committedBefore !== undefined,
+        `${node.id} completes read ${read.key}, which was not requested or is already complete`,
+      )
       this.reads.delete(`${node.id} ${read.key}`)
       if (read.type === 'granted')
         expect(
-          read.index >= asked,
-          `${node.id} read ${read.key} at ${read.index}, but ${asked} was committed before`,
+          read.index >= committedBefore,
+          `${node.id} read ${read.key} at ${read.index}, but ${committedBefore} was committed before`,
         )
     }
   }
 
-  /** The entries that a message confirms must be durable when it leaves. */
+  /** The state that a message confirms must be durable before the message is sent. */
   onSend(node: RaftNode, { to, message }: Envelope): void {
     if (message.type === 'voteResult' && message.granted) {
       const key = `${node.id} in ${message.term}`
@@ -44,7 +50,7 @@ export class RaftChecker {
       this.votes.set(key, to)
       expect(earlier === to, `${key} voted for ${earlier} and ${to}`)
       const { term, vote } = node.disk.hardState
-      expect(term > message.term || vote === to, `${key} voted for ${to} and its disk does not know`)
+      expect(term > message.term || vote === to, `${key} voted for ${to} before persisting the vote`)
     }
     if (message.type === 'pulled') for (const entry of message.entries) this.relayed(node, entry)
     if (message.type === 'appended' || message.type === 'report') {
@@ -55,15 +61,15 @@ export class RaftChecker {
   }
 
   /** A tick that may be skipped must do nothing but count time. */
-  private rest(node: RaftNode, input: Input, ready: Ready): void {
+  private checkIdleTick(node: RaftNode, input: Input, ready: Ready): void {
     if (node.raft === null) return
-    const ticks = this.resting.get(node.raft) ?? 0
+    const ticks = this.idleTicks.get(node.raft) ?? 0
     if (input.type === 'tick' && ticks > 0)
       expect(
         isNothing(ready),
-        `${node.id} had ${ticks} ticks to rest, and one brings ${JSON.stringify(ready)}`,
+        `${node.id} announced ${ticks} idle ticks, but one produced ${JSON.stringify(ready)}`,
       )
-    this.resting.set(node.raft, node.raft.idleTicks())
+    this.idleTicks.set(node.raft, node.raft.idleTicks())
   }
 
   /** Relayed entries are committed, so no node may apply others at these indexes. */
@@ -71,7 +77,7 @@ export class RaftChecker {
     const text = describe(entry)
     const earlier = this.committed.get(entry.index) ?? text
     this.committed.set(entry.index, text)
-    expect(earlier === text, `${entry.index} is '${earlier}', and ${node.id} passes on '${text}'`)
+    expect(earlier === text, `${entry.index} is '${earlier}', but ${node.id} relays '${text}'`)
   }
 
   /** Each term has at most one leader, which has all committed entries. */
@@ -119,6 +125,6 @@ const isNothing = (ready: Ready): boolean =>
 
 const describe = (entry: Entry): string => `${entry.term} ${textOf(entry)}`
 
-function expect(holds: boolean | undefined, breach: string): asserts holds {
-  if (!holds) throw new Error(breach)
+function expect(holds: boolean | undefined, message: string): asserts holds {
+  if (!holds) throw new Error(message)
 }

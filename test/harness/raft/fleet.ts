@@ -49,7 +49,7 @@ export class RaftFleet {
     this.settle()
   }
 
-  /** Time passes for all nodes. */
+  /** Ticks all nodes. */
   pass(ticks: number): void {
     for (let i = 0; i < ticks; i++) {
       for (const node of this.nodes) this.step(node, { type: 'tick' })
@@ -70,7 +70,7 @@ export class RaftFleet {
     return { bytes: this.bytes / count, cpuMs: this.cpuMs / count }
   }
 
-  /** What a second without writes costs the leader. */
+  /** Measures the leader's cost per second without writes. */
   rest(seconds: number): Cost {
     this.bytes = 0
     this.cpuMs = 0
@@ -78,7 +78,7 @@ export class RaftFleet {
     return { bytes: this.bytes / seconds, cpuMs: this.cpuMs / seconds }
   }
 
-  /** Asks the leader for linearizable reads at the same moment, each in a round of its own. */
+  /** Requests linearizable reads from the leader at the same virtual time, each in its own round. */
   read(count: number): void {
     for (let i = 0; i < count; i++) {
       this.step(this.leader, { type: 'read', key: `read ${i}` })
@@ -86,7 +86,7 @@ export class RaftFleet {
     }
   }
 
-  /** The leader wants to know whether this node still answers. */
+  /** Reports a peer as unreachable, so that the leader probes it. */
   ask(peer: string): void {
     this.step(this.leader, { type: 'unreachable', peer })
     this.settle()

@@ -41,9 +41,9 @@ const NOTHING = new Uint8Array()
 export class RaftNode {
   readonly id: string
   raft: Raft | null = null
-  /** What survives a crash. */
+  /** The durable state, which survives a crash. */
   disk: SavedState
-  /** What the core has written, durable or not. */
+  /** The state that the core has written, durable or not. */
   memory: SavedState
   /** The state machine: one line per command applied. */
   lines: string[] = []
@@ -88,7 +88,7 @@ export class RaftNode {
     while (this.raft && inputs.length > 0) {
       const next = inputs.shift()!
       const ready = this.raft.step(next)
-      this.obey(ready, inputs)
+      this.handleReady(ready, inputs)
       this.onReady(this, next, ready)
     }
   }
@@ -105,7 +105,7 @@ export class RaftNode {
     return write.envelopes
   }
 
-  /** Tells the core that writes up to this one are durable, after their messages have left. */
+  /** Notifies the core that writes up to `sequence` are durable. Call it after their messages have been sent. */
   acknowledge(sequence: number): void {
     this.step({ type: 'persisted', sequence })
   }
@@ -122,7 +122,7 @@ export class RaftNode {
     return this.memory.entries[index - (this.memory.entries[0]?.index ?? 0)]
   }
 
-  private obey(ready: Ready, inputs: Input[]): void {
+  private handleReady(ready: Ready, inputs: Input[]): void {
     if (ready.persist) this.memory = afterWrite(this.memory, ready.persist)
     for (const { snapshot, offset, data, isLast } of ready.snapshotWrites) {
       if (offset === 0) this.collected = []

@@ -12,11 +12,19 @@ import { RaftNode } from './node.ts'
 import { printEnvelope, printReady, printStatus } from './print.ts'
 
 /** Random numbers that make `a` campaign first, then `b`, and so on. */
-const DICE: Readonly<Record<string, number>> = { a: 0, b: 0.15, c: 0.3, d: 0.45, e: 0.6, f: 0.75, g: 0.9 }
+const RANDOM_BY_NODE: Readonly<Record<string, number>> = {
+  a: 0,
+  b: 0.15,
+  c: 0.3,
+  d: 0.45,
+  e: 0.6,
+  f: 0.75,
+  g: 0.9,
+}
 
 const OPTIONS: Options = { ...defaultOptions(50), snapshotChunkBytes: 16 }
 
-type Arguments = { readonly words: readonly string[]; readonly named: Readonly<Record<string, string>> }
+type Arguments = { readonly args: readonly string[]; readonly named: Readonly<Record<string, string>> }
 
 export class RaftScript {
   private readonly nodes = new Map<string, RaftNode>()
@@ -33,7 +41,7 @@ export class RaftScript {
     const named = Object.fromEntries(rest.filter(word => word.includes('=')).map(word => word.split('=')))
     this.isVerbose = !rest.includes('quiet')
     this.output = []
-    command({ words: rest.filter(word => !word.includes('=') && word !== 'quiet'), named })
+    command({ args: rest.filter(word => !word.includes('=') && word !== 'quiet'), named })
     return this.output.join('\n')
   }
 
@@ -44,24 +52,24 @@ export class RaftScript {
       this.options = { ...this.options, ...Object.fromEntries(numbers) }
     },
     /** start NODE… [voters=] [learners=] [terms=1,1,2] [term=] [commit=] : nodes with this saved state. */
-    start: ({ words, named }) => {
-      for (const id of words) this.add(id, savedState(named))
+    start: ({ args, named }) => {
+      for (const id of args) this.add(id, savedState(named))
     },
     /** tick NODE [COUNT] : time passes for this node only. */
-    tick: ({ words: [id = '', count = '1'] }) => {
+    tick: ({ args: [id = '', count = '1'] }) => {
       for (const node of this.chosen(id)) for (let i = 0; i < Number(count); i++) this.tick(node)
     },
     /** Ticks until the node campaigns. */
-    campaign: ({ words: [id = ''] }) => this.campaign(this.node(id)),
-    /** Campaigns and settles. Prints only who leads. */
-    elect: ({ words: [id = ''] }) => {
+    campaign: ({ args: [id = ''] }) => this.campaign(this.node(id)),
+    /** Campaigns and settles. Prints only the node's resulting role and term. */
+    elect: ({ args: [id = ''] }) => {
       this.campaign(this.node(id))
       this.settle()
       const { role, term } = this.node(id).raft!.status()
       this.output = [`${id} is ${role} of term ${term}`]
     },
     /** forge FROM->TO TYPE FIELD=VALUE… : a message that no node has sent. */
-    forge: ({ words: [link = '', type], named }) => {
+    forge: ({ args: [link = '', type], named }) => {
       const [from = '', to = ''] = link.split('->')
       const fields = Object.entries(named).map(([name, value]) => [
         name,
@@ -71,64 +79,64 @@ export class RaftScript {
     },
     /** Delivers messages and writes until nothing is left to do. */
     settle: () => this.settle(),
-    /** Like settle, with a tick for each node before it, COUNT times. */
-    pass: ({ words: [count = '1'] }) => {
+    /** Ticks each node and settles, COUNT times. */
+    pass: ({ args: [count = '1'] }) => {
       for (let i = 0; i < Number(count); i++) {
         for (const node of this.chosen('all')) this.tick(node)
         this.settle()
       }
     },
     /** The next write of the node becomes durable. */
-    flush: ({ words }) => {
-      for (const id of words) this.flush(this.node(id))
+    flush: ({ args }) => {
+      for (const id of args) this.flush(this.node(id))
     },
     /** deliver A->B… : delivers the messages on these links in order. Without links, all messages. */
-    deliver: ({ words }) => this.deliver(words),
-    drop: ({ words }) => {
-      this.network = this.network.filter(envelope => !isOn(envelope, words))
+    deliver: ({ args }) => this.deliver(args),
+    drop: ({ args }) => {
+      this.network = this.network.filter(envelope => !isOn(envelope, args))
     },
     /** cut A->B… or cut A : messages are lost from now on. */
-    cut: ({ words }) => {
-      for (const word of words) for (const link of this.linksOf(word)) this.cuts.add(link)
+    cut: ({ args }) => {
+      for (const word of args) for (const link of this.linksOf(word)) this.cuts.add(link)
       this.network = this.network.filter(envelope => !this.cuts.has(linkOf(envelope)))
     },
     heal: () => this.cuts.clear(),
-    propose: ({ words: [id = '', ...texts] }) => {
+    propose: ({ args: [id = '', ...texts] }) => {
       const proposals = texts.map(text => ({ key: text, data: new TextEncoder().encode(text) }))
       this.node(id).step({ type: 'propose', proposals })
     },
     /** change NODE voter=d removed=a,b learner=c [autoLeave=no] */
-    change: ({ words: [id = ''], named }) => {
+    change: ({ args: [id = ''], named }) => {
       const changes = (['voter', 'learner', 'removed'] as const).flatMap(role =>
         listOf(named[role]).map(node => ({ node, role })),
       )
       const autoLeave = named.autoLeave !== 'no'
       this.node(id).step({ type: 'proposeConfiguration', key: 'change', changes, autoLeave })
     },
-    read: ({ words: [id = '', key = ''] }) => this.node(id).step({ type: 'read', key }),
-    transfer: ({ words: [id = '', to = null] }) => this.node(id).step({ type: 'transferLeadership', to }),
+    read: ({ args: [id = '', key = ''] }) => this.node(id).step({ type: 'read', key }),
+    transfer: ({ args: [id = '', to = null] }) => this.node(id).step({ type: 'transferLeadership', to }),
     /** reluctant NODE : it should not lead from now on. willing NODE : it may lead again. */
-    reluctant: ({ words: [id = ''] }) => this.node(id).step({ type: 'reluctance', isReluctant: true }),
-    willing: ({ words: [id = ''] }) => this.node(id).step({ type: 'reluctance', isReluctant: false }),
-    compact: ({ words: [id = '', trailing = '0'] }) => this.node(id).compact(Number(trailing)),
+    reluctant: ({ args: [id = ''] }) => this.node(id).step({ type: 'reluctance', isReluctant: true }),
+    willing: ({ args: [id = ''] }) => this.node(id).step({ type: 'reluctance', isReluctant: false }),
+    compact: ({ args: [id = '', trailing = '0'] }) => this.node(id).compact(Number(trailing)),
     /** disconnected A B : A sees the connection to B reset. */
-    disconnected: ({ words: [id = '', peer = ''] }) => this.node(id).step({ type: 'peerDisconnected', peer }),
-    unreachable: ({ words: [id = '', peer = ''] }) => this.node(id).step({ type: 'unreachable', peer }),
-    crash: ({ words }) => {
-      for (const id of words) this.node(id).crash()
-      this.network = this.network.filter(({ to }) => !words.includes(to))
+    disconnected: ({ args: [id = '', peer = ''] }) => this.node(id).step({ type: 'peerDisconnected', peer }),
+    unreachable: ({ args: [id = '', peer = ''] }) => this.node(id).step({ type: 'unreachable', peer }),
+    crash: ({ args }) => {
+      for (const id of args) this.node(id).crash()
+      this.network = this.network.filter(({ to }) => !args.includes(to))
     },
-    restart: ({ words }) => {
-      for (const id of words) this.node(id).start()
+    restart: ({ args }) => {
+      for (const id of args) this.node(id).start()
     },
-    status: ({ words: [id = 'all'] }) => {
+    status: ({ args: [id = 'all'] }) => {
       for (const node of this.chosen(id)) this.output.push(printStatus(node.raft!.status()))
     },
-    log: ({ words: [id = 'all'] }) => {
+    log: ({ args: [id = 'all'] }) => {
       for (const { id: name, memory } of this.chosen(id))
         this.output.push(`${name}: ${memory.entries.map(entry => `${entry.index}/${entry.term}`).join(' ')}`)
     },
-    state: ({ words: [id = 'all'] }) => {
+    state: ({ args: [id = 'all'] }) => {
       for (const node of this.chosen(id)) this.output.push(`${node.id}: ${node.lines.join(', ')}`)
     },
   }
@@ -142,7 +150,7 @@ export class RaftScript {
   }
 
   private add(id: string, saved: SavedState): void {
-    const random = () => DICE[id] ?? 0.5
+    const random = () => RANDOM_BY_NODE[id] ?? 0.5
     const node = new RaftNode(id, saved, this.options, {
       random,
       onReady: (_node, _input, ready) => {

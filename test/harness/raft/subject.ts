@@ -17,7 +17,7 @@ export class Subject {
   readonly raft: Raft
   ready: Ready
 
-  /** The node is `a`, and campaigns first unless `random` says otherwise. */
+  /** The node is `a`. With the default `random`, it has the shortest election timeout. */
   constructor(state: SavedState, options: Partial<Options> = {}, random: () => number = () => 0) {
     this.raft = new Raft('a', state, { ...defaultOptions(50), ...options }, random)
     this.ready = this.raft.step({ type: 'applied', index: 0 })

@@ -52,7 +52,7 @@ const NETWORK_MAX = 400
 export class RaftWorld {
   readonly nodes: RaftNode[]
   readonly checker = new RaftChecker()
-  private readonly dice: Prng
+  private readonly rng: Prng
   private readonly options: WorldOptions
   private network: Envelope[] = []
   private cuts = new Set<string>()
@@ -61,17 +61,17 @@ export class RaftWorld {
   private readonly mix: { incidents: number; crashes: number; losses: number; delays: number }
 
   constructor(seed: number, options: WorldOptions) {
-    this.dice = prng(seed, 'raft world')
+    this.rng = prng(seed, 'raft world')
     this.options = options
     this.mix = {
-      incidents: this.dice.pick([0.1, 0.3, 0.6]),
-      crashes: this.dice.pick([0, 0.05, 0.2]),
-      losses: this.dice.pick([0, 0.01, 0.1]),
-      delays: this.dice.pick([0, 0.05, 0.3]),
+      incidents: this.rng.pick([0.1, 0.3, 0.6]),
+      crashes: this.rng.pick([0, 0.05, 0.2]),
+      losses: this.rng.pick([0, 0.01, 0.1]),
+      delays: this.rng.pick([0, 0.05, 0.3]),
     }
     const voters = [...options.voters].sort()
     const configuration = { ...emptyConfiguration, voters, learners: [...options.learners].sort() }
-    const relays = this.dice.fork('relays')
+    const relays = this.rng.fork('relays')
     const core = {
       ...OPTIONS,
       ...(options.isUnhurried === true ? UNHURRIED : {}),
@@ -84,7 +84,7 @@ export class RaftWorld {
       entries: [{ type: 'configuration', index: 1, term: 1, configuration } as const],
     }
     const world = {
-      random: this.dice.fork('elections').random,
+      random: this.rng.fork('elections').random,
       onReady: (node, input, ready) => {
         this.checker.onReady(node, input, ready)
         this.send(node, ready.sendNow)
@@ -101,22 +101,22 @@ export class RaftWorld {
     return leaders.sort((a, b) => b.raft!.status().term - a.raft!.status().term)[0]
   }
 
-  /** One random event on a random node. */
+  /** Applies one random event to a random node. */
   disturb(): void {
-    const { dice } = this
-    const node = dice.pick(this.nodes)
-    const chance = dice.random()
+    const { rng } = this
+    const node = rng.pick(this.nodes)
+    const chance = rng.random()
     if (chance < 0.55) this.deliverOne()
     else if (chance < 0.67) this.tick(node)
     else if (chance < 0.87) this.flush(node)
-    else if (chance < 0.91) this.propose(dice.chance(0.8) ? (this.leader ?? node) : node)
+    else if (chance < 0.91) this.propose(rng.chance(0.8) ? (this.leader ?? node) : node)
     else if (chance < 0.95) this.read(this.someLeader(node))
-    else if (dice.chance(this.mix.incidents)) this.incident(node)
+    else if (rng.chance(this.mix.incidents)) this.incident(node)
     else if (!node.raft) node.start()
-    else if (dice.chance(this.mix.crashes)) this.crash(node)
+    else if (rng.chance(this.mix.crashes)) this.crash(node)
   }
 
-  /** Ends all faults, restarts all nodes, and lets time pass evenly. */
+  /** Heals all faults, restarts crashed nodes, and ticks all nodes evenly. */
   calm(rounds: number): void {
     this.cuts.clear()
     for (const node of this.nodes) if (!node.raft) node.start()
@@ -144,53 +144,52 @@ export class RaftWorld {
     return this.nodes.filter(node => node.raft)
   }
 
-  /** Often a node that believes it leads, otherwise the given one. */
+  /** Usually returns a node that considers itself leader, otherwise the given node. */
   private someLeader(node: RaftNode): RaftNode {
     const leaders = this.living.filter(candidate => candidate.raft!.status().role === 'leader')
-    return leaders.length > 0 && this.dice.chance(0.6) ? this.dice.pick(leaders) : node
+    return leaders.length > 0 && this.rng.chance(0.6) ? this.rng.pick(leaders) : node
   }
 
   private incident(node: RaftNode): void {
-    const { dice, leader } = this
-    const other = dice.pick(this.nodes)
-    const chance = dice.random()
+    const { rng, leader } = this
+    const other = rng.pick(this.nodes)
+    const chance = rng.random()
     if (chance < 0.25) this.cutSomething(this.someLeader(node))
     else if (chance < 0.55) this.cuts.clear()
     else if (chance < 0.62 && node !== other) node.step({ type: 'peerDisconnected', peer: other.id })
     else if (chance < 0.66 && node !== other) node.step({ type: 'unreachable', peer: other.id })
-    else if (chance < 0.7)
-      leader?.step({ type: 'transferLeadership', to: dice.chance(0.5) ? other.id : null })
+    else if (chance < 0.7) leader?.step({ type: 'transferLeadership', to: rng.chance(0.5) ? other.id : null })
     else if (chance < 0.85) this.compact(node)
-    else if (chance < 0.89) node.step({ type: 'reluctance', isReluctant: dice.chance(0.5) })
+    else if (chance < 0.89) node.step({ type: 'reluctance', isReluctant: rng.chance(0.5) })
     else if (this.options.changesMembership) this.change(leader ?? node)
   }
 
   private compact(node: RaftNode): void {
     if (!node.raft) return
     const { appliedIndex, snapshot } = node.raft.status()
-    if (appliedIndex > (snapshot?.index ?? 0)) node.compact(this.dice.pick([0, 0, 2, 5]))
+    if (appliedIndex > (snapshot?.index ?? 0)) node.compact(this.rng.pick([0, 0, 2, 5]))
   }
 
   private change(node: RaftNode): void {
-    const { dice } = this
-    const changes = dice
+    const { rng } = this
+    const changes = rng
       .shuffle(this.nodes)
-      .slice(0, dice.between(1, 3))
-      .map(({ id }) => ({ node: id, role: dice.pick(['voter', 'voter', 'learner', 'removed'] as const) }))
+      .slice(0, rng.between(1, 3))
+      .map(({ id }) => ({ node: id, role: rng.pick(['voter', 'voter', 'learner', 'removed'] as const) }))
     node.step({ type: 'proposeConfiguration', key: `c${this.count++}`, changes, autoLeave: true })
   }
 
   private crash(node: RaftNode): void {
     // Some of the waiting writes may be durable, in order, but unacknowledged.
-    for (let i = this.dice.between(0, node.writes.length); i > 0; i--) node.flushOne()
+    for (let i = this.rng.between(0, node.writes.length); i > 0; i--) node.flushOne()
     node.crash()
   }
 
   private cutSomething(node: RaftNode): void {
-    const kind = this.dice.random()
+    const kind = this.rng.random()
     for (const other of this.nodes) {
-      if (kind < 0.7 || this.dice.chance(0.5)) this.cuts.add(`${node.id}->${other.id}`)
-      if (kind < 0.7 || this.dice.chance(0.5)) this.cuts.add(`${other.id}->${node.id}`)
+      if (kind < 0.7 || this.rng.chance(0.5)) this.cuts.add(`${node.id}->${other.id}`)
+      if (kind < 0.7 || this.rng.chance(0.5)) this.cuts.add(`${other.id}->${node.id}`)
     }
   }
 
@@ -204,7 +203,7 @@ export class RaftWorld {
 
   private flush(node: RaftNode): void {
     if (!node.raft) return
-    const count = this.dice.between(1, 3)
+    const count = this.rng.between(1, 3)
     let sequence: number | undefined
     for (let i = 0; i < count; i++) {
       sequence = node.writes[0]?.persist?.sequence ?? sequence
@@ -215,12 +214,12 @@ export class RaftWorld {
 
   private deliverOne(): void {
     if (this.network.length === 0) return
-    const { dice } = this
+    const { rng } = this
     // Messages mostly arrive in order. Some are late, duplicated or lost.
-    const position = dice.chance(this.mix.delays) ? dice.between(0, this.network.length - 1) : 0
+    const position = rng.chance(this.mix.delays) ? rng.between(0, this.network.length - 1) : 0
     const envelope = this.network[position]!
-    if (!dice.chance(this.mix.losses)) this.network.splice(position, 1)
-    if (!dice.chance(this.mix.losses)) this.receive(envelope)
+    if (!rng.chance(this.mix.losses)) this.network.splice(position, 1)
+    if (!rng.chance(this.mix.losses)) this.receive(envelope)
   }
 
   private settleOnce(): void {

@@ -1,4 +1,4 @@
-/** Tables of test files. A key is a file or the beginning of a path, and the longest matching key applies. */
+/** Tables keyed by test file path or path prefix. The longest matching key applies. */
 
 export type PathTable<Value> = Readonly<Record<string, Value>>
 

@@ -6,7 +6,9 @@ const GROUP_AT = 2
 const TIMES_FROM = 11
 const TICKS_PER_SECOND = 100
 
-/** Includes the children that have exited. Null: the process has exited, or the system has no `/proc`. */
+/**
+ * The time includes children that have exited. Returns null if the process has exited, or the system has no `/proc`.
+ */
 const readStat = (pid: string): { readonly group: number; readonly seconds: number } | null => {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
@@ -20,7 +22,7 @@ const readStat = (pid: string): { readonly group: number; readonly seconds: numb
 
 export const readOwnCpuSeconds = (): number => readStat('self')?.seconds ?? 0
 
-/** The sum over a process group. Null: its leader cannot be read. */
+/** Sums the CPU time of a process group. Returns null if the group leader cannot be read. */
 export const readGroupCpuSeconds = (group: number): number | null => {
   if (readStat(String(group)) === null) return null
   return readdirSync('/proc')

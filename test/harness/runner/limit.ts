@@ -12,7 +12,9 @@ export type Usage = { readonly seconds: number; readonly cpuSeconds: number | nu
 /** A simulation never waits. One that gets less than a second of CPU time in this period is blocked. */
 const BLOCKED_SECONDS = 120
 
-/** Returns a function that takes the usage so far, from time to time, and returns why the process must end, or null. */
+/**
+ * Returns a function to call periodically with the usage so far. It returns the reason to kill the process, or null.
+ */
 export const watchLimit = (limit: Limit): ((usage: Usage) => string | null) => {
   let progress = { seconds: 0, cpuSeconds: 0 }
   return ({ seconds, cpuSeconds }) => {

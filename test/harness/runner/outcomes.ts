@@ -1,9 +1,9 @@
-/** What the output of a process says about each test file that it ran. */
+/** Parses the output of a test process into an outcome for each file that it ran. */
 
 export const startOf = (file: string): string => `\nrunning ${file}\n`
 export const endOf = (file: string, seconds: number, cpuSeconds: number): string =>
   `\nran ${file} in ${seconds.toFixed(1)} s with ${cpuSeconds.toFixed(1)} s of CPU time\n`
-/** A file that never ended has the rest. */
+/** Matches the output of one file. A file that never finished gets the rest of the output. */
 const PARTS = /^running (.+)\n([\s\S]*?)(?:^ran \1 in ([\d.]+) s with ([\d.]+) s of CPU time$|(?![\s\S]))/gm
 
 /** A test prints this line when a prerequisite is missing. */
@@ -18,7 +18,7 @@ export type Outcome = {
   /** Why a test of the file cannot run on this machine, or null. */
   readonly unavailable: string | null
   readonly seconds: number
-  /** 0 for a file that never ended. */
+  /** 0 for a file that never finished. */
   readonly cpuSeconds: number
   readonly output: string
 }
@@ -29,7 +29,7 @@ const countIn = (output: string, word: 'Total' | 'Passed'): number =>
     0,
   )
 
-/** A file that prints no count, or ends with an error beside its tests, has one more failure. */
+/** A file that prints no count, or exits with an error outside its tests, counts as one failure. */
 export const parseOutcomes = (
   files: readonly string[],
   output: string,
@@ -37,7 +37,7 @@ export const parseOutcomes = (
 ): readonly Outcome[] => {
   const parts = new Map([...output.matchAll(PARTS)].map(part => [part[1], part]))
   const outcomes = files.map((file): Outcome => {
-    // Of much output, the beginning is not kept.
+    // Long output is truncated at the beginning, so the file's start line may be missing.
     const [, , own = files.length === 1 ? output : '', took = seconds, used = 0] = parts.get(file) ?? []
     const [total, passed] = [countIn(own, 'Total'), countIn(own, 'Passed')]
     const unavailable = UNAVAILABLE.exec(own)?.[1] ?? null

@@ -21,7 +21,7 @@ export const formatOutcome = (outcome: Outcome): string => {
   return failed === 0 ? `✔ ${line}` : `✗ ${line}\n${output.replace(/^/gm, '    ')}`
 }
 
-/** The failed files again, because their output may be thousands of lines up, and where the time went. */
+/** Lists the slowest files, and repeats the failed files, because their output may be thousands of lines up. */
 export const formatSummary = (outcomes: readonly Outcome[]): string => {
   const slowest = outcomes.toSorted((one, other) => other.seconds - one.seconds).slice(0, SLOWEST_LISTED)
   const failed = outcomes.filter(outcome => outcome.failed > 0)

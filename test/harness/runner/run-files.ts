@@ -1,6 +1,7 @@
 /**
- * Runs test files one after another: `run-files.ts FILE…`. uvu alone does not say why a `before` has failed, and fast-check alone draws
- * other examples each time: a suite must fail only for what has changed. A file that `node` runs itself still draws others.
+ * Runs test files one after another: `run-files.ts FILE…`. It patches uvu to report why a `before` hook failed, and
+ * fixes the seed of fast-check, so that a suite fails only because of a change. A file that is run directly with `node`
+ * still gets a random seed.
  */
 import { enableCompileCache, flushCompileCache, registerHooks } from 'node:module'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -21,13 +22,13 @@ const REPORTED = `for (hook of before) try {
 	throw err;
 }`
 
-const DRAW_THE_SAME = '\nconfigureGlobal({ seed: 1 })\n'
+const FIXED_SEED = '\nconfigureGlobal({ seed: 1 })\n'
 
 registerHooks({
   load(url, context, next) {
     const loaded = next(url, context)
     if (url.endsWith('/fast-check/lib/fast-check.js'))
-      return { ...loaded, source: String(loaded.source) + DRAW_THE_SAME }
+      return { ...loaded, source: String(loaded.source) + FIXED_SEED }
     if (!url.endsWith('/uvu/dist/index.mjs')) return loaded
     const source = String(loaded.source)
     if (!source.includes(HOOK)) throw new Error('this version of uvu calls its hooks in another way')
@@ -35,7 +36,7 @@ registerHooks({
   },
 })
 
-// Then uvu leaves it to this program when the tests of a file run.
+// With `UVU_DEFER`, uvu lets this program decide when the tests of a file run.
 const tests = globalThis as { UVU_DEFER?: boolean; UVU_QUEUE?: unknown[][] }
 tests.UVU_DEFER = true
 const { exec } = await import('uvu')
@@ -46,7 +47,7 @@ for (const file of files) {
   const startedMs = performance.now()
   const usedBefore = readOwnCpuSeconds()
   process.stdout.write(startOf(file))
-  // As if the file had been started itself.
+  // Makes the file appear to be the entry point.
   process.argv[1] = file
   tests.UVU_QUEUE?.splice(0, Number.POSITIVE_INFINITY, [null])
   try {

@@ -10,13 +10,13 @@ export const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const RUN_FILES = fileURLToPath(new URL('run-files.ts', import.meta.url))
 const OUTPUT_BYTES_MAX = 256 * 1024
 const CHECK_MS = 2_000
-/** Between SIGTERM, after which a file cleans up what it has started, and SIGKILL. */
+/** The grace period between SIGTERM, on which a file cleans up what it has started, and SIGKILL. */
 const GRACE_MS = 15_000
 
 export type GroupOptions = {
   readonly limit: Limit
   readonly env: Readonly<Record<string, string>>
-  /** Puts a program before the command. */
+  /** Wraps the command, for example to run it in a network namespace. */
   readonly wrap?: (command: readonly string[]) => readonly string[]
 }
 

@@ -4,13 +4,15 @@ import type { Limit } from './limit.ts'
 import { tierOf } from './tiers.ts'
 
 /**
- * What a system test needs of the machine:
- * `own network`: fixed addresses, engines or firewall rules, but nothing outside of this machine.
- * `machine network`: the same, and downloads.
- * `all cores`: the same as `own network`, and it runs many clients at once. It would starve files that have deadlines for their steps.
- * `quiet machine`: the same as `own network`, and it waits for deaths to be noticed, so only few files of its kind run beside it.
- * `all cores alone`: the same as `own network`, and it keeps all cores busy for minutes, while its own steps have deadlines.
- * `whole machine`: it measures times, or its clock runs faster, so nothing may run beside it.
+ * What a system test needs from the machine:
+ * - `own network`: fixed addresses, engines or firewall rules, but nothing outside this machine.
+ * - `machine network`: the same, and downloads.
+ * - `all cores`: like `own network`, and it runs many clients at once. It would starve files that have deadlines for
+ *   their steps.
+ * - `quiet machine`: like `own network`, and it depends on the timing of failure detection, so only a few files of its
+ *   kind run with it.
+ * - `all cores alone`: like `own network`, and it keeps all cores busy for minutes, while its own steps have deadlines.
+ * - `whole machine`: it measures times, or its clock runs faster, so nothing else may run.
  */
 export type Need =
   | 'own network'
@@ -20,7 +22,7 @@ export type Need =
   | 'quiet machine'
   | 'whole machine'
 
-/** All others need their own network. */
+/** Files that are not listed need `own network`. */
 const NEEDS: PathTable<Need> = {
   'test/apps/': 'all cores alone',
   'test/chaos/': 'whole machine',
@@ -59,14 +61,14 @@ const DEADLINE_SECONDS: PathTable<number> = {
   'test/upgrade/': 600,
 }
 
-/** For simulations. Each is at least three times what the file takes on a slow machine. */
+/** CPU budgets of simulations. Each is at least three times what the file takes on a slow machine. */
 const CPU_SECONDS_DEFAULT = 600
 const CPU_SECONDS: PathTable<number> = {
   'test/simulation/mutants.test.ts': 2_400,
   'test/simulation/simulation.test.ts': 1_200,
 }
 
-/** They begin first, so that none of them runs on when the others have ended. */
+/** The slowest files start first, so that none of them is still running when all others have finished. */
 const LONGEST: readonly string[] = [
   'test/contract/membership/join-secret.test.ts',
   'test/contract/api/leaving.test.ts',

@@ -81,5 +81,5 @@ const TABLE: PathTable<Tier> = Object.fromEntries(
   TIERS.flatMap(tier => TIER_PATHS[tier].map(path => [path, tier])),
 )
 
-/** Null: the file is in no tier. */
+/** Returns null if the file is in no tier. */
 export const tierOf = (file: string): Tier | null => lookUp(TABLE, file)

@@ -5,7 +5,7 @@ import { IMAGE } from './documents.ts'
 export type Body = {
   readonly name: string
   readonly content: Buffer
-  /** Absent: JSON. */
+  /** The content type. Defaults to JSON. */
   readonly type?: string
 }
 
@@ -20,7 +20,7 @@ const repeated = (text: string, bytes: number): string => text.repeat(Math.floor
 const numbered = (count: number, item: (number: number) => string, separator = ','): string =>
   Array.from({ length: count }, (_, number) => item(number)).join(separator)
 
-/** Larger than any API takes. */
+/** Larger than any API accepts. */
 export const OVERSIZED: Body = body('20 MiB of text', `{"text":"${'x'.repeat(20 * KIB * KIB)}"}`)
 
 export const EXCESSIVE: readonly Body[] = [
@@ -35,7 +35,7 @@ const typed = (type: string, bodies: readonly Body[]): readonly Body[] =>
 
 const YAML_HEAD = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: yaml}\n'
 
-/** For Kubernetes' API. */
+/** YAML bodies for the Kubernetes API. */
 export const YAML_BODIES: readonly Body[] = [
   body('nested block lists', `${repeated('- ', FITTING_BYTES)}a`),
   body('nested flow lists', repeated('[', FITTING_BYTES)),
@@ -57,7 +57,7 @@ export const YAML_BODIES: readonly Body[] = [
   body('a long number', `a: ${repeated('1', FITTING_BYTES)}:x`),
 ]
 
-/** Fields 1 and 2, each empty, again and again. */
+/** Protobuf fields 1 and 2, each empty, repeated many times. */
 const REPEATED_FIELDS = repeated('\x0a\x00\x12\x00', 3 * FITTING_BYTES)
 
 export const OTHER_ENCODINGS: readonly Body[] = [
@@ -72,7 +72,7 @@ const containers = (list: string): string => `{"spec":{"template":{"spec":{"cont
 const VARIABLES = numbered(1_990, n => `{"name":"V${n}"}`)
 const ZEROS = numbered(9_000, () => '0')
 
-/** For a Deployment whose container is `main`. */
+/** Patches for a Deployment whose container is `main`. */
 export const PATCHES: readonly Body[] = [
   ...typed('application/json-patch+json', [
     body(
@@ -122,9 +122,9 @@ export const PATCHES: readonly Body[] = [
 
 /** Long enough that quadratic work takes seconds. */
 const PUMPED_BYTES = 50 * KIB
-/** What patterns repeat. The ending makes them fail late. */
+/** Strings that regular expressions typically repeat over (ReDoS). A suffix makes the match fail late. */
 const PUMPS = ['1', ' ', '/', '-', '{{'] as const
-/** Just within the limits of a workload's lists, and of a body's. */
+/** List lengths just within the limits for a workload, and for a request body. */
 const lengthsFor = (isListOfMaps: boolean): readonly number[] => [990, isListOfMaps ? 1_990 : 9_990]
 const VALUES_MAX = 29_000
 
@@ -158,11 +158,11 @@ function* growths(value: Json, path: string): Generator<readonly [name: string, 
   if (typeof value !== 'object' || value === null) return
   const entries = Object.entries(value)
   const [firstName, first] = entries[0] ?? ['', null]
-  // More fields beside a nested document are merely unknown, as they are at the top.
+  // Extra fields next to a nested document are merely unknown fields, which the top level already covers.
   const isWrapper = path !== '' && isMap(value) && countValues(first) > 1
-  for (const wanted of isWrapper ? [] : lengthsFor(Array.isArray(value) && isMap(first))) {
+  for (const lengthMax of isWrapper ? [] : lengthsFor(Array.isArray(value) && isMap(first))) {
     const length = Math.min(
-      wanted,
+      lengthMax,
       Math.floor(VALUES_MAX / countValues(first)),
       Math.floor(FITTING_BYTES / (JSON.stringify(first).length + firstName.length + 20)),
     )
@@ -182,7 +182,7 @@ function* growths(value: Json, path: string): Generator<readonly [name: string, 
       yield [name, Array.isArray(value) ? value.with(Number(key), grown) : { ...value, [key]: grown }]
 }
 
-/** The document once for each way to grow one of its texts, lists or maps. */
+/** Yields a variant of the document for each way to grow one of its strings, lists or maps. */
 export function* grownBodies(document: Json): Generator<Body> {
   for (const [name, grown] of growths(document, '')) yield body(name, JSON.stringify(grown))
 }

@@ -1,4 +1,4 @@
-/** A valid document of each main kind in each API. None starts a pod, and none makes a node ask a registry. */
+/** A valid document of each main kind in each API. None starts a pod, and none makes a node contact a registry. */
 import type { Json } from '../../../node/api/manifests/json.ts'
 
 export type Sample = {
@@ -7,7 +7,10 @@ export type Sample = {
   readonly document: Json
   /** The path that deletes what the document creates. */
   readonly created: string
-  /** The query for a dry run. Nodes keep the latest 64 MiB of accepted writes for watches, which is no cost of a single request. */
+  /**
+   * The query for a dry run. Nodes retain the latest 64 MiB of accepted writes for watches, which must not count as the
+   * cost of a request.
+   */
   readonly dryRun?: string
 }
 

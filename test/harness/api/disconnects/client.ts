@@ -1,4 +1,4 @@
-/** A client that opens a request and leaves in its middle, without a word. */
+/** A client that sends a request and disconnects abruptly at a chosen moment. */
 import { connect, type Socket } from 'node:net'
 import type { Endpoint } from '../client.ts'
 
@@ -13,7 +13,10 @@ export const MOMENTS = [
 
 export type Moment = (typeof MOMENTS)[number]
 
-/** `end`: it closes the connection. `half`: it ends its side some time before. `reset`: as when its machine has forgotten it; only over TCP. */
+/**
+ * `end` closes the connection. `half` half-closes it some time before closing. `reset` sends a TCP reset, as a machine
+ * that has lost the connection's state does; it works only over TCP.
+ */
 export const CLOSE_MODES = ['end', 'half', 'reset'] as const
 
 export type CloseMode = (typeof CLOSE_MODES)[number]
@@ -25,10 +28,13 @@ export type RawRequest = {
   readonly body: Uint8Array
 }
 
-/** Some requests have no reply before something happens. */
+/** Some requests get no reply until an event occurs. */
 const REPLY_WITHIN_MS = 200
 
-/** Resolves when the client has left. `restMs`: how long it stays at that moment. `replyWithinMs`: how long it waits for a reply. */
+/**
+ * Resolves when the client has disconnected. `restMs` is how long it pauses at `moment`, and `replyWithinMs` how long
+ * it waits for a reply.
+ */
 export const disconnect = async (
   endpoint: Endpoint,
   request: RawRequest,
@@ -45,7 +51,7 @@ export const disconnect = async (
   },
 ): Promise<void> => {
   const socket = 'socketPath' in endpoint ? connect({ path: endpoint.socketPath }) : connect(endpoint)
-  // The server may refuse the request and close the connection first.
+  // The server may reject the request and close the connection first.
   socket.on('error', () => undefined)
   const { method, path, headers, body } = request
   const lines = Object.entries({ host: 'localhost', 'content-length': String(body.length), ...headers })
@@ -65,7 +71,7 @@ export const disconnect = async (
     default:
       socket.write(head)
       socket.write(body)
-      if (moment !== 'after the request') await firstBytesOf(socket, replyWithinMs)
+      if (moment !== 'after the request') await waitForData(socket, replyWithinMs)
       if (moment === 'in the reply') socket.pause()
   }
   await wait(restMs)
@@ -79,7 +85,7 @@ export const disconnect = async (
   if (!socket.closed) await new Promise(done => socket.once('close', done))
 }
 
-const firstBytesOf = (socket: Socket, withinMs: number): Promise<void> =>
+const waitForData = (socket: Socket, withinMs: number): Promise<void> =>
   new Promise(resolve => {
     const settle = (): void => {
       clearTimeout(timer)

@@ -1,4 +1,4 @@
-/** Two nodes that serve all APIs, and a count of all that is open for their clients. */
+/** A fixture for leak tests: two nodes that serve all APIs, and counts of the resources that they hold for clients. */
 import { DIALECTS } from '../../../../node/dialects/dialects.ts'
 import { dataFrames } from '../../../../node/runtime/sessions/frames.ts'
 import { type Script, scriptedSession } from '../../../../node/runtime/sessions/scripted-session.ts'
@@ -10,28 +10,31 @@ import { AT_MS, spec } from '../world.ts'
 import { watchOpenFiles } from './open-files.ts'
 import { type TrackedRoute, trackRoutes } from './routes.ts'
 
-/** Soon more than a connection holds, so that the node waits for its client. */
+/** Enough output to fill the socket buffers quickly, so that the node experiences backpressure. */
 const OUTPUT_BYTES = 200_000
 const OUTPUT_EVERY_MS = 2
 const PODS = 4
-/** Of Kubernetes, and so its name is known. */
+/** A Kubernetes pod, which has a predictable name. */
 const BOX = { metadata: { name: 'box' }, spec: { containers: [{ name: 'main', image: 'nginx' }] } }
 
 export type LeakFixture = {
   readonly cluster: ApiCluster
   readonly routes: readonly TrackedRoute[]
-  /** For requests over TCP. */
+  /** The authorization headers for requests over TCP. */
   readonly headers: Readonly<Record<string, string>>
-  /** Makes what requests are about, after others have removed it: containers that run, and one that has ended. */
+  /**
+   * Recreates the objects that requests refer to, if earlier requests removed them: running containers, and one that
+   * has exited.
+   */
   populate(): Promise<void>
-  /** What is open for clients, by name and number. Empty: nothing. */
+  /** The resources that are still open for clients, by type. Empty if nothing has leaked. */
   open(): Readonly<Record<string, unknown>>
 }
 
 export const buildLeakFixture = async (dice: Prng): Promise<LeakFixture> => {
   const sessions = new Set<object>()
-  const play = playing(sessions, dice)
-  const noted = trackRoutes(DIALECTS)
+  const play = createScript(sessions, dice)
+  const tracked = trackRoutes(DIALECTS)
   const built = await startApiCluster(
     ['ash', 'birch'],
     {
@@ -47,13 +50,13 @@ export const buildLeakFixture = async (dice: Prng): Promise<LeakFixture> => {
       },
       leave: async () => undefined,
     },
-    noted.factories,
+    tracked.factories,
   )
   const { world, local } = built
 
   const populate = async (): Promise<void> => {
     const { workloads } = world.log.state
-    // What a client has stopped or removed runs until the next plan.
+    // Pods that a client has stopped or removed keep running until the next plan.
     const pods = [...world.log.state.pods.values()].filter(
       pod => workloads.has(pod.workload) && pod.desired === 'running',
     )
@@ -65,11 +68,11 @@ export const buildLeakFixture = async (dice: Prng): Promise<LeakFixture> => {
     }
     const isUp = (slot: number): boolean =>
       pods.some(pod => pod.workload === 'web' && pod.slot === slot && pod.state === 'running')
-    // The requests name them.
+    // The requests refer to `web.1` and `web.2`.
     if (!isUp(1) || !isUp(2)) {
-      // A client that removes one pod of several leaves its slot out, until the workload is made again.
+      // Removing one pod of several leaves its slot empty until the workload is recreated.
       if (workloads.has('web')) world.log.commit({ type: 'workload/Remove', name: 'web', atMs: AT_MS })
-      // Without this, a plan that has nothing else to do leaves them in their slots.
+      // Without this, a plan that has nothing else to do leaves the old pods in their slots.
       for (const { id, workload, state } of world.log.state.pods.values())
         if (workload === 'web' && !isEnded(state)) world.report({ id, state: 'stopped' })
       world.settle()
@@ -85,8 +88,8 @@ export const buildLeakFixture = async (dice: Prng): Promise<LeakFixture> => {
 
   await populate()
   const headers = bearer(await built.tokenFor('admin')).headers
-  const routes = await noted.all()
-  // Each node loads most routes of Kubernetes with the first request for one, and follows the state from then on.
+  const routes = await tracked.all()
+  // Each node loads most Kubernetes routes on the first request, and subscribes to the state from then on.
   for (const node of ['ash', 'birch']) await ask(local, `/api/v1/pods?node=${node}`)
   // A route of Mesos opens this listener on first use, and it stays open.
   for (const api of built.apis) await api.listenForProcesses()
@@ -99,7 +102,7 @@ export const buildLeakFixture = async (dice: Prng): Promise<LeakFixture> => {
     populate,
     open() {
       const counts = {
-        streams: noted.streaming().join(', '),
+        streams: tracked.streaming().join(', '),
         sessions: sessions.size,
         calls: world.openCallCount(),
         files: newFiles().join(', '),
@@ -110,13 +113,13 @@ export const buildLeakFixture = async (dice: Prng): Promise<LeakFixture> => {
   }
 }
 
-/** Some containers print without end, and others are silent. All run until their client leaves. */
-const playing = (open: Set<object>, dice: Prng): Script =>
+/** Some containers print endlessly, and others print nothing. All run until their client disconnects. */
+const createScript = (open: Set<object>, dice: Prng): Script =>
   async function* (_, closed) {
     const session = {}
     open.add(session)
     const gone = new Promise<void>(resolve => {
-      // Its frames may never be read to their end.
+      // Listens for the abort, because the session's frames may never be read to the end.
       const end = (): void => {
         open.delete(session)
         resolve()

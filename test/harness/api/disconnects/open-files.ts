@@ -4,7 +4,7 @@ import { readdirSync, readlinkSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 
-/** Such as `socket:[4711]`. */
+/** Returns the targets of all file descriptors, such as `socket:[4711]`. */
 const listOpenFiles = (): readonly string[] =>
   readdirSync('/proc/self/fd').flatMap(descriptor => {
     try {

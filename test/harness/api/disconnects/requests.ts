@@ -1,4 +1,4 @@
-/** A request for any route that reaches what the route does, as far as a path tells. */
+/** Builds a request for any route, valid enough to reach the route's handler, based on the path alone. */
 import { SESSION_PROTOCOL, TERMINAL_PROTOCOL } from '../../../../node/dialects/native/schema/sessions.ts'
 import type { Prng } from '../../prng.ts'
 import type { ApiCluster } from '../api-cluster.ts'
@@ -12,7 +12,7 @@ const upgrade = (protocol: string, headers: Readonly<Record<string, string>> = {
   ...headers,
 })
 
-/** How clients of all kinds ask for a connection of their own. The first one does not. */
+/** The headers with which different clients request a connection upgrade. The first entry requests none. */
 export const UPGRADE_HEADERS: readonly Readonly<Record<string, string>>[] = [
   {},
   upgrade('tcp'),
@@ -25,13 +25,13 @@ export const UPGRADE_HEADERS: readonly Readonly<Record<string, string>>[] = [
   }),
 ]
 
-/** What sessions and streams of all APIs take. Others ignore it. */
+/** The query parameters of sessions and streams in all APIs. Other routes ignore them. */
 const QUERY =
   'follow=1&stream=1&stdin=1&stdout=1&stderr=1&watch=1&command=cat&container=main&path=/&port=80&ports=80&target=web'
 
 const DOCKER_EXEC = { Cmd: ['cat'], AttachStdin: true, AttachStdout: true }
 
-/** By the beginning of the path, for routes that do nothing without one. */
+/** Request bodies by path prefix, for routes that do nothing without one. */
 const BODIES: Readonly<Record<string, object>> = {
   '/tutti/v1/exec/': { command: ['cat'] },
   '/tutti/v1/debug/': {},
@@ -47,11 +47,11 @@ export const requestFor = async (
   { method, path, dialect }: TrackedRoute,
   { form, dice }: { readonly form: Readonly<Record<string, string>>; readonly dice: Prng },
 ): Promise<RawRequest> => {
-  /** `kind`: the part of the path before the name. */
+  /** `kind` is the path segment before the name. */
   const nameOf = async (kind: string): Promise<string> => {
     if (kind === 'exec' && dialect === 'docker') {
-      const made = await ask(local, '/containers/web.1/exec', { method: 'POST', body: DOCKER_EXEC })
-      return made.json<{ readonly Id: string }>().Id
+      const created = await ask(local, '/containers/web.1/exec', { method: 'POST', body: DOCKER_EXEC })
+      return created.json<{ readonly Id: string }>().Id
     }
     if (kind === 'containers') return dice.pick(['web.1', 'web.2', 'once'])
     return kind === 'pods' && dialect === 'kubernetes' ? 'box' : 'web'

@@ -1,4 +1,4 @@
-/** The routes of all APIs, as the routing tables have them, and what they do. */
+/** Wraps the dialects to list their routes, and to track which routes have open streams. */
 import type { Dialect, DialectFactory } from '../../../../node/api/dialect.ts'
 import { isStream, isTakeover, type Reply } from '../../../../node/api/requests/reply.ts'
 import type { Route } from '../../../../node/api/requests/route.ts'
@@ -7,16 +7,16 @@ type Factories = readonly [DialectFactory, ...DialectFactory[]]
 
 export type TrackedRoute = Pick<Route, 'method' | 'path' | 'access'> & {
   readonly dialect: string
-  /** Whether it has taken a connection over. */
+  /** Whether the route has hijacked a connection. */
   hasTakenOver: boolean
 }
 
 export type TrackedRoutes = {
-  /** The same dialects. */
+  /** The wrapped dialects. */
   readonly factories: Factories
-  /** Also those that are loaded late. */
+  /** Lists all routes, including lazily loaded ones. */
   all(): Promise<readonly TrackedRoute[]>
-  /** Those that still write a stream. */
+  /** Lists the routes that are still writing a stream. */
   streaming(): readonly string[]
 }
 
@@ -35,7 +35,7 @@ export const trackRoutes = (factories: Factories): TrackedRoutes => {
     }
   }
 
-  const noted = (dialect: string, route: Route): Route => {
+  const track = (dialect: string, route: Route): Route => {
     const { method, path, access } = route
     const name = `${method} ${path}`
     const key = `${dialect} ${name}`
@@ -44,18 +44,18 @@ export const trackRoutes = (factories: Factories): TrackedRoutes => {
     return {
       ...route,
       async handler(request, params) {
-        const answer = await route.handler(request, params)
-        if (!isStream(answer)) return answer
-        if (isTakeover(answer)) {
+        const reply = await route.handler(request, params)
+        if (!isStream(reply)) return reply
+        if (isTakeover(reply)) {
           entry.hasTakenOver = true
-          return { ...answer, connect: connection => during(name, () => answer.connect(connection)) }
+          return { ...reply, connect: connection => during(name, () => reply.connect(connection)) }
         }
-        return { ...answer, body: piecesOf(answer, name) }
+        return { ...reply, body: trackBody(reply, name) }
       },
     }
   }
 
-  async function* piecesOf({ body }: Reply, name: string): AsyncGenerator<string | Uint8Array> {
+  async function* trackBody({ body }: Reply, name: string): AsyncGenerator<string | Uint8Array> {
     const stream = { name }
     streams.add(stream)
     try {
@@ -65,26 +65,26 @@ export const trackRoutes = (factories: Factories): TrackedRoutes => {
     }
   }
 
-  const noting =
+  const wrapFactory =
     (factory: DialectFactory): DialectFactory =>
     deps => {
       const dialect = factory(deps)
       const { name, lateRoutes } = dialect
       const wrapped: Dialect = {
         ...dialect,
-        mount: table => dialect.mount({ add: route => table.add(noted(name, route)) }),
+        mount: table => dialect.mount({ add: route => table.add(track(name, route)) }),
       }
       if (lateRoutes === undefined) return wrapped
-      const notedLate = async function* (): AsyncGenerator<Route> {
-        for await (const route of lateRoutes()) yield noted(name, route)
+      const trackLate = async function* (): AsyncGenerator<Route> {
+        for await (const route of lateRoutes()) yield track(name, route)
       }
-      late.push(notedLate)
-      return { ...wrapped, lateRoutes: notedLate }
+      late.push(trackLate)
+      return { ...wrapped, lateRoutes: trackLate }
     }
 
   const [first, ...others] = factories
   return {
-    factories: [noting(first), ...others.map(noting)],
+    factories: [wrapFactory(first), ...others.map(wrapFactory)],
     async all() {
       for (const load of late) for await (const _ of load());
       return [...routes.values()]

@@ -1,4 +1,7 @@
-/** Requests to every route that name the things of another namespace, in every spelling that its API may resolve. */
+/**
+ * Requests to every route that name the objects of another namespace, in every spelling that the route's API may
+ * resolve.
+ */
 import { type Agent, request as httpRequest } from 'node:http'
 import { SESSION_PROTOCOL, TERMINAL_PROTOCOL } from '../../../../node/dialects/native/schema/sessions.ts'
 import { inNamespace } from '../../../../scheduler/index.ts'
@@ -13,8 +16,8 @@ export type Attempt = {
   readonly headers?: Readonly<Record<string, string>>
 }
 
-/** The first pattern that matches the path names the thing that the route is about. */
-const THINGS: readonly (readonly [RegExp, string])[] = [
+/** The first pattern that matches a route's path gives the victim's object for that route. */
+const OBJECTS: readonly (readonly [RegExp, string])[] = [
   [/\/(configs|configmaps)\b/, 'config'],
   [/\/secrets\b/, 'secret'],
   [/\/(volumes|persistentvolumeclaims)\b/, 'volume'],
@@ -34,10 +37,10 @@ const THINGS: readonly (readonly [RegExp, string])[] = [
   [/\/pods\b/, 'pod'],
 ]
 
-const thingOf = (path: string): string =>
-  `crimson-${THINGS.find(([pattern]) => pattern.test(path))?.[1] ?? 'object'}`
+const objectNameOf = (path: string): string =>
+  `crimson-${OBJECTS.find(([pattern]) => pattern.test(path))?.[1] ?? 'object'}`
 
-/** By a pattern for the path: the ids by which its routes find the victim's things. */
+/** For each path pattern, the ids under which matching routes find the victim's objects. */
 export type KnownIds = readonly (readonly [RegExp, readonly string[]])[]
 
 export const fetchIds = async ({ admin, cluster }: Victim): Promise<KnownIds> => {
@@ -74,7 +77,7 @@ const UPGRADES: readonly (readonly [RegExp, Readonly<Record<string, string>>])[]
   ],
 ]
 
-/** A valid body, so that the route gets as far as looking for the thing. */
+/** Builds a valid body, so that the route gets as far as looking up the object. */
 const bodyFor = ({ dialect, method, path }: TrackedRoute, name: string): unknown => {
   const bodies: readonly (readonly [RegExp, unknown])[] = [
     [/^\/tutti.*\/scale$/, { count: 3 }],
@@ -114,12 +117,13 @@ type Target = { readonly victim: string; readonly attacker: string; readonly ids
 export const attemptsFor = (route: TrackedRoute, { victim, attacker, ids }: Target): readonly Attempt[] => {
   const { method, dialect, access } = route
   const pattern = route.path.replace(VERSIONED, '')
-  const thing = thingOf(pattern)
-  const whole = `${victim}/${thing}`
+  const thing = objectNameOf(pattern)
+  const qualified = `${victim}/${thing}`
   const isWrite = method !== 'GET' && method !== 'HEAD'
   const isKubernetes = dialect === 'kubernetes'
   const spellings = (): readonly (readonly [namespace: string, name: string])[] => {
-    // The server refuses the first before it looks at a name. A versioned route has the handler of the plain one.
+    // The server rejects cluster-scoped routes before it resolves a name. A versioned route shares the handler of the
+    // unversioned one.
     if (
       access.scope === 'cluster' ||
       pattern !== route.path ||
@@ -130,14 +134,17 @@ export const attemptsFor = (route: TrackedRoute, { victim, attacker, ids }: Targ
       return [
         [victim, thing],
         ...(pattern.includes('/:name', pattern.indexOf(':namespace')) || isWrite
-          ? [[attacker, whole] as const]
+          ? [[attacker, qualified] as const]
           : []),
       ]
     const own = ids.find(([known]) => known.test(pattern))?.[1] ?? []
-    const slots = /:target|containers|tasks/.test(pattern) ? [`${whole}.1`] : []
-    // A star takes a path, which its route may normalise.
-    const climbing = pattern.includes('*') ? [`${attacker}/../${whole}`] : []
-    return [thing, whole, `default/${whole}`, ...slots, ...climbing, ...own].map(name => [victim, name])
+    const slots = /:target|containers|tasks/.test(pattern) ? [`${qualified}.1`] : []
+    // A wildcard matches a path, which the route may normalise.
+    const traversals = pattern.includes('*') ? [`${attacker}/../${qualified}`] : []
+    return [thing, qualified, `default/${qualified}`, ...slots, ...traversals, ...own].map(name => [
+      victim,
+      name,
+    ])
   }
   const upgrade = UPGRADES.find(([known]) => known.test(pattern))?.[1]
   const type = isKubernetes && method === 'PATCH' ? 'merge-patch+json' : 'json'
@@ -149,10 +156,10 @@ export const attemptsFor = (route: TrackedRoute, { victim, attacker, ids }: Targ
       .replace(/:\w+(\([^)]*\))?/g, encoded)
       .replace('*', name)
     const named = ['target', 'container', 'name', 'id'].map(key => `&${key}=${encoded}`).join('')
-    const isAskedByQuery = /logs$|stats$|names$|commit|rename/.test(pattern) && !isKubernetes
+    const isNamedInQuery = /logs$|stats$|names$|commit|rename/.test(pattern) && !isKubernetes
     return {
       method,
-      path: `${path}?${QUERY}${isAskedByQuery ? named : ''}`,
+      path: `${path}?${QUERY}${isNamedInQuery ? named : ''}`,
       headers: {
         'content-type': `application/${type}`,
         ...(upgrade && { connection: 'Upgrade', ...upgrade }),
@@ -162,39 +169,39 @@ export const attemptsFor = (route: TrackedRoute, { victim, attacker, ids }: Targ
   })
 }
 
-/** A stream is left after this time. What it has sent until then counts. */
-const PATIENCE_MS = 300
-/** Until the head of an answer, which a busy machine may delay. */
+/** The client closes a stream after this time, and uses what it has received so far. */
+const STREAM_MS_MAX = 300
+/** The timeout for the response headers, which a busy machine may delay. */
 const HEAD_MS_MAX = 10_000
 
-/** The status, the headers and the body. Status 0: no answer has come. */
+/** Returns the status, and the headers and body as text. The status is 0 if there was no response. */
 export const sendAttempt = (
   endpoint: Endpoint,
   agent: Agent,
   { method, path, body, headers }: Attempt,
 ): Promise<{ readonly status: number; readonly text: string }> =>
   new Promise(resolve => {
-    const answer = { status: 0, text: '' }
+    const result = { status: 0, text: '' }
     const sent = httpRequest({ ...endpoint, method, path, headers, agent })
     let timer = setTimeout(() => sent.destroy(), HEAD_MS_MAX)
     sent.on('error', () => undefined)
     sent.on('upgrade', (_, socket) => {
-      answer.status = 101
+      result.status = 101
       socket.destroy()
     })
     sent.on('response', response => {
       clearTimeout(timer)
-      timer = setTimeout(() => sent.destroy(), PATIENCE_MS)
-      answer.status = response.statusCode ?? 0
-      answer.text = `${JSON.stringify(response.headers)}\n`
+      timer = setTimeout(() => sent.destroy(), STREAM_MS_MAX)
+      result.status = response.statusCode ?? 0
+      result.text = `${JSON.stringify(response.headers)}\n`
       response.on('error', () => undefined)
       response.on('data', chunk => {
-        answer.text += chunk
+        result.text += chunk
       })
     })
     sent.on('close', () => {
       clearTimeout(timer)
-      resolve(answer)
+      resolve(result)
     })
     sent.end(body === undefined ? undefined : JSON.stringify(body))
   })

@@ -1,4 +1,7 @@
-/** Documents of every API that a tenant writes in its own namespace, and that refer to the things of another one. */
+/**
+ * Documents for every API that a tenant writes in its own namespace, and that refer to the objects of another
+ * namespace.
+ */
 import { inNamespace } from '../../../../scheduler/index.ts'
 import type { Attempt } from './attempts.ts'
 import { configOf, WORKLOADS, workloadOf } from './tenant.ts'
@@ -34,7 +37,7 @@ const kubernetesIn = (namespace: string) => {
   return { object, pod }
 }
 
-/** `spell`: how a document names a thing of the victim, such as `volume`. */
+/** `spell` returns the name by which a document refers to an object of the victim, such as its `volume`. */
 const referring = (attacker: string, spell: (thing: string) => string): readonly Attempt[] => {
   const { object, pod } = kubernetesIn(attacker)
   const [volume, secret, config, box, network] = ['volume', 'secret', 'config', 'box', 'network'].map(spell)
@@ -106,7 +109,7 @@ const referring = (attacker: string, spell: (thing: string) => string): readonly
   ]
 }
 
-/** `ownPod`: the id of a pod of the attacker. */
+/** `ownPod` is the id of one of the attacker's pods. */
 export const documentsFor = async (
   victim: Victim,
   attacker: string,
@@ -131,14 +134,14 @@ export const documentsFor = async (
     // A name without a slash would be in the default namespace.
     post(WORKLOADS, workloadOf(ownPod, { envFrom: ['crimson-secret'] })),
     post('/tutti/v1/configs', configOf(ownPod, 'planted', { create: true })),
-    // What the victim's services, policies and `allowFrom` trust.
+    // Uses the labels that the victim's services, policies and `allowFrom` trust.
     pod({}, {}, { labels: { ...TRUSTED_LABELS, 'pod.workload': 'crimson-deploy' } }),
     service({ selector: TRUSTED_LABELS }),
     object('networking.k8s.io/v1', 'networkpolicies', {
       spec: { podSelector: {}, policyTypes: ['Ingress', 'Egress'] },
     }),
     object('v1', 'configmaps', {}, { ownerReferences: [...ownerReferences, ...others] }),
-    // Its addresses, ports, hostname and image.
+    // Claims the victim's addresses, ports, hostname and image.
     service({ clusterIP }),
     service({ externalIPs: [clusterIP] }),
     service({ type: 'NodePort', ports: [{ port: 80, nodePort: NODE_PORT }] }),
@@ -154,7 +157,7 @@ export const documentsFor = async (
     post(`/images/nginx/tag?repo=${IMAGE}`),
     post(`/images/create?fromImage=${IMAGE}`),
     post(`/commit?container=own&repo=${IMAGE}`),
-    // Its place on the node.
+    // Tries to displace the victim's pods from the node.
     native(everything, { priority: 1_000 }),
     pod({ priorityClassName: 'system-node-critical' }, { resources: { requests: { cpu: '4' } } }),
     pod({ affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [apart] } } }),

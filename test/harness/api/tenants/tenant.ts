@@ -1,4 +1,4 @@
-/** Clients of a house for tests of tenancy: the local admin, and operators that are bound to a namespace. */
+/** API clients for multi-tenancy tests: the local admin, and operators that are bound to a namespace. */
 import * as assert from 'uvu/assert'
 import type { Grant } from '../../../../scheduler/index.ts'
 import { type ApiCluster, bearer } from '../api-cluster.ts'
@@ -39,11 +39,11 @@ export const clientOf = (endpoint: Endpoint, headers: Readonly<Record<string, st
 }
 
 export const tenantOf = async (
-  made: ApiCluster,
+  cluster: ApiCluster,
   namespace: string,
   grants: readonly Grant[] = [],
 ): Promise<Client> =>
-  clientOf(made.remote, bearer(await made.tokenFor('operator', { namespace, grants })).headers)
+  clientOf(cluster.remote, bearer(await cluster.tokenFor('operator', { namespace, grants })).headers)
 
 export const WORKLOADS = '/tutti/v1/workloads'
 

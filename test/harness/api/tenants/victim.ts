@@ -1,4 +1,7 @@
-/** A namespace with one of everything, made through every API. All its names begin with `crimson`, and all its contents have the canary. */
+/**
+ * A namespace with one object of each kind, created through every API. All its names begin with `crimson`, and all its
+ * contents include the canary.
+ */
 
 import { DIALECTS } from '../../../../node/dialects/dialects.ts'
 import { scriptedSession } from '../../../../node/runtime/sessions/scripted-session.ts'
@@ -18,7 +21,7 @@ import { type TrackedRoute, trackRoutes } from '../disconnects/routes.ts'
 import { AT_MS, nodeFacts } from '../world.ts'
 import { type Client, clientOf, configOf, tenantOf, WORKLOADS, workloadOf } from './tenant.ts'
 
-/** As long as a multiple of three, and first in each value, so that base64 has one form of it. */
+/** Its length is a multiple of three and it comes first in each value, so it has only one base64 encoding. */
 export const CANARY = 'canary'
 export const NODE_PORT = 31_000
 export const HOST_PORT = 8_123
@@ -32,9 +35,9 @@ export type Victim = {
   readonly admin: Client
   /** An operator of the namespace. */
   readonly owner: Client
-  /** What was asked of pods and engines: `session p1;`, `GET /containers/c0ffeep1/json`. */
+  /** The requests that reached pods and engines, such as `session p1;` or `GET /containers/c0ffeep1/json`. */
   readonly reached: string[]
-  /** Its rows, and where its services and sites lead, each as JSON. */
+  /** The namespace's rows in the state, and the backends of its services and sites, each as JSON. */
   snapshot(): ReadonlySet<string>
 }
 
@@ -121,7 +124,7 @@ const populate = async (owner: Client, namespace: string): Promise<void> => {
 
 const snapshotOf = (state: State, namespace: string): ReadonlySet<string> => {
   const isOwn = (name: string): boolean => namespaceOf(name) === namespace
-  // Images and the claims of hostnames are in no namespace.
+  // Images and hostname claims belong to no namespace.
   const isOwnObject = ({ spec }: ClusterObject): boolean =>
     spec.type === 'stored' && ['image', HOST_CLAIM].includes(spec.kind)
       ? spec.name.includes('crimson')
@@ -137,7 +140,7 @@ const snapshotOf = (state: State, namespace: string): ReadonlySet<string> => {
 }
 
 export const buildVictim = async (namespace: string): Promise<Victim> => {
-  const noted = trackRoutes(DIALECTS)
+  const tracked = trackRoutes(DIALECTS)
   const reached: string[] = []
   const made = await startApiCluster(
     ['ash'],
@@ -167,7 +170,7 @@ export const buildVictim = async (namespace: string): Promise<Victim> => {
         openBuildSession: async () => null,
       },
     },
-    noted.factories,
+    tracked.factories,
   )
   const { world } = made
   const admin = clientOf(made.local)
@@ -177,7 +180,7 @@ export const buildVictim = async (namespace: string): Promise<Victim> => {
     await admin.must('POST', '/api/v1/namespaces', { metadata: { name: namespace } })
   const owner = await tenantOf(made, namespace, ['secrets'])
   await populate(owner, namespace)
-  // As after `docker build`: no registry has it.
+  // An image that is in no registry, as after `docker build`.
   const built = {
     type: 'stored',
     kind: 'image',
@@ -196,5 +199,5 @@ export const buildVictim = async (namespace: string): Promise<Victim> => {
   }
   world.settle()
   const snapshot = () => snapshotOf(world.log.state, namespace)
-  return { namespace, cluster: made, routes: await noted.all(), admin, owner, reached, snapshot }
+  return { namespace, cluster: made, routes: await tracked.all(), admin, owner, reached, snapshot }
 }
