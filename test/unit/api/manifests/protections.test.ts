@@ -14,7 +14,7 @@ const cluster = await KubernetesCluster.start(['ash'])
 test.after(closeAll)
 
 const CORE = '/api/v1/namespaces/default'
-const post = (path: string, body: object) => ask(cluster.house.local, path, { method: 'POST', body })
+const post = (path: string, body: object) => ask(cluster.api.local, path, { method: 'POST', body })
 const containerOf = (name: string) => cluster.state.workloads.get(name)!.spec.pod.containers[0]!
 
 const withPod = (name: string, spec: JsonMap, container: JsonMap = {}, more: JsonMap = {}): JsonMap => {
@@ -169,7 +169,7 @@ test('explain repeats the warnings that the client got, for the workload and its
     ['gated', 'readinessGates'],
     ['gated.1', 'readinessGates'],
   ]) {
-    const { items } = (await ask(cluster.house.local, `/tutti/v1/explain/${target}`)).json<{
+    const { items } = (await ask(cluster.api.local, `/tutti/v1/explain/${target}`)).json<{
       items: ExplainView[]
     }>()
     assert.match(items[0]!.sentences.join('\n'), new RegExp(`^Warning: .*${field} has no effect`, 'm'))
@@ -185,7 +185,7 @@ test('explain reports a proxy label that has no effect', async () => {
   await post('/tutti/v1/workloads', {
     spec: { name: 'labelled', pod: { labels, containers: [{ image: 'nginx:1', ports: [80] }] } },
   })
-  const { text } = await ask(cluster.house.local, '/tutti/v1/explain/labelled')
+  const { text } = await ask(cluster.api.local, '/tutti/v1/explain/labelled')
   assert.match(text, /Warning: [^"]*retry/)
 })
 
