@@ -387,7 +387,7 @@ export const RULES: readonly Rule[] = [
   },
   {
     from: 'test/',
-    may: [...TOP_FOLDERS.map(room => `${room}/`)],
+    may: [...TOP_FOLDERS.map(folder => `${folder}/`)],
     node: 'all',
     npm: ['*'],
     why: 'tests may import everything',
