@@ -1,4 +1,7 @@
-/** A leader in this process orders certificates from Pebble: with external account binding, behind a redirecting front, and by DNS-01 with Knot. */
+/**
+ * An in-process leader orders certificates from Pebble: with external account binding, behind a redirecting front
+ * proxy, and by DNS-01 with Knot.
+ */
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -22,13 +25,13 @@ import { must, until } from '../harness/run-command.ts'
 
 /** Addresses of this test's own network namespace. The preflight does not connect to loopback. */
 const [NODE, FRONT] = ['192.0.2.10', '192.0.2.20']
-/** Of Pebble and Knot. */
+/** The address of Pebble and Knot. */
 const SERVERS = '127.0.78.1'
 const HMAC_KEY = Buffer.alloc(32, 251).toString('base64url')
 const RFC_2136 = { server: SERVERS, 'tsig-key': TSIG.name, 'tsig-secret': TSIG.secret }
 const WITHIN_MS = 60_000
 
-/** Where the front sends a request, by the first label of its host. */
+/** Where the front proxy redirects a request, by the first label of its hostname. */
 const REDIRECTS: Readonly<Record<string, string>> = {
   secure: 'https://secure.front.example.com',
   loop: 'http://loop.front.example.com',
@@ -41,13 +44,13 @@ const test = suite('ACME')
 const listeners: Server[] = []
 let pebble: Pebble
 let knot: Knot
-let made: ApiCluster
+let cluster: ApiCluster
 let certificates: Certificates = NO_CERTIFICATES
 let stop = (): void => undefined
 let loopbackRequests = 0
 let siteCount = 0
 
-const answerChallenge: RequestListener = async ({ url = '' }, response) => {
+const serveChallenge: RequestListener = async ({ url = '' }, response) => {
   const text = await certificates.answerTo(url.slice(url.lastIndexOf('/') + 1))
   response.writeHead(text === null ? 404 : 200).end(text)
 }
@@ -63,29 +66,31 @@ const startLeader = (): void => {
       certificates = given
     },
   }
-  stop = startCertificates({ node: made.world.deps('ash'), network, clock: systemClock(), log: silentLog })
+  stop = startCertificates({ node: cluster.world.deps('ash'), network, clock: systemClock(), log: silentLog })
 }
 
 const put = async (kind: string, name: string, values: Readonly<Record<string, string>>): Promise<void> => {
   const data = Object.fromEntries(Object.entries(values).map(([key, value]) => [key, btoa(value)]))
-  const create = !made.world.log.state.objects.has(`config/${name}`)
-  await clientOf(made.local).must('POST', `/tutti/v1/${kind}s`, { name, data, create })
+  const create = !cluster.world.log.state.objects.has(`config/${name}`)
+  await clientOf(cluster.local).must('POST', `/tutti/v1/${kind}s`, { name, data, create })
 }
 
 const addSites = (...hosts: readonly string[]): Promise<unknown> =>
-  clientOf(made.local).must(
+  clientOf(cluster.local).must(
     'POST',
     WORKLOADS,
     workloadOf(`web-${++siteCount}`, { ports: [80] }, { sites: hosts }),
   )
 
 const findReport = async (host: string): Promise<SiteView['certificate'] | undefined> => {
-  const { items } = (await clientOf(made.local).must('GET', '/tutti/v1/sites')).json<{ items: SiteView[] }>()
+  const { items } = (await clientOf(cluster.local).must('GET', '/tutti/v1/sites')).json<{
+    items: SiteView[]
+  }>()
   return items.find(site => site.host === host)?.certificate
 }
 
 const awaitProblem = (host: string): Promise<string> =>
-  until(`a problem of ${host}`, WITHIN_MS, async () => (await findReport(host))?.problem ?? null)
+  until(`a certificate error for ${host}`, WITHIN_MS, async () => (await findReport(host))?.problem ?? null)
 
 const awaitCertificate = async (host: string): Promise<void> => {
   let seen = ''
@@ -94,13 +99,13 @@ const awaitCertificate = async (host: string): Promise<void> => {
     seen = report?.problem ?? ''
     return report?.endsAt ?? null
   }
-  await until(`a certificate of ${host}`, WITHIN_MS, find, () => seen)
+  await until(`a certificate for ${host}`, WITHIN_MS, find, () => seen)
   const text = (await certificates.textFor(host.replace('*', 'any'))) ?? ''
   assert.is(new X509Certificate(text).subjectAltName, `DNS:${host}`)
 }
 
 const writeHook = (name: string, script: string): string => {
-  const path = join(made.directory, name)
+  const path = join(cluster.directory, name)
   writeFileSync(path, `#!/bin/sh\nset -e\n${script}\n`, { mode: 0o700 })
   return path
 }
@@ -136,15 +141,15 @@ test.before(async () => {
       .end()
   }
   const untrusted = issue(generateCluster(0), { name: 'front', hosts: ['other.test'], nowMs: 0 })
-  await listen(createServer(answerChallenge), NODE, 80)
+  await listen(createServer(serveChallenge), NODE, 80)
   await listen(createServer(front), FRONT, 80)
-  await listen(createTlsServer(untrusted, answerChallenge), FRONT, 443)
+  await listen(createTlsServer(untrusted, serveChallenge), FRONT, 443)
   await listen(
     createServer((_, response) => response.end(String(++loopbackRequests))),
     '127.0.0.1',
     80,
   )
-  made = await startApiCluster(['ash'], { clock: systemClock() })
+  cluster = await startApiCluster(['ash'], { clock: systemClock() })
   const ca = readFileSync(pebble.serverCertificate, 'utf8')
   await put('config', 'site-authority', {
     directory: pebble.directory,
@@ -162,7 +167,7 @@ test.after(async () => {
   pebble?.stop()
 })
 
-test('a server that requires external account binding says so, and issues with the secret', async () => {
+test('missing external account binding is reported, and certificates are issued once its secret exists', async () => {
   await addSites('shop.example.com')
   assert.match(await awaitProblem('shop.example.com'), /requires external account binding.*site\.eab/)
   await put('secret', 'site.eab', { 'key-id': 'team', 'hmac-key': `${HMAC_KEY}\n` })
@@ -171,12 +176,12 @@ test('a server that requires external account binding says so, and issues with t
   assert.is(await certificates.answerTo('token-of-a-pod'), null)
 })
 
-test('the preflight follows a redirect to HTTPS, whatever certificate the front has', async () => {
+test('the preflight follows a redirect to HTTPS, even if the certificate there is untrusted', async () => {
   await addSites('secure.front.example.com')
   await awaitCertificate('secure.front.example.com')
 })
 
-test("the preflight reports what an ACME server would refuse, and never reaches the node's loopback", async () => {
+test("the preflight reports what an ACME server would reject, and never connects to the node's loopback", async () => {
   const reasons = {
     'other.front.example.com': /resolves to another server/,
     'loop.front.example.com': /redirects more than 10 times/,
@@ -190,7 +195,7 @@ test("the preflight reports what an ACME server would refuse, and never reaches 
   assert.is(loopbackRequests, 0)
 })
 
-test('RFC 2136 certifies a wildcard, also through a CNAME, and removes only its own record', async () => {
+test('RFC 2136 obtains a wildcard certificate, also through a CNAME, and removes only its own record', async () => {
   await put('secret', 'site.dns', { ...RFC_2136, zones: 'example.com' })
   await addSites('*.apps.example.com', '*.delegated.example.com', '*.outside.example.com')
   for (const host of ['*.apps.example.com', '*.delegated.example.com']) await awaitCertificate(host)
@@ -202,14 +207,14 @@ test('RFC 2136 certifies a wildcard, also through a CNAME, and removes only its 
   )
 })
 
-test('a wrong TSIG secret is named', async () => {
+test('a wrong TSIG secret is reported as BADSIG', async () => {
   await put('secret', 'site.dns-wrong', { ...RFC_2136, 'tsig-secret': 'AAAA', zones: 'wrong.example.com' })
   await addSites('*.wrong.example.com')
   assert.match(await awaitProblem('*.wrong.example.com'), /BADSIG \(check tsig-secret\)/)
 })
 
-test("a hook with lego's arguments certifies a wildcard and a name without an address, one after the other", async () => {
-  const calls = join(made.directory, 'calls')
+test("a hook with lego's arguments validates a wildcard and a name without an address, one at a time", async () => {
+  const calls = join(cluster.directory, 'calls')
   const hook = writeHook(
     'knot-hook',
     `echo "$1 $2" >> "$CALLS"
@@ -229,7 +234,7 @@ ${knot.knotc} zone-commit example.org`,
 })
 
 test('a failing hook and a record that does not propagate are reported without the output of the hook', async () => {
-  const calls = join(made.directory, 'idle-calls')
+  const calls = join(cluster.directory, 'idle-calls')
   const failing = writeHook('failing', 'echo hunter2; exit 3')
   const idle = writeHook('idle', `echo "$1 $2" >> ${calls}`)
   await put('secret', 'site.dns-failing', { hook: failing, zones: 'failing.example.com' })
@@ -249,7 +254,7 @@ test('a failing hook and a record that does not propagate are reported without t
   assert.is(readFileSync(calls, 'utf8'), 'present across.example.net.\ncleanup across.example.net.\n')
 })
 
-test('each hostname learns of a rate limit, with its end', async () => {
+test('a rate limit is reported for each hostname, with the time of the next attempt', async () => {
   const base = `http://${NODE}:4000`
   const limited: RequestListener = ({ url }, response) => {
     const directory = { newNonce: `${base}/a`, newAccount: `${base}/a`, newOrder: `${base}/order` }

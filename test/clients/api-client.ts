@@ -1,17 +1,17 @@
-/** Asks any API of a cluster for JSON, as an admin. Like a careful client, it goes on to the next node when one is down. */
+/** A JSON client with an admin token, for any API of a cluster. It retries on the next node when a node is down. */
 import type { LocalCluster } from '../harness/local-cluster.ts'
 
 const ATTEMPTS_MAX = 100
 const PAUSE_MS = 100
 
-type Answer = {
+type JsonResponse = {
   readonly status: number
   readonly text: string
   readonly warning: string
   read<Body>(): Body
 }
 
-export type Ask = (method: string, path: string, document?: object, accept?: string) => Promise<Answer>
+export type Ask = (method: string, path: string, document?: object, accept?: string) => Promise<JsonResponse>
 
 export const clientOf = async (
   cluster: LocalCluster,
@@ -21,22 +21,22 @@ export const clientOf = async (
   const ask: Ask = async (method, path, document, accept = 'application/json') => {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       const { apiAddress } = cluster.node(attempt % cluster.nodes.length)
-      const answer = await fetch(`http://${apiAddress}${path}`, {
+      const response = await fetch(`http://${apiAddress}${path}`, {
         method,
         headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json', accept },
         ...(document === undefined ? {} : { body: JSON.stringify(document) }),
       }).catch(() => null)
-      const text = await answer?.text().catch(() => null)
-      if (answer && answer.status < 500 && typeof text === 'string')
+      const text = await response?.text().catch(() => null)
+      if (response && response.status < 500 && typeof text === 'string')
         return {
-          status: answer.status,
+          status: response.status,
           text,
-          warning: answer.headers.get('warning') ?? '',
+          warning: response.headers.get('warning') ?? '',
           read: () => JSON.parse(text),
         }
       await new Promise(done => setTimeout(done, PAUSE_MS))
     }
-    throw new Error(`${method} ${path}: no node answers`)
+    throw new Error(`${method} ${path}: no node responds`)
   }
   return { ask, token }
 }

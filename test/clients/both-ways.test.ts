@@ -1,4 +1,4 @@
-/** One workload, several clients: what `tutti` starts is scaled, changed and removed by `docker`, and the other way round. */
+/** Client interoperability: `docker` scales, updates and removes a workload that `tutti` created, and vice versa. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
@@ -10,7 +10,7 @@ import { DockerClient } from './docker-client.ts'
 
 const WITHIN_MS = 60_000
 
-/** A second container and a check for readiness, which Docker's services cannot describe. */
+/** Has a second container and a readiness check, which Docker's services cannot describe. */
 const FILE = `
 name: web
 count: 2
@@ -45,7 +45,7 @@ const podNames = async (workload: string): Promise<readonly string[]> =>
     .map(({ name }: Item) => name)
     .sort()
 
-const hasPods = (workload: string, count: number): Promise<true> =>
+const awaitPods = (workload: string, count: number): Promise<true> =>
   until(`${count} pods of ${workload}`, WITHIN_MS, async () =>
     (await podNames(workload)).length === count ? true : null,
   )
@@ -63,12 +63,12 @@ test.after(async () => {
   engine?.close()
 })
 
-test('docker scales, changes and removes what tutti applied, and leaves what it cannot see', async () => {
+test('docker scales, updates and removes a workload of tutti, and preserves the fields that it cannot see', async () => {
   await tutti(['apply', '-f', '-'], FILE)
   assert.match(await docker.ok(ash, 'service', 'ls', '--format', '{{.Name}} {{.Replicas}}'), /^web 2\/2$/m)
   assert.match(await docker.ok(ash, 'inspect', '-f', '{{.Config.Env}}', 'web.1'), /COLOUR=blue/)
   await docker.ok(ash, 'service', 'scale', '--detach', 'web=3')
-  await hasPods('web', 3)
+  await awaitPods('web', 3)
   await docker.ok(ash, 'service', 'update', '--detach', '--env-add', 'SHAPE=round', 'web')
   const { spec } = await ash.client(AbortSignal.timeout(WITHIN_MS)).workload('web')
   const [main, log] = spec.pod.containers
@@ -77,22 +77,22 @@ test('docker scales, changes and removes what tutti applied, and leaves what it 
   assert.is(main?.readiness?.type, 'exec')
   assert.is(log?.name, 'log')
   await docker.ok(ash, 'service', 'rm', 'web')
-  await hasPods('web', 0)
+  await awaitPods('web', 0)
 })
 
-test('tutti scales and removes what docker service created, and docker reads the change', async () => {
+test('tutti scales and removes a service of docker, and docker sees the change', async () => {
   const service = ['service', 'create', '--detach', '--name', 'api', '--label', 'team=shop']
   await docker.ok(ash, ...service, TEST_IMAGE, 'sleep', '100000')
-  await hasPods('api', 1)
+  await awaitPods('api', 1)
   await tutti(['scale', 'api=2'])
-  await hasPods('api', 2)
-  const form = '{{.Spec.Mode.Replicated.Replicas}} {{.Spec.Labels.team}}'
-  assert.is(await docker.ok(ash, 'service', 'inspect', '-f', form, 'api'), '2 shop')
+  await awaitPods('api', 2)
+  const format = '{{.Spec.Mode.Replicated.Replicas}} {{.Spec.Labels.team}}'
+  assert.is(await docker.ok(ash, 'service', 'inspect', '-f', format, 'api'), '2 shop')
   await tutti(['rm', 'api'])
   assert.match(await docker.refused(ash, 'service', 'inspect', 'api'), /no such service: api/i)
 })
 
-test('a container of docker run is a workload for tutti', async () => {
+test('tutti manages a container of docker run as a workload', async () => {
   const run = [
     'run',
     '--detach',
@@ -105,9 +105,9 @@ test('a container of docker run is a workload for tutti', async () => {
     '100000',
   ]
   const id = await docker.ok(ash, ...run)
-  await hasPods('r1', 1)
+  await awaitPods('r1', 1)
   await tutti(['scale', 'r1=2'])
-  await hasPods('r1', 2)
+  await awaitPods('r1', 2)
   assert.is(
     await docker.ok(ash, 'inspect', '-f', '{{.Id}} {{.HostConfig.RestartPolicy.Name}}', 'r1'),
     `${id} unless-stopped`,

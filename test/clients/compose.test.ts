@@ -1,4 +1,7 @@
-/** A shop as people write it for Docker Compose: one command starts it, and its data outlives a crash of its node. */
+/**
+ * Typical Docker Compose projects on a real engine: start order, builds, registries, and data that survives a node
+ * crash.
+ */
 import { createHash } from 'node:crypto'
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -57,10 +60,10 @@ const tutti = async (...args: readonly string[]): Promise<string> => {
   return stdout + stderr
 }
 
-const pageOf = (host: string): Promise<string> =>
+const fetchFromWeb = (host: string): Promise<string> =>
   tutti('exec', 'shop/web.1', '--', 'wget', '-qO-', `http://${host}`)
 
-/** The first time, it founds its cluster. */
+/** The first start creates the cluster. */
 const startAsh = async (): Promise<void> => {
   ash.start({ runtime: 'docker', join: null, token: null })
   await ash.ready(AbortSignal.timeout(READY_WITHIN_MS))
@@ -84,25 +87,25 @@ test.after(async () => {
   engine?.close()
 })
 
-test('one command starts a compose file, and its services find each other by name', async () => {
-  const said = await tutti('apply', '-f', join(directory, 'compose.yaml'))
-  assert.match(said, /shop runs on node ash: services find each other by name on one node/)
-  assert.match(await pageOf('127.0.0.1'), /^order sesame \d+/)
-  assert.match(await pageOf('cache:6379/state'), /^warm/)
+test('one command starts a Compose file, and its services resolve each other by name', async () => {
+  const output = await tutti('apply', '-f', join(directory, 'compose.yaml'))
+  assert.match(output, /shop runs on node ash: services find each other by name on one node/)
+  assert.match(await fetchFromWeb('127.0.0.1'), /^order sesame \d+/)
+  assert.match(await fetchFromWeb('cache:6379/state'), /^warm/)
 })
 
-test('an unchanged file changes nothing', async () => {
-  const said = await tutti('apply', '-f', join(directory, 'compose.yaml'))
-  assert.is(said.match(/no changes/g)?.length, 3, said)
+test('applying an unchanged file changes nothing', async () => {
+  const output = await tutti('apply', '-f', join(directory, 'compose.yaml'))
+  assert.is(output.match(/no changes/g)?.length, 3, output)
 })
 
-test('the data is there after the node of the database has crashed and come back', async () => {
-  const before = await pageOf('db:3306/order')
+test("a volume's data survives a crash and restart of its node", async () => {
+  const before = await fetchFromWeb('db:3306/order')
   ash.kill()
-  // The machine is gone, not only its program.
+  // Simulates a crash of the whole machine, not only of the daemon.
   for (const id of engine.docker('ps', '--quiet').split('\n')) if (id !== '') engine.docker('kill', id)
   await startAsh()
-  const after = await until('the shop to answer', READY_WITHIN_MS, async () => {
+  const after = await until('the database to respond', READY_WITHIN_MS, async () => {
     const { code, stdout } = await cluster.tutti(ash, [
       ...['exec', 'shop/web.1', '--', 'wget', '-qO-', 'http://db:3306/order'],
     ])
@@ -111,7 +114,7 @@ test('the data is there after the node of the database has crashed and come back
   assert.is(after, before)
 })
 
-test('a service starts after the success of the one that it waits for, and never after its failure', async () => {
+test('service_completed_successfully starts a service after its dependency succeeds, and never after it fails', async () => {
   const applied = (code: number) => {
     const file = join(directory, `migrate-${code}.yaml`)
     writeFileSync(
@@ -132,7 +135,7 @@ services:
   assert.is(good.code, 0, good.stderr)
   assert.match(good.stderr, /migrate-0\/migrate 1\/1 succeeded[\s\S]*migrate-0\/app 1\/1 running/)
   const bad = await applied(3)
-  assert.is.not(bad.code, 0, 'the failure of the migration is the failure of the command')
+  assert.is.not(bad.code, 0, 'a failed migration fails the command')
   assert.match(bad.stderr, /migrate-3\/migrate\.1 failed on ash[\s\S]*exited with code 3/)
   assert.match(
     await tutti('ps', 'migrate-3/app'),
@@ -140,7 +143,7 @@ services:
   )
 })
 
-test('a folder with a Dockerfile becomes an image, and only a changed folder becomes another one', async () => {
+test('a folder with a Dockerfile is built, and rebuilt only when it changes', async () => {
   const folder = join(directory, 'built')
   for (const name of ['page', 'clock']) {
     mkdirSync(join(folder, name), { recursive: true })
@@ -159,9 +162,9 @@ services:
 `,
   )
   const apply = () => tutti('apply', '-f', join(folder, 'compose.yaml'))
-  const answer = async () => (await fetch(`http://${ash.address}:8602/`)).text()
+  const fetchPage = async () => (await fetch(`http://${ash.address}:8602/`)).text()
   assert.match(await apply(), /building built\/page[\s\S]*building built\/clock/)
-  assert.is(await answer(), 'page 1\nbuilt\n')
+  assert.is(await fetchPage(), 'page 1\nbuilt\n')
   const again = await apply()
   assert.not.match(again, /building/)
   assert.is(again.match(/no changes/g)?.length, 2, again)
@@ -170,7 +173,7 @@ services:
   assert.match(changed, /building built\/page/)
   assert.not.match(changed, /building built\/clock/)
   assert.is(changed.match(/no changes/g)?.length, 1, changed)
-  assert.is(await answer(), 'page 2\nbuilt\n')
+  assert.is(await fetchPage(), 'page 2\nbuilt\n')
   const run = await tutti(
     'run',
     '--name',
@@ -187,10 +190,10 @@ services:
   const { code, stderr } = await cluster.tutti(ash, ['apply', '-f', join(folder, 'compose.yaml')])
   assert.is.not(code, 0)
   assert.match(stderr, /built\/page cannot be built[\s\S]*exit code: 3/)
-  assert.is(await answer(), 'page 2\nbuilt\n', 'what runs stays')
+  assert.is(await fetchPage(), 'page 2\nbuilt\n', 'a failed build leaves the previous version running')
 })
 
-test('a build may have secrets, caches and a Dockerfile outside of its folder', async () => {
+test('a build supports secrets, cache mounts and a Dockerfile outside its context', async () => {
   const folder = join(directory, 'hidden')
   mkdirSync(join(folder, 'files'), { recursive: true })
   writeFileSync(join(folder, 'token.txt'), 'sesame')
@@ -221,8 +224,8 @@ secrets:
 `,
   )
   writeFileSync(join(folder, '.env'), 'MORE=more\n')
-  const said = await tutti('apply', '-f', join(folder, 'compose.yaml'))
-  assert.match(said, /RUN --mount=type=cache/)
+  const output = await tutti('apply', '-f', join(folder, 'compose.yaml'))
+  assert.match(output, /RUN --mount=type=cache/)
   const sum = createHash('md5').update('sesame').digest('hex')
   const written = await tutti('exec', 'hidden/web.1', '--', 'cat', '/sum')
   assert.match(written, new RegExp(`^${sum} +-\nmore`))
@@ -234,7 +237,7 @@ secrets:
   assert.match(stderr, /secret token of the build cannot be read/)
 })
 
-test('built images go to a registry, and builds begin with its images', async () => {
+test('a built image is pushed to a private registry, and serves as a base image from there', async () => {
   const registry = await startImageRegistry(join(directory, 'registry'))
   const { name, password } = REGISTRY_USER
   const auths = { [registry.host]: { auth: Buffer.from(`${name}:${password}`).toString('base64') } }
@@ -261,7 +264,7 @@ test('built images go to a registry, and builds begin with its images', async ()
   }
 })
 
-test('an image is built for several kinds of processors, and each node runs its own', async () => {
+test('an image is built for several platforms, and a node runs the one for its architecture', async () => {
   const registry = await startImageRegistry(join(directory, 'registry'))
   const { name, password } = REGISTRY_USER
   const auth = Buffer.from(`${name}:${password}`).toString('base64')
@@ -276,8 +279,8 @@ test('an image is built for several kinds of processors, and each node runs its 
   const file = join(folder, 'compose.yaml')
   writeFileSync(file, `services: { web: { image: "${registry.host}/kinds:1", ${build} } }\n`)
   try {
-    const said = await tutti('apply', '--push', '-f', file)
-    assert.match(said, /building kinds\/web for linux\/amd64[\s\S]*building kinds\/web for linux\/arm64/)
+    const output = await tutti('apply', '--push', '-f', file)
+    assert.match(output, /building kinds\/web for linux\/amd64[\s\S]*building kinds\/web for linux\/arm64/)
     const machine = { x64: 'amd64' }[process.arch as string] ?? process.arch
     assert.match(await tutti('exec', 'kinds/web.1', '--', '/bin/busybox', 'env'), `KIND=${machine}\n`)
     assert.not.match(await tutti('apply', '-f', file), /building/)
@@ -300,7 +303,7 @@ test('an image is built for several kinds of processors, and each node runs its 
   }
 })
 
-test('the last eleven builds of a name stay, and tags that users gave', async () => {
+test('old builds are pruned, except for the last eleven of a name and tags that users created', async () => {
   const folder = join(directory, 'often')
   mkdirSync(folder)
   writeFileSync(join(folder, 'Dockerfile'), `FROM ${TEST_IMAGE}\nCOPY text /\n`)
@@ -312,17 +315,17 @@ test('the last eleven builds of a name stay, and tags that users gave', async ()
     writeFileSync(join(folder, 'text'), `${version}`)
     images.push(await imageOf(build, session as never, { what: 'often', isDryRun: false }))
   }
-  const kept = engine
+  const retained = engine
     .docker('image', 'ls', '--format', '{{.Repository}}:{{.Tag}}', 'often')
     .trim()
     .split('\n')
-  // Engines tell the time of a build in seconds, so of the first ones any two may be gone.
-  assert.is(kept.length, 13, kept.join(' '))
+  // Engines report build times in whole seconds, so any two of the earliest builds may be the pruned ones.
+  assert.is(retained.length, 13, retained.join(' '))
   for (const name of ['often:0123456789ab', 'often:latest', ...images.slice(-5)])
-    assert.ok(kept.includes(name), name)
+    assert.ok(retained.includes(name), name)
 })
 
-test('a renamed service takes the port of the old one when it is ready, and not before', async () => {
+test('a renamed service takes over the published port only when it is ready', async () => {
   const file = join(directory, 'renamed.yaml')
   const apply = (name: string, command: string) => {
     writeFileSync(
@@ -336,20 +339,20 @@ services:
     return cluster.tutti(ash, ['apply', '-f', file, '--remove-orphans'])
   }
   const serving = (text: string) => `echo ${text} > /tmp/name; exec httpd -f -p 80 -h /tmp`
-  const answer = async () => (await fetch(`http://${ash.address}:8601/name`)).text()
+  const fetchPage = async () => (await fetch(`http://${ash.address}:8601/name`)).text()
   assert.is((await apply('web', serving('old'))).code, 0)
-  assert.is(await answer(), 'old\n')
+  assert.is(await fetchPage(), 'old\n')
   const failed = await apply('broken', 'no-such-program')
   assert.is.not(failed.code, 0, 'the new service does not start')
   assert.match(failed.stderr, /renamed\/web keeps running/)
-  assert.is(await answer(), 'old\n')
+  assert.is(await fetchPage(), 'old\n')
   const renamed = await apply('frontend', serving('new'))
   assert.is(renamed.code, 0, renamed.stderr)
   assert.match(renamed.stderr, /renamed\/web removed/)
-  assert.is(await answer(), 'new\n')
+  assert.is(await fetchPage(), 'new\n')
 })
 
-test('local files, a shared network and an internal network work in an engine', async () => {
+test('local bind mounts, network_mode service:NAME and internal networks work on a real engine', async () => {
   const folder = join(directory, 'parts')
   mkdirSync(join(folder, 'bin'), { recursive: true })
   const serve = '#!/bin/sh\necho $1 > /tmp/index.html; exec httpd -f -p $2 -h /tmp\n'
@@ -372,7 +375,7 @@ networks: { front: , back: { internal: true } }
   assert.match(engine.docker('network', 'ls', '--format', '{{.Name}} {{.Internal}}'), /parts-back true/)
 })
 
-test('a service that is no longer in the file runs on until it is to be removed', async () => {
+test('a service that is deleted from the file keeps running until --remove-orphans', async () => {
   const cache = FILE.slice(FILE.indexOf('  cache:\n'), FILE.indexOf('volumes: { data: }'))
   const rest = FILE.replace(cache, '').replace('      cache: { condition: service_started }\n', '')
   writeFileSync(join(directory, 'compose.yaml'), rest)

@@ -1,4 +1,7 @@
-/** `docker run` to `docker rm` on a cluster, with Docker's own client. Requests go to one node, and containers run on any. */
+/**
+ * The container lifecycle from `docker run` to `docker rm`, with the real docker CLI. Requests go to one node, and
+ * containers run on any node.
+ */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -16,7 +19,7 @@ import { Tmux } from '../harness/tmux.ts'
 import { DockerClient } from './docker-client.ts'
 
 const SEEN_WITHIN_MS = 15_000
-/** It ends at once when it is told to. */
+/** A script that exits immediately on SIGTERM or SIGINT. */
 const LOOP =
   'trap "exit 0" TERM; trap "exit 3" INT; trap "echo hup" HUP; echo begun; while :; do sleep 0.1; done'
 
@@ -41,7 +44,7 @@ test.after(async () => {
   await cluster?.stop()
 })
 
-test('run in the foreground gives each stream and the exit code, and --rm leaves nothing', async () => {
+test('run in the foreground returns stdout, stderr and the exit code, and --rm removes the container', async () => {
   const script = ['sh', '-c', 'echo out; echo err >&2; exit 4']
   for (const node of [ash, birch]) {
     const ended = await client.run(node, ['run', '--rm', '--name', 'once', TEST_IMAGE, ...script])
@@ -50,7 +53,7 @@ test('run in the foreground gives each stream and the exit code, and --rm leaves
   assert.is(await names('--all'), '')
 })
 
-test('a command that is missing or may not run gives the codes of an engine', async () => {
+test("a missing command, a non-executable command and a missing image give Docker's exit codes", async () => {
   for (const [command, code] of [
     ['nosuch', 127],
     ['/etc', 126],
@@ -73,14 +76,18 @@ test('a container keeps its id, name and files from create to rm', async () => {
   assert.is(await docker('ps', '--all', '--quiet', '--no-trunc', '--filter', 'status=exited'), id)
   await client.ok(birch, 'start', id.slice(0, 12))
   await docker('restart', 'kept')
-  assert.match(await docker('exec', 'kept', 'cat', '/runs'), /^.+\n.+\n.+$/, 'it has run three times')
+  assert.match(
+    await docker('exec', 'kept', 'cat', '/runs'),
+    /^.+\n.+\n.+$/,
+    'the container has run three times',
+  )
   await docker('rename', 'kept', 'renamed')
   assert.is(await docker('inspect', '--format', '{{.Id}}', 'renamed'), id)
   await client.ok(birch, 'rm', '--force', 'renamed')
   assert.match(await client.refused(ash, 'inspect', id), /no such object/i)
 })
 
-test('input reaches the command, and start -a shows the output of that run only', async () => {
+test('stdin reaches the command, and start -a shows only the output of that run', async () => {
   const args = ['run', '--interactive', '--name', 'cat', TEST_IMAGE, 'cat']
   assert.equal(await client.run(birch, args, 'some input'), { code: 0, stdout: 'some input', stderr: '' })
   await docker('create', '--name', 'twice', TEST_IMAGE, 'echo', 'hello')
@@ -88,7 +95,7 @@ test('input reaches the command, and start -a shows the output of that run only'
   await docker('rm', 'cat', 'twice')
 })
 
-test('signals, pause and wait reach a container of any node', async () => {
+test('kill, pause and wait work through any node', async () => {
   await docker('run', '--detach', '--name', 'loop', '--restart', 'always', TEST_IMAGE, 'sh', '-c', LOOP)
   const codes = client.ok(birch, 'wait', 'loop')
   for (const node of [ash, birch]) {
@@ -103,11 +110,11 @@ test('signals, pause and wait reach a container of any node', async () => {
   assert.match(await client.refused(birch, 'kill', '--signal', 'NOSUCH', 'loop'), 'Invalid signal: NOSUCH')
   await docker('kill', 'loop')
   assert.is(await codes, '137')
-  assert.is(await names(), '', 'its policy does not start it again')
+  assert.is(await names(), '', 'the restart policy does not restart a killed container')
   assert.match(await docker('container', 'prune', '--force'), 'Deleted Containers')
 })
 
-test('limits change in place, and stay after a restart', async () => {
+test('update changes limits in place, and they survive a restart', async () => {
   const limits = ['--memory', '32m', '--restart', 'always']
   await docker('run', '--detach', '--name', 'bound', ...limits, TEST_IMAGE, 'sh', '-c', LOOP)
   const idInEngine = (): string => {
@@ -119,22 +126,24 @@ test('limits change in place, and stay after a restart', async () => {
     engine.docker('inspect', '--format', '{{.HostConfig.Memory}}', idInEngine()).trim()
   await client.ok(birch, 'update', '--memory', '48m', '--memory-swap', '48m', 'bound')
   const memory = String(48 * 2 ** 20)
-  await until('the new limit', SEEN_WITHIN_MS, () => (memoryInEngine() === memory ? true : null))
+  await until('the engine to have the new limit', SEEN_WITHIN_MS, () =>
+    memoryInEngine() === memory ? true : null,
+  )
   await docker('restart', 'bound')
   assert.is(memoryInEngine(), memory)
   assert.is(await docker('inspect', '--format', '{{.HostConfig.Memory}}', 'bound'), memory)
   assert.match(await client.refused(ash, 'update', '--memory', '64m', 'bound'), 'memoryswap')
-  // Not every machine has all rights to give.
+  // Not every machine can grant all capabilities, so the result is compared with the engine's.
   const privileged = (host: DemoNode | string, name: string) =>
     client.run(host, ['exec', '--privileged', name, 'grep', 'CapEff', '/proc/self/status'])
-  const [here, there] = [
+  const [viaCluster, viaEngine] = [
     await privileged(ash, 'bound'),
     await privileged(`unix://${engine.socket}`, idInEngine()),
   ]
-  assert.equal(here, there)
+  assert.equal(viaCluster, viaEngine)
 })
 
-test('what a stop signal ends is not started again, and other signals say why they cannot stop', async () => {
+test('a container stopped by its stop signal is not restarted, and stop with another signal requires --restart no', async () => {
   assert.match(await client.stopBySignal(birch, 'bound', 'QUIT'), 'its restart policy')
   await docker('kill', '--signal', 'TERM', 'bound')
   assert.is(await client.ok(birch, 'wait', 'bound'), '0')
@@ -145,7 +154,7 @@ test('what a stop signal ends is not started again, and other signals say why th
   await docker('rm', 'bound')
 })
 
-test('files are copied into a container before its first start, and out of it after its end', async () => {
+test('cp copies into a container before its first start, and out of it after it exits', async () => {
   await docker('create', '--name', 'files', TEST_IMAGE, 'cat', '/tmp/passwd')
   assert.match(
     await client.refused(ash, 'cp', '/etc/passwd', 'files:/nosuch/passwd'),
@@ -158,7 +167,7 @@ test('files are copied into a container before its first start, and out of it af
   await docker('rm', 'files')
 })
 
-test('files are copied into a volume of a container before its first start', async () => {
+test("cp copies into a container's volumes before its first start", async () => {
   const volumes = ['--volume', '/vol1', '--volume', 'kept:/vol2']
   await docker('create', '--name', 'early', ...volumes, TEST_IMAGE, 'cat', '/vol1/passwd', '/vol2/sub/group')
   await client.ok(birch, 'cp', '/etc/passwd', 'early:/vol1/')
@@ -175,19 +184,19 @@ test('files are copied into a volume of a container before its first start', asy
   await docker('volume', 'rm', 'kept')
 })
 
-test('docker steers the pods of other workloads', async () => {
+test('docker stops and removes the pods of a tutti workload, but cannot rename them', async () => {
   const run = ['run', '--name', 'web', '--count', '3', TEST_IMAGE, '--', 'sh', '-c', LOOP]
   assert.is((await cluster.tutti(ash, run)).code, 0)
   const first = await docker('inspect', '--format', '{{.Id}}', 'web.1')
   await client.ok(birch, 'stop', 'web.1')
   await until(
-    'another pod in its place',
+    'a replacement pod',
     SEEN_WITHIN_MS,
     async () =>
       (await docker('ps', '--quiet', '--no-trunc', '--filter', 'name=^web.1$')).replace(first, '') || null,
   )
   await docker('rm', '--force', 'web.2')
-  // A pod that moves to another node has its id behind its name until the next one runs.
+  // While a pod moves to another node, its name has its id as a suffix, until its replacement runs.
   const slots = (await names()).replaceAll(/(?<=\.\d)\.[0-9a-f]{12}$/gm, '').split('\n')
   assert.equal([...new Set(slots)].sort(), ['web.1', 'web.3'])
   assert.match(await client.refused(ash, 'rename', 'web.1', 'shop'), 'is a pod of the workload web')
@@ -197,7 +206,7 @@ test('docker steers the pods of other workloads', async () => {
   assert.not.match(stdout, '"web"')
 })
 
-test('a terminal has the size of its window, and can be left and taken up again', async () => {
+test('a TTY has the size of the window, and can be detached and reattached', async () => {
   const argv = client.argv(birch, ['run', '--interactive', '--tty', '--name', 'shell', TEST_IMAGE, 'sh'])
   const again = client.argv(ash, ['attach', 'shell'])
   const script = `${argv.join(' ')}; echo left=$?; ${again.join(' ')}; echo code=$?`
@@ -218,7 +227,7 @@ test('a terminal has the size of its window, and can be left and taken up again'
   await docker('rm', 'shell')
 })
 
-test('a client that hangs up leaves the container as it is', async () => {
+test('a container keeps running when its attached client is killed', async () => {
   const [program = '', ...args] = client.argv(ash, ['run', '--name', 'alone', TEST_IMAGE, 'sh', '-c', LOOP])
   const child = spawn(program, args, { env: client.environment, stdio: ['ignore', 'pipe', 'ignore'] })
   await once(child.stdout, 'data')
@@ -227,7 +236,7 @@ test('a client that hangs up leaves the container as it is', async () => {
   assert.is(await client.ok(birch, 'exec', 'alone', 'echo', 'here'), 'here')
 })
 
-test('half an archive is refused', async () => {
+test('cp rejects a truncated archive, and extracts nothing', async () => {
   const path = '/containers/alone/archive?path=/tmp'
   const socketPath = ash.connection.replace('unix:', '')
   const upload = request({
@@ -236,9 +245,9 @@ test('half an archive is refused', async () => {
     method: 'PUT',
     headers: { 'content-type': 'application/x-tar' },
   })
-  const answered = once(upload, 'response')
+  const responded = once(upload, 'response')
   upload.end(Buffer.alloc(700, 'x'))
-  const [response] = await answered
+  const [response] = await responded
   response.resume()
   assert.ok(response.statusCode >= 400, `the status is ${response.statusCode}`)
   assert.is(await docker('exec', 'alone', 'ls', '/tmp'), '')

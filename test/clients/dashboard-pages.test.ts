@@ -1,4 +1,6 @@
-/** Every page of the dashboard: readable in all sizes and colours, and texts of others stay text. */
+/**
+ * Checks every dashboard page for accessibility, for overflow on small screens, and for escaping of untrusted strings.
+ */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { isDangerous } from '../../cli/output/escape.ts'
@@ -8,11 +10,11 @@ import { ask } from '../harness/api/client.ts'
 import { AT_MS, spec } from '../harness/api/world.ts'
 import { openBrowser, type TestBrowser, type Visit } from '../harness/browser/browser.ts'
 
-/** HTML, a terminal code that clears the screen, and characters that turn the direction of what follows. */
+/** HTML, a terminal escape sequence that clears the screen, and Unicode bidirectional control characters. */
 const HOSTILE = '<img src=x onerror=alert(1)>\u001b[2J\u202egnp.exe\u2066'
-const SHOWN = '<img src=x onerror=alert(1)>\\x1b[2J\\u202egnp.exe\\u2066'
+const ESCAPED = '<img src=x onerror=alert(1)>\\x1b[2J\\u202egnp.exe\\u2066'
 
-/** Those that show it somewhere. */
+/** The pages that display `HOSTILE`. */
 const HOSTILE_PAGES = [
   '/workloads',
   '/workloads/odd',
@@ -38,7 +40,7 @@ const OTHER_PAGES = [
 ]
 const PAGES = [...HOSTILE_PAGES, ...OTHER_PAGES]
 
-const test = suite('pages of the dashboard')
+const test = suite('dashboard pages')
 let browser: TestBrowser
 let visit: Visit
 
@@ -80,18 +82,18 @@ test.after(async () => {
   await closeAll()
 })
 
-test('a label, image, command, reason or log line with HTML or terminal codes stays text', async () => {
+test('HTML and terminal codes are escaped in labels, images, commands, reasons and log lines', async () => {
   const { page } = visit
   for (const path of PAGES) {
     await open(path)
-    if (HOSTILE_PAGES.includes(path)) await page.getByText(SHOWN).first().waitFor()
+    if (HOSTILE_PAGES.includes(path)) await page.getByText(ESCAPED).first().waitFor()
     assert.is(await page.locator('img[src=x]').count(), 0, path)
     assert.not(isDangerous((await page.locator('body').textContent()) ?? ''), path)
     assert.equal(visit.takeErrors(), [], path)
   }
 })
 
-test('a batch stands to the right of the one that it follows', async () => {
+test('the batch graph draws a batch to the right of its dependency', async () => {
   await open('/batches')
   const leftOf = async (name: string): Promise<number> =>
     (await visit.page.locator('.jobs a', { hasText: name }).boundingBox())!.x
@@ -99,7 +101,7 @@ test('a batch stands to the right of the one that it follows', async () => {
 })
 
 for (const colorScheme of ['light', 'dark'] as const)
-  test(`axe finds no fault in ${colorScheme} colours`, async () => {
+  test(`axe finds no accessibility violations in the ${colorScheme} colour scheme`, async () => {
     await visit.page.emulateMedia({ colorScheme })
     for (const path of PAGES) {
       await open(path)
@@ -107,7 +109,7 @@ for (const colorScheme of ['light', 'dark'] as const)
     }
   })
 
-test('on a small telephone no page is wider than the screen', async () => {
+test('no page overflows a screen that is 320 pixels wide', async () => {
   await visit.page.setViewportSize({ width: 320, height: 640 })
   for (const path of PAGES) {
     await open(path)

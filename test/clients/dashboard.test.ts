@@ -1,4 +1,6 @@
-/** The dashboard in a real browser, as a person uses it: by the names of things, on a cluster that breaks meanwhile. */
+/**
+ * The dashboard in a real browser, while nodes fail. The tests find elements by their accessible names, as a user does.
+ */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { LoginLink } from '../../node/dialects/native/schema/access.ts'
@@ -6,9 +8,9 @@ import { openBrowser, type TestBrowser, type Visit } from '../harness/browser/br
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { until } from '../harness/run-command.ts'
 
-/** From the death of a node until its pods run elsewhere, on a busy machine. */
+/** The time from a node's failure until its pods run elsewhere, on a busy machine. */
 const MOVED_WITHIN_MS = 60_000
-/** What happens there must be on the page as soon. */
+/** A change in the cluster must appear on the page within this time. */
 const SHOWN_WITHIN_MS = 3_000
 const HELLO = 'echo "hello from $GREETER"; while :; do sleep 1; done'
 
@@ -50,13 +52,13 @@ story.after(async () => {
   await cluster?.stop()
 })
 
-story('a link shows the nodes with their pods', async () => {
+story('a login link opens the nodes with their pods', async () => {
   const link: LoginLink = await cluster.node(0).client(AbortSignal.timeout(10_000)).createLoginLink()
   await visit.page.goto(`http://${cluster.node(0).apiAddress}${link.path}`)
   for (const { name } of cluster.nodes) await podsOn(name).first().waitFor()
 })
 
-story('a workload is scaled with the keyboard alone', async () => {
+story('a workload can be scaled with the keyboard alone', async () => {
   const { page } = visit
   await page.keyboard.press('2')
   await page.getByRole('heading', { name: 'Workloads' }).waitFor()
@@ -72,7 +74,7 @@ story('a workload is scaled with the keyboard alone', async () => {
   await page.getByText('5 of 5 pods').waitFor({ timeout: MOVED_WITHIN_MS })
 })
 
-story('logs are read, and a terminal runs commands', async () => {
+story('the logs tab shows output, and the terminal tab runs commands', async () => {
   const { page } = visit
   await tab('Logs')
   await page.getByText('hello from two').first().waitFor()
@@ -82,7 +84,7 @@ story('logs are read, and a terminal runs commands', async () => {
   await page.locator('.xterm-rows').getByText('42 is it').waitFor()
 })
 
-story('the pods of a node that is killed on the page are seen to move', async () => {
+story('killing a node on the chaos page shows its pods being rescheduled', async () => {
   const { page } = visit
   const victim = cluster.node(2).name
   await page.getByRole('link', { name: 'Chaos' }).click()
@@ -104,7 +106,7 @@ story('the pods of a node that is killed on the page are seen to move', async ()
   await page.getByText('5 of 5 pods healthy').waitFor()
 })
 
-story('a workload goes back to its version before', async () => {
+story('a workload rolls back to its previous version', async () => {
   const { page } = visit
   await page.getByRole('link', { name: 'web', exact: true }).first().click()
   await button('Roll back')
@@ -114,7 +116,7 @@ story('a workload goes back to its version before', async () => {
   await page.getByText('hello from one').first().waitFor({ timeout: MOVED_WITHIN_MS })
 })
 
-story('when the node of the page dies, the page leads to the others', async () => {
+story('when the node that serves the page dies, the page links to the other nodes', async () => {
   const { page } = visit
   assert.equal(visit.takeErrors(), [])
   cluster.node(0).kill()
@@ -124,7 +126,7 @@ story('when the node of the page dies, the page leads to the others', async () =
   await page.getByText('as birch sees it').waitFor()
   assert.not.match(page.url(), 'session')
   const others = visit.takeErrors().filter(text => !text.includes('net::ERR_'))
-  assert.equal(others, [], 'only that it does not answer')
+  assert.equal(others, [], 'the console has only network errors')
 })
 
 story.run()

@@ -1,4 +1,4 @@
-/** Runs Docker's own, unmodified client against a node, without settings of the machine's user. */
+/** Runs the unmodified docker CLI against a node, isolated from the settings of the machine's user. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ export class DockerClient {
   readonly program: string
   readonly #settings = mkdtempSync(join(tmpdir(), 'tutti-docker-client-'))
 
-  /** `headers`: sent with each request, such as `authorization`. */
+  /** `headers` are sent with each request, such as `authorization`. */
   constructor(program: string, headers: Readonly<Record<string, string>> = {}) {
     this.program = program
     writeFileSync(join(this.#settings, 'config.json'), JSON.stringify({ HttpHeaders: headers }))
@@ -23,7 +23,7 @@ export class DockerClient {
     return { PATH: '/usr/bin:/bin', HOME: this.#settings, DOCKER_CONFIG: this.#settings }
   }
 
-  /** The whole command line. */
+  /** Returns the full command line. */
   argv(host: DemoNode | string, args: readonly string[]): readonly string[] {
     const address = typeof host === 'string' ? host : host.connection.replace('unix:', 'unix://')
     return [this.program, '--host', address, ...args]
@@ -35,33 +35,36 @@ export class DockerClient {
     input?: string,
     timeoutMs = COMMAND_WITHIN_MS,
   ): Promise<Finished> {
-    const [program = '', ...words] = this.argv(host, args)
-    return run(program, words, {
+    const [program = '', ...rest] = this.argv(host, args)
+    return run(program, rest, {
       timeoutMs,
       env: this.environment,
       ...(input === undefined ? {} : { input }),
     })
   }
 
-  /** The output of a command that must succeed. */
+  /** Runs a command that must succeed, and returns its stdout. */
   async ok(host: DemoNode | string, ...args: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.run(host, args)
     assert.is(code, 0, `${this.program} ${args.join(' ')} fails: ${stderr}`)
     return stdout.trimEnd()
   }
 
-  /** What a command says that must fail. */
+  /** Runs a command that must fail, and returns its stderr. */
   async refused(host: DemoNode | string, ...args: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.run(host, args)
-    assert.is.not(code, 0, `${this.program} ${args.join(' ')} is refused, and says: ${stdout}`)
+    assert.is.not(code, 0, `${this.program} ${args.join(' ')} should fail, but printed: ${stdout}`)
     return stderr
   }
 
-  /** `docker stop --signal`, which only the newest clients send. The reason when it is refused, else an empty text. */
+  /**
+   * Sends the request of `docker stop --signal`, which only the newest clients have. Returns the error message, or an
+   * empty string on success.
+   */
   async stopBySignal({ connection }: DemoNode, name: string, signal: string): Promise<string> {
-    const door = { socketPath: connection.replace('unix:', '') }
-    const answer = await ask(door, `/containers/${name}/stop?signal=${signal}&t=5`, { method: 'POST' })
-    return answer.status === 204 ? '' : answer.json<{ readonly message: string }>().message
+    const endpoint = { socketPath: connection.replace('unix:', '') }
+    const response = await ask(endpoint, `/containers/${name}/stop?signal=${signal}&t=5`, { method: 'POST' })
+    return response.status === 204 ? '' : response.json<{ readonly message: string }>().message
   }
 
   close(): void {

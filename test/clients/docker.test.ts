@@ -1,4 +1,4 @@
-/** Docker's own clients, old and new, against a cluster of Tutti nodes with work that `tutti run` started. */
+/** Old and new versions of the docker CLI, against a cluster with workloads that `tutti run` started. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -15,14 +15,14 @@ import { LoadBalancer } from './load-balancer.ts'
 
 const READY_WITHIN_MS = 60_000
 const API_PORT = 7700
-/** Off loopback addresses a node speaks TLS. */
+/** A node uses TLS on addresses other than loopback. */
 const TLS_PORT = 7710
 const LOOP = 'while :; do echo hello; echo oops >&2; sleep 1; done'
 
 const clients = needDockerClients().map(program => new DockerClient(program))
 const newest = clients[0]!
 let cluster: LocalCluster
-/** Ash and birch run commands of the machine, and cedar runs images. */
+/** Ash and birch run host processes, and cedar runs containers. */
 let ash: DemoNode
 let birch: DemoNode
 let cedar: DemoNode
@@ -33,7 +33,7 @@ const tutti = async (...args: readonly string[]): Promise<string> => {
   return stdout.trim()
 }
 
-/** A rule that holds for every client. */
+/** Registers a test that runs with every client version. */
 const each = (rule: string, check: (client: DockerClient) => Promise<void>): void => {
   test(rule, async () => {
     await Promise.all(clients.map(check))
@@ -61,8 +61,10 @@ test.after(async () => {
 })
 
 each('ps lists the pods of the whole cluster, with the same ids from every node', async client => {
-  const form = ['--no-trunc', '--format', '{{.ID}} {{.Names}} {{.Image}} {{.State}}']
-  const [first = '', ...others] = await Promise.all(cluster.nodes.map(node => client.ok(node, 'ps', ...form)))
+  const format = ['--no-trunc', '--format', '{{.ID}} {{.Names}} {{.Image}} {{.State}}']
+  const [first = '', ...others] = await Promise.all(
+    cluster.nodes.map(node => client.ok(node, 'ps', ...format)),
+  )
   const rows = first.split('\n').map(line => line.split(' ').slice(1).join(' '))
   const none = '<no image> running'
   const api = client === newest ? 'prod/api.1,prod~api.1' : 'prod/api.1'
@@ -78,15 +80,15 @@ each('ps shows a name for a pod in a namespace, and other commands accept that n
   assert.is(await client.ok(ash, 'exec', name, 'echo', 'inside'), 'inside')
 })
 
-each('inspect finds on one node what ps has listed on another', async client => {
+each('inspect on one node accepts the ids that ps lists on another', async client => {
   const ids = (await client.ok(ash, 'ps', '--quiet', '--filter', 'label=app=shop')).split('\n')
-  const form = '{{.Name}} {{.Node.Name}} {{.State.Running}} {{index .Config.Labels "app"}}'
-  const inspected = await client.ok(birch, 'inspect', '--format', form, ...ids)
+  const format = '{{.Name}} {{.Node.Name}} {{.State.Running}} {{index .Config.Labels "app"}}'
+  const inspected = await client.ok(birch, 'inspect', '--format', format, ...ids)
   assert.match(inspected.split('\n').sort().join(), /^\/web\.1 \w+ true shop,\/web\.2 \w+ true shop$/)
   assert.match(await client.ok(cedar, 'port', 'web.1'), /^\d+\/tcp -> 127\.0\.77\.\d:\d+$/)
 })
 
-each('logs come from the pod’s node, each stream on its own', async client => {
+each('logs come from the pod’s node, with stdout and stderr separate', async client => {
   for (const node of [ash, cedar]) {
     const { code, stdout, stderr } = await client.run(node, ['logs', 'web.2'])
     assert.is(code, 0, stderr)
@@ -97,7 +99,7 @@ each('logs come from the pod’s node, each stream on its own', async client => 
   assert.is(await client.ok(birch, 'logs', '--since', '2030-01-01T00:00:00Z', 'box'), '')
 })
 
-test('logs -f goes on when the container restarts, and ends with the pod', async () => {
+test('logs -f continues across a container restart, and exits when the pod completes', async () => {
   const mark = join(cluster.directory, 'has-run')
   const script = `echo run; sleep 1; [ -e ${mark} ] && exit 0; touch ${mark}; exit 1`
   const twice = ['--name', 'twice', '--kind', 'batch', '--restart', 'on-failure']
@@ -106,22 +108,22 @@ test('logs -f goes on when the container restarts, and ends with the pod', async
   for (const output of outputs) assert.is(output, 'run\nrun')
 })
 
-each('stats shows what a pod on another node uses', async client => {
-  const form = '{{.Name}} {{.PIDs}} {{.MemUsage}} {{.CPUPerc}}'
+each('stats shows the resource usage of a pod on another node', async client => {
+  const format = '{{.Name}} {{.PIDs}} {{.MemUsage}} {{.CPUPerc}}'
   for (const node of [ash, birch]) {
-    const row = await client.ok(node, 'stats', '--no-stream', '--format', form, 'web.1')
+    const row = await client.ok(node, 'stats', '--no-stream', '--format', format, 'web.1')
     assert.ok(/^web\.1 [1-9]\d* [\d.]+[KMG]?i?B \/ [\d.]+GiB \d+\.\d+%$/.test(row), row)
   }
 })
 
-each('top lists the processes of a container on another node, and takes arguments of ps', async client => {
+each('top lists the processes of a container on another node, and accepts ps arguments', async client => {
   for (const [node, name] of [
     [cedar, 'prod/api.1'],
     [ash, 'box'],
   ] as const) {
     const [head = '', ...rows] = (await client.ok(node, 'top', name)).split('\n')
     assert.match(head, /^UID +PID +PPID .* CMD$/)
-    // The engine's init is one of them.
+    // The list includes the engine's init process.
     const commands = rows.filter(row => !row.includes('docker-init'))
     assert.is(commands.length, 1, `${name} runs one command: ${rows.join('; ')}`)
     assert.match(commands[0] ?? '', /sleep 1000$/)
@@ -132,9 +134,9 @@ each('top lists the processes of a container on another node, and takes argument
   assert.match(await client.refused(ash, 'top', 'nosuch'), 'No such container')
 })
 
-each('events tell what has happened', async client => {
-  const form = '{{.Type}} {{.Action}} {{.Actor.Attributes.name}}'
-  const flags = ['--since', '1h', '--until', '0s', '--filter', 'container=web.2', '--format', form]
+each('events lists the past events of a container', async client => {
+  const format = '{{.Type}} {{.Action}} {{.Actor.Attributes.name}}'
+  const flags = ['--since', '1h', '--until', '0s', '--filter', 'container=web.2', '--format', format]
   const events = await client.ok(birch, 'events', ...flags)
   assert.equal(events.split('\n').slice(0, 2), ['container create web.2', 'container start web.2'])
 })
@@ -145,7 +147,7 @@ each('version and info describe the cluster', async client => {
   for (const node of cluster.nodes) assert.match(info, `${node.name}: ${node.address}`)
 })
 
-each('users of a swarm see nodes, services and tasks', async client => {
+each('the Swarm commands list nodes, services and tasks', async client => {
   assert.match(await client.ok(ash, 'node', 'ls', '--format', '{{.Hostname}} {{.Status}}'), 'cedar Ready')
   const services = await client.ok(birch, 'service', 'ls', '--format', '{{.Name}} {{.Mode}} {{.Replicas}}')
   assert.match(services, /^web replicated 2\/2$/m)
@@ -162,36 +164,36 @@ each('users of a swarm see nodes, services and tasks', async client => {
   assert.is(
     await client.ok(ash, 'inspect', '--format', '{{.Spec.Name}}', 'web'),
     'web',
-    'a service of two pods',
+    'the name of a workload with two pods refers to the service',
   )
 })
 
-each('what a cluster cannot do is refused with what to use instead', async client => {
+each('unsupported commands fail with a reason or an alternative', async client => {
   assert.match(await client.refused(ash, 'swarm', 'leave'), 'tutti leave')
   assert.match(await client.refused(ash, 'diff', 'web.1'), /engine/)
   assert.match(await client.refused(ash, 'inspect', 'nosuch'), /no such object: nosuch/i)
 })
 
-each('exec runs a command on whichever node the pod is, with input, streams and exit code', async client => {
+each('exec reaches a pod on any node, with stdin, stdout, stderr and the exit code', async client => {
   const check = async (node: DemoNode, container: string): Promise<void> => {
     const script = ['sh', '-c', 'echo out; echo err >&2; exit 5']
-    const ended = await client.run(node, ['exec', container, ...script])
-    assert.equal(ended, { code: 5, stdout: 'out\n', stderr: 'err\n' })
+    const result = await client.run(node, ['exec', container, ...script])
+    assert.equal(result, { code: 5, stdout: 'out\n', stderr: 'err\n' })
     const copied = await client.run(node, ['exec', '--interactive', container, 'cat'], 'some input')
-    assert.equal(copied, { code: 0, stdout: 'some input', stderr: '' }, 'the end of the input ends cat')
+    assert.equal(copied, { code: 0, stdout: 'some input', stderr: '' }, 'cat exits at the end of stdin')
   }
   await Promise.all([check(ash, 'box'), check(cedar, 'web.1')])
 })
 
-each('exec takes variables, a folder and a user, and tells when a command is missing', async client => {
+each('exec accepts --env, --workdir and --user, and reports a missing command', async client => {
   const flags = ['--env', 'A=7', '--workdir', '/tmp', '--user', '1:1']
   assert.is(await client.ok(ash, 'exec', ...flags, 'box', 'sh', '-c', 'echo $A $PWD $(id -u)'), '7 /tmp 1')
   const { code } = await client.run(ash, ['exec', 'box', 'nosuch'])
-  assert.ok(code === 126 || code === 127, `the code says that the command is missing: ${code}`)
+  assert.ok(code === 126 || code === 127, `a missing command exits with 126 or 127, got ${code}`)
   assert.match(await client.refused(ash, 'exec', 'nosuch', 'ls'), 'No such container')
 })
 
-each('exec -it has a terminal of the window’s size, from a node that does not run the pod', async client => {
+each('exec -it gets a TTY of the window’s size, through a node that does not run the pod', async client => {
   const argv = client.argv(ash, ['exec', '--interactive', '--tty', 'box', 'sh'])
   const terminal = Tmux.start(['sh', '-c', `${argv.join(' ')}; echo code=$?`], {
     ...client.environment,
@@ -211,12 +213,12 @@ each('exec -it has a terminal of the window’s size, from a node that does not 
   }
 })
 
-each('cp copies files and folders into containers and out of them, from another node', async client => {
+each('cp copies files and folders to and from a container on another node', async client => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-copies-'))
   try {
     const tree = join(folder, 'tree')
     mkdirSync(join(tree, 'deep'), { recursive: true })
-    // More than one frame.
+    // Larger than one frame.
     const large = 'line\n'.repeat(100_000)
     writeFileSync(join(tree, 'deep', 'large.txt'), large, { mode: 0o640 })
     const target = `/tmp/${basename(folder)}`
@@ -235,12 +237,12 @@ each('cp copies files and folders into containers and out of them, from another 
   }
 })
 
-each('attach shows what a container prints from now on', async client => {
+each('attach streams the new output of a container', async client => {
   const { stdout } = await client.run(cedar, ['attach', '--no-stdin', 'web.1'], '', 4_000)
   assert.match(stdout, /^(hello\n)+$/)
 })
 
-test('a load balancer may send each connection of one exec to another node', async () => {
+test('exec works through a load balancer that sends each connection to a different node', async () => {
   const balancer = await LoadBalancer.start(
     [ash, birch].map(({ address }) => ({ host: address, port: API_PORT })),
   )
@@ -248,8 +250,8 @@ test('a load balancer may send each connection of one exec to another node', asy
   const client = new DockerClient(newest.program, { authorization: `Bearer ${secret}` })
   try {
     const args = ['exec', '--interactive', 'box', 'sh', '-c', 'cat; exit 3']
-    const ended = await client.run(`tcp://127.0.0.1:${balancer.port}`, args, 'some input')
-    assert.equal(ended, { code: 3, stdout: 'some input', stderr: '' })
+    const result = await client.run(`tcp://127.0.0.1:${balancer.port}`, args, 'some input')
+    assert.equal(result, { code: 3, stdout: 'some input', stderr: '' })
     assert.ok(balancer.connectionCount > 1, 'the client has used several connections')
   } finally {
     client.close()
@@ -257,13 +259,13 @@ test('a load balancer may send each connection of one exec to another node', asy
   }
 })
 
-test('over TLS the client checks the certificate of the cluster’s own authority', async () => {
+test('the client verifies a node’s TLS certificate against the cluster CA', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-authority-'))
   const file = join(folder, 'ca.pem')
   const secret = await tutti('token', 'create', '--role', 'viewer', '--quiet')
   const client = new DockerClient(newest.program, { authorization: `Bearer ${secret}` })
   try {
-    // The command of cli/docs/docker-clients.md.
+    // The command that cli/docs/docker-clients.md gives.
     const script = `openssl s_client -showcerts -connect localhost:${TLS_PORT} </dev/null 2>/dev/null |
       awk '/BEGIN/ {pem = ""} {pem = pem $0 "\\n"} /END/ {last = pem} END {printf "%s", last}'`
     writeFileSync(file, must('sh', ['-c', script]))
@@ -275,7 +277,7 @@ test('over TLS the client checks the certificate of the cluster’s own authorit
   }
 })
 
-test('a token of one namespace shows its containers only, and a viewer runs nothing in them', async () => {
+test('a namespaced token lists only its own containers, and a viewer cannot exec in them', async () => {
   const secret = await tutti('token', 'create', '--role', 'viewer', '--namespace', 'prod', '--quiet')
   const client = new DockerClient(newest.program, { authorization: `Bearer ${secret}` })
   const host = `tcp://${birch.address}:${API_PORT}`
@@ -288,7 +290,7 @@ test('a token of one namespace shows its containers only, and a viewer runs noth
       ['exec', 'api', 'ls'],
       ['top', 'api'],
     ])
-      assert.match(await client.refused(host, ...command), 'the role operator')
+      assert.match(await client.refused(host, ...command), 'requires the operator role')
     assert.match(await newest.refused(host, 'ps'), 'with a token')
   } finally {
     client.close()

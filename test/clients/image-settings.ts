@@ -1,4 +1,4 @@
-/** The HEALTHCHECK and EXPOSE of an image, from the commands of users to the answers of sites. */
+/** End-to-end tests for the HEALTHCHECK and EXPOSE instructions of an image, from the CLI to the responses of sites. */
 import { request } from 'node:http'
 import { text } from 'node:stream/consumers'
 import type { Test } from 'uvu'
@@ -14,18 +14,18 @@ type World = { readonly engine: DockerEngine; readonly cluster: LocalCluster; re
 const SEEN_WITHIN_MS = 60_000
 const SERVE =
   'CMD ["sh", "-c", "trap exit TERM; echo ok > /tmp/index.html; httpd -p 3000 -h /tmp; sleep 1000 & wait"]'
-/** Passes only in the image's shell. */
+/** A health check that passes only if it runs in the image's SHELL. */
 const CHECK = [
   'SHELL ["/bin/env", "OWN=1", "sh", "-c"]',
   'HEALTHCHECK --interval=1s CMD test "$OWN" && wget -qO- http://127.0.0.1:3000/',
 ]
 
-const visit = (address: string, host: string): Promise<string> =>
+const fetchPage = (address: string, host: string): Promise<string> =>
   new Promise(resolve => {
-    const asked = request({ host: address, port: 80, headers: { host }, agent: false }, response =>
+    const outgoing = request({ host: address, port: 80, headers: { host }, agent: false }, response =>
       resolve(text(response)),
     )
-    asked.on('error', ({ message }) => resolve(message)).end()
+    outgoing.on('error', ({ message }) => resolve(message)).end()
   })
 
 export const imageSettingStories = (test: Test, world: () => World): void => {
@@ -36,7 +36,7 @@ export const imageSettingStories = (test: Test, world: () => World): void => {
     return stdout + stderr
   }
 
-  test('a site without a port leads to the only exposed port, once the image’s check has passed', async () => {
+  test('a site without a port routes to the only exposed port, once the image’s health check passes', async () => {
     const { engine, cluster } = world()
     const image = buildImage(engine, '127.0.0.1:5000/exposed', 'EXPOSE 3000', ...CHECK, SERVE)
     await tutti('config', 'create', 'site-authority', '--from-literal', 'directory=off')
@@ -49,22 +49,22 @@ export const imageSettingStories = (test: Test, world: () => World): void => {
     assert.not.match(site, 'warning')
     for (const { address } of cluster.nodes)
       for (const host of ['site.example.test', 'label.example.test'])
-        await until(`${host} to answer on ${address}`, SEEN_WITHIN_MS, async () =>
-          (await visit(address, host)) === 'ok\n' ? true : null,
+        await until(`${host} to respond on ${address}`, SEEN_WITHIN_MS, async () =>
+          (await fetchPage(address, host)) === 'ok\n' ? true : null,
         )
     await Promise.all([tutti('rm', 'site'), tutti('rm', 'label')])
   })
 
   test('a site whose port refuses connections is reported, with the ports of the image', async () => {
     const image = buildImage(world().engine, '127.0.0.1:5000/several', 'EXPOSE 3000 9000', SERVE)
-    const said = await tutti('run', '--name', 'several', '--site', 'several.example.test', image)
-    assert.match(said, 'its image exposes 3000, 9000, so the site uses port 80')
-    assert.match(said, 'does not respond: port 80 of the pods refuses connections')
+    const output = await tutti('run', '--name', 'several', '--site', 'several.example.test', image)
+    assert.match(output, 'its image exposes 3000, 9000, so the site uses port 80')
+    assert.match(output, 'does not respond: port 80 of the pods refuses connections')
     assert.match(await tutti('sites', '-o', 'json'), 'port 80 of the pods refuses connections')
     await tutti('rm', 'several')
   })
 
-  test('containers and Swarm services run the image’s check in the image’s shell', async () => {
+  test('containers and Swarm services run the image’s HEALTHCHECK in the image’s SHELL', async () => {
     const { cluster, client } = world()
     const [ash, image] = [cluster.node(0), '127.0.0.1:5000/exposed']
     await client.ok(ash, 'run', '--detach', '--name', 'plain', image)

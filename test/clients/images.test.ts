@@ -1,4 +1,6 @@
-/** Images of a cluster whose nodes have an engine each, or none: Docker's own clients see one engine. */
+/**
+ * Image commands of the docker CLI. Each node has its own engine or none, but clients see the cluster as one engine.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -26,7 +28,7 @@ let ash: DemoNode
 let birch: DemoNode
 let cedar: DemoNode
 
-const grow = async (engine: DockerEngine | null): Promise<DemoNode> => {
+const addNode = async (engine: DockerEngine | null): Promise<DemoNode> => {
   const isFirst = cluster.nodes.length === 0
   const token = isFirst ? null : await cluster.createToken(1)
   const node = cluster.prepare()
@@ -40,7 +42,7 @@ const grow = async (engine: DockerEngine | null): Promise<DemoNode> => {
   return node
 }
 
-/** A folder with a Dockerfile. */
+/** Creates a build context whose Dockerfile has these lines. */
 const contextWith = (...lines: readonly string[]): string => {
   const folder = mkdtempSync(join(directory, 'context-'))
   writeFileSync(join(folder, 'Dockerfile'), lines.join('\n'))
@@ -50,7 +52,7 @@ const contextWith = (...lines: readonly string[]): string => {
 const idOf = (node: DemoNode, image: string): Promise<string> =>
   docker.ok(node, 'image', 'inspect', '--format', '{{.Id}}', image)
 
-const outputOf = async (node: DemoNode, image: string): Promise<string> => {
+const runImage = async (node: DemoNode, image: string): Promise<string> => {
   const name = `reader-${node.name}`
   const output = await docker.ok(node, 'run', '--name', name, image)
   await docker.ok(node, 'rm', '--force', name)
@@ -61,9 +63,9 @@ test.before(async () => {
   engines = [await startDockerEngine(), await startDockerEngine()]
   registry = await startImageRegistry(join(directory, 'registry'))
   cluster = LocalCluster.create()
-  ash = await grow(engines[0]!)
-  birch = await grow(engines[1]!)
-  cedar = await grow(null)
+  ash = await addNode(engines[0]!)
+  birch = await addNode(engines[1]!)
+  cedar = await addNode(null)
 })
 
 test.after(async () => {
@@ -74,7 +76,7 @@ test.after(async () => {
   rmSync(directory, { recursive: true, force: true })
 })
 
-test('an image that was built on one node runs on all, and so does the next one of its name', async () => {
+test('an image built on one node runs on all nodes, also after a rebuild with the same tag', async () => {
   const lines = [`FROM ${TEST_IMAGE}`, 'ARG TEXT=none', 'RUN echo $TEXT > /text', 'CMD ["cat", "/text"]']
   const folder = contextWith(...lines)
   for (const [node, text] of [
@@ -84,16 +86,16 @@ test('an image that was built on one node runs on all, and so does the next one 
   ] as const) {
     await docker.ok(node, 'build', '--tag', 'app:1', '--build-arg', `TEXT=${text}`, folder)
     const ids = await Promise.all([ash, birch, cedar].map(each => idOf(each, 'app:1')))
-    assert.is(new Set(ids).size, 1, 'the name means one image')
-    assert.is(await outputOf(ash, 'app:1'), text)
-    assert.is(await outputOf(birch, 'app:1'), text)
+    assert.is(new Set(ids).size, 1, 'the tag refers to the same image on every node')
+    assert.is(await runImage(ash, 'app:1'), text)
+    assert.is(await runImage(birch, 'app:1'), text)
   }
   const listed = await docker.ok(cedar, 'images', '--format', '{{.Repository}}:{{.Tag}}')
   assert.is(listed.split('\n').filter(name => name === 'app:1').length, 1)
-  assert.not.match(listed, /tutti/, 'what nodes need themselves is not shown')
+  assert.not.match(listed, /tutti/, "Tutti's internal images are hidden")
 })
 
-test('a Dockerfile begins with an image of another node', async () => {
+test('a build can use a base image from another node', async () => {
   const base = contextWith(`FROM ${TEST_IMAGE}`, 'RUN echo base > /base')
   await docker.ok(
     ash,
@@ -105,16 +107,20 @@ test('a Dockerfile begins with an image of another node', async () => {
     'constraint:node==birch',
     base,
   )
-  assert.match(engines[1]!.docker('images', '--quiet', 'team/base'), /\w/, 'the constraint chooses the node')
+  assert.match(
+    engines[1]!.docker('images', '--quiet', 'team/base'),
+    /\w/,
+    'the constraint selects the build node',
+  )
   const folder = contextWith('ARG BASE', 'FROM $BASE:latest AS first', 'FROM first', 'CMD ["cat", "/base"]')
   const where = ['--build-arg', 'BASE=team/base', '--build-arg', 'constraint:node!=birch']
   await docker.ok(birch, 'build', '--tag', 'derived', ...where, folder)
-  assert.is(await outputOf(birch, 'derived'), 'base')
+  assert.is(await runImage(birch, 'derived'), 'base')
   const refusal = await docker.refused(ash, 'build', '--build-arg', 'constraint:node==nosuch', folder)
   assert.match(refusal, /Unable to find a node that satisfies the following conditions/)
 })
 
-test('a build runs in a network of the cluster, and finds its containers', async () => {
+test('a build can join a cluster network, and resolves its containers by name', async () => {
   await docker.ok(ash, 'network', 'create', 'mynet')
   await docker.ok(ash, 'run', '--detach', '--name', 'peer', '--network', 'mynet', TEST_IMAGE, 'sleep', '1000')
   const where = (await docker.ok(ash, 'inspect', '--format', '{{.Node.Name}}', 'peer')).trim()
@@ -126,7 +132,7 @@ test('a build runs in a network of the cluster, and finds its containers', async
   await docker.ok(ash, 'network', 'rm', 'mynet')
 })
 
-test('a second node keeps an image that no registry has', async () => {
+test('an image that is in no registry is replicated to a second node', async () => {
   await docker.ok(ash, 'build', '--tag', 'kept', contextWith(`FROM ${TEST_IMAGE}`, 'RUN echo kept > /kept'))
   const id = await idOf(ash, 'kept')
   await until('the other engine to have a copy', SOON_MS, async () =>
@@ -134,7 +140,7 @@ test('a second node keeps an image that no registry has', async () => {
   )
 })
 
-test('push and pull take the credentials of the client', async () => {
+test("push and pull use the client's credentials", async () => {
   const image = `${registry.host}/team/app:1`
   await docker.ok(ash, 'tag', TEST_IMAGE, image)
   assert.match(await docker.refused(birch, 'push', image), /no basic auth credentials/)
@@ -150,7 +156,7 @@ test('push and pull take the credentials of the client', async () => {
   assert.match(await docker.refused(ash, 'pull', `${registry.host}/team/app:2`), /no basic auth|unauthorized/)
 })
 
-test('names are removed one by one, and an image with its last one', async () => {
+test('rmi removes one tag at a time, and deletes the image with its last tag', async () => {
   const folder = contextWith(`FROM ${TEST_IMAGE}`, 'RUN echo gone > /gone')
   await docker.ok(ash, 'build', '--tag', 'gone:1', '--tag', 'gone:2', folder)
   const id = await idOf(birch, 'gone:1')
@@ -163,7 +169,7 @@ test('names are removed one by one, and an image with its last one', async () =>
     assert.not.match(engine.docker('images', '--quiet', '--no-trunc'), new RegExp(id))
 })
 
-test('images of several nodes go into one archive, and a damaged one changes nothing', async () => {
+test('save bundles images from several nodes, and loading a truncated archive changes nothing', async () => {
   const folder = contextWith(`FROM ${TEST_IMAGE}`, 'ARG N', 'RUN echo $N > /n')
   for (const name of ['ash', 'birch'])
     await docker.ok(
@@ -188,7 +194,7 @@ test('images of several nodes go into one archive, and a damaged one changes not
   assert.match(await idOf(ash, 'on-ash'), /^sha256:/)
 })
 
-test('a build ends with its client', async () => {
+test('a build is cancelled when its client disconnects', async () => {
   const folder = contextWith(`FROM ${TEST_IMAGE}`, 'RUN sleep 1234')
   const running = (): string => engines[1]!.docker('ps', '--no-trunc', '--format', '{{.Command}}')
   const build = docker.run(
@@ -199,10 +205,12 @@ test('a build ends with its client', async () => {
   )
   await until('the build to run', SOON_MS, async () => (running().includes('sleep 1234') ? true : null))
   await build.catch(() => undefined)
-  await until('its container to end', SOON_MS, async () => (running().includes('sleep 1234') ? null : true))
+  await until('the build container to stop', SOON_MS, async () =>
+    running().includes('sleep 1234') ? null : true,
+  )
 })
 
-test('older clients build as well', async () => {
+test('older clients can build too', async () => {
   for (const client of older)
     assert.match(await client.ok(birch, 'build', '--quiet', contextWith(`FROM ${TEST_IMAGE}`)), /^sha256:/)
 })

@@ -1,4 +1,4 @@
-/** Runs kubectl against a node, with the settings that `tutti kubeconfig` writes. */
+/** Runs kubectl against a node, with the kubeconfig that `tutti kubeconfig` writes. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -37,7 +37,7 @@ export class KubectlClient {
     }
   }
 
-  /** The whole command line. */
+  /** Returns the full command line. */
   argv(...args: readonly string[]): readonly string[] {
     return [this.#program, ...args]
   }
@@ -47,17 +47,17 @@ export class KubectlClient {
     return run(this.#program, args, input === undefined ? options : { ...options, input })
   }
 
-  /** The output of a command that must succeed. */
+  /** Runs a command that must succeed, and returns its stdout. */
   async ok(...args: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.run(args)
     assert.is(code, 0, `kubectl ${args.join(' ')} fails: ${stderr}`)
     return stdout.trimEnd()
   }
 
-  /** What a command says that must fail. */
+  /** Runs a command that must fail, and returns its stderr. */
   async refused(...args: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.run(args)
-    assert.is.not(code, 0, `kubectl ${args.join(' ')} is refused, and says: ${stdout}`)
+    assert.is.not(code, 0, `kubectl ${args.join(' ')} should fail, but printed: ${stdout}`)
     return stderr
   }
 

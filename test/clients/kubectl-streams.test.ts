@@ -1,6 +1,6 @@
 /**
- * What flows between kubectl and containers: logs, commands, files and ports. Version 1.32 speaks over WebSockets, and Debian's 1.20 over
- * SPDY. The node that they ask runs none of the pods.
+ * The streaming commands of kubectl: logs, exec, cp and port-forward. Version 1.32 uses WebSockets, and Debian's 1.20
+ * uses SPDY. The node that they connect to runs none of the pods.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -19,17 +19,17 @@ import { KubectlClient } from './kubectl-client.ts'
 
 const READY_WITHIN_MS = 60_000
 const SEEN_WITHIN_MS = 15_000
-/** More than fits into any buffer on the way. */
+/** Larger than any buffer between the container and the client. */
 const LARGE_BYTES = 8_000_000
 
 const clients: KubectlClient[] = []
 let cluster: LocalCluster
-/** Ash and birch run commands of the machine, and cedar runs images. */
+/** Ash and birch run host processes, and cedar runs containers. */
 let ash: DemoNode
 let birch: DemoNode
 let cedar: DemoNode
 
-/** A rule that holds for every version. */
+/** Registers a test that runs with every kubectl version. */
 const each = (rule: string, check: (client: KubectlClient) => Promise<void>): void => {
   test(rule, async () => {
     await Promise.all(clients.map(check))
@@ -86,19 +86,19 @@ test.after(async () => {
   await cluster?.stop()
 })
 
-each('logs show what a container has printed, all or in part', async client => {
+each('logs returns the output of containers, and honours its filters', async client => {
   assert.is((await client.ok('logs', 'box')).split('\n').sort().join(), 'oops,started')
   assert.match(await client.ok('logs', 'box', '--tail=1', '--timestamps'), /^\d{4}-\d\d-\d\dT[\d:.]+Z \w+$/)
   assert.is(await client.ok('logs', 'box', '--since-time=2100-01-01T00:00:00Z'), '')
   assert.is((await client.ok('logs', 'box', '--limit-bytes=3')).length, 3)
   assert.is(await client.ok('logs', 'pair', '--container=side'), 'side')
-  // The client asks for them in an order that changes.
+  // kubectl requests the containers in no fixed order.
   assert.equal((await client.ok('logs', 'pair', '--all-containers')).split('\n').sort(), ['app', 'side'])
   const selected = await client.ok('logs', '--selector=app=streams', '--all-containers')
   assert.equal(selected.split('\n').sort(), ['app', 'oops', 'side', 'started'])
 })
 
-each('logs that cannot be had are refused in the words of Kubernetes', async client => {
+each("invalid log requests fail with Kubernetes' messages", async client => {
   const path = '/api/v1/namespaces/default/pods'
   assert.match(
     await client.refused('get', '--raw', `${path}/pair/log`),
@@ -115,30 +115,30 @@ each('logs that cannot be had are refused in the words of Kubernetes', async cli
   )
 })
 
-each('exec runs a command with input, both outputs and its exit code', async client => {
+each('exec passes stdin, stdout, stderr and the exit code', async client => {
   const ended = await client.run(['exec', 'box', '--', 'sh', '-c', 'echo out; echo err >&2; exit 5'])
   assert.equal([ended.code, ended.stdout], [5, 'out\n'])
   assert.match(ended.stderr, /^err\ncommand terminated with exit code 5/)
   const copied = await client.run(['exec', '--stdin', 'pair', '--container=side', '--', 'cat'], 'some input')
-  assert.equal(copied, { code: 0, stdout: 'some input', stderr: '' }, 'the end of the input ends cat')
+  assert.equal(copied, { code: 0, stdout: 'some input', stderr: '' }, 'cat exits at the end of stdin')
   assert.match(await client.refused('exec', 'box', '--container=nosuch', '--', 'ls'), 'nosuch')
 })
 
-each('run prints all that a short command prints, and ends with its exit code', async client => {
+each('run prints the output of a short-lived command, and exits with its code', async client => {
   const name = `short-${client.version.replaceAll('.', '-')}`
   const options = ['--rm', '--stdin', '--quiet', '--restart=Never', '--image-pull-policy=IfNotPresent']
-  const words = ['run', name, ...options, `--image=${TEST_IMAGE}`, '--', 'sh', '-c']
+  const runArgs = ['run', name, ...options, `--image=${TEST_IMAGE}`, '--', 'sh', '-c']
   for (const [script, code] of [
     ['echo hello', 0],
     ['echo hello; exit 3', 3],
   ] as const) {
-    const done = await client.run([...words, script])
+    const done = await client.run([...runArgs, script])
     assert.is(done.code, code, done.stderr)
     assert.match(done.stdout, /^hello\n/, script)
   }
 })
 
-each('much output reaches a slow reader whole', async client => {
+each('a slow reader receives all of a large output', async client => {
   const [program = '', ...args] = client.argv(
     'exec',
     'box',
@@ -157,7 +157,7 @@ each('much output reaches a slow reader whole', async client => {
   assert.is(byteCount, LARGE_BYTES)
 })
 
-each('exec --stdin --tty has a terminal of the window’s size', async client => {
+each('exec --stdin --tty gets a TTY of the window’s size', async client => {
   const argv = client.argv('exec', '--stdin', '--tty', 'box', '--', 'sh')
   const terminal = Tmux.start(['sh', '-c', `${argv.join(' ')}; echo code=$?`], {
     ...client.environment,
@@ -177,7 +177,7 @@ each('exec --stdin --tty has a terminal of the window’s size', async client =>
   }
 })
 
-each('cp copies folders into containers and out of them', async client => {
+each('cp copies folders to and from a container', async client => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-copies-'))
   try {
     mkdirSync(join(folder, 'tree', 'deep'), { recursive: true })
@@ -192,7 +192,7 @@ each('cp copies folders into containers and out of them', async client => {
   }
 })
 
-each('run --stdin --rm gives input to a new pod, and takes its exit code', async client => {
+each('run --stdin --rm sends stdin to a new pod, and exits with its code', async client => {
   const name = `once-${client.version.replace('.', '-')}`
   const flags = [
     '--stdin',
@@ -207,7 +207,7 @@ each('run --stdin --rm gives input to a new pod, and takes its exit code', async
   assert.match(await client.refused('get', 'pod', name), 'not found')
 })
 
-each('port-forward takes several connections at a time, and tells which port is closed', async client => {
+each('port-forward serves concurrent connections, and reports a closed port', async client => {
   const [program = '', ...args] = client.argv('port-forward', 'pod/box', ':80', ':81')
   const child = spawn(program, args, { env: client.environment })
   let output = ''
@@ -215,22 +215,22 @@ each('port-forward takes several connections at a time, and tells which port is 
   child.stderr.on('data', text => (output += text))
   const ended = once(child, 'close')
   try {
-    const urlOf = (port: number): Promise<string> =>
-      until(`port ${port}`, SEEN_WITHIN_MS, () => {
+    const awaitUrl = (port: number): Promise<string> =>
+      until(`port ${port} to be forwarded`, SEEN_WITHIN_MS, () => {
         const [, local] = new RegExp(`127\\.0\\.0\\.1:(\\d+) -> ${port}\\b`).exec(output) ?? []
         return local === undefined ? null : `http://127.0.0.1:${local}/`
       })
-    const url = await urlOf(80)
-    const answers = await Promise.all([1, 2, 3, 4].map(async () => (await fetch(url)).text()))
-    assert.equal(answers, Array(4).fill('hello\n'))
-    const failure = await fetch(await urlOf(81)).catch((thrown: Error) => thrown)
-    assert.instance(failure, Error, 'nothing listens there')
+    const url = await awaitUrl(80)
+    const pages = await Promise.all([1, 2, 3, 4].map(async () => (await fetch(url)).text()))
+    assert.equal(pages, Array(4).fill('hello\n'))
+    const failure = await fetch(await awaitUrl(81)).catch((thrown: Error) => thrown)
+    assert.instance(failure, Error, 'nothing listens on port 81')
     await until(
-      'the reason',
+      'the error message',
       SEEN_WITHIN_MS,
       () => output.includes('error forwarding port 81 to pod box') || null,
     )
-    // Newer versions end then.
+    // Newer versions of kubectl exit after this error.
     if (client.version === '1.20') assert.is(await (await fetch(url)).text(), 'hello\n')
   } finally {
     child.kill()
@@ -238,7 +238,7 @@ each('port-forward takes several connections at a time, and tells which port is 
   }
 })
 
-test('a command whose node is lost ends with an error, and no exit code of its own', async () => {
+test("exec fails with an error that names the node when the pod's node dies", async () => {
   const started = await cluster.tutti(ash, [
     'run',
     '--name',
@@ -252,7 +252,7 @@ test('a command whose node is lost ends with an error, and no exit code of its o
   ])
   assert.is(started.code, 0, started.stderr)
   const [client] = clients
-  const name = await until('the pod', SEEN_WITHIN_MS, async () => {
+  const name = await until('the pod to run', SEEN_WITHIN_MS, async () => {
     const names = await client!.ok('get', 'pods', '--field-selector=status.phase=Running', '--output=name')
     return names.split('\n').find(each => each.startsWith('pod/far')) ?? null
   })

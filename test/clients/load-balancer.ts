@@ -1,4 +1,4 @@
-/** Passes each connection on to the next of several servers, as a load balancer in front of a cluster does. */
+/** A round-robin TCP load balancer, such as users put in front of a cluster. */
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 
 type Server = { readonly host: string; readonly port: number }

@@ -1,4 +1,7 @@
-/** Docker's own client gets a clear end when a node, a connection or a container goes away, and the nodes go on. */
+/**
+ * Failures during docker commands. When a node, connection or container is lost, the CLI exits with a clear result, and
+ * the other nodes keep working.
+ */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
@@ -14,7 +17,7 @@ import { DockerClient } from './docker-client.ts'
 
 const READY_WITHIN_MS = 60_000
 const SEEN_WITHIN_MS = 15_000
-/** From the loss of a node to the end of each command that waits for it. */
+/** The time from the loss of a node until each command that waits for it exits. */
 const ENDED_WITHIN_MS = 20_000
 const LINES = ['sh', '-c', 'while :; do echo line; sleep 0.2; done']
 
@@ -27,7 +30,7 @@ let cedar: DemoNode
 
 const docker = (...args: readonly string[]): Promise<string> => client.ok(ash, ...args)
 
-/** A container on this node. */
+/** Runs a container on the given node. */
 const runOn = ({ name: node }: DemoNode, name: string, command = LINES): Promise<string> =>
   docker('run', '--detach', '--name', name, '--env', `constraint:node==${node}`, TEST_IMAGE, ...command)
 
@@ -42,14 +45,14 @@ test.after(async () => {
   await cluster?.stop()
 })
 
-/** Starts a command, and kills its client in the middle. `input`: what it has sent by then. */
-const breakOff = async (
+/** Starts a command, and kills its client once `isInTheMiddle` resolves. `input` is written to its stdin first. */
+const interrupt = async (
   args: readonly string[],
   isInTheMiddle: (child: ChildProcess) => Promise<unknown>,
   input?: Buffer,
 ): Promise<void> => {
-  const [program = '', ...words] = client.argv(ash, args)
-  const child = spawn(program, words, { env: client.environment, stdio: ['pipe', 'pipe', 'pipe'] })
+  const [program = '', ...rest] = client.argv(ash, args)
+  const child = spawn(program, rest, { env: client.environment, stdio: ['pipe', 'pipe', 'pipe'] })
   child.stdin.on('error', () => undefined)
   if (input !== undefined) child.stdin.write(input)
   await isInTheMiddle(child)
@@ -57,57 +60,63 @@ const breakOff = async (
   await once(child, 'exit')
 }
 
-test('clients that are killed in the middle leave nodes and containers in order', async () => {
+test('clients killed mid-request leave the nodes and containers working', async () => {
   await runOn(birch, 'calm')
   const registry = createServer(socket => socket.on('error', () => undefined)).listen(0, '127.0.0.1')
   await once(registry, 'listening')
   const { port } = registry.address() as { readonly port: number }
-  const isAsked = () => once(registry, 'connection')
+  const isContacted = () => once(registry, 'connection')
   const half = Buffer.alloc(300_000, 'x')
   const isSent = (child: ChildProcess) =>
-    until('the client to send', SEEN_WITHIN_MS, () => (child.stdin?.writableLength === 0 ? true : null))
+    until('the client to read its stdin', SEEN_WITHIN_MS, () =>
+      child.stdin?.writableLength === 0 ? true : null,
+    )
   try {
-    await breakOff(['run', TEST_IMAGE, ...LINES], child => once(child.stdout!, 'data'))
-    await breakOff(['pull', `127.0.0.1:${port}/never:1`], isAsked)
-    await breakOff(['cp', '-', 'calm:/tmp'], isSent, half)
-    await breakOff(['build', '--quiet', '-'], isSent, half)
-    await breakOff(['load'], isSent, half)
+    await interrupt(['run', TEST_IMAGE, ...LINES], child => once(child.stdout!, 'data'))
+    await interrupt(['pull', `127.0.0.1:${port}/never:1`], isContacted)
+    await interrupt(['cp', '-', 'calm:/tmp'], isSent, half)
+    await interrupt(['build', '--quiet', '-'], isSent, half)
+    await interrupt(['load'], isSent, half)
   } finally {
     registry.close()
   }
   for (const node of [ash, birch])
-    assert.is(await client.ok(node, 'exec', 'calm', 'ls', '/tmp'), '', 'nothing of the archive is there')
-  assert.is((await docker('ps', '--quiet')).split('\n').length, 2, 'both containers run on')
+    assert.is(
+      await client.ok(node, 'exec', 'calm', 'ls', '/tmp'),
+      '',
+      'nothing was extracted from the partial archive',
+    )
+  assert.is((await docker('ps', '--quiet')).split('\n').length, 2, 'both containers still run')
 })
 
-test('half an archive is refused with a message', async () => {
-  const door = { socketPath: ash.connection.replace('unix:', '') }
+test('build and load reject a truncated archive with a message', async () => {
+  const endpoint = { socketPath: ash.connection.replace('unix:', '') }
   const headers = { 'content-type': 'application/x-tar' }
   for (const path of ['/build', '/images/load']) {
-    const answer = await upload(door, path, [Buffer.alloc(700, 'x')], headers)
-    assert.match(answer.toString(), /"(message|error)":"[^"]+/, path)
+    const response = await upload(endpoint, path, [Buffer.alloc(700, 'x')], headers)
+    assert.match(response.toString(), /"(message|error)":"[^"]+/, path)
   }
 })
 
-test('requests for a container that moves are carried out or refused', async () => {
+test('exec on a container that is being rescheduled either succeeds or prints an error', async () => {
   const run = ['run', '--name', 'web', TEST_IMAGE, '--', ...LINES]
   assert.is((await cluster.tutti(ash, run)).code, 0)
   const nodeOf = (): Promise<string> => docker('inspect', '--format', '{{.Node.Name}}', 'web')
   const from = await nodeOf()
   const drained = cluster.tutti(ash, ['drain', from])
   const seen: Finished[] = []
-  await until('the pod on another node', SEEN_WITHIN_MS * 2, async () => {
+  await until('the pod to run on another node', SEEN_WITHIN_MS * 2, async () => {
     seen.push(...(await Promise.all([birch, cedar].map(node => client.run(node, ['exec', 'web', 'true'])))))
     return seen.at(-1)?.code === 0 && (await nodeOf()) !== from ? true : null
   })
   await drained
   for (const { code, stderr, stdout } of seen)
-    assert.ok(code === 0 || stderr + stdout !== '', `it ends with ${code}`)
+    assert.ok(code === 0 || stderr + stdout !== '', `exit code ${code} without a message`)
   assert.is((await cluster.tutti(ash, ['activate', from])).code, 0)
   await docker('rm', '--force', 'web')
 })
 
-test('commands that wait for a node end soon after its death', async () => {
+test('commands that wait for a node exit soon after it dies', async () => {
   const names = ['waited', 'attached', 'logged', 'entered', 'copied']
   for (const name of names) await runOn(cedar, name)
   await docker('exec', 'copied', 'dd', 'if=/dev/zero', 'of=/large', 'bs=1M', 'count=200')
@@ -118,13 +127,13 @@ test('commands that wait for a node end soon after its death', async () => {
     exec: ['exec', 'entered', 'sleep', '1000'],
     run: ['run', '--name', 'ran', '--env', `constraint:node==${cedar.name}`, TEST_IMAGE, ...LINES],
   }
-  const endings = Object.entries(commands).map(async ([name, args]) => {
+  const results = Object.entries(commands).map(async ([name, args]) => {
     const ended = await client.run(ash, args, undefined, READY_WITHIN_MS)
     return { name, ...ended, atMs: performance.now() }
   })
-  // A copy whose reader pauses until the node is gone.
-  const [program = '', ...words] = client.argv(ash, ['cp', 'copied:/large', '-'])
-  const copy = spawn(program, words, { env: client.environment, stdio: ['ignore', 'pipe', 'pipe'] })
+  // A `docker cp` whose output is not read until the node is dead.
+  const [program = '', ...rest] = client.argv(ash, ['cp', 'copied:/large', '-'])
+  const copy = spawn(program, rest, { env: client.environment, stdio: ['ignore', 'pipe', 'pipe'] })
   await once(copy.stdout, 'readable')
   await until('all commands to run', SEEN_WITHIN_MS, async () =>
     (await docker('ps', '--quiet', '--filter', 'name=^ran$')) !== '' &&
@@ -134,21 +143,21 @@ test('commands that wait for a node end soon after its death', async () => {
   )
   cedar.kill()
   const lostAtMs = performance.now()
-  const ofCedar = engine.docker('ps', '--format', '{{.ID}} {{.Names}}').split('\n')
-  const ids = ofCedar
+  const containers = engine.docker('ps', '--format', '{{.ID}} {{.Names}}').split('\n')
+  const ids = containers
     .filter(line => names.some(name => line.includes(`-${name}.`)))
     .map(line => line.split(' ')[0]!)
   engine.docker('kill', ...ids)
   copy.stdout.resume()
   const copied = once(copy, 'exit')
   const codes: Record<string, number> = {}
-  for (const { name, code, stderr, atMs } of await Promise.all(endings)) {
+  for (const { name, code, stderr, atMs } of await Promise.all(results)) {
     codes[name] = code
-    assert.ok(atMs - lostAtMs < ENDED_WITHIN_MS, `${name} ends in time`)
-    if (name !== 'wait') assert.match(stderr, /node cedar/, `${name} says why`)
+    assert.ok(atMs - lostAtMs < ENDED_WITHIN_MS, `${name} exits in time`)
+    if (name !== 'wait') assert.match(stderr, /node cedar/, `${name} names the lost node`)
   }
   assert.equal(codes, { wait: 0, attach: 137, logs: 0, exec: 125, run: 137 })
-  assert.is.not((await copied)[0], 0, 'half a copy is no success')
+  assert.is.not((await copied)[0], 0, 'an interrupted cp fails')
   assert.match(await client.refused(birch, 'exec', 'entered', 'true'), 'is not running')
   assert.match(await client.ok(birch, 'ps'), 'calm')
 })

@@ -1,4 +1,7 @@
-/** Networks and volumes of Docker's own client on three nodes with two engines, and the same refusals from a real engine. */
+/**
+ * The network and volume commands of the docker CLI, on three nodes with two engines. Error messages are compared with
+ * a real engine's.
+ */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
@@ -40,23 +43,23 @@ test.after(async () => {
   for (const engine of engines) engine.close()
 })
 
-/** On the node, because its volume is there. */
+/** Runs a container on `node`, pinned by a volume that is created there. */
 const runOn = async (node: DemoNode, name: string, ...options: readonly string[]): Promise<string> => {
   await docker.ok(ash!, 'volume', 'create', `${node.name}/${name}-home`)
   return docker.ok(cedar!, 'run', '-d', '--name', name, '-v', `${name}-home:/home`, ...options, ...SLEEP)
 }
 
-/** Resolves with the address that the name has for the container. */
+/** Resolves `name` inside the container. Null if it does not resolve. */
 const addressFor = async (container: string, name: string): Promise<string | null> => {
-  const look = ['exec', container, 'sh', '-c', `ping -c1 -w1 ${name} 2>&1`]
-  const { stdout } = await docker.run(birch!, look)
+  const ping = ['exec', container, 'sh', '-c', `ping -c1 -w1 ${name} 2>&1`]
+  const { stdout } = await docker.run(birch!, ping)
   return /^PING \S+ \(([\d.]+)\)/m.exec(stdout)?.[1] ?? null
 }
 
-const finds = (container: string, name: string): Promise<string> =>
-  until(`${container} to find ${name}`, READY_WITHIN_MS, () => addressFor(container, name))
+const awaitAddress = (container: string, name: string): Promise<string> =>
+  until(`${container} to resolve ${name}`, READY_WITHIN_MS, () => addressFor(container, name))
 
-test('containers find each other by name, alias and short id in a network, from the start or joined later', async () => {
+test('containers in a network resolve each other by name, alias and short id, also after network connect', async () => {
   const id = await docker.ok(ash!, 'network', 'create', '--label', 'app=shop', 'front')
   assert.is(await docker.ok(cedar!, 'network', 'ls', '-q', '--no-trunc', '--filter', 'label=app=shop'), id)
   const web = await runOn(ash!, 'web', '--network', 'front', '--network-alias', 'www')
@@ -64,8 +67,8 @@ test('containers find each other by name, alias and short id in a network, from 
   for (const name of ['web', 'www'])
     assert.is(await addressFor('db', name), null, `${name} is in another network`)
   await docker.ok(cedar!, 'network', 'connect', '--alias', 'store', 'front', 'db')
-  for (const name of ['web', 'www', web.slice(0, 12)]) await finds('db', name)
-  await finds('web', 'store')
+  for (const name of ['web', 'www', web.slice(0, 12)]) await awaitAddress('db', name)
+  await awaitAddress('web', 'store')
   const inspected = await docker.ok(
     birch!,
     'network',
@@ -77,20 +80,24 @@ test('containers find each other by name, alias and short id in a network, from 
   assert.equal(inspected.trim().split(' ').sort(), ['db', 'web'])
   assert.match(await docker.refused(ash!, 'network', 'rm', 'front'), 'has active endpoints')
   await docker.ok(ash!, 'network', 'disconnect', 'front', 'db')
-  await until('the name to go', READY_WITHIN_MS, async () => (await addressFor('db', 'web')) === null || null)
+  await until(
+    'the name to stop resolving',
+    READY_WITHIN_MS,
+    async () => (await addressFor('db', 'web')) === null || null,
+  )
 })
 
-test('a container that leaves its network before its start has only the names that it got when it joined again', async () => {
+test('a container that is disconnected and reconnected before its start resolves by its new alias', async () => {
   await docker.ok(ash!, 'volume', 'create', 'ash/api-home')
   await docker.ok(ash!, 'create', '--name', 'api', '--network', 'front', '-v', 'api-home:/home', ...SLEEP)
   await docker.ok(birch!, 'network', 'disconnect', 'front', 'api')
   await docker.ok(cedar!, 'network', 'connect', '--alias', 'service', 'front', 'api')
   await docker.ok(cedar!, 'start', 'api')
-  await finds('web', 'service')
+  await awaitAddress('web', 'service')
   await docker.ok(cedar!, 'rm', '-f', 'api')
 })
 
-test('a volume has its files on one node, stays while a container has it, and goes with its files', async () => {
+test('a volume keeps its files on one node, cannot be removed while in use, and can be removed afterwards', async () => {
   const home = await docker.ok(cedar!, 'volume', 'inspect', 'web-home', '-f', '{{.Mountpoint}}')
   assert.match(home, /\/volumes\/.*\/_data$/)
   await docker.ok(birch!, 'exec', 'web', 'sh', '-c', 'echo kept > /home/file')
@@ -99,27 +106,27 @@ test('a volume has its files on one node, stays while a container has it, and go
   const read = ['run', '-d', '--name', 'reader', '-v', 'web-home:/data', '-v', '/scratch', ...SLEEP]
   await docker.ok(birch!, ...read)
   assert.is(await docker.ok(ash!, 'exec', 'reader', 'cat', '/data/file'), 'kept')
-  const unnamed = (): Promise<string> => docker.ok(ash!, 'volume', 'ls', '-q', '--filter', 'name=')
-  const before = (await unnamed()).split('\n').filter(name => name.length === 64)
-  assert.is(before.length, 1, 'the volume without a name')
+  const listVolumes = (): Promise<string> => docker.ok(ash!, 'volume', 'ls', '-q', '--filter', 'name=')
+  const before = (await listVolumes()).split('\n').filter(name => name.length === 64)
+  assert.is(before.length, 1, 'there is one anonymous volume')
   await docker.ok(ash!, 'rm', '-f', '-v', 'reader')
-  assert.not.match(await unnamed(), before[0]!)
+  assert.not.match(await listVolumes(), before[0]!)
   await docker.ok(birch!, 'volume', 'rm', 'web-home')
-  assert.not.match(await unnamed(), 'web-home')
+  assert.not.match(await listVolumes(), 'web-home')
 })
 
-test('every node tells the events of networks and volumes', async () => {
-  const told = async (...filters: readonly string[]): Promise<readonly string[]> => {
+test('network and volume events are reported by a node other than the one that handled the request', async () => {
+  const listEvents = async (...filters: readonly string[]): Promise<readonly string[]> => {
     const options = ['--since', '10m', '--until', '0s', '--format', '{{.Type}} {{.Action}}']
     const chosen = filters.flatMap(filter => ['--filter', filter])
     return (await docker.ok(birch!, 'events', ...options, ...chosen)).split('\n')
   }
-  assert.equal((await told('network=front')).slice(0, 2), ['network create', 'network connect'])
-  assert.equal((await told('volume=web-home')).slice(0, 2), ['volume create', 'volume mount'])
+  assert.equal((await listEvents('network=front')).slice(0, 2), ['network create', 'network connect'])
+  assert.equal((await listEvents('volume=web-home')).slice(0, 2), ['volume create', 'volume mount'])
 })
 
-test('what cannot be done is refused in the words of an engine', async () => {
-  // Engines take it from newer clients, and then find neither of the two by name.
+test("invalid network and volume commands fail with a real engine's messages", async () => {
+  // Not compared: for newer clients, a real engine creates a duplicate network, and then finds neither by name.
   assert.match(
     await docker.refused(ash!, 'network', 'create', 'front'),
     'network with name front already exists',
@@ -151,10 +158,10 @@ test('what cannot be done is refused in the words of an engine', async () => {
     'volume create -o foo=bar other',
     'volume create -o type=nfs other',
   ]) {
-    const [here, there] = await Promise.all(
+    const [fromCluster, fromEngine] = await Promise.all(
       [ash!, real].map(host => docker.refused(host, ...command.split(' '))),
     )
-    assert.is(withoutIds(here!), withoutIds(there!), command)
+    assert.is(withoutIds(fromCluster!), withoutIds(fromEngine!), command)
   }
 })
 

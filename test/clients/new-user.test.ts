@@ -1,4 +1,4 @@
-/** What a new user has is a folder with a Compose file, and what they want is a web site. */
+/** A new user's first steps: from a folder with a Compose file to a web site with HTTPS. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
@@ -32,15 +32,15 @@ const dockerfile = (text: string): string =>
 const test = suite('a new user')
 let engine: DockerEngine
 let cluster: LocalCluster
-let authority: AcmeServer
+let acme: AcmeServer
 let folder: string
 
 test.before(async () => {
-  authority = await startAcmeServer(90 * 86_400)
+  acme = await startAcmeServer(90 * 86_400)
   engine = await startDockerEngine()
   cluster = await LocalCluster.startOn(engine, 3)
   const addresses = cluster.nodes.map(({ address }) => address)
-  await authority.lead(HOST, addresses)
+  await acme.lead(HOST, addresses)
   folder = join(cluster.directory, 'shop')
   mkdirSync(join(folder, 'web'), { recursive: true })
   writeFileSync(join(folder, 'compose.yaml'), FILE)
@@ -49,7 +49,7 @@ test.before(async () => {
 test.after(async () => {
   await cluster?.stop()
   engine?.close()
-  authority?.stop()
+  acme?.stop()
 })
 
 const tutti = async (...args: readonly string[]): Promise<string> => {
@@ -58,22 +58,22 @@ const tutti = async (...args: readonly string[]): Promise<string> => {
   return stdout + stderr
 }
 
-test('one command makes a web site of a folder, and the next one changes only what has changed', async () => {
-  await tutti(...authority.command)
+test('one command turns a folder into a web site, and a redeploy replaces only the changed service', async () => {
+  await tutti(...acme.command)
   const apply = () => tutti('apply', '-f', join(folder, 'compose.yaml'))
   await apply()
-  const site = { host: HOST, ca: readFileSync(authority.root) }
+  const site = { host: HOST, ca: readFileSync(acme.root) }
   const addresses = cluster.nodes.map(({ address }) => address)
-  await until('the site on every node', 60_000, async () => {
+  await until('every node to serve the site', 60_000, async () => {
     const seen = await Promise.all(
       addresses.map(address => fetchSite({ ...site, address }).catch(() => null)),
     )
     return seen.every(one => one?.text === 'first\n') ? true : null
   })
-  const podsOf = async (): Promise<readonly string[]> =>
+  const listPodIds = async (): Promise<readonly string[]> =>
     (await tutti('ps', '-o', 'json')).match(/"id": "[^"]+"/g) ?? []
-  const before = await podsOf()
-  const end = pollSite(addresses, site)
+  const before = await listPodIds()
+  const stopPolling = pollSite(addresses, site)
   writeFileSync(join(folder, 'web', 'Dockerfile'), dockerfile('second'))
   const changed = await apply()
   assert.match(changed, /building shop\/web/)
@@ -82,13 +82,13 @@ test('one command makes a web site of a folder, and the next one changes only wh
   await until('the new page', 30_000, async () =>
     (await fetchSite({ ...site, address: addresses[0]! })).text === 'second\n' ? true : null,
   )
-  const { failures, count } = await end()
+  const { failures, count } = await stopPolling()
   assert.equal(failures, [])
-  assert.ok(count > 20, `${count} visits`)
+  assert.ok(count > 20, `only ${count} requests`)
   assert.is(
-    (await podsOf()).filter(id => before.includes(id)).length,
+    (await listPodIds()).filter(id => before.includes(id)).length,
     2,
-    'the database and the worker run on',
+    'the database and the worker keep running',
   )
 })
 

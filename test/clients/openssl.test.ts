@@ -1,4 +1,4 @@
-/** OpenSSL's view of the certificates that the cluster CA issues. */
+/** Checks the certificates that the cluster CA issues with OpenSSL. */
 import { X509Certificate } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -34,11 +34,11 @@ test('OpenSSL accepts the chain in strict mode', () => {
   assert.is(verdict, 'stdin: OK\n')
 })
 
-test('no extension has an id that Go’s clients refuse, such as docker and kubectl', () => {
+test('no extension has an OID that Go clients such as docker and kubectl reject', () => {
   for (const pem of [leaf, ca]) {
     const parts = must(openssl, ['asn1parse', '-inform', 'DER'], new X509Certificate(pem).raw)
     assert.match(parts, /OBJECT +:X509v3 Basic Constraints/)
-    assert.not.match(parts, /OBJECT +:2\.25\./, 'the arc of a UUID has more than 31 bits')
+    assert.not.match(parts, /OBJECT +:2\.25\./, 'an OID under 2.25 (UUIDs) has an arc of more than 31 bits')
   }
 })
 

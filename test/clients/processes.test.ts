@@ -1,4 +1,4 @@
-/** Docker's own client on a cluster without any container engine. */
+/** The docker CLI against a cluster without any container engine. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
@@ -31,7 +31,7 @@ test.after(async () => {
   await cluster?.stop()
 })
 
-test('commands of the machine are listed, entered and steered like containers', async () => {
+test('ps, exec, top, stats, kill, logs and pause work on host processes', async () => {
   assert.is(await names(), 'job.1')
   assert.is(await docker('exec', 'job', 'echo', 'in'), 'in')
   assert.match(await docker('top', 'job'), 'echo begun')
@@ -46,7 +46,7 @@ test('commands of the machine are listed, entered and steered like containers', 
   await docker('unpause', 'job')
 })
 
-test('the only pod of a service stops, starts, restarts and is removed with it', async () => {
+test('stop, start, restart, kill and rm on the only pod of a service apply to the service', async () => {
   await docker('stop', '--time', '1', 'job')
   assert.is(await names(), '')
   await docker('start', 'job')
@@ -54,12 +54,12 @@ test('the only pod of a service stops, starts, restarts and is removed with it',
   await docker('restart', '--time', '1', 'job')
   assert.is(await names(), 'job.1')
   await docker('kill', 'job')
-  assert.is(await names(), '', 'its policy does not start it again')
+  assert.is(await names(), '', 'the restart policy does not restart a killed pod')
   await docker('rm', 'job')
   assert.is(await names('--all'), '')
 })
 
-test('what takes an engine is refused with the reason', async () => {
+test('commands that require a container engine fail with that reason', async () => {
   assert.is((await cluster.tutti(ash, ['run', '--name', 'job', '--', 'sleep', '1000'])).code, 0)
   for (const args of [
     ['run', 'busybox', 'true'],

@@ -1,4 +1,7 @@
-/** A real Prometheus watches three nodes with the files of `tutti monitoring`, and its checker accepts all of them. */
+/**
+ * A real Prometheus scrapes three nodes with the files that `tutti monitoring` writes, and promtool accepts those
+ * files.
+ */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -51,7 +54,7 @@ story.after(async () => {
   await cluster?.stop()
 })
 
-const ask = async (query: string): Promise<readonly Series[]> => {
+const runQuery = async (query: string): Promise<readonly Series[]> => {
   const response = await fetch(`http://${ADDRESS}/api/v1/query?query=${encodeURIComponent(query)}`)
   const { status, data, error } = (await response.json()) as {
     readonly status: string
@@ -62,28 +65,28 @@ const ask = async (query: string): Promise<readonly Series[]> => {
   return data?.result ?? []
 }
 
-story('it finds all nodes by one of them, and reads their metrics', async () => {
-  const up = await until('three nodes', WITHIN_MS, async () => {
-    const found = await ask('up{job="tutti"} == 1').catch(() => [])
+story('Prometheus discovers all nodes through one of them, and scrapes their metrics', async () => {
+  const up = await until('three nodes to be up', WITHIN_MS, async () => {
+    const found = await runQuery('up{job="tutti"} == 1').catch(() => [])
     return found.length === 3 ? found : null
   })
   assert.equal(up.map(({ metric }) => metric.node).sort(), ['ash', 'birch', 'cedar'])
-  const [wanted] = await ask('tutti_workload_healthy_pods{workload="sleeper"}')
-  assert.is(wanted?.value[1], '2')
-  assert.is((await ask('tutti_raft_is_leader == 1')).length, 1)
+  const [healthy] = await runQuery('tutti_workload_healthy_pods{workload="sleeper"}')
+  assert.is(healthy?.value[1], '2')
+  assert.is((await runQuery('tutti_raft_is_leader == 1')).length, 1)
 })
 
 story('every metric in the rules and the dashboard exists', async () => {
   const texts = ['alerts.yml', 'grafana.json'].map(name => readFileSync(join(folder, name), 'utf8')).join()
   const names = new Set(texts.match(/\b(tutti_[a-z_]+|process_[a-z_]+)\b/g))
   assert.ok(names.size > 15)
-  // Commands of the host share its network and disks.
-  const ofContainers = /^tutti_container_(received|sent|read|written)_bytes_total$/
+  // Host processes share the host's network and disks, so they have no such counters.
+  const containerOnly = /^tutti_container_(received|sent|read|written)_bytes_total$/
   for (const name of names)
-    if (!ofContainers.test(name)) assert.ok((await ask(name)).length > 0, `${name} has no samples`)
+    if (!containerOnly.test(name)) assert.ok((await runQuery(name)).length > 0, `${name} has no samples`)
 })
 
-story('its checker accepts the configuration, the rules and the metrics', async () => {
+story('promtool accepts the configuration, the rules and the metrics', async () => {
   const check = async (args: readonly string[], input?: string) => {
     const { code, stdout, stderr } = await run('promtool', ['check', ...args], {
       timeoutMs: 30_000,
@@ -95,18 +98,18 @@ story('its checker accepts the configuration, the rules and the metrics', async 
   await check(['rules', join(folder, 'alerts.yml')])
   const token = readFileSync(join(folder, 'token'), 'utf8')
   for (const { address } of cluster.nodes) {
-    const told = await fetch(`http://${address}:7700/metrics`, {
+    const response = await fetch(`http://${address}:7700/metrics`, {
       headers: { authorization: `Bearer ${token}` },
     })
-    await check(['metrics'], await told.text())
+    await check(['metrics'], await response.text())
   }
 })
 
 story(
-  'certificates raise an alert late in their lifetime, also short-lived ones, and another at their end',
+  'certificates raise one alert late in their lifetime, even short-lived ones, and another when they expire',
   async () => {
     const DAY = 86_400
-    /** The days since each became valid, and those that are left. */
+    /** For each certificate, the days since it became valid, and the days until it expires. */
     const lives = {
       fresh: [60, 30],
       late: [80, 10],

@@ -1,4 +1,7 @@
-/** S7: the value of a secret is in its containers and nowhere else, on real nodes with commands and with images. */
+/**
+ * Property S7: a secret's value is in its containers and nowhere else. Checked on real nodes, with host processes and
+ * with Docker containers.
+ */
 import { createHash, randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -15,16 +18,16 @@ import { until } from '../harness/run-command.ts'
 
 const test = suite('secrets on real nodes')
 
-/** Never on a command line, so that only the cluster could have put it there. */
+/** The test never passes the value on a command line, so any occurrence there is a leak by the cluster. */
 const VALUE = randomBytes(24).toString('hex')
 const HASH = createHash('sha256').update(VALUE).digest('hex')
 const FORMS = encodingsOf(VALUE)
-/** The commands prove that they have the value without telling it. */
+/** Prints hashes, which prove that the pod has the value without revealing it. */
 const SCRIPT = 'printf %s "$PASSWORD" | sha256sum; sha256sum < "$FILE"; exec sleep 54321'
 
 let engine: DockerEngine
 let cluster: LocalCluster
-/** Ash runs commands of the machine, and birch runs images. */
+/** Ash runs host processes, and birch runs containers. */
 let ash: DemoNode
 let birch: DemoNode
 
@@ -73,26 +76,26 @@ test.after(async () => {
   engine?.close()
 })
 
-test('containers have it as a variable and as a file', async () => {
+test('containers get the secret as an environment variable and as a file', async () => {
   for (const name of ['command', 'image'])
     await until(`${name} to print both hashes`, 30_000, async () =>
       (await tutti(['logs', name])).split(HASH).length === 3 ? true : null,
     )
 })
 
-test('no file of a node or an engine has it', () => {
+test('no file of a node or an engine contains the secret', () => {
   assert.equal(filesWith(cluster.directory, FORMS), [])
   assert.equal(filesWith(dirname(engine.socket), FORMS), [])
 })
 
-test('no process but those of its containers has it', () => {
+test("no process outside the secret's containers has it in its arguments or environment", () => {
   assert.equal([...processesWith('cmdline', FORMS).values()], [])
   const owners = [...processesWith('environ', FORMS).values()]
-  assert.ok(owners.length >= 2, 'the search finds it where it is')
+  assert.ok(owners.length >= 2, 'the search finds the secret in both containers')
   for (const command of owners) assert.match(command, 'sleep 54321')
 })
 
-test('no answer of any API has it, encrypted or not', async () => {
+test('no API response contains the secret, and only a backup contains its ciphertext', async () => {
   const sealed = Buffer.from('VFMx')
   const paths = ROUTES.filter(({ method }) => method === 'GET').map(({ path }) => `/tutti/v1${path}`)
   const own = ['secrets/db', 'workloads/command', 'explain/image', 'logs/image'].map(
@@ -106,7 +109,7 @@ test('no answer of any API has it, encrypted or not', async () => {
     }
 })
 
-test('docker inspect, the logs and a backup have it not', async () => {
+test('docker inspect, docker events and a backup do not contain the plaintext', async () => {
   const ids = engine.docker('ps', '-aq').trim().split('\n')
   assert.not.ok(contains(Buffer.from(engine.docker('inspect', ...ids)), FORMS), 'docker inspect')
   assert.not.ok(
@@ -118,7 +121,7 @@ test('docker inspect, the logs and a backup have it not', async () => {
   assert.not.ok(contains(readFileSync(file), FORMS), 'the backup')
 })
 
-test('a changed secret replaces the pods that use it, and the old value is in none', async () => {
+test('changing a secret replaces the pods that use it, and no process keeps the old value', async () => {
   const next = randomBytes(24).toString('hex')
   await tutti(['secret', 'set', 'db', '-'], next)
   const hash = createHash('sha256').update(next).digest('hex')
@@ -126,13 +129,13 @@ test('a changed secret replaces the pods that use it, and the old value is in no
     await until(`${name} to print the new hash`, 60_000, async () =>
       (await tutti(['logs', name])).includes(hash) ? true : null,
     )
-  await until('the old processes to end', 30_000, async () =>
+  await until('the old processes to exit', 30_000, async () =>
     processesWith('environ', FORMS).size === 0 ? true : null,
   )
   assert.equal(filesWith(cluster.directory, encodingsOf(next)), [])
 })
 
-test('mounts of Kubernetes pods change in place, also after a restart of the node', async () => {
+test('secret mounts of Kubernetes pods are updated in place, also after the node restarts', async () => {
   const send = async (method: string, path: string, body: object): Promise<void> => {
     const headers = {
       'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
@@ -172,7 +175,7 @@ test('mounts of Kubernetes pods change in place, also after a restart of the nod
       template: { metadata: { labels }, spec },
     },
   })
-  // Kubernetes cannot create a command of the host, but it can take one over.
+  // The Kubernetes API cannot create a host process, but it can take over a workload that runs one.
   const mounts = [
     { path: 'all', config: 'live', kind: 'secret' },
     { path: 'one', config: 'live', kind: 'secret', subPath: 'a' },
@@ -184,26 +187,26 @@ test('mounts of Kubernetes pods change in place, also after a restart of the nod
   await tutti(['apply', '-f', '-'], JSON.stringify(host))
   await send('PATCH', `${apps}/deployments/host`, { metadata: { annotations: { by: 'kubectl' } } })
 
-  const show = async (expected: string): Promise<void> => {
+  const awaitContents = async (expected: string): Promise<void> => {
     const script = 'echo $(ls all) $(cat all/a one) $a'
     for (const name of ['bare', 'set', 'host']) {
       let seen = ''
-      const look = async (): Promise<true | null> => {
+      const check = async (): Promise<true | null> => {
         const { stdout, stderr } = await cluster.tutti(ash, ['exec', `${name}.1`, '--', 'sh', '-c', script])
         seen = (stdout + stderr).trim()
         return seen === expected ? true : null
       }
-      await until(`${name} to show ${expected}`, 60_000, look, () => seen)
+      await until(`${name} to show ${expected}`, 60_000, check, () => seen)
     }
   }
-  await show('a gone 11 1')
+  await awaitContents('a gone 11 1')
   await send('PATCH', `${core}/secrets/live`, { data: { gone: null }, stringData: { a: '2', more: '2' } })
-  await show('a more 21 1')
+  await awaitContents('a more 21 1')
   await birch.stop()
   birch.start({ runtime: 'docker', join: null, token: null })
   await birch.ready(AbortSignal.timeout(60_000))
   await send('PATCH', `${core}/secrets/live`, { stringData: { a: '3' } })
-  await show('a more 31 1')
+  await awaitContents('a more 31 1')
 })
 
 test.run()

@@ -1,4 +1,4 @@
-/** A web site from one command: certificates, a real browser, and visitors who notice nothing while the cluster changes. */
+/** A web site from one command: its certificates, a real browser, and no failed request while the cluster changes. */
 import { readFileSync } from 'node:fs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -10,7 +10,7 @@ import { fetchSite, pollSite, type SiteResponse } from '../harness/network/site-
 import { until } from '../harness/run-command.ts'
 
 const HOST = 'shop.example.com'
-/** A certificate is renewed when a third of this is left. */
+/** A certificate is renewed when a third of this lifetime is left. */
 const VALID_SECONDS = 60
 /** These checks of `tutti doctor` have deadlines of a second or less, so they measure the load from the other test files. */
 const TIMED_CHECKS = ['event loop', 'mtu', 'ports']
@@ -23,19 +23,19 @@ process.on('SIGTERM', () => server.close(() => process.exit(0)))`
 
 const test = suite('web sites')
 let cluster: LocalCluster
-let authority: AcmeServer
+let acme: AcmeServer
 
 test.before(async () => {
-  authority = await startAcmeServer(VALID_SECONDS)
+  acme = await startAcmeServer(VALID_SECONDS)
   cluster = await LocalCluster.start(4)
-  await authority.lead(
+  await acme.lead(
     HOST,
     cluster.nodes.map(({ address }) => address),
   )
 })
 test.after(async () => {
   await cluster?.stop()
-  authority?.stop()
+  acme?.stop()
 })
 
 const tutti = async (...args: readonly string[]): Promise<string> => {
@@ -61,10 +61,10 @@ const runShop = (version: string): Promise<string> =>
   )
 
 const visit = (address: string): Promise<SiteResponse> =>
-  fetchSite({ host: HOST, ca: readFileSync(authority.root), address })
+  fetchSite({ host: HOST, ca: readFileSync(acme.root), address })
 
-test('one command, and every node answers with a certificate', async () => {
-  await tutti(...authority.command)
+test('after one command, every node serves the site with a valid certificate', async () => {
+  await tutti(...acme.command)
   await runShop('1')
   await until('a certificate', 30_000, async () =>
     (await tutti('sites')).includes(`https://${HOST}/`) ? true : null,
@@ -80,11 +80,11 @@ test('one command, and every node answers with a certificate', async () => {
   )
 })
 
-test('a browser shows it without a warning', async () => {
-  const browser = await openBrowser({ trusts: authority.root })
+test('a browser loads the site without a warning', async () => {
+  const browser = await openBrowser({ trusts: acme.root })
   try {
     const { page, takeErrors } = await browser.visit()
-    // Plain HTTP leads there, too.
+    // Plain HTTP redirects to HTTPS.
     await page.goto(`http://${HOST}/`)
     assert.equal([page.url(), await page.title()], [`https://${HOST}/`, 'Shop 1'])
     assert.equal(
@@ -96,24 +96,24 @@ test('a browser shows it without a warning', async () => {
   }
 })
 
-test('visitors notice no update, no renewed certificate, and no dead node other than theirs', async () => {
-  const stay = cluster.nodes.slice(0, 3).map(({ address }) => address)
-  const end = pollSite(stay, { host: HOST, ca: readFileSync(authority.root) })
-  const before = (await visit(stay[0]!)).serial
+test('no request fails during an update, a certificate renewal or the death of another node', async () => {
+  const survivors = cluster.nodes.slice(0, 3).map(({ address }) => address)
+  const stopPolling = pollSite(survivors, { host: HOST, ca: readFileSync(acme.root) })
+  const before = (await visit(survivors[0]!)).serial
   await runShop('2')
-  assert.match((await visit(stay[1]!)).text, 'Shop 2')
-  await until('another certificate', VALID_SECONDS * 1_000, async () => {
-    const now = await visit(stay[2]!).catch(() => null)
+  assert.match((await visit(survivors[1]!)).text, 'Shop 2')
+  await until('a renewed certificate', VALID_SECONDS * 1_000, async () => {
+    const now = await visit(survivors[2]!).catch(() => null)
     return now !== null && now.serial !== before ? true : null
   })
   cluster.node(3).kill()
-  await until('three pods without that node', 30_000, async () => {
+  await until('three pods to run on the surviving nodes', 30_000, async () => {
     const lines = (await tutti('ps')).split('\n').filter(line => line.includes('running'))
     return lines.length === 3 && !lines.some(line => line.includes(cluster.node(3).name)) ? true : null
   })
-  const { failures, count } = await end()
+  const { failures, count } = await stopPolling()
   assert.equal(failures, [])
-  assert.ok(count > 100, `${count} visits`)
+  assert.ok(count > 100, `only ${count} requests`)
 })
 
 test.run()

@@ -1,4 +1,7 @@
-/** Docker's client in swarm mode, against a cluster whose nodes run images: services, secrets, configs, stacks and nodes. */
+/**
+ * The Swarm commands of the docker CLI, against a cluster with container engines: services, secrets, configs, stacks
+ * and nodes.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,9 +14,9 @@ import { needDockerClients } from '../harness/prerequisites/clients.ts'
 import { DockerClient } from './docker-client.ts'
 import { imageSettingStories } from './image-settings.ts'
 
-/** The client itself waits for tasks, and then 5 s more. */
+/** The client waits for the tasks to converge, and then 5 s more. */
 const UPDATED_WITHIN_MS = 120_000
-/** No registry is asked for it: nothing listens there. */
+/** Nothing listens at this registry address, so no real registry is queried for the image. */
 const IMAGE = '127.0.0.1:5000/box:latest'
 
 const [program = ''] = needDockerClients()
@@ -24,15 +27,15 @@ let cluster: LocalCluster
 let ash: DemoNode
 let birch: DemoNode
 
-/** A command that waits for tasks. */
-const waits = async (...args: readonly string[]): Promise<string> => {
+/** Runs a command that waits for tasks to converge, with a longer timeout. */
+const runAndWait = async (...args: readonly string[]): Promise<string> => {
   const { code, stdout, stderr } = await client.run(ash, args, undefined, UPDATED_WITHIN_MS)
   assert.is(code, 0, `docker ${args.join(' ')} fails: ${stderr}`)
   return stdout
 }
 
-const inspected = (form: string, name: string): Promise<string> =>
-  client.ok(birch, 'service', 'inspect', '--format', form, name)
+const inspected = (format: string, name: string): Promise<string> =>
+  client.ok(birch, 'service', 'inspect', '--format', format, name)
 
 test.before(async () => {
   engine = await startDockerEngine()
@@ -47,7 +50,7 @@ test.after(async () => {
   await cluster?.stop()
 })
 
-test('scripts that begin with swarm init go on', async () => {
+test('swarm init and swarm join succeed, so existing scripts keep working', async () => {
   assert.match(await client.ok(ash, 'swarm', 'init', '--advertise-addr', '127.0.0.1'), 'is now a manager')
   const token = await client.ok(ash, 'swarm', 'join-token', '--quiet', 'worker')
   assert.match(await client.ok(birch, 'swarm', 'join', '--token', token, ash.peerAddress), 'joined a swarm')
@@ -60,17 +63,17 @@ test('a service is created, scaled, updated, rolled back and removed', async () 
   const command = ['sh', '-c', 'echo "task $SLOT on $(hostname)"; exec sleep 1000']
   const names = ['--env', 'SLOT={{.Task.Slot}}', '--hostname', 'box{{.Task.Slot}}-{{.Node.Hostname}}']
   const flags = ['--replicas', '1', ...names, '--stop-grace-period', '1s']
-  await waits('service', 'create', '--quiet', '--name', 'web', ...flags, IMAGE, ...command)
-  await waits('service', 'scale', 'web=2')
+  await runAndWait('service', 'create', '--quiet', '--name', 'web', ...flags, IMAGE, ...command)
+  await runAndWait('service', 'scale', 'web=2')
   const logs = await client.ok(birch, 'service', 'logs', '--raw', 'web')
   assert.match(logs.split('\n').sort().join(), /^task 1 on box1-(ash|birch),task 2 on box2-(ash|birch)$/)
-  await waits('service', 'update', '--quiet', '--update-parallelism', '0', '--env-add', 'B=2', 'web')
+  await runAndWait('service', 'update', '--quiet', '--update-parallelism', '0', '--env-add', 'B=2', 'web')
   const env = '{{json .Spec.TaskTemplate.ContainerSpec.Env}}'
-  // The client sends them in an order that changes.
+  // The client sends the variables in no fixed order.
   const variables = JSON.parse(await inspected(env, 'web')) as readonly string[]
   assert.equal(variables.toSorted(), ['B=2', 'SLOT={{.Task.Slot}}'])
   assert.is(await inspected('{{.UpdateStatus.State}}', 'web'), 'completed')
-  await waits('service', 'rollback', '--quiet', 'web')
+  await runAndWait('service', 'rollback', '--quiet', 'web')
   assert.is(await inspected(env, 'web'), '["SLOT={{.Task.Slot}}"]')
   const taken = await client.refused(ash, 'service', 'create', '--detach', '--name', 'web', IMAGE)
   assert.match(taken, 'name conflicts with an existing object: service web already exists')
@@ -78,7 +81,7 @@ test('a service is created, scaled, updated, rolled back and removed', async () 
   assert.match(await client.refused(birch, 'service', 'inspect', 'web'), /no such service: web/i)
 })
 
-test('a change by another client is shown, and an old version is refused', async () => {
+test('a change by tutti is visible to docker, and a field without effect gives a warning', async () => {
   await client.ok(ash, 'service', 'create', '--detach', '--name', 'api', IMAGE, 'sleep', '1000')
   const { code } = await cluster.tutti(ash, ['scale', 'api=0'])
   assert.is(code, 0)
@@ -88,9 +91,9 @@ test('a change by another client is shown, and an old version is refused', async
   await client.ok(ash, 'service', 'rm', 'api')
 })
 
-test('a job ends, and its client with it', async () => {
+test('a replicated job completes, and the client then exits', async () => {
   const mode = ['--mode', 'replicated-job', '--replicas', '3', '--max-concurrent', '2']
-  const output = await waits('service', 'create', '--name', 'import', ...mode, IMAGE, 'true')
+  const output = await runAndWait('service', 'create', '--name', 'import', ...mode, IMAGE, 'true')
   assert.match(output, 'job complete')
   assert.match(
     await client.ok(birch, 'service', 'ls', '--format', '{{.Name}} {{.Replicas}}'),
@@ -99,7 +102,7 @@ test('a job ends, and its client with it', async () => {
   await client.ok(ash, 'service', 'rm', 'import')
 })
 
-test('secrets and configs have Docker’s rules, and no secret is shown', async () => {
+test('secrets and configs follow Docker’s rules, and inspect never returns a secret’s data', async () => {
   const create = (kind: string, name: string, input: string) =>
     client.run(ash, [kind, 'create', name, '-'], input)
   assert.is((await create('secret', 'key', 'sesame')).code, 0)
@@ -110,11 +113,11 @@ test('secrets and configs have Docker’s rules, and no secret is shown', async 
   )
   assert.is((await create('config', 'conf', 'mode=fast')).code, 0)
   assert.match(await client.ok(birch, 'config', 'inspect', '--pretty', 'conf'), 'mode=fast')
-  const shown = await client.ok(birch, 'secret', 'inspect', 'key')
-  assert.ok(!shown.includes('Data') && !shown.includes('sesame'), shown)
+  const inspection = await client.ok(birch, 'secret', 'inspect', 'key')
+  assert.ok(!inspection.includes('Data') && !inspection.includes('sesame'), inspection)
   const files = ['--secret', 'key', '--config', 'source=conf,target=/etc/app.conf,mode=0400,uid=5']
   const script = 'cat /run/secrets/key /etc/app.conf; stat -c " %u %a" /etc/app.conf; exec sleep 1000'
-  await waits('service', 'create', '--quiet', '--name', 'reader', ...files, IMAGE, 'sh', '-c', script)
+  await runAndWait('service', 'create', '--quiet', '--name', 'reader', ...files, IMAGE, 'sh', '-c', script)
   assert.is(await client.ok(birch, 'service', 'logs', '--raw', 'reader'), 'sesamemode=fast 5 400')
   const used = 'is in use by the following service: reader'
   assert.match(await client.refused(ash, 'secret', 'rm', 'key'), `secret 'key' ${used}`)
@@ -131,21 +134,21 @@ secrets: { pw: { file: ${join(folder, 'pw')} } }
 `
 const PROGRAM = JSON.stringify(['sh', '-c', 'mkdir /w; cat /run/secrets/pw > /w/pw; exec httpd -f -h /w'])
 
-test('a stack is deployed, changed, pruned and removed, and its services find each other', async () => {
+test('a stack is deployed, updated, pruned and removed, and its services resolve each other', async () => {
   const file = join(folder, 'stack.yml')
   writeFileSync(join(folder, 'pw'), 'sesame')
   writeFileSync(file, stackOf('web', 'db'))
-  await waits('stack', 'deploy', '--detach=false', '--compose-file', file, 'shop')
+  await runAndWait('stack', 'deploy', '--detach=false', '--compose-file', file, 'shop')
   assert.match(await client.ok(birch, 'stack', 'ls', '--format', '{{.Name}} {{.Services}}'), 'shop 2')
   const tasks = (...options: readonly string[]): Promise<string> =>
     client.ok(birch, 'stack', 'ps', ...options, 'shop')
-  // A task that moves to the other node is there twice for a moment.
+  // A task that moves to the other node is briefly listed twice.
   const names = await tasks('--filter', 'desired-state=running', '--format', '{{.Name}}')
   assert.equal([...new Set(names.split('\n'))].sort(), ['shop_db.1', 'shop_web.1'])
   assert.match(await tasks('--format', '{{.Error}}'), /^\s*$/, 'no task has failed')
   assert.is(await client.ok(ash, 'exec', 'shop_web.1', 'wget', '-qO-', 'http://db/pw'), 'sesame')
   writeFileSync(file, stackOf('web', 'cache'))
-  await waits('stack', 'deploy', '--detach=false', '--prune', '--compose-file', file, 'shop')
+  await runAndWait('stack', 'deploy', '--detach=false', '--prune', '--compose-file', file, 'shop')
   const services = await client.ok(birch, 'stack', 'services', '--format', '{{.Name}}', 'shop')
   assert.equal(services.split('\n').sort(), ['shop_cache', 'shop_web'])
   await client.ok(ash, 'stack', 'rm', 'shop')
@@ -155,7 +158,7 @@ test('a stack is deployed, changed, pruned and removed, and its services find ea
 
 imageSettingStories(test, () => ({ engine, cluster, client }))
 
-test('nodes take labels and an availability, and have no roles', async () => {
+test('node update sets labels and availability, and promote and rm of a live node are rejected', async () => {
   const spec = (): Promise<string> =>
     client.ok(ash, 'node', 'inspect', '--format', '{{json .Spec}}', birch.name)
   const update = (...flags: readonly string[]) => client.ok(ash, 'node', 'update', ...flags, birch.name)
@@ -166,7 +169,10 @@ test('nodes take labels and an availability, and have no roles', async () => {
   assert.match(await client.ok(birch, 'node', 'ls'), /birch +Ready +Drain/)
   await update('--availability', 'active')
   assert.match(await spec(), '"Availability":"active"')
-  assert.match(await client.refused(ash, 'node', 'promote', birch.name), 'the cluster itself chooses')
+  assert.match(
+    await client.refused(ash, 'node', 'promote', birch.name),
+    'the cluster chooses its voters automatically',
+  )
   assert.match(await client.refused(ash, 'node', 'rm', birch.name), 'birch is running')
 })
 

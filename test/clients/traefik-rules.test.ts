@@ -1,4 +1,7 @@
-/** The same labels through a real Traefik, which reads them from a stand-in for an engine, and through Tutti's proxy. */
+/**
+ * Differential test: the same labels configure Tutti's proxy and a real Traefik, which reads them from a mock Docker
+ * engine.
+ */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createServer, type IncomingMessage, request } from 'node:http'
 import { buffer } from 'node:stream/consumers'
@@ -14,7 +17,7 @@ import { until } from '../harness/run-command.ts'
 
 const program = need(TRAEFIK)
 
-type Asked = {
+type TestRequest = {
   readonly path?: string
   readonly method?: string
   readonly headers?: Labels
@@ -22,21 +25,26 @@ type Asked = {
 }
 
 type Case = {
-  /** By what follows `traefik.http.middlewares.`. The router uses the first, unless `routers` says otherwise. */
+  /**
+   * Labels without their prefix `traefik.http.middlewares.`. The router uses the first middleware, unless `routers` is
+   * set.
+   */
   readonly middlewares: Labels
-  /** By what follows `traefik.http.routers.`. HOST stands for the matcher of the case's host. */
+  /**
+   * Labels without their prefix `traefik.http.routers.`. HOST is a placeholder for the matcher of the case's hostname.
+   */
   readonly routers?: Labels
-  /** Each with the status that both proxies must answer. */
-  readonly requests: readonly (readonly [number, Asked])[]
+  /** Each request with the status that both proxies must return. */
+  readonly requests: readonly (readonly [number, TestRequest])[]
 }
 
-/** Each has the password `test`. */
+/** Each user has the password `test`. */
 const USERS = [
   'sha:{SHA}qUqP5cyxm6YcTAhz05Hph5gvu9M=',
   'md5:$apr1$H6uskkkW$IgXLP6ewTrSuBkTrqE8wj/',
   'bcrypt:$2y$04$RmI120iSqkrRPX/rJuSSzuT2dd8CH/a3cwFCIBBinBNt1YIGJ8udi',
 ].join()
-const login = (credentials: string): Asked => ({
+const login = (credentials: string): TestRequest => ({
   headers: { authorization: `Basic ${btoa(credentials)}`, 'x-user': 'forged' },
 })
 const at = (status: number, ...paths: readonly string[]): Case['requests'] =>
@@ -189,7 +197,7 @@ const CASES: Readonly<Record<string, Case>> = {
   },
 }
 
-/** `auth`: the origin of the service for forward auth. */
+/** `auth` is the origin of the forward-auth service. */
 const labelsFor = (port: number, auth: string): Labels => {
   const labels = Object.entries(CASES).flatMap(
     ([name, { middlewares, routers = { 'r.rule': 'HOST', 'r.middlewares': 'm' } }]) =>
@@ -212,8 +220,12 @@ const CLIENT_HEADERS =
 const pick = (headers: IncomingMessage['headers'], names: RegExp) =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => names.test(name)))
 
-/** What the client and the pod have seen. */
-const ask = async (port: number, host: string, { path = '/', method = 'GET', headers, body }: Asked) => {
+/** Sends a request, and returns what the client and the pod saw. */
+const ask = async (
+  port: number,
+  host: string,
+  { path = '/', method = 'GET', headers, body }: TestRequest,
+) => {
   const response = await new Promise<IncomingMessage>((resolve, reject) =>
     request({ host: '127.0.0.1', port, path, method, headers: { host, ...headers }, agent: false }, resolve)
       .on('error', reject)
@@ -221,15 +233,15 @@ const ask = async (port: number, host: string, { path = '/', method = 'GET', hea
   )
   const bytes = await buffer(response)
   const text = String(response.headers['content-encoding'] === 'gzip' ? gunzipSync(bytes) : bytes)
-  const isPods = response.headers['x-pod'] !== undefined
+  const isFromPod = response.headers['x-pod'] !== undefined
   return {
     status: response.statusCode,
-    // Tutti adds a parameter, which asks browsers for UTF-8 (RFC 7617, 2.1).
+    // Tutti adds a charset parameter, which makes browsers use UTF-8 (RFC 7617, 2.1).
     client: JSON.parse(
       JSON.stringify(pick(response.headers, CLIENT_HEADERS)).replace(', charset=\\"UTF-8\\"', ''),
     ),
-    // The proxies' own error pages have `nosniff` as they like.
-    pod: isPods ? { ...JSON.parse(text), sniffing: response.headers['x-content-type-options'] } : null,
+    // Compared only for responses from the pod, because the proxies' own error pages differ in `nosniff`.
+    pod: isFromPod ? { ...JSON.parse(text), sniffing: response.headers['x-content-type-options'] } : null,
   }
 }
 
@@ -249,14 +261,14 @@ const startEngine = async (labels: Labels): Promise<number> => {
     NetworkSettings,
   }
   engine.on('request', ({ url = '' }, response) => {
-    const answer = url.includes('/containers/json')
+    const body = url.includes('/containers/json')
       ? [{ Id: 'web' }]
       : url.includes('/containers/web')
         ? container
         : {}
     response
       .writeHead(200, { 'content-type': 'application/json', 'api-version': '1.44' })
-      .end(JSON.stringify(answer))
+      .end(JSON.stringify(body))
   })
   const port = await freePort()
   await new Promise<void>(resolve => engine.listen(port, '127.0.0.1', resolve))
@@ -265,20 +277,20 @@ const startEngine = async (labels: Labels): Promise<number> => {
 
 test.before(async () => {
   await world.start()
-  const web = await world.app('web', async (asked, response) => {
+  const web = await world.app('web', async (sent, response) => {
     const seen = {
-      url: asked.url,
-      headers: pick(asked.headers, POD_HEADERS),
-      body: String(await buffer(asked)),
+      url: sent.url,
+      headers: pick(sent.headers, POD_HEADERS),
+      body: String(await buffer(sent)),
     }
     response.writeHead(200, { 'content-type': 'application/json', 'x-pod': 'web', 'x-powered-by': 'PHP' })
-    // Both compress only above a kilobyte.
+    // Both proxies compress only bodies above a kilobyte.
     response.end(JSON.stringify(seen).padEnd(2_000))
   })
   const auth = await world.app('auth', ({ headers }, response) => {
-    const asked = ['method', 'proto', 'host', 'uri'].map(name => headers[`x-forwarded-${name}`]).join()
+    const sent = ['method', 'proto', 'host', 'uri'].map(name => headers[`x-forwarded-${name}`]).join()
     if (headers.cookie === 'in') response.writeHead(200, { 'x-user': 'ann', 'x-mode': 'unlisted' }).end()
-    else response.writeHead(302, { location: `https://login.test/?${asked}` }).end()
+    else response.writeHead(302, { location: `https://login.test/?${sent}` }).end()
   })
   const labels = labelsFor(web.port, 'http://auth')
   assert.equal(reviewSiteLabels({ pod: { labels } }), { warnings: [], rejections: [] })
@@ -312,10 +324,13 @@ test.after(async () => {
 
 for (const [name, { requests }] of Object.entries(CASES))
   test(`${name}: the client and the pod see the same as with Traefik`, async () => {
-    for (const [status, asked] of requests) {
-      const expected = await ask(traefikPort, `${name}.test`, asked)
-      assert.is(expected.status, status, `Traefik's status for ${JSON.stringify(asked)}`)
-      assert.equal({ asked, ...(await ask(world.ports.http, `${name}.test`, asked)) }, { asked, ...expected })
+    for (const [status, sent] of requests) {
+      const expected = await ask(traefikPort, `${name}.test`, sent)
+      assert.is(expected.status, status, `Traefik's status for ${JSON.stringify(sent)}`)
+      assert.equal(
+        { asked: sent, ...(await ask(world.ports.http, `${name}.test`, sent)) },
+        { asked: sent, ...expected },
+      )
     }
   })
 

@@ -1,4 +1,7 @@
-/** A compose file as Traefik's manual writes it: with Traefik in it, which reads the cluster where it expects an engine, and without. */
+/**
+ * A Compose file in the style of Traefik's manual. It runs with Traefik, which reads the cluster through the Docker
+ * socket, and without Traefik.
+ */
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'
 import { basename, join } from 'node:path'
@@ -83,7 +86,7 @@ type Page = { readonly status: number; readonly body: string; readonly server: u
 
 const visit = (host: string, auth: string | null = null): Promise<Page | null> =>
   new Promise(resolve => {
-    const asked = request(
+    const outgoing = request(
       { host: ash.address, port: 80, headers: { host }, auth, agent: false },
       async response =>
         resolve({
@@ -92,18 +95,18 @@ const visit = (host: string, auth: string | null = null): Promise<Page | null> =
           server: response.headers.server,
         }),
     )
-    asked.on('error', () => resolve(null))
-    asked.end()
+    outgoing.on('error', () => resolve(null))
+    outgoing.end()
   })
 
-const answers = (name: string): Promise<Page> =>
-  until(`${name} to answer`, READY_WITHIN_MS, async () => {
+const awaitPage = (name: string): Promise<Page> =>
+  until(`${name} to respond`, READY_WITHIN_MS, async () => {
     const page = await visit(`${name}.example.com`)
     return page?.status === 200 ? page : null
   })
 
-/** An image with one program of this machine, which needs no more than the C library. */
-const packed = (name: string, program: string): void => {
+/** Builds an image with one program from this machine. The program may depend only on the C library. */
+const buildImageWith = (name: string, program: string): void => {
   const folder = join(directory, name)
   const libraries = must('ldd', [DOCKER]).match(/\/lib\S+/g) ?? []
   mkdirSync(folder, { recursive: true })
@@ -114,8 +117,8 @@ const packed = (name: string, program: string): void => {
   engine.docker('build', '--tag', name, folder)
 }
 
-test('a client of Docker in a container sees the cluster, not the engine of its node', async () => {
-  packed('docker-client', DOCKER)
+test("a Docker client in a container sees the cluster, not its node's engine", async () => {
+  buildImageWith('docker-client', DOCKER)
   const client = `
   client:
     image: docker-client
@@ -126,24 +129,24 @@ test('a client of Docker in a container sees the cluster, not the engine of its 
   assert.equal(listed.trim().split(/\s+/).toSorted(), ['web/client.1', 'web/hello.1'])
 })
 
-test('Traefik answers for the services of its file, also after a restart of the node program', async () => {
-  packed('traefik-here', need(TRAEFIK))
+test('Traefik routes to the services of its file, also after the daemon restarts', async () => {
+  buildImageWith('traefik-here', need(TRAEFIK))
   await apply(fileWith(PROXY))
-  assert.equal(await answers('hello'), { status: 200, body: 'hello\n', server: 'traefik' })
+  assert.equal(await awaitPage('hello'), { status: 200, body: 'hello\n', server: 'traefik' })
   ash.kill()
   await startAsh()
   await apply(fileWith(PROXY, ['hello', 'later']))
-  assert.equal(await answers('later'), { status: 200, body: 'later\n', server: 'traefik' })
+  assert.equal(await awaitPage('later'), { status: 200, body: 'later\n', server: 'traefik' })
 })
 
-test('without Traefik, the node answers', async () => {
+test("without Traefik, the node's own proxy serves the site", async () => {
   await apply(fileWith(''))
-  const { body, server } = await answers('hello')
+  const { body, server } = await awaitPage('hello')
   assert.is(body, 'hello\n')
   assert.is.not(server, 'traefik')
 })
 
-test('without Traefik, the node enforces a password from labels, and one from a secret of the file', async () => {
+test('without Traefik, the node enforces basic auth from labels and from a Compose secret', async () => {
   const user = 'me:{SHA}qUqP5cyxm6YcTAhz05Hph5gvu9M='
   writeFileSync(join(directory, 'htpasswd'), `${user}\n`)
   const guarded = `${fileWith('')}

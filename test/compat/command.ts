@@ -1,33 +1,33 @@
-/** One row of a comparison: what a person types, and which differences from the real server are meant. */
+/** The types of a compatibility test: a command line, and its intended differences from the real server. */
 import type { Answer } from './records.ts'
 
 export type Command = {
   /** Unique in its group. */
   readonly name: string
-  /** For `sh -c`, in a folder with the files of its group. */
+  /** Runs with `sh -c`, in a folder with the files of its group. */
   readonly line: string
-  /** Absent: exit code, output and errors agree, but for what differs between any two runs. */
+  /** Absent if the exit code, stdout and stderr must all match the record after normalization. */
   readonly differs?: Difference
 }
 
 export type Difference = {
-  /** Why users accept it. */
+  /** Why the difference is acceptable to users. */
   readonly why: string
-  /** What is not compared. */
+  /** The parts of the result that are not compared. */
   readonly in: readonly Part[]
 }
 
 export type Part = keyof Answer
 
-/** Its commands run in this order. */
+/** A group of commands, which run in order. */
 export type Group = {
-  /** Also of its record. */
+  /** Also the name of the group's record file. */
   readonly name: string
   readonly files?: Readonly<Record<string, string>>
   readonly commands: readonly Command[]
 }
 
-/** Differences that only one version of a client shows, by `GROUP:COMMAND`. */
+/** Differences that appear with only one client version, keyed by `GROUP:COMMAND`. */
 export type Differences = Readonly<Record<string, Difference>>
 
 export const withDifferences = <Of extends Group>(group: Of, differences: Differences): Of => ({

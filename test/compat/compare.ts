@@ -1,6 +1,7 @@
 /**
- * A test for each recorded command: a cluster answers as the real server did. A test file that `node` runs itself takes names of groups,
- * or single commands as GROUP:COMMAND, and prints both answers.
+ * Registers one test for each recorded command, which checks that a cluster gives the same result as the real server
+ * did. When run directly with `node`, a test file accepts group names or GROUP:COMMAND as arguments, and prints both
+ * results.
  */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -9,9 +10,9 @@ import type { Answer, Records } from './records.ts'
 
 export type Run<Of extends Group = Group> = {
   readonly groups: readonly Of[]
-  /** Of the last command to run. It needs what the earlier ones made. */
+  /** Returns the index of the last command to run. The earlier commands run too, because it needs what they create. */
   last(group: Of): number
-  onAnswer(group: Of, command: Command, answer: Answer): void
+  onAnswer(group: Of, command: Command, result: Answer): void
 }
 
 export type Comparison<Of extends Group> = {
@@ -19,7 +20,7 @@ export type Comparison<Of extends Group> = {
   readonly records: Records
   /** Starts a cluster. */
   start(): Promise<{
-    /** Ends some time after the last answer, when everything is removed. */
+    /** Resolves some time after the last result, when the cleanup is done. */
     run(run: Run<Of>): Promise<void>
     close(): Promise<void>
   }>
@@ -29,9 +30,9 @@ const PARTS: readonly Part[] = ['code', 'stdout', 'stderr']
 
 const idOf = (group: Group, command: Command): string => `${group.name}:${command.name}`
 
-const print = (id: string, line: string, answers: Readonly<Record<string, Answer>>): void => {
+const print = (id: string, line: string, results: Readonly<Record<string, Answer>>): void => {
   console.log(`\n=== ${id}: ${line}`)
-  for (const [server, { code, stdout, stderr }] of Object.entries(answers))
+  for (const [server, { code, stdout, stderr }] of Object.entries(results))
     console.log(`--- ${server}: ${code}\n${stdout}${stderr.replaceAll(/^(?=.)/gm, '! ')}`)
 }
 
@@ -42,34 +43,34 @@ export const compareWithRecords = <Of extends Group>(comparison: Comparison<Of>)
     chosen.length === 0 || chosen.includes(group.name) || chosen.includes(idOf(group, command))
   const last = (group: Of): number => group.commands.findLastIndex(command => isChosen(group, command))
   const groups = comparison.groups.filter(group => last(group) >= 0)
-  const answers = new Map(
+  const results = new Map(
     groups.flatMap(group =>
       group.commands.map(command => [idOf(group, command), Promise.withResolvers<Answer>()] as const),
     ),
   )
-  // Its own test tells of it.
-  for (const { promise } of answers.values()) promise.catch(() => undefined)
+  // Avoids an unhandled rejection. The command's own test reports the error.
+  for (const { promise } of results.values()) promise.catch(() => undefined)
 
   let cluster: Awaited<ReturnType<Comparison<Of>['start']>> | undefined
-  let hasEnded: Promise<void> | undefined
+  let finished: Promise<void> | undefined
 
   test.before(async () => {
     cluster = await comparison.start()
-    const onAnswer: Run<Of>['onAnswer'] = (group, command, answer) =>
-      answers.get(idOf(group, command))?.resolve(answer)
-    hasEnded = cluster.run({ groups, last, onAnswer }).catch(thrown => {
-      for (const answer of answers.values()) answer.reject(thrown)
+    const onAnswer: Run<Of>['onAnswer'] = (group, command, result) =>
+      results.get(idOf(group, command))?.resolve(result)
+    finished = cluster.run({ groups, last, onAnswer }).catch(thrown => {
+      for (const result of results.values()) result.reject(thrown)
     })
   })
 
   test.after(async () => {
-    await hasEnded
+    await finished
     await cluster?.close()
   })
 
   const compare = async (group: Of, command: Command, expected: Answer): Promise<void> => {
     const id = idOf(group, command)
-    const got = await answers.get(id)!.promise
+    const got = await results.get(id)!.promise
     if (chosen.length > 0) print(id, command.line, { recorded: expected, cluster: got })
     const parts = PARTS.filter(
       part => command.differs?.in.includes(part) !== true && expected[part] !== got[part],

@@ -1,4 +1,7 @@
-/** What a real server answered: one text file for each group of commands, made by `docker/record.ts` and `kubernetes/record.ts`. */
+/**
+ * The recorded results of real servers: one text file for each group of commands, written by `docker/record.ts` and
+ * `kubernetes/record.ts`.
+ */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -10,13 +13,13 @@ type Command = { readonly name: string; readonly line: string }
 type Group = { readonly name: string; readonly commands: readonly Command[] }
 
 export type Records = {
-  /** By the name of the command. Throws for a command that was not recorded as it is now. */
+  /** Returns the results by command name. Throws if a command has no record with its current command line. */
   read(group: Group): ReadonlyMap<string, Answer>
-  /** `answers`: in the order of the commands. */
-  write(group: Group, answers: readonly Answer[]): void
+  /** `results` are in the order of the commands. */
+  write(group: Group, results: readonly Answer[]): void
 }
 
-/** `version`: of the client, because each has its own words. */
+/** `version` is the client's version, because each version prints different output. */
 export const recordsOf = (server: 'docker' | 'kubernetes', version: string): Records => {
   const folder = fileURLToPath(new URL(`${server}/records/${version}`, import.meta.url))
   const pathOf = ({ name }: Group): string => join(folder, `${name}.txt`)
@@ -25,17 +28,17 @@ export const recordsOf = (server: 'docker' | 'kubernetes', version: string): Rec
       const text = readFileSync(pathOf(group), 'utf8')
       return new Map(
         group.commands.map(command => {
-          const answer = answerIn(text, command)
-          if (answer === null)
+          const result = findResult(text, command)
+          if (result === null)
             throw new Error(
               `${group.name}: ${command.name} is not recorded yet: run node test/compat/${server}/record.ts ${group.name}`,
             )
-          return [command.name, answer]
+          return [command.name, result]
         }),
       )
     },
-    write(group, answers) {
-      const texts = group.commands.map((command, position) => textOf(command, answers[position]!))
+    write(group, results) {
+      const texts = group.commands.map((command, position) => formatResult(command, results[position]!))
       mkdirSync(folder, { recursive: true })
       writeFileSync(pathOf(group), texts.join('\n'))
     },
@@ -46,23 +49,23 @@ const HEAD = '$$$ '
 const ERRORS = '$$$ errors'
 const CODE = '$$$ exit code '
 
-/** `NAME: LINE`, as in the group: a record of another line is no answer to this one. */
+/** Returns `NAME: LINE`. The title includes the command line, so that editing a command invalidates its record. */
 const titleOf = ({ name, line }: Command): string => `${name}: ${line.replaceAll('\n', '\\n')}`
 
-const textOf = (command: Command, { code, stdout, stderr }: Answer): string => {
-  const errors = stderr === '' ? '' : `${ERRORS}\n${withEnd(stderr)}`
-  return `${HEAD}${titleOf(command)}\n${withEnd(stdout)}${errors}${code === 0 ? '' : `${CODE}${code}\n`}`
+const formatResult = (command: Command, { code, stdout, stderr }: Answer): string => {
+  const errors = stderr === '' ? '' : `${ERRORS}\n${withNewline(stderr)}`
+  return `${HEAD}${titleOf(command)}\n${withNewline(stdout)}${errors}${code === 0 ? '' : `${CODE}${code}\n`}`
 }
 
-const withEnd = (text: string): string => (text === '' || text.endsWith('\n') ? text : `${text}\n`)
+const withNewline = (text: string): string => (text === '' || text.endsWith('\n') ? text : `${text}\n`)
 
-const answerIn = (text: string, command: Command): Answer | null => {
+const findResult = (text: string, command: Command): Answer | null => {
   const head = `${HEAD}${titleOf(command)}\n`
   const start = text.startsWith(head) ? 0 : text.indexOf(`\n${head}`) + 1
   return text.startsWith(head, start) ? parse(text.slice(start + head.length)) : null
 }
 
-/** The next command, or the end, follows an empty line. */
+/** Parses one result. It ends at the empty line before the next command, or at the end of the file. */
 const parse = (rest: string): Answer => {
   const next = rest.search(/^\$\$\$ (?!errors$|exit code \d+$)/m)
   const own = next < 0 ? rest : rest.slice(0, next - 1)

@@ -1,4 +1,4 @@
-/** A cluster whose nodes have an engine each, and projects to build on it. */
+/** A cluster with one Docker engine per node, and functions that build projects on it. */
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import * as assert from 'uvu/assert'
@@ -27,7 +27,7 @@ export const startBuildCluster = async (engines: readonly DockerEngine[]): Promi
   return cluster
 }
 
-/** Who sends the requests, and to which node. Without a token: the local admin. */
+/** The node that receives the requests, and the caller's token. A null token means the local admin. */
 export type User = { readonly address: string; readonly token: string | null }
 
 export const adminOf = (cluster: LocalCluster, position = 0): User => ({
@@ -56,7 +56,7 @@ export const tutti = async (user: User, ...args: readonly string[]): Promise<str
   return stdout + stderr
 }
 
-/** A new folder with these files. */
+/** Creates a temporary folder with these files. */
 export const folderWith = ({ directory }: LocalCluster, files: Readonly<Record<string, string>>): string => {
   const folder = mkdtempSync(join(directory, 'project-'))
   for (const [path, text] of Object.entries(files)) {
@@ -66,12 +66,15 @@ export const folderWith = ({ directory }: LocalCluster, files: Readonly<Record<s
   return folder
 }
 
-/** A service whose Dockerfile has these lines. JSON is YAML, too. */
+/** Returns a Compose service whose inline Dockerfile has these lines. */
 export const inline = (lines: readonly string[], build: object = {}): { readonly build: object } => ({
   build: { context: '.', dockerfile_inline: lines.join('\n').replaceAll('$', '$$$$'), ...build },
 })
 
-/** The builds of `tutti apply`, in this process. `images`: by the names that the file has for them. */
+/**
+ * Runs the builds of `tutti apply` in this process. `images` is keyed by the image names in the Compose file, which is
+ * written as JSON, a subset of YAML.
+ */
 export const buildProject = async (
   user: User,
   folder: string,

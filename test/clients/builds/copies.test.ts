@@ -1,4 +1,7 @@
-/** Built images between Docker's two image stores, and after `docker image prune`. Ash has the classic store, and birch has containerd's. */
+/**
+ * Replication of built images between Docker's two image stores, and their survival of `docker image prune`. Ash has
+ * the classic store, and birch has containerd's.
+ */
 import { copyFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
@@ -57,7 +60,7 @@ const build = async (user: User, name: string, node: string, version = 1): Promi
   return images.get(`${name}-web`)!
 }
 
-/** One pod on each node. Resolves when the update is done. */
+/** Runs one pod on each node. Resolves when the rollout is done. */
 const deploy = async (name: string, image: string): Promise<void> => {
   const client = clientOf(admin)
   await client.apply({
@@ -76,13 +79,16 @@ const deploy = async (name: string, image: string): Promise<void> => {
   await until(`${image} to run on both nodes`, WITHIN_MS, isDone, () => seen, POLL_MS)
 }
 
-const viewOf = async (name: string): Promise<ImageView | undefined> =>
+const findImage = async (name: string): Promise<ImageView | undefined> =>
   (await clientOf(admin).images()).find(each => each.name === name)
 
-/** It waits for the keeper's next round while the others run. */
+/**
+ * An image that no pod uses. The first test builds it, so that the periodic replication copies it while the other tests
+ * run.
+ */
 let unused: string
 
-test("a tenant's list has only its own images", async () => {
+test("a tenant's image list has only its own images", async () => {
   const tenant = await createTenant(cluster, 'shop')
   unused = await build(tenant, 'shop', 'birch')
   const { items } = JSON.parse(await tutti(tenant, 'images', '-o', 'json')) as { items: ImageView[] }
@@ -92,11 +98,11 @@ test("a tenant's list has only its own images", async () => {
   )
 })
 
-test('an image runs on the other image store, in both directions, and is one image for clients', async () => {
+test('an image runs on the other image store, in both directions, and clients see one image id', async () => {
   const deployFrom = async (node: string): Promise<void> => {
     const image = await build(admin, node, node)
     await deploy(node, image)
-    const { id, nodes, workloads } = (await viewOf(image))!
+    const { id, nodes, workloads } = (await findImage(image))!
     assert.equal([nodes, workloads], [['ash', 'birch'], [node]])
     for (const position of [0, 1]) {
       const client = clientOf(adminOf(cluster, position))
@@ -116,7 +122,7 @@ test('an image runs on the other image store, in both directions, and is one ima
   await Promise.all(['ash', 'birch'].map(deployFrom))
 })
 
-test('a copy survives docker image prune, and a rollback to a lost image leaves the pods alone', async () => {
+test('a replica survives docker image prune, and a rollback to a lost image leaves the pods running', async () => {
   const client = clientOf(admin)
   const first = await build(admin, 'app', 'ash')
   await deploy('app', first)
@@ -127,7 +133,7 @@ test('a copy survives docker image prune, and a rollback to a lost image leaves 
     /\napp-web:\w{12} +[\d.]+M +\d+s +ash,birch +app \(rollback\)\n/,
   )
 
-  const { id } = (await viewOf(first))!
+  const { id } = (await findImage(first))!
   const podIds = async (): Promise<unknown> => (await client.pods({ workload: 'app' })).map(pod => pod.id)
   const before = await podIds()
   const refusal = (): Promise<string> => client.rollback('app', null).then(String, thrown => thrown.message)
@@ -137,25 +143,25 @@ test('a copy survives docker image prune, and a rollback to a lost image leaves 
   assert.equal(await podIds(), before)
 })
 
-test("a second node keeps an image of containerd's store, and its owner can remove both", async () => {
+test("an image in containerd's store is replicated to a second node, and its owner can remove both copies", async () => {
   await until(
-    'a copy',
+    'the image to be replicated',
     WITHIN_MS,
-    async () => (await viewOf(unused))?.nodes.length === 2 || null,
+    async () => (await findImage(unused))?.nodes.length === 2 || null,
     undefined,
     POLL_MS,
   )
-  const { id } = (await viewOf(unused))!
+  const { id } = (await findImage(unused))!
   const client = clientOf(await createTenant(cluster, 'shop'))
   for (const name of ['tutti.internal/shop/shop-web:latest', unused])
     await readJson(await client.engine('DELETE', `images/${name}`))
   assert.not(
     (await clientOf(admin).images()).some(each => each.id === id),
-    'no engine has it',
+    'no engine has the image',
   )
 })
 
-test("containerd's store pushes a list of platforms that the other store can pull", async () => {
+test("containerd's store pushes a multi-platform image that the classic store can pull", async () => {
   const registry = await startImageRegistry(join(cluster.directory, 'registry'))
   const auth = Buffer.from(`${REGISTRY_USER.name}:${REGISTRY_USER.password}`).toString('base64')
   const folder = folderWith(cluster, { Dockerfile: 'FROM scratch\nCOPY busybox /' })
@@ -169,7 +175,11 @@ test("containerd's store pushes a list of platforms that the other store can pul
     const image = `${registry.host}/kinds:1`
     const web = { image, build: { context: '.', platforms: ['linux/amd64', 'linux/arm64'] } }
     await buildProject(adminOf(cluster, 1), folder, { name: 'kinds', services: { web } }, { pushes: true })
-    assert.match(engines[1]!.docker('images', `${registry.host}/kinds`), 'linux-arm64', 'birch has built it')
+    assert.match(
+      engines[1]!.docker('images', `${registry.host}/kinds`),
+      'linux-arm64',
+      'birch built the image',
+    )
     engines[0]!.docker('pull', '--platform', 'linux/arm64', image)
     assert.is(engines[0]!.docker('image', 'inspect', '--format', '{{.Architecture}}', image), 'arm64\n')
   } finally {

@@ -1,4 +1,4 @@
-/** Builds of projects on real engines. Ash has Docker's classic image store, and birch has containerd's. */
+/** Builds of Compose projects on real engines. Ash has Docker's classic image store, and birch has containerd's. */
 import { chmodSync, mkdirSync, symlinkSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -33,7 +33,7 @@ let cluster: LocalCluster
 let admin: User
 let empty: string
 
-/** Build arguments that choose the node. */
+/** Build arguments that pin the build to a node. */
 const on = (node: string): object => ({ args: { 'constraint:node': `=${node}` } })
 
 test.before(async () => {
@@ -48,7 +48,7 @@ test.after(async () => {
   for (const engine of engines ?? []) engine.close()
 })
 
-test('an image is built after its base, and again when the base changes or changes back', async () => {
+test('an image is built after its base, and rebuilt when the base changes or is reverted', async () => {
   const build = (version: number, more: string) =>
     buildProject(admin, empty, {
       name: 'chain',
@@ -70,7 +70,7 @@ test('an image is built after its base, and again when the base changes or chang
   assert.match(output, / app 1\n/)
 })
 
-test('COPY sees the files as they are, without an ignored Dockerfile and .dockerignore', async () => {
+test('COPY preserves modes, links and contents, and omits an ignored Dockerfile and .dockerignore', async () => {
   const folder = folderWith(cluster, {
     Dockerfile: `${FROM}\nCOPY . /site\nRUN cd /site && echo = $(find . | sort) $(stat -c %a a/run) $(cat link) $(wc -c < a.big)`,
     '.dockerignore': 'Dockerfile\n.dockerignore\n',
@@ -91,7 +91,7 @@ test('COPY sees the files as they are, without an ignored Dockerfile and .docker
   }
 })
 
-test('a token for one namespace builds and runs an image whose name shadows no other', async () => {
+test('a namespaced token builds and runs an image, whose name shadows no image outside the namespace', async () => {
   const tenant = await createTenant(cluster, 'shop')
   const idOfBase = (): string => engines[0]!.docker('image', 'inspect', '--format', '{{.Id}}', TEST_IMAGE)
   const before = idOfBase()
@@ -100,7 +100,7 @@ test('a token for one namespace builds and runs an image whose name shadows no o
     base: { image: TEST_IMAGE, ...inline([FROM, 'RUN echo mine > /mine']) },
   }
   const { images, output } = await buildProject(tenant, empty, { name: 'shop', services })
-  assert.match(output, '  mine\n', 'within the project, the name means its own image')
+  assert.match(output, '  mine\n', "within the project, the name refers to the project's image")
   assert.match(images.get(TEST_IMAGE)!, /^tutti\.internal\/shop\/busybox:latest-\w{12}$/)
   assert.is(idOfBase(), before)
   const folder = folderWith(cluster, { Dockerfile: `${FROM}\nRUN echo hello > /text\nCMD ["cat", "/text"]` })
@@ -127,7 +127,7 @@ test('namespaces share neither cache mounts nor cached steps', async () => {
     }
 })
 
-test("a tenant's build gets neither the node's network nor a download through it", async () => {
+test("a tenant's build can neither use the host network nor ADD a URL through it", async () => {
   const tenant = await createTenant(cluster, 'green')
   const server = createServer((_request, response) => response.end('only for the node'))
   await new Promise<void>(done => server.listen(0, '127.0.0.1', done))
@@ -146,12 +146,12 @@ test("a tenant's build gets neither the node's network nor a download through it
         ],
       ] as const) {
         const project = { name: 'green', services: { web: inline(lines, on(node)) } }
-        const said = await buildProject(tenant, empty, project).then(
+        const message = await buildProject(tenant, empty, project).then(
           ({ output }) => output,
           thrown => thrown.message,
         )
-        assert.match(said, refusal)
-        assert.not.match(said, 'only for the node')
+        assert.match(message, refusal)
+        assert.not.match(message, 'only for the node')
       }
     }
   } finally {

@@ -1,4 +1,6 @@
-/** Deploys on a disk of 1 GB, under load. Ash has that disk, and birch a large one. */
+/**
+ * Repeated deploys under load, on a node whose image disk has only 1 GB. Ash has that disk, and birch has a large one.
+ */
 import { rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { Agent, get } from 'node:http'
 import { join } from 'node:path'
@@ -22,11 +24,11 @@ import {
 
 const MEGABYTE = 1_000_000
 const DEPLOYS = 20
-/** Twenty of them are 1.4 GB. */
+/** Twenty such layers are 1.4 GB, more than the disk holds. */
 const LAYER_MEGABYTES = 70
 const SITES = { one: 1, three: 3 } as const
 const CLIENTS_PER_SITE = 2
-/** Between the requests of one client. */
+/** The pause between the requests of one client. */
 const PACE_MS = 40
 
 const engines: DockerEngine[] = []
@@ -44,11 +46,11 @@ test.after(async () => {
   for (const engine of engines) engine.close()
 })
 
-/** Busybox's httpd forks for each request. Like any good server, this one lets them finish when it is told to stop. */
+/** Busybox's httpd forks for each request. On SIGTERM, this script waits for the requests in flight. */
 const SERVE =
   'httpd -f -p 80 -h /www & trap "kill $!; while pidof httpd > /dev/null; do sleep 0.1; done; exit" TERM; wait'
 
-const projectOf = (version: number): string => {
+const composeFile = (version: number): string => {
   const build = inline([
     `FROM ${TEST_IMAGE}`,
     `RUN mkdir /www && echo ${version} > /www/index.html && dd if=/dev/zero of=/app bs=1M count=${LAYER_MEGABYTES}`,
@@ -67,13 +69,13 @@ const projectOf = (version: number): string => {
   return JSON.stringify({ name: 'daily', services: Object.fromEntries(services) })
 }
 
-/** The body, or what went wrong. */
+/** Returns the status and body, or the error. */
 const fetchPage = (site: string, agent: Agent): Promise<string> =>
   new Promise(done => {
     const options = { host: cluster.node(0).address, headers: { host: `${site}.example.test` }, agent }
     get(options, response =>
       response.toArray().then(
-        pieces => done(`${response.statusCode} ${pieces.join('').trim()}`),
+        chunks => done(`${response.statusCode} ${chunks.join('').trim()}`),
         thrown => done(String(thrown)),
       ),
     ).on('error', thrown => done(String(thrown)))
@@ -86,7 +88,7 @@ test('twenty deploys in a row succeed with no failed request, with one replica a
   let requests = 0
   let version = 0
   const deploy = async (): Promise<void> => {
-    writeFileSync(file, projectOf(version))
+    writeFileSync(file, composeFile(version))
     await tutti(admin, 'apply', '-f', file)
     for (const site of Object.keys(SITES))
       assert.is(await fetchPage(site, agent), `200 ${version}`, `${site} is up to date`)
@@ -95,8 +97,8 @@ test('twenty deploys in a row succeed with no failed request, with one replica a
   const ended = new AbortController()
   const load = async (site: string): Promise<void> => {
     for (; !ended.signal.aborted; requests++) {
-      const answer = await fetchPage(site, agent)
-      if (!/^200 \d+$/.test(answer)) failures.push(`${site} during deploy ${version}: ${answer}`)
+      const page = await fetchPage(site, agent)
+      if (!/^200 \d+$/.test(page)) failures.push(`${site} during deploy ${version}: ${page}`)
       await pause(PACE_MS)
     }
   }
@@ -113,10 +115,10 @@ test('twenty deploys in a row succeed with no failed request, with one replica a
   assert.equal(failures, [])
   assert.ok(requests > 10 * DEPLOYS, `only ${requests} requests`)
   const before = (await clientOf(admin).images()).filter(({ rollbacks }) => rollbacks.length > 0)
-  assert.ok(before.length >= 1, 'the rollback target stays')
+  assert.ok(before.length >= 1, 'the rollback target is retained')
 })
 
-test('another node builds when eviction cannot make space, and the doctor names the full one', async () => {
+test('another node builds when eviction cannot free enough disk space, and tutti doctor names the full node', async () => {
   engines.push(await startDockerEngine())
   await addNode(cluster, engines[1]!)
   const { data } = engines[0]!

@@ -1,4 +1,4 @@
-/** Socket units on real nodes. */
+/** Socket activation with systemd socket units, on real nodes. */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { mkdirSync, statSync, writeFileSync } from 'node:fs'
@@ -29,10 +29,10 @@ const apply = async (name: string, units: Readonly<Record<string, string>>): Pro
   for (const [file, lines] of Object.entries(units)) writeFileSync(join(folder, file), lines)
   const { code, stderr } = await cluster.tutti(ash!, ['apply', '-f', folder])
   assert.is(code, 0, stderr)
-  return nodeOf(name)
+  return awaitNodeAddress(name)
 }
 
-const nodeOf = async (name: string): Promise<string> => {
+const awaitNodeAddress = async (name: string): Promise<string> => {
   const client = cluster.node(0).client(AbortSignal.timeout(SOON_MS))
   const node = await until(`a pod of ${name}`, SOON_MS, async () => {
     const pods = await client.pods()
@@ -41,9 +41,9 @@ const nodeOf = async (name: string): Promise<string> => {
   return cluster.nodes.find(each => each.name === node)!.address
 }
 
-const ask = (host: string, port: number, said: string): Promise<string> => {
+const ask = (host: string, port: number, input: string): Promise<string> => {
   const socket = connect(port, host)
-  socket.end(said)
+  socket.end(input)
   return text(socket)
 }
 
@@ -52,14 +52,14 @@ test('a socket with Accept=yes starts its service for each connection', async ()
     'upper.socket': '[Socket]\nListenStream=8621\nAccept=yes\nService=upper.service',
     'upper.service': '[Service]\nExecStart=/usr/bin/tr a-z A-Z\nStandardInput=socket',
   })
-  const said = Array.from({ length: 30 }, (_, at) => `call ${at}`)
+  const input = Array.from({ length: 30 }, (_, at) => `call ${at}`)
   assert.equal(
-    await Promise.all(said.map(each => ask(host, 8621, each))),
-    said.map(each => each.toUpperCase()),
+    await Promise.all(input.map(each => ask(host, 8621, each))),
+    input.map(each => each.toUpperCase()),
   )
 })
 
-test('a template starts for each connection, by tutti apply and by fleetctl', async () => {
+test('a service template starts for each connection, both with tutti apply and through the fleet API', async () => {
   const service = '[Service]\nExecStart=/usr/bin/tr a-z A-Z\nStandardInput=socket'
   const host = await apply('shout', {
     'shout.socket': '[Socket]\nListenStream=8623\nAccept=yes',
@@ -70,14 +70,14 @@ test('a template starts for each connection, by tutti apply and by fleetctl', as
   const put = (name: string, file: string, desiredState: string) =>
     client.ask('PUT', `/fleet/v1/units/${name}`, { name, desiredState, options: readUnitFile(file) })
   const socket = '[Socket]\nListenStream=8624\nAccept=yes'
-  assert.is((await put('call.socket', socket, 'launched')).status, 409, 'its template is missing')
+  assert.is((await put('call.socket', socket, 'launched')).status, 409, 'the service template is missing')
   assert.is((await put('call@.service', service, 'inactive')).status, 201)
   assert.is((await put('call.socket', socket, 'launched')).status, 201)
-  const node = await nodeOf('call')
+  const node = await awaitNodeAddress('call')
   assert.is(await ask(node, 8624, 'hello'), 'HELLO')
   assert.is((await client.ask('DELETE', '/fleet/v1/units/call.socket')).status, 204)
   const ash = cluster.node(0).client(AbortSignal.timeout(SOON_MS))
-  await until('its end', SOON_MS, async () =>
+  await until('the pod of call to stop', SOON_MS, async () =>
     (await ash.pods()).some(({ workload, state }) => workload === 'call' && state === 'running')
       ? null
       : true,
@@ -94,7 +94,7 @@ while (1) {
 }
 `
 
-test('a socket with ListenDatagram=PORT gives its service the UDP port', async () => {
+test('a socket with ListenDatagram=PORT passes the UDP socket to its service', async () => {
   const script = join(cluster.directory, 'datagrams.pl')
   writeFileSync(script, DATAGRAMS)
   const host = await apply('datagrams', {
@@ -104,18 +104,18 @@ test('a socket with ListenDatagram=PORT gives its service the UDP port', async (
   const client = createSocket('udp4')
   for (const word of ['one', 'two']) {
     client.send(word, 8622, host)
-    const [answer] = await once(client, 'message')
-    assert.is(String(answer), word.toUpperCase())
+    const [response] = await once(client, 'message')
+    assert.is(String(response), word.toUpperCase())
   }
   client.close()
 })
 
-/** Ends after each client. */
+/** A server that exits after its first client. */
 const ONCE = `
 const server = require('node:net').createServer(client => client.end(String(process.pid), () => process.exit(0)))
 server.listen({ fd: 3 })`
 
-test('a socket in a file starts its service again and again, also on the node that follows a dead one', async () => {
+test('a Unix socket reactivates its service for each client, also after failover to another node', async () => {
   const script = join(cluster.directory, 'once.js')
   writeFileSync(script, ONCE)
   const path = join(cluster.directory, 'run/once.sock')
@@ -123,15 +123,15 @@ test('a socket in a file starts its service again and again, also on the node th
     'once.socket': `[Socket]\nListenStream=${path}\nSocketMode=0600`,
     'once.service': `[Service]\nExecStart=${process.execPath} ${script}`,
   })
-  const look = (): Promise<string> => text(connect(path))
-  const pids = [await look(), await look(), await look()]
-  assert.is(new Set(pids).size, 3, 'each client has a process of its own')
+  const fetchPid = (): Promise<string> => text(connect(path))
+  const pids = [await fetchPid(), await fetchPid(), await fetchPid()]
+  assert.is(new Set(pids).size, 3, 'each client is served by a new process')
   assert.is(statSync(path).mode & 0o777, 0o600)
   const victim = cluster.nodes.find(({ address }) => address === host)!
   victim.kill()
   await killOrphans(join(cluster.directory, victim.name))
-  assert.is(await look().catch(thrown => thrown.code), 'ECONNREFUSED', 'the file is left')
-  await until('its next node', SOON_MS, () => look().catch(() => null))
+  assert.is(await fetchPid().catch(thrown => thrown.code), 'ECONNREFUSED', 'the stale socket file remains')
+  await until('another node to listen on the socket', SOON_MS, () => fetchPid().catch(() => null))
 })
 
 test.run()

@@ -1,4 +1,4 @@
-/** Schedules on a real node: timers of systemd run at their times, and kubectl can take back what it shows. */
+/** Schedules on a real node: systemd timers fire on time, and CronJobs survive a round trip through kubectl. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
@@ -22,7 +22,7 @@ const tutti = async (args: readonly string[], input?: string): Promise<string> =
   return stdout
 }
 
-test('a timer runs its service after its start, and again after the end of each run', async () => {
+test('a timer runs its service on activation, and again OnUnitInactiveSec after each run', async () => {
   const file = (name: string, text: string): readonly string[] => {
     const path = join(cluster.directory, name)
     writeFileSync(path, text)
@@ -45,7 +45,7 @@ test('a timer runs its service after its start, and again after the end of each 
   await tutti(['stop', 'sweep'])
 })
 
-test('kubectl takes back each CronJob that it shows, also on a cluster without it', async () => {
+test('a CronJob survives kubectl get and apply, also after it was deleted', async () => {
   const kubectl = await KubectlClient.create(needKubectl(), cluster, cluster.node(0))
   const times = [
     '0 3 L * *',
@@ -62,9 +62,9 @@ test('kubectl takes back each CronJob that it shows, also on a cluster without i
     )
     const spec = async () => JSON.parse(await tutti(['workloads', 'own', '-o', 'json'])).items?.[0]?.spec
     const before = await spec()
-    const shown = await kubectl.ok('get', 'cronjob', 'own', '-o', 'yaml')
+    const manifest = await kubectl.ok('get', 'cronjob', 'own', '-o', 'yaml')
     const apply = async () => {
-      const { code, stderr } = await kubectl.run(['apply', '-f', '-'], shown)
+      const { code, stderr } = await kubectl.run(['apply', '-f', '-'], manifest)
       assert.is(code, 0, `${cron}: ${stderr}`)
     }
     await apply()

@@ -1,4 +1,4 @@
-/** What units do on real nodes: they start together, move together, and run at their times or with their sockets. */
+/** fleet units on real nodes: placement, failover, dependencies, timers and socket activation. */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { get, type IncomingMessage } from 'node:http'
 import { join } from 'node:path'
@@ -66,7 +66,7 @@ TimeoutStopSec=1s
 MachineOf=web@%i.service
 `
 
-test('units keep apart, a sidekick runs beside its unit, and both move when their machine dies', async () => {
+test('Conflicts separates units, MachineOf colocates a sidekick, and both fail over when their machine dies', async () => {
   await start({
     'web@1.service': WEB,
     'web@2.service': WEB,
@@ -74,16 +74,16 @@ test('units keep apart, a sidekick runs beside its unit, and both move when thei
     'beacon@2.service': BEACON,
   })
   const placed = () =>
-    until('all four units', SOON_MS, async () => {
+    until('all four units to be active', SOON_MS, async () => {
       const active = await activeUnits()
       return active.size === 4 ? active : null
     })
-  const isRight = (units: ReadonlyMap<string, string>): void => {
+  const assertPlacement = (units: ReadonlyMap<string, string>): void => {
     assert.is.not(units.get('web@1.service'), units.get('web@2.service'))
     for (const at of [1, 2]) assert.is(units.get(`beacon@${at}.service`), units.get(`web@${at}.service`))
   }
   const before = await placed()
-  isRight(before)
+  assertPlacement(before)
   const machine = before.get('web@1.service')!
   const { machines } = (await ask('GET', 'machines')) as {
     readonly machines: readonly { readonly id: string; readonly primaryIP: string }[]
@@ -92,17 +92,17 @@ test('units keep apart, a sidekick runs beside its unit, and both move when thei
   const victim = cluster.nodes.find(({ address }) => address === primaryIP)!
   victim.kill()
   await killOrphans(join(cluster.directory, victim.name))
-  const after = await until('new places', SOON_MS, async () => {
+  const after = await until('the units to be rescheduled', SOON_MS, async () => {
     const active = await activeUnits()
     return active.size === 4 && ![...active.values()].includes(machine) ? active : null
   })
-  isRight(after)
+  assertPlacement(after)
   cluster.restart(victim)
   await victim.ready(AbortSignal.timeout(SOON_MS))
   for (const name of after.keys()) await ask('DELETE', `units/${encodeURIComponent(name)}`)
 })
 
-test('a sidekick signs off when the unit that it is bound to stops, which gets its own signal', async () => {
+test('stopping a unit runs its ExecStop, and that of a sidekick with BindsTo', async () => {
   const [registered, graceful] = ['registered', 'graceful'].map(name => join(cluster.directory, name)) as [
     string,
     string,
@@ -124,20 +124,20 @@ RemainAfterExit=yes
 ExecStart=/bin/touch ${registered}
 ExecStop=/bin/rm ${registered}`,
   })
-  await until('the registration', SOON_MS, async () =>
+  await until('the sidekick to register', SOON_MS, async () =>
     (await ask('GET', 'state/discovery.service')).systemdSubState === 'exited' ? true : null,
   )
   assert.ok(existsSync(registered), 'ExecStart has run')
   await ask('PUT', 'units/hello.service', { desiredState: 'loaded' })
-  await until('both stops', SOON_MS, async () =>
+  await until('both ExecStop commands to run', SOON_MS, async () =>
     existsSync(graceful) && !existsSync(registered) ? true : null,
   )
   for (const name of ['discovery', 'hello']) await ask('DELETE', `units/${name}.service`)
 })
 
-test('a service that ends before its start is complete has its own result', async () => {
+test('a service that exits during ExecStartPost reports its own result', async () => {
   await start({ 'brief.service': '[Service]\nExecStart=/bin/true\nExecStartPost=/bin/sleep 1' })
-  const ended = await until('its end', SOON_MS, async () => {
+  const ended = await until('the pod to exit', SOON_MS, async () => {
     const pods = await cluster.node(0).client(AbortSignal.timeout(SOON_MS)).pods()
     return (
       pods.find(({ workload, state }) => workload === 'brief' && /^(?:succeeded|failed)$/.test(state)) ?? null
@@ -147,7 +147,7 @@ test('a service that ends before its start is complete has its own result', asyn
   await ask('DELETE', 'units/brief.service')
 })
 
-test('a unit with a user gets its directory, umask and output file, and keeps no privileges', async () => {
+test('a unit with User gets its runtime directory, umask and output file, and cannot gain privileges', async () => {
   needRoot()
   const name = `tutti-test-${process.pid}`
   const [file, log] = ['limited.service', 'limited.log'].map(each => join(cluster.directory, each)) as [
@@ -177,7 +177,7 @@ test('a unit with a user gets its directory, umask and output file, and keeps no
   }
 })
 
-test('a timer runs its service again and again, until it is stopped', async () => {
+test('a timer runs its service repeatedly until the timer is stopped', async () => {
   const folder = join(cluster.directory, 'timer')
   mkdirSync(folder)
   const file = join(folder, 'ticks')
@@ -192,7 +192,7 @@ test('a timer runs its service again and again, until it is stopped', async () =
   await ask('DELETE', 'units/tick.service')
 })
 
-/** It ends after 900 requests, or when it is told to, when it has answered all that it has taken. */
+/** A server that exits after 900 requests or on SIGTERM, once it has served all accepted connections. */
 const SERVER = `
 let count = 0
 const end = code => server.close(() => process.exit(code));
@@ -202,7 +202,7 @@ const server = require('node:net').createServer(client => client.once('data', ()
   client.end('HTTP/1.1 200 OK\\r\\ncontent-length: 6\\r\\nconnection: close\\r\\n\\r\\nserved')
 })).listen({ fd: 3 })`
 
-test('10,000 requests through a socket meet ten failures and ten restarts of the service, and none is lost', async () => {
+test('socket activation loses none of 10,000 requests across ten crashes and ten restarts of the service', async () => {
   const script = join(cluster.directory, 'server.js')
   writeFileSync(script, SERVER)
   const { machines } = await ask('GET', 'machines')
@@ -210,42 +210,42 @@ test('10,000 requests through a socket meet ten failures and ten restarts of the
   const service = `[Service]\nExecStart=${process.execPath} ${script}\nRestart=always\nTimeoutStopSec=10s`
   await start({ 'shop.service': `${service}\n[X-Fleet]\nMachineID=${id}` }, 'inactive')
   await start({ 'shop.socket': `[Socket]\nListenStream=${PORT}` })
-  const look = (): Promise<string> =>
+  const fetchPage = (): Promise<string> =>
     new Promise((resolve, reject) => {
-      get({ host, port: PORT, agent: false }, (answer: IncomingMessage) => resolve(text(answer))).on(
+      get({ host, port: PORT, agent: false }, (response: IncomingMessage) => resolve(text(response))).on(
         'error',
         reject,
       )
     })
-  await until('its first answer', SOON_MS, () => look().catch(() => null))
+  await until('the first response', SOON_MS, () => fetchPage().catch(() => null))
   const ash = cluster.node(0).client(AbortSignal.timeout(120_000))
   const podOfShop = async () =>
     (await ash.pods()).find(({ workload, state }) => workload === 'shop' && state === 'running')
   let count = 0
   let isOver = false
   let failures = 0
-  const visitors = Array.from({ length: 20 }, async () => {
-    for (; !isOver || count < 10_000; count++) assert.is(await look(), 'served')
+  const clients = Array.from({ length: 20 }, async () => {
+    for (; !isOver || count < 10_000; count++) assert.is(await fetchPage(), 'served')
   })
   for (let restart = 0; restart < 10; restart++) {
-    const before = await until('a pod', SOON_MS, async () => (await podOfShop()) ?? null)
+    const before = await until('a running pod', SOON_MS, async () => (await podOfShop()) ?? null)
     const served = count
-    await until('some requests', SOON_MS, () => Promise.resolve(count > served + 1_000 ? true : null))
+    await until('1,000 more requests', SOON_MS, () => Promise.resolve(count > served + 1_000 ? true : null))
     failures += (await podOfShop())?.restarts ?? 0
     await ash.restart('shop')
-    await until('another pod', SOON_MS, async () => {
+    await until('a replacement pod', SOON_MS, async () => {
       const pod = await podOfShop()
       return pod !== undefined && pod.id !== before.id ? true : null
     })
   }
   isOver = true
-  await Promise.all(visitors)
+  await Promise.all(clients)
   assert.ok(failures >= 10, `${failures} failures`)
   await ask('DELETE', 'units/shop.socket')
   await ask('DELETE', 'units/shop.service')
 })
 
-test('a folder of units is applied without fleetctl, and docker and kubectl see and stop them', async () => {
+test('tutti apply accepts a folder of units, and docker and kubectl list and remove them', async () => {
   const folder = join(cluster.directory, 'units')
   mkdirSync(folder)
   const sleep = '[Service]\nExecStart=/bin/sleep 1000\nTimeoutStopSec=1s\n'
@@ -271,7 +271,7 @@ test('a folder of units is applied without fleetctl, and docker and kubectl see 
   assert.match(await kubectl.ok('get', 'deployments'), /^two +1\/1/m)
   await kubectl.ok('delete', 'deployment', 'two')
   await tutti('stop', 'many@7')
-  await until('the end of all three', SOON_MS, async () => ((await names()).length === 0 ? true : null))
+  await until('all three units to stop', SOON_MS, async () => ((await names()).length === 0 ? true : null))
   docker.close()
   kubectl.close()
   const wrong = join(folder, 'wrong.service')

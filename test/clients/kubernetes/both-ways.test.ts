@@ -1,4 +1,7 @@
-/** One workload, three clients: what `kubectl`, `docker` or `tutti` creates, the others see, change and remove, and no field is lost. */
+/**
+ * Client interoperability: a workload created by `kubectl`, `docker`, `tutti` or the Marathon API can be read, updated
+ * and removed by the others, and loses no field.
+ */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../../cli/demo/demo-node.ts'
@@ -12,7 +15,7 @@ import { KubectlClient } from '../kubectl-client.ts'
 
 const WITHIN_MS = 60_000
 
-/** With much that neither Docker's services nor workload files can describe. */
+/** Has many fields that neither Docker's services nor workload files can describe. */
 const MANIFEST = `
 apiVersion: apps/v1
 kind: Deployment
@@ -60,7 +63,7 @@ const apply = async (manifest: string): Promise<void> => {
 const deployment = async (name: string) =>
   JSON.parse(await kubectl.ok('get', 'deployment', name, '-o', 'json'))
 
-const hasReady = (name: string, count: number): Promise<true> =>
+const awaitReady = (name: string, count: number): Promise<true> =>
   until(`${count} pods of ${name}`, WITHIN_MS, async () =>
     (await deployment(name)).status.readyReplicas === count ? true : null,
   )
@@ -80,9 +83,9 @@ test.after(async () => {
   engine?.close()
 })
 
-test('a Deployment of kubectl is scaled by tutti, changed by docker, and keeps all else', async () => {
+test('a Deployment is scaled by tutti and updated by docker, and keeps its other fields', async () => {
   await apply(MANIFEST)
-  await hasReady('web', 1)
+  await awaitReady('web', 1)
   const before = await deployment('web')
   await tutti(['scale', 'web=2'])
   await docker.ok(ash, 'service', 'update', '--detach', '--env-add', 'SHAPE=round', 'web')
@@ -102,13 +105,13 @@ test('a Deployment of kubectl is scaled by tutti, changed by docker, and keeps a
     assert.is(restored.metadata.annotations[name], before.metadata.annotations[name])
   await apply(MANIFEST)
   const again = await deployment('web')
-  assert.is(again.spec.replicas, 1, 'the manifest says so')
+  assert.is(again.spec.replicas, 1, 'applying the manifest again restores its replicas')
   assert.match(await docker.ok(ash, 'service', 'ls', '--format', '{{.Name}} {{.Replicas}}'), /^web \d\/1$/m)
   await docker.ok(ash, 'service', 'rm', 'web')
   assert.match(await kubectl.refused('get', 'deployment', 'web'), /deployments.apps "web" not found/)
 })
 
-test('an app of Marathon is a Deployment and a service, and each client can change it', async () => {
+test('a Marathon app is also a Deployment and a Swarm service, and each client can update it', async () => {
   const client = await clientOf(cluster)
   const ask = async (method: string, path: string, document?: object) => {
     const { status, text } = await client.ask(method, `/v2/${path}`, document)
@@ -126,15 +129,15 @@ test('an app of Marathon is a Deployment and a service, and each client can chan
     killSelection: 'OLDEST_FIRST',
   }
   await ask('POST', 'apps', document)
-  await hasReady('cart', 1)
+  await awaitReady('cart', 1)
   await kubectl.ok('scale', 'deployment/cart', '--replicas=2')
-  await hasReady('cart', 2)
+  await awaitReady('cart', 2)
   await docker.ok(ash, 'service', 'scale', '--detach', 'cart=3')
   await docker.ok(ash, 'service', 'update', '--detach', '--env-add', 'SHAPE=round', 'cart')
   const { app } = await ask('GET', 'apps/cart')
   const { cmd, container, labels, killSelection } = document
-  const kept = { cmd, labels, killSelection, instances: 3, env: { COLOUR: 'blue', SHAPE: 'round' } }
-  for (const [field, value] of Object.entries(kept)) assert.equal(app[field], value, field)
+  const expected = { cmd, labels, killSelection, instances: 3, env: { COLOUR: 'blue', SHAPE: 'round' } }
+  for (const [field, value] of Object.entries(expected)) assert.equal(app[field], value, field)
   assert.is(app.container.docker.image, container.docker.image)
   await ask('PUT', 'apps/cart?force=true', { instances: 1 })
   assert.is((await deployment('cart')).spec.replicas, 1)
@@ -142,7 +145,7 @@ test('an app of Marathon is a Deployment and a service, and each client can chan
   assert.equal((await ask('GET', 'apps')).apps, [])
 })
 
-test('a service of docker is a Deployment, which kubectl scales, changes and removes', async () => {
+test('a Swarm service is also a Deployment, which kubectl scales, updates and removes', async () => {
   await docker.ok(
     ash,
     'service',
@@ -158,7 +161,7 @@ test('a service of docker is a Deployment, which kubectl scales, changes and rem
     'sleep',
     '100000',
   )
-  await hasReady('api', 1)
+  await awaitReady('api', 1)
   await kubectl.ok('scale', 'deployment/api', '--replicas=2')
   await kubectl.ok('set', 'env', 'deployment/api', 'A-', 'B=2')
   const inspected = await docker.ok(ash, 'service', 'inspect', 'api')
@@ -171,9 +174,9 @@ test('a service of docker is a Deployment, which kubectl scales, changes and rem
   assert.not.match(await docker.ok(ash, 'service', 'ls'), /api/)
 })
 
-test('a workload of tutti is seen by both, and each removes its pods', async () => {
+test('docker and kubectl see a tutti workload, and its annotation survives tutti scale', async () => {
   await tutti(['run', '--name', 'job', '--count', '2', TEST_IMAGE, '--', 'sleep', '100000'])
-  await hasReady('job', 2)
+  await awaitReady('job', 2)
   assert.match(await docker.ok(ash, 'ps', '--format', '{{.Names}}'), /^job\.2$/m)
   await kubectl.ok('annotate', 'deployment', 'job', 'note=kept')
   await tutti(['scale', 'job=1'])

@@ -1,4 +1,4 @@
-/** A chart as `helm template` renders it: it applies, and what has no effect or is missing is named. */
+/** Applies a typical Helm chart, as rendered by `helm template`. */
 import { fileURLToPath } from 'node:url'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -21,17 +21,17 @@ test.after(async () => {
   await cluster?.stop()
 })
 
-test('a chart applies but for a kind that nobody has defined, which is named', async () => {
+test('a rendered chart applies, except for an undefined custom kind, which is reported', async () => {
   const { code, stdout, stderr } = await kubectl.run(['apply', '-f', CHART])
   assert.is(code, 1)
-  const made = [
+  const kinds = [
     'serviceaccount',
     'service',
     'deployment.apps',
     'horizontalpodautoscaler.autoscaling',
     'ingress.networking.k8s.io',
   ]
-  for (const kind of made) assert.match(stdout, `${kind}/shop created`)
+  for (const kind of kinds) assert.match(stdout, `${kind}/shop created`)
   const { stdout: sites } = await cluster.tutti(cluster.node(0), ['sites'])
   assert.match(sites, /shop\.example/)
   assert.match(stderr, /no matches for kind "ServiceMonitor" in version "monitoring.coreos.com\/v1"/)

@@ -1,4 +1,4 @@
-# What Helm makes of a usual chart, with a kind at the end that needs an operator.
+# A typical chart as rendered by Helm. The last kind requires an operator.
 ---
 # Source: shop/templates/serviceaccount.yaml
 apiVersion: v1

@@ -1,4 +1,7 @@
-/** An application of several parts, as people apply it, on three hosts: it works through a port of any of them, and goes as a whole. */
+/**
+ * A multi-tier application and a Helm chart on three hosts: they are reachable through every host, and are deleted
+ * completely.
+ */
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -13,25 +16,25 @@ import { LAUNCHER } from '../../harness/program/launcher.ts'
 import { type Finished, run, until } from '../../harness/run-command.ts'
 
 const COMMAND_WITHIN_MS = 60_000
-const ANSWERS_WITHIN_MS = 30_000
+const PAGE_WITHIN_MS = 30_000
 const FILE = fileURLToPath(new URL('guestbook.yaml', import.meta.url))
-const BOOK = 30_080
+const NODE_PORT = 30_080
 
 need(CHROMIUM)
 const { path: program } = needKubectl()
 let cluster: LabCluster
-let settings = ''
+let kubeconfig = ''
 
-/** On the first host, because each node answers clients of its own machine only. */
-const onHost = (words: readonly string[]): Promise<Finished> => {
+/** Runs a command on the first host, because each node serves only clients on its own machine. */
+const onHost = (argv: readonly string[]): Promise<Finished> => {
   const [host] = cluster.lab.hosts
   const env = {
     PATH: process.env.PATH ?? '',
     HOME: host!.directory,
-    KUBECONFIG: settings,
+    KUBECONFIG: kubeconfig,
     TUTTI_CONNECT: `unix:${join(host!.dataDirectory, 'tutti.sock')}`,
   }
-  return run('nsenter', [`--net=/run/netns/${host!.namespace}`, ...words], {
+  return run('nsenter', [`--net=/run/netns/${host!.namespace}`, ...argv], {
     timeoutMs: COMMAND_WITHIN_MS,
     env,
   })
@@ -46,24 +49,24 @@ const kubectl = async (...args: readonly string[]): Promise<string> => {
 test.before(async () => {
   cluster = await LabCluster.found(3)
   const [host] = cluster.lab.hosts
-  settings = join(host!.directory, 'kubeconfig')
+  kubeconfig = join(host!.directory, 'kubeconfig')
   const { code, stdout, stderr } = await onHost([process.execPath, LAUNCHER, 'kubeconfig', '--print'])
   assert.is(code, 0, stderr)
-  writeFileSync(settings, stdout, { mode: 0o600 })
+  writeFileSync(kubeconfig, stdout, { mode: 0o600 })
 })
 
 test.after(async () => {
-  rmSync(settings, { force: true })
+  rmSync(kubeconfig, { force: true })
   await cluster?.close()
 })
 
-/** Until the front end shows such a page, through a port of this host. */
-const shows = async (position: number, page: RegExp, entry = ''): Promise<void> => {
-  const url = `http://${cluster.lab.hosts[position]!.address}:${BOOK}/cgi-bin/book${entry && `?${entry}`}`
+/** Waits until the front end serves a matching page through the node port of this host. */
+const awaitPage = async (position: number, page: RegExp, entry = ''): Promise<void> => {
+  const url = `http://${cluster.lab.hosts[position]!.address}:${NODE_PORT}/cgi-bin/book${entry && `?${entry}`}`
   let seen: Finished | null = null
   await until(
     `${url} to show ${page}`,
-    ANSWERS_WITHIN_MS,
+    PAGE_WITHIN_MS,
     async () => {
       seen = await onHost(['timeout', '8', 'busybox', 'wget', '-qO-', url])
       return page.test(seen.stdout) ? true : null
@@ -76,14 +79,14 @@ test('the guestbook works through every host, and keeps its entries when the sto
   await kubectl('apply', '--filename', FILE)
   for (const name of ['store-leader', 'store-follower', 'guestbook'])
     await kubectl('rollout', 'status', `deployment/${name}`, '--timeout=50s')
-  await shows(0, /<h1>Guests of the house/, 'name=ada')
-  for (const position of [1, 2]) await shows(position, /<li>ada\n/)
+  await awaitPage(0, /<h1>Guests of the house/, 'name=ada')
+  for (const position of [1, 2]) await awaitPage(position, /<li>ada\n/)
   await kubectl('rollout', 'restart', 'deployment/store-leader')
   await kubectl('rollout', 'status', 'deployment/store-leader', '--timeout=50s')
-  await shows(1, /<li>ada\n(?:.*\n)*<li>grace\n/, 'name=grace')
+  await awaitPage(1, /<li>ada\n(?:.*\n)*<li>grace\n/, 'name=grace')
 })
 
-/** On a host, whose ports this machine does not reach. */
+/** Launches the browser in a host's network namespace, because this machine cannot reach the host's ports. */
 const browserOn = async (position: number): Promise<Browser> => {
   const { namespace, directory } = cluster.lab.hosts[position]!
   const executablePath = join(directory, 'chromium')
@@ -92,15 +95,15 @@ const browserOn = async (position: number): Promise<Browser> => {
   return chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-gpu'] })
 }
 
-test('a person signs the guestbook in a browser', async () => {
+test('a user signs the guestbook in a browser', async () => {
   const browser = await browserOn(2)
   try {
     const page = await browser.newPage()
-    page.setDefaultTimeout(ANSWERS_WITHIN_MS)
-    await page.goto(`http://${cluster.lab.hosts[2]!.address}:${BOOK}/cgi-bin/book`)
+    page.setDefaultTimeout(PAGE_WITHIN_MS)
+    await page.goto(`http://${cluster.lab.hosts[2]!.address}:${NODE_PORT}/cgi-bin/book`)
     await page.getByLabel('Your name').fill('edith')
     await page.getByRole('button', { name: 'Sign' }).click()
-    await until('her name in the book', ANSWERS_WITHIN_MS, async () => {
+    await until('the name to appear in the guestbook', PAGE_WITHIN_MS, async () => {
       await page.goto(page.url().replace(/\?.*/, ''))
       return (await page.getByRole('listitem').filter({ hasText: 'edith' }).count()) === 1 ? true : null
     })
@@ -109,33 +112,29 @@ test('a person signs the guestbook in a browser', async () => {
   }
 })
 
-test('it goes as a whole, with the volume that its pods have used', async () => {
+test('kubectl delete removes all objects of the application, including its volume claim', async () => {
   await kubectl('delete', '--filename', FILE, '--timeout=50s')
   const left = await kubectl('get', 'services,deployments,configmaps,secrets,pvc', '--output=name')
-  assert.is(
-    left,
-    'service/kubernetes\nconfigmap/kube-root-ca.crt',
-    'only what the cluster always has is left',
-  )
+  assert.is(left, 'service/kubernetes\nconfigmap/kube-root-ca.crt', 'only the built-in objects remain')
 })
 
-test('helm installs, scales and removes a chart whose pods do not run as root', async () => {
+test('helm installs, upgrades, rolls back and uninstalls a chart whose pods do not run as root', async () => {
   const helm = need(HELM)
   const chart = fileURLToPath(new URL('store', import.meta.url))
-  const does = async (...args: readonly string[]): Promise<string> => {
+  const runHelm = async (...args: readonly string[]): Promise<string> => {
     const { code, stdout, stderr } = await onHost([helm, ...args, '--wait', '--timeout=50s'])
     assert.is(code, 0, `helm ${args.join(' ')} fails: ${stderr}`)
     return stdout
   }
-  assert.match(await does('install', 'store', chart), 'STATUS: deployed')
-  assert.match(await does('upgrade', 'store', chart, '--set=replicas=3'), 'REVISION: 2')
+  assert.match(await runHelm('install', 'store', chart), 'STATUS: deployed')
+  assert.match(await runHelm('upgrade', 'store', chart, '--set=replicas=3'), 'REVISION: 2')
   for (const slot of [0, 2]) {
     const url = `http://store-${slot}.store:8080/name`
     assert.is(await kubectl('exec', 'store-1', '--', 'wget', '-qO-', url), `store-${slot}`)
   }
-  await does('rollback', 'store', '1')
+  await runHelm('rollback', 'store', '1')
   assert.is(await kubectl('get', 'statefulset', 'store', '--output=jsonpath={.spec.replicas}'), '2')
-  await does('uninstall', 'store')
+  await runHelm('uninstall', 'store')
   await kubectl('wait', '--for=delete', 'pod', '--all', '--timeout=50s')
   assert.is(await kubectl('get', 'statefulsets,pods', '--output=name'), '')
 })

@@ -1,4 +1,4 @@
-# A book that guests write into: a front end asks a store, which followers copy.
+# A guestbook: a front end queries a store, which followers replicate.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: guestbook }

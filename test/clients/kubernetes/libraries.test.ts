@@ -1,4 +1,7 @@
-/** The client libraries for Node and Python: list, watch, create, patch and exec, also while their node restarts. */
+/**
+ * The Kubernetes client libraries for Node and Python: list, watch, create, patch and exec, also while their node
+ * restarts.
+ */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
@@ -29,8 +32,8 @@ const SCRIPT = fileURLToPath(new URL('library.py', import.meta.url))
 let engine: DockerEngine
 let cluster: LocalCluster
 
-/** The text of a kubeconfig for one node. */
-const settingsFor = async (node: DemoNode): Promise<string> => {
+/** Returns the contents of a kubeconfig for one node. */
+const fetchKubeconfig = async (node: DemoNode): Promise<string> => {
   const { code, stdout, stderr } = await cluster.tutti(node, ['kubeconfig', '--print'])
   assert.is(code, 0, stderr)
   return stdout
@@ -38,7 +41,7 @@ const settingsFor = async (node: DemoNode): Promise<string> => {
 
 const clientFor = async (node: DemoNode): Promise<KubeConfig> => {
   const config = new KubeConfig()
-  config.loadFromString(await settingsFor(node))
+  config.loadFromString(await fetchKubeconfig(node))
   return config
 }
 
@@ -79,7 +82,7 @@ test('the Node client creates, patches, lists and executes', async () => {
   )
   assert.is(patched.spec?.replicas, 2)
   assert.is(patched.spec?.template.spec?.containers[0]?.image, TEST_IMAGE)
-  const pods = await until('two pods run', WITHIN_MS, async () => {
+  const pods = await until('two pods to run', WITHIN_MS, async () => {
     const { items } = await core.listNamespacedPod({ namespace, labelSelector: 'app=node-client' })
     const running = items.filter(({ status }) => status?.phase === 'Running')
     return running.length === 2 ? running : null
@@ -117,7 +120,7 @@ test('an informer misses nothing while the node that it is connected to restarts
   const seen = new Map<string, string>()
   informer.on('add', ({ metadata }) => void seen.set(metadata!.name!, 'there'))
   informer.on('delete', ({ metadata }) => void seen.set(metadata!.name!, 'gone'))
-  // As its manual says: a broken connection is an error, and the informer begins again.
+  // As the library's manual recommends: a broken connection emits an error, and the caller restarts the informer.
   let isOver = false
   const again = (): void => {
     if (!isOver) void informer.start().catch(again)
@@ -138,7 +141,7 @@ test('an informer misses nothing while the node that it is connected to restarts
   await restarted.ready(AbortSignal.timeout(WITHIN_MS))
   for (const name of names.slice(8)) await create(name)
   await apps.deleteNamespacedDeployment({ namespace, name: names[1]! })
-  await until('the informer has seen all', WITHIN_MS, async () =>
+  await until('the informer to see every change', WITHIN_MS, async () =>
     names.every((name, at) => seen.get(name) === (at < 2 ? 'gone' : 'there')) ? true : null,
   )
   isOver = true
@@ -146,11 +149,11 @@ test('an informer misses nothing while the node that it is connected to restarts
 })
 
 test('the Python client creates, watches, patches, lists, executes and deletes', async () => {
-  const settings = join(cluster.directory, 'kubeconfig')
-  writeFileSync(settings, await settingsFor(cluster.node(2)), { mode: 0o600 })
+  const kubeconfig = join(cluster.directory, 'kubeconfig')
+  writeFileSync(kubeconfig, await fetchKubeconfig(cluster.node(2)), { mode: 0o600 })
   const { code, stdout, stderr } = await run(need(KUBERNETES_PY), [SCRIPT, 'python-client', TEST_IMAGE], {
     timeoutMs: 2 * WITHIN_MS,
-    env: { PATH: process.env.PATH, KUBECONFIG: settings },
+    env: { PATH: process.env.PATH, KUBECONFIG: kubeconfig },
   })
   assert.is(code, 0, stderr)
   assert.equal(stdout.trim().split('\n'), ['created', 'watched', 'patched', 'listed', 'executed', 'deleted'])

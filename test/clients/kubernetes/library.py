@@ -1,4 +1,4 @@
-"""What the Python client of Kubernetes is used for, against one node. Prints a line for each step that worked."""
+"""Typical uses of the Kubernetes Python client, against one node. Prints a line for each step that worked."""
 
 import json
 import sys

@@ -1,4 +1,4 @@
-/** The commands of every day, with kubectl 1.32 and Debian's 1.20, each in a namespace of its own. */
+/** Everyday commands with kubectl 1.32 and Debian's 1.20, each in its own namespace. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../../harness/docker-engine.ts'
@@ -14,7 +14,7 @@ let cluster: LocalCluster
 
 const namespaceOf = ({ version }: KubectlClient): string => `v${version.replace('.', '-')}`
 
-/** A rule that holds for every version. The steps build on each other. */
+/** Registers a test that runs with every kubectl version. Each test depends on the previous ones. */
 const each = (
   rule: string,
   check: (kubectl: (...args: readonly string[]) => Promise<string>, client: KubectlClient) => Promise<void>,
@@ -87,7 +87,7 @@ test.after(async () => {
   engine?.close()
 })
 
-each('apply creates objects, and changes only what is different', async (kubectl, client) => {
+each('apply creates objects, and reports them as unchanged the second time', async (kubectl, client) => {
   await client.ok('create', 'namespace', namespaceOf(client))
   const created = ['configmap/settings created', 'deployment.apps/web created', 'service/web created']
   assert.equal(await apply(client, 'hello'), created)
@@ -98,7 +98,7 @@ each('apply creates objects, and changes only what is different', async (kubectl
   assert.match(await kubectl('rollout', 'status', 'deployment/web', TIMEOUT), /successfully rolled out$/)
 })
 
-each('get and describe show them', async kubectl => {
+each('get and describe show the objects and their events', async kubectl => {
   assert.match(
     await kubectl('get', 'deployments'),
     /^NAME +READY +UP-TO-DATE +AVAILABLE +AGE\nweb +1\/1 +1 +1 /,
@@ -116,7 +116,7 @@ each('get and describe show them', async kubectl => {
   assert.match(await kubectl('get', 'events'), /Normal +Scheduled +pod\/web-/)
 })
 
-each('logs shows what the pods print', async kubectl => {
+each("logs shows the output of a Deployment's pod", async kubectl => {
   assert.is(await kubectl('logs', 'deployment/web'), 'hello')
 })
 
@@ -126,7 +126,7 @@ each('scale changes the number of pods', async kubectl => {
   assert.is(await kubectl('get', 'deployment', 'web', '--output=jsonpath={.status.readyReplicas}'), '2')
 })
 
-each('rollout follows an update, and takes it back', async (kubectl, client) => {
+each('rollout follows an update, undoes it and restarts the pods', async (kubectl, client) => {
   assert.ok((await apply(client, 'servus')).includes('deployment.apps/web configured'))
   await kubectl('rollout', 'status', 'deployment/web', TIMEOUT)
   assert.is((await kubectl('rollout', 'history', 'deployment/web')).match(/^\d+ /gm)?.length, 2)
@@ -136,7 +136,7 @@ each('rollout follows an update, and takes it back', async (kubectl, client) => 
   assert.match(await kubectl('rollout', 'restart', 'deployment/web'), /restarted$/)
 })
 
-each('delete removes them, and waits for it', async (kubectl, client) => {
+each('delete removes the objects, and waits until they are gone', async (kubectl, client) => {
   assert.match(await kubectl('delete', 'deployment,service', 'web', TIMEOUT), /"web" deleted/)
   assert.is(await kubectl('get', 'deployments,services', '--output=name'), '')
   await client.ok('delete', 'namespace', namespaceOf(client), TIMEOUT)

@@ -1,4 +1,4 @@
-"""What the manual of the package marathon shows, in its order. The first argument is the server, the second one a token."""
+"""Runs the examples in the manual of the marathon package, in order. Arguments: the server and a token."""
 import sys
 import time
 

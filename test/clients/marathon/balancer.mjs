@@ -1,5 +1,5 @@
-// A load balancer as users of Marathon build one: the event stream says when to look, /v2/tasks what there is, and HAProxy gets a new
-// configuration. Arguments: the servers, joined by commas, a token, the folder for its files, the port to listen on.
+// A load balancer as Marathon users build one: on each event it lists the tasks, and reloads HAProxy with a new
+// configuration. Arguments: comma-separated servers, a token, the folder for its files, and the port to listen on.
 import { execFileSync, spawn } from 'node:child_process'
 import { renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -51,10 +51,10 @@ const refresh = async server => {
 
 const follow = async server => {
   const accept = 'text/event-stream'
-  const answer = await fetch(`${server}/v2/events`, { headers: { ...headers, accept } })
+  const response = await fetch(`${server}/v2/events`, { headers: { ...headers, accept } })
   await refresh(server)
-  // Several events at once need one look.
-  for await (const _ of answer.body) await refresh(server)
+  // A chunk with several events needs only one refresh.
+  for await (const _ of response.body) await refresh(server)
 }
 
 process.on('SIGTERM', () => {

@@ -1,4 +1,4 @@
-/** Calls that the manuals of Marathon and Chronos show, and their libraries have no words for. */
+/** API calls that the manuals of Marathon and Chronos document, but that their client libraries lack. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { LocalCluster } from '../../harness/local-cluster.ts'
@@ -16,25 +16,30 @@ test.before(async () => {
 test.after(() => cluster?.stop())
 
 const settled = () =>
-  until('the end of the deployments', SOON_MS, async () =>
+  until('the deployments to finish', SOON_MS, async () =>
     (await ask('GET', '/v2/deployments')).text.trim() === '[]' ? true : null,
   )
 
-/** The call is refused with an error that says what to do instead. */
-const refuses = async (method: string, path: string, wayOut: string, document?: object): Promise<void> => {
+/** Asserts that the call fails with a 4xx status, and that the error contains `hint`. */
+const assertRejected = async (
+  method: string,
+  path: string,
+  hint: string,
+  document?: object,
+): Promise<void> => {
   const { status, text } = await ask(method, path, document)
-  assert.ok(status >= 400 && status < 500, `${method} ${path} answers ${status}: ${text}`)
-  assert.match(text, wayOut)
+  assert.ok(status >= 400 && status < 500, `${method} ${path} returned ${status}: ${text}`)
+  assert.match(text, hint)
 }
 
-/** What a task printed, from its variables. */
+/** Waits until a task has printed its environment variables, and returns its output. */
 const printed = (workload: string) =>
   until(`output of ${workload}`, SOON_MS, async () => {
     const { text } = await ask('GET', `/tutti/v1/logs/${workload}`)
     return text.includes('the end') ? text : null
   })
 
-test('the answer to a change names the fields that have no effect', async () => {
+test('the response to a change warns about fields that have no effect', async () => {
   const app = { id: '/shop/front', cmd: 'sleep 1000', cpus: 0.1, mem: 16, acceptedResourceRoles: ['public'] }
   const { status, warning } = await ask('POST', '/v2/apps', app)
   assert.is(status, 201)
@@ -44,7 +49,7 @@ test('the answer to a change names the fields that have no effect', async () => 
   assert.match((await ask('POST', '/v1/scheduler/iso8601', job)).warning, 'async has no effect')
 })
 
-test('a dry run of a group tells the steps, and changes nothing', async () => {
+test('a dry run of a group returns the steps, and changes nothing', async () => {
   const apps = [{ id: 'back', cmd: 'sleep 1000', cpus: 0.1, mem: 16 }]
   const { status, text } = await ask('PUT', '/v2/groups/shop?dryRun=true', { apps })
   assert.is(status, 200)
@@ -58,13 +63,13 @@ test('a dry run of a group tells the steps, and changes nothing', async () => {
   assert.is((await ask('GET', '/v2/deployments')).text.trim(), '[]')
 })
 
-test('a group does not go back as a whole, and the refusal says how each app does', async () => {
+test('rolling back a whole group is rejected, with a hint to roll back each app', async () => {
   const version = '2026-01-01T00:00:00.000Z'
-  await refuses('PUT', '/v2/groups/shop', '/v2/apps/ID', { version })
-  await refuses('PUT', `/v2/groups/shop/version/${version}`, '/v2/apps/ID')
+  await assertRejected('PUT', '/v2/groups/shop', '/v2/apps/ID', { version })
+  await assertRejected('PUT', `/v2/groups/shop/version/${version}`, '/v2/apps/ID')
 })
 
-test('metrics have the form that the client accepts', async () => {
+test('/metrics returns JSON or the Prometheus format, depending on the Accept header', async () => {
   const { gauges } = JSON.parse((await ask('GET', '/metrics')).text)
   assert.is(gauges['marathon.apps.active.gauge'].value, 1)
   assert.is(gauges['marathon.instances.running.gauge'].value, 1)
@@ -73,17 +78,17 @@ test('metrics have the form that the client accepts', async () => {
     assert.match((await ask('GET', '/metrics', undefined, accept)).text, '# TYPE')
 })
 
-test('calls without an equal are refused with another way', async () => {
+test('unsupported calls are rejected with an alternative', async () => {
   assert.equal(JSON.parse((await ask('GET', '/v2/eventSubscriptions')).text), { callbackUrls: [] })
-  await refuses('POST', '/v2/eventSubscriptions?callbackUrl=http://127.0.0.1:9/', 'GET /v2/events')
-  await refuses('POST', '/v2/artifacts', 'fetch')
-  await refuses('GET', '/v2/artifacts/a/b.tgz', 'fetch')
-  await refuses('GET', '/logging', 'tutti logs')
-  await refuses('GET', '/help', 'tutti help')
+  await assertRejected('POST', '/v2/eventSubscriptions?callbackUrl=http://127.0.0.1:9/', 'GET /v2/events')
+  await assertRejected('POST', '/v2/artifacts', 'fetch')
+  await assertRejected('GET', '/v2/artifacts/a/b.tgz', 'fetch')
+  await assertRejected('GET', '/logging', 'tutti logs')
+  await assertRejected('GET', '/help', 'tutti help')
   assert.equal(JSON.parse((await ask('GET', '/v2/plugins')).text), { plugins: [] })
 })
 
-test('a job whose command is a line ignores the arguments of a run, and another one refuses them', async () => {
+test('a shell job ignores the arguments of a run, and a job without a shell rejects them', async () => {
   const job = { name: 'words', schedule: 'R1/2040-01-01T00:00:00Z/P1D', cpus: 0.1, mem: 16 }
   await ask('POST', '/v1/scheduler/iso8601', {
     ...job,
@@ -101,17 +106,17 @@ test('a job whose command is a line ignores the arguments of a run, and another 
   ])
     assert.match(text, line)
   await ask('POST', '/v1/scheduler/iso8601', { ...job, command: '/bin/echo', shell: false })
-  await refuses('PUT', '/v1/scheduler/job/words?arguments=-v', 'arguments')
-  await refuses('PUT', '/v1/scheduler/task/words-1', 'status', { statusCode: 0 })
+  await assertRejected('PUT', '/v1/scheduler/job/words?arguments=-v', 'arguments')
+  await assertRejected('PUT', '/v1/scheduler/task/words-1', 'status', { statusCode: 0 })
 })
 
-test('tasks are not wiped with their volumes, and a leader makes no backup', async () => {
+test('wipe=true and a backup on abdication are rejected, with the tutti command to use instead', async () => {
   const volumes = [{ containerPath: 'stock', persistent: { size: 10 } }]
   const app = { id: '/shop/stock', cmd: 'sleep 1000', cpus: 0.1, mem: 16, container: { volumes } }
   assert.is((await ask('POST', '/v2/apps', app)).status, 201)
   await settled()
-  await refuses('DELETE', '/v2/apps/shop/stock/tasks?wipe=true', 'tutti volume rm')
-  await refuses('DELETE', '/v2/leader?backup=file:///tmp/a', 'tutti backup')
+  await assertRejected('DELETE', '/v2/apps/shop/stock/tasks?wipe=true', 'tutti volume rm')
+  await assertRejected('DELETE', '/v2/leader?backup=file:///tmp/a', 'tutti backup')
 })
 
 test.run()

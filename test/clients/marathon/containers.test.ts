@@ -1,4 +1,4 @@
-/** Apps of Marathon with images, on a real engine. */
+/** Marathon apps with Docker images, on a real engine. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../../harness/docker-engine.ts'
@@ -23,7 +23,7 @@ test.after(async () => {
   engine?.close()
 })
 
-/** Resolves with the task once all its checks pass. */
+/** Creates an app, and returns its task once all health checks pass. */
 const runHealthy = async (id: string, fields: object) => {
   const app = { id, cpus: 0.1, mem: 32, taskKillGracePeriodSeconds: 0, ...fields }
   const { status, text } = await ask('POST', '/v2/apps', app)
@@ -43,7 +43,7 @@ test("an app on the host network listens on the node's address, on a port that i
   assert.is(await (await fetch(`http://${host}:8099/`)).text(), 'well\n')
 })
 
-test('checks reach a port that is not on the node, and see the effect of Docker parameters', async () => {
+test('health checks reach an unpublished port, and Docker parameters take effect', async () => {
   const parameters = Object.entries({
     'shm-size': '8m',
     'memory-swap': '-1',

@@ -1,5 +1,5 @@
 #!/bin/sh
-# What the manual of `dcos marathon` shows. $1 is the program. The settings are in the environment.
+# Runs the examples in the manual of `dcos marathon`. $1 is the program. The settings are in the environment.
 set -eu
 marathon() { "$DCOS" marathon "$@"; }
 settle() {

@@ -1,4 +1,4 @@
-/** Deployments while the cluster changes: a load balancer that lives on the event stream, and groups that go back. */
+/** Marathon deployments while nodes fail: a load balancer driven by the event stream, and the rollback of a group. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
@@ -43,7 +43,7 @@ type App = {
 type Deployments = readonly { readonly currentStep: number }[]
 
 const settled = () =>
-  until('the end of the deployments', SOON_MS, async () =>
+  until('the deployments to finish', SOON_MS, async () =>
     (await ask('GET', '/v2/deployments')).read<Deployments>().length === 0 ? true : null,
   )
 
@@ -66,23 +66,23 @@ test('HAProxy loses no request while an app is scaled and updated, and its node 
   const servers = cluster.nodes.map(({ apiAddress }) => `http://${apiAddress}`).join()
   const script = join(import.meta.dirname, 'balancer.mjs')
   balancer = spawn(process.execPath, [script, servers, token, folder, String(PORT)], { stdio: 'inherit' })
-  const look = async (): Promise<string> => {
-    // HAProxy may close a connection that waits for its next request, so each has its own.
-    const answer = get({ port: PORT, agent: false })
-    const [response] = (await once(answer, 'response')) as [IncomingMessage]
+  const fetchVersion = async (): Promise<string> => {
+    // HAProxy may close an idle keep-alive connection, so each request opens its own.
+    const outgoing = get({ port: PORT, agent: false })
+    const [response] = (await once(outgoing, 'response')) as [IncomingMessage]
     const body = await text(response)
     if (response.statusCode !== 200) throw new Error(`${response.statusCode} ${body}`)
     return body
   }
-  await until('the balancer', SOON_MS, () => look().catch(() => null))
+  await until('the load balancer to respond', SOON_MS, () => fetchVersion().catch(() => null))
 
   const failures: string[] = []
   const seen = new Set<string>()
   let count = 0
   let isOver = false
-  const visitors = Array.from({ length: 4 }, async () => {
+  const clients = Array.from({ length: 4 }, async () => {
     while (!isOver) {
-      await look().then(
+      await fetchVersion().then(
         version => seen.add(version),
         error => failures.push(`${count}: ${error.cause ?? error}`),
       )
@@ -97,7 +97,7 @@ test('HAProxy loses no request while an app is scaled and updated, and its node 
   const victim = cluster.nodes.find(({ address }) => tasks.some(task => task.host === address))!
   victim.kill()
   await killOrphans(join(cluster.directory, victim.name))
-  await until('others in their place', SOON_MS, async () => {
+  await until('replacement tasks to be healthy', SOON_MS, async () => {
     const { app: now } = (await ask('GET', '/v2/apps/shop/web')).read<{ app: App }>()
     const isMoved = now.tasks.every(task => task.host !== victim.address)
     return isMoved && now.tasksHealthy === 5 ? true : null
@@ -105,16 +105,16 @@ test('HAProxy loses no request while an app is scaled and updated, and its node 
   await ask('PUT', '/v2/apps/shop/web', { instances: 2 })
   await settled()
   isOver = true
-  await Promise.all(visitors)
+  await Promise.all(clients)
   cluster.restart(victim)
   await victim.ready(AbortSignal.timeout(SOON_MS))
-  assert.equal(failures, [], `of ${count} requests`)
+  assert.equal(failures, [], `none of ${count} requests fails`)
   assert.ok(count > 500 && seen.has('1') && seen.has('2'), `${count} requests, versions ${[...seen]}`)
   assert.is((await ask('DELETE', '/v2/apps/shop/web')).status, 200)
   await settled()
 })
 
-test('a group starts in order, updates in order, and goes back, also when its leader dies', async () => {
+test('a group starts and updates in dependency order, and rolls back even after the leader dies', async () => {
   const app = (id: string, version: string, more: object = {}) => ({
     id,
     cmd: 'sleep 1 && touch ready && exec sleep 1000',
@@ -148,7 +148,7 @@ test('a group starts in order, updates in order, and goes back, also when its le
   const inOrder = async (): Promise<void> => {
     const [db, api, log] = await Promise.all(['db', 'api', 'log'].map(startsOf))
     assert.ok(Math.max(...db!) < Math.min(...api!), 'the database starts before the application')
-    assert.ok(Math.max(...api!) < Math.min(...log!), 'which starts before the loggers')
+    assert.ok(Math.max(...api!) < Math.min(...log!), 'the application starts before the loggers')
     assert.is(log!.length, 4)
   }
   assert.is((await ask('POST', '/v2/groups', group('1'))).status, 201)
@@ -162,19 +162,19 @@ test('a group starts in order, updates in order, and goes back, also when its le
 
   const started = await ask('PUT', '/v2/groups/orders', group('3'))
   const { deploymentId } = started.read<{ deploymentId: string }>()
-  await until('its second step', SOON_MS, async () => {
+  await until('the second step of the deployment', SOON_MS, async () => {
     const [deployment] = (await ask('GET', '/v2/deployments')).read<Deployments>()
     return deployment?.currentStep === 2 ? true : null
   })
   const { leader } = (await ask('GET', '/v2/leader')).read<{ leader: string }>()
-  const led = cluster.nodes.find(({ apiAddress }) => apiAddress === leader)!
-  led.kill()
+  const leaderNode = cluster.nodes.find(({ apiAddress }) => apiAddress === leader)!
+  leaderNode.kill()
   const locked = await ask('PUT', '/v2/apps/orders/db', { instances: 2 })
   assert.is(locked.status, 409)
   assert.equal(locked.read<{ deployments: object[] }>().deployments, [{ id: deploymentId }])
   assert.is((await ask('DELETE', `/v2/deployments/${deploymentId}`)).status, 200)
-  cluster.restart(led)
-  await led.ready(AbortSignal.timeout(SOON_MS))
+  cluster.restart(leaderNode)
+  await leaderNode.ready(AbortSignal.timeout(SOON_MS))
   await settled()
   assert.equal(await versions(), ['2', '2', '2'])
   await ask('DELETE', '/v2/groups/orders')

@@ -1,4 +1,4 @@
-/** Many jobs of Chronos that follow each other. */
+/** A large dependency graph of Chronos jobs. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
@@ -11,9 +11,9 @@ const LEVELS = 10
 const WIDTH = 100
 const END_MS = 300_000
 const ALL = Array.from({ length: WIDTH }, (_, at) => at)
-/** Each job follows three of the level before. */
+/** Each job depends on three jobs of the previous level, at these offsets. */
 const STEPS = [0, 1, 37]
-const WEAK = ['job-2-7', 'job-5-0']
+const FAILING_ONCE = ['job-2-7', 'job-5-0']
 
 let cluster: LocalCluster
 test.before(async () => {
@@ -23,7 +23,7 @@ test.after(() => cluster?.stop())
 
 const nameOf = (level: number, at: number): string => `job-${level}-${at % WIDTH}`
 
-test('1,000 jobs of ten levels run in order, and those that fail run again', async () => {
+test('1,000 jobs in ten levels run in dependency order, and failed jobs are retried', async () => {
   const client = await clientOf(cluster)
   const ask = async (method: string, path: string, document?: object): Promise<void> => {
     const { status, text } = await client.ask(method, `/v1/scheduler/${path}`, document)
@@ -31,7 +31,7 @@ test('1,000 jobs of ten levels run in order, and those that fail run again', asy
   }
   const log = join(cluster.directory, 'order.txt')
   const commandOf = (name: string): string =>
-    WEAK.includes(name)
+    FAILING_ONCE.includes(name)
       ? `if test -f ${log}.${name}; then echo ${name} >> ${log}; else touch ${log}.${name}; exit 1; fi`
       : `echo ${name} >> ${log}`
   const size = { cpus: 0.001, mem: 1 }
@@ -51,18 +51,20 @@ test('1,000 jobs of ten levels run in order, and those that fail run again', asy
     )
   await ask('PUT', 'job/begin')
   const ended = (): readonly string[] => (existsSync(log) ? readFileSync(log, 'utf8').trim().split('\n') : [])
-  await until('the last job', END_MS, () => Promise.resolve(ended().length >= LEVELS * WIDTH ? true : null))
+  await until('all jobs to finish', END_MS, () =>
+    Promise.resolve(ended().length >= LEVELS * WIDTH ? true : null),
+  )
 
   const order = new Map(ended().map((name, at) => [name, at]))
-  assert.is(order.size, LEVELS * WIDTH, 'each ran')
-  assert.is(ended().length, LEVELS * WIDTH, 'and succeeded once')
+  assert.is(order.size, LEVELS * WIDTH, 'every job ran')
+  assert.is(ended().length, LEVELS * WIDTH, 'every job succeeded exactly once')
   for (let level = 1; level < LEVELS; level++)
     for (const at of ALL)
       for (const step of STEPS) {
         const [own, parent] = [nameOf(level, at), nameOf(level - 1, at + step)]
         assert.ok(order.get(own)! > order.get(parent)!, `${own} runs after ${parent}`)
       }
-  for (const name of WEAK) assert.ok(existsSync(`${log}.${name}`), `${name} failed first`)
+  for (const name of FAILING_ONCE) assert.ok(existsSync(`${log}.${name}`), `${name} failed first`)
 })
 
 test.run()

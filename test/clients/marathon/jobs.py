@@ -1,4 +1,4 @@
-"""What the manual of chronos-python shows. The first argument is the server, the second one a token."""
+"""Runs the examples in the manual of chronos-python. Arguments: the server and a token."""
 import sys
 import time
 from datetime import datetime, timedelta, timezone

@@ -1,4 +1,5 @@
-// What the manuals of marathon-node and marathon-event-bus-client show. Arguments: the folder of the packages, the server, a token.
+// Runs the examples in the manuals of marathon-node and marathon-event-bus-client.
+// Arguments: the folder of the packages, the server, a token.
 const { createRequire } = require('node:module')
 const assert = require('node:assert/strict')
 

@@ -1,4 +1,4 @@
-/** Clients of Marathon, unmodified, on a cluster of three nodes. */
+/** Unmodified Marathon and Chronos clients, against a cluster of three nodes. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'uvu'
@@ -19,7 +19,7 @@ test.before(async () => {
 })
 test.after(() => cluster?.stop())
 
-test('python3-marathon does all that its manual shows', async () => {
+test('the examples in the manual of python3-marathon work', async () => {
   const server = `http://${cluster.node(1).apiAddress}`
   const done = await run(need(MARATHON_PY), [join(FOLDER, 'apps.py'), server, token], {
     timeoutMs: 300_000,
@@ -28,7 +28,7 @@ test('python3-marathon does all that its manual shows', async () => {
   assert.match(done.stdout, 'all done')
 })
 
-test('dcos marathon does all that its manual shows', async () => {
+test('the examples in the manual of dcos marathon work', async () => {
   const url = `http://${cluster.node(2).apiAddress}`
   const folder = join(cluster.directory, 'dcos')
   mkdirSync(folder)
@@ -50,7 +50,7 @@ test('dcos marathon does all that its manual shows', async () => {
   assert.match(done.stdout, 'all done')
 })
 
-test('marathon-node and marathon-event-bus-client do all that their manuals show', async () => {
+test('the examples in the manuals of marathon-node and marathon-event-bus-client work', async () => {
   const server = `http://${cluster.node(0).apiAddress}`
   const script = join(FOLDER, 'libraries.cjs')
   const done = await run(process.execPath, [script, need(MARATHON_JS), server, token], {
@@ -60,7 +60,7 @@ test('marathon-node and marathon-event-bus-client do all that their manuals show
   assert.match(done.stdout, 'all done')
 })
 
-test('chronos-python does all that its manual shows', async () => {
+test('the examples in the manual of chronos-python work', async () => {
   const server = cluster.node(1).apiAddress
   const done = await run(need(CHRONOS_PY), [join(FOLDER, 'jobs.py'), server, token], { timeoutMs: 300_000 })
   assert.is(done.code, 0, done.stdout + done.stderr)

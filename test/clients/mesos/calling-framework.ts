@@ -1,4 +1,4 @@
-/** A scheduler of a Mesos framework in the fewest words, for tests of single calls. */
+/** A minimal Mesos framework scheduler, for tests of individual calls. */
 import { type IncomingMessage, request } from 'node:http'
 import { until } from '../../harness/run-command.ts'
 
@@ -7,7 +7,7 @@ const SOON_MS = 30_000
 // biome-ignore lint/suspicious/noExplicitAny: events have many forms, and a wrong field fails the test.
 type Event = { readonly type: string } & Readonly<Record<string, any>>
 export type Offer = Event['offers'][number]
-type Answer = { readonly status: number | undefined; readonly text: string }
+type CallResult = { readonly status: number | undefined; readonly text: string }
 
 export class CallingFramework {
   id = ''
@@ -15,7 +15,7 @@ export class CallingFramework {
   isConnected = false
   readonly events: Event[] = []
   readonly #token: string
-  /** A status comes again if its acknowledgement is slow. */
+  /** The uuids of acknowledged statuses. A status is redelivered if its acknowledgement is slow. */
   readonly #acknowledged = new Set<string>()
   #end: () => void = () => undefined
 
@@ -23,7 +23,7 @@ export class CallingFramework {
     this.#token = token
   }
 
-  /** The node to connect to next. Events of the former connection stay. */
+  /** Subscribes through the node at `address`. Events from the previous connection stay in `events`. */
   async subscribe(address: string, info: object = {}, more: object = {}): Promise<void> {
     this.#end()
     this.streamId = ''
@@ -31,7 +31,7 @@ export class CallingFramework {
     const framework_info = { user: 'root', name: 'try', failover_timeout: 60, ...id, ...info }
     const response = await this.#open(address, { type: 'SUBSCRIBE', subscribe: { framework_info, ...more } })
     if (response.statusCode !== 200)
-      throw new Error(`SUBSCRIBE: ${response.statusCode} ${await textOf(response)}`)
+      throw new Error(`SUBSCRIBE: ${response.statusCode} ${await readBody(response)}`)
     this.streamId = String(response.headers['mesos-stream-id'])
     this.isConnected = true
     this.#end = () => response.destroy()
@@ -44,19 +44,24 @@ export class CallingFramework {
     this.#end()
   }
 
-  async call(address: string, type: string, fields: object = {}, streamId = this.streamId): Promise<Answer> {
+  async call(
+    address: string,
+    type: string,
+    fields: object = {},
+    streamId = this.streamId,
+  ): Promise<CallResult> {
     const body = { type, framework_id: { value: this.id }, [type.toLowerCase()]: fields }
     const response = await this.#open(address, body, { 'mesos-stream-id': streamId })
-    return { status: response.statusCode, text: await textOf(response) }
+    return { status: response.statusCode, text: await readBody(response) }
   }
 
-  /** The first event like this, which is taken out. */
-  next(type: string, isMeant: (event: Event) => boolean = () => true, withinMs = SOON_MS): Promise<Event> {
+  /** Waits for the first matching event, and removes it from `events`. */
+  next(type: string, matches: (event: Event) => boolean = () => true, withinMs = SOON_MS): Promise<Event> {
     return until(
       `the event ${type}`,
       withinMs,
       () => {
-        const at = this.events.findIndex(event => event.type === type && isMeant(event))
+        const at = this.events.findIndex(event => event.type === type && matches(event))
         return at < 0 ? null : (this.events.splice(at, 1)[0] ?? null)
       },
       () =>
@@ -68,13 +73,19 @@ export class CallingFramework {
     return (await this.next('OFFERS')).offers.offers[0]
   }
 
-  /** A task takes a part of an offer. */
-  launch(address: string, offer: Offer, id: string, command: string, filters: object = {}): Promise<Answer> {
+  /** Launches one task that uses part of an offer. */
+  launch(
+    address: string,
+    offer: Offer,
+    id: string,
+    command: string,
+    filters: object = {},
+  ): Promise<CallResult> {
     const operations = [{ type: 'LAUNCH', launch: { task_infos: [taskOf(offer, id, command)] } }]
     return this.call(address, 'ACCEPT', { offer_ids: [offer.id], operations, filters })
   }
 
-  /** The next status of a task. Acknowledges it. */
+  /** Waits for the next status of a task, and acknowledges it. */
   async status(address: string, id: string): Promise<Event> {
     const { update } = await this.next(
       'UPDATE',
@@ -83,13 +94,16 @@ export class CallingFramework {
     const { status } = update
     const { agent_id, task_id, uuid } = status
     if (uuid === undefined) return status
-    const answer = await this.call(address, 'ACKNOWLEDGE', { agent_id, task_id, uuid })
-    if (answer.status !== 202) throw new Error(`ACKNOWLEDGE: ${answer.status} ${answer.text}`)
+    const result = await this.call(address, 'ACKNOWLEDGE', { agent_id, task_id, uuid })
+    if (result.status !== 202) throw new Error(`ACKNOWLEDGE: ${result.status} ${result.text}`)
     this.#acknowledged.add(uuid)
     return status
   }
 
-  /** The next status of an operation. Only one that waits for its acknowledgement has a uuid, and it comes again every 10 s. */
+  /**
+   * Waits for the next status of an operation. Only a status that awaits acknowledgement has a uuid, and it is
+   * redelivered every 10 s.
+   */
   async operationStatus(id: string, { hasUuid }: { readonly hasUuid: boolean }): Promise<Event> {
     const { update_operation_status } = await this.next(
       'UPDATE_OPERATION_STATUS',
@@ -99,7 +113,7 @@ export class CallingFramework {
     return update_operation_status.status
   }
 
-  /** As any scheduler, it forgets an offer that is rescinded. */
+  /** Stores an event. Like any scheduler, it drops an offer that is rescinded. */
   #receive(event: Event): void {
     this.events.push(event)
     if (event.type !== 'RESCIND') return
@@ -125,8 +139,8 @@ export class CallingFramework {
   async #read(response: IncomingMessage): Promise<void> {
     let text = ''
     try {
-      for await (const piece of response) {
-        text += piece
+      for await (const chunk of response) {
+        text += chunk
         for (;;) {
           const [line, length] = /^(\d+)\n/.exec(text) ?? []
           const end = (line?.length ?? 0) + Number(length)
@@ -136,15 +150,15 @@ export class CallingFramework {
         }
       }
     } catch {
-      // The node was killed, or the test has ended the connection.
+      // The node was killed, or the test closed the connection.
     }
     if (String(response.headers['mesos-stream-id']) === this.streamId) this.isConnected = false
   }
 }
 
-const textOf = async (response: IncomingMessage): Promise<string> => {
+const readBody = async (response: IncomingMessage): Promise<string> => {
   let text = ''
-  for await (const piece of response) text += piece
+  for await (const chunk of response) text += chunk
   return text
 }
 

@@ -1,4 +1,4 @@
-/** The calls of a Mesos framework's scheduler, one by one, on a cluster of three nodes. */
+/** The calls of the Mesos scheduler API, one by one, on a cluster of three nodes. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { LocalCluster } from '../../harness/local-cluster.ts'
@@ -16,10 +16,11 @@ test.before(async () => {
   cluster = await LocalCluster.start(3)
   token = (await clientOf(cluster)).token
 })
-// A framework that only disconnects keeps its tasks, and its share for 10 s. The next test would get offers that depend on the time.
+// Tears all frameworks down. One that only disconnects keeps its tasks, and its share for 10 s, so the offers in the
+// next test would depend on timing.
 test.after.each(async () => {
   for (const { id } of (await masterState()).frameworks)
-    await askMaster('teardown', new URLSearchParams({ frameworkId: id }))
+    await callMaster('teardown', new URLSearchParams({ frameworkId: id }))
   for (const framework of frameworks.splice(0)) framework.close()
   await until('an idle cluster', 60_000, async () =>
     (await masterState()).slaves.every(({ used_resources }: Offer) => used_resources.cpus === 0)
@@ -31,13 +32,13 @@ test.after(() => cluster?.stop())
 
 const node = (position: number): string => String(cluster.node(position).apiAddress)
 
-const askMaster = (path: string, body?: URLSearchParams): Promise<Response> =>
+const callMaster = (path: string, body?: URLSearchParams): Promise<Response> =>
   fetch(`http://${node(1)}/master/${path}`, {
     headers: { authorization: `Bearer ${token}` },
     ...(body && { method: 'POST', body }),
   })
 
-const masterState = async (): Promise<Offer> => (await askMaster('state')).json()
+const masterState = async (): Promise<Offer> => (await callMaster('state')).json()
 
 const connected = async (
   position: number,
@@ -50,11 +51,11 @@ const connected = async (
   return framework
 }
 
-test('a framework may connect to any node, and its calls may come to another', async () => {
+test('a framework can subscribe on any node, and send its calls to another', async () => {
   for (const position of [0, 1, 2]) {
     const framework = await connected(position)
     const other = node((position + 1) % 3)
-    // Known clients need more than the log takes as the id of a request.
+    // Real frameworks use task ids that are longer than the log's limit for request ids.
     const id = `a.framework.with.a.long.name.${position}.06a8bb94-97d7-4ef8-9dd5-3bc870282e57`
     const offer = await framework.offer()
     assert.is(offer.url.address.ip, offer.hostname)
@@ -69,11 +70,11 @@ test('a framework may connect to any node, and its calls may come to another', a
       ['TASK_STARTING', 'TASK_RUNNING', 'TASK_FINISHED'],
     )
     assert.is((await framework.call(other, 'TEARDOWN')).status, 202)
-    await until('the end of the stream', 10_000, () => (framework.isConnected ? null : true))
+    await until('the stream to close', 10_000, () => (framework.isConnected ? null : true))
   }
 })
 
-test('a call needs the stream that belongs to its framework', async () => {
+test("a call requires its framework's stream id", async () => {
   const framework = await connected(0)
   const { status, text } = await framework.call(node(1), 'REVIVE', {}, 'other')
   assert.is(status, 400)
@@ -83,9 +84,10 @@ test('a call needs the stream that belongs to its framework', async () => {
   assert.equal([unknown.status, unknown.text], [400, 'Framework cannot be found'])
 })
 
-test('offers stop with filters and SUPPRESS, and come again with REVIVE', async () => {
+test('offers stop with filters and SUPPRESS, and resume with REVIVE', async () => {
   const framework = await connected(1)
-  // A filter holds only for offers that are no larger than the declined one, so each node is declined as a whole.
+  // A filter applies only to offers that are no larger than the declined one, so all resources of each node are
+  // declined.
   const left = new Map((await masterState()).slaves.map(({ id, resources }: Offer) => [id, resources.cpus]))
   while (left.size > 0) {
     const { offers } = (await framework.next('OFFERS')).offers
@@ -96,7 +98,7 @@ test('offers stop with filters and SUPPRESS, and come again with REVIVE', async 
       filters: NEVER,
     })
   }
-  // The room goes to another framework, and is free again.
+  // The resources are offered to another framework, and then become free again.
   const other = await connected(2)
   await other.offer()
   await other.call(node(2), 'TEARDOWN')
@@ -120,30 +122,30 @@ test('offers follow the constraints and roles of a framework, also after UPDATE_
     }
   }
   const framework = await connected(0, { roles: ['web'] }, only('web', 1))
-  const nextPlaces = async (role: string) => {
+  const nextHosts = async (role: string) => {
     const { offers } = await framework.next(
       'OFFERS',
       event => event.offers.offers[0].allocation_info.role === role,
     )
     return offers.offers.map(({ hostname }: Offer) => hostname)
   }
-  assert.equal(await nextPlaces('web'), [cluster.node(1).address])
+  assert.equal(await nextHosts('web'), [cluster.node(1).address])
   const framework_info = { user: 'root', name: 'try', id: { value: framework.id }, roles: ['db'] }
   assert.is(
     (await framework.call(node(1), 'UPDATE_FRAMEWORK', { framework_info, ...only('db', 2) })).status,
     200,
   )
   await framework.next('RESCIND')
-  assert.equal(await nextPlaces('db'), [cluster.node(2).address])
+  assert.equal(await nextHosts('db'), [cluster.node(2).address])
 })
 
-test('a task for an offer that is gone is lost, and one that needs too much is an error', async () => {
+test('a task on a used offer gets TASK_LOST, and one that exceeds its offer gets TASK_ERROR', async () => {
   const framework = await connected(2)
   const [offer, other] = await offersOfTwoNodes(framework)
   const large = taskOf(offer, 'large', 'true')
   const resources = [{ name: 'cpus', type: 'SCALAR', scalar: { value: cpusOf(offer) + 0.1 } }]
   const operations = [{ type: 'LAUNCH', launch: { task_infos: [{ ...large, resources }] } }]
-  // The room of another node does not help.
+  // An offer from another node does not add to the task's resources.
   await framework.call(node(0), 'ACCEPT', { offer_ids: [offer.id, other.id], operations })
   assert.is((await framework.status(node(0), 'large')).state, 'TASK_ERROR')
   await framework.launch(node(0), offer, 'late', 'true')
@@ -151,7 +153,7 @@ test('a task for an offer that is gone is lost, and one that needs too much is a
   assert.equal([state, reason], ['TASK_LOST', 'REASON_INVALID_OFFERS'])
 })
 
-test('a task is killed, and RECONCILE tells its last status', async () => {
+test('RECONCILE returns the latest status of a task, and KILL kills it', async () => {
   const framework = await connected(0)
   await framework.launch(node(0), await framework.offer(), 'long', 'sleep 1000', NEVER)
   assert.is((await framework.status(node(0), 'long')).state, 'TASK_STARTING')
@@ -165,7 +167,7 @@ test('a task is killed, and RECONCILE tells its last status', async () => {
   assert.is((await framework.status(node(1), 'long')).state, 'TASK_KILLED')
 })
 
-test('a second scheduler takes the place of the first one, and gets what was not acknowledged', async () => {
+test('scheduler failover: a second scheduler replaces the first, and receives unacknowledged updates', async () => {
   const first = await connected(0)
   await first.launch(node(0), await first.offer(), 'kept', 'true', NEVER)
   const seen = await first.next('UPDATE')
@@ -174,14 +176,14 @@ test('a second scheduler takes the place of the first one, and gets what was not
   second.id = first.id
   await second.subscribe(node(2))
   await first.next('ERROR')
-  await until('the end of the first', 10_000, () => (first.isConnected ? null : true))
+  await until("the first scheduler's stream to close", 10_000, () => (first.isConnected ? null : true))
   const again = await second.next('UPDATE')
   assert.is(again.update.status.uuid, seen.update.status.uuid)
 })
 
-test('a drained node is asked back from who runs something there', async () => {
+test('draining a node sends inverse offers to a framework with tasks on it', async () => {
   const framework = await connected(0)
-  // A leader that is drained hands over, which ends the stream.
+  // Avoids the leader: draining it transfers leadership, which closes the stream.
   const { leader } = await cluster.node(0).client(AbortSignal.timeout(10_000)).status()
   const isOther = ({ hostname }: Offer) =>
     cluster.nodes.some(({ name, address }) => name !== leader && address === hostname)
@@ -191,9 +193,9 @@ test('a drained node is asked back from who runs something there', async () => {
   while ((await framework.status(node(0), 'guest')).state !== 'TASK_RUNNING');
   const { name } = cluster.nodes.find(({ address }) => address === offer.hostname)!
   assert.is((await cluster.tutti(cluster.node(0), ['drain', name, '-d'])).code, 0)
-  const [asked] = (await framework.next('INVERSE_OFFERS')).inverse_offers.inverse_offers
-  assert.is(asked.agent_id.value, offer.agent_id.value)
-  const declined = { inverse_offer_ids: [asked.id], filters: { refuse_seconds: 0 } }
+  const [requested] = (await framework.next('INVERSE_OFFERS')).inverse_offers.inverse_offers
+  assert.is(requested.agent_id.value, offer.agent_id.value)
+  const declined = { inverse_offer_ids: [requested.id], filters: { refuse_seconds: 0 } }
   assert.is((await framework.call(node(1), 'DECLINE_INVERSE_OFFERS', declined)).status, 202)
   await framework.next('INVERSE_OFFERS')
   assert.is((await cluster.tutti(cluster.node(0), ['activate', name])).code, 0)
@@ -233,12 +235,12 @@ test('a task gets a secret that is sent by value, and no API shows it', async ()
 
 const REFINED = { capabilities: [{ type: 'RESERVATION_REFINEMENT' }] }
 
-test('an operator reserves resources, and hears why when there is too little', async () => {
+test('an operator reserves and unreserves resources, and gets a reason if too few are free', async () => {
   const framework = await connected(0, { roles: ['ops'] })
   const { agent_id } = await framework.offer()
   const ask = async (path: string, resources: readonly object[]): Promise<readonly [number, string]> => {
     const body = new URLSearchParams({ slaveId: agent_id.value, resources: JSON.stringify(resources) })
-    const response = await askMaster(path, body)
+    const response = await callMaster(path, body)
     return [response.status, await response.text()]
   }
   const cpus = { name: 'cpus', type: 'SCALAR', scalar: { value: 0.25 }, role: 'ops', reservation: {} }
@@ -271,7 +273,7 @@ test('a persistent volume keeps the files of one task for the next', async () =>
     const task = taskOf(from, id, command) as { readonly resources: readonly object[] }
     return { type: 'LAUNCH', launch: { task_infos: [{ ...task, resources: [...task.resources, volume] }] } }
   }
-  const endOf = async (id: string): Promise<Offer> => {
+  const awaitTerminal = async (id: string): Promise<Offer> => {
     for (;;) {
       const status = await framework.status(node(0), id)
       if (!['TASK_STARTING', 'TASK_RUNNING'].includes(status.state)) return status
@@ -288,11 +290,11 @@ test('a persistent volume keeps the files of one task for the next', async () =>
     { type: 'CREATE', create: { volumes: [volume] } },
     run(offer, 'writer', 'echo kept > data/file'),
   ])
-  const written = await endOf('writer')
+  const written = await awaitTerminal('writer')
   assert.is(written.state, 'TASK_FINISHED', written.message)
   const next = await volumeOffer()
   await accept(next, [run(next, 'reader', 'grep kept data/file')])
-  const read = await endOf('reader')
+  const read = await awaitTerminal('reader')
   assert.is(read.state, 'TASK_FINISHED', read.message)
   const last = await volumeOffer()
   await accept(last, [
@@ -314,12 +316,12 @@ test('a persistent volume keeps the files of one task for the next', async () =>
     )
     assert.is(status.state, state, status.message)
   }
-  const late = await endOf('late')
+  const late = await awaitTerminal('late')
   assert.is(late.state, 'TASK_ERROR')
   assert.match(late.message, 'no free volume data#1')
 })
 
-test('what a framework reserves is offered to its role only, also after the death of the leader', async () => {
+test('reserved resources are offered only to their role, also after the leader dies', async () => {
   const framework = await connected(0, { roles: ['db'], ...REFINED })
   const offer = await framework.offer()
   const resources = reserved('db', { cpus: 0.5, mem: 64, disk: 100 })
@@ -344,7 +346,7 @@ test('what a framework reserves is offered to its role only, also after the deat
   const dead = cluster.nodes.findIndex(({ name }) => name === leader)
   const isOnDead = cluster.nodes[dead]!.address === offer.hostname
   cluster.node(dead).kill()
-  await until('the end of the leader', 30_000, () => (cluster.node(dead).hasEnded() ? true : null))
+  await until('the leader to exit', 30_000, () => (cluster.node(dead).hasEnded() ? true : null))
   const revive = (): Promise<unknown> => {
     cluster.restart(cluster.node(dead))
     return cluster.node(dead).ready(AbortSignal.timeout(60_000))
@@ -355,19 +357,23 @@ test('what a framework reserves is offered to its role only, also after the deat
   const other = await connected((dead + 2) % 3, { roles: ['web'], ...REFINED })
   const { offers } = (await other.next('OFFERS')).offers
   assert.equal(offers.flatMap(reservedIn), [])
-  // The offers and statuses of the former leader say nothing about the new one.
+  // Discards the offers and statuses from the previous leader, which prove nothing about the new one.
   framework.close()
   framework.events.length = 0
   await framework.subscribe(next, { roles: ['db'], ...REFINED })
-  const asked = { operations: [{ operation_id: { value: 'first' } }] }
-  await framework.call(next, 'RECONCILE_OPERATIONS', asked)
-  const { uuid, ...answer } = first
-  assert.equal(await framework.operationStatus('first', { hasUuid: false }), answer)
-  assert.equal(await framework.operationStatus('first', { hasUuid: true }), first, 'it was not acknowledged')
+  const requested = { operations: [{ operation_id: { value: 'first' } }] }
+  await framework.call(next, 'RECONCILE_OPERATIONS', requested)
+  const { uuid, ...reconciled } = first
+  assert.equal(await framework.operationStatus('first', { hasUuid: false }), reconciled)
+  assert.equal(
+    await framework.operationStatus('first', { hasUuid: true }),
+    first,
+    'the unacknowledged status is redelivered',
+  )
   const { operation_id, agent_id } = first
   const acknowledged = { operation_id, agent_id, uuid: uuid.value }
   await framework.call(next, 'ACKNOWLEDGE_OPERATION_STATUS', acknowledged)
-  await framework.call(next, 'RECONCILE_OPERATIONS', asked)
+  await framework.call(next, 'RECONCILE_OPERATIONS', requested)
   assert.is((await framework.operationStatus('first', { hasUuid: false })).state, 'OPERATION_UNKNOWN')
   const later = await reservedOffer(framework)
 

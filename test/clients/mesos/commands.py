@@ -1,6 +1,6 @@
-"""A framework of pymesos that runs a command again and again until its input ends, and then waits for the last ends.
-Arguments: the master, how many at a time, and the command.
-Each status is a line: the task, and its state."""
+"""A pymesos framework that runs a command repeatedly until stdin closes, and then waits for the remaining tasks.
+Arguments: the master, the number of concurrent tasks, and the command.
+Prints one line for each status: the task and its state."""
 import sys
 import threading
 

@@ -1,4 +1,4 @@
-// Runs an example of a package as it is, but for the address of the master. Arguments: the file, its address, and ours.
+// Runs a package's example with only the master's address replaced. Arguments: the file, its address, and ours.
 const { readFileSync } = require('node:fs')
 const Module = require('node:module')
 const { dirname } = require('node:path')

@@ -1,4 +1,4 @@
-/** Executors of frameworks with unmodified libraries, on a cluster of three nodes. */
+/** Custom Mesos executors built on unmodified libraries, on a cluster of three nodes. */
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -21,7 +21,7 @@ test.before(async () => {
 })
 test.after(() => cluster?.stop())
 
-test('an executor of pymesos runs, ends and kills tasks', async () => {
+test('a pymesos executor runs, finishes and kills tasks', async () => {
   const server = cluster.node(1).apiAddress
   const script = join(import.meta.dirname, 'executors.py')
   const done = await run(need(PYMESOS), [script, server, token], { timeoutMs: 120_000 })
@@ -29,7 +29,7 @@ test('an executor of pymesos runs, ends and kills tasks', async () => {
   assert.match(done.stdout, 'all done')
 })
 
-test('the output of an executor can be read on any node', async () => {
+test("an executor's output can be read through the files API", async () => {
   const { ask } = await clientOf(cluster)
   const { items } = (await ask('GET', '/tutti/v1/workloads')).read<{ items: readonly { name: string }[] }>()
   const [framework = ''] = items.map(({ name }) => name.split('/')[0])
@@ -46,7 +46,7 @@ test('the output of an executor can be read on any node', async () => {
   assert.is((await ask('GET', `/files/read?path=${folder}/../../../../etc/passwd&offset=0`)).status, 404)
 })
 
-test('an executor goes on when its node starts again, and hears of its end before a signal', async () => {
+test('an executor reregisters after its node restarts, and receives SHUTDOWN before a signal', async () => {
   const { ask } = await clientOf(cluster)
   const { items } = (await ask('GET', '/tutti/v1/pods')).read<{ items: readonly Pod[] }>()
   const { workload, node: name, id } = items.find(pod => pod.workload.endsWith('/ExampleExecutor'))!
@@ -57,8 +57,8 @@ test('an executor goes on when its node starts again, and hears of its end befor
   })
   const printed = (line: string) =>
     until(`the executor to print "${line}"`, 60_000, async () => {
-      const answer = await ask('GET', `/files/read?path=${folder}/stdout&offset=0`)
-      return answer.text.includes(line) ? true : null
+      const response = await ask('GET', `/files/read?path=${folder}/stdout&offset=0`)
+      return response.text.includes(line) ? true : null
     })
   const node = cluster.nodes.find(each => each.name === name)!
   await node.stop()
@@ -66,7 +66,7 @@ test('an executor goes on when its node starts again, and hears of its end befor
   await printed('registered again')
   await ask('POST', `/tutti/v1/workloads/${encodeURIComponent(workload)}/stop`, {})
   await printed('shutdown')
-  await until('the end of its pod', 30_000, async () => {
+  await until("the executor's pod to stop", 30_000, async () => {
     const pods = (await ask('GET', '/tutti/v1/pods')).read<{ items: readonly Pod[] }>().items
     return pods.some(pod => pod.id === id && pod.state === 'running') ? null : true
   })

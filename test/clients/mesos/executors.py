@@ -1,4 +1,5 @@
-# A framework with an executor of its own, as the examples of pymesos have it. Arguments: the server and a token; none: it is the executor.
+# A framework with a custom executor, as in the examples of pymesos. Arguments: the server and a token.
+# Without arguments, this script runs as the executor.
 import getpass
 import os
 import sys
@@ -95,7 +96,7 @@ def run(server, token):
         scheduler.wait('end of waits', lambda: scheduler.states['waits'] == ['TASK_RUNNING', 'TASK_KILLED'])
         print('all done', flush=True)
     finally:
-        # Its executor and their files stay for a while.
+        # The framework's executor and its files remain for a while.
         driver.stop(failover=True)
         driver.join()
 

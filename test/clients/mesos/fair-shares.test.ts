@@ -1,4 +1,4 @@
-/** Two frameworks and a workload want more than a cluster of three nodes has. */
+/** Fair sharing: two frameworks and a workload together demand more than a cluster of three nodes has. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { LocalCluster } from '../../harness/local-cluster.ts'
@@ -10,7 +10,7 @@ const MEMORY_MIB = 16
 const ENDED: ReadonlySet<string> = new Set(['succeeded', 'failed', 'stopped', 'lost'])
 const scalar = (name: string, value: number) => ({ name, type: 'SCALAR', scalar: { value } })
 
-/** Runs tasks of ten seconds wherever it is offered room. */
+/** Returns a framework that fills every offer with ten-second tasks. */
 const busyFramework = (address: string, token: string, role: string): Framework => {
   let count = 0
   return new Framework({
@@ -25,8 +25,8 @@ const busyFramework = (address: string, token: string, role: string): Framework 
       for (const offer of offers?.offers ?? []) {
         const amount = (name: string): number =>
           offer.resources.find(one => one.name === name)?.scalar?.value ?? 0
-        const room = Math.floor(Math.min(amount('cpus') / CPU + 0.001, amount('mem') / MEMORY_MIB))
-        const tasks = Array.from({ length: room }, () => ({
+        const taskCount = Math.floor(Math.min(amount('cpus') / CPU + 0.001, amount('mem') / MEMORY_MIB))
+        const tasks = Array.from({ length: taskCount }, () => ({
           name: 'short',
           task_id: { value: `t${++count}` },
           agent_id: offer.agent_id,
@@ -42,13 +42,13 @@ const busyFramework = (address: string, token: string, role: string): Framework 
   })
 }
 
-/** Slots of the cluster, each for one task or pod of the workload. */
-const slotsOf = async (cluster: LocalCluster): Promise<number> => {
+/** Returns how many tasks or pods of this test's size fit in the cluster. */
+const countSlots = async (cluster: LocalCluster): Promise<number> => {
   const nodes = await cluster.node(0).client(AbortSignal.timeout(10_000)).nodes()
   return nodes.reduce((sum, { capacity }) => sum + Math.floor(capacity.cpuMillis / (CPU * 1_000)), 0)
 }
 
-test('each gets a third of the cluster, also who comes last', async () => {
+test('two frameworks and a workload each get a third of the cluster, including the last to arrive', async () => {
   const cluster = await LocalCluster.start(3)
   const frameworks: Framework[] = []
   try {
@@ -61,7 +61,7 @@ test('each gets a third of the cluster, also who comes last', async () => {
       frameworks.push(framework)
       await framework.subscribe()
     }
-    const slots = await slotsOf(cluster)
+    const slots = await countSlots(cluster)
     const resources = { cpu: CPU, memory: `${MEMORY_MIB}Mi` }
     const file = {
       name: 'web',

@@ -1,4 +1,4 @@
-/** A small framework: it keeps as many short tasks running as it is offered room for. */
+/** A small Mesos framework scheduler that reconnects automatically, and passes its events to a callback. */
 import { type ClientRequest, type IncomingMessage, request } from 'node:http'
 
 type Id = { readonly value: string }
@@ -28,7 +28,7 @@ export type FrameworkOptions = {
   readonly address: string
   readonly token: string
   readonly info: object
-  /** Called for each event but heartbeats. */
+  /** Called for every event except heartbeats. */
   onEvent(event: FrameworkEvent, framework: Framework): void
 }
 
@@ -58,7 +58,7 @@ export class Framework {
     return sent
   }
 
-  /** Resolves when it is subscribed. It connects again whenever its connection ends, as after the death of a node. */
+  /** Resolves once subscribed. Reconnects whenever the connection closes, such as after a node dies. */
   subscribe(): Promise<void> {
     return new Promise(done => this.#connect(done))
   }
@@ -90,7 +90,7 @@ export class Framework {
     })
   }
 
-  /** Resolves with the status of the reply. */
+  /** Resolves with the HTTP status of the response. */
   call(type: string, body: object = {}): Promise<number> {
     return new Promise(done => {
       this.#post({ type, framework_id: { value: this.id }, ...body }, reply => {

@@ -1,4 +1,7 @@
-/** Frameworks of unmodified libraries, on three nodes that die. They look for a master on this machine, and send no token. */
+/**
+ * Frameworks built on unmodified libraries, on three nodes, while nodes fail. They expect a master on this machine, and
+ * send no token.
+ */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,9 +16,9 @@ import { run, until } from '../../harness/run-command.ts'
 
 const MASTER = '127.0.0.1:5050'
 const SOON_MS = 60_000
-/** Of the example of mesos-framework. */
-const THEIR_ADDRESS = '172.17.11.101'
-/** Of each of our frameworks, at a time. */
+/** The master address that is hard-coded in the example of mesos-framework. */
+const EXAMPLE_ADDRESS = '172.17.11.101'
+/** How many tasks each of our frameworks runs at a time. */
 const TASKS = '4'
 
 let cluster: LocalCluster
@@ -30,17 +33,18 @@ const start = (command: string, args: readonly string[], env: object = {}): Prog
   })
   running.push(child)
   let text = ''
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', piece => (text += piece))
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', chunk => (text += chunk))
   return { child, output: () => text }
 }
 
-const has = ({ output, child }: Program, pattern: RegExp): Promise<true> =>
+const awaitOutput = ({ output, child }: Program, pattern: RegExp): Promise<true> =>
   until(
     String(pattern),
     SOON_MS,
     () => {
       if (pattern.test(output())) return true
-      if (child.exitCode !== null) throw new Error(`it has ended with ${child.exitCode}: ${output()}`)
+      if (child.exitCode !== null)
+        throw new Error(`the program exited with code ${child.exitCode}: ${output()}`)
       return null
     },
     () => output().slice(-3_000),
@@ -50,14 +54,17 @@ test.before(async () => {
   cluster = await LocalCluster.start(3)
   mkdirSync(join(cluster.directory, 'logs'))
   const TUTTI_CONNECT = cluster.nodes.map(({ connection }) => connection).join(',')
-  await has(start(process.execPath, [LAUNCHER, 'proxy', '--listen', MASTER], { TUTTI_CONNECT }), /^http:/m)
+  await awaitOutput(
+    start(process.execPath, [LAUNCHER, 'proxy', '--listen', MASTER], { TUTTI_CONNECT }),
+    /^http:/m,
+  )
 })
 test.after(async () => {
   for (const child of running) child.kill('SIGKILL')
   await cluster?.stop()
 })
 
-/** Each task and the states that its framework has got, in order. */
+/** Returns the states that a framework received for each task, in order. */
 const statesIn = (text: string): ReadonlyMap<string, readonly string[]> => {
   const states = new Map<string, string[]>()
   const note = (task = '', state = ''): unknown => states.set(task, [...(states.get(task) ?? []), state])
@@ -69,8 +76,10 @@ const statesIn = (text: string): ReadonlyMap<string, readonly string[]> => {
   return states
 }
 
-const STILL_OPEN = new Set(['TASK_STAGING', 'TASK_STARTING', 'TASK_RUNNING'])
-const endsIn = (states: readonly string[]) => [...new Set(states.filter(state => !STILL_OPEN.has(state)))]
+const NOT_TERMINAL = new Set(['TASK_STAGING', 'TASK_STARTING', 'TASK_RUNNING'])
+const terminalStates = (states: readonly string[]) => [
+  ...new Set(states.filter(state => !NOT_TERMINAL.has(state))),
+]
 
 const leader = async () => {
   for (const node of cluster.nodes) {
@@ -84,7 +93,7 @@ const leader = async () => {
   return null
 }
 
-test('each task has one end, whichever node dies', async () => {
+test('each task reaches exactly one terminal state, whether the leader or another node dies', async () => {
   const folder = import.meta.dirname
   const example = join(
     need(MESOS_FRAMEWORK_JS),
@@ -93,14 +102,14 @@ test('each task has one end, whichever node dies', async () => {
     'examples',
     'commandScheduler.js',
   )
-  const node = start(process.execPath, [join(folder, 'example.cjs'), example, THEIR_ADDRESS, '127.0.0.1'])
+  const node = start(process.execPath, [join(folder, 'example.cjs'), example, EXAMPLE_ADDRESS, '127.0.0.1'])
   // The first tasks run until all clients have listed them.
   const listed = join(cluster.directory, 'listed')
   const args = [MASTER, TASKS, `until [ -e ${listed} ]; do sleep 1; done; sleep 3`]
   const python = start(need(PYMESOS), [join(folder, 'commands.py'), ...args])
   const go = start(need(MESOS_GO_FRAMEWORK), args)
   const all = [node, python, go]
-  await Promise.all(all.map(program => has(program, /TASK_RUNNING/)))
+  await Promise.all(all.map(program => awaitOutput(program, /TASK_RUNNING/)))
 
   const [docker = ''] = needDockerClients()
   const kubectl = needKubectl().path
@@ -119,9 +128,9 @@ test('each task has one end, whichever node dies', async () => {
   first.kill()
   const subscriptions = /subscribed[\s\S]*subscribed/
   await Promise.all([
-    has(python, subscriptions),
-    has(go, subscriptions),
-    has(node, /Framework Id[\s\S]*Framework Id/),
+    awaitOutput(python, subscriptions),
+    awaitOutput(go, subscriptions),
+    awaitOutput(node, /Framework Id[\s\S]*Framework Id/),
   ])
   cluster.restart(first)
   await first.ready(AbortSignal.timeout(SOON_MS))
@@ -143,15 +152,15 @@ test('each task has one end, whichever node dies', async () => {
     program.child.stdin!.end()
   }
 
-  await Promise.all([has(python, /all done/), has(go, /all done/)])
+  await Promise.all([awaitOutput(python, /all done/), awaitOutput(go, /all done/)])
   for (const program of [python, go])
     for (const [task, states] of statesIn(program.output()))
-      assert.is(endsIn(states).length, 1, `${task}: ${states.join(' ')}`)
+      assert.is(terminalStates(states).length, 1, `${task}: ${states.join(' ')}`)
   const tasks = await until('the next task of the example', SOON_MS, () => {
     const seen = [...statesIn(node.output()).values()]
     return seen.filter(states => states.includes('TASK_RUNNING')).length > 1 ? seen : null
   })
-  for (const states of tasks) assert.ok(endsIn(states).length <= 1, states.join(' '))
+  for (const states of tasks) assert.ok(terminalStates(states).length <= 1, states.join(' '))
 })
 
 test.run()

@@ -1,4 +1,4 @@
-/** Finds offers, and builds reserved resources, for tests of single calls. */
+/** Finds offers and builds reserved resources, for tests of individual calls. */
 import type { CallingFramework, Offer } from './calling-framework.ts'
 
 export const cpusOf = ({ resources }: Offer): number =>
@@ -24,7 +24,7 @@ export const reserved = (role: string, amounts: Readonly<Record<string, number>>
 export const reservedIn = ({ resources }: Offer): readonly Offer[] =>
   resources.filter(({ reservations }: Offer) => reservations !== undefined)
 
-/** With what its role has reserved. */
+/** Waits for an offer that includes resources reserved for the framework's role. */
 export const reservedOffer = async (framework: CallingFramework): Promise<Offer> => {
   const hasSome = (offer: Offer): boolean => reservedIn(offer).length > 0
   const { offers } = await framework.next('OFFERS', event => event.offers.offers.some(hasSome))

@@ -1,4 +1,4 @@
-# What operators do with pymesos, while a framework runs a task. Arguments: the server and a token.
+# Calls the operator API with pymesos, while a framework runs a task. Arguments: the server and a token.
 import base64
 import sys
 import threading
@@ -8,7 +8,7 @@ from pymesos import MesosOperatorMasterDriver, MesosSchedulerDriver, OperatorMas
 
 
 class Operator(OperatorMaster):
-    """Keeps the names of all events."""
+    """Collects the names of all events."""
 
     def __init__(self):
         self.seen = []
@@ -47,7 +47,7 @@ class Operator(OperatorMaster):
 
 
 class Driver(MesosOperatorMasterDriver):
-    """The library knows no logins of operators."""
+    """The library does not support authentication for the operator API."""
 
     def login(self):
         return 'Basic ' + base64.b64encode(('any:' + token).encode()).decode()
@@ -78,7 +78,7 @@ class OneTask(Scheduler):
             try:
                 driver.launchTasks(offer.id, tasks, Dict(refuse_seconds=3600))
             except RuntimeError as refused:
-                # An offer may cross the end of the framework.
+                # An offer may race with the framework's teardown.
                 assert '400' in str(refused) and 'Framework cannot be found' in str(refused), refused
 
 

@@ -1,4 +1,4 @@
-"""A workflow of Toil: several jobs at a time, and one with their results."""
+"""A Toil workflow: several concurrent jobs, and one that combines their results."""
 import subprocess
 
 from toil.common import Toil

@@ -1,4 +1,4 @@
-/** Tasks of a framework on a real node: what becomes of them, and what their framework hears. */
+/** The lifecycle of Mesos tasks on a real node, and the status updates that their framework receives. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { LocalCluster } from '../../harness/local-cluster.ts'
@@ -31,7 +31,7 @@ type Event = {
   readonly update?: { readonly status: Status }
 }
 
-/** Acknowledges each status at once, as most schedulers do. */
+/** A scheduler that acknowledges each status immediately, as most do. */
 class Scheduler {
   readonly offers: Offer[] = []
   readonly statuses: Status[] = []
@@ -47,9 +47,9 @@ class Scheduler {
 
   async subscribe(): Promise<void> {
     const subscribe = { framework_info: { user: 'root', name: 'test' } }
-    const answer = await this.#post({ type: 'SUBSCRIBE', subscribe })
-    this.#headers['mesos-stream-id'] = answer.headers.get('mesos-stream-id') ?? ''
-    void this.#read(answer.body!).catch(() => undefined)
+    const response = await this.#post({ type: 'SUBSCRIBE', subscribe })
+    this.#headers['mesos-stream-id'] = response.headers.get('mesos-stream-id') ?? ''
+    void this.#read(response.body!).catch(() => undefined)
     await until('the subscription', SOON_MS, async () => this.framework || null)
   }
 
@@ -58,9 +58,9 @@ class Scheduler {
     return this.#post({ framework_id, type, [type.toLowerCase()]: body })
   }
 
-  /** In one ACCEPT. `operation`: of a group. */
+  /** Launches the tasks in one ACCEPT call, as a task group if `isGroup` is set. */
   async launch(tasks: readonly object[], isGroup = false): Promise<void> {
-    // What an earlier task has left comes as an offer of its own.
+    // The resources that an earlier task freed arrive as a separate offer.
     const offers = await until('offers', SOON_MS, async () =>
       this.offers.reduce((sum, offer) => sum + cpusOf(offer), 0) < 1 ? null : this.offers.splice(0),
     )
@@ -83,7 +83,7 @@ class Scheduler {
   }
 
   ended(id: string): Promise<Status> {
-    return until(`the end of ${id}`, SOON_MS, async () => {
+    return until(`a terminal status of ${id}`, SOON_MS, async () => {
       const last = this.statuses.findLast(({ task_id }) => task_id.value === id)
       return last && !/STARTING|RUNNING|STAGING/.test(last.state) ? last : null
     })
@@ -98,7 +98,7 @@ class Scheduler {
     return fetch(this.#url, { method: 'POST', headers: this.#headers, body: JSON.stringify(call), signal })
   }
 
-  /** Each event comes behind its length. */
+  /** Reads the RecordIO stream, in which each event is prefixed with its length. */
   async #read(body: ReadableStream<Uint8Array>): Promise<void> {
     let text = ''
     for await (const bytes of body) {
@@ -119,7 +119,7 @@ class Scheduler {
     const { task_id, agent_id, uuid } = update.status
     this.statuses.push(update.status)
     if (uuid === undefined) return
-    // The last one may still be under way when the test ends.
+    // The last acknowledgement may still be in flight when the test ends.
     void this.call('ACKNOWLEDGE', { task_id, agent_id, uuid }).catch(() => undefined)
   }
 }
@@ -149,7 +149,7 @@ test.after(async () => {
   await cluster?.stop()
 })
 
-test('a framework hears how each task begins and ends', async () => {
+test('a framework receives the statuses of a task that finishes, fails or times out', async () => {
   await scheduler.launch([
     info('good', 'echo "in $MESOS_SANDBOX as $MESOS_TASK_ID"'),
     info('bad', 'exit 7'),
@@ -161,10 +161,10 @@ test('a framework hears how each task begins and ends', async () => {
   assert.is(bad.message, 'Command exited with status 7')
   assert.is((await scheduler.ended('late')).reason, 'REASON_MAX_COMPLETION_TIME_REACHED')
   const { stdout } = await cluster.tutti(cluster.node(0), ['logs', `${scheduler.framework}/good`])
-  assert.match(stdout, /in \/.+\/work as good/, 'its output is there after its end')
+  assert.match(stdout, /in \/.+\/work as good/, 'the logs remain after the task has finished')
 })
 
-test('a killed task ends by its signal', async () => {
+test('a killed task gets TASK_KILLED', async () => {
   await scheduler.launch([info('long.1', 'sleep 1000')])
   await until('the task to run', SOON_MS, async () =>
     scheduler.statesOf('long.1').includes('TASK_RUNNING') ? true : null,
@@ -173,7 +173,7 @@ test('a killed task ends by its signal', async () => {
   assert.is((await scheduler.ended('long.1')).state, 'TASK_KILLED')
 })
 
-test('a task whose health check fails has failed', async () => {
+test('a task whose health check fails gets TASK_FAILED', async () => {
   const health_check = {
     type: 'COMMAND',
     command: { value: 'exit 1' },
@@ -186,7 +186,7 @@ test('a task whose health check fails has failed', async () => {
   assert.equal({ state, healthy }, { state: 'TASK_FAILED', healthy: false })
 })
 
-test('each task of a group ends by itself, and a failure ends the others', async () => {
+test('the tasks of a group finish independently, and one failure kills the rest', async () => {
   await scheduler.launch(
     [info('first', 'sleep 1'), info('second', 'sleep 3; exit 3'), info('third', 'sleep 1000')],
     true,

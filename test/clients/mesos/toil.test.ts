@@ -20,10 +20,10 @@ let folder = ''
 test.before(async () => {
   folder = mkdtempSync(join(tmpdir(), 'tutti-toil-'))
   const programs = dirname(need(TOIL))
-  // Nodes find its executor there.
+  // The nodes inherit this PATH, and find Toil's executor through it.
   process.env.PATH = [programs, process.env.PATH].join(delimiter)
   cluster = await LocalCluster.start(3)
-  // So the executors run on other nodes than the one that their scheduler is connected to.
+  // Draining makes the executors run on other nodes than the one that their scheduler is connected to.
   const drained = await cluster.tutti(cluster.node(0), ['drain', cluster.node(0).name, '-d'])
   assert.is(drained.code, 0, drained.stderr)
   const env = { ...process.env, TUTTI_CONNECT: cluster.node(0).connection }
@@ -36,7 +36,7 @@ test.after(async () => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-test('a workflow of Toil ends with its result', async () => {
+test('a Toil workflow completes with the right result', async () => {
   const script = join(import.meta.dirname, 'squares.py')
   const options = ['--batchSystem', 'mesos', '--mesosEndpoint', MASTER, '--disableProgress']
   const done = await run(need(TOIL), [script, `file:${join(folder, 'jobs')}`, ...options], {

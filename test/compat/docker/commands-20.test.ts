@@ -3,7 +3,7 @@ import { compareClient } from './compare-client.ts'
 
 compareClient(20, {
   'networks:run-network-missing': {
-    why: 'a cluster rejects the create call, and an engine the start. This version adds a hint to errors of the create call only',
+    why: 'a cluster rejects the create call, and an engine rejects the start call. This version adds a hint only to create errors',
     in: ['stderr'],
   },
 })

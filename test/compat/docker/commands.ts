@@ -11,8 +11,9 @@ import { SWARM } from './groups/swarm.ts'
 import { SYSTEM } from './groups/system.ts'
 
 /**
- * One stage after another, because lists show what all groups have made, and `prune` removes it. The groups of a stage do not notice each
- * other. The swarm is in the last one, because a real engine answers some questions otherwise once it is in one.
+ * The stages run one after another, because list commands show what all groups have created, and `prune` removes it.
+ * The groups within a stage do not interfere. Swarm is in the last stage, because a real engine responds differently to
+ * some requests once it is in a swarm.
  */
 export const STAGES: readonly (readonly Group[])[] = [
   [SYSTEM],

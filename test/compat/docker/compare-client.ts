@@ -1,4 +1,6 @@
-/** Registers the tests of one docker client: a cluster answers it as a real engine did. See `../compare.ts`. */
+/**
+ * Registers the tests that compare a cluster with a real engine's records, for one docker version. See `../compare.ts`.
+ */
 import { DOCKER_CLIENTS } from '../../harness/prerequisites/clients.ts'
 import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { type Differences, withDifferences } from '../command.ts'

@@ -1,6 +1,6 @@
 /**
- * Scripts with dockerode and docker-py use what these libraries offer: a cluster gives what a real engine gave. With names as arguments,
- * such as `dockerode.containers`, only these parts run, and all differences are printed.
+ * Scripts call the methods of dockerode and docker-py, and a cluster must return what a real engine returned. With
+ * arguments such as `dockerode.containers`, only those parts run, and all differences are printed.
  */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -20,7 +20,7 @@ test.after(async () => {
   await cluster?.close()
 })
 
-/** As lines; empty: none. */
+/** Returns one line for each difference, or an empty string if there is none. */
 const differencesIn = async (part: string): Promise<string> => {
   const expected = readSteps(part)
   const got = (await PARTS[part]!(cluster)).map(noted => stepOf(part, noted, cluster.nodes))
@@ -31,15 +31,15 @@ const differencesIn = async (part: string): Promise<string> => {
   return expected.flatMap((step, position) => differencesOf(step, got[position]!)).join('\n')
 }
 
-for (const together of TOGETHER) {
-  const parts = together.filter(part => chosen.length === 0 || chosen.includes(part))
+for (const stage of TOGETHER) {
+  const parts = stage.filter(part => chosen.length === 0 || chosen.includes(part))
   const found = new Map<string, Promise<string>>()
   for (const part of parts)
-    test(`${part}: a cluster gives what an engine gives`, async () => {
+    test(`${part}: a cluster returns the same as a real engine`, async () => {
       for (const each of parts) {
         const differences = found.get(each) ?? differencesIn(each)
         found.set(each, differences)
-        // Its own test tells of it.
+        // Avoids an unhandled rejection. The part's own test reports the error.
         differences.catch(() => undefined)
       }
       assert.is(await found.get(part), '')

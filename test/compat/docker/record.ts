@@ -1,6 +1,6 @@
 /**
- * Makes the records anew with a real engine: all, or those of the groups that are named, and of the `libraries`. Each tested version of the
- * docker client has records of its own.
+ * Regenerates the records with a real engine: all of them, or those of the groups (or `libraries`) given as arguments.
+ * Each tested version of the docker CLI has its own records.
  */
 
 import { DOCKER_CLIENTS } from '../../harness/prerequisites/clients.ts'
@@ -17,34 +17,34 @@ const named = process.argv.slice(2)
 const isNamed = (name: string): boolean => named.length === 0 || named.includes(name)
 const groups = STAGES.flat().filter(({ name }) => isNamed(name))
 
-/** What is not compared tells of this machine. */
-const compared = ({ differs }: Command, answer: Answer): Answer => {
+/** Blanks the parts that are not compared, because they would reveal details of this machine. */
+const compared = ({ differs }: Command, result: Answer): Answer => {
   const isLeftOut = (part: keyof Answer) => differs?.in.includes(part) === true
   return {
-    code: isLeftOut('code') ? 0 : answer.code,
-    stdout: isLeftOut('stdout') ? '' : answer.stdout,
-    stderr: isLeftOut('stderr') ? '' : answer.stderr,
+    code: isLeftOut('code') ? 0 : result.code,
+    stdout: isLeftOut('stdout') ? '' : result.stdout,
+    stderr: isLeftOut('stderr') ? '' : result.stderr,
   }
 }
 
 const recordCommands = async (version: string, client: string): Promise<void> => {
   const subject = await new Subject(await startEngine(), client).start()
   for (const group of groups) {
-    const answers: Answer[] = []
-    await subject.runGroup(group, (_, command, answer) => answers.push(compared(command, answer)))
-    recordsOf('docker', version).write(group, answers)
+    const results: Answer[] = []
+    await subject.runGroup(group, (_, command, result) => results.push(compared(command, result)))
+    recordsOf('docker', version).write(group, results)
   }
   await subject.close()
 }
 
-/** As in the test, because each part finds what others have left. */
+/** Runs the parts in the same order as the test, because each part sees what earlier ones left behind. */
 const recordLibraries = async (): Promise<void> => {
   const engine = await startEngine()
-  // A cluster is a swarm from its beginning.
+  // A cluster is a swarm from the start.
   await dockerodeOf(engine).swarmInit({ ListenAddr: '127.0.0.1:2377', AdvertiseAddr: '127.0.0.1' })
-  for (const together of TOGETHER)
+  for (const stage of TOGETHER)
     await Promise.all(
-      together.map(async part => {
+      stage.map(async part => {
         const notes = await PARTS[part]!(engine)
         const steps = notes.map(noted => stepOf(part, noted, engine.nodes))
         writeSteps(part, steps)

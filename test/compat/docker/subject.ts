@@ -1,4 +1,4 @@
-/** What the commands run against: a real engine for the records, and a cluster of three Tutti nodes, whose containers are in an engine, too. */
+/** The system under test: a real engine when recording, or a cluster of three Tutti nodes that share an engine. */
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -14,16 +14,16 @@ import { comparable } from './comparable.ts'
 
 const NODES = 3
 const COMMAND_WITHIN_MS = 60_000
-/** For commands that publish one. */
+/** The host port for commands that publish one. */
 const PORT = '8123'
 /** The same digits may occur within a random id. */
 const PORT_AS_WORD = new RegExp(`\\b${PORT}\\b`, 'g')
 
-/** The newest one of the real engine. A cluster serves later ones, which have other replies. */
+/** The newest API version of the real engine. A cluster also serves later versions, whose responses differ. */
 export const ENGINE_API_VERSION = '1.41'
 
 export type Server = {
-  /** As DOCKER_HOST has it. */
+  /** The address, in the format of DOCKER_HOST. */
   readonly host: string
   /** The names of its machines. */
   readonly nodes: readonly string[]
@@ -48,7 +48,7 @@ export const startCluster = async (): Promise<Server> => {
   }
 }
 
-type OnAnswer = (group: Group, command: Command, answer: Answer) => void
+type OnAnswer = (group: Group, command: Command, result: Answer) => void
 
 /** A server with the files, the registry and the docker program that its commands use. */
 export class Subject {
@@ -56,7 +56,7 @@ export class Subject {
   readonly #directory = mkdtempSync(join(tmpdir(), 'tutti-compat-'))
   #registry: ImageRegistry | null = null
 
-  /** `client`: the docker program. */
+  /** `client` is the path of the docker program. */
   constructor(server: Server, client: string) {
     this.#server = server
     mkdirSync(join(this.#directory, 'bin'))
@@ -72,9 +72,9 @@ export class Subject {
     return this
   }
 
-  /** `last`: the position of the last command to run. */
+  /** `last` is the index of the last command to run. */
   async runGroup(group: Group, onAnswer: OnAnswer, last = group.commands.length - 1): Promise<void> {
-    // It has the same name for each server, because compose names projects after it.
+    // The folder has the same name for every server, because Compose names projects after it.
     const folder = join(this.#directory, 'work', group.name)
     mkdirSync(folder, { recursive: true })
     for (const [file, text] of Object.entries(group.files ?? {})) writeFileSync(join(folder, file), text)
@@ -84,7 +84,7 @@ export class Subject {
 
   async #run({ line }: Command, folder: string): Promise<Answer> {
     const shell = ['-c', `cd ${folder} && ${line}`]
-    // It ends the client, too, which would hold the output open.
+    // `timeout` also kills the client, which would otherwise hold the output open.
     const limit = ['-s', 'KILL', `${COMMAND_WITHIN_MS / 1_000}`]
     const { code, stdout, stderr } = await run('timeout', [...limit, '/bin/sh', ...shell], {
       timeoutMs: 2 * COMMAND_WITHIN_MS,
@@ -99,8 +99,8 @@ export class Subject {
         TERM: 'xterm',
       },
     })
-    const textOf = (output: string) => comparable(output.replaceAll(PORT_AS_WORD, 'PORT'), this.#server.nodes)
-    return { code, stdout: textOf(stdout), stderr: textOf(stderr) }
+    const clean = (output: string) => comparable(output.replaceAll(PORT_AS_WORD, 'PORT'), this.#server.nodes)
+    return { code, stdout: clean(stdout), stderr: clean(stderr) }
   }
 
   async close(): Promise<void> {

@@ -1,4 +1,4 @@
-/** Runs the real client against a node, and notes what it asks for. */
+/** Runs the real fleetctl against a node, and records its requests. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { createServer, request } from 'node:http'
 import { join } from 'node:path'
@@ -12,11 +12,11 @@ export type Asked = {
   readonly method: string
   readonly path: string
   readonly body: string
-  /** Of several same questions in a row, the last answer. */
+  /** The response. If the same GET was repeated, only the last response is recorded. */
   readonly answer: Answer
 }
 
-/** `socket`: that of the node. */
+/** Sends one request to the node's Unix socket. */
 export const ask = async (
   socket: string,
   { method, path, body }: Omit<Asked, 'answer'>,
@@ -24,17 +24,17 @@ export const ask = async (
   const headers = body === '' ? {} : { 'content-type': 'application/json' }
   const { promise, resolve, reject } = Promise.withResolvers<Awaited<ReturnType<typeof ask>>>()
   const call = request({ socketPath: socket, method, path, headers }, async response => {
-    const told = await text(response)
-    const one = path.includes('/units/') && told.startsWith('{') ? JSON.parse(told) : {}
+    const content = await text(response)
+    const one = path.includes('/units/') && content.startsWith('{') ? JSON.parse(content) : {}
     const states = `${one.desiredState ?? ''} ${one.currentState ?? ''}`.trim()
     const type = response.headers['content-type'] ?? ''
-    resolve({ answer: { status: response.statusCode ?? 0, states }, body: told, type })
+    resolve({ answer: { status: response.statusCode ?? 0, states }, body: content, type })
   })
   call.on('error', reject).end(body)
   return promise
 }
 
-/** By command. Each must print what it should. */
+/** Runs all commands and checks their output. Returns the recorded requests of each command. */
 export const runClient = async (
   program: string,
   { socket, directory }: { readonly socket: string; readonly directory: string },
@@ -42,27 +42,27 @@ export const runClient = async (
   const folder = join(directory, 'units')
   mkdirSync(folder)
   for (const [name, unit] of Object.entries(UNITS)) writeFileSync(join(folder, name), unit)
-  let noted: Asked[] = []
-  const proxy = createServer(async (asked, response) => {
-    const question = { method: asked.method ?? '', path: asked.url ?? '', body: await text(asked) }
-    const { answer, body, type } = await ask(socket, question)
-    const last = noted.at(-1)
-    if (last?.method === 'GET' && last.path === question.path && question.method === 'GET') noted.pop()
-    noted.push({ ...question, answer })
+  let recorded: Asked[] = []
+  const proxy = createServer(async (incoming, response) => {
+    const sent = { method: incoming.method ?? '', path: incoming.url ?? '', body: await text(incoming) }
+    const { answer, body, type } = await ask(socket, sent)
+    const last = recorded.at(-1)
+    if (last?.method === 'GET' && last.path === sent.path && sent.method === 'GET') recorded.pop()
+    recorded.push({ ...sent, answer })
     response.writeHead(answer.status, { 'content-type': type }).end(body)
   })
   await new Promise<void>(done => proxy.listen(0, '127.0.0.1', done))
   const { port } = proxy.address() as { readonly port: number }
   const records: Record<string, readonly Asked[]> = {}
   for (const [at, [command, output]] of COMMANDS.entries()) {
-    noted = []
-    const words = ['--driver=API', `--endpoint=http://127.0.0.1:${port}`, ...command.split(' ')]
-    const done = await run('sh', ['-c', `cd ${folder} && exec "$0" "$@"`, program, ...words], {
+    recorded = []
+    const args = ['--driver=API', `--endpoint=http://127.0.0.1:${port}`, ...command.split(' ')]
+    const done = await run('sh', ['-c', `cd ${folder} && exec "$0" "$@"`, program, ...args], {
       timeoutMs: 30_000,
     })
     assert.is(done.code, 0, `fleetctl ${command}: ${done.stderr}`)
     assert.match(done.stdout, output, `fleetctl ${command}`)
-    records[`${at + 1} ${command}`] = noted
+    records[`${at + 1} ${command}`] = recorded
   }
   proxy.close()
   return records

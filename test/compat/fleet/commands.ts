@@ -1,4 +1,4 @@
-/** What the real client is asked to do, one after the other, and the units that it finds. */
+/** The fleetctl commands that run in order, and the unit files that they use. */
 export const UNITS: Readonly<Record<string, string>> = {
   'hello.service': `[Unit]
 Description=Says hello
@@ -22,7 +22,7 @@ Global=true
 `,
 }
 
-/** With what each must print. */
+/** Each command with the output that it must print. */
 export const COMMANDS: readonly (readonly [command: string, output: RegExp])[] = [
   ['list-machines --no-legend', /^(?:\w{8}\.\.\.\t+127[.\d]+\t+\S+\n){3}$/],
   ['submit hello.service web@.service', /Unit hello.service inactive/],

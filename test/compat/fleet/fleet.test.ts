@@ -1,4 +1,7 @@
-/** The requests of fleetctl, in its order and with its patience. With FLEETCTL=PATH, the program itself. */
+/**
+ * Replays the recorded requests of fleetctl in order, and polls as it does. With FLEETCTL=PATH, runs the real program
+ * instead.
+ */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
@@ -8,7 +11,7 @@ import { LocalCluster } from '../../harness/local-cluster.ts'
 import { until } from '../../harness/run-command.ts'
 import { type Asked, ask, runClient } from './client.ts'
 
-const PATIENCE_MS = 30_000
+const POLL_TIMEOUT_MS = 30_000
 const program = process.env.FLEETCTL
 const records = JSON.parse(readFileSync(join(import.meta.dirname, 'requests.json'), 'utf8')) as Readonly<
   Record<string, readonly Asked[]>
@@ -23,23 +26,19 @@ test.before(async () => {
 test.after(() => cluster?.stop())
 
 if (program !== undefined)
-  test('fleetctl does its work', async () => {
+  test('every fleetctl command succeeds with the expected output', async () => {
     await runClient(program, { socket, directory: cluster.directory })
   })
 else
-  for (const [command, questions] of Object.entries(records))
+  for (const [command, requests] of Object.entries(records))
     test(`fleetctl ${command}`, async () => {
-      for (const { answer, ...question } of questions)
-        await until(
-          `${question.method} ${question.path}: ${JSON.stringify(answer)}`,
-          PATIENCE_MS,
-          async () => {
-            const { answer: now } = await ask(socket, question)
-            // It asks again only for what it waits for.
-            if (question.method !== 'GET') assert.equal(now, answer, `${question.method} ${question.path}`)
-            return now.status === answer.status && now.states === answer.states ? true : null
-          },
-        )
+      for (const { answer, ...sent } of requests)
+        await until(`${sent.method} ${sent.path}: ${JSON.stringify(answer)}`, POLL_TIMEOUT_MS, async () => {
+          const { answer: now } = await ask(socket, sent)
+          // fleetctl repeats only GET requests, so any other must match the first time.
+          if (sent.method !== 'GET') assert.equal(now, answer, `${sent.method} ${sent.path}`)
+          return now.status === answer.status && now.states === answer.states ? true : null
+        })
     })
 
 test.run()

@@ -1,4 +1,4 @@
-/** Notes anew what the real client asks for: `FLEETCTL=PATH node test/compat/fleet/record.ts`. */
+/** Records the requests of the real fleetctl again: `FLEETCTL=PATH node test/compat/fleet/record.ts`. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { socketPath } from '../../../node/files/paths.ts'

@@ -1,14 +1,14 @@
-/** Three Tutti nodes whose containers are in one private engine, with the images that the commands name. */
+/** Three Tutti nodes that share one private engine, which has the images that the commands use. */
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../../harness/docker-engine.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
 
 const NODES = 3
 const WEB_IMAGES = ['nginx:1.27', 'nginx:1.28']
-/** The first process of a container gets no signal that it does not ask for. */
+/** PID 1 of a container receives only the signals that it installs a handler for. */
 const SERVE = ['sh', '-c', 'trap "exit 0" TERM; httpd -f & wait']
 
 export type Cluster = {
-  /** The text of a file that KUBECONFIG names. */
+  /** The contents of a kubeconfig file. */
   readonly kubeconfig: string
   readonly nodes: readonly string[]
   close(): Promise<void>
@@ -16,7 +16,7 @@ export type Cluster = {
 
 export const startCluster = async (): Promise<Cluster> => {
   const engine = await startDockerEngine()
-  makeImages(engine)
+  createImages(engine)
   const cluster = await LocalCluster.startOn(engine, NODES)
   const close = async (): Promise<void> => {
     await cluster.stop()
@@ -30,7 +30,7 @@ export const startCluster = async (): Promise<Cluster> => {
   return { kubeconfig: stdout, nodes: cluster.nodes.map(({ name }) => name), close }
 }
 
-const makeImages = (engine: DockerEngine): void => {
+const createImages = (engine: DockerEngine): void => {
   const container = engine.docker('create', TEST_IMAGE, 'true').trim()
   for (const image of WEB_IMAGES)
     engine.docker('commit', '--change', `CMD ${JSON.stringify(SERVE)}`, container, image)

@@ -1,42 +1,47 @@
-/** A row for kubectl, and differences that many rows have in common. */
+/** The type of a kubectl test case, and the intended differences that many cases share. */
 import type { Command as AnyCommand, Group as AnyGroup, Difference } from '../command.ts'
 import type { Answer } from '../records.ts'
 
-/** `kubectl` is in the group's own namespace. */
+/** A command in which `kubectl` defaults to the group's namespace. */
 export type Command = AnyCommand & {
-  /** Of what the server does in its own time: tried again until it succeeds, before the line. */
+  /**
+   * A shell condition that is polled until it succeeds, before `line` runs. It waits for the server's asynchronous
+   * work.
+   */
   readonly until?: string
-  /** From kubectl's documentation, where the record's simulated nodes run no containers. */
+  /**
+   * The expected result, taken from kubectl's documentation, because the record's simulated nodes run no containers.
+   */
   readonly expected?: Partial<Answer>
 }
 
-/** Of kinds that are only stored. */
+/** For kinds that are stored but not acted on. */
 export const NO_EFFECT: Difference = {
-  why: 'a warning tells that objects of this kind have no effect yet',
+  why: 'a warning says that objects of this kind have no effect yet',
   in: ['stderr'],
 }
 
-/** The real server waits for a controller. */
+/** On the real server, an Ingress has no address until a controller assigns one. */
 export const ANSWERED: Difference = {
-  why: 'every node answers an Ingress, so it has their addresses from the beginning',
+  why: "every node serves an Ingress, so it has the nodes' addresses from the start",
   in: ['stdout'],
 }
 
-/** Names, required and immutable fields have the words of the real server. */
+/** For invalid values. Errors about names, required fields and immutable fields match the real server's. */
 export const PLAIN_WORDS: Difference = {
-  why: 'a wrong value is refused in one plain sentence, with the name of its field',
+  why: 'an invalid value is rejected in one plain sentence that names its field',
   in: ['stderr'],
 }
 
-/** Of pods, and so of services. */
+/** For pods, and therefore for services. */
 export const NO_ADDRESS: Difference = {
-  why: 'the engine of the test cluster is not in its network, so its pods have no addresses',
+  why: "the test cluster's engine is outside the cluster network, so its pods have no addresses",
   in: ['code', 'stdout', 'stderr'],
 }
 
-/** Its commands run in a namespace with its name. */
+/** A group of commands, which run in a namespace with the group's name. */
 export type Group = Omit<AnyGroup, 'commands'> & {
-  /** Its commands change what belongs to no namespace, so no other group runs beside it. */
+  /** Set if the commands change cluster-scoped objects, so that no other group may run concurrently. */
   readonly isAlone?: true
   readonly commands: readonly Command[]
 }

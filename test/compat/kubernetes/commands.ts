@@ -14,7 +14,7 @@ import { SERVICES } from './groups/services.ts'
 import { STREAMS } from './groups/streams.ts'
 import { JOBS, SETS } from './groups/workloads.ts'
 
-/** The longest first. */
+/** The slowest groups come first. */
 const GROUPS: readonly Group[] = [
   DEPLOYMENTS,
   SETS,

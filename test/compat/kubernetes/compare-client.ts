@@ -1,4 +1,7 @@
-/** Registers the tests of one kubectl: a cluster answers it as a real Kubernetes did. See `../compare.ts`. */
+/**
+ * Registers the tests that compare a cluster with the records of a real Kubernetes, for one kubectl version. See
+ * `../compare.ts`.
+ */
 import type { Kubectl } from '../../harness/prerequisites/clients.ts'
 import { type Differences, withDifferences } from '../command.ts'
 import { compareWithRecords } from '../compare.ts'

@@ -1,4 +1,7 @@
-/** Records what a real Kubernetes answers to each version of kubectl: all groups, or those that are named. */
+/**
+ * Records the results of each kubectl version against a real Kubernetes: for all groups, or for those given as
+ * arguments.
+ */
 import { type Kubectl, needKubectl, needOldKubectl } from '../../harness/prerequisites/clients.ts'
 import { type Answer, recordsOf } from '../records.ts'
 import { groupsFor } from './commands.ts'
@@ -13,10 +16,10 @@ const record = async (kubectl: Kubectl): Promise<void> => {
   if (groups.length === 0) return
   const server = await startRealServer(needKubectl().path)
   const subject = new Subject({ kubectl: kubectl.path, kubeconfig: server.kubeconfig, nodes: NODE_NAMES })
-  const answers = new Map<string, Answer[]>(groups.map(({ name }) => [name, []]))
-  await subject.runAll(groups, ({ name }, _, answer) => answers.get(name)?.push(answer))
+  const results = new Map<string, Answer[]>(groups.map(({ name }) => [name, []]))
+  await subject.runAll(groups, ({ name }, _, result) => results.get(name)?.push(result))
   const records = recordsOf('kubernetes', kubectl.version)
-  for (const group of groups) records.write(group, answers.get(group.name) ?? [])
+  for (const group of groups) records.write(group, results.get(group.name) ?? [])
   subject.close()
   server.stop()
 }

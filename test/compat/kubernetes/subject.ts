@@ -10,20 +10,20 @@ import { comparable } from './comparable.ts'
 
 const COMMAND_WITHIN_MS = 60_000
 const READY_WITHIN_MS = 30_000
-/** Each takes a processor while its kubectl starts. */
+/** Each group occupies one CPU while its kubectl starts. */
 const GROUPS_AT_A_TIME = 3
 
 export type SubjectOptions = {
   readonly kubectl: string
-  /** The text of a file that KUBECONFIG names. */
+  /** The contents of a kubeconfig file. */
   readonly kubeconfig: string
-  /** Of its machines. */
+  /** The names of the server's machines. */
   readonly nodes: readonly string[]
-  /** Absent: commands whose answer needs them are not run. */
+  /** If absent, commands whose result requires real containers are not run. */
   readonly hasContainers?: true
 }
 
-export type OnAnswer = (group: Group, command: Command, answer: Answer) => void
+export type OnAnswer = (group: Group, command: Command, result: Answer) => void
 
 const NOTHING: Answer = { code: 0, stdout: '', stderr: '' }
 
@@ -37,10 +37,13 @@ export class Subject {
     symlinkSync(options.kubectl, join(this.#directory, 'bin', 'kubectl'))
   }
 
-  /** `upTo`: the position of the last command to run; it needs what the earlier ones made. */
+  /**
+   * `upTo` returns the index of the last command to run. The earlier commands run too, because it needs what they
+   * create.
+   */
   async runAll(groups: readonly Group[], onAnswer: OnAnswer, upTo = lastOf): Promise<void> {
-    const together = groups.filter(group => group.isAlone !== true)
-    const next = together.values()
+    const concurrent = groups.filter(group => group.isAlone !== true)
+    const next = concurrent.values()
     const worker = async () => {
       for (const group of next) await this.#runGroup(group, onAnswer, upTo(group))
     }
@@ -54,19 +57,19 @@ export class Subject {
       const { expected, until: condition } = command
       if (expected === undefined || this.#options.hasContainers === true) {
         if (condition !== undefined) await this.#run(group, `until ${condition}; do sleep 0.1; done`)
-        onAnswer(group, command, this.#answerOf(await this.#run(group, command.line)))
+        onAnswer(group, command, this.#toResult(await this.#run(group, command.line)))
       } else onAnswer(group, command, { ...NOTHING, ...expected })
     }
     await this.#run(group, `kubectl delete namespace ${group.name} --wait=false`)
   }
 
-  #answerOf({ code, stdout, stderr }: Finished): Answer {
-    const textOf = (output: string) =>
+  #toResult({ code, stdout, stderr }: Finished): Answer {
+    const clean = (output: string) =>
       comparable(output.replaceAll(this.#directory, 'HOME'), this.#options.nodes)
-    return { code, stdout: textOf(stdout), stderr: textOf(stderr) }
+    return { code, stdout: clean(stdout), stderr: clean(stderr) }
   }
 
-  /** Pods need the account that the server makes in each new namespace. */
+  /** Also waits for the default service account, which the server creates in each new namespace and which pods need. */
   async #prepare(group: Group): Promise<void> {
     const folder = this.#folderOf(group)
     mkdirSync(folder, { recursive: true })
@@ -90,7 +93,7 @@ export class Subject {
   }
 
   #run(group: Group, line: string): Promise<Finished> {
-    // It ends the client, too, which would hold the output open.
+    // `timeout` also kills the client, which would otherwise hold the output open.
     const limit = ['-s', 'KILL', `${COMMAND_WITHIN_MS / 1_000}`]
     return run('timeout', [...limit, '/bin/sh', '-c', `cd ${this.#folderOf(group)}\n${line}`], {
       timeoutMs: 2 * COMMAND_WITHIN_MS,

@@ -1,4 +1,7 @@
-/** Programs in pods that call the API as they would call that of Kubernetes: with the files and variables that they find there. */
+/**
+ * In-cluster clients: programs in pods that call the Kubernetes API with the service account files and environment
+ * variables of their pod.
+ */
 import { realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -22,18 +25,18 @@ const CLIENTS = [
   [python, fileURLToPath(new URL('python_client.py', import.meta.url))],
 ] as const
 let cluster: LabCluster
-let settings = ''
+let kubeconfig = ''
 
 const host = () => cluster.lab.hosts[0]!
 
-const onHost = (words: readonly string[], input?: string): Promise<Finished> => {
+const onHost = (argv: readonly string[], input?: string): Promise<Finished> => {
   const env = {
     PATH: process.env.PATH ?? '',
     HOME: host().directory,
-    KUBECONFIG: settings,
+    KUBECONFIG: kubeconfig,
     TUTTI_CONNECT: `unix:${join(host().dataDirectory, 'tutti.sock')}`,
   }
-  return run('nsenter', [`--net=/run/netns/${host().namespace}`, ...words], {
+  return run('nsenter', [`--net=/run/netns/${host().namespace}`, ...argv], {
     timeoutMs: COMMAND_WITHIN_MS,
     env,
     ...(input === undefined ? {} : { input }),
@@ -46,14 +49,14 @@ const kubectl = async (args: readonly string[], input?: string): Promise<string>
   return stdout.trimEnd()
 }
 
-const inPod = (pod: string, ...words: readonly string[]): Promise<string> =>
-  kubectl(['exec', pod, '--', ...words])
+const inPod = (pod: string, ...argv: readonly string[]): Promise<string> =>
+  kubectl(['exec', pod, '--', ...argv])
 
-/** The image has no more than a shell, so the clients come from the machine. */
+/** The image has only a shell, so the clients are mounted from the host. */
 const FOLDERS = [
   ...new Set([
     ...['/usr', '/lib', '/lib64', REPOSITORY, dirname(process.execPath)],
-    // Of its packages, and of the program itself.
+    // The prefixes of Python's packages and of the interpreter itself.
     ...[python, realpathSync(python)].map(path => dirname(dirname(path))),
   ]),
 ]
@@ -85,25 +88,25 @@ const start = async (name: string, spec: object = {}): Promise<void> => {
 
 test.before(async () => {
   cluster = await LabCluster.found(1)
-  settings = join(host().directory, 'kubeconfig')
+  kubeconfig = join(host().directory, 'kubeconfig')
   const { code, stdout, stderr } = await onHost([process.execPath, LAUNCHER, 'kubeconfig', '--print'])
   assert.is(code, 0, stderr)
-  writeFileSync(settings, stdout, { mode: 0o600 })
+  writeFileSync(kubeconfig, stdout, { mode: 0o600 })
   await start('plain')
 })
 
 test.after(async () => {
-  rmSync(settings, { force: true })
+  rmSync(kubeconfig, { force: true })
   await cluster?.close()
 })
 
-test('a pod whose account has no role is refused as Kubernetes refuses it', async () => {
+test("a pod whose service account has no role is denied with Kubernetes' message", async () => {
   const refusal =
     '403 pods is forbidden: User "system:serviceaccount:default:default" cannot list resource "pods" in API group "" in the namespace "default"'
   for (const client of CLIENTS) assert.is(await inPod('plain', ...client), refusal)
 })
 
-test('a pod whose account has the role view lists pods, by the address and by the name of the API', async () => {
+test("a pod whose service account has the view role lists pods, through the API's address and its DNS names", async () => {
   await kubectl(['create', 'serviceaccount', 'reader'])
   await kubectl(['create', 'rolebinding', 'read', '--clusterrole=view', '--serviceaccount=default:reader'])
   await start('reader', { serviceAccountName: 'reader' })
@@ -111,10 +114,10 @@ test('a pod whose account has the role view lists pods, by the address and by th
   for (const name of ['kubernetes', 'kubernetes.default.svc', 'kubernetes.default.svc.cluster.local'])
     assert.is(await inPod('reader', ...CLIENTS[0], `https://${name}`), 'plain reader', name)
   await kubectl(['delete', 'rolebinding', 'read'])
-  assert.match(await inPod('reader', ...CLIENTS[0]), /^403 /, 'it ends with the binding')
+  assert.match(await inPod('reader', ...CLIENTS[0]), /^403 /, 'access is revoked with the binding')
 })
 
-test('the API has a Service, which nobody can change', async () => {
+test('the built-in kubernetes Service exists, cannot be changed, and survives a delete', async () => {
   const [service, endpoints] = (await kubectl(['get', 'services,endpoints', '--no-headers'])).split(/\n+/)
   assert.match(service!, /^service\/kubernetes +ClusterIP +10\.84\.0\.1 +<none> +443\/TCP /)
   assert.match(endpoints!, /^endpoints\/kubernetes +10\.84\.0\.1:443 /)
@@ -124,7 +127,7 @@ test('the API has a Service, which nobody can change', async () => {
   await kubectl(['get', 'service', 'kubernetes'])
 })
 
-test('a pod gets no token when it or its account says so', async () => {
+test('automountServiceAccountToken is honoured, and the pod overrides its service account', async () => {
   await kubectl(
     ['apply', '-f', '-'],
     JSON.stringify({
@@ -137,15 +140,15 @@ test('a pod gets no token when it or its account says so', async () => {
   await start('without', { automountServiceAccountToken: false })
   await start('silent', { serviceAccountName: 'silent' })
   await start('asked', { serviceAccountName: 'silent', automountServiceAccountToken: true })
-  const look = ['sh', '-c', `ls ${DIRECTORY} 2>/dev/null | wc -l`]
-  assert.equal(await Promise.all(['without', 'silent', 'asked'].map(pod => inPod(pod, ...look))), [
+  const countFiles = ['sh', '-c', `ls ${DIRECTORY} 2>/dev/null | wc -l`]
+  assert.equal(await Promise.all(['without', 'silent', 'asked'].map(pod => inPod(pod, ...countFiles))), [
     '0',
     '0',
     '3',
   ])
 })
 
-test('a pod knows its address, its whole name, services and secrets, and so do its probes', async () => {
+test('a pod gets its IP, FQDN, service variables and secrets, and its probes see the secrets too', async () => {
   await kubectl(['create', 'service', 'clusterip', 'my-db', '--tcp=5432:5432'])
   const containers = [
     {
@@ -165,7 +168,7 @@ test('a pod knows its address, its whole name, services and secrets, and so do i
   const spec = { containers, nodeSelector, subdomain: 'inner', volumes: [] }
   await kubectl(['apply', '-f', '-'], JSON.stringify(podOf('knowing', spec)))
   const reason = 'jsonpath={.status.containerStatuses[0].state.waiting.reason}'
-  await until('the reason', COMMAND_WITHIN_MS, async () =>
+  await until('CreateContainerConfigError', COMMAND_WITHIN_MS, async () =>
     (await kubectl(['get', 'pod', 'knowing', '-o', reason])) === 'CreateContainerConfigError' ? true : null,
   )
   assert.match(
@@ -174,14 +177,14 @@ test('a pod knows its address, its whole name, services and secrets, and so do i
   )
   await kubectl(['create', 'secret', 'generic', 'db', '--from-literal=password=hunter2'])
   await kubectl(['wait', '--for=condition=Ready', 'pod/knowing', '--timeout=50s'])
-  const say = 'hostname -i; hostname -f; echo "$IP $PASSWORD $MY_DB_SERVICE_HOST"'
-  const [address, name, values] = (await inPod('knowing', 'sh', '-c', say)).split('\n')
+  const script = 'hostname -i; hostname -f; echo "$IP $PASSWORD $MY_DB_SERVICE_HOST"'
+  const [address, name, values] = (await inPod('knowing', 'sh', '-c', script)).split('\n')
   const service = await kubectl(['get', 'service', 'my-db', '-o', 'jsonpath={.spec.clusterIP}'])
   assert.is(name, 'knowing.inner.default.svc.cluster.local')
   assert.is(values, `${address} hunter2 ${service}`)
 })
 
-test('the token is in no description and on no disk, and ends with its pod', async () => {
+test('the token appears neither in docker inspect nor on disk, and expires with its pod', async () => {
   const token = await inPod('plain', 'cat', `${DIRECTORY}/token`)
   assert.match(token, /^[\w-]+\.[\w-]+\.[\w-]+$/)
   const secret = token.slice(token.lastIndexOf('.') + 1)
@@ -190,21 +193,21 @@ test('the token is in no description and on no disk, and ends with its pod', asy
     host()
       .docker('inspect', ...containers)
       .includes(secret),
-    'inspect of the engine',
+    'docker inspect does not show the token',
   )
   const { stdout } = await run('grep', ['-rlF', '--devices=skip', secret, host().directory], {
     timeoutMs: COMMAND_WITHIN_MS,
     env: { PATH: process.env.PATH },
   })
-  assert.is(stdout, '', 'files of the node and its engine')
+  assert.is(stdout, '', 'no file of the node or its engine has the token')
   const asPod = () =>
     onHost([program, `--token=${token}`, 'auth', 'whoami', '-o', 'jsonpath={.status.userInfo.username}'])
-  // A client certificate or token of the settings would come first.
+  // A client certificate or token in the kubeconfig would take precedence over `--token`.
   await kubectl(['config', 'unset', 'users'])
   assert.is((await asPod()).stdout, 'system:serviceaccount:default:default')
   const { code, stderr } = await onHost([process.execPath, LAUNCHER, 'rm', 'plain'])
   assert.is(code, 0, stderr)
-  await until('the token to end', COMMAND_WITHIN_MS, async () =>
+  await until('the token to be rejected', COMMAND_WITHIN_MS, async () =>
     /Unauthorized|logged in/.test((await asPod()).stderr) ? true : null,
   )
 })

@@ -1,10 +1,12 @@
-/** Runs in a pod: what the Node client finds there by itself. Prints the pods that it sees, or how it is refused. */
+/**
+ * Runs in a pod, with the in-cluster configuration of the Node client. Prints the pods that it can list, or the error.
+ */
 import { CoreV1Api, KubeConfig } from '@kubernetes/client-node'
 
 const [server] = process.argv.slice(2)
 const config = new KubeConfig()
 config.loadFromCluster()
-// By name instead of the address in the variables: the certificate has both.
+// Connects by DNS name instead of the address in the environment. The certificate covers both.
 if (server !== undefined) config.clusters = config.clusters.map(cluster => ({ ...cluster, server }))
 try {
   const { items } = await config.makeApiClient(CoreV1Api).listNamespacedPod({ namespace: 'default' })

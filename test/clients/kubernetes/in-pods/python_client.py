@@ -1,4 +1,4 @@
-"""Runs in a pod: what the Python client finds there by itself. Prints the pods that it sees, or how it is refused."""
+"""Runs in a pod, with the in-cluster configuration of the Python client. Prints the pods that it can list, or the error."""
 
 import json
 

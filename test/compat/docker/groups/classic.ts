@@ -1,4 +1,7 @@
-/** Classic Swarm: a cluster that is one engine. A single engine takes its variables as they are. */
+/**
+ * The scheduling hints of Classic Swarm, where a cluster acts as one engine. A single engine treats them as ordinary
+ * environment variables.
+ */
 import type { Group } from '../../command.ts'
 
 export const CLASSIC: Group = {

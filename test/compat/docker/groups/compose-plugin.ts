@@ -1,4 +1,7 @@
-/** Compose 5 as a plugin of docker, with the same project as docker-compose. What it does is told as it happens, in changing order. */
+/**
+ * Compose 5 as a docker plugin, with the same project as docker-compose. Its progress output has no fixed order, so it
+ * is discarded.
+ */
 import type { Group } from '../../command.ts'
 import { COMPOSE } from './compose.ts'
 

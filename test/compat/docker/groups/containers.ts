@@ -18,7 +18,7 @@ export const CONTAINERS: Group = {
     {
       name: 'ps-filter-bad',
       line: 'docker ps --filter nosuch=1',
-      differs: { why: 'the answer also lists the filters that there are', in: ['stderr'] },
+      differs: { why: 'the error also lists the valid filters', in: ['stderr'] },
     },
     {
       name: 'inspect',

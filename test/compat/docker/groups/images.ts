@@ -1,4 +1,4 @@
-/** Images: from a registry, from files, built and committed. */
+/** Images: pulled, pushed, loaded, imported and built. */
 import type { Group } from '../../command.ts'
 
 const DOCKERFILE = `FROM busybox
@@ -27,7 +27,7 @@ export const IMAGES: Group = {
     {
       name: 'image-inspect-missing',
       line: 'docker image inspect nosuch',
-      differs: { why: 'the engine says the same twice in one sentence', in: ['stderr'] },
+      differs: { why: "the engine's message repeats itself", in: ['stderr'] },
     },
     { name: 'history', line: `docker history --format '{{.CreatedBy}} {{.Comment}}' busybox` },
     { name: 'tag', line: 'docker tag busybox other:2' },
@@ -48,7 +48,7 @@ export const IMAGES: Group = {
     { name: 'images-label', line: `${LIST} --filter label=made=by-test | sort` },
     {
       name: 'save-load',
-      // Engines tell them in any order.
+      // Engines report the loaded tags in any order.
       line: 'docker save site > site.tar && docker rmi -f site site:2 > /dev/null && docker load -i site.tar | sort',
     },
     { name: 'run-loaded', line: 'docker run --rm site' },

@@ -36,7 +36,7 @@ export const NETWORKS: Group = {
       name: 'netcreate-again',
       line: 'docker network create n4 && docker network create n4; docker network prune -f',
       differs: {
-        why: 'with a new client, engines of this version make a second network, and then refuse the name',
+        why: 'for a new client, this engine version creates a duplicate network, and then rejects the name as ambiguous',
         in: ['code', 'stdout', 'stderr'],
       },
     },

@@ -1,4 +1,4 @@
-/** Containers in the foreground, commands in them, and files from and to them. */
+/** The streaming commands: run in the foreground, exec, attach, logs and cp. */
 import type { Group } from '../../command.ts'
 
 export const STREAMS: Group = {

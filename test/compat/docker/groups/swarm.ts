@@ -19,12 +19,18 @@ export const SWARM: Group = {
     {
       name: 'swarm-init',
       line: 'docker swarm init --advertise-addr 127.0.0.1',
-      differs: { why: 'the cluster is there already, and the answer tells how to join it', in: ['stdout'] },
+      differs: {
+        why: 'the cluster already exists, and the response explains how to join it',
+        in: ['stdout'],
+      },
     },
     {
       name: 'swarm-init-again',
       line: 'docker swarm init --advertise-addr 127.0.0.1',
-      differs: { why: 'each time, the cluster answers how to join it', in: ['code', 'stdout', 'stderr'] },
+      differs: {
+        why: 'a cluster accepts swarm init every time, and explains how to join it',
+        in: ['code', 'stdout', 'stderr'],
+      },
     },
     {
       name: 'node-ls',
@@ -36,7 +42,7 @@ export const SWARM: Group = {
     {
       name: 'swarm-leave',
       line: 'docker swarm leave',
-      differs: { why: 'the cluster tells how a node leaves it', in: ['stderr'] },
+      differs: { why: 'the error explains how a node leaves the cluster', in: ['stderr'] },
     },
     { name: 'svc-create', line: 'docker service create --name s1 --replicas 2 --detach busybox sleep 1000' },
     { name: 'svc-create-wait', line: 'docker service create --name s2 --quiet busybox sleep 1000' },

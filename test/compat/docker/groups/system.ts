@@ -1,4 +1,4 @@
-/** What a client asks of the engine itself. */
+/** Commands about the engine itself: version, info, events and prune. */
 import type { Group } from '../../command.ts'
 
 export const SYSTEM: Group = {
@@ -11,16 +11,16 @@ export const SYSTEM: Group = {
     {
       name: 'version-text',
       line: 'docker version',
-      differs: { why: 'the cluster states its own version and has no containerd of its own', in: ['stdout'] },
+      differs: { why: 'the cluster reports its own version, and has no containerd', in: ['stdout'] },
     },
     { name: 'info', line: `docker info --format '{{.OSType}} {{.Architecture}}'` },
     {
       name: 'info-text',
       line: 'docker info',
-      differs: { why: 'it describes the cluster and its nodes', in: ['stdout', 'stderr'] },
+      differs: { why: 'the output describes the cluster and its nodes', in: ['stdout', 'stderr'] },
     },
     { name: 'sysdf', line: `docker system df --format '{{.Type}}'` },
-    // Nodes may join at this time.
+    // Filters by scope, because nodes may still be joining.
     { name: 'events-until', line: 'docker events --filter scope=local --since 1s --until 0s' },
     {
       name: 'events-follow',

@@ -1,47 +1,52 @@
-/** Compares what a real engine gave, which is recorded, and what a cluster gives for the same step. */
+/** Compares a real engine's recorded result with a cluster's result for the same step. */
 import { comparable } from '../comparable.ts'
 import { EXCEPTIONS } from './exceptions.ts'
 import type { Noted } from './note.ts'
 
-/** Numbers that no two runs have in common: times, sizes, process ids. */
+/** Numeric fields that differ between runs: times, sizes and process ids. */
 const CHANGING = /^(Created|CreatedAt|Pid|Size|VirtualSize|SpaceReclaimed|UpdatedAt|Index|mtime|size)$/
 
-/** Every value by its place, such as `result.HostConfig.Memory`. */
+/** A flattened result: each value is keyed by its path, such as `result.HostConfig.Memory`. */
 export type Step = { readonly step: string; readonly values: Readonly<Record<string, string>> }
 
-/** Each engine has a folder of its own, and stores images as its disk allows. */
-const words = (text: string, nodes: readonly string[]): string =>
+/** Normalizes a string. Each engine has its own directory, and its storage driver depends on the file system. */
+const normalizeValue = (text: string, nodes: readonly string[]): string =>
   comparable(text, nodes)
     .replaceAll(/[\w/-]*\/tutti-docker-[\w-]+/g, 'ENGINE')
     .replace(/^(overlay2|vfs)$/, 'STORAGE')
 
-/** Empty maps and lists count as null, as clients take them. */
-const valuesOf = (
+/** Flattens a value into paths. Empty maps and lists count as null, because clients treat them alike. */
+const flatten = (
   value: unknown,
   path: string,
   nodes: readonly string[],
 ): readonly (readonly [path: string, text: string])[] => {
   if (typeof value !== 'object' || value === null) {
     const isChanging = typeof value === 'number' && value !== 0 && CHANGING.test(path.split('.').at(-1)!)
-    return [[path, typeof value === 'string' ? words(value, nodes) : isChanging ? 'NUMBER' : String(value)]]
+    return [
+      [
+        path,
+        typeof value === 'string' ? normalizeValue(value, nodes) : isChanging ? 'NUMBER' : String(value),
+      ],
+    ]
   }
   const entries = Object.entries(value)
   if (entries.length === 0) return [[path, 'null']]
   if (Array.isArray(value) && value.every(item => typeof item === 'string'))
     return value.map(item => [`${path}[${comparable(item, nodes)}]`, 'there'])
-  return entries.flatMap(([name, inner]) => valuesOf(inner, `${path}.${comparable(name, nodes)}`, nodes))
+  return entries.flatMap(([name, inner]) => flatten(inner, `${path}.${comparable(name, nodes)}`, nodes))
 }
 
-const isMeant = (part: string, step: string, path: string): boolean =>
+const isException = (part: string, step: string, path: string): boolean =>
   EXCEPTIONS.some(one => one.path.test(path) && (one.step === undefined || one.step.test(`${part}: ${step}`)))
 
-/** Without the exceptions. `nodes`: the names of the server's machines. */
+/** Flattens a result, and omits the paths in `EXCEPTIONS`. `nodes` are the names of the server's machines. */
 export const stepOf = (part: string, { step, result, error }: Noted, nodes: readonly string[]): Step => {
-  const values = error === undefined ? valuesOf(result, 'result', nodes) : valuesOf(error, 'error', nodes)
-  return { step, values: Object.fromEntries(values.filter(([path]) => !isMeant(part, step, path))) }
+  const values = error === undefined ? flatten(result, 'result', nodes) : flatten(error, 'error', nodes)
+  return { step, values: Object.fromEntries(values.filter(([path]) => !isException(part, step, path))) }
 }
 
-/** A cluster adds why something failed, and what to try. */
+/** An error message only has to start with the engine's, because a cluster appends a reason and a hint. */
 const isSame = (path: string, expected: string | undefined, got: string | undefined): boolean =>
   expected === got ||
   (path === 'error.message' &&
@@ -49,7 +54,7 @@ const isSame = (path: string, expected: string | undefined, got: string | undefi
     expected !== '' &&
     got?.startsWith(expected) === true)
 
-/** As lines; empty: they agree. */
+/** Returns one line for each difference. Empty if the steps match. */
 export const differencesOf = (engine: Step, cluster: Step): readonly string[] => {
   const [expected, got] = [engine.values, cluster.values]
   return [...new Set([...Object.keys(expected), ...Object.keys(got)])]

@@ -1,4 +1,4 @@
-"""Uses the methods of docker-py 7, and prints what each gives as a line of JSON. The argument names one part. The server is the one that DOCKER_HOST names."""
+"""Calls the methods of docker-py 7 on DOCKER_HOST, and prints each result as a line of JSON. The argument selects one part."""
 import io
 import sys
 import tarfile

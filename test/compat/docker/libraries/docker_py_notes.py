@@ -1,4 +1,4 @@
-"""What all parts of docker_py.py have in common: the client, its image, and how results are noted and awaited."""
+"""Shared by all parts of docker_py.py: the client, the test image, and functions that record and await results."""
 import json
 import time
 
@@ -32,7 +32,7 @@ def until(is_so):
 
 
 def changed(service, act):
-    """An engine changes a service by itself soon after each update. Then the version that was read is an old one."""
+    """An engine modifies a service shortly after each update, so a version that was just read may be stale."""
     while True:
         service.reload()
         try:

@@ -4,7 +4,7 @@ from docker_py_notes import IMAGE, LOOP, changed, client, note, remove_all, unti
 
 
 def volumes():
-    """What the objects of a network and a volume tell, and what a container does with them."""
+    """The attributes of network and volume objects, and their use by a container."""
     data = client.volumes.create("settings", labels={"app": "shop"})
     note("volume", lambda: {**data.attrs, "CreatedAt": None})
     note("volume again", lambda: client.volumes.create("settings").name)

@@ -1,4 +1,4 @@
-"""Commands in containers, what containers print and use, and links between them."""
+"""Exec, attach, logs, stats and container links."""
 from docker_py_notes import IMAGE, LOOP, client, note, until
 
 BOTH = ["sh", "-c", "echo out; sleep 0.3; echo err >&2"]
@@ -10,7 +10,7 @@ def ended(exec_id):
 
 
 def all_from(socket):
-    """What a server sends on a connection that it has taken over."""
+    """Reads all that a server sends on a hijacked connection."""
     connection = getattr(socket, "_sock", socket)
     connection.settimeout(20)
     received = b""
@@ -20,7 +20,7 @@ def all_from(socket):
 
 
 def said_to(box, text):
-    """The end of the input ends the container: it is a sign in a terminal."""
+    """Sends stdin to a container, which exits on EOF. In a TTY, EOF is Ctrl-D instead of a half-close."""
     socket = box.attach_socket(params={"stdin": 1, "stdout": 1, "stderr": 1, "stream": 1})
     box.start()
     socket._sock.sendall(text)
@@ -30,7 +30,7 @@ def said_to(box, text):
 
 
 def percent(stats):
-    """As scripts compute it."""
+    """Uses the same formula as typical scripts."""
     now, before = stats["cpu_stats"], stats["precpu_stats"]
     used = now["cpu_usage"]["total_usage"] - before["cpu_usage"]["total_usage"]
     return used / (now["system_cpu_usage"] - before["system_cpu_usage"]) * now["online_cpus"] * 100

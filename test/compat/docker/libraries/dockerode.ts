@@ -1,4 +1,4 @@
-/** Uses the methods of dockerode 5, and notes what each gives. */
+/** Calls the methods of dockerode 5, and records each result. */
 import { PassThrough } from 'node:stream'
 import type Dockerode from 'dockerode'
 import { until } from '../../../harness/run-command.ts'
@@ -9,33 +9,34 @@ const IMAGE = 'busybox:latest'
 const RUNNING_WITHIN_MS = 30_000
 const LOOP = ['sh', '-c', 'trap "exit 3" TERM; echo ready; echo oops >&2; while :; do sleep 0.1; done']
 
-/** Its type declarations lack it. */
+/** The type declarations of dockerode lack `getImages`. */
 type WithImages = Dockerode & {
   getImages(options: { readonly names: readonly string[] }): Promise<NodeJS.ReadableStream>
 }
 
-const bytesOf = async (stream: NodeJS.ReadableStream): Promise<Buffer> => {
-  const pieces: Buffer[] = []
-  for await (const piece of stream) pieces.push(Buffer.from(piece as Uint8Array))
-  return Buffer.concat(pieces)
+const readBytes = async (stream: NodeJS.ReadableStream): Promise<Buffer> => {
+  const chunks: Buffer[] = []
+  for await (const chunk of stream) chunks.push(Buffer.from(chunk as Uint8Array))
+  return Buffer.concat(chunks)
 }
 
-const textOf = async (stream: NodeJS.ReadableStream): Promise<string> => (await bytesOf(stream)).toString()
+const readText = async (stream: NodeJS.ReadableStream): Promise<string> =>
+  (await readBytes(stream)).toString()
 
-/** Without the progress in between, which depends on the speed. */
+/** Parses a stream of JSON lines, without the progress updates, which depend on timing. */
 const progressOf = async (stream: NodeJS.ReadableStream): Promise<readonly object[]> =>
-  (await textOf(stream))
+  (await readText(stream))
     .split('\n')
     .filter(line => line.trim() !== '')
     .map(line => JSON.parse(line))
     .filter(({ progressDetail = {} }) => Object.keys(progressDetail).length === 0)
 
-/** Until the container heeds signals in its latest run. `runs`: how often it has been started. */
+/** Waits until the container's latest run has installed its signal handler. `runs` is how often it has been started. */
 const untilReady = async (container: Dockerode.Container, runs = 1): Promise<void> => {
   const stream = await container.logs({ follow: true, stdout: true, stderr: true })
   let text = ''
-  for await (const piece of stream) {
-    text += String(piece)
+  for await (const chunk of stream) {
+    text += String(chunk)
     if (text.split('ready').length > runs) return
   }
 }
@@ -59,7 +60,7 @@ export const useContainers = async (docker: Dockerode, note: Note): Promise<void
   await note('listContainers, created', all)
   await note('putArchive, created', async () => {
     const archive = await packed([{ name: 'greeting', text: 'hello' }])
-    return textOf(await box.putArchive(archive, { path: '/tmp' }))
+    return readText(await box.putArchive(archive, { path: '/tmp' }))
   })
   await note('start', () => box.start())
   await note('start, running', () => box.start())
@@ -72,19 +73,19 @@ export const useContainers = async (docker: Dockerode, note: Note): Promise<void
   await note('top', () => box.top({ ps_args: '-o pid,comm' }))
   await note('stats', async () => Object.keys(await box.stats({ stream: false })).sort())
   await note('getArchive', async () =>
-    unpacked(await bytesOf(await box.getArchive({ path: '/tmp/greeting' }))),
+    unpacked(await readBytes(await box.getArchive({ path: '/tmp/greeting' }))),
   )
-  await note('infoArchive', async () => textOf(await box.infoArchive({ path: '/tmp/greeting' })))
+  await note('infoArchive', async () => readText(await box.infoArchive({ path: '/tmp/greeting' })))
   await note('getArchive, missing', () => box.getArchive({ path: '/no/such' }))
   await note('putArchive', async () => {
     const archive = await packed([{ name: 'late', text: 'hello' }])
-    return textOf(await box.putArchive(archive, { path: '/tmp' }))
+    return readText(await box.putArchive(archive, { path: '/tmp' }))
   })
   await note('changes', async () =>
     (await box.changes()).map(({ Kind, Path }: { Kind: number; Path: string }) => `${Kind} ${Path}`),
   )
   await note('export', async () =>
-    Object.keys(await unpacked(await bytesOf(await box.export()))).includes('bin/sh'),
+    Object.keys(await unpacked(await readBytes(await box.export()))).includes('bin/sh'),
   )
   await note('exec', async () => {
     const command = await box.exec({
@@ -95,18 +96,18 @@ export const useContainers = async (docker: Dockerode, note: Note): Promise<void
     const before = await command.inspect()
     const stream = await command.start({ hijack: true, stdin: true })
     stream.end('said')
-    const output = await textOf(stream)
+    const output = await readText(stream)
     return { before, output, after: await command.inspect() }
   })
   await note('exec, resize', async () => {
     const command = await box.exec({ Cmd: ['sleep', '1'], Tty: true, AttachStdout: true })
     const stream = await command.start({ Tty: true })
     await command.resize({ h: 20, w: 70 })
-    return textOf(stream)
+    return readText(stream)
   })
   await note('attach', async () => {
     const stream = await box.attach({ stream: true, logs: true, stdout: true })
-    for await (const piece of stream) return String(piece)
+    for await (const chunk of stream) return String(chunk)
     return null
   })
   await note('resize', () => box.resize({ h: 20, w: 70 }))
@@ -146,7 +147,7 @@ export const useContainers = async (docker: Dockerode, note: Note): Promise<void
     await container.start()
     stream.end('said')
     const ended = await container.wait({ condition: 'not-running' })
-    const said = await textOf(output)
+    const said = await readText(output)
     await container.remove()
     return { ended, said }
   })
@@ -180,13 +181,13 @@ export const useImages = async (docker: Dockerode, note: Note): Promise<void> =>
   })
   let saved: Buffer = Buffer.alloc(0)
   await note('get', async () => {
-    saved = await bytesOf(await made.get())
+    saved = await readBytes(await made.get())
     return Object.keys(await unpacked(saved)).includes('manifest.json')
   })
   await note('remove', () => made.remove())
   await note('getImages', async () => {
     const files = await unpacked(
-      await bytesOf(await (docker as WithImages).getImages({ names: ['other:two', IMAGE] })),
+      await readBytes(await (docker as WithImages).getImages({ names: ['other:two', IMAGE] })),
     )
     const images: readonly { RepoTags: readonly string[] }[] = JSON.parse(
       files['manifest.json']?.text ?? '[]',
@@ -237,12 +238,12 @@ export const useNetworksAndVolumes = async (docker: Dockerode, note: Note): Prom
     await network.connect({ Container: 'two' })
   })
   await note('find by name', async () => {
-    const words = 'ping -c1 -w5 first >/dev/null && ping -c1 -w5 one >/dev/null'
-    // The nodes of a cluster hear of a new member one after another.
-    return until('the names are known', RUNNING_WITHIN_MS, async () => {
-      const ask = await two.exec({ Cmd: ['sh', '-c', words], AttachStdout: true })
-      await textOf(await ask.start({}))
-      return (await ask.inspect()).ExitCode === 0 || null
+    const script = 'ping -c1 -w5 first >/dev/null && ping -c1 -w5 one >/dev/null'
+    // The nodes of a cluster learn of a network's new member at different times.
+    return until('the names to resolve', RUNNING_WITHIN_MS, async () => {
+      const probe = await two.exec({ Cmd: ['sh', '-c', script], AttachStdout: true })
+      await readText(await probe.start({}))
+      return (await probe.inspect()).ExitCode === 0 || null
     })
   })
   await note('networks of a container', async () => (await one.inspect()).NetworkSettings.Networks)
@@ -312,7 +313,7 @@ export const useSwarm = async (docker: Dockerode, note: Note): Promise<void> => 
     return Object.keys(await docker.getTask(first!.ID).inspect()).sort()
   })
   await note('service logs', async () => {
-    const lines = (await textOf((await web.logs({ stdout: true, stderr: false })) as never)).match(/ready/g)
+    const lines = (await readText((await web.logs({ stdout: true, stderr: false })) as never)).match(/ready/g)
     return lines?.length
   })
   await note('service update', async () => {

@@ -1,97 +1,97 @@
-/** What libraries get otherwise from a cluster than from one engine, and why. */
+/** The intended differences between what libraries get from a cluster and from a single engine, with reasons. */
 
 export type Exception = {
-  /** Absent: in every step. */
+  /** Absent if the exception applies to every step. */
   readonly step?: RegExp
   readonly path: RegExp
   readonly why: string
 }
 
 export const EXCEPTIONS: readonly Exception[] = [
-  { path: /^result\.Node\./, why: 'as in the classic Swarm, a container tells its node' },
+  { path: /^result\.Node\./, why: 'as in Classic Swarm, a container reports its node' },
   {
     path: /NetworkSettings\.Sandbox(ID|Key)$/,
-    why: 'all containers of a pod share one, which is no container for users',
+    why: 'the containers of a pod share one sandbox, which is hidden from users',
   },
   {
     step: /inspect, created$/,
     path: /^result\.(Driver|GraphDriver|HostConfig\.CgroupnsMode)/,
-    why: 'the node of a container is chosen at its first start',
+    why: "a container's node is chosen at its first start",
   },
   {
     path: /\.(Gateway|IPAddress|IPPrefixLen|MacAddress)$/,
     why: 'the nodes of this test share one network, so their pods have no addresses of their own',
   },
   { path: /\[IPv4 forwarding is disabled/, why: 'a setting of the test engine' },
-  { step: /: top$/, path: /Processes/, why: 'process ids' },
-  { step: /: info$/, path: /\[SystemStatus]$/, why: 'the nodes, as the classic Swarm lists them' },
+  { step: /: top$/, path: /Processes/, why: 'process ids differ between runs' },
+  { step: /: info$/, path: /\[SystemStatus]$/, why: 'a cluster lists its nodes, as Classic Swarm does' },
   {
     path: /\.MemorySwap$/,
-    why: 'a node reserves memory for its containers, and none of its swap',
+    why: 'a node reserves memory for its containers, but no swap',
   },
   {
     path: /GraphDriver\.Data\.LowerDir$|^result\[\d \/tmp(\/greeting)?]$/,
-    why: 'files that a client puts in before the first start are a layer, which may travel to any node',
+    why: 'files copied in before the first start become an image layer, so that the container can start on any node',
   },
   {
     step: /: exec$/,
     path: /^result\.after\.Pid$/,
-    why: 'a process id means nothing on another machine than that of the process',
+    why: "a process id is meaningless outside the process's machine",
   },
   {
     path: /Mountpoint$/,
-    why: 'a volume gets its place when a container first uses it',
+    why: 'a volume gets its mount point when a container first uses it',
   },
   {
     step: /: mounts$/,
     path: /\.(Source|Mode)$/,
-    why: 'clusters may share an engine, so the directories of their volumes have names of their own',
+    why: 'clusters may share an engine, so their volume directories have unique names',
   },
   {
     step: /: swarmInit$/,
     path: /^(result|error\.\w+)$/,
-    why: 'scripts that begin with it go on: a cluster is a swarm already',
+    why: 'a cluster is already a swarm, and succeeds so that scripts that begin with swarm init keep working',
   },
   {
     step: /: (swarmJoin|service update, old version)$/,
     path: /^error\.status$/,
-    why: 'what conflicts with the present state is 409 throughout, and the words are the same',
+    why: 'a conflict with the current state is always 409; the message is the same',
   },
   {
     step: /: service inspect$/,
     path: /\.(MaxAttempts|Limits|Reservations|Placement|Init|DNSConfig|Mode)$/,
-    why: 'all fields that docker itself sends are there, with their default values',
+    why: 'all fields that the docker CLI sends are present, with their default values',
   },
   {
     step: /: update$/,
     path: /^result\.Warnings$/,
-    why: 'the test engine cannot limit everything, and warns',
+    why: 'the test engine cannot enforce all limits, and warns about that',
   },
   {
     step: /: (swarmLeave|leave)$/,
     path: /^error\./,
-    why: 'a node leaves by its own program, which ends then',
+    why: 'a node leaves with tutti leave, which stops its daemon',
   },
   {
     step: /: swarmInspect$/,
     path: /^result\[DataPathPort]$/,
-    why: 'nodes carry the packets of containers otherwise than by VXLAN',
+    why: 'the overlay network does not use VXLAN',
   },
   {
     step: /: remove case:2$/,
     path: /^result\.\d\.Deleted$/,
-    why: 'files that a client puts in before the first start are a layer',
+    why: 'files copied in before the first start become an image layer',
   },
   { step: /: task( inspect)?$/, path: /^result\[Name]$/, why: 'tasks have names' },
   {
     step: /: exec, again$/,
     path: /./,
-    why: 'a client that starts a command twice learns of it; an engine sends nothing',
+    why: 'starting an exec twice returns an error; an engine sends nothing',
   },
   {
     step: /: exec detached, missing$/,
     path: /./,
-    why: 'nobody waits until a command has begun on another node; its exit code tells of the failure',
+    why: 'a detached exec does not wait for the command to start on its node; its exit code reports the failure',
   },
   {
     step: /links: (variables|other name|in a network)$/,
@@ -106,26 +106,26 @@ export const EXCEPTIONS: readonly Exception[] = [
   {
     step: /links: (remove the usual name|stopped)$|volumes: network, no subnet$/,
     path: /^error\.status$/,
-    why: 'what the client has asked for is no failure of the server; the words are the same',
+    why: 'a client error is not reported as a server error; the message is the same',
   },
   {
     step: /volumes: volume, wrong name$/,
     path: /^error\.message$/,
-    why: 'a slash ends the name of a namespace',
+    why: 'a slash separates the namespace from the name',
   },
   {
     step: /volumes: bind, missing$/,
     path: /^error\.message$/,
-    why: 'the words of the engine follow those of the node',
+    why: "the node's message precedes the engine's",
   },
   {
     step: /services: (service|task template)$/,
     path: /\.(Monitor|ReadOnly|DNSConfig)$/,
-    why: 'all fields that docker itself sends are there, with their default values',
+    why: 'all fields that the docker CLI sends are present, with their default values',
   },
   {
     step: /services: update, image$/,
     path: /^result\.Warnings/,
-    why: 'clients are warned of fields without an effect',
+    why: 'clients are warned about fields that have no effect',
   },
 ]

@@ -1,12 +1,12 @@
-/** What a program got from a server, step by step. */
+/** Records the results that a script gets from a server, step by step. */
 
-/** `act` returns what is compared. What it throws is a result, too. */
+/** Records one step. The value that `act` returns, or the error that it throws, is compared. */
 export type Note = (step: string, act: () => Promise<unknown>) => Promise<void>
 
 export type Noted = {
   readonly step: string
   readonly result?: unknown
-  /** The status and the words of the server. */
+  /** The HTTP status and the server's error message. */
   readonly error?: { readonly status: number | null; readonly message: string }
 }
 
@@ -23,9 +23,9 @@ export const takeNotes = (): { readonly note: Note; readonly notes: readonly Not
     async note(step, act) {
       try {
         const result = await act()
-        // An answer without a body.
-        const isNothing = result === undefined || result instanceof Uint8Array
-        notes.push({ step, result: isNothing ? null : JSON.parse(JSON.stringify(result)) })
+        // A response without a body.
+        const isEmpty = result === undefined || result instanceof Uint8Array
+        notes.push({ step, result: isEmpty ? null : JSON.parse(JSON.stringify(result)) })
       } catch (thrown) {
         const { statusCode, json, message } = thrown as Thrown
         notes.push({ step, error: { status: statusCode ?? null, message: json?.message ?? message ?? '' } })

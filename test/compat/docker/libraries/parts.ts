@@ -1,4 +1,4 @@
-/** What the scripts do with a server, part by part. */
+/** The parts of the library scripts. Each part runs against a server, and has its own record. */
 import { fileURLToPath } from 'node:url'
 import Dockerode from 'dockerode'
 import * as assert from 'uvu/assert'
@@ -53,7 +53,7 @@ export const PARTS: Readonly<Record<string, Use>> = {
   ),
 }
 
-/** At the same time, because they have no object in common. */
+/** The parts of a stage run concurrently, because they share no objects. */
 export const TOGETHER: readonly (readonly string[])[] = [
   ['dockerode.server', 'docker-py.images'],
   ['dockerode.containers', 'docker-py.networks'],

@@ -1,4 +1,6 @@
-/** What a real engine gave to the libraries: one file for each part, made by `record.ts`. */
+/**
+ * Reads and writes the results that the libraries got from a real engine. `record.ts` creates one file for each part.
+ */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type { Step } from './differences.ts'

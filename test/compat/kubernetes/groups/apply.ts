@@ -1,4 +1,4 @@
-/** Manifests: applied by the client and by the server, compared, edited and replaced. */
+/** Manifests: client-side and server-side apply, diff, edit and replace. */
 import type { Group } from '../command.ts'
 
 const web = (replicas: number, image: string, more = '') => `apiVersion: apps/v1

@@ -1,11 +1,14 @@
-/** A deployment from its creation through updates and their undoing to its end. */
+/** The lifecycle of a Deployment: create, scale, update, roll back and delete. */
 import type { Group } from '../command.ts'
 
 const DONE = 'kubectl rollout status deployment/web --timeout=40s | tail -n 1'
-/** Pods of an earlier update may still be ending. Their number depends on the moment, and `kubectl delete -l` names them too. */
-const NONE_IS_ENDING =
+/**
+ * Pods of an earlier update may still be terminating. Their number depends on timing, and `kubectl delete -l` lists
+ * them too.
+ */
+const NONE_TERMINATING =
   '! kubectl get pods -l app=web -o jsonpath={.items[*].metadata.deletionTimestamp} | grep -q .'
-/** A pod that is being rebalanced has a successor beside it. */
+/** While a pod is being rebalanced, its replacement exists as well. */
 const TWO_PODS = 'test "$(kubectl get pods -l app=web -o name | wc -l)" = 2'
 
 export const DEPLOYMENTS: Group = {
@@ -82,7 +85,7 @@ export const DEPLOYMENTS: Group = {
     { name: 'wait-in-vain', line: 'kubectl wait deploy/web --for=condition=Nosuch --timeout=1s' },
     { name: 'status-missing', line: 'kubectl rollout status deployment/nosuch' },
     { name: 'status-wrong-kind', line: 'kubectl rollout status service/nosuch' },
-    // A busy machine must not get more pods in the middle of the test.
+    // The minimum equals the maximum, so that load on the machine cannot add pods during the test.
     {
       name: 'autoscale',
       line: 'kubectl autoscale deployment web --min=2 --max=2 --cpu-percent=80',
@@ -91,13 +94,13 @@ export const DEPLOYMENTS: Group = {
     { name: 'delete-autoscaler', line: 'kubectl delete hpa web' },
     {
       name: 'pod-is-replaced',
-      until: `${NONE_IS_ENDING} && ${TWO_PODS}`,
-      // Other groups change the load of the nodes, so a successor may appear between the condition and this line.
+      until: `${NONE_TERMINATING} && ${TWO_PODS}`,
+      // Other groups change the load of the nodes, so a replacement pod may appear between the condition and this line.
       line: 'kubectl delete pod -l app=web --wait=false | sed -n 1,2p',
     },
     {
       name: 'replaced-status',
-      until: NONE_IS_ENDING,
+      until: NONE_TERMINATING,
       line: `${DONE}; kubectl get deploy web`,
     },
     { name: 'delete', line: 'kubectl delete deployment web' },

@@ -1,4 +1,4 @@
-/** Mistakes: each gets the real server's own words, and changes nothing. */
+/** Invalid commands and manifests: each gets the real server's error message, and changes nothing. */
 import { type Group, PLAIN_WORDS } from '../command.ts'
 
 const pod = (name: string, spec: string) => `apiVersion: v1

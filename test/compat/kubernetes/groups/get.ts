@@ -1,4 +1,4 @@
-/** Every form of output and every way to choose objects. */
+/** `kubectl get` with every output format and every kind of selector. */
 import type { Group } from '../command.ts'
 
 const configMap = (name: string, labels: string, size: number) => `apiVersion: v1
@@ -7,7 +7,7 @@ metadata: { name: ${name}, labels: { ${labels} } }
 data: { size: '${size}' }
 `
 
-/** `found`: a text, and the file that is to have it. */
+/** Returns a shell loop that waits for a match. `found` is grep's pattern, followed by the file. */
 const until = (found: string): string => `until grep -qs ${found}; do sleep 0.1; done`
 
 export const GET: Group = {

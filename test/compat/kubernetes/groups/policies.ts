@@ -1,9 +1,9 @@
-/** Configuration, limits, budgets, autoscalers, claims and rights. */
+/** Secrets, ConfigMaps, quotas, disruption budgets, autoscalers, claims, network policies and permissions. */
 import type { Difference } from '../../command.ts'
 import { type Group, PLAIN_WORDS } from '../command.ts'
 
 const UNGUARDED: Difference = {
-  why: 'a warning names the nodes whose pods have no addresses, and so take connections from everybody',
+  why: 'a warning names the nodes whose pods have no addresses, and therefore accept connections from anywhere',
   in: ['stderr'],
 }
 
@@ -69,7 +69,7 @@ export const POLICIES: Group = {
     {
       name: 'autoscaler-get',
       line: 'kubectl get hpa',
-      differs: { why: 'it knows at once how many pods there are and what they use', in: ['stdout'] },
+      differs: { why: 'the autoscaler reports replicas and usage immediately', in: ['stdout'] },
     },
     { name: 'autoscaler-yaml', line: `kubectl get hpa web -o yaml | sed '/^status:/,$d'` },
     { name: 'claim', line: 'kubectl apply -f claim.yaml' },

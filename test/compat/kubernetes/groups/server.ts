@@ -1,7 +1,7 @@
-/** What the server says about itself and its kinds, and what belongs to no namespace. */
+/** Version, discovery and `explain`, and cluster-scoped objects such as namespaces and nodes. */
 import { type Group, NO_EFFECT } from '../command.ts'
 
-const EXTRA_KINDS = 'the cluster has not all kinds of this group'
+const MISSING_KINDS = 'the cluster does not serve all kinds of this API group'
 /** Keeps headings, fields with their types, and allowed values. Neither Tutti nor its records contain Kubernetes' description texts. */
 const WITHOUT_DESCRIPTIONS = `grep -P '^[A-Z]+:|\\t<|^  enum:'`
 
@@ -14,11 +14,11 @@ export const SERVER: Group = {
       name: 'api-versions',
       line: `kubectl api-versions | grep -x 'v1\\|apps/v1\\|batch/v1\\|autoscaling/v[12]\\|policy/v1\\|networking.k8s.io/v1\\|discovery.k8s.io/v1\\|coordination.k8s.io/v1\\|rbac.authorization.k8s.io/v1\\|authorization.k8s.io/v1'`,
     },
-    { name: 'api-resources', line: 'kubectl api-resources', differs: { why: EXTRA_KINDS, in: ['stdout'] } },
+    { name: 'api-resources', line: 'kubectl api-resources', differs: { why: MISSING_KINDS, in: ['stdout'] } },
     {
       name: 'api-resources-apps',
       line: 'kubectl api-resources --api-group=apps',
-      differs: { why: EXTRA_KINDS, in: ['stdout'] },
+      differs: { why: MISSING_KINDS, in: ['stdout'] },
     },
     { name: 'api-resources-batch', line: 'kubectl api-resources --api-group=batch -o wide' },
     {
@@ -76,7 +76,10 @@ export const SERVER: Group = {
 
 const FIRST = `$(kubectl get nodes -o jsonpath='{.items[0].metadata.name}')`
 
-/** The record's simulated nodes have no addresses for pods and no provider, so kubectl would leave out three of them. */
+/**
+ * The headings of `describe node`. The record's simulated nodes have no pod CIDRs and no provider id, so kubectl would
+ * omit three of them.
+ */
 const DESCRIBED = [
   'Name',
   'Roles',

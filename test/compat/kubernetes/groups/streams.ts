@@ -1,4 +1,4 @@
-/** Logs, commands within containers, copies and forwarded ports. */
+/** The streaming commands: logs, exec, cp, port-forward and debug. */
 import type { Group } from '../command.ts'
 
 const TALK = `apiVersion: v1
@@ -15,7 +15,7 @@ spec:
       command: [sh, -c, 'echo from side; exec sleep 1000']
 `
 
-const exec = (words: string) => `kubectl exec talk -c main ${words}`
+const exec = (args: string) => `kubectl exec talk -c main ${args}`
 const stdout = (...lines: readonly string[]) => ({ stdout: lines.map(line => `${line}\n`).join('') })
 
 export const STREAMS: Group = {
@@ -49,7 +49,7 @@ export const STREAMS: Group = {
     },
     {
       name: 'logs-all',
-      // kubectl asks for the containers in any order.
+      // kubectl requests the containers in any order.
       line: 'kubectl logs talk --all-containers --prefix | sort --stable --key=1,1',
       expected: stdout(
         '[pod/talk/main] one',
@@ -104,7 +104,7 @@ export const STREAMS: Group = {
     { name: 'cp-arrived', line: exec('-- cat /tmp/note.txt'), expected: stdout('a note') },
     {
       name: 'cp-out',
-      // kubectl has the end of the archive before the messages and the exit code of tar, and often does not wait for them.
+      // kubectl receives the end of the archive before tar's messages and exit code, and often does not wait for them.
       line: 'kubectl cp talk:/tmp/note.txt back.txt -c main > /dev/null && cat back.txt',
       expected: stdout('a note'),
     },

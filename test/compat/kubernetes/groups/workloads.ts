@@ -1,4 +1,4 @@
-/** The other kinds that keep pods: sets, jobs and schedules. */
+/** The other workload kinds: StatefulSets, DaemonSets, ReplicaSets, ReplicationControllers, Jobs and CronJobs. */
 import type { Group } from '../command.ts'
 
 const POD = `template:
@@ -7,7 +7,7 @@ const POD = `template:
       terminationGracePeriodSeconds: 1
       containers: [{ name: main, image: busybox, command: [sleep, '1000'] }]`
 
-const keeps = (kind: string, version: string, app: string, more: string) => `apiVersion: ${version}
+const manifest = (kind: string, version: string, app: string, more: string) => `apiVersion: ${version}
 kind: ${kind}
 metadata: { name: ${app} }
 spec:
@@ -32,10 +32,10 @@ spec:
 export const SETS: Group = {
   name: 'sets',
   files: {
-    'db.yaml': keeps('StatefulSet', 'apps/v1', 'db', `replicas: 2\n  serviceName: db\n  ${matches('db')}`),
-    'all.yaml': keeps('DaemonSet', 'apps/v1', 'all', matches('all')),
-    'rs.yaml': keeps('ReplicaSet', 'apps/v1', 'rs', `replicas: 2\n  ${matches('rs')}`),
-    'rc.yaml': keeps('ReplicationController', 'v1', 'rc', 'replicas: 1\n  selector: { app: rc }'),
+    'db.yaml': manifest('StatefulSet', 'apps/v1', 'db', `replicas: 2\n  serviceName: db\n  ${matches('db')}`),
+    'all.yaml': manifest('DaemonSet', 'apps/v1', 'all', matches('all')),
+    'rs.yaml': manifest('ReplicaSet', 'apps/v1', 'rs', `replicas: 2\n  ${matches('rs')}`),
+    'rc.yaml': manifest('ReplicationController', 'v1', 'rc', 'replicas: 1\n  selector: { app: rc }'),
   },
   commands: [
     { name: 'stateful-create', line: 'kubectl apply -f db.yaml' },

@@ -1,17 +1,17 @@
-/** Calls of the real server's API, for its simulated nodes. */
+/** The HTTP client with which the simulated nodes call the real API server. */
 import type { IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
 
 export type ServerAccess = {
   readonly port: number
   readonly token: string
-  /** Of the server's certificate, as PEM. */
+  /** The CA certificate of the server, as PEM. */
   readonly authority: string
 }
 
 const agent = new Agent({ keepAlive: true })
 
-/** The body is still to be read. */
+/** Resolves with the response, whose body the caller must still read. */
 export const callApi = (
   { port, token, authority }: ServerAccess,
   method: 'GET' | 'POST' | 'PATCH' | 'DELETE',

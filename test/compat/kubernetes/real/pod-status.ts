@@ -1,4 +1,4 @@
-/** What a node's kubelet reports of a pod whose containers do what they should. */
+/** Builds the status that a kubelet reports for a healthy or succeeded pod. */
 import { createHash } from 'node:crypto'
 
 export type Pod = {
@@ -53,7 +53,7 @@ const containerStatus = (
   }
 }
 
-/** `address`: of the pod. */
+/** `address` is the pod's IP address. */
 export const runningStatus = (pod: Pod, nodeAddress: string, address: string, nowText: string) => {
   const { containers, initContainers = [] } = pod.spec
   const stateOf = ({ restartPolicy }: Container) => (restartPolicy === 'Always' ? 'running' : 'ended')

@@ -1,4 +1,4 @@
-/** A real Kubernetes on loopback, with its controllers and simulated nodes. It ends with this process. */
+/** A real Kubernetes control plane on loopback, with simulated nodes. It stops when this process exits. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
@@ -12,10 +12,10 @@ import { simulateNodes } from './simulated-nodes.ts'
 const ADDRESS = '127.0.0.1'
 const TOKEN = 'admin'
 const READY_WITHIN_MS = 120_000
-const LAST_WORDS = 15
+const LOG_TAIL_LINES = 15
 
 export type RealServer = {
-  /** The text of a file that KUBECONFIG names. */
+  /** The contents of a kubeconfig file. */
   readonly kubeconfig: string
   stop(): void
 }
@@ -32,7 +32,7 @@ const needPrograms = (): KubernetesPrograms => {
   }
 }
 
-/** `kubectl`: the program that makes the nodes known. */
+/** `kubectl` is the program that polls until the server and its nodes are ready. */
 export const startRealServer = async (kubectl: string): Promise<RealServer> => {
   const server = new Server(needPrograms(), kubectl)
   process.once('exit', () => server.stop())
@@ -80,7 +80,7 @@ class Server implements RealServer {
       'secure-port': controllers,
       'service-account-private-key-file': 'account.key',
       'root-ca-file': 'certificates/apiserver.crt',
-      // Simulated nodes report once.
+      // Simulated nodes report their status only once.
       'node-monitor-grace-period': '24h',
     })
     this.#run(this.#programs.scheduler, { ...local, 'secure-port': scheduler })
@@ -105,7 +105,7 @@ class Server implements RealServer {
       'bind-address': ADDRESS,
       'secure-port': port,
       'cert-dir': 'certificates',
-      // An address for documentation: nobody connects to it.
+      // An address reserved for documentation (RFC 5737). Nothing connects to it.
       'advertise-address': '192.0.2.1',
       'service-cluster-ip-range': '10.96.0.0/16',
       'token-auth-file': 'tokens.csv',
@@ -139,7 +139,7 @@ class Server implements RealServer {
   }
 
   #run(program: string, flags: Flags): void {
-    this.#spawn(program, program, wordsOf(flags))
+    this.#spawn(program, program, formatFlags(flags))
   }
 
   #spawn(name: string, program: string, args: readonly string[]): void {
@@ -150,11 +150,11 @@ class Server implements RealServer {
     })
     child.stderr.on('data', chunk => {
       log.push(...`${chunk}`.split('\n'))
-      log.splice(0, log.length - LAST_WORDS)
+      log.splice(0, log.length - LOG_TAIL_LINES)
     })
     child.on('exit', code => {
       if (!this.#children.includes(child)) return
-      console.error(`${name} ended with ${code}:\n${log.join('\n')}`)
+      console.error(`${name} exited with code ${code}:\n${log.join('\n')}`)
       process.exit(1)
     })
     this.#children.push(child)
@@ -169,7 +169,7 @@ class Server implements RealServer {
 
 type Flags = Readonly<Record<string, string | number | undefined>>
 
-const wordsOf = (flags: Flags): readonly string[] =>
+const formatFlags = (flags: Flags): readonly string[] =>
   Object.entries(flags).map(([name, value]) => `--${name}=${value}`)
 
 type Ports = [number, number, number, number, number]

@@ -1,15 +1,18 @@
-/** Nodes without containers: they report each pod as running, those of jobs soon as done, and let go of pods that are deleted. */
+/**
+ * Fake kubelets that run no containers. They report each pod as running, a Job's pod as succeeded soon after, and
+ * finish the deletion of pods.
+ */
 import { createInterface } from 'node:readline'
 import { callApi, type ServerAccess } from './api-call.ts'
 import { type Pod, runningStatus, succeededStatus } from './pod-status.ts'
 
-/** As of the nodes of a test cluster. */
+/** The same capacity as the nodes of a test cluster. */
 export const NODE_NAMES: readonly string[] = ['ash', 'birch', 'cedar']
 
 const JOB_TAKES_MS = 1_000
 const CAPACITY = { cpu: '4', memory: '8Gi', 'ephemeral-storage': '100Gi', pods: '110' }
 
-/** On loopback, where nothing listens: the server asks there for logs. */
+/** A loopback address where nothing listens. The API server requests logs from it. */
 const addressOf = (node: string): string => `127.0.0.${11 + NODE_NAMES.indexOf(node)}`
 
 const nowText = (): string => new Date().toISOString().replace(/\.\d+/, '')
@@ -55,7 +58,7 @@ const nodeOf = (name: string) => ({
   },
 })
 
-/** Resolves when the nodes are known; they work until `signal` ends them. */
+/** Resolves when the nodes are registered. They keep working until `signal` aborts. */
 export const simulateNodes = async (access: ServerAccess, signal: AbortSignal): Promise<void> => {
   for (const name of NODE_NAMES) (await callApi(access, 'POST', '/api/v1/nodes', nodeOf(name))).resume()
   const watched = await callApi(access, 'GET', '/api/v1/pods?watch=true&resourceVersion=0')
@@ -66,9 +69,9 @@ export const simulateNodes = async (access: ServerAccess, signal: AbortSignal): 
     if (spec.nodeName === undefined) return
     const path = `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}`
     const send = (method: 'PATCH' | 'DELETE', end: string, body: object): void => {
-      // The pod may have gone, and the server with it.
+      // The pod may be gone, or the server may have stopped.
       callApi(access, method, `${path}${end}`, body).then(
-        answer => answer.resume(),
+        response => response.resume(),
         () => undefined,
       )
     }
