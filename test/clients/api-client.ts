@@ -11,14 +11,14 @@ type JsonResponse = {
   read<Body>(): Body
 }
 
-export type Ask = (method: string, path: string, document?: object, accept?: string) => Promise<JsonResponse>
+export type Send = (method: string, path: string, document?: object, accept?: string) => Promise<JsonResponse>
 
 export const clientOf = async (
   cluster: LocalCluster,
-): Promise<{ readonly ask: Ask; readonly token: string }> => {
+): Promise<{ readonly send: Send; readonly token: string }> => {
   const admin = cluster.node(0).client(AbortSignal.timeout(10_000))
   const { token } = await admin.createToken({ kind: 'api', role: 'admin' })
-  const ask: Ask = async (method, path, document, accept = 'application/json') => {
+  const send: Send = async (method, path, document, accept = 'application/json') => {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       const { apiAddress } = cluster.node(attempt % cluster.nodes.length)
       const response = await fetch(`http://${apiAddress}${path}`, {
@@ -38,5 +38,5 @@ export const clientOf = async (
     }
     throw new Error(`${method} ${path}: no node responds`)
   }
-  return { ask, token }
+  return { send, token }
 }

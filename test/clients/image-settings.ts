@@ -28,7 +28,7 @@ const fetchPage = (address: string, host: string): Promise<string> =>
     outgoing.on('error', ({ message }) => resolve(message)).end()
   })
 
-export const imageSettingStories = (test: Test, world: () => World): void => {
+export const imageSettingTests = (test: Test, world: () => World): void => {
   const tutti = async (...args: readonly string[]): Promise<string> => {
     const { cluster } = world()
     const { code, stdout, stderr } = await cluster.tutti(cluster.node(0), args)

@@ -12,7 +12,7 @@ import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../harness/doc
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { needDockerClients } from '../harness/prerequisites/clients.ts'
 import { DockerClient } from './docker-client.ts'
-import { imageSettingStories } from './image-settings.ts'
+import { imageSettingTests } from './image-settings.ts'
 
 /** The client waits for the tasks to converge, and then 5 s more. */
 const UPDATED_WITHIN_MS = 120_000
@@ -156,7 +156,7 @@ test('a stack is deployed, updated, pruned and removed, and its services resolve
   assert.is(await client.ok(birch, 'secret', 'ls', '--quiet'), '')
 })
 
-imageSettingStories(test, () => ({ engine, cluster, client }))
+imageSettingTests(test, () => ({ engine, cluster, client }))
 
 test('node update sets labels and availability, and promote and rm of a live node are rejected', async () => {
   const spec = (): Promise<string> =>

@@ -221,7 +221,7 @@ const pick = (headers: IncomingMessage['headers'], names: RegExp) =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => names.test(name)))
 
 /** Sends a request, and returns what the client and the pod saw. */
-const ask = async (
+const send = async (
   port: number,
   host: string,
   { path = '/', method = 'GET', headers, body }: TestRequest,
@@ -309,7 +309,7 @@ test.before(async () => {
   ]
   traefik = spawn(program, flags, { stdio: 'inherit' })
   await until('Traefik to read the labels', 60_000, () =>
-    ask(traefikPort, 'ipallowlist.test', {}).then(
+    send(traefikPort, 'ipallowlist.test', {}).then(
       ({ status }) => status === 200 || null,
       () => null,
     ),
@@ -325,10 +325,10 @@ test.after(async () => {
 for (const [name, { requests }] of Object.entries(CASES))
   test(`${name}: the client and the pod see the same as with Traefik`, async () => {
     for (const [status, sent] of requests) {
-      const expected = await ask(traefikPort, `${name}.test`, sent)
+      const expected = await send(traefikPort, `${name}.test`, sent)
       assert.is(expected.status, status, `Traefik's status for ${JSON.stringify(sent)}`)
       assert.equal(
-        { asked: sent, ...(await ask(world.ports.http, `${name}.test`, sent)) },
+        { asked: sent, ...(await send(world.ports.http, `${name}.test`, sent)) },
         { asked: sent, ...expected },
       )
     }

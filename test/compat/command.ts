@@ -1,5 +1,5 @@
 /** The types of a compatibility test: a command line, and its intended differences from the real server. */
-import type { Answer } from './records.ts'
+import type { CommandResult } from './records.ts'
 
 export type Command = {
   /** Unique in its group. */
@@ -17,7 +17,7 @@ export type Difference = {
   readonly in: readonly Part[]
 }
 
-export type Part = keyof Answer
+export type Part = keyof CommandResult
 
 /** A group of commands, which run in order. */
 export type Group = {

@@ -6,13 +6,13 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Command, Group, Part } from './command.ts'
-import type { Answer, Records } from './records.ts'
+import type { CommandResult, Records } from './records.ts'
 
 export type Run<Of extends Group = Group> = {
   readonly groups: readonly Of[]
   /** Returns the index of the last command to run. The earlier commands run too, because it needs what they create. */
   last(group: Of): number
-  onAnswer(group: Of, command: Command, result: Answer): void
+  onResult(group: Of, command: Command, result: CommandResult): void
 }
 
 export type Comparison<Of extends Group> = {
@@ -30,7 +30,7 @@ const PARTS: readonly Part[] = ['code', 'stdout', 'stderr']
 
 const idOf = (group: Group, command: Command): string => `${group.name}:${command.name}`
 
-const print = (id: string, line: string, results: Readonly<Record<string, Answer>>): void => {
+const print = (id: string, line: string, results: Readonly<Record<string, CommandResult>>): void => {
   console.log(`\n=== ${id}: ${line}`)
   for (const [server, { code, stdout, stderr }] of Object.entries(results))
     console.log(`--- ${server}: ${code}\n${stdout}${stderr.replaceAll(/^(?=.)/gm, '! ')}`)
@@ -45,7 +45,7 @@ export const compareWithRecords = <Of extends Group>(comparison: Comparison<Of>)
   const groups = comparison.groups.filter(group => last(group) >= 0)
   const results = new Map(
     groups.flatMap(group =>
-      group.commands.map(command => [idOf(group, command), Promise.withResolvers<Answer>()] as const),
+      group.commands.map(command => [idOf(group, command), Promise.withResolvers<CommandResult>()] as const),
     ),
   )
   // Avoids an unhandled rejection. The command's own test reports the error.
@@ -56,9 +56,9 @@ export const compareWithRecords = <Of extends Group>(comparison: Comparison<Of>)
 
   test.before(async () => {
     cluster = await comparison.start()
-    const onAnswer: Run<Of>['onAnswer'] = (group, command, result) =>
+    const onResult: Run<Of>['onResult'] = (group, command, result) =>
       results.get(idOf(group, command))?.resolve(result)
-    finished = cluster.run({ groups, last, onAnswer }).catch(thrown => {
+    finished = cluster.run({ groups, last, onResult }).catch(thrown => {
       for (const result of results.values()) result.reject(thrown)
     })
   })
@@ -68,7 +68,7 @@ export const compareWithRecords = <Of extends Group>(comparison: Comparison<Of>)
     await cluster?.close()
   })
 
-  const compare = async (group: Of, command: Command, expected: Answer): Promise<void> => {
+  const compare = async (group: Of, command: Command, expected: CommandResult): Promise<void> => {
     const id = idOf(group, command)
     const got = await results.get(id)!.promise
     if (chosen.length > 0) print(id, command.line, { recorded: expected, cluster: got })

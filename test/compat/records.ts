@@ -6,7 +6,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-export type Answer = { readonly code: number; readonly stdout: string; readonly stderr: string }
+export type CommandResult = { readonly code: number; readonly stdout: string; readonly stderr: string }
 
 type Command = { readonly name: string; readonly line: string }
 
@@ -14,9 +14,9 @@ type Group = { readonly name: string; readonly commands: readonly Command[] }
 
 export type Records = {
   /** Returns the results by command name. Throws if a command has no record with its current command line. */
-  read(group: Group): ReadonlyMap<string, Answer>
+  read(group: Group): ReadonlyMap<string, CommandResult>
   /** `results` are in the order of the commands. */
-  write(group: Group, results: readonly Answer[]): void
+  write(group: Group, results: readonly CommandResult[]): void
 }
 
 /** `version` is the client's version, because each version prints different output. */
@@ -52,21 +52,21 @@ const CODE = '$$$ exit code '
 /** Returns `NAME: LINE`. The title includes the command line, so that editing a command invalidates its record. */
 const titleOf = ({ name, line }: Command): string => `${name}: ${line.replaceAll('\n', '\\n')}`
 
-const formatResult = (command: Command, { code, stdout, stderr }: Answer): string => {
+const formatResult = (command: Command, { code, stdout, stderr }: CommandResult): string => {
   const errors = stderr === '' ? '' : `${ERRORS}\n${withNewline(stderr)}`
   return `${HEAD}${titleOf(command)}\n${withNewline(stdout)}${errors}${code === 0 ? '' : `${CODE}${code}\n`}`
 }
 
 const withNewline = (text: string): string => (text === '' || text.endsWith('\n') ? text : `${text}\n`)
 
-const findResult = (text: string, command: Command): Answer | null => {
+const findResult = (text: string, command: Command): CommandResult | null => {
   const head = `${HEAD}${titleOf(command)}\n`
   const start = text.startsWith(head) ? 0 : text.indexOf(`\n${head}`) + 1
   return text.startsWith(head, start) ? parse(text.slice(start + head.length)) : null
 }
 
 /** Parses one result. It ends at the empty line before the next command, or at the end of the file. */
-const parse = (rest: string): Answer => {
+const parse = (rest: string): CommandResult => {
   const next = rest.search(/^\$\$\$ (?!errors$|exit code \d+$)/m)
   const own = next < 0 ? rest : rest.slice(0, next - 1)
   const code = /^\$\$\$ exit code (\d+)\n$/m.exec(own)

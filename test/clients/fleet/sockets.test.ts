@@ -41,7 +41,7 @@ const awaitNodeAddress = async (name: string): Promise<string> => {
   return cluster.nodes.find(each => each.name === node)!.address
 }
 
-const ask = (host: string, port: number, input: string): Promise<string> => {
+const send = (host: string, port: number, input: string): Promise<string> => {
   const socket = connect(port, host)
   socket.end(input)
   return text(socket)
@@ -54,7 +54,7 @@ test('a socket with Accept=yes starts its service for each connection', async ()
   })
   const input = Array.from({ length: 30 }, (_, at) => `call ${at}`)
   assert.equal(
-    await Promise.all(input.map(each => ask(host, 8621, each))),
+    await Promise.all(input.map(each => send(host, 8621, each))),
     input.map(each => each.toUpperCase()),
   )
 })
@@ -65,17 +65,17 @@ test('a service template starts for each connection, both with tutti apply and t
     'shout.socket': '[Socket]\nListenStream=8623\nAccept=yes',
     'shout@.service': service,
   })
-  assert.is(await ask(host, 8623, 'hello'), 'HELLO')
+  assert.is(await send(host, 8623, 'hello'), 'HELLO')
   const client = await clientOf(cluster)
   const put = (name: string, file: string, desiredState: string) =>
-    client.ask('PUT', `/fleet/v1/units/${name}`, { name, desiredState, options: readUnitFile(file) })
+    client.send('PUT', `/fleet/v1/units/${name}`, { name, desiredState, options: readUnitFile(file) })
   const socket = '[Socket]\nListenStream=8624\nAccept=yes'
   assert.is((await put('call.socket', socket, 'launched')).status, 409, 'the service template is missing')
   assert.is((await put('call@.service', service, 'inactive')).status, 201)
   assert.is((await put('call.socket', socket, 'launched')).status, 201)
   const node = await awaitNodeAddress('call')
-  assert.is(await ask(node, 8624, 'hello'), 'HELLO')
-  assert.is((await client.ask('DELETE', '/fleet/v1/units/call.socket')).status, 204)
+  assert.is(await send(node, 8624, 'hello'), 'HELLO')
+  assert.is((await client.send('DELETE', '/fleet/v1/units/call.socket')).status, 204)
   const ash = cluster.node(0).client(AbortSignal.timeout(SOON_MS))
   await until('the pod of call to stop', SOON_MS, async () =>
     (await ash.pods()).some(({ workload, state }) => workload === 'call' && state === 'running')

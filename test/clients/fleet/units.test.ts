@@ -26,20 +26,24 @@ test.before(async () => {
 })
 test.after(() => cluster?.stop())
 
-const ask = async (method: string, path: string, document?: object) => {
-  const { status, text: body } = await client.ask(method, `/fleet/v1/${path}`, document)
+const send = async (method: string, path: string, document?: object) => {
+  const { status, text: body } = await client.send(method, `/fleet/v1/${path}`, document)
   assert.ok(status < 300, `${method} ${path}: ${status} ${body}`)
   return body === '' ? null : JSON.parse(body)
 }
 
 const start = async (units: Readonly<Record<string, string>>, desiredState = 'launched') => {
   for (const [name, file] of Object.entries(units))
-    await ask('PUT', `units/${encodeURIComponent(name)}`, { name, desiredState, options: readUnitFile(file) })
+    await send('PUT', `units/${encodeURIComponent(name)}`, {
+      name,
+      desiredState,
+      options: readUnitFile(file),
+    })
 }
 
 type UnitState = { readonly name: string; readonly machineID: string; readonly systemdActiveState: string }
 const activeUnits = async (): Promise<ReadonlyMap<string, string>> => {
-  const { states } = (await ask('GET', 'state')) as { readonly states: readonly UnitState[] }
+  const { states } = (await send('GET', 'state')) as { readonly states: readonly UnitState[] }
   return new Map(
     states
       .filter(({ systemdActiveState }) => systemdActiveState === 'active')
@@ -85,7 +89,7 @@ test('Conflicts separates units, MachineOf colocates a sidekick, and both fail o
   const before = await placed()
   assertPlacement(before)
   const machine = before.get('web@1.service')!
-  const { machines } = (await ask('GET', 'machines')) as {
+  const { machines } = (await send('GET', 'machines')) as {
     readonly machines: readonly { readonly id: string; readonly primaryIP: string }[]
   }
   const { primaryIP } = machines.find(({ id }) => id === machine)!
@@ -99,7 +103,7 @@ test('Conflicts separates units, MachineOf colocates a sidekick, and both fail o
   assertPlacement(after)
   cluster.restart(victim)
   await victim.ready(AbortSignal.timeout(SOON_MS))
-  for (const name of after.keys()) await ask('DELETE', `units/${encodeURIComponent(name)}`)
+  for (const name of after.keys()) await send('DELETE', `units/${encodeURIComponent(name)}`)
 })
 
 test('stopping a unit runs its ExecStop, and that of a sidekick with BindsTo', async () => {
@@ -125,14 +129,14 @@ ExecStart=/bin/touch ${registered}
 ExecStop=/bin/rm ${registered}`,
   })
   await until('the sidekick to register', SOON_MS, async () =>
-    (await ask('GET', 'state/discovery.service')).systemdSubState === 'exited' ? true : null,
+    (await send('GET', 'state/discovery.service')).systemdSubState === 'exited' ? true : null,
   )
   assert.ok(existsSync(registered), 'ExecStart has run')
-  await ask('PUT', 'units/hello.service', { desiredState: 'loaded' })
+  await send('PUT', 'units/hello.service', { desiredState: 'loaded' })
   await until('both ExecStop commands to run', SOON_MS, async () =>
     existsSync(graceful) && !existsSync(registered) ? true : null,
   )
-  for (const name of ['discovery', 'hello']) await ask('DELETE', `units/${name}.service`)
+  for (const name of ['discovery', 'hello']) await send('DELETE', `units/${name}.service`)
 })
 
 test('a service that exits during ExecStartPost reports its own result', async () => {
@@ -144,7 +148,7 @@ test('a service that exits during ExecStartPost reports its own result', async (
     )
   })
   assert.is(ended.state, 'succeeded')
-  await ask('DELETE', 'units/brief.service')
+  await send('DELETE', 'units/brief.service')
 })
 
 test('a unit with User gets its runtime directory, umask and output file, and cannot gain privileges', async () => {
@@ -170,7 +174,7 @@ test('a unit with User gets its runtime directory, umask and output file, and ca
     assert.is(code, 0, stderr)
     assert.match(stderr, /limited\.service: \S+Nice has no effect/)
     await printed('nobody\n0077\nnobody:750\n1\n')
-    await ask('DELETE', 'units/limited.service')
+    await send('DELETE', 'units/limited.service')
     await printed('nobody\n0077\nnobody:750\n1\nnobody\n')
   } finally {
     rmSync(`/run/${name}`, { recursive: true, force: true })
@@ -185,11 +189,11 @@ test('a timer runs its service repeatedly until the timer is stopped', async () 
   await start({ 'tick.timer': '[Timer]\nOnUnitActiveSec=1s\nPersistent=yes' })
   const count = (): number => (existsSync(file) ? readFileSync(file, 'utf8').split('\n').length - 1 : 0)
   await until('three runs', SOON_MS, () => Promise.resolve(count() >= 3 ? true : null))
-  await ask('PUT', 'units/tick.timer', { desiredState: 'inactive' })
-  const { currentState } = await ask('GET', 'units/tick.timer')
+  await send('PUT', 'units/tick.timer', { desiredState: 'inactive' })
+  const { currentState } = await send('GET', 'units/tick.timer')
   assert.is(currentState, 'inactive')
-  await ask('DELETE', 'units/tick.timer')
-  await ask('DELETE', 'units/tick.service')
+  await send('DELETE', 'units/tick.timer')
+  await send('DELETE', 'units/tick.service')
 })
 
 /** A server that exits after 900 requests or on SIGTERM, once it has served all accepted connections. */
@@ -205,7 +209,7 @@ const server = require('node:net').createServer(client => client.once('data', ()
 test('socket activation loses none of 10,000 requests across ten crashes and ten restarts of the service', async () => {
   const script = join(cluster.directory, 'server.js')
   writeFileSync(script, SERVER)
-  const { machines } = await ask('GET', 'machines')
+  const { machines } = await send('GET', 'machines')
   const [{ id, primaryIP: host }] = machines
   const service = `[Service]\nExecStart=${process.execPath} ${script}\nRestart=always\nTimeoutStopSec=10s`
   await start({ 'shop.service': `${service}\n[X-Fleet]\nMachineID=${id}` }, 'inactive')
@@ -241,8 +245,8 @@ test('socket activation loses none of 10,000 requests across ten crashes and ten
   isOver = true
   await Promise.all(clients)
   assert.ok(failures >= 10, `${failures} failures`)
-  await ask('DELETE', 'units/shop.socket')
-  await ask('DELETE', 'units/shop.service')
+  await send('DELETE', 'units/shop.socket')
+  await send('DELETE', 'units/shop.service')
 })
 
 test('tutti apply accepts a folder of units, and docker and kubectl list and remove them', async () => {

@@ -4,19 +4,19 @@ import * as assert from 'uvu/assert'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../../harness/docker-engine.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
 import { until } from '../../harness/run-command.ts'
-import { type Ask, clientOf } from '../api-client.ts'
+import { clientOf, type Send } from '../api-client.ts'
 
 const SOON_MS = 60_000
 const SERVE = 'mkdir -p /tmp/www && echo well > /tmp/www/index.html && exec httpd -f -h /tmp/www -p'
 const OFTEN = { intervalSeconds: 1, timeoutSeconds: 10 }
 let engine: DockerEngine
 let cluster: LocalCluster
-let ask: Ask
+let send: Send
 
 test.before(async () => {
   engine = await startDockerEngine()
   cluster = await LocalCluster.startOn(engine, 1)
-  ask = (await clientOf(cluster)).ask
+  send = (await clientOf(cluster)).send
 })
 test.after(async () => {
   await cluster?.stop()
@@ -26,10 +26,10 @@ test.after(async () => {
 /** Creates an app, and returns its task once all health checks pass. */
 const runHealthy = async (id: string, fields: object) => {
   const app = { id, cpus: 0.1, mem: 32, taskKillGracePeriodSeconds: 0, ...fields }
-  const { status, text } = await ask('POST', '/v2/apps', app)
+  const { status, text } = await send('POST', '/v2/apps', app)
   assert.is(status, 201, text)
   return until(`a healthy task of ${id}`, SOON_MS, async () => {
-    const { tasksHealthy, tasks } = JSON.parse((await ask('GET', `/v2/apps/${id}`)).text).app
+    const { tasksHealthy, tasks } = JSON.parse((await send('GET', `/v2/apps/${id}`)).text).app
     return tasksHealthy === 1 ? (tasks[0] as { host: string; ports: number[] }) : null
   })
 }

@@ -10,7 +10,7 @@ import * as assert from 'uvu/assert'
 import { killOrphans } from '../../../cli/demo/orphans.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
 import { until } from '../../harness/run-command.ts'
-import { type Ask, clientOf } from '../api-client.ts'
+import { clientOf, type Send } from '../api-client.ts'
 
 const PORT = 8610
 const SOON_MS = 60_000
@@ -21,13 +21,13 @@ const server = require('node:http').createServer((request, response) => {
 process.on('SIGTERM', () => setTimeout(() => server.close(() => process.exit(0)), 1000))`
 
 let cluster: LocalCluster
-let ask: Ask
+let send: Send
 let token = ''
 let balancer: ChildProcess | null = null
 
 test.before(async () => {
   cluster = await LocalCluster.start(4)
-  ;({ ask, token } = await clientOf(cluster))
+  ;({ send, token } = await clientOf(cluster))
 })
 test.after(async () => {
   balancer?.kill('SIGTERM')
@@ -44,7 +44,7 @@ type Deployments = readonly { readonly currentStep: number }[]
 
 const settled = () =>
   until('the deployments to finish', SOON_MS, async () =>
-    (await ask('GET', '/v2/deployments')).read<Deployments>().length === 0 ? true : null,
+    (await send('GET', '/v2/deployments')).read<Deployments>().length === 0 ? true : null,
   )
 
 test('HAProxy loses no request while an app is scaled and updated, and its node dies', async () => {
@@ -59,7 +59,7 @@ test('HAProxy loses no request while an app is scaled and updated, and its node 
     healthChecks: [{ path: '/', gracePeriodSeconds: 10, intervalSeconds: 1 }],
     taskKillGracePeriodSeconds: 10,
   }
-  assert.is((await ask('POST', '/v2/apps', app)).status, 201)
+  assert.is((await send('POST', '/v2/apps', app)).status, 201)
   await settled()
   const folder = join(cluster.directory, 'balancer')
   mkdirSync(folder)
@@ -89,20 +89,20 @@ test('HAProxy loses no request while an app is scaled and updated, and its node 
       count++
     }
   })
-  await ask('PUT', '/v2/apps/shop/web', { instances: 5 })
+  await send('PUT', '/v2/apps/shop/web', { instances: 5 })
   await settled()
-  await ask('PUT', '/v2/apps/shop/web', { env: { VERSION: '2' } })
+  await send('PUT', '/v2/apps/shop/web', { env: { VERSION: '2' } })
   await settled()
-  const { tasks } = (await ask('GET', '/v2/apps/shop/web/tasks')).read<App>()
+  const { tasks } = (await send('GET', '/v2/apps/shop/web/tasks')).read<App>()
   const victim = cluster.nodes.find(({ address }) => tasks.some(task => task.host === address))!
   victim.kill()
   await killOrphans(join(cluster.directory, victim.name))
   await until('replacement tasks to be healthy', SOON_MS, async () => {
-    const { app: now } = (await ask('GET', '/v2/apps/shop/web')).read<{ app: App }>()
+    const { app: now } = (await send('GET', '/v2/apps/shop/web')).read<{ app: App }>()
     const isMoved = now.tasks.every(task => task.host !== victim.address)
     return isMoved && now.tasksHealthy === 5 ? true : null
   })
-  await ask('PUT', '/v2/apps/shop/web', { instances: 2 })
+  await send('PUT', '/v2/apps/shop/web', { instances: 2 })
   await settled()
   isOver = true
   await Promise.all(clients)
@@ -110,7 +110,7 @@ test('HAProxy loses no request while an app is scaled and updated, and its node 
   await victim.ready(AbortSignal.timeout(SOON_MS))
   assert.equal(failures, [], `none of ${count} requests fails`)
   assert.ok(count > 500 && seen.has('1') && seen.has('2'), `${count} requests, versions ${[...seen]}`)
-  assert.is((await ask('DELETE', '/v2/apps/shop/web')).status, 200)
+  assert.is((await send('DELETE', '/v2/apps/shop/web')).status, 200)
   await settled()
 })
 
@@ -140,44 +140,44 @@ test('a group starts and updates in dependency order, and rolls back even after 
     ],
   })
   const startsOf = async (id: string): Promise<readonly number[]> =>
-    (await ask('GET', `/v2/apps/orders/${id}/tasks`))
+    (await send('GET', `/v2/apps/orders/${id}/tasks`))
       .read<App>()
       .tasks.map(task => Date.parse(task.startedAt))
   const versions = async (): Promise<readonly string[]> =>
-    (await ask('GET', '/v2/groups/orders')).read<{ apps: App[] }>().apps.map(each => each.env.VERSION ?? '')
+    (await send('GET', '/v2/groups/orders')).read<{ apps: App[] }>().apps.map(each => each.env.VERSION ?? '')
   const inOrder = async (): Promise<void> => {
     const [db, api, log] = await Promise.all(['db', 'api', 'log'].map(startsOf))
     assert.ok(Math.max(...db!) < Math.min(...api!), 'the database starts before the application')
     assert.ok(Math.max(...api!) < Math.min(...log!), 'the application starts before the loggers')
     assert.is(log!.length, 4)
   }
-  assert.is((await ask('POST', '/v2/groups', group('1'))).status, 201)
+  assert.is((await send('POST', '/v2/groups', group('1'))).status, 201)
   await settled()
   await inOrder()
 
-  await ask('PUT', '/v2/groups/orders', group('2'))
+  await send('PUT', '/v2/groups/orders', group('2'))
   await settled()
   await inOrder()
   assert.equal(await versions(), ['2', '2', '2'])
 
-  const started = await ask('PUT', '/v2/groups/orders', group('3'))
+  const started = await send('PUT', '/v2/groups/orders', group('3'))
   const { deploymentId } = started.read<{ deploymentId: string }>()
   await until('the second step of the deployment', SOON_MS, async () => {
-    const [deployment] = (await ask('GET', '/v2/deployments')).read<Deployments>()
+    const [deployment] = (await send('GET', '/v2/deployments')).read<Deployments>()
     return deployment?.currentStep === 2 ? true : null
   })
-  const { leader } = (await ask('GET', '/v2/leader')).read<{ leader: string }>()
+  const { leader } = (await send('GET', '/v2/leader')).read<{ leader: string }>()
   const leaderNode = cluster.nodes.find(({ apiAddress }) => apiAddress === leader)!
   leaderNode.kill()
-  const locked = await ask('PUT', '/v2/apps/orders/db', { instances: 2 })
+  const locked = await send('PUT', '/v2/apps/orders/db', { instances: 2 })
   assert.is(locked.status, 409)
   assert.equal(locked.read<{ deployments: object[] }>().deployments, [{ id: deploymentId }])
-  assert.is((await ask('DELETE', `/v2/deployments/${deploymentId}`)).status, 200)
+  assert.is((await send('DELETE', `/v2/deployments/${deploymentId}`)).status, 200)
   cluster.restart(leaderNode)
   await leaderNode.ready(AbortSignal.timeout(SOON_MS))
   await settled()
   assert.equal(await versions(), ['2', '2', '2'])
-  await ask('DELETE', '/v2/groups/orders')
+  await send('DELETE', '/v2/groups/orders')
   await settled()
 })
 

@@ -25,8 +25,8 @@ const nameOf = (level: number, at: number): string => `job-${level}-${at % WIDTH
 
 test('1,000 jobs in ten levels run in dependency order, and failed jobs are retried', async () => {
   const client = await clientOf(cluster)
-  const ask = async (method: string, path: string, document?: object): Promise<void> => {
-    const { status, text } = await client.ask(method, `/v1/scheduler/${path}`, document)
+  const send = async (method: string, path: string, document?: object): Promise<void> => {
+    const { status, text } = await client.send(method, `/v1/scheduler/${path}`, document)
     assert.is(status, 204, `${method} ${path}: ${text}`)
   }
   const log = join(cluster.directory, 'order.txt')
@@ -35,7 +35,7 @@ test('1,000 jobs in ten levels run in dependency order, and failed jobs are retr
       ? `if test -f ${log}.${name}; then echo ${name} >> ${log}; else touch ${log}.${name}; exit 1; fi`
       : `echo ${name} >> ${log}`
   const size = { cpus: 0.001, mem: 1 }
-  await ask('POST', 'iso8601', {
+  await send('POST', 'iso8601', {
     name: 'begin',
     command: 'true',
     schedule: 'R1/2200-01-01T00:00:00Z/P1D',
@@ -46,10 +46,10 @@ test('1,000 jobs in ten levels run in dependency order, and failed jobs are retr
       ALL.map(at => {
         const name = nameOf(level, at)
         const parents = level === 0 ? ['begin'] : STEPS.map(step => nameOf(level - 1, at + step))
-        return ask('POST', 'dependency', { name, command: commandOf(name), parents, ...size })
+        return send('POST', 'dependency', { name, command: commandOf(name), parents, ...size })
       }),
     )
-  await ask('PUT', 'job/begin')
+  await send('PUT', 'job/begin')
   const ended = (): readonly string[] => (existsSync(log) ? readFileSync(log, 'utf8').trim().split('\n') : [])
   await until('all jobs to finish', END_MS, () =>
     Promise.resolve(ended().length >= LEVELS * WIDTH ? true : null),

@@ -238,24 +238,24 @@ const REFINED = { capabilities: [{ type: 'RESERVATION_REFINEMENT' }] }
 test('an operator reserves and unreserves resources, and gets a reason if too few are free', async () => {
   const framework = await connected(0, { roles: ['ops'] })
   const { agent_id } = await framework.offer()
-  const ask = async (path: string, resources: readonly object[]): Promise<readonly [number, string]> => {
+  const send = async (path: string, resources: readonly object[]): Promise<readonly [number, string]> => {
     const body = new URLSearchParams({ slaveId: agent_id.value, resources: JSON.stringify(resources) })
     const response = await callMaster(path, body)
     return [response.status, await response.text()]
   }
   const cpus = { name: 'cpus', type: 'SCALAR', scalar: { value: 0.25 }, role: 'ops', reservation: {} }
-  assert.equal(await ask('reserve', [cpus]), [200, ''])
+  assert.equal(await send('reserve', [cpus]), [200, ''])
   const isReserved = ({ resources }: Offer): boolean => resources.some(({ role }: Offer) => role === 'ops')
   const { offers } = await framework.next('OFFERS', event => event.offers.offers.some(isReserved))
   assert.equal(
     offers.offers.filter(isReserved).map((offer: Offer) => offer.agent_id),
     [agent_id],
   )
-  const [status, text] = await ask('reserve', [{ ...cpus, scalar: { value: 1_000 } }])
+  const [status, text] = await send('reserve', [{ ...cpus, scalar: { value: 1_000 } }])
   assert.is(status, 409)
   assert.match(text, /cannot reserve 1000 cpus: only .* are free there/)
-  assert.equal(await ask('unreserve', [cpus]), [200, ''])
-  assert.match((await ask('unreserve', [cpus]))[1], 'has not reserved 0.25 cpus')
+  assert.equal(await send('unreserve', [cpus]), [200, ''])
+  assert.match((await send('unreserve', [cpus]))[1], 'has not reserved 0.25 cpus')
 })
 
 test('a persistent volume keeps the files of one task for the next', async () => {

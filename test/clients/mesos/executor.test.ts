@@ -30,25 +30,25 @@ test('a pymesos executor runs, finishes and kills tasks', async () => {
 })
 
 test("an executor's output can be read through the files API", async () => {
-  const { ask } = await clientOf(cluster)
-  const { items } = (await ask('GET', '/tutti/v1/workloads')).read<{ items: readonly { name: string }[] }>()
+  const { send } = await clientOf(cluster)
+  const { items } = (await send('GET', '/tutti/v1/workloads')).read<{ items: readonly { name: string }[] }>()
   const [framework = ''] = items.map(({ name }) => name.split('/')[0])
   const folder = sandboxPath({ agentId: 'any', framework, executorId: 'ExampleExecutor' })
-  const files = (await ask('GET', `/files/browse?path=${folder}`)).read<readonly { path: string }[]>()
+  const files = (await send('GET', `/files/browse?path=${folder}`)).read<readonly { path: string }[]>()
   assert.equal(files.map(({ path }) => path.slice(folder.length)).sort(), ['/stderr', '/stdout'])
   const read = async (part: string) =>
-    (await ask('GET', `/files/read?path=${folder}/stdout${part}`)).read<{ data: string; offset: number }>()
+    (await send('GET', `/files/read?path=${folder}/stdout${part}`)).read<{ data: string; offset: number }>()
   const all = await read('&offset=0')
   assert.match(all.data, 'task data: hello one\n')
   assert.equal(await read(''), { data: '', offset: all.data.length })
   assert.equal(await read('&offset=3&length=5'), { data: all.data.slice(3, 8), offset: 3 })
-  assert.is((await ask('GET', `/files/download?path=${folder}/stdout`)).text, all.data)
-  assert.is((await ask('GET', `/files/read?path=${folder}/../../../../etc/passwd&offset=0`)).status, 404)
+  assert.is((await send('GET', `/files/download?path=${folder}/stdout`)).text, all.data)
+  assert.is((await send('GET', `/files/read?path=${folder}/../../../../etc/passwd&offset=0`)).status, 404)
 })
 
 test('an executor reregisters after its node restarts, and receives SHUTDOWN before a signal', async () => {
-  const { ask } = await clientOf(cluster)
-  const { items } = (await ask('GET', '/tutti/v1/pods')).read<{ items: readonly Pod[] }>()
+  const { send } = await clientOf(cluster)
+  const { items } = (await send('GET', '/tutti/v1/pods')).read<{ items: readonly Pod[] }>()
   const { workload, node: name, id } = items.find(pod => pod.workload.endsWith('/ExampleExecutor'))!
   const folder = sandboxPath({
     agentId: 'any',
@@ -57,17 +57,17 @@ test('an executor reregisters after its node restarts, and receives SHUTDOWN bef
   })
   const printed = (line: string) =>
     until(`the executor to print "${line}"`, 60_000, async () => {
-      const response = await ask('GET', `/files/read?path=${folder}/stdout&offset=0`)
+      const response = await send('GET', `/files/read?path=${folder}/stdout&offset=0`)
       return response.text.includes(line) ? true : null
     })
   const node = cluster.nodes.find(each => each.name === name)!
   await node.stop()
   cluster.restart(node)
   await printed('registered again')
-  await ask('POST', `/tutti/v1/workloads/${encodeURIComponent(workload)}/stop`, {})
+  await send('POST', `/tutti/v1/workloads/${encodeURIComponent(workload)}/stop`, {})
   await printed('shutdown')
   await until("the executor's pod to stop", 30_000, async () => {
-    const pods = (await ask('GET', '/tutti/v1/pods')).read<{ items: readonly Pod[] }>().items
+    const pods = (await send('GET', '/tutti/v1/pods')).read<{ items: readonly Pod[] }>().items
     return pods.some(pod => pod.id === id && pod.state === 'running') ? null : true
   })
 })

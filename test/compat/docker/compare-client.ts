@@ -17,12 +17,12 @@ export const compareClient = (version: keyof typeof DOCKER_CLIENTS, differences:
     records: recordsOf('docker', String(version)),
     async start() {
       const subject = await new Subject(await startCluster(), client).start()
-      const run = async ({ groups, last, onAnswer }: Run): Promise<void> => {
+      const run = async ({ groups, last, onResult }: Run): Promise<void> => {
         for (const stage of stages)
           await Promise.all(
             stage
               .filter(group => groups.includes(group))
-              .map(group => subject.runGroup(group, onAnswer, last(group))),
+              .map(group => subject.runGroup(group, onResult, last(group))),
           )
       }
       return { run, close: () => subject.close() }

@@ -4,8 +4,8 @@
  */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { differencesOf, stepOf } from './libraries/differences.ts'
-import { PARTS, TOGETHER } from './libraries/parts.ts'
+import { diffSteps, toStep } from './libraries/differences.ts'
+import { PART_STAGES, PARTS } from './libraries/parts.ts'
 import { readSteps } from './libraries/records.ts'
 import { type Server, startCluster } from './subject.ts'
 
@@ -23,15 +23,15 @@ test.after(async () => {
 /** Returns one line for each difference, or an empty string if there is none. */
 const differencesIn = async (part: string): Promise<string> => {
   const expected = readSteps(part)
-  const got = (await PARTS[part]!(cluster)).map(noted => stepOf(part, noted, cluster.nodes))
+  const got = (await PARTS[part]!(cluster)).map(noted => toStep(part, noted, cluster.nodes))
   assert.equal(
     got.map(({ step }) => step),
     expected.map(({ step }) => step),
   )
-  return expected.flatMap((step, position) => differencesOf(step, got[position]!)).join('\n')
+  return expected.flatMap((step, position) => diffSteps(step, got[position]!)).join('\n')
 }
 
-for (const stage of TOGETHER) {
+for (const stage of PART_STAGES) {
   const parts = stage.filter(part => chosen.length === 0 || chosen.includes(part))
   const found = new Map<string, Promise<string>>()
   for (const part of parts)

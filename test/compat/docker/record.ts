@@ -6,10 +6,10 @@
 import { DOCKER_CLIENTS } from '../../harness/prerequisites/clients.ts'
 import { need } from '../../harness/prerequisites/prerequisite.ts'
 import type { Command } from '../command.ts'
-import { type Answer, recordsOf } from '../records.ts'
+import { type CommandResult, recordsOf } from '../records.ts'
 import { STAGES } from './commands.ts'
-import { stepOf } from './libraries/differences.ts'
-import { dockerodeOf, PARTS, TOGETHER } from './libraries/parts.ts'
+import { toStep } from './libraries/differences.ts'
+import { dockerodeOf, PART_STAGES, PARTS } from './libraries/parts.ts'
 import { writeSteps } from './libraries/records.ts'
 import { Subject, startEngine } from './subject.ts'
 
@@ -18,8 +18,8 @@ const isNamed = (name: string): boolean => named.length === 0 || named.includes(
 const groups = STAGES.flat().filter(({ name }) => isNamed(name))
 
 /** Blanks the parts that are not compared, because they would reveal details of this machine. */
-const compared = ({ differs }: Command, result: Answer): Answer => {
-  const isLeftOut = (part: keyof Answer) => differs?.in.includes(part) === true
+const compared = ({ differs }: Command, result: CommandResult): CommandResult => {
+  const isLeftOut = (part: keyof CommandResult) => differs?.in.includes(part) === true
   return {
     code: isLeftOut('code') ? 0 : result.code,
     stdout: isLeftOut('stdout') ? '' : result.stdout,
@@ -30,7 +30,7 @@ const compared = ({ differs }: Command, result: Answer): Answer => {
 const recordCommands = async (version: string, client: string): Promise<void> => {
   const subject = await new Subject(await startEngine(), client).start()
   for (const group of groups) {
-    const results: Answer[] = []
+    const results: CommandResult[] = []
     await subject.runGroup(group, (_, command, result) => results.push(compared(command, result)))
     recordsOf('docker', version).write(group, results)
   }
@@ -42,11 +42,11 @@ const recordLibraries = async (): Promise<void> => {
   const engine = await startEngine()
   // A cluster is a swarm from the start.
   await dockerodeOf(engine).swarmInit({ ListenAddr: '127.0.0.1:2377', AdvertiseAddr: '127.0.0.1' })
-  for (const stage of TOGETHER)
+  for (const stage of PART_STAGES)
     await Promise.all(
       stage.map(async part => {
         const notes = await PARTS[part]!(engine)
-        const steps = notes.map(noted => stepOf(part, noted, engine.nodes))
+        const steps = notes.map(noted => toStep(part, noted, engine.nodes))
         writeSteps(part, steps)
       }),
     )

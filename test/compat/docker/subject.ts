@@ -9,8 +9,8 @@ import { COMPOSE_1, COMPOSE_5 } from '../../harness/prerequisites/catalog.ts'
 import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { run } from '../../harness/run-command.ts'
 import type { Command, Group } from '../command.ts'
-import type { Answer } from '../records.ts'
-import { comparable } from './comparable.ts'
+import type { CommandResult } from '../records.ts'
+import { normalize } from './normalize.ts'
 
 const NODES = 3
 const COMMAND_WITHIN_MS = 60_000
@@ -48,7 +48,7 @@ export const startCluster = async (): Promise<Server> => {
   }
 }
 
-type OnAnswer = (group: Group, command: Command, result: Answer) => void
+type OnResult = (group: Group, command: Command, result: CommandResult) => void
 
 /** A server with the files, the registry and the docker program that its commands use. */
 export class Subject {
@@ -73,16 +73,16 @@ export class Subject {
   }
 
   /** `last` is the index of the last command to run. */
-  async runGroup(group: Group, onAnswer: OnAnswer, last = group.commands.length - 1): Promise<void> {
+  async runGroup(group: Group, onResult: OnResult, last = group.commands.length - 1): Promise<void> {
     // The folder has the same name for every server, because Compose names projects after it.
     const folder = join(this.#directory, 'work', group.name)
     mkdirSync(folder, { recursive: true })
     for (const [file, text] of Object.entries(group.files ?? {})) writeFileSync(join(folder, file), text)
     for (const command of group.commands.slice(0, last + 1))
-      onAnswer(group, command, await this.#run(command, folder))
+      onResult(group, command, await this.#run(command, folder))
   }
 
-  async #run({ line }: Command, folder: string): Promise<Answer> {
+  async #run({ line }: Command, folder: string): Promise<CommandResult> {
     const shell = ['-c', `cd ${folder} && ${line}`]
     // `timeout` also kills the client, which would otherwise hold the output open.
     const limit = ['-s', 'KILL', `${COMMAND_WITHIN_MS / 1_000}`]
@@ -99,7 +99,7 @@ export class Subject {
         TERM: 'xterm',
       },
     })
-    const clean = (output: string) => comparable(output.replaceAll(PORT_AS_WORD, 'PORT'), this.#server.nodes)
+    const clean = (output: string) => normalize(output.replaceAll(PORT_AS_WORD, 'PORT'), this.#server.nodes)
     return { code, stdout: clean(stdout), stderr: clean(stderr) }
   }
 

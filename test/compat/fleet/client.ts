@@ -7,22 +7,22 @@ import * as assert from 'uvu/assert'
 import { run } from '../../harness/run-command.ts'
 import { COMMANDS, UNITS } from './commands.ts'
 
-export type Answer = { readonly status: number; readonly states: string }
-export type Asked = {
+export type RecordedResponse = { readonly status: number; readonly states: string }
+export type RecordedRequest = {
   readonly method: string
   readonly path: string
   readonly body: string
   /** The response. If the same GET was repeated, only the last response is recorded. */
-  readonly answer: Answer
+  readonly answer: RecordedResponse
 }
 
 /** Sends one request to the node's Unix socket. */
-export const ask = async (
+export const send = async (
   socket: string,
-  { method, path, body }: Omit<Asked, 'answer'>,
-): Promise<{ readonly answer: Answer; readonly body: string; readonly type: string }> => {
+  { method, path, body }: Omit<RecordedRequest, 'answer'>,
+): Promise<{ readonly answer: RecordedResponse; readonly body: string; readonly type: string }> => {
   const headers = body === '' ? {} : { 'content-type': 'application/json' }
-  const { promise, resolve, reject } = Promise.withResolvers<Awaited<ReturnType<typeof ask>>>()
+  const { promise, resolve, reject } = Promise.withResolvers<Awaited<ReturnType<typeof send>>>()
   const call = request({ socketPath: socket, method, path, headers }, async response => {
     const content = await text(response)
     const one = path.includes('/units/') && content.startsWith('{') ? JSON.parse(content) : {}
@@ -38,14 +38,14 @@ export const ask = async (
 export const runClient = async (
   program: string,
   { socket, directory }: { readonly socket: string; readonly directory: string },
-): Promise<Readonly<Record<string, readonly Asked[]>>> => {
+): Promise<Readonly<Record<string, readonly RecordedRequest[]>>> => {
   const folder = join(directory, 'units')
   mkdirSync(folder)
   for (const [name, unit] of Object.entries(UNITS)) writeFileSync(join(folder, name), unit)
-  let recorded: Asked[] = []
+  let recorded: RecordedRequest[] = []
   const proxy = createServer(async (incoming, response) => {
     const sent = { method: incoming.method ?? '', path: incoming.url ?? '', body: await text(incoming) }
-    const { answer, body, type } = await ask(socket, sent)
+    const { answer, body, type } = await send(socket, sent)
     const last = recorded.at(-1)
     if (last?.method === 'GET' && last.path === sent.path && sent.method === 'GET') recorded.pop()
     recorded.push({ ...sent, answer })
@@ -53,7 +53,7 @@ export const runClient = async (
   })
   await new Promise<void>(done => proxy.listen(0, '127.0.0.1', done))
   const { port } = proxy.address() as { readonly port: number }
-  const records: Record<string, readonly Asked[]> = {}
+  const records: Record<string, readonly RecordedRequest[]> = {}
   for (const [at, [command, output]] of COMMANDS.entries()) {
     recorded = []
     const args = ['--driver=API', `--endpoint=http://127.0.0.1:${port}`, ...command.split(' ')]

@@ -9,12 +9,12 @@ import * as assert from 'uvu/assert'
 import { socketPath } from '../../../node/files/paths.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
 import { until } from '../../harness/run-command.ts'
-import { type Asked, ask, runClient } from './client.ts'
+import { type RecordedRequest, runClient, send } from './client.ts'
 
 const POLL_TIMEOUT_MS = 30_000
 const program = process.env.FLEETCTL
 const records = JSON.parse(readFileSync(join(import.meta.dirname, 'requests.json'), 'utf8')) as Readonly<
-  Record<string, readonly Asked[]>
+  Record<string, readonly RecordedRequest[]>
 >
 
 let cluster: LocalCluster
@@ -34,7 +34,7 @@ else
     test(`fleetctl ${command}`, async () => {
       for (const { answer, ...sent } of requests)
         await until(`${sent.method} ${sent.path}: ${JSON.stringify(answer)}`, POLL_TIMEOUT_MS, async () => {
-          const { answer: now } = await ask(socket, sent)
+          const { answer: now } = await send(socket, sent)
           // fleetctl repeats only GET requests, so any other must match the first time.
           if (sent.method !== 'GET') assert.equal(now, answer, `${sent.method} ${sent.path}`)
           return now.status === answer.status && now.states === answer.states ? true : null

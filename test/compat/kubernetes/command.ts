@@ -1,6 +1,6 @@
 /** The type of a kubectl test case, and the intended differences that many cases share. */
 import type { Command as AnyCommand, Group as AnyGroup, Difference } from '../command.ts'
-import type { Answer } from '../records.ts'
+import type { CommandResult } from '../records.ts'
 
 /** A command in which `kubectl` defaults to the group's namespace. */
 export type Command = AnyCommand & {
@@ -12,7 +12,7 @@ export type Command = AnyCommand & {
   /**
    * The expected result, taken from kubectl's documentation, because the record's simulated nodes run no containers.
    */
-  readonly expected?: Partial<Answer>
+  readonly expected?: Partial<CommandResult>
 }
 
 /** For kinds that are stored but not acted on. */
@@ -22,13 +22,13 @@ export const NO_EFFECT: Difference = {
 }
 
 /** On the real server, an Ingress has no address until a controller assigns one. */
-export const ANSWERED: Difference = {
+export const INGRESS_ADDRESSES: Difference = {
   why: "every node serves an Ingress, so it has the nodes' addresses from the start",
   in: ['stdout'],
 }
 
 /** For invalid values. Errors about names, required fields and immutable fields match the real server's. */
-export const PLAIN_WORDS: Difference = {
+export const OWN_ERROR_MESSAGE: Difference = {
   why: 'an invalid value is rejected in one plain sentence that names its field',
   in: ['stderr'],
 }

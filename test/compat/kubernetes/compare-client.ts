@@ -18,7 +18,7 @@ export const compareClient = (kubectl: Kubectl, differences: Differences = {}): 
       const cluster = await startCluster()
       const subject = new Subject({ kubectl: kubectl.path, ...cluster, hasContainers: true })
       return {
-        run: ({ groups, onAnswer, last }) => subject.runAll(groups, onAnswer, last),
+        run: ({ groups, onResult, last }) => subject.runAll(groups, onResult, last),
         async close() {
           subject.close()
           await cluster.close()

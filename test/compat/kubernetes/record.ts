@@ -3,7 +3,7 @@
  * arguments.
  */
 import { type Kubectl, needKubectl, needOldKubectl } from '../../harness/prerequisites/clients.ts'
-import { type Answer, recordsOf } from '../records.ts'
+import { type CommandResult, recordsOf } from '../records.ts'
 import { groupsFor } from './commands.ts'
 import { startRealServer } from './real/server.ts'
 import { NODE_NAMES } from './real/simulated-nodes.ts'
@@ -16,7 +16,7 @@ const record = async (kubectl: Kubectl): Promise<void> => {
   if (groups.length === 0) return
   const server = await startRealServer(needKubectl().path)
   const subject = new Subject({ kubectl: kubectl.path, kubeconfig: server.kubeconfig, nodes: NODE_NAMES })
-  const results = new Map<string, Answer[]>(groups.map(({ name }) => [name, []]))
+  const results = new Map<string, CommandResult[]>(groups.map(({ name }) => [name, []]))
   await subject.runAll(groups, ({ name }, _, result) => results.get(name)?.push(result))
   const records = recordsOf('kubernetes', kubectl.version)
   for (const group of groups) records.write(group, results.get(group.name) ?? [])

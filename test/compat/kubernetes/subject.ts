@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { WITHOUT_GC } from '../../harness/prerequisites/clients.ts'
 import { type Finished, run, until } from '../../harness/run-command.ts'
-import type { Answer } from '../records.ts'
+import type { CommandResult } from '../records.ts'
 import type { Command, Group } from './command.ts'
-import { comparable } from './comparable.ts'
+import { normalize } from './normalize.ts'
 
 const COMMAND_WITHIN_MS = 60_000
 const READY_WITHIN_MS = 30_000
@@ -23,9 +23,9 @@ export type SubjectOptions = {
   readonly hasContainers?: true
 }
 
-export type OnAnswer = (group: Group, command: Command, result: Answer) => void
+export type OnResult = (group: Group, command: Command, result: CommandResult) => void
 
-const NOTHING: Answer = { code: 0, stdout: '', stderr: '' }
+const NOTHING: CommandResult = { code: 0, stdout: '', stderr: '' }
 
 export class Subject {
   readonly #options: SubjectOptions
@@ -41,31 +41,31 @@ export class Subject {
    * `upTo` returns the index of the last command to run. The earlier commands run too, because it needs what they
    * create.
    */
-  async runAll(groups: readonly Group[], onAnswer: OnAnswer, upTo = lastOf): Promise<void> {
+  async runAll(groups: readonly Group[], onResult: OnResult, upTo = lastOf): Promise<void> {
     const concurrent = groups.filter(group => group.isAlone !== true)
     const next = concurrent.values()
     const worker = async () => {
-      for (const group of next) await this.#runGroup(group, onAnswer, upTo(group))
+      for (const group of next) await this.#runGroup(group, onResult, upTo(group))
     }
     await Promise.all(Array.from({ length: GROUPS_AT_A_TIME }, worker))
-    for (const group of groups) if (group.isAlone === true) await this.#runGroup(group, onAnswer, upTo(group))
+    for (const group of groups) if (group.isAlone === true) await this.#runGroup(group, onResult, upTo(group))
   }
 
-  async #runGroup(group: Group, onAnswer: OnAnswer, last: number): Promise<void> {
+  async #runGroup(group: Group, onResult: OnResult, last: number): Promise<void> {
     await this.#prepare(group)
     for (const command of group.commands.slice(0, last + 1)) {
       const { expected, until: condition } = command
       if (expected === undefined || this.#options.hasContainers === true) {
         if (condition !== undefined) await this.#run(group, `until ${condition}; do sleep 0.1; done`)
-        onAnswer(group, command, this.#toResult(await this.#run(group, command.line)))
-      } else onAnswer(group, command, { ...NOTHING, ...expected })
+        onResult(group, command, this.#toResult(await this.#run(group, command.line)))
+      } else onResult(group, command, { ...NOTHING, ...expected })
     }
     await this.#run(group, `kubectl delete namespace ${group.name} --wait=false`)
   }
 
-  #toResult({ code, stdout, stderr }: Finished): Answer {
+  #toResult({ code, stdout, stderr }: Finished): CommandResult {
     const clean = (output: string) =>
-      comparable(output.replaceAll(this.#directory, 'HOME'), this.#options.nodes)
+      normalize(output.replaceAll(this.#directory, 'HOME'), this.#options.nodes)
     return { code, stdout: clean(stdout), stderr: clean(stderr) }
   }
 

@@ -1,5 +1,5 @@
 /** Compares a real engine's recorded result with a cluster's result for the same step. */
-import { comparable } from '../comparable.ts'
+import { normalize } from '../normalize.ts'
 import { EXCEPTIONS } from './exceptions.ts'
 import type { Noted } from './note.ts'
 
@@ -11,7 +11,7 @@ export type Step = { readonly step: string; readonly values: Readonly<Record<str
 
 /** Normalizes a string. Each engine has its own directory, and its storage driver depends on the file system. */
 const normalizeValue = (text: string, nodes: readonly string[]): string =>
-  comparable(text, nodes)
+  normalize(text, nodes)
     .replaceAll(/[\w/-]*\/tutti-docker-[\w-]+/g, 'ENGINE')
     .replace(/^(overlay2|vfs)$/, 'STORAGE')
 
@@ -33,15 +33,15 @@ const flatten = (
   const entries = Object.entries(value)
   if (entries.length === 0) return [[path, 'null']]
   if (Array.isArray(value) && value.every(item => typeof item === 'string'))
-    return value.map(item => [`${path}[${comparable(item, nodes)}]`, 'there'])
-  return entries.flatMap(([name, inner]) => flatten(inner, `${path}.${comparable(name, nodes)}`, nodes))
+    return value.map(item => [`${path}[${normalize(item, nodes)}]`, 'there'])
+  return entries.flatMap(([name, inner]) => flatten(inner, `${path}.${normalize(name, nodes)}`, nodes))
 }
 
 const isException = (part: string, step: string, path: string): boolean =>
   EXCEPTIONS.some(one => one.path.test(path) && (one.step === undefined || one.step.test(`${part}: ${step}`)))
 
 /** Flattens a result, and omits the paths in `EXCEPTIONS`. `nodes` are the names of the server's machines. */
-export const stepOf = (part: string, { step, result, error }: Noted, nodes: readonly string[]): Step => {
+export const toStep = (part: string, { step, result, error }: Noted, nodes: readonly string[]): Step => {
   const values = error === undefined ? flatten(result, 'result', nodes) : flatten(error, 'error', nodes)
   return { step, values: Object.fromEntries(values.filter(([path]) => !isException(part, step, path))) }
 }
@@ -55,7 +55,7 @@ const isSame = (path: string, expected: string | undefined, got: string | undefi
     got?.startsWith(expected) === true)
 
 /** Returns one line for each difference. Empty if the steps match. */
-export const differencesOf = (engine: Step, cluster: Step): readonly string[] => {
+export const diffSteps = (engine: Step, cluster: Step): readonly string[] => {
   const [expected, got] = [engine.values, cluster.values]
   return [...new Set([...Object.keys(expected), ...Object.keys(got)])]
     .filter(path => !isSame(path, expected[path], got[path]))

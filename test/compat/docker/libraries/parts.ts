@@ -54,7 +54,7 @@ export const PARTS: Readonly<Record<string, Use>> = {
 }
 
 /** The parts of a stage run concurrently, because they share no objects. */
-export const TOGETHER: readonly (readonly string[])[] = [
+export const PART_STAGES: readonly (readonly string[])[] = [
   ['dockerode.server', 'docker-py.images'],
   ['dockerode.containers', 'docker-py.networks'],
   ['dockerode.images', 'docker-py.swarm'],

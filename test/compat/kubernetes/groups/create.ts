@@ -1,5 +1,5 @@
 /** Every `kubectl create …` subcommand, and the objects that it creates. */
-import { ANSWERED, type Group, NO_EFFECT } from '../command.ts'
+import { type Group, INGRESS_ADDRESSES, NO_EFFECT } from '../command.ts'
 
 const getField = (kind: string, name: string, path = '.spec') =>
   `kubectl get ${kind} ${name} -o jsonpath='{${path}}{"\\n"}'`
@@ -63,7 +63,7 @@ export const CREATE: Group = {
     },
     { name: 'get-poddisruptionbudget', line: 'kubectl get pdb' },
     { name: 'ingress', line: 'kubectl create ingress way --rule=way.example/*=inner:80' },
-    { name: 'get-ingress', line: 'kubectl get ingress', differs: ANSWERED },
+    { name: 'get-ingress', line: 'kubectl get ingress', differs: INGRESS_ADDRESSES },
     { name: 'ingress-made', line: getField('ingress', 'way') },
     {
       name: 'role',

@@ -1,5 +1,5 @@
 /** Invalid commands and manifests: each gets the real server's error message, and changes nothing. */
-import { type Group, PLAIN_WORDS } from '../command.ts'
+import { type Group, OWN_ERROR_MESSAGE } from '../command.ts'
 
 const pod = (name: string, spec: string) => `apiVersion: v1
 kind: Pod
@@ -72,22 +72,22 @@ export const ERRORS: Group = {
       line: 'kubectl create -f field.yaml --validate=ignore --dry-run=server',
     },
     { name: 'unknown-field-server-side', line: 'kubectl apply --server-side -f field.yaml' },
-    { name: 'wrong-type', line: 'kubectl apply -f type.yaml', differs: PLAIN_WORDS },
-    { name: 'wrong-type-list', line: 'kubectl apply -f list-type.yaml', differs: PLAIN_WORDS },
+    { name: 'wrong-type', line: 'kubectl apply -f type.yaml', differs: OWN_ERROR_MESSAGE },
+    { name: 'wrong-type-list', line: 'kubectl apply -f list-type.yaml', differs: OWN_ERROR_MESSAGE },
     { name: 'invalid-name', line: 'kubectl apply -f name.yaml' },
     { name: 'no-containers', line: 'kubectl apply -f no-containers.yaml' },
     { name: 'no-image', line: 'kubectl apply -f no-image.yaml' },
     { name: 'port-too-high', line: 'kubectl apply -f ports.yaml' },
     { name: 'restart-policy', line: 'kubectl apply -f restart.yaml' },
     { name: 'no-volume', line: 'kubectl apply -f volume.yaml' },
-    { name: 'quantity', line: 'kubectl apply -f quantity.yaml', differs: PLAIN_WORDS },
-    { name: 'requests-above-limits', line: 'kubectl apply -f requests.yaml', differs: PLAIN_WORDS },
+    { name: 'quantity', line: 'kubectl apply -f quantity.yaml', differs: OWN_ERROR_MESSAGE },
+    { name: 'requests-above-limits', line: 'kubectl apply -f requests.yaml', differs: OWN_ERROR_MESSAGE },
     { name: 'selector', line: 'kubectl apply -f selector.yaml' },
     { name: 'no-selector', line: 'kubectl apply -f no-selector.yaml' },
     { name: 'restart-never', line: 'kubectl apply -f never.yaml' },
     { name: 'service-no-ports', line: 'kubectl apply -f service.yaml' },
     { name: 'service-type', line: 'kubectl apply -f service-type.yaml' },
-    { name: 'schedule', line: 'kubectl apply -f schedule.yaml', differs: PLAIN_WORDS },
+    { name: 'schedule', line: 'kubectl apply -f schedule.yaml', differs: OWN_ERROR_MESSAGE },
     { name: 'good-and-bad', line: 'kubectl apply -f good.yaml -f restart.yaml -f kind.yaml' },
     { name: 'good-is-there', line: 'kubectl get cm good -o name' },
     { name: 'create-again', line: 'kubectl create -f good.yaml' },

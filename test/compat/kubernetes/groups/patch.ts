@@ -1,5 +1,5 @@
 /** The four kinds of patch, labels and annotations. */
-import { type Group, PLAIN_WORDS } from '../command.ts'
+import { type Group, OWN_ERROR_MESSAGE } from '../command.ts'
 
 const WEB = `apiVersion: apps/v1
 kind: Deployment
@@ -85,7 +85,7 @@ export const PATCH: Group = {
     {
       name: 'wrong-type',
       line: `kubectl patch deploy web -p '{"spec":{"replicas":"many"}}'`,
-      differs: PLAIN_WORDS,
+      differs: OWN_ERROR_MESSAGE,
     },
     { name: 'invalid', line: `kubectl patch deploy web -p '{"spec":{"replicas":-2}}'` },
     {

@@ -1,6 +1,6 @@
 /** Secrets, ConfigMaps, quotas, disruption budgets, autoscalers, claims, network policies and permissions. */
 import type { Difference } from '../../command.ts'
-import { type Group, PLAIN_WORDS } from '../command.ts'
+import { type Group, OWN_ERROR_MESSAGE } from '../command.ts'
 
 const UNGUARDED: Difference = {
   why: 'a warning names the nodes whose pods have no addresses, and therefore accept connections from anywhere',
@@ -39,7 +39,7 @@ export const POLICIES: Group = {
       name: 'secret',
       line: `kubectl apply -f secret.yaml && kubectl get secret mixed -o jsonpath='{.data}{"\\n"}'`,
     },
-    { name: 'secret-bad', line: 'kubectl apply -f bad-secret.yaml', differs: PLAIN_WORDS },
+    { name: 'secret-bad', line: 'kubectl apply -f bad-secret.yaml', differs: OWN_ERROR_MESSAGE },
     { name: 'secret-type-fixed', line: `kubectl patch secret mixed -p '{"type":"other"}'` },
     {
       name: 'immutable',

@@ -1,5 +1,5 @@
 /** Services of every type, their endpoints, and ingresses. */
-import { ANSWERED, type Group, NO_ADDRESS } from '../command.ts'
+import { type Group, INGRESS_ADDRESSES, NO_ADDRESS } from '../command.ts'
 
 const SERVICE = (name: string, more: string) => `apiVersion: v1
 kind: Service
@@ -80,11 +80,11 @@ subsets: [{ addresses: [{ ip: 192.0.2.7 }], ports: [{ port: 8080 }] }]
       name: 'ingress',
       line: `kubectl create ingress way --class=any --rule='web.example/path*=web:80,tls=cert'`,
     },
-    { name: 'ingress-get', line: 'kubectl get ingress', differs: ANSWERED },
+    { name: 'ingress-get', line: 'kubectl get ingress', differs: INGRESS_ADDRESSES },
     {
       name: 'ingress-describe',
       line: `kubectl describe ingress way | sed '/^Events:/,$d'`,
-      differs: ANSWERED,
+      differs: INGRESS_ADDRESSES,
     },
     { name: 'delete', line: 'kubectl delete svc web wide two outer outside' },
     {

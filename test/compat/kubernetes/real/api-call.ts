@@ -6,14 +6,14 @@ export type ServerAccess = {
   readonly port: number
   readonly token: string
   /** The CA certificate of the server, as PEM. */
-  readonly authority: string
+  readonly ca: string
 }
 
 const agent = new Agent({ keepAlive: true })
 
 /** Resolves with the response, whose body the caller must still read. */
 export const callApi = (
-  { port, token, authority }: ServerAccess,
+  { port, token, ca }: ServerAccess,
   method: 'GET' | 'POST' | 'PATCH' | 'DELETE',
   path: string,
   body?: object,
@@ -25,7 +25,7 @@ export const callApi = (
       authorization: `Bearer ${token}`,
       'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
     }
-    const options = { host: '127.0.0.1', port, path, method, headers, ca: authority, agent }
+    const options = { host: '127.0.0.1', port, path, method, headers, ca: ca, agent }
     const outgoing = request(options, resolve)
     outgoing.on('error', reject)
     outgoing.end(text)

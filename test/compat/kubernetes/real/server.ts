@@ -117,8 +117,8 @@ class Server implements RealServer {
   }
 
   async #startNodes(port: number): Promise<void> {
-    const authority = readFileSync(join(this.#directory, 'certificates', 'apiserver.crt'), 'utf8')
-    await simulateNodes({ port, token: TOKEN, authority }, this.#ending.signal)
+    const ca = readFileSync(join(this.#directory, 'certificates', 'apiserver.crt'), 'utf8')
+    await simulateNodes({ port, token: TOKEN, ca }, this.#ending.signal)
     await this.#kubectlWorks('wait', 'node', '--all', '--for=condition=Ready', '--timeout=30s')
   }
 

@@ -54,7 +54,7 @@ const dropManagedFieldsHunks = (diff: string): string =>
 /**
  * `nodes` are the names of the server's machines. Column padding is collapsed, because it depends on the longest value.
  */
-export const comparable = (output: string, nodes: readonly string[]): string => {
+export const normalize = (output: string, nodes: readonly string[]): string => {
   const named = nodes.reduce(
     (text, node) => text.replaceAll(new RegExp(`\\b${node}\\b`, 'g'), 'NODE'),
     dropManagedFieldsHunks(sortManagedFields(output.replaceAll('\r\n', '\n'))),

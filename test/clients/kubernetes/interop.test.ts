@@ -113,8 +113,8 @@ test('a Deployment is scaled by tutti and updated by docker, and keeps its other
 
 test('a Marathon app is also a Deployment and a Swarm service, and each client can update it', async () => {
   const client = await clientOf(cluster)
-  const ask = async (method: string, path: string, document?: object) => {
-    const { status, text } = await client.ask(method, `/v2/${path}`, document)
+  const send = async (method: string, path: string, document?: object) => {
+    const { status, text } = await client.send(method, `/v2/${path}`, document)
     assert.ok(status < 300, `${method} ${path}: ${status} ${text}`)
     return JSON.parse(text)
   }
@@ -128,21 +128,21 @@ test('a Marathon app is also a Deployment and a Swarm service, and each client c
     labels: { HAPROXY_GROUP: 'external' },
     killSelection: 'OLDEST_FIRST',
   }
-  await ask('POST', 'apps', document)
+  await send('POST', 'apps', document)
   await awaitReady('cart', 1)
   await kubectl.ok('scale', 'deployment/cart', '--replicas=2')
   await awaitReady('cart', 2)
   await docker.ok(ash, 'service', 'scale', '--detach', 'cart=3')
   await docker.ok(ash, 'service', 'update', '--detach', '--env-add', 'SHAPE=round', 'cart')
-  const { app } = await ask('GET', 'apps/cart')
+  const { app } = await send('GET', 'apps/cart')
   const { cmd, container, labels, killSelection } = document
   const expected = { cmd, labels, killSelection, instances: 3, env: { COLOUR: 'blue', SHAPE: 'round' } }
   for (const [field, value] of Object.entries(expected)) assert.equal(app[field], value, field)
   assert.is(app.container.docker.image, container.docker.image)
-  await ask('PUT', 'apps/cart?force=true', { instances: 1 })
+  await send('PUT', 'apps/cart?force=true', { instances: 1 })
   assert.is((await deployment('cart')).spec.replicas, 1)
   await kubectl.ok('delete', 'deployment', 'cart')
-  assert.equal((await ask('GET', 'apps')).apps, [])
+  assert.equal((await send('GET', 'apps')).apps, [])
 })
 
 test('a Swarm service is also a Deployment, which kubectl scales, updates and removes', async () => {

@@ -36,7 +36,7 @@ const RULES: readonly (readonly [pattern: RegExp, replacement: string])[] = [
 /**
  * `nodes` are the names of the server's machines. Column padding is collapsed, because it depends on the longest value.
  */
-export const comparable = (output: string, nodes: readonly string[]): string => {
+export const normalize = (output: string, nodes: readonly string[]): string => {
   const named = nodes.reduce(
     (text, node) => text.replaceAll(new RegExp(`\\b${node}\\b`, 'g'), 'NODE'),
     output.replaceAll(/\r+\n/g, '\n'),
