@@ -1,4 +1,4 @@
-/** The trails as a reader gets them: whole, then what comes, and anew when they went on without it. */
+/** Streaming of audit trails: the stored records, then new ones, and a restart if the reader falls behind. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { AuditLine } from '../../../node/dialects/native/schema/access.ts'
@@ -23,13 +23,13 @@ const setUp = () => {
   const scale = (to = world): void => {
     to.do({ type: 'workload/Scale', name: 'web', count: to.state.index % 9 }, undefined, undefined, BY)
   }
-  const ring = (): void => {
+  const notify = (): void => {
     for (const listener of listeners) listener()
   }
   const replace = (next: State): void => {
     state = next
   }
-  return { world, gateway, scale, ring, replace }
+  return { world, gateway, scale, ring: notify, replace }
 }
 
 const take = async (lines: AsyncIterator<AuditLine>, count: number): Promise<readonly AuditLine[]> => {
@@ -38,7 +38,7 @@ const take = async (lines: AsyncIterator<AuditLine>, count: number): Promise<rea
   return taken
 }
 
-const shown = (lines: readonly AuditLine[]): readonly string[] =>
+const summarize = (lines: readonly AuditLine[]): readonly string[] =>
   lines.map(line =>
     line.type === 'trail'
       ? `${line.trail} from ${line.next}`
@@ -47,44 +47,44 @@ const shown = (lines: readonly AuditLine[]): readonly string[] =>
 
 const never = new AbortController().signal
 
-test('without follow, both trails are sent, each after a line with its start', async () => {
+test('without follow, both trails are sent, each after a header line with its first record number', async () => {
   const { gateway, scale } = setUp()
   for (let count = 0; count < 3; count++) scale()
   const lines: AuditLine[] = []
   for await (const line of auditLines(gateway, { follow: false, signal: never })) lines.push(line)
-  assert.equal(shown(lines), ['done from 1', 'done 1', 'done 2', 'done 3', 'tried from 1'])
+  assert.equal(summarize(lines), ['done from 1', 'done 1', 'done 2', 'done 3', 'tried from 1'])
   const [begin, , , last] = lines
   assert.is(begin?.type === 'trail' && begin.head, last?.type === 'record' && last.hash)
 })
 
-test('with follow, new records are sent, and none twice', async () => {
-  const { gateway, scale, ring } = setUp()
+test('with follow, each new record is sent exactly once', async () => {
+  const { gateway, scale, ring: notify } = setUp()
   scale()
   const lines = auditLines(gateway, { follow: true, signal: never })
-  assert.equal(shown(await take(lines, 3)), ['done from 1', 'done 1', 'tried from 1'])
+  assert.equal(summarize(await take(lines, 3)), ['done from 1', 'done 1', 'tried from 1'])
   const next = lines.next()
   scale()
   scale()
-  ring()
-  assert.equal(shown([(await next).value as AuditLine, ...(await take(lines, 1))]), ['done 2', 'done 3'])
+  notify()
+  assert.equal(summarize([(await next).value as AuditLine, ...(await take(lines, 1))]), ['done 2', 'done 3'])
 })
 
-test('a reader starts again when it was too slow, or when a recovery has replaced the trail', async () => {
-  const { gateway, scale, ring, replace } = setUp()
+test('the stream restarts if the reader falls behind, or if a recovery replaces the trail', async () => {
+  const { gateway, scale, ring: notify, replace } = setUp()
   scale()
   const lines = auditLines(gateway, { follow: true, signal: never })
   await take(lines, 3)
   for (let count = 0; count <= AUDIT_KEPT_MAX.done; count++) scale()
   const next = lines.next()
-  ring()
-  assert.equal(shown([(await next).value as AuditLine]), ['done from 3'])
+  notify()
+  assert.equal(summarize([(await next).value as AuditLine]), ['done from 3'])
   await take(lines, AUDIT_KEPT_MAX.done)
   const other = new World().init('ash').apply({ count: 5 })
   for (let count = 0; count < 2; count++) scale(other)
   replace(other.state)
   const again = lines.next()
-  ring()
-  assert.equal(shown([(await again).value as AuditLine, ...(await take(lines, 2))]), [
+  notify()
+  assert.equal(summarize([(await again).value as AuditLine, ...(await take(lines, 2))]), [
     'done from 1',
     'done 1',
     'done 2',

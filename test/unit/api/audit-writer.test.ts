@@ -1,4 +1,4 @@
-/** What nodes see at their doors on its way to the log: counted, bounded, and sent again until it is there. */
+/** The audit writer aggregates and rate-limits a node's audit events, and retries them until they are committed. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type AuditEvent, createAuditWriter } from '../../../node/api/audit-writer.ts'
@@ -9,7 +9,7 @@ import { type Command, NOTES_MAX, type Note } from '../../../scheduler/index.ts'
 import { apiWorld } from '../../harness/api/world.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 
-const sighting = (facts: Partial<AuditEvent> = {}): AuditEvent => ({
+const auditEvent = (facts: Partial<AuditEvent> = {}): AuditEvent => ({
   trail: 'tried',
   who: 'unknown',
   from: '10.0.0.9',
@@ -20,10 +20,10 @@ const sighting = (facts: Partial<AuditEvent> = {}): AuditEvent => ({
   ...facts,
 })
 
-/** Of a cluster that understands notes. */
-const present = apiWorld(['ash']).log.state
+/** The state of a cluster whose protocol supports `audit/Note`. */
+const currentState = apiWorld(['ash']).log.state
 
-const setUp = (state = present) => {
+const setUp = (state = currentState) => {
   const clock = virtualClock(1_000)
   let ids = 0
   const written: (readonly Note[])[] = []
@@ -46,31 +46,39 @@ const setUp = (state = present) => {
       },
     },
   })
-  const pass = async (ms: number): Promise<void> => {
+  const advance = async (ms: number): Promise<void> => {
     for (let passed = 0; passed < ms; passed += 1_000) {
       clock.advance(1_000)
       await new Promise(resolve => setImmediate(resolve))
     }
   }
-  return { clock, notes, written, lost, requestIds, pass, fail: (next: Failure | null) => (failure = next) }
+  return {
+    clock,
+    notes,
+    written,
+    lost,
+    requestIds,
+    pass: advance,
+    fail: (next: Failure | null) => (failure = next),
+  }
 }
 
-test('completed actions are written at once', async () => {
-  const { notes, written, pass, clock } = setUp()
-  notes.note(sighting({ trail: 'done', action: 'backup' }))
+test('completed actions are written immediately', async () => {
+  const { notes, written, pass: advance, clock } = setUp()
+  notes.note(auditEvent({ trail: 'done', action: 'backup' }))
   clock.advance(0)
-  await pass(1_000)
+  await advance(1_000)
   assert.equal(
     written.map(list => list.map(({ action, seenAtMs }) => [action, seenAtMs])),
     [[['backup', 1_000]]],
   )
 })
 
-test('equal attempts become one event with a count', async () => {
-  const { notes, written, pass } = setUp()
-  for (let count = 0; count < 500; count++) notes.note(sighting())
-  notes.note(sighting({ from: '10.0.0.8' }))
-  await pass(6_000)
+test('identical failed attempts are aggregated into one event with a count', async () => {
+  const { notes, written, pass: advance } = setUp()
+  for (let count = 0; count < 500; count++) notes.note(auditEvent())
+  notes.note(auditEvent({ from: '10.0.0.8' }))
+  await advance(6_000)
   assert.is(written.length, 1)
   assert.equal(
     written[0]?.map(({ from, detail }) => [from, detail]),
@@ -81,11 +89,12 @@ test('equal attempts become one event with a count', async () => {
   )
 })
 
-test('a day of attempts from many addresses writes few events, and counts those that it omits', async () => {
-  const { notes, written, pass } = setUp()
+test('a day of attempts from many addresses is rate-limited, and the omitted ones are counted', async () => {
+  const { notes, written, pass: advance } = setUp()
   for (let minute = 0; minute < 24 * 60; minute++) {
-    for (let count = 0; count < 200; count++) notes.note(sighting({ from: `10.1.${minute % 250}.${count}` }))
-    await pass(60_000)
+    for (let count = 0; count < 200; count++)
+      notes.note(auditEvent({ from: `10.1.${minute % 250}.${count}` }))
+    await advance(60_000)
   }
   const all = written.flat()
   assert.ok(all.length <= 30 + 2 * 24 * 60 + 2, `${all.length} notes`)
@@ -95,25 +104,25 @@ test('a day of attempts from many addresses writes few events, and counts those 
   assert.ok(waiting >= 0 && waiting <= 400, `${waiting} are not accounted for yet`)
 })
 
-test('attempts do not delay completed actions', async () => {
-  const { notes, written, pass } = setUp()
-  for (let count = 0; count < 1_000; count++) notes.note(sighting({ from: `10.1.1.${count}` }))
-  for (let count = 0; count < 100; count++) notes.note(sighting({ trail: 'done', target: `${count}` }))
-  await pass(10_000)
+test('failed attempts do not delay completed actions', async () => {
+  const { notes, written, pass: advance } = setUp()
+  for (let count = 0; count < 1_000; count++) notes.note(auditEvent({ from: `10.1.1.${count}` }))
+  for (let count = 0; count < 100; count++) notes.note(auditEvent({ trail: 'done', target: `${count}` }))
+  await advance(10_000)
   assert.is(written.flat().filter(({ trail }) => trail === 'done').length, 100)
 })
 
-test('a failed write is repeated with the same id until the log has it', async () => {
-  const { notes, written, lost, requestIds, pass, fail } = setUp()
+test('a failed write is retried with the same request id until it is committed', async () => {
+  const { notes, written, lost, requestIds, pass: advance, fail } = setUp()
   fail(new Failure('E_NO_QUORUM', 'no quorum'))
-  notes.note(sighting({ trail: 'done', action: 'backup' }))
-  notes.note(sighting())
-  await pass(1_000)
-  notes.note(sighting({ trail: 'done', action: 'transfer' }))
-  await pass(20_000)
-  assert.is(lost.length, 1, 'the node’s own log tells once that they wait')
+  notes.note(auditEvent({ trail: 'done', action: 'backup' }))
+  notes.note(auditEvent())
+  await advance(1_000)
+  notes.note(auditEvent({ trail: 'done', action: 'transfer' }))
+  await advance(20_000)
+  assert.is(lost.length, 1, 'the delay is logged once')
   fail(null)
-  await pass(10_000)
+  await advance(10_000)
   assert.equal(
     written.flat().map(({ action }) => action),
     ['backup', 'login', 'transfer'],
@@ -122,15 +131,15 @@ test('a failed write is repeated with the same id until the log has it', async (
   assert.is(new Set(requestIds).size, written.length)
 })
 
-test('an event that the log refuses goes to the log of the node, and does not block others', async () => {
-  const { notes, written, lost, pass, fail } = setUp()
+test('an event that the Raft log rejects is logged locally, and does not block others', async () => {
+  const { notes, written, lost, pass: advance, fail } = setUp()
   fail(new Failure('E_TOO_LARGE', 'too large'))
-  notes.note(sighting({ trail: 'done', action: 'backup' }))
-  await pass(1_000)
+  notes.note(auditEvent({ trail: 'done', action: 'backup' }))
+  await advance(1_000)
   assert.is(lost.length, 1)
   fail(null)
-  notes.note(sighting({ trail: 'done', action: 'transfer' }))
-  await pass(1_000)
+  notes.note(auditEvent({ trail: 'done', action: 'transfer' }))
+  await advance(1_000)
   assert.equal(
     written.flat().map(({ action }) => action),
     ['transfer'],

@@ -1,4 +1,4 @@
-/** Clients of Docker and Kubernetes scale, label and remove workloads that their own documents cannot describe. */
+/** Docker and Kubernetes clients can scale, label and remove workloads that their own documents cannot express. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json, JsonMap } from '../../../node/api/manifests/json.ts'
@@ -8,13 +8,13 @@ import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { ask } from '../../harness/api/client.ts'
 import { until } from '../../harness/run-command.ts'
 
-/** By what Docker, Kubernetes or both lack a word for. */
+/** Workload files, keyed by the feature that Docker, Kubernetes or both cannot express. */
 const FILES: Readonly<Record<string, object>> = {
-  'a command of the host': { pod: { containers: [{ command: 'httpd -f' }] } },
-  'a command of the host with a port and a check': {
+  'a host command': { pod: { containers: [{ command: 'httpd -f' }] } },
+  'a host command with a port and a health check': {
     pod: { containers: [{ command: 'httpd -f', ports: [80], health: { http: '/' } }] },
   },
-  'several containers, one of them on the host': {
+  'several containers, one of them a host command': {
     pod: {
       containers: [
         { role: 'init', image: 'migrate' },
@@ -23,7 +23,7 @@ const FILES: Readonly<Record<string, object>> = {
       ],
     },
   },
-  'networks, files and secrets that nobody has made': {
+  'networks, configs and secrets that do not exist': {
     networks: ['front'],
     pod: {
       containers: [
@@ -37,7 +37,7 @@ const FILES: Readonly<Record<string, object>> = {
       ],
     },
   },
-  'rules of Tutti': {
+  'Tutti-specific settings': {
     labels: { team: 'a' },
     ordered: true,
     priority: 7,
@@ -67,27 +67,27 @@ const FILES: Readonly<Record<string, object>> = {
   },
 }
 
-const one = await startApiCluster(['ash', 'birch'])
+const cluster = await startApiCluster(['ash', 'birch'])
 test.after(closeAll)
 
 const started = (name: string, file: object): WorkloadSpec => {
   const parsed = parseWorkload({ name, ...file })
   if (!parsed.ok) throw new Error(parsed.issues.map(issueText).join('\n'))
-  one.world.apply(parsed.spec)
-  one.world.settle()
+  cluster.world.apply(parsed.spec)
+  cluster.world.settle()
   return parsed.spec
 }
-const specOf = (name: string): WorkloadSpec | undefined => one.world.log.state.workloads.get(name)?.spec
+const specOf = (name: string): WorkloadSpec | undefined => cluster.world.log.state.workloads.get(name)?.spec
 
-const answer = async (method: string, path: string, body?: Json): Promise<JsonMap> => {
+const send = async (method: string, path: string, body?: Json): Promise<JsonMap> => {
   const isPatch = method === 'PATCH'
   const headers = isPatch ? { 'content-type': 'application/merge-patch+json' } : {}
-  const reply = await ask(one.local, path, { method, headers, ...(body === undefined ? {} : { body }) })
-  assert.is(reply.status, 200, `${method} ${path} answers ${reply.text}`)
+  const reply = await ask(cluster.local, path, { method, headers, ...(body === undefined ? {} : { body }) })
+  assert.is(reply.status, 200, `${method} ${path} returned ${reply.text}`)
   return reply.text === '' ? {} : reply.json<JsonMap>()
 }
 
-/** Docker's client names the tag of an image. */
+/** Adds the tag `latest` to an untagged image, as the Docker CLI does. */
 const withTag = (spec: JsonMap): JsonMap => {
   const task = spec.TaskTemplate as JsonMap
   const container = task.ContainerSpec as JsonMap
@@ -96,54 +96,54 @@ const withTag = (spec: JsonMap): JsonMap => {
   return { ...spec, TaskTemplate: { ...task, ContainerSpec: named } }
 }
 
-/** Clients written in Go leave out what is empty. */
-const asGoSends = (value: Json): Json => {
+/** Omits empty values, as Go clients do. */
+const omitEmpty = (value: Json): Json => {
   if (typeof value !== 'object' || value === null) return value
-  if (Array.isArray(value)) return value.map(asGoSends)
+  if (Array.isArray(value)) return value.map(omitEmpty)
   const entries = Object.entries(value as JsonMap)
   const isEmpty = (inner: Json): boolean =>
     inner === '' || inner === null || (Array.isArray(inner) && inner.length === 0)
   return Object.fromEntries(
-    entries.flatMap(([name, inner]) => (isEmpty(inner) ? [] : [[name, asGoSends(inner)]])),
+    entries.flatMap(([name, inner]) => (isEmpty(inner) ? [] : [[name, omitEmpty(inner)]])),
   )
 }
 
 for (const [what, file] of Object.entries(FILES)) {
-  test(`docker changes only what it names, for ${what}`, async () => {
+  test(`docker changes only the requested fields of a workload with ${what}`, async () => {
     const before = started('web', file)
     const update = async (change: (spec: JsonMap) => JsonMap): Promise<void> => {
-      const { Spec, Version } = await answer('GET', '/v1.41/services/web')
+      const { Spec, Version } = await send('GET', '/v1.41/services/web')
       const path = `/v1.41/services/web/update?version=${(Version as JsonMap).Index}`
-      await answer('POST', path, change(withTag(asGoSends(Spec!) as JsonMap)))
+      await send('POST', path, change(withTag(omitEmpty(Spec!) as JsonMap)))
     }
     await update(spec => ({ ...spec, Mode: { Replicated: { Replicas: 4 } } }))
     assert.equal(specOf('web'), { ...before, count: 4 }, 'docker service scale')
     await update(spec => ({ ...spec, Labels: { ...(spec.Labels as JsonMap), size: 's' } }))
     const labels = { ...before.labels, size: 's' }
     assert.equal(specOf('web'), { ...before, count: 4, labels }, 'docker service update --label-add')
-    await answer('DELETE', '/v1.41/services/web')
+    await send('DELETE', '/v1.41/services/web')
     assert.is(specOf('web'), undefined)
   })
 
-  test(`kubectl changes only what it names, for ${what}`, async () => {
+  test(`kubectl changes only the requested fields of a workload with ${what}`, async () => {
     const before = started('web', file)
     const path = '/apis/apps/v1/namespaces/default/deployments/web'
-    await answer('PATCH', `${path}/scale`, { spec: { replicas: 4 } })
+    await send('PATCH', `${path}/scale`, { spec: { replicas: 4 } })
     assert.equal(specOf('web'), { ...before, count: 4 }, 'kubectl scale')
-    await answer('PATCH', path, { metadata: { labels: { size: 's' }, annotations: { owner: 'shop' } } })
+    await send('PATCH', path, { metadata: { labels: { size: 's' }, annotations: { owner: 'shop' } } })
     const labels = { ...before.labels, size: 's' }
     assert.equal(specOf('web'), { ...before, count: 4, labels }, 'kubectl label and annotate')
-    const shown = await answer('GET', path)
-    await answer('PUT', path, { ...shown, spec: { ...(shown.spec as JsonMap), replicas: 3 } })
+    const shown = await send('GET', path)
+    await send('PUT', path, { ...shown, spec: { ...(shown.spec as JsonMap), replicas: 3 } })
     assert.equal(specOf('web'), { ...before, count: 3, labels }, 'kubectl edit')
-    await answer('DELETE', path)
+    await send('DELETE', path)
     assert.is(specOf('web'), undefined)
   })
 }
 
-test('a service without an image is refused unless it has none already', async () => {
+test('a new service or Deployment without an image is rejected', async () => {
   const refusal = async (path: string, body: Json): Promise<string> => {
-    const reply = await ask(one.local, path, { method: 'POST', body })
+    const reply = await ask(cluster.local, path, { method: 'POST', body })
     assert.ok(reply.status === 400 || reply.status === 422, `${reply.status}: ${reply.text}`)
     return reply.text
   }
@@ -157,15 +157,16 @@ test('a service without an image is refused unless it has none already', async (
   assert.match(await refusal('/apis/apps/v1/namespaces/default/deployments', deployment), /Required value/)
 })
 
-test('a forced removal of one pod of a global workload lets another follow', async () => {
+test('force-removing a pod of a global workload returns when that pod has stopped', async () => {
   started('agent', { kind: 'global', pod: { containers: [{ image: 'agent' }] } })
-  const removal = ask(one.local, '/v1.41/containers/agent.1?force=1', { method: 'DELETE' })
+  const removal = ask(cluster.local, '/v1.41/containers/agent.1?force=1', { method: 'DELETE' })
   const stopping = await until(
-    'the pod is to stop',
+    'the stop request for the pod',
     5_000,
-    async () => [...one.world.log.state.pods.values()].find(({ desired }) => desired === 'stopped') ?? null,
+    async () =>
+      [...cluster.world.log.state.pods.values()].find(({ desired }) => desired === 'stopped') ?? null,
   )
-  one.world.report({ id: stopping.id, state: 'stopped' })
+  cluster.world.report({ id: stopping.id, state: 'stopped' })
   assert.is((await removal).status, 204)
 })
 

@@ -1,4 +1,4 @@
-/** A client may send its next request to a node that has not applied the last one yet. */
+/** A client may send its next request to a node that has not applied the previous one yet. */
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -17,18 +17,18 @@ test.after(closeAll)
 const DEPLOYMENTS = `${APPS}/deployments`
 
 const send = async (
-  door: Endpoint,
+  endpoint: Endpoint,
   status: number,
   method: string,
   path: string,
   body?: unknown,
 ): Promise<void> => {
   const headers = method === 'PATCH' ? { 'content-type': 'application/merge-patch+json' } : {}
-  const answer = await ask(door, path, { method, headers, ...(body === undefined ? {} : { body }) })
-  assert.is(answer.status, status, `${method} ${path} answers ${answer.text}`)
+  const response = await ask(endpoint, path, { method, headers, ...(body === undefined ? {} : { body }) })
+  assert.is(response.status, status, `${method} ${path} returned ${response.text}`)
 }
 
-/** Birch has the state of before `act` until it asks the leader for the newest one, or writes. */
+/** Freezes birch's state during `act`, until birch does a linearizable read or a write. */
 const whileBirchLags = async (act: () => Promise<void>): Promise<void> => {
   const { consensus } = world.deps('birch')
   const { state, barrier, submit } = consensus
@@ -49,35 +49,35 @@ const whileBirchLags = async (act: () => Promise<void>): Promise<void> => {
 
 const countOf = (name: string): number | undefined => world.log.state.workloads.get(name)?.spec.count
 
-test('an object that another node has just created can be changed', () =>
+test('a lagging node can patch an object that another node just created', () =>
   whileBirchLags(async () => {
     await send(ash!, 201, 'POST', DEPLOYMENTS, deployment({}, 'web'))
     await send(birch!, 200, 'PATCH', `${DEPLOYMENTS}/web`, { spec: { replicas: 3 } })
     assert.is(countOf('web'), 3)
   }))
 
-test('a value that another node has just replaced is written again', () =>
+test('a lagging node applies a patch that looks like a no-op on its stale state', () =>
   whileBirchLags(async () => {
     await send(ash!, 200, 'PATCH', `${DEPLOYMENTS}/web`, { spec: { replicas: 5 } })
     await send(birch!, 200, 'PATCH', `${DEPLOYMENTS}/web`, { spec: { replicas: 3 } })
     assert.is(countOf('web'), 3)
   }))
 
-test('fields that another node has just changed stay', () =>
+test('a patch on a lagging node preserves fields that another node just changed', () =>
   whileBirchLags(async () => {
     await send(ash!, 200, 'PATCH', `${DEPLOYMENTS}/web`, { spec: { replicas: 7 } })
     await send(birch!, 200, 'PATCH', `${DEPLOYMENTS}/web`, { metadata: { labels: { tier: 'front' } } })
     assert.is(countOf('web'), 7)
   }))
 
-test('the name of an object that another node has just removed is free', () =>
+test('a lagging node can reuse the name of an object that another node just deleted', () =>
   whileBirchLags(async () => {
     await send(ash!, 200, 'DELETE', `${DEPLOYMENTS}/web`)
     await send(birch!, 201, 'POST', DEPLOYMENTS, deployment({ replicas: 2 }, 'web'))
     assert.is(countOf('web'), 2)
   }))
 
-test('a refusal stays one, and the body is read once', () =>
+test('a lagging node still rejects conflicting and invalid requests after it catches up', () =>
   whileBirchLags(async () => {
     await send(ash!, 201, 'POST', DEPLOYMENTS, deployment({}, 'other'))
     await send(birch!, 409, 'POST', DEPLOYMENTS, deployment({}, 'web'))

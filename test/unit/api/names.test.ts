@@ -1,4 +1,4 @@
-/** `tutti dig`: what DNS answers pods, with what is behind each address. */
+/** `tutti dig`: the DNS records that pods get, with the owner of each address. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Failure } from '../../../node/diagnostics/errors.ts'
@@ -15,25 +15,25 @@ const world = new NetworkWorld()
   .run('idle', [], { count: 0 })
   .run('shop/api', ['10.80.1.3', '10.80.1.4'], {}, network)
 
-type Over = {
+type Options = {
   readonly from?: string
   readonly type?: string
   readonly caller?: { readonly namespace: string | null }
 }
 
-const dig = (name: string, { from, type = 'A', caller = anybody }: Over = {}) =>
+const dig = (name: string, { from, type = 'A', caller = anybody }: Options = {}) =>
   lookupView(world.state, id('ash'), { name, from: from ?? null, type }, caller)
 
-const whyNot = (...asked: Parameters<typeof dig>): string => {
+const errorOf = (...args: Parameters<typeof dig>): string => {
   try {
-    dig(...asked)
+    dig(...args)
   } catch (thrown) {
     return `${(thrown as Failure).message}: ${(thrown as Failure).why}`
   }
-  return 'it leads somewhere'
+  return 'it resolves'
 }
 
-test('each record says whose address it is', () => {
+test('each record names the owner of its address', () => {
   assert.equal(
     dig('database', { from: 'shop/api' }).map(({ value, owner }) => [value, owner]),
     [
@@ -47,14 +47,14 @@ test('each record says whose address it is', () => {
   assert.is(dig('_http._tcp.web', { type: 'SRV' })[0]?.value, 'web.default.tutti:80')
 })
 
-test('a name that does not resolve says why', () => {
+test('a name that does not resolve fails with the reason', () => {
   assert.match(
-    whyNot('api.tutti'),
+    errorOf('api.tutti'),
     /^api.tutti does not resolve: nothing has that name for pods of the namespace default/,
   )
-  assert.match(whyNot('idle'), /no pod of idle is ready/)
-  assert.match(whyNot('example.org'), /not a cluster name: pods resolve it through the name servers/)
-  assert.match(whyNot('web', { from: 'shop/no' }), /there is no workload shop\/no/)
+  assert.match(errorOf('idle'), /no pod of idle is ready/)
+  assert.match(errorOf('example.org'), /not a cluster name: pods resolve it through the name servers/)
+  assert.match(errorOf('web', { from: 'shop/no' }), /there is no workload shop\/no/)
   const old = new NetworkWorld()
   old.facts = {}
   assert.throws(
@@ -63,10 +63,10 @@ test('a name that does not resolve says why', () => {
   )
 })
 
-test('a caller of one namespace finds nothing of others', () => {
+test('a namespaced caller cannot resolve names of other namespaces', () => {
   assert.is(dig('api.shop').length, 2)
   assert.is(dig('api', { caller: { namespace: 'shop' } }).length, 2)
-  assert.match(whyNot('web.default.tutti', { caller: { namespace: 'shop' } }), /does not resolve/)
+  assert.match(errorOf('web.default.tutti', { caller: { namespace: 'shop' } }), /does not resolve/)
 })
 
 test.run()

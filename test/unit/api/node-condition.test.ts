@@ -1,4 +1,4 @@
-// How far each node is to be relied on, as tutti nodes shows it: the same from every node.
+// Node health as `tutti nodes` shows it, which is the same from every node.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createGateway } from '../../../node/api/gateway/gateway.ts'
@@ -10,19 +10,19 @@ import { type ApiWorld, AT_MS, apiWorld, nodeFacts } from '../../harness/api/wor
 
 const ID = 'peer-birch' as NodeId
 
-const pictureIn = (world: ApiWorld) => {
+const viewInput = (world: ApiWorld) => {
   const deps = world.deps('ash', { voteReasons: () => new Map([[ID, 'zone b is lost as a whole']]) })
   const clock = { ...deps.clock, wallMs: () => AT_MS + 10_000 }
   return viewInputOf({ ...deps, clock, gateway: createGateway(deps) })
 }
 
 const birchIn = (world: ApiWorld): NodeView => {
-  const found = nodesView(pictureIn(world)).find(({ id }) => id === ID)
+  const found = nodesView(viewInput(world)).find(({ id }) => id === ID)
   assert.ok(found)
   return found
 }
 
-const says = (world: ApiWorld, metadata: Readonly<Record<string, string>>): void => {
+const gossip = (world: ApiWorld, metadata: Readonly<Record<string, string>>): void => {
   const member = world.members.get(ID)
   assert.ok(member)
   world.members.set(ID, { ...member, metadata: { ...member.metadata, ...metadata } })
@@ -46,27 +46,27 @@ test('a node that was lost twice is on probation and has lower health', () => {
   assert.equal(ailments, ['it was lost 2 times recently'])
 })
 
-test('a stopped node shows how long its pods are kept', () => {
+test('a stopped node shows how long its pods are retained', () => {
   const world = apiWorld(['ash', 'birch', 'cedar'])
   assert.is(birchIn(world).podsKeptMs, null)
   world.log.commit({ type: 'node/Stop', atMs: AT_MS, id: ID, keepPodsMs: 60_000 })
   assert.is(birchIn(world).podsKeptMs, 50_000)
 })
 
-test("disk and clock are the node's own word in gossip; of two clocks that differ neither is blamed", () => {
+test("disk latency and clock skew come from gossip, and skew between only two nodes lowers neither's health", () => {
   const world = apiWorld(['ash', 'birch', 'cedar'])
-  says(world, { diskMs: '1024', skewMs: '-4096' })
+  gossip(world, { diskMs: '1024', skewMs: '-4096' })
   const birch = birchIn(world)
   assert.equal([birch.diskMs, birch.skewMs, birch.health], [1_024, -4_096, 15])
   const pair = apiWorld(['ash', 'birch'])
-  says(pair, { skewMs: '-4096' })
+  gossip(pair, { skewMs: '-4096' })
   assert.equal([birchIn(pair).skewMs, birchIn(pair).health], [-4_096, 100])
 })
 
-test('every node shows the full disk of another one', () => {
+test("a node's full disk is visible from other nodes", () => {
   const world = apiWorld(['ash', 'birch', 'cedar'])
   assert.is(birchIn(world).diskProblem, null)
-  says(world, { disk: 'full' })
+  gossip(world, { disk: 'full' })
   assert.is(birchIn(world).diskProblem, 'full')
 })
 
@@ -79,8 +79,8 @@ test('a drained node shows the reason until an operator activates it', () => {
 })
 
 test('a member shows why it is not declared dead yet', () => {
-  const told = membersView(pictureIn(apiWorld(['ash', 'birch', 'cedar'])))
-  assert.is(told.find(({ id }) => id === ID)?.seat, 'zone b is lost as a whole')
+  const members = membersView(viewInput(apiWorld(['ash', 'birch', 'cedar'])))
+  assert.is(members.find(({ id }) => id === ID)?.seat, 'zone b is lost as a whole')
 })
 
 test.run()

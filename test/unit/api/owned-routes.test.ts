@@ -1,4 +1,4 @@
-/** A request for a route reaches it only if its API owns such requests, and no API before it does. */
+/** A request reaches a route only if the route's API owns the request, and no earlier API does. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Dialect, DialectFactory } from '../../../node/api/dialect.ts'
@@ -8,7 +8,7 @@ import { createApi } from '../../../node/lifecycle/create-api.ts'
 import { optionsFor } from '../../harness/api/api-cluster.ts'
 import { apiWorld } from '../../harness/api/world.ts'
 
-/** Of an API that tells its requests from those of others by them. */
+/** The headers by which an API distinguishes its requests from those of other APIs. */
 const HEADERS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   kubernetes: { accept: 'application/json, */*', 'user-agent': 'kubectl/v1.32.0' },
   marathon: { accept: 'application/json' },
@@ -21,9 +21,9 @@ const QUERIES: Readonly<Record<string, Readonly<Record<string, string>>>> = { me
 const exampleOf = (path: string): string =>
   path.replace(/:apiVersion\([^)]*\)/, '1.41').replace(/:\w+|\*/g, 'x')
 
-test('each route of each API is reached', async () => {
+test('every route of every API is reachable', async () => {
   const dialects: Dialect[] = []
-  const noted =
+  const recorded =
     (factory: DialectFactory): DialectFactory =>
     deps => {
       const dialect = factory(deps)
@@ -32,8 +32,8 @@ test('each route of each API is reached', async () => {
     }
   const [first, ...others] = DIALECTS
   createApi(optionsFor('/tmp', 'never-started', false), apiWorld(['ash']).deps('ash'), [
-    noted(first),
-    ...others.map(noted),
+    recorded(first),
+    ...others.map(recorded),
   ])
   for (const dialect of dialects) {
     const routes: Route[] = []

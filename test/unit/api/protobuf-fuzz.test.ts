@@ -1,4 +1,7 @@
-/** Our protobuf decoders reject or decode any body, with little CPU time, and into a result in proportion to the body. */
+/**
+ * The protobuf decoders decode or reject any body with bounded CPU time, and the result's size is proportional to the
+ * body's.
+ */
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -11,11 +14,11 @@ const PROTOBUF = 'application/x-protobuf'
 const MIB = 1024 ** 2
 /** Before the limits, the large bodies below took several seconds. */
 const CPU_MS_MAX = 1_000
-/** Two bytes can stand for a long field name. */
+/** Two bytes can decode to a long field name. */
 const GROWTH_MAX = 40
 
-const field = (number: number, ...pieces: readonly Uint8Array[]): Buffer =>
-  Buffer.from(messageOf([{ field: number, value: Buffer.concat(pieces) }]))
+const field = (number: number, ...chunks: readonly Uint8Array[]): Buffer =>
+  Buffer.from(messageOf([{ field: number, value: Buffer.concat(chunks) }]))
 const nested = (numbers: readonly number[], inner: Uint8Array): Uint8Array =>
   numbers.reduceRight((bytes, number) => field(number, bytes), inner)
 const repeated = (bytes: Uint8Array, count: number): Buffer => Buffer.alloc(bytes.length * count, bytes)
@@ -60,16 +63,19 @@ const checkCost = async (decode: Decode, body: Uint8Array): Promise<string | nul
   const { user, system } = process.threadCpuUsage(before)
   assert.ok((user + system) / 1_000 < CPU_MS_MAX, `${body.length} bytes took ${user + system} µs`)
   if (result instanceof Error) return result.message
-  assert.ok(JSON.stringify(result).length <= 100 + GROWTH_MAX * body.length, 'the result is in proportion')
+  assert.ok(
+    JSON.stringify(result).length <= 100 + GROWTH_MAX * body.length,
+    "the result's size is proportional to the body's",
+  )
   return null
 }
 
-// Loads the schemas, which is no cost of a body.
+// Loads the schemas first, so that loading is not measured.
 test.before(async () => {
   await POD(new Uint8Array())
 })
 
-/** Small field numbers lead deep into the schemas. */
+/** Small field numbers reach deep into the schemas. */
 const numbers = fc.oneof(fc.integer({ min: 1, max: 4 }), fc.integer({ min: 1, max: 20 }))
 const { message } = fc.letrec<{ message: Uint8Array; part: Uint8Array }>(tie => ({
   message: fc.array(tie('part'), { maxLength: 4 }).map(parts => Buffer.concat(parts)),
@@ -94,7 +100,7 @@ test('any bytes, and any tree of fields, are decoded or rejected', async () => {
   )
 })
 
-test('fields that are repeated at any level until the body is full cost little', async () => {
+test('a body filled with repeated fields at any depth takes bounded CPU time', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.constantFrom(...DECODERS),
@@ -108,7 +114,7 @@ test('fields that are repeated at any level until the body is full cost little',
   )
 })
 
-test('a body above a limit is rejected, and the limit is named', async () => {
+test('a body above a limit is rejected, and the error names the limit', async () => {
   const statuses = [4, 2, 2, 1, 8, 1, 4]
   const parents = Array<number>(5_000).fill(2)
   const json = mesos('scheduler.Call', 'application/json')

@@ -1,4 +1,4 @@
-/** What a node does for one new workload. More of it would slow every client. */
+/** Counts the work that a node does for one new workload. Any increase would slow every client. */
 import { Session } from 'node:inspector/promises'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -8,10 +8,10 @@ import { ask } from '../../harness/api/client.ts'
 import { dockerHouse } from './docker/house.ts'
 import { APPS, deployment } from './kubernetes/controllers/cluster.ts'
 
-const one = await dockerHouse()
+const cluster = await dockerHouse()
 test.after(closeAll)
 
-/** How often a function was called. `file`: the end of its path. */
+/** Returns how often a function was called. `file` is a suffix of its path. */
 type CallCounts = (file: string, name: string) => number
 
 const countCalls = async (act: () => Promise<unknown>): Promise<CallCounts> => {
@@ -36,17 +36,17 @@ const countCalls = async (act: () => Promise<unknown>): Promise<CallCounts> => {
 type Work = {
   readonly linearReads: number
   readonly translations: number
-  /** By the API. The log checks each command that it applies, too. */
+  /** Spec validations by the API, excluding the one that the log does when it applies the command. */
   readonly checks: number
 }
 
-/** `translators`: the functions that read and write documents, with the files that they are in. */
+/** Measures the work of `act`. `translators` are the functions that read and write documents, with their files. */
 const workOf = async (
   translators: readonly (readonly [file: string, name: string])[],
   act: () => Promise<unknown>,
 ): Promise<Work> => {
   let linearReads = 0
-  const { consensus } = one
+  const { consensus } = cluster
   const { barrier } = consensus
   Object.assign(consensus, {
     barrier: (...input: Parameters<typeof barrier>) => {
@@ -70,9 +70,9 @@ const workOf = async (
 }
 
 const send = async <Value>(status: number, method: string, path: string, body?: unknown): Promise<Value> => {
-  const answer = await ask(one.local, path, { method, ...(body === undefined ? {} : { body }) })
-  assert.is(answer.status, status, `${method} ${path} answers ${answer.text}`)
-  return (answer.text === '' ? null : answer.json()) as Value
+  const response = await ask(cluster.local, path, { method, ...(body === undefined ? {} : { body }) })
+  assert.is(response.status, status, `${method} ${path} returned ${response.text}`)
+  return (response.text === '' ? null : response.json()) as Value
 }
 
 const DEPLOYMENTS = ['readMetadata', 'writeMetadata'].map(
@@ -87,14 +87,14 @@ const CONTAINERS = [
 ] as const
 const DEPLOYMENT_PATH = `${APPS}/deployments`
 
-test('`kubectl create deployment` takes one translation, one check and no linear read', async () => {
+test('`kubectl create deployment` costs one translation, one validation and no linearizable read', async () => {
   const work = await workOf(DEPLOYMENTS, () =>
     send(201, 'POST', `${DEPLOYMENT_PATH}?fieldManager=kubectl-create`, deployment({}, 'created')),
   )
   assert.equal(work, { linearReads: 0, translations: 1, checks: 1 })
 })
 
-test('`kubectl apply` of a new Deployment takes one linear read more, for its GET', async () => {
+test('`kubectl apply` of a new Deployment costs one more linearizable read, for its GET', async () => {
   const work = await workOf(DEPLOYMENTS, async () => {
     await send(404, 'GET', `${DEPLOYMENT_PATH}/applied`)
     const options = 'fieldManager=kubectl-client-side-apply&fieldValidation=Strict'
@@ -103,21 +103,21 @@ test('`kubectl apply` of a new Deployment takes one linear read more, for its GE
   assert.equal(work, { linearReads: 1, translations: 1, checks: 1 })
 })
 
-test('`docker service create` takes one linear read, one translation and one check', async () => {
+test('`docker service create` costs one linearizable read, one translation and one validation', async () => {
   const service = { Name: 'service', TaskTemplate: { ContainerSpec: { Image: 'busybox' } } }
   const work = await workOf(SERVICES, () => send(201, 'POST', '/services/create', service))
   assert.equal(work, { linearReads: 1, translations: 1, checks: 1 })
 })
 
-test('`docker run -d` takes one linear read, one translation and one check', async () => {
+test('`docker run -d` costs one linearizable read, one translation and one validation', async () => {
   const work = await workOf(CONTAINERS, async () => {
     const { Id } = await send<{ readonly Id: string }>(201, 'POST', '/containers/create?name=run', {
       Image: 'busybox',
     })
     const started = send(204, 'POST', `/containers/${Id}/start`)
-    while (one.world.log.state.workloads.get('run')?.stopped) await new Promise(setImmediate)
-    one.world.settle()
-    const [pod] = podsOfWorkload(one.world.log.state, 'run')
+    while (cluster.world.log.state.workloads.get('run')?.stopped) await new Promise(setImmediate)
+    cluster.world.settle()
+    const [pod] = podsOfWorkload(cluster.world.log.state, 'run')
     const status = {
       name: 'main',
       image: 'busybox',
@@ -125,13 +125,13 @@ test('`docker run -d` takes one linear read, one translation and one check', asy
       state: 'running',
       exitCode: null,
     } as const
-    one.world.report({ id: pod!.id, containers: [status] })
+    cluster.world.report({ id: pod!.id, containers: [status] })
     await started
   })
   assert.equal(work, { linearReads: 1, translations: 1, checks: 1 })
 })
 
-test('`tutti apply` takes one check and no linear read', async () => {
+test('`tutti apply` costs one validation and no linearizable read', async () => {
   const work = await workOf([], () => send(200, 'POST', '/tutti/v1/workloads', { spec: webFile(1) }))
   assert.equal(work, { linearReads: 0, translations: 0, checks: 1 })
 })

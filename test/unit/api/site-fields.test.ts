@@ -1,4 +1,4 @@
-// What the short forms of sites in a workload file mean.
+// The short forms of sites in a workload file.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { changesOf, issueText, parseWorkload } from '../../../node/dialects/native/workload-file.ts'
@@ -8,47 +8,53 @@ type Fields = Readonly<Record<string, unknown>>
 const parse = (sites: unknown, container: Fields = { image: 'nginx' }, more: Fields = {}) =>
   parseWorkload({ name: 'shop', sites, pod: { containers: [container] }, ...more })
 
-/** `host/path port`, and the ports of the service. */
-const meant = (...asked: Parameters<typeof parse>): string => {
-  const parsed = parse(...asked)
+/** Returns `host/path port` for each site, or the validation errors. */
+const summarize = (...args: Parameters<typeof parse>): string => {
+  const parsed = parse(...args)
   if (!parsed.ok) return parsed.issues.map(issueText).join('; ')
   const { sites = [], service } = parsed.spec
   const ports = new Map(service?.ports?.map(port => [port.name, port.port]))
-  // The API answers in this form, and takes it back.
+  // The API returns the spec in this form, and must accept it again.
   assert.equal(parseWorkload(parsed.spec), parsed)
   return sites.map(({ host, path = '', port }) => `${host}${path} ${ports.get(port)}`).join(', ')
 }
 
-test('a site takes the port that it names, else that of the service, of the container, or 80', () => {
-  assert.is(meant('shop.example.com'), 'shop.example.com 80')
-  assert.is(meant('shop.example.com', { image: 'app', ports: [3000, 9000] }), 'shop.example.com 3000')
-  assert.is(meant('shop.example.com', { image: 'app', ports: ['53/udp', 3000] }), 'shop.example.com 3000')
+test("a site's port defaults to the service's port, then the container's, then 80", () => {
+  assert.is(summarize('shop.example.com'), 'shop.example.com 80')
+  assert.is(summarize('shop.example.com', { image: 'app', ports: [3000, 9000] }), 'shop.example.com 3000')
+  assert.is(summarize('shop.example.com', { image: 'app', ports: ['53/udp', 3000] }), 'shop.example.com 3000')
   assert.is(
-    meant('a.org', { image: 'app', ports: [3000, 9000] }, { service: { ports: [9000] } }),
+    summarize('a.org', { image: 'app', ports: [3000, 9000] }, { service: { ports: [9000] } }),
     'a.org 9000',
   )
   assert.is(
-    meant([{ host: 'a.org', port: 5000 }, 'b.org'], { image: 'app', ports: [3000] }),
+    summarize([{ host: 'a.org', port: 5000 }, 'b.org'], { image: 'app', ports: [3000] }),
     'a.org 5000, b.org 5000',
   )
-  assert.is(meant({ host: 'a.org', port: 'x' }), 'sites: must be a list, got a map')
+  assert.is(summarize({ host: 'a.org', port: 'x' }), 'sites: must be a list, got a map')
   assert.is(
-    meant([{ host: 'a.org', port: 'web' }]),
+    summarize([{ host: 'a.org', port: 'web' }]),
     'sites[0].port: targets port "web", which no container declares',
   )
-  assert.is(meant('a.org', { command: ['./server'] }), 'a.org 80')
+  assert.is(summarize('a.org', { command: ['./server'] }), 'a.org 80')
 })
 
-test('host names are written as people write them', () => {
-  assert.is(meant('Shop.Example.com.'), 'shop.example.com 80')
-  assert.is(meant(['bücher.example/neu/', '*.example.com']), 'xn--bcher-kva.example/neu 80, *.example.com 80')
-  assert.is(meant([{ path: '/any' }]), '/any 80')
+test('hostnames are normalized, and those with a scheme or port are rejected', () => {
+  assert.is(summarize('Shop.Example.com.'), 'shop.example.com 80')
+  assert.is(
+    summarize(['bücher.example/neu/', '*.example.com']),
+    'xn--bcher-kva.example/neu 80, *.example.com 80',
+  )
+  assert.is(summarize([{ path: '/any' }]), '/any 80')
   assert.match(
-    meant('https://shop.example.com'),
+    summarize('https://shop.example.com'),
     /^sites\[0\]: must begin with the host name, without https:\/\//,
   )
-  assert.match(meant('shop.example.com:8080'), /^sites\[0\]: must be a host name such as shop\.example\.com/)
-  assert.match(meant([{ hots: 'a.org' }]), /hots: is not a known field — did you mean "host"\?/)
+  assert.match(
+    summarize('shop.example.com:8080'),
+    /^sites\[0\]: must be a host name such as shop\.example\.com/,
+  )
+  assert.match(summarize([{ hots: 'a.org' }]), /hots: is not a known field — did you mean "host"\?/)
 })
 
 const USER = 'me:{SHA}qUqP5cyxm6YcTAhz05Hph5gvu9M='
@@ -60,7 +66,7 @@ const specWith = (fields: Fields) => {
 }
 const rulesWith = (fields: Fields) => specWith(fields).sites?.[0]?.rules
 
-test('the fields of rules have short forms, and a fixed order', () => {
+test('the short forms of rules expand in a fixed order', () => {
   assert.equal(
     rulesWith({
       compress: true,
@@ -95,7 +101,7 @@ test('a redirect to a host keeps the path, and its site adds no port', () => {
     'literally "/new"',
   ])
   assert.is(
-    meant([
+    summarize([
       { host: 'www.a.org', redirect: 'a.org' },
       { host: 'a.org', port: 3000 },
     ]),
@@ -103,7 +109,7 @@ test('a redirect to a host keeps the path, and its site adds no port', () => {
   )
 })
 
-test('a rule that would not protect is rejected, and a password is not repeated', () => {
+test('an invalid or ineffective rule is rejected, and the error never contains a password', () => {
   for (const [fields, message] of [
     [{ basicAuth: 'me:hunter2' }, 'basicAuth: user 1 must be NAME:HASH'],
     [{ basicAuth: [] }, 'needs users or a secret'],
@@ -120,13 +126,13 @@ test('a rule that would not protect is rejected, and a password is not repeated'
     [{ rules: [{ type: 'compress' }, { type: 'basic-auth', users: [USER] }] }, 'write one of the fields'],
     [{ rules: [{ type: 'future' }] }, 'write one of the fields'],
   ] as const) {
-    const issues = meant([{ host: 'a.org', ...fields }])
+    const issues = summarize([{ host: 'a.org', ...fields }])
     assert.match(issues, message)
     assert.not.match(issues, 'hunter2')
   }
 })
 
-test('a diff names the fields of rules, without hashes', () => {
+test('a diff names the changed rule fields, without password hashes', () => {
   const before = specWith({ basicAuth: USER, rateLimit: '5/s' })
   const after = specWith({ basicAuth: `you${USER}`, rateLimit: { rate: '9/s', burst: 5 }, compress: true })
   assert.equal(changesOf(before, after), [

@@ -20,22 +20,22 @@ import { type ApiWorld, AT_MS, apiWorld, spec } from '../../harness/api/world.ts
 
 const NAMES = ['ash', 'birch', 'cedar']
 
-const lookAt = (world: ApiWorld): ViewInput => {
+const viewInput = (world: ApiWorld): ViewInput => {
   const deps = world.deps('ash')
   return viewInputOf({ ...deps, gateway: createGateway(deps) })
 }
 
-const silence = (world: ApiWorld, id: string, state: 'suspect' | 'dead'): void => {
+const setGossipState = (world: ApiWorld, id: string, state: 'suspect' | 'dead'): void => {
   const member = world.members.get(id)
   assert.ok(member)
   world.members.set(id, { ...member, state })
 }
 
-test('a node has its state in the log, and is suspect as soon as gossip suspects it', () => {
+test("a node's state comes from the log, but is suspect as soon as gossip suspects it", () => {
   const world = apiWorld(NAMES)
-  silence(world, 'peer-birch', 'suspect')
-  silence(world, 'peer-cedar', 'dead')
-  const states = nodesView(lookAt(world)).map(node => [node.name, node.state, node.role])
+  setGossipState(world, 'peer-birch', 'suspect')
+  setGossipState(world, 'peer-cedar', 'dead')
+  const states = nodesView(viewInput(world)).map(node => [node.name, node.state, node.role])
   assert.equal(states, [
     ['ash', 'alive', 'leader'],
     ['birch', 'suspect', 'voter'],
@@ -48,49 +48,49 @@ test('a node has its state in the log, and is suspect as soon as gossip suspects
     reason: 'silent',
     atMs: AT_MS,
   })
-  assert.is(nodesView(lookAt(world))[2]?.state, 'dead')
+  assert.is(nodesView(viewInput(world))[2]?.state, 'dead')
 })
 
 test('a node shows the resources that its live pods reserve', () => {
   const world = apiWorld(['ash'])
   world.apply(spec('web', { count: 3 }))
   world.settle()
-  const [ash] = nodesView(lookAt(world))
+  const [ash] = nodesView(viewInput(world))
   assert.equal(ash?.reserved, { cpuMillis: 300, memoryBytes: 3 * 1024 })
   assert.is(ash?.pods, 3)
 })
 
-test('a workload has converged when all wanted pods are ready', () => {
+test('a workload has converged when all desired pods are ready', () => {
   const world = apiWorld(NAMES)
   world.apply(spec('web', { count: 3 }))
-  assert.is(workloadsView(lookAt(world))[0]?.isConverged, false)
+  assert.is(workloadsView(viewInput(world))[0]?.isConverged, false)
   world.settle()
-  const [web] = workloadsView(lookAt(world))
+  const [web] = workloadsView(viewInput(world))
   assert.equal([web?.isConverged, web?.wanted, web?.running, web?.healthy], [true, 3, 3, 3])
   world.log.commit({ type: 'workload/Scale', name: 'web', count: 2, atMs: AT_MS })
-  assert.is(workloadsView(lookAt(world))[0]?.isConverged, false, 'one pod too many is left')
+  assert.is(workloadsView(viewInput(world))[0]?.isConverged, false, 'one surplus pod is left')
   world.settle()
-  assert.is(workloadsView(lookAt(world))[0]?.isConverged, true)
+  assert.is(workloadsView(viewInput(world))[0]?.isConverged, true)
 })
 
-test('a global workload has one wanted pod for each matching node', () => {
+test('a global workload has one desired pod for each matching node', () => {
   const world = apiWorld(NAMES)
   world.apply(spec('agent', { kind: 'global' }))
   world.settle()
-  const [agent] = workloadsView(lookAt(world))
+  const [agent] = workloadsView(viewInput(world))
   assert.equal([agent?.wanted, agent?.healthy, agent?.isConverged], [3, 3, true])
 })
 
-test('the pods of a batch that is over are neither ready nor missing', () => {
+test('the pods of a finished batch count as neither healthy nor desired', () => {
   const world = apiWorld(NAMES)
   const restart = { policy: 'never', backoffMs: 0, backoffMsMax: 0, attemptsMax: 0 } as const
   world.apply(spec('sum', { kind: 'batch', count: 2, restart }))
   world.settle()
-  assert.equal(statusView(lookAt(world)).pods, { healthy: 2, wanted: 2 })
+  assert.equal(statusView(viewInput(world)).pods, { healthy: 2, wanted: 2 })
   for (const pod of [...world.log.state.pods.values()]) world.report({ id: pod.id, state: 'failed' })
   world.settle()
-  assert.is(workloadsView(lookAt(world))[0]?.batch?.state, 'failed')
-  assert.equal(statusView(lookAt(world)).pods, { healthy: 0, wanted: 0 })
+  assert.is(workloadsView(viewInput(world))[0]?.batch?.state, 'failed')
+  assert.equal(statusView(viewInput(world)).pods, { healthy: 0, wanted: 0 })
 })
 
 test('a batch has converged when all its slots have succeeded', () => {
@@ -104,9 +104,9 @@ test('a batch has converged when all its slots have succeeded', () => {
   )
   world.settle()
   for (const pod of [...world.log.state.pods.values()]) world.report({ id: pod.id, state: 'succeeded' })
-  const [sum] = workloadsView(lookAt(world))
+  const [sum] = workloadsView(viewInput(world))
   assert.equal([sum?.wanted, sum?.running, sum?.healthy, sum?.isConverged], [2, 0, 2, true])
-  const rows = podsView(lookAt(world), { workload: null, isAll: false })
+  const rows = podsView(viewInput(world), { workload: null, isAll: false })
   assert.equal(
     rows.map(row => [row.name, row.state]),
     [
@@ -133,14 +133,14 @@ test('a pod between two runs does not count as running, and one that failed perm
     containers: [{ name: 'main', image: null, runtimeId: '1', state: 'exited', exitCode: 1 }],
   })
   world.report({ id: second!.id, state: 'failed', reason: 'exited with code 1' })
-  const [web] = workloadsView(lookAt(world))
+  const [web] = workloadsView(viewInput(world))
   assert.equal([web?.wanted, web?.running, web?.healthy, web?.failed], [3, 1, 1, 1])
 })
 
-test('a service whose programs have done their work has converged, also after an update', () => {
+test('a service whose pods have all succeeded has converged, also after an update', () => {
   const world = apiWorld(NAMES)
   const view = () => {
-    const [web] = workloadsView(lookAt(world))
+    const [web] = workloadsView(viewInput(world))
     return [web?.isConverged, web?.healthy, web?.running]
   }
   const end = (state: 'succeeded' | 'failed'): void => {
@@ -162,19 +162,19 @@ test('a service whose programs have done their work has converged, also after an
   world.log.commit({ type: 'workload/Restart', name: 'web', atMs: AT_MS })
   world.settle()
   end('failed')
-  assert.is(view()[0], false, 'failed work is not done')
+  assert.is(view()[0], false, 'a service with failed pods has not converged')
 })
 
-test('the last pod of a global workload is shown while its node takes pods', () => {
+test('the pod of a global workload is listed only while its node is schedulable', () => {
   const world = apiWorld(NAMES)
   world.apply(spec('agent', { kind: 'global' }))
   world.settle()
-  const count = () => podsView(lookAt(world), { workload: null, isAll: false }).length
+  const count = () => podsView(viewInput(world), { workload: null, isAll: false }).length
   assert.is(count(), 3)
   world.log.commit({ type: 'node/Drain', id: 'peer-cedar' as NodeId, atMs: AT_MS })
   world.settle()
   assert.is(count(), 2)
-  assert.is(podsView(lookAt(world), { workload: null, isAll: true }).length, 3)
+  assert.is(podsView(viewInput(world), { workload: null, isAll: true }).length, 3)
 })
 
 test('a stopped workload has converged when no pod runs, and shows none', () => {
@@ -182,13 +182,13 @@ test('a stopped workload has converged when no pod runs, and shows none', () => 
   world.apply(spec('web', { count: 2 }))
   world.settle()
   world.log.commit({ type: 'workload/Stop', name: 'web', atMs: AT_MS })
-  const [stopped] = workloadsView(lookAt(world))
+  const [stopped] = workloadsView(viewInput(world))
   assert.equal([stopped?.isConverged, stopped?.wanted, stopped?.running], [false, 0, 2])
   world.settle()
-  assert.is(workloadsView(lookAt(world))[0]?.isConverged, true)
-  assert.equal(podsView(lookAt(world), { workload: null, isAll: false }), [])
-  assert.is(podsView(lookAt(world), { workload: null, isAll: true }).length, 2)
-  assert.equal(statusView(lookAt(world)).pods, { healthy: 0, wanted: 0 })
+  assert.is(workloadsView(viewInput(world))[0]?.isConverged, true)
+  assert.equal(podsView(viewInput(world), { workload: null, isAll: false }), [])
+  assert.is(podsView(viewInput(world), { workload: null, isAll: true }).length, 2)
+  assert.equal(statusView(viewInput(world)).pods, { healthy: 0, wanted: 0 })
 })
 
 test('a slot without a node is shown as pending, with its reason', () => {
@@ -201,7 +201,7 @@ test('a slot without a node is shown as pending, with its reason', () => {
   }
   world.apply(spec('web', { count: 2, place }))
   world.settle()
-  const rows = podsView(lookAt(world), { workload: 'web', isAll: false })
+  const rows = podsView(viewInput(world), { workload: 'web', isAll: false })
   assert.equal(
     rows.map(row => [row.name, row.state, row.id, row.node]),
     [
@@ -210,7 +210,7 @@ test('a slot without a node is shown as pending, with its reason', () => {
     ],
   )
   assert.match(rows[0]?.reason ?? '', /zone/)
-  assert.equal(podsView(lookAt(world), { workload: 'other', isAll: false }), [])
+  assert.equal(podsView(viewInput(world), { workload: 'other', isAll: false }), [])
 })
 
 test('pods are sorted by workload and slot, and have the names of their nodes', () => {
@@ -218,7 +218,7 @@ test('pods are sorted by workload and slot, and have the names of their nodes', 
   world.apply(spec('web', { count: 3 }))
   world.apply(spec('db'))
   world.settle()
-  const rows = podsView(lookAt(world), { workload: null, isAll: false })
+  const rows = podsView(viewInput(world), { workload: null, isAll: false })
   assert.equal(
     rows.map(row => row.name),
     ['db.1', 'web.1', 'web.2', 'web.3'],
@@ -227,36 +227,36 @@ test('pods are sorted by workload and slot, and have the names of their nodes', 
   assert.is(rows[0]?.ageMs, 60_000)
 })
 
-test('the status has the number of voters that may still fail', () => {
+test('the status has the number of voter failures that the cluster tolerates', () => {
   const world = apiWorld(['ash', 'birch', 'cedar', 'dora', 'elm'])
-  assert.is(statusView(lookAt(world)).toleratesCount, 2)
-  silence(world, 'peer-elm', 'dead')
-  assert.is(statusView(lookAt(world)).toleratesCount, 1)
+  assert.is(statusView(viewInput(world)).toleratesCount, 2)
+  setGossipState(world, 'peer-elm', 'dead')
+  assert.is(statusView(viewInput(world)).toleratesCount, 1)
   world.deps('ash').consensus.pretend({ hasQuorum: false, ageMs: 1234.5 })
-  const status = statusView(lookAt(world))
+  const status = statusView(viewInput(world))
   assert.equal([status.toleratesCount, status.hasQuorum, status.ageMs], [0, false, 1235])
   assert.equal(status.voters, ['ash', 'birch', 'cedar', 'dora', 'elm'])
-  assert.is(raftView(lookAt(world)).leader, 'ash')
+  assert.is(raftView(viewInput(world)).leader, 'ash')
 })
 
 test('nodes with the same index have the same digest, and it changes with the next entry', async () => {
   const world = apiWorld(NAMES)
   const clock = systemClock()
-  const ash = await digestView(lookAt(world), clock)
-  const birch = await digestView({ ...lookAt(world), self: world.deps('birch').node }, clock)
+  const ash = await digestView(viewInput(world), clock)
+  const birch = await digestView({ ...viewInput(world), self: world.deps('birch').node }, clock)
   assert.equal([ash.node, birch.node], ['ash', 'birch'])
   assert.is(ash.index, birch.index)
   assert.is(ash.digest, birch.digest)
   world.apply(spec('web'))
-  const later = await digestView(lookAt(world), clock)
+  const later = await digestView(viewInput(world), clock)
   assert.ok(later.index > ash.index)
   assert.is.not(later.digest, ash.digest)
 })
 
-test('the members are those of gossip and those that only the log has', () => {
+test('the member list includes nodes that are in the log but not in gossip', () => {
   const world = apiWorld(NAMES)
   world.members.delete('peer-cedar')
-  const members = membersView(lookAt(world))
+  const members = membersView(viewInput(world))
   assert.equal(
     members.map(member => [member.name, member.incarnation, member.isConnected]),
     [
@@ -267,13 +267,13 @@ test('the members are those of gossip and those that only the log has', () => {
   )
 })
 
-test('members show their part in the quorum and the speed of their disks, and the leader adds the reason', () => {
+test('members show their vote and disk latency, and the leader adds the reason for the vote', () => {
   const world = apiWorld(NAMES)
   const birch = world.members.get('peer-birch')!
   world.members.set('peer-birch', { ...birch, metadata: { ...birch.metadata, diskMs: '64' } })
-  silence(world, 'peer-cedar', 'dead')
+  setGossipState(world, 'peer-cedar', 'dead')
   const parts = () =>
-    membersView(lookAt(world)).map(({ name, vote, seat, diskMs }) => [name, vote, seat, diskMs])
+    membersView(viewInput(world)).map(({ name, vote, seat, diskMs }) => [name, vote, seat, diskMs])
   assert.equal(parts(), [
     ['ash', 'counts', 'leads', null],
     ['birch', 'counts', null, 64],
@@ -297,9 +297,9 @@ test('a pod that waits on a dead node is not counted as running', () => {
   const [pod] = world.log.state.pods.values()
   world.log.commit({ type: 'node/Verdict', id: pod!.node, state: 'dead', reason: 'no answer', atMs: AT_MS })
   world.settle()
-  const [workload] = workloadsView(lookAt(world))
+  const [workload] = workloadsView(viewInput(world))
   assert.equal([workload?.running, workload?.healthy, workload?.isConverged], [0, 0, false])
-  const [row, waiting] = podsView(lookAt(world), { workload: 'db', isAll: false })
+  const [row, waiting] = podsView(viewInput(world), { workload: 'db', isAll: false })
   assert.equal([row?.id, row?.health], [pod!.id, 'unknown'])
   assert.match(row?.reason ?? '', /^node \w+ is dead$/)
   assert.match(waiting?.reason ?? '', /^its volume data is on node \w+, which is dead/)
@@ -307,10 +307,10 @@ test('a pod that waits on a dead node is not counted as running', () => {
 
 test('the list of tokens has no secrets', () => {
   const world = apiWorld(NAMES)
-  const text = JSON.stringify(tokensView(lookAt(world)))
+  const text = JSON.stringify(tokensView(viewInput(world)))
   assert.is(text.includes('ab'.repeat(32)), false)
   assert.equal(
-    tokensView(lookAt(world)).map(token => token.state),
+    tokensView(viewInput(world)).map(token => token.state),
     ['expired', 'expired'],
   )
 })
@@ -319,7 +319,7 @@ test('an explanation has the names of nodes and the recorded decisions', () => {
   const world = apiWorld(NAMES)
   world.apply(spec('web', { count: 2 }))
   world.settle()
-  const { state } = lookAt(world)
+  const { state } = viewInput(world)
   const slot = explainView(state, 'web.1', AT_MS)
   assert.ok(slot.sentences.length > 0)
   assert.is(slot.decisions[0]?.pod, 'web.1')
@@ -331,11 +331,11 @@ test('an explanation has the names of nodes and the recorded decisions', () => {
   assert.is(explainView(state, `web@${node}`, AT_MS).decisions[0]?.node, node)
 })
 
-test('an unknown target is refused with a guess', () => {
+test('an unknown target is rejected with a suggestion', () => {
   const world = apiWorld(NAMES)
   world.apply(spec('web', { count: 2 }))
   world.settle()
-  const { state } = lookAt(world)
+  const { state } = viewInput(world)
   for (const [text, guess] of [
     ['wbe', 'web'],
     ['brich', 'birch'],
@@ -355,7 +355,7 @@ test('targets name a workload, a slot, a pod, or the pods on a node', () => {
   const world = apiWorld(NAMES)
   world.apply(spec('web', { count: 3 }))
   world.settle()
-  const { state } = lookAt(world)
+  const { state } = viewInput(world)
   const count = (text: string): number => podTarget(state, text).pods(state).length
   assert.equal([count('web'), count('web.2'), count('web@ash')], [3, 1, 1])
   const [pod] = state.pods.values()

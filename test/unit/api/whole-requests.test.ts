@@ -1,6 +1,6 @@
 /**
- * A node that dies between any two entries of a client's request leaves all of the change or none, because there is one entry. Each row is a place
- * where a handler writes several times.
+ * Each client request is one log entry, so a node that crashes leaves all of the change or none. Each case is a handler
+ * that writes several times.
  */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -14,16 +14,16 @@ test.after(closeAll)
 
 const RUNNING = { name: 'main', image: null, runtimeId: 'r1', state: 'running', exitCode: null } as const
 
-/** The entries of the request that have changed rows. `protocol`: of the members. */
+/** Returns the request's log entries that changed rows. `protocol` is the members' protocol version. */
 const entriesOf = async ({ before, request }: Case, protocol: number): Promise<readonly string[]> => {
   const one = await dockerHouse()
   const { world, consensus, local } = one
   const { state } = world.log
   const send = async ([method, path, body, headers = {}]: Sent): Promise<void> => {
-    const answer = await ask(local, path, { method, headers, ...(body === undefined ? {} : { body }) })
-    assert.ok(answer.status < 300, `${method} ${path} answers ${answer.text}`)
+    const response = await ask(local, path, { method, headers, ...(body === undefined ? {} : { body }) })
+    assert.ok(response.status < 300, `${method} ${path} returned ${response.text}`)
   }
-  // Pods start and end meanwhile, as they would.
+  // Starts and stops pods in the background, as agents would.
   const timer = setInterval(() => {
     world.settle()
     for (const { id, desired, state: now, containers } of state.pods.values())
@@ -41,9 +41,9 @@ const entriesOf = async ({ before, request }: Case, protocol: number): Promise<r
       [state.workloads, state.pods, state.objects, state.nodes, state.tokens].map(versionOfRows).join()
     Object.assign(consensus, {
       async submit(...input: Parameters<typeof submit>) {
-        const former = versionOf()
+        const previous = versionOf()
         const outcome = await submit(...input)
-        if (versionOf() !== former) entries.push(input[0].type)
+        if (versionOf() !== previous) entries.push(input[0].type)
         return outcome
       },
     })
@@ -55,13 +55,13 @@ const entriesOf = async ({ before, request }: Case, protocol: number): Promise<r
 }
 
 for (const [name, one] of Object.entries(CASES))
-  test(`${name} is one entry of the log`, async () => {
-    // What encrypts secrets is a key of its own, and the same for all.
+  test(`${name} is one log entry`, async () => {
+    // Sharing the encryption keys is a separate entry that does not belong to the request.
     const entries = (await entriesOf(one, PROTOCOL)).filter(type => type !== 'cluster/ShareKeys')
     assert.is(entries.length, 1, entries.join())
   })
 
-test('while a member speaks protocol 3, the same requests are several entries', async () => {
+test('while a member uses protocol 3, the same requests are several log entries', async () => {
   const single: string[] = []
   for (const [name, one] of Object.entries(CASES)) if ((await entriesOf(one, 3)).length < 2) single.push(name)
   assert.equal(single, [])

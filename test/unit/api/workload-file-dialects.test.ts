@@ -1,4 +1,4 @@
-/** What clients of other APIs ask for can be written into a workload file and applied again. */
+/** Every spec that another API produces is also a valid workload file. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json } from '../../../node/api/manifests/json.ts'
@@ -16,16 +16,16 @@ import { EXAMPLES as POD_EXAMPLES } from './kubernetes/pods/examples.ts'
 type Case = readonly [name: string, translation: Translation, examples: readonly Json[]]
 
 const CASES: readonly Case[] = [
-  ['containers of Docker', CONTAINERS, CONTAINER_EXAMPLES],
-  ['services of Docker', SERVICES, SERVICE_EXAMPLES],
-  ['pods of Kubernetes', PODS, POD_EXAMPLES],
+  ['Docker containers', CONTAINERS, CONTAINER_EXAMPLES],
+  ['Docker services', SERVICES, SERVICE_EXAMPLES],
+  ['Kubernetes pods', PODS, POD_EXAMPLES],
   ...Object.entries(CONTROLLER_EXAMPLES).map(
-    ([kind, examples]): Case => [`${kind}s of Kubernetes`, controllerOfKind(kind)!.translation, examples],
+    ([kind, examples]): Case => [`Kubernetes ${kind}s`, controllerOfKind(kind)!.translation, examples],
   ),
 ]
 
 for (const [name, translation, examples] of CASES)
-  test(`${name} are workload files`, () => {
+  test(`the specs of ${name} round-trip as workload files`, () => {
     for (const example of examples) {
       const spec = translation.read(example, null)
       const parsed = parseWorkload(spec)

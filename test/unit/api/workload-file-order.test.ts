@@ -1,4 +1,4 @@
-/** What a workload file tells of the order in which workloads start. */
+/** Startup dependencies in a workload file. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parseWorkload } from '../../../node/dialects/native/workload-file.ts'
@@ -10,7 +10,7 @@ const read = (fields: object) => {
   return { dependsOn, dependsOnSuccess }
 }
 
-test('what must have succeeded is a dependency, too, and is written once', () => {
+test('dependsOnSuccess implies dependsOn, without duplicates', () => {
   const both = { dependsOn: ['db', 'migrate'], dependsOnSuccess: ['migrate'] }
   assert.equal(read({ dependsOn: 'db', dependsOnSuccess: 'migrate' }), both)
   assert.equal(read(both), both)

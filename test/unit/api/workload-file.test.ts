@@ -10,7 +10,7 @@ const specOf = (value: unknown): WorkloadSpec => {
   return parsed.spec
 }
 
-const complaintsOf = (value: unknown): readonly string[] => {
+const errorsOf = (value: unknown): readonly string[] => {
   const parsed = parseWorkload(value)
   return parsed.ok ? [] : parsed.issues.map(issueText)
 }
@@ -21,7 +21,7 @@ const web = (container: object = {}, more: object = {}): object => ({
   ...more,
 })
 
-test('a spec that a file has made has no other fields', () => {
+test('applying a file preserves only the stored fields that files cannot express', () => {
   const health = { http: { path: '/', port: 'http' }, interval: '2s', startPeriod: '1s', threshold: 5 }
   const file = web(
     { ports: ['80:8080'], health, command: 'serve -v', env: { A: '1' }, resources: { cpu: 1, memory: '1G' } },
@@ -33,14 +33,17 @@ test('a spec that a file has made has no other fields', () => {
     },
   )
   const spec = specOf(file)
-  const asked = specOf(web())
-  assert.is(withOtherFields(spec, asked), asked)
-  assert.is(withOtherFields(specOf(web({ health: { exec: ['check'] } })), asked), asked)
+  const applied = specOf(web())
+  assert.is(withOtherFields(spec, applied), applied)
+  assert.is(withOtherFields(specOf(web({ health: { exec: ['check'] } })), applied), applied)
   const ofLaterVersion = { ...spec, place: { ...spec.place, orbit: 'low' } }
-  assert.equal(withOtherFields(ofLaterVersion, asked), { ...asked, place: { ...asked.place, orbit: 'low' } })
+  assert.equal(withOtherFields(ofLaterVersion, applied), {
+    ...applied,
+    place: { ...applied.place, orbit: 'low' },
+  })
 })
 
-test('the shortest file gets every default', () => {
+test('a minimal file gets every default', () => {
   assert.equal(specOf(web()), {
     name: 'web',
     kind: 'service',
@@ -65,7 +68,7 @@ test('the shortest file gets every default', () => {
   })
 })
 
-test('every field of a full file is read', () => {
+test('every field of a full file is parsed', () => {
   const spec = specOf(
     web(
       {
@@ -156,9 +159,9 @@ test('mounts, devices and limits have a short form', () => {
   assert.equal(container?.envFrom, [{ config: 'shop' }])
 })
 
-test('a field with its default value is left out, because a present one would replace all pods', () => {
+test('a field with its default value is omitted, because storing it would replace all pods', () => {
   const plain = specOf(web({ ports: [80], health: { tcp: true } }))
-  const said = web(
+  const explicit = web(
     {
       ports: [{ container: 80, internal: false }],
       health: { tcp: true, initialDelay: 0, successThreshold: 1, onFailure: 'restart' },
@@ -174,15 +177,18 @@ test('a field with its default value is left out, because a present one would re
     },
     { labels: {}, dependsOn: [] },
   ) as { readonly pod: object }
-  assert.equal(specOf({ ...said, pod: { ...said.pod, hostAliases: {}, dns: {}, sysctls: {} } }), plain)
+  assert.equal(
+    specOf({ ...explicit, pod: { ...explicit.pod, hostAliases: {}, dns: {}, sysctls: {} } }),
+    plain,
+  )
 })
 
-test('a command without an image is given one port', () => {
+test('a command without an image gets one default port', () => {
   const [container] = specOf({ name: 'hello', pod: { containers: [{ command: './server' }] } }).pod.containers
   assert.equal(container?.ports, [{ name: 'http', container: 0, host: null, protocol: 'tcp' }])
 })
 
-test('a health check finds its port by number, by name, or takes the first', () => {
+test('a health check selects its port by number or name, and defaults to the first', () => {
   const portOf = (health: object): unknown =>
     specOf(web({ ports: [80, 443], health })).pod.containers[0]?.health
   assert.match(JSON.stringify(portOf({ tcp: 443 })), /"port":"port-2"/)
@@ -191,7 +197,7 @@ test('a health check finds its port by number, by name, or takes the first', () 
   assert.match(JSON.stringify(portOf({ tcp: true })), /"port":"http"/)
 })
 
-test('each error has the place, the fault and a suggestion', () => {
+test('each error has the field path, the problem and a suggestion', () => {
   const cases: readonly (readonly [unknown, RegExp])[] = [
     [web({}, { count: 'lots' }), /^count: must be an integer from 0 to 100000, got "lots"$/],
     [
@@ -249,32 +255,32 @@ test('each error has the place, the fault and a suggestion', () => {
     [[], /^workload: must be a map, got a list$/],
   ]
   for (const [value, pattern] of cases) {
-    const complaints = complaintsOf(value)
+    const errors = errorsOf(value)
     assert.ok(
-      complaints.some(text => pattern.test(text)),
-      `${JSON.stringify(value)}: ${complaints.join(' | ')}`,
+      errors.some(text => pattern.test(text)),
+      `${JSON.stringify(value)}: ${errors.join(' | ')}`,
     )
   }
 })
 
-test('names of JavaScript’s own properties are refused', () => {
+test('__proto__ and constructor are rejected as keys', () => {
   for (const text of ['{"__proto__":{"x":1}}', '{"name":"a","pod":{"labels":{"constructor":"x"}}}']) {
-    assert.match(complaintsOf(JSON.parse(text))[0] ?? '', /is a name that is never allowed/)
+    assert.match(errorsOf(JSON.parse(text))[0] ?? '', /is a name that is never allowed/)
   }
   assert.is(({} as { x?: number }).x, undefined)
 })
 
-test('depth and size have limits, and aliases count each time', () => {
+test('depth and size are limited, and each use of a YAML alias counts', () => {
   let deep: unknown = 1
   for (let level = 0; level < 100; level++) deep = [deep]
-  assert.match(complaintsOf({ name: deep })[0] ?? '', /nested deeper/)
+  assert.match(errorsOf({ name: deep })[0] ?? '', /nested deeper/)
   let bomb: unknown = ['lol']
   for (let level = 0; level < 9; level++) bomb = Array(9).fill(bomb)
-  assert.match(complaintsOf({ name: bomb })[0] ?? '', /has more than/)
-  assert.match(complaintsOf(web({ command: ['a\0b'] }))[0] ?? '', /NUL/)
+  assert.match(errorsOf({ name: bomb })[0] ?? '', /has more than/)
+  assert.match(errorsOf(web({ command: ['a\0b'] }))[0] ?? '', /NUL/)
 })
 
-test('any input gives an error with a place, or a spec that the scheduler accepts', () => {
+test('any input yields validation errors, or a spec that the scheduler accepts', () => {
   const some = fc.oneof(fc.jsonValue(), fc.constantFrom('web', 3, '5s', 'zone==eu', '8080:80', true, null))
   const source = fc.constantFrom(
     ['data:/data'],
@@ -327,29 +333,29 @@ test('any input gives an error with a place, or a spec that the scheduler accept
   )
 })
 
-const reached = (service: object, container: object = {}, more: object = {}): unknown => {
+const parseService = (service: object, container: object = {}, more: object = {}): unknown => {
   const { service: made, sleepAfterMs, count, pod } = specOf(web(container, { service, ...more }))
   return { ...made, sleepAfterMs, count, pod: pod.containers[0]?.ports.map(port => port.container) }
 }
 
-test('ports of a service are written as in compose files, and open those of the pod', () => {
+test('service ports use Compose syntax, and add the container ports', () => {
   const common = { sleepAfterMs: undefined, count: 1 }
   const http = { name: 'http', port: 80, targetPort: 80, protocol: 'tcp' }
-  assert.equal(reached({ ports: ['8080:80'] }), {
+  assert.equal(parseService({ ports: ['8080:80'] }), {
     ...common,
     ports: [{ ...http, nodePort: 8080 }],
     pod: [80],
   })
-  assert.equal(reached({ ports: [80] }, { ports: [80] }), { ...common, ports: [http], pod: [80] })
+  assert.equal(parseService({ ports: [80] }, { ports: [80] }), { ...common, ports: [http], pod: [80] })
   const long = { name: 'dns', port: 53, target: 5353, published: true, protocol: 'udp' }
   const dns = { name: 'dns', port: 53, targetPort: 5353, protocol: 'udp', nodePort: null }
-  assert.equal(reached({ ports: [long] }), { ...common, ports: [dns], pod: [5353] })
+  assert.equal(parseService({ ports: [long] }), { ...common, ports: [dns], pod: [5353] })
   const command = { image: undefined, command: './serve' }
-  const told = { ...http, targetPort: 'http', nodePort: 8080 }
-  assert.equal(reached({ ports: ['8080:80'] }, command), { ...common, ports: [told], pod: [0] })
+  const named = { ...http, targetPort: 'http', nodePort: 8080 }
+  assert.equal(parseService({ ports: ['8080:80'] }, command), { ...common, ports: [named], pod: [0] })
 })
 
-test('the service of a spec that the API answers is read like that of a file', () => {
+test('a service spec that the API returns round-trips as a workload file', () => {
   const service = {
     ports: ['8080:80', { port: 443, target: 8443, published: true }],
     affinity: '90s',
@@ -363,36 +369,36 @@ test('the service of a spec that the API answers is read like that of a file', (
   assert.equal(specOf(JSON.parse(JSON.stringify(spec))), spec)
 })
 
-test('a count from 0 lets pods sleep, and a connection to any of their ports wakes them', () => {
+test('a count range from 0 enables scale to zero, which requires a service with a port', () => {
   const awake = { ports: [{ name: 'http', port: 80, targetPort: 80, protocol: 'tcp' }], count: 3, pod: [80] }
-  assert.equal(reached({}, { ports: [80] }, { count: '0..3' }), { ...awake, sleepAfterMs: 600_000 })
-  assert.equal(reached({}, { ports: [80] }, { count: 3, sleepAfter: '5m' }), {
+  assert.equal(parseService({}, { ports: [80] }, { count: '0..3' }), { ...awake, sleepAfterMs: 600_000 })
+  assert.equal(parseService({}, { ports: [80] }, { count: 3, sleepAfter: '5m' }), {
     ...awake,
     sleepAfterMs: 300_000,
   })
-  assert.equal(complaintsOf(web({}, { count: '0..3' })), [
+  assert.equal(errorsOf(web({}, { count: '0..3' })), [
     'sleepAfter: needs a port in service.ports: a connection to it wakes the pods',
   ])
-  assert.equal(complaintsOf(web({ ports: [80] }, { count: '0..3', kind: 'batch' })), [
+  assert.equal(errorsOf(web({ ports: [80] }, { count: '0..3', kind: 'batch' })), [
     'sleepAfter: only a workload of kind service can sleep, not a batch one',
   ])
 })
 
-test('a wrong service is refused in words that say what to write', () => {
-  const about = (port: unknown): string =>
-    complaintsOf(web({ ports: [80] }, { service: { ports: [port] } }))[0] ?? ''
+test('an invalid service is rejected with a hint', () => {
+  const errorFor = (port: unknown): string =>
+    errorsOf(web({ ports: [80] }, { service: { ports: [port] } }))[0] ?? ''
   assert.match(
-    about('127.0.0.1:8080:80'),
+    errorFor('127.0.0.1:8080:80'),
     'all addresses of every node; for 127.0.0.1 alone, write it in the ports of',
   )
-  assert.match(about({ published: 8080 }), 'service.ports[0]: needs a port')
-  assert.match(about({ port: 80, target: 'admin' }), 'targets port "admin", which no container declares')
+  assert.match(errorFor({ published: 8080 }), 'service.ports[0]: needs a port')
+  assert.match(errorFor({ port: 80, target: 'admin' }), 'targets port "admin", which no container declares')
   assert.match(
-    about({ port: 80, publish: 8080 }),
+    errorFor({ port: 80, publish: 8080 }),
     'service.ports[0].publish: is not a known field — did you mean "published"?',
   )
   assert.match(
-    complaintsOf(web({}, { service: { balance: 'random' } }))[0] ?? '',
+    errorsOf(web({}, { service: { balance: 'random' } }))[0] ?? '',
     'round-robin or least-connections',
   )
 })

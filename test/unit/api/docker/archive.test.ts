@@ -1,4 +1,4 @@
-/** What `docker cp` learns of a file before its content. */
+/** The file stat header that `docker cp` gets before the content. */
 
 import { pack } from 'tar-stream'
 import { test } from 'uvu'
@@ -11,9 +11,9 @@ const archiveOf = async (header: Parameters<ReturnType<typeof pack>['entry']>[0]
   const archive = pack()
   archive.entry({ mtime: MTIME, ...header }, header.type === undefined ? 'text' : '')
   archive.finalize()
-  const pieces: Uint8Array[] = []
-  for await (const piece of archive as AsyncIterable<Uint8Array>) pieces.push(piece)
-  return Buffer.concat(pieces)
+  const chunks: Uint8Array[] = []
+  for await (const chunk of archive as AsyncIterable<Uint8Array>) chunks.push(chunk)
+  return Buffer.concat(chunks)
 }
 
 const statOf = async (path: string, archive: Buffer): Promise<unknown> => {
@@ -22,7 +22,7 @@ const statOf = async (path: string, archive: Buffer): Promise<unknown> => {
   return JSON.parse(Buffer.from(statHeader(path, header), 'base64').toString())
 }
 
-test('files, folders and links have the mode bits of Go', async () => {
+test("files, directories and symlinks have Go's mode bits", async () => {
   const common = { mtime: MTIME.toISOString(), linkTarget: '' }
   const file = await archiveOf({ name: 'motd', mode: 0o4640 })
   assert.equal(await statOf('/etc/motd', file), { ...common, name: 'motd', size: 4, mode: 2 ** 23 + 0o640 })
@@ -33,7 +33,7 @@ test('files, folders and links have the mode bits of Go', async () => {
   assert.equal(await statOf('/bin/sh', link), linked)
 })
 
-test('an incomplete header is no header yet, also with a long name before it', async () => {
+test('a truncated tar header is not parsed, even after a long-name entry', async () => {
   const archive = await archiveOf({ name: `${'long/'.repeat(60)}name`, mode: 0o600 })
   assert.is(await firstHeader(archive.subarray(0, 700)), null)
   assert.is((await firstHeader(archive))?.size, 4)

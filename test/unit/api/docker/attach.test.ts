@@ -1,4 +1,4 @@
-/** `docker attach` to containers in each state, with and without logs, input, a terminal and keys to detach. */
+/** `docker attach` to containers in each state, with and without logs, stdin, a TTY and detach keys. */
 import { connect } from 'node:net'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -13,20 +13,22 @@ test.after(closeAll)
 
 const OUTPUT = 'stream=1&stdout=1&stderr=1'
 
-/** The output of a terminal has none. */
+/** Strips the stream multiplexing headers. TTY output has none. */
 const withoutFrames = (output: Buffer): string => {
   if (output.length === 0 || output[0]! > 2) return String(output)
   const end = 8 + output.readUInt32BE(4)
   return String(output.subarray(8, end)) + withoutFrames(output.subarray(end))
 }
 
-/** A container that has printed `early`, prints `late`, and then returns its input until its client has gone. */
+/**
+ * Starts a container that has printed `early`, prints `late`, and then records its input until the client disconnects.
+ */
 const attachable = async (container: Partial<ContainerSpec> = {}) => {
-  const asked: SessionRequest[] = []
+  const requests: SessionRequest[] = []
   const written: string[] = []
   const { world, local } = await startApiCluster(['ash'], {
     openSession: async (request, { signal }) => {
-      asked.push(request)
+      requests.push(request)
       return scriptedSession(async function* (input) {
         yield { type: 'data', stream: 'stdout', bytes: Buffer.from('late\n') }
         for await (const frame of input) {
@@ -64,7 +66,7 @@ const attachable = async (container: Partial<ContainerSpec> = {}) => {
     })
   return {
     attach,
-    asked,
+    requests,
     written,
     end: () => world.report({ id: pod!.id, state: 'failed' }),
     world,
@@ -72,30 +74,30 @@ const attachable = async (container: Partial<ContainerSpec> = {}) => {
   }
 }
 
-test('without `stream`, a client gets the earlier output if it asks for that, and the end', async () => {
-  const { attach, asked, end } = await attachable()
-  for (const moment of ['while it runs', 'after its end']) {
+test('without `stream`, a client gets the earlier output if it requests logs, and the connection closes', async () => {
+  const { attach, requests, end } = await attachable()
+  for (const moment of ['while it runs', 'after it exits']) {
     assert.is(await attach('logs=1&stdout=1&stderr=1'), 'early\noops\n', moment)
     assert.is(await attach('logs=1&stderr=1'), 'oops\n', moment)
     assert.is(await attach('stdout=1&stderr=1'), '', moment)
     end()
   }
-  assert.equal(asked, [], 'nobody talks to the container')
+  assert.equal(requests, [], 'no session is opened')
 })
 
-test('the end of the input detaches a client from a container that takes more input later', async () => {
+test('EOF on stdin detaches the client from a container whose stdin stays open', async () => {
   const { attach, written } = await attachable({ stdin: 'open' })
   assert.is(await attach(`${OUTPUT}&stdin=1`, 'some'), 'late\n')
-  assert.equal(written, ['some'], 'its input goes on')
+  assert.equal(written, ['some'], 'the container gets no EOF')
 })
 
-test('the end of the input ends that of a container that takes input once', async () => {
+test('EOF on stdin is forwarded to a container with StdinOnce', async () => {
   const { attach, written } = await attachable({ stdin: 'once' })
   assert.is(await attach(`${OUTPUT}&stdin=1`, 'all'), 'late\n')
   assert.equal(written, ['all', 'end'])
 })
 
-test('the keys to detach leave a terminal, and do not reach it', async () => {
+test('detach keys detach from a TTY, and are not forwarded to it', async () => {
   const { attach, written } = await attachable({ stdin: 'open', tty: true })
   assert.is(await attach(`${OUTPUT}&stdin=1`, 'ls\x10\x11more'), 'late\n')
   assert.is(await attach(`${OUTPUT}&stdin=1&detachKeys=ctrl-a,d`, 'ps\x10\x11\x01dmore'), 'late\n')
@@ -103,18 +105,18 @@ test('the keys to detach leave a terminal, and do not reach it', async () => {
   assert.match(await attach(`${OUTPUT}&detachKeys=ctrl-%C3%A4`), 'Invalid detach keys (ctrl-ä) provided')
 })
 
-test('a container that is paused or restarts can have no client', async () => {
+test('attaching to a paused container is rejected', async () => {
   const { attach, world, pod } = await attachable()
   const main = { name: 'main', image: 'nginx', runtimeId: 'a1', exitCode: null }
   world.report({ id: pod.id, containers: [{ ...main, state: 'running', isPaused: true }] })
   assert.match(await attach(OUTPUT), 'container web.1 is paused, unpause the container before attach')
 })
 
-test('keys to detach are found across pieces of the input, and others pass', async () => {
-  const passed = async (...pieces: readonly string[]): Promise<string> => {
+test('detach keys are detected across chunks, and other input is forwarded', async () => {
+  const passed = async (...chunks: readonly string[]): Promise<string> => {
     const parts: string[] = []
     const input = (async function* () {
-      for (const piece of pieces) yield Buffer.from(piece)
+      for (const chunk of chunks) yield Buffer.from(chunk)
     })()
     for await (const part of untilDetached(input, parseDetachKeys())) parts.push(String(Buffer.from(part)))
     return parts.join('')

@@ -1,4 +1,4 @@
-/** Which containers Docker's clients see, under which ids and names, and how they find them again. */
+/** The ids and names of containers in Docker's API, and how containers are looked up. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
@@ -21,7 +21,7 @@ const failureOf = (attempt: () => unknown): Failure => {
   throw new Error('nothing was thrown')
 }
 
-/** `web` has two containers in each pod. */
+/** Returns a cluster whose workload `web` has two containers in each pod. */
 const withSidecar = (count: number): DockerWorld => {
   const world = new DockerWorld()
   const containers = [container(), container({ name: 'log' })]
@@ -32,7 +32,7 @@ const withSidecar = (count: number): DockerWorld => {
   return world
 }
 
-test('each container of each pod has a name, and an id of 64 digits that other nodes compute, too', () => {
+test('each container has a name, and a deterministic id of 64 hex digits', () => {
   const { state } = withSidecar(2)
   assert.equal(namesIn(state), ['web.1', 'web.1.log', 'web.2', 'web.2.log'])
   const idsIn = (one: State) =>
@@ -40,13 +40,13 @@ test('each container of each pod has a name, and an id of 64 digits that other n
   assert.equal(idsIn(restoreState(snapshotOf(state))), idsIn(state))
   assert.ok(
     idsIn(state).every(id => /^[0-9a-f]{64}$/.test(id)),
-    'ids look like those of an engine',
+    "ids have Docker's format",
   )
   const short = new Set(idsIn(state).map(id => id.slice(0, 12)))
-  assert.is(short.size, 4, 'the ids differ in what `docker ps` shows of them')
+  assert.is(short.size, 4, 'the short ids are unique')
 })
 
-test('a container is found by its name, its id, the start of its id and the id of its engine', () => {
+test("a container is found by name, id, id prefix and the engine's container id", () => {
   const { state } = withSidecar(2)
   for (const pod of state.pods.values())
     for (const one of containersOf(state, pod)) {
@@ -61,7 +61,7 @@ test('a container is found by its name, its id, the start of its id and the id o
   assert.is(findContainer(world.state, engineId.slice(0, 12), ANYBODY).name, 'web.1')
 })
 
-test('the name of a workload stands for its only pod, and several pods are named in the refusal', () => {
+test('a workload name resolves to its only pod, and the error lists the pods if there are several', () => {
   const world = new DockerWorld().init('ash').apply({ count: 1 }).settle()
   assert.is(findContainer(world.state, 'web', ANYBODY).name, 'web.1')
   world.ok({ type: 'workload/Scale', name: 'web', count: 2 }).settle()
@@ -70,7 +70,7 @@ test('the name of a workload stands for its only pod, and several pods are named
   assert.match(why ?? '', 'web.1, web.2')
 })
 
-test('unknown names and ids that several containers share are refused in the words of Docker', () => {
+test("unknown names and ambiguous id prefixes fail with Docker's messages", () => {
   const { state } = withSidecar(40)
   assert.is(failureOf(() => findContainer(state, 'nosuch', ANYBODY)).message, 'No such container: nosuch')
   const digits = [...state.pods.keys()].map(id => id[0])
@@ -79,7 +79,7 @@ test('unknown names and ids that several containers share are refused in the wor
   assert.equal([code, message], ['E_INVALID', `Multiple IDs found with provided prefix: ${shared}`])
 })
 
-test('a pod that was replaced keeps its id, and gives its name to its successor', () => {
+test('a replaced pod keeps its id, and its replacement takes over its name', () => {
   const world = new DockerWorld().init('ash').apply({ count: 1 })
   world.step()
   const first = world.slot('web.1')
@@ -89,7 +89,7 @@ test('a pod that was replaced keeps its id, and gives its name to its successor'
   assert.is(findContainer(world.state, old ?? '', ANYBODY).pod.id, first.id)
 })
 
-test('a caller of one namespace finds the containers there by their bare names, and no others', () => {
+test('a namespaced caller finds its containers by unqualified name, and none of other namespaces', () => {
   const world = new DockerWorld()
     .init('ash')
     .apply({ count: 1 })

@@ -1,4 +1,6 @@
-/** Volumes of containers that have never been started: `docker cp` makes them where the container can run. */
+/**
+ * Volumes of containers that have never been started: `docker cp` creates them on a node where the container can run.
+ */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
@@ -27,7 +29,7 @@ const idOf = ({ state }: DockerWorld, name: string): NodeId =>
 
 const nodeFor = (world: DockerWorld): NodeId => predictNode(world.state, 'db', world.nowMs)
 
-test('a path belongs to the volume that is mounted there, or above it', () => {
+test('a path resolves to the volume that is mounted at it or at a parent directory', () => {
   const { state } = created()
   const pathIn = (path: string) => volumeAt(state, findContainer(state, 'db', ANYBODY), path)?.path
   assert.equal(['/vol1', '/vol1/a/b', '/data', '/vol10', '/etc', ''].map(pathIn), [
@@ -44,7 +46,7 @@ test('a path belongs to the volume that is mounted there, or above it', () => {
   )
 })
 
-test('the volumes are made on a node that the constraints of the container allow', () => {
+test("volumes are created on a node that satisfies the container's constraints", () => {
   for (const name of ['ash', 'birch', 'cedar']) {
     const world = created({ Env: [`constraint:node==${name}`] })
     assert.is(nodeFor(world), idOf(world, name))

@@ -1,17 +1,17 @@
-/** Which events Docker's clients see when rows change. */
+/** The Docker events that state changes produce. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { eventsOf, type Removed } from '../../../../node/dialects/docker/events/view-events.ts'
 import { container, id } from '../../scheduler/fixtures.ts'
 import { DockerWorld } from './world.ts'
 
-/** Of the last entry: `container start web.1`. */
+/** Returns the events of the last log entry, such as `container start web.1`. */
 const lastEvents = ({ state, changes }: DockerWorld, removed: Removed = new Map()): readonly string[] =>
   changes
     .flatMap(change => eventsOf(state, change, removed))
     .map(({ Type, Action, Actor }) => `${Type} ${Action} ${Actor.Attributes.name ?? Actor.ID}`)
 
-test('a container is created, starts, becomes healthy, restarts, is stopped and goes', () => {
+test('a container emits events for create, start, health, restart, stop and destroy', () => {
   const world = new DockerWorld().init('ash').apply({ count: 1 })
   assert.equal(lastEvents(world), ['service create web'])
   world.step()
@@ -24,13 +24,13 @@ test('a container is created, starts, becomes healthy, restarts, is stopped and 
   const again = ['network disconnect bridge', 'network connect bridge', 'container start web.1']
   assert.equal(lastEvents(world), ['container die web.1', ...again])
   world.ok({ type: 'workload/Remove', name: 'web' })
-  assert.equal(lastEvents(world), ['service remove web'], 'the order to stop is no event')
+  assert.equal(lastEvents(world), ['service remove web'], 'a stop request emits no container event')
   world.report(world.slot('web.1'), { state: 'stopped' })
   const last = ['container stop web.1', 'container destroy web.1']
   assert.equal(lastEvents(world), ['container die web.1', 'network disconnect bridge', ...last])
 })
 
-test('a plain container keeps its identity through its pods and names, with its networks and volumes', () => {
+test('a standalone container keeps its id after a rename, and emits network and volume events', () => {
   const world = new DockerWorld().init('ash')
   const mounts = [{ path: '/data', source: { volume: 'data' } }]
   const pod = {
@@ -68,7 +68,7 @@ test('a plain container keeps its identity through its pods and names, with its 
   assert.equal(lastEvents(world), ['network destroy back'])
 })
 
-test('a plain container that is removed while it runs goes after its end', () => {
+test('removing a running standalone container emits destroy only after it exits', () => {
   const world = new DockerWorld().init('ash')
   const pod = { labels: {}, keepContainers: true, containers: [container({ image: 'nginx' })] } as const
   world.apply({ name: 'db', count: 1, pod }).step()
@@ -86,7 +86,7 @@ test('a plain container that is removed while it runs goes after its end', () =>
   ])
 })
 
-test('the end of a container tells its exit code, and each event its time', () => {
+test('a die event has the exit code and a timestamp', () => {
   const world = new DockerWorld().init('ash').apply({ count: 1 })
   world.step()
   world.run(world.slot('web.1')).end(world.slot('web.1'), 7)
@@ -97,7 +97,7 @@ test('the end of a container tells its exit code, and each event its time', () =
   assert.equal([event?.status, event?.id, event?.from], ['die', event?.Actor.ID, 'nginx'])
 })
 
-test('nodes that die, drain and leave are events with the old and the new value', () => {
+test('node failure and drain emit events with the old and new values, and leave emits remove', () => {
   const world = new DockerWorld().init('ash', 'birch')
   assert.equal(lastEvents(world), ['node create birch'])
   const changed = () => eventsOf(world.state, world.changes[0]!, new Map())[0]?.Actor.Attributes
@@ -109,7 +109,7 @@ test('nodes that die, drain and leave are events with the old and the new value'
   assert.equal(lastEvents(world), ['node remove birch'])
 })
 
-test('a report that changes nothing for Docker is no event', () => {
+test('a status change that Docker does not show emits no event', () => {
   const world = new DockerWorld().init('ash').apply({ count: 1 })
   world.step()
   world.run(world.slot('web.1')).report(world.slot('web.1'), { reason: 'busy' })

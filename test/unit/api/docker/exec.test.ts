@@ -1,4 +1,4 @@
-/** Commands that clients run in containers: how they are read, kept and found again. */
+/** Exec instances: how they are parsed, stored and looked up. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { findContainer } from '../../../../node/dialects/docker/model/find.ts'
@@ -12,7 +12,7 @@ const web = findContainer(state, 'web', ANYBODY)
 let randomCount = 0
 const randomId = (): string => String(randomCount++)
 
-test('a command is read with its variables, user, folder and streams', () => {
+test('an exec is parsed with its environment, user, working directory and streams', () => {
   const body = {
     Cmd: ['env'],
     Env: ['A=1=2', 'B'],
@@ -23,13 +23,20 @@ test('a command is read with its variables, user, folder and streams', () => {
     ConsoleSize: null,
   }
   const { request, streams } = readExec(body, web)
-  const place = { user: 'app', workingDir: '/srv' }
-  const expected = { type: 'exec', pod: web.pod.id, container: 'main', command: ['env'], tty: true, ...place }
+  const options = { user: 'app', workingDir: '/srv' }
+  const expected = {
+    type: 'exec',
+    pod: web.pod.id,
+    container: 'main',
+    command: ['env'],
+    tty: true,
+    ...options,
+  }
   assert.equal(request, { ...expected, env: { A: '1=2', B: '' } })
   assert.equal(streams, { tty: true, stdin: false, stdout: true, stderr: false })
 })
 
-test('a body without a command or with a wrong type is refused', () => {
+test('a body without a command or with a wrong type is rejected', () => {
   for (const body of [undefined, {}, { Cmd: [] }, { Cmd: ['ls'], Tty: 'yes' }])
     assert.throws(
       () => readExec(body, web),
@@ -38,7 +45,7 @@ test('a body without a command or with a wrong type is refused', () => {
     )
 })
 
-test('the start of a command says whether its client gets frames, whatever it was created with', () => {
+test('the Tty of exec start decides whether output is multiplexed, regardless of exec create', () => {
   const both = { stdin: false, stdout: true, stderr: true }
   const shapeOf = (created: boolean, body: unknown) => readStart(body, { ...both, tty: created }).streams
   for (const created of [true, false]) {
@@ -48,7 +55,7 @@ test('the start of a command says whether its client gets frames, whatever it wa
   }
 })
 
-test('a command is started with the size of its terminal, and on its own if asked to', () => {
+test('exec start parses the console size and Detach', () => {
   const created = { tty: true, stdin: true, stdout: true, stderr: true }
   assert.equal(readStart({ Tty: true, ConsoleSize: [20, 70] }, created).size, { rows: 20, columns: 70 })
   for (const body of [
@@ -65,12 +72,12 @@ test('a command is started with the size of its terminal, and on its own if aske
   )
 })
 
-test('a privileged command is asked for as such', () => {
+test('Privileged is passed on in the exec request', () => {
   assert.is(readExec({ Cmd: ['ls'], Privileged: true }, web).request.privileged, true)
   assert.not('privileged' in readExec({ Cmd: ['ls'], Privileged: false }, web).request)
 })
 
-test('the id of a command names the node that keeps it, and begins with that of the pod', () => {
+test('an exec id starts with the pod id, and identifies the node that stores it', () => {
   const [ash, birch] = [createExecTable(id('ash'), randomId), createExecTable(id('birch'), randomId)]
   const { request, streams } = readExec({ Cmd: ['ls'] }, web)
   const exec = ash.create(web, request, streams)
@@ -81,13 +88,13 @@ test('the id of a command names the node that keeps it, and begins with that of 
   assert.is(birch.findOwner('nosuch', state), null)
 })
 
-test('the oldest commands are forgotten, but for those that run', () => {
+test('the oldest execs are evicted, except running ones', () => {
   const table = createExecTable(id('ash'), randomId)
   const { request, streams } = readExec({ Cmd: ['ls'] }, web)
   const [first, second] = [table.create(web, request, streams), table.create(web, request, streams)]
   table.get(first.id)!.run.isRunning = true
   for (let count = 0; count < 1_000; count++) table.create(web, request, streams)
-  assert.ok(table.get(first.id) !== null, 'it runs')
+  assert.ok(table.get(first.id) !== null, 'the running exec is retained')
   assert.is(table.get(second.id), null)
 })
 

@@ -1,11 +1,11 @@
-/** A node with its real HTTP server and a container engine that has one image, for requests as Docker's clients send them. */
+/** A node with its real HTTP server and a fake container engine with one image, for tests of Docker's API. */
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
 import type { EngineProxy, EngineRequest } from '../../../../node/runtime/engine-proxy.ts'
 import { type ApiCluster, startApiCluster } from '../../../harness/api/api-cluster.ts'
 import { type ApiResponse, ask, type RequestOptions } from '../../../harness/api/client.ts'
 import { AT_MS, nodeFacts } from '../../../harness/api/world.ts'
 
-/** As engines of API 1.41 show it. */
+/** An image in the format of API 1.41. */
 const IMAGE = {
   Id: `sha256:${'1'.repeat(64)}`,
   RepoTags: ['busybox:latest'],
@@ -35,7 +35,7 @@ const LISTED = { ...IMAGE, Created: 1, Containers: -1, SharedSize: 0, Labels: nu
 
 const PULLED = { status: 'Status: Downloaded newer image' }
 
-const ANSWERS: readonly (readonly [path: RegExp, document: unknown])[] = [
+const RESPONSES: readonly (readonly [path: RegExp, document: unknown])[] = [
   [/^\/images\/json/, [LISTED, { ...LISTED, Id: `sha256:${'2'.repeat(64)}`, RepoTags: null }]],
   [/^\/images\/(busybox(:latest)?|(first|second):1|sha256:1+)\/json/, IMAGE],
   [/^\/system\/df/, { LayersSize: 2_000, Images: [LISTED], Containers: [], Volumes: [], BuildCache: [] }],
@@ -57,18 +57,18 @@ const ANSWERS: readonly (readonly [path: RegExp, document: unknown])[] = [
 ]
 
 export type DockerHouse = ApiCluster & {
-  /** What the engine was asked. */
+  /** The requests that the engine received. */
   readonly asked: readonly EngineRequest[]
-  /** `path`: with the version, if any. */
+  /** `path` includes the API version prefix, if any. */
   call(path: string, sent?: RequestOptions): Promise<ApiResponse>
   get<Value = JsonMap>(path: string): Promise<Value>
 }
 
-/** `asked` gets what it is asked. */
-export const engineWithImage = (asked: EngineRequest[] = []): EngineProxy => ({
+/** A fake engine that appends each request to `requests`. */
+export const engineWithImage = (requests: EngineRequest[] = []): EngineProxy => ({
   async ask(request) {
-    asked.push(request)
-    const [, document] = ANSWERS.find(([path]) => path.test(request.path)) ?? []
+    requests.push(request)
+    const [, document] = RESPONSES.find(([path]) => path.test(request.path)) ?? []
     const body = [Buffer.from(JSON.stringify(document ?? { message: 'no such thing' }))]
     const headers = { 'content-type': 'application/json' }
     const status = request.path.includes('/tag?') ? 201 : document === undefined ? 404 : 200
@@ -80,42 +80,46 @@ export const engineWithImage = (asked: EngineRequest[] = []): EngineProxy => ({
 export const dockerHouse = async (): Promise<DockerHouse> => {
   const asked: EngineRequest[] = []
   const engine = engineWithImage(asked)
-  const one = await startApiCluster(['ash'], {
+  const cluster = await startApiCluster(['ash'], {
     engine,
-    // At once, and not with the next ones.
+    // Commits each audit event immediately, without batching.
     note: event =>
-      void one.world.log.commit({
+      void cluster.world.log.commit({
         type: 'audit/Note',
         atMs: AT_MS,
         node: nodeFacts('ash').id,
         notes: [{ ...event, seenAtMs: AT_MS }],
       }),
   })
-  one.world.log.commit({ type: 'node/Update', node: { ...nodeFacts('ash'), runtime: 'docker' }, atMs: AT_MS })
-  const call = (path: string, sent?: RequestOptions): Promise<ApiResponse> => ask(one.local, path, sent)
+  cluster.world.log.commit({
+    type: 'node/Update',
+    node: { ...nodeFacts('ash'), runtime: 'docker' },
+    atMs: AT_MS,
+  })
+  const call = (path: string, sent?: RequestOptions): Promise<ApiResponse> => ask(cluster.local, path, sent)
   return {
-    ...one,
+    ...cluster,
     asked,
     call,
     async get<Value>(path: string) {
-      const answer = await call(path)
-      if (answer.status !== 200) throw new Error(`${path}: ${answer.status} ${answer.text}`)
-      return answer.json<Value>()
+      const response = await call(path)
+      if (response.status !== 200) throw new Error(`${path}: ${response.status} ${response.text}`)
+      return response.json<Value>()
     },
   }
 }
 
 /** Creates a container. Returns its id. */
 export const create = async (
-  one: DockerHouse,
+  cluster: DockerHouse,
   name: string,
   body: object = {},
   version = '',
 ): Promise<string> => {
-  const answer = await one.call(`${version}/containers/create?name=${name}`, {
+  const response = await cluster.call(`${version}/containers/create?name=${name}`, {
     method: 'POST',
     body: { Image: 'busybox', ...body },
   })
-  if (answer.status !== 201) throw new Error(`${name}: ${answer.status} ${answer.text}`)
-  return answer.json<{ readonly Id: string }>().Id
+  if (response.status !== 201) throw new Error(`${name}: ${response.status} ${response.text}`)
+  return response.json<{ readonly Id: string }>().Id
 }

@@ -1,4 +1,4 @@
-/** What `docker run --link` tells a container of another one. */
+/** The environment variables that `docker run --link` injects. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { linkVariables, variablesOfLink } from '../../../../node/dialects/docker/containers/link-variables.ts'
@@ -11,7 +11,7 @@ const exposed = (...ports: readonly string[]) =>
   })
 const linked = { by: 'web', alias: 'data-base', address: '10.80.1.5', ports: exposed('5432'), env: {} }
 
-test('a linked container has its address, its ports, its name and its variables in the variables of the other', () => {
+test('a link injects the address, ports, name and environment of the linked container', () => {
   const env = { MODE: 'fast', PATH: '/bin', HOME: '/root' }
   assert.equal(Object.fromEntries(variablesOfLink({ ...linked, env })), {
     DATA_BASE_PORT: 'tcp://10.80.1.5:5432',
@@ -24,7 +24,7 @@ test('a linked container has its address, its ports, its name and its variables 
   })
 })
 
-test('the usual port is the lowest, and ports that follow each other are a range', () => {
+test('the default port is the lowest, and consecutive ports form a range', () => {
   const found = new Map(variablesOfLink({ ...linked, ports: exposed('81', '80/udp', '80', '9000') }))
   assert.is(found.get('DATA_BASE_PORT'), 'tcp://10.80.1.5:80')
   assert.is(found.get('DATA_BASE_PORT_80_UDP_PROTO'), 'udp')
@@ -40,7 +40,7 @@ test('the usual port is the lowest, and ports that follow each other are a range
   )
 })
 
-test('a container without ports has a name only', () => {
+test('a link to a container without ports injects only its name', () => {
   assert.equal(variablesOfLink({ ...linked, ports: exposed('0') }), [['DATA_BASE_NAME', '/web/data-base']])
 })
 
@@ -63,7 +63,7 @@ const stateWith = (web: Workload, address: string | undefined): State => {
   } as never
 }
 
-test('only containers in the network without names get variables, and only of what has an address', () => {
+test('link variables are injected only on the default bridge, and only if the target has an address', () => {
   const aliases = { hostAliases: { db: 'db', other: '10.0.0.1' } }
   const variablesFor = (pod: object, address: string | undefined = '10.80.1.5'): readonly string[] => {
     const web = plain('shop/web', pod)

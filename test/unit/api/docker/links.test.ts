@@ -1,4 +1,4 @@
-/** What `docker run --link` leaves in the documents of both containers. */
+/** How `docker run --link` appears in the API documents of both containers. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
@@ -23,13 +23,13 @@ const linksOf = (name: string): unknown => {
   return (shown.HostConfig as JsonMap).Links
 }
 
-test('a container shows its links with the names of both sides, and the other one has a further name', () => {
+test('inspect lists links with the names of both sides, and the linked container gains a name for each', () => {
   assert.equal(linksOf('web'), ['/db:/web/database', '/db:/web/store'])
   assert.is(linksOf('plain'), null)
   assert.equal([...namesByLinks(state)], [['db', ['/web/database', '/web/store']]])
 })
 
-test('docker rm --link names what it cannot remove', () => {
+test('docker rm --link fails with a conflict, or with not found for an unknown link', () => {
   const codeOf = (text: string): string => unlinkError(state, text, ANYBODY as Caller).code
   assert.is(codeOf('/web/database'), 'E_CONFLICT')
   assert.is(codeOf('web'), 'E_CONFLICT')

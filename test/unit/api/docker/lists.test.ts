@@ -1,4 +1,4 @@
-/** What `docker ps` shows of each container, and which ones its filters choose. */
+/** The rows and filters of `docker ps`. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { CONTAINER_FILTERS } from '../../../../node/dialects/docker/containers/filters.ts'
@@ -26,7 +26,7 @@ const CHECK = {
   threshold: 1,
 } as const
 
-/** `web` runs on both nodes, `task` has ended with code 3, and `late` has not started. */
+/** `web` runs on both nodes, `task` has exited with code 3, and `late` has not started. */
 const cluster = new DockerWorld().init('ash', 'birch')
 const web = container({ image: 'nginx:1.27', command: ['nginx', '-g'], ports: [PORT], health: CHECK })
 cluster.apply({ count: 2, pod: { labels: { app: 'shop' }, containers: [web] } }).step()
@@ -42,8 +42,8 @@ cluster.apply({ name: 'late', count: 1 }).step()
 
 const { state } = cluster
 
-/** The names of the containers that pass, as the client sends its filters. */
-const chosen = (filters: Readonly<Record<string, readonly string[]>>): string => {
+/** Returns the names of the containers that match the filters. */
+const selected = (filters: Readonly<Record<string, readonly string[]>>): string => {
   const given = readFilters({ query: { filters: JSON.stringify(filters) } }, Object.keys(CONTAINER_FILTERS))
   const matches = filterBy(given, CONTAINER_FILTERS, { state, caller: ANYBODY })
   const all = [...state.pods.values()].flatMap(pod => containersOf(state, pod))
@@ -53,7 +53,7 @@ const chosen = (filters: Readonly<Record<string, readonly string[]>>): string =>
     .join(' ')
 }
 
-test('the status tells state, health, exit code and age in the words of Docker', () => {
+test("the status has state, health, exit code and age in Docker's format", () => {
   const textOf = (name: string) => formatStatus(findContainer(state, name, ANYBODY), cluster.nowMs)
   assert.is(textOf('web.1'), 'Up 2 minutes (healthy)')
   assert.is(textOf('web.2'), 'Up 2 minutes')
@@ -61,7 +61,7 @@ test('the status tells state, health, exit code and age in the words of Docker',
   assert.is(textOf('late'), 'Created')
 })
 
-test('durations have the words of Docker', () => {
+test('durations are formatted as by Docker', () => {
   const texts = new Map([
     [0, 'Less than a second'],
     [SECOND, '1 second'],
@@ -94,7 +94,7 @@ test('a row has the image, the command, the published port and the labels', () =
   assert.is(row.Labels['tutti.node'], node?.name)
 })
 
-test('filters choose containers as Docker does', () => {
+test('filters select containers as in Docker', () => {
   const node = state.nodes.get(cluster.slot('web.2').node)!.name
   const cases: readonly (readonly [Readonly<Record<string, readonly string[]>>, string])[] = [
     [{}, 'web.1 web.2 task.1 late.1'],
@@ -115,18 +115,18 @@ test('filters choose containers as Docker does', () => {
     [{ node: [node], label: ['app'] }, 'web.2'],
     [{ id: [state.pods.keys().next().value ?? ''] }, 'web.1'],
   ]
-  for (const [filters, names] of cases) assert.is(chosen(filters), names, JSON.stringify(filters))
+  for (const [filters, names] of cases) assert.is(selected(filters), names, JSON.stringify(filters))
 })
 
-test('docker sends filters as an object, docker-compose as a list', () => {
+test('filter values may be an object (docker) or a list (docker-compose)', () => {
   const read = (filters: string) => readFilters({ query: { filters } }, ['label'])
-  const wanted = new Map([['label', ['a=b']]])
-  assert.equal(read('{"label":{"a=b":true}}'), wanted)
-  assert.equal(read('{"label":["a=b"]}'), wanted)
+  const expected = new Map([['label', ['a=b']]])
+  assert.equal(read('{"label":{"a=b":true}}'), expected)
+  assert.equal(read('{"label":["a=b"]}'), expected)
   assert.equal(read(''), new Map())
 })
 
-test('filters that cannot be understood are refused', () => {
+test('invalid filters are rejected', () => {
   const refusals: readonly (readonly [string, RegExp])[] = [
     ['{"colour":["red"]}', /invalid filter 'colour'/],
     ['{"status":["asleep"]}', /status=asleep/],
@@ -144,7 +144,7 @@ test('filters that cannot be understood are refused', () => {
     }, message)
 })
 
-test('times are seconds with a fraction, or ISO 8601', () => {
+test('timestamps are fractional Unix seconds or ISO 8601', () => {
   assert.is(instantOf({ query: { since: '1700000000.250000000' } }, 'since'), 1_700_000_000_250)
   assert.is(instantOf({ query: { since: '2026-01-01T00:00:00Z' } }, 'since'), Date.UTC(2026, 0, 1))
   assert.is(instantOf({ query: {} }, 'since'), null)

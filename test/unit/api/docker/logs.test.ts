@@ -1,4 +1,4 @@
-/** The output of `docker logs`: frames, times and the lines that were asked for. */
+/** The output of `docker logs`: frames, timestamps and line selection. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -9,7 +9,7 @@ import {
 
 const AT_MS = Date.UTC(2026, 0, 1)
 
-/** One line each second, on both streams in turn. */
+/** Yields one line per second, alternating between stdout and stderr. */
 async function* lines(): AsyncGenerator<LogLine> {
   for (const second of [0, 1, 2, 3])
     yield {
@@ -31,12 +31,12 @@ const ALL: LogForm = {
   untilMs: null,
 }
 
-/** Takes the frames apart again: `1:line 0`. */
+/** Decodes the frames into strings such as `1:line 0`. */
 const read = async (form: Partial<LogForm>, source = lines()): Promise<readonly string[]> => {
   const texts: string[] = []
   for await (const frame of framedLines(source, { ...ALL, ...form })) {
     const bytes = Buffer.from(frame)
-    assert.is(bytes.readUInt32BE(4), bytes.length - 8, 'the header tells the length')
+    assert.is(bytes.readUInt32BE(4), bytes.length - 8, 'the header has the payload length')
     texts.push(`${bytes[0]}:${bytes.subarray(8).toString()}`)
   }
   return texts
@@ -47,17 +47,17 @@ test('each line is a frame of its stream', async () => {
   assert.equal(await read({ stderr: false }), ['1:line 0\n', '1:line 2\n'])
 })
 
-test('times have nine digits, and details stand between them and the line', async () => {
+test('timestamps have nanosecond precision, and details follow them', async () => {
   const [first] = await read({ timestamps: true, details: ({ node }) => `tutti.node=${node}` })
   assert.is(first, '1:2026-01-01T00:00:00.000000000Z tutti.node=ash line 0\n')
 })
 
-test('only lines between since and until are shown, and the first later one ends the output', async () => {
+test('only lines between since and until are returned', async () => {
   const form = { sinceMs: AT_MS + 1_000, untilMs: AT_MS + 2_000 }
   assert.equal(await read(form), ['2:line 1\n', '1:line 2\n'])
 })
 
-test('missing lines are told on stderr', async () => {
+test('a gap in the logs is reported on stderr', async () => {
   async function* gap(): AsyncGenerator<LogLine> {
     yield {
       pod: 'web.1',

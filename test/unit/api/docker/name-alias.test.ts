@@ -5,24 +5,24 @@ import { ask } from '../../../harness/api/client.ts'
 import { spec } from '../../../harness/api/world.ts'
 import { type DockerHouse, dockerHouse } from './house.ts'
 
-let house: DockerHouse
+let cluster: DockerHouse
 
 test.before(async () => {
-  house = await dockerHouse()
-  for (const name of ['prod/api', 'web']) house.world.apply(spec(name, { count: 1 }))
-  house.world.settle()
+  cluster = await dockerHouse()
+  for (const name of ['prod/api', 'web']) cluster.world.apply(spec(name, { count: 1 }))
+  cluster.world.settle()
 })
 test.after(closeAll)
 
 const listNames = async (userAgent: string): Promise<readonly string[]> => {
-  const answer = await house.call('/containers/json?all=1', { headers: { 'user-agent': userAgent } })
-  return answer
+  const response = await cluster.call('/containers/json?all=1', { headers: { 'user-agent': userAgent } })
+  return response
     .json<readonly { readonly Names: readonly string[] }[]>()
     .map(({ Names }) => Names.join())
     .sort()
 }
 
-test('a docker command that hides names with a slash gets an alias for pods in namespaces', async () => {
+test('Docker CLI versions that hide names with a slash get an alias for namespaced pods', async () => {
   for (const version of ['29.5.2', '29.10.1', '30.0.0'])
     assert.equal(await listNames(`Docker-Client/${version} (linux)`), ['/prod/api.1,/prod~api.1', '/web.1'])
 })
@@ -33,14 +33,14 @@ test('all other clients get the real name only', async () => {
     assert.equal(await listNames(client), ['/prod/api.1', '/web.1'], client)
 })
 
-test('the alias names the same container', async () => {
-  assert.is((await house.get<{ readonly Name: string }>('/containers/prod~api.1/json')).Name, '/prod/api.1')
+test('the alias resolves to the same container', async () => {
+  assert.is((await cluster.get<{ readonly Name: string }>('/containers/prod~api.1/json')).Name, '/prod/api.1')
 })
 
-test('the alias does not reach into another namespace', async () => {
+test('the alias does not bypass namespace isolation', async () => {
   const statusFor = async (namespace: string): Promise<number> => {
-    const token = await house.tokenFor('viewer', { namespace })
-    return (await ask(house.remote, '/containers/prod~api.1/json', bearer(token))).status
+    const token = await cluster.tokenFor('viewer', { namespace })
+    return (await ask(cluster.remote, '/containers/prod~api.1/json', bearer(token))).status
   }
   assert.equal([await statusFor('prod'), await statusFor('shop')], [200, 404])
 })

@@ -8,7 +8,7 @@ import { DockerWorld } from './world.ts'
 const { state } = new DockerWorld().init('ash').apply({ count: 2 }).settle()
 const caller = (namespace: string | null): Caller => ({ name: 'kim', namespace }) as Caller
 
-test('a name is free unless a workload or a container has it', () => {
+test('a name is available unless a workload or container uses it', () => {
   assert.is(checkFreeName(state, 'db', caller(null)), 'db')
   assert.is(checkFreeName(state, 'web', caller('prod')), 'prod/web')
   for (const name of ['web', 'web.2'])
@@ -18,12 +18,12 @@ test('a name is free unless a workload or a container has it', () => {
     )
 })
 
-test('a name has the characters that an engine allows', () => {
+test("a name must match Docker's pattern", () => {
   for (const name of ['x', '-x', 'a b', 'a/b/c'])
     assert.throws(() => checkFreeName(state, name, caller(null)), /Invalid container name/, name)
 })
 
-test('a container without a name gets one that is free and easy to say', () => {
+test('an unnamed container gets an unused two-word name', () => {
   const name = randomName(state, () => '0000002a-0000')
   assert.match(name, /^[a-z]+_[a-z]+$/)
   const taken = new DockerWorld().init('ash').apply({ name, count: 1 }).settle()

@@ -8,7 +8,7 @@ import { NETWORK_DEFAULT } from '../../../../scheduler/index.ts'
 import { container } from '../../scheduler/fixtures.ts'
 import { ANYBODY, DockerWorld, speaking } from './world.ts'
 
-test('docker inspect shows the address of a pod, and a service its published port', () => {
+test("docker inspect shows a pod's IP address and a service's published port", () => {
   const world = new DockerWorld().init('ash')
   world.ok({ type: 'cluster/SetNetwork', network: NETWORK_DEFAULT })
   const port = { name: 'http', container: 80, host: null, protocol: 'tcp' } as const

@@ -24,11 +24,11 @@ const oneContainer = (isPaused: boolean) => {
   const [pod] = [...world.state.pods.values()]
   if (pod === undefined) throw new Error('no pod was placed')
   const { state } = world.run(pod, isPaused ? { isPaused } : {})
-  const asked: SessionRequest[] = []
+  const requests: SessionRequest[] = []
   const { signal } = new AbortController()
   const deps = apiWorld(['ash']).deps('ash', {
     async openSession(request) {
-      asked.push(request)
+      requests.push(request)
       return scriptedSession(doneScript, signal)
     },
   })
@@ -43,23 +43,23 @@ const oneContainer = (isPaused: boolean) => {
       reply => ('status' in reply ? reply.status : 0),
       (thrown: Failure) => thrown.message.replace(/[0-9a-f]{64}/, 'ID'),
     )
-  return { act, asked: () => asked.map(({ pod: _, container, ...rest }) => rest) }
+  return { act, requests: () => requests.map(({ pod: _, container, ...rest }) => rest) }
 }
 
-test('signals and pauses go to the runtime of the node, and need no permission for commands', async () => {
-  const { act, asked } = oneContainer(false)
+test("kill and pause go to the node's runtime, and do not require the exec permission", async () => {
+  const { act, requests } = oneContainer(false)
   assert.equal([await act('kill', 'HUP'), await act('pause')], [204, 204])
-  assert.equal(asked(), [{ type: 'signal', signal: 'HUP' }, { type: 'pause' }])
+  assert.equal(requests(), [{ type: 'signal', signal: 'HUP' }, { type: 'pause' }])
   assert.is(await act('unpause'), 'Container ID is not paused')
   assert.match(String(await act('resize')), 'resize requires a container engine')
-  assert.is(asked().length, 2, 'what is refused never reaches the container')
+  assert.is(requests().length, 2, 'rejected requests never reach the container')
 })
 
-test('a paused container can only go on', async () => {
-  const { act, asked } = oneContainer(true)
+test('a paused container can be unpaused, but not paused again', async () => {
+  const { act, requests } = oneContainer(true)
   assert.is(await act('pause'), 'Container ID is already paused')
   assert.is(await act('unpause'), 204)
-  assert.equal(asked(), [{ type: 'unpause' }])
+  assert.equal(requests(), [{ type: 'unpause' }])
 })
 
 test.run()

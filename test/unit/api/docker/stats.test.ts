@@ -24,32 +24,32 @@ const running = (use: Use['own'], systemMs: number) =>
 
 type Cpu = { readonly cpu_usage: { readonly total_usage: number }; readonly system_cpu_usage?: number }
 
-/** As docker's client does it. */
+/** Computes the CPU percentage as the Docker CLI does. */
 const percentBetween = (before: Cpu, after: Cpu): number =>
   ((after.cpu_usage.total_usage - before.cpu_usage.total_usage) /
     ((after.system_cpu_usage ?? 0) - (before.system_cpu_usage ?? 0))) *
   machine.cpuMillis *
   0.1
 
-test('a client finds the use of the processor within one reading, and between two of them', () => {
+test('CPU usage can be computed from one sample, and from two consecutive ones', () => {
   const [first, second] = [running(own, 9_000), running({ ...own, cpuSpentMs: 61_000 }, 11_000)]
   assert.is(percentBetween(first.precpu_stats, first.cpu_stats), 50)
   assert.is(percentBetween(first.cpu_stats, second.cpu_stats), 50)
 })
 
-test('a node of an earlier version tells only of the last second', () => {
+test('CPU usage can be computed for an older node that reports no cumulative CPU time', () => {
   const { cpuSpentMs: _, ...older } = own
   const { precpu_stats, cpu_stats } = running(older, 9_000)
   assert.is(percentBetween(precpu_stats, cpu_stats), 50)
 })
 
-test('memory, processes, and the bytes of disks and of the network that the pod shares are shown', () => {
-  const shown = JSON.parse(JSON.stringify(running(own, 0)))
-  assert.equal([shown.memory_stats.usage, shown.memory_stats.limit], [1e7, 8e9])
-  assert.is(shown.pids_stats.current, 3)
-  assert.equal([shown.networks.eth0.rx_bytes, shown.networks.eth0.tx_bytes], [7, 8])
+test("stats include memory, processes, block IO and the pod's network traffic", () => {
+  const stats = JSON.parse(JSON.stringify(running(own, 0)))
+  assert.equal([stats.memory_stats.usage, stats.memory_stats.limit], [1e7, 8e9])
+  assert.is(stats.pids_stats.current, 3)
+  assert.equal([stats.networks.eth0.rx_bytes, stats.networks.eth0.tx_bytes], [7, 8])
   assert.equal(
-    shown.blkio_stats.io_service_bytes_recursive.map(({ op, value }: { op: string; value: number }) => [
+    stats.blkio_stats.io_service_bytes_recursive.map(({ op, value }: { op: string; value: number }) => [
       op,
       value,
     ]),
@@ -60,7 +60,7 @@ test('memory, processes, and the bytes of disks and of the network that the pod 
   )
 })
 
-test('all numbers are whole, as clients need them, although clocks count parts of a millisecond', () => {
+test('all numbers are integers, as clients require, even with fractional milliseconds', () => {
   for (const systemMs of [16_473_687.397000002, 0.1, 7_777_777.7777777])
     assert.not.match(
       JSON.stringify(running({ ...own, cpuMillis: 33.333, cpuSpentMs: 1_234.56789 }, systemMs)),
@@ -68,10 +68,10 @@ test('all numbers are whole, as clients need them, although clocks count parts o
     )
 })
 
-test('a container that does not run has no figures', () => {
-  const shown = JSON.parse(JSON.stringify(statsOf(container, null, machine, at(0))))
-  assert.equal([shown.memory_stats, shown.pids_stats, shown.networks], [{}, {}, undefined])
-  assert.is(shown.cpu_stats.cpu_usage.total_usage, 0)
+test('a stopped container has empty stats', () => {
+  const stats = JSON.parse(JSON.stringify(statsOf(container, null, machine, at(0))))
+  assert.equal([stats.memory_stats, stats.pids_stats, stats.networks], [{}, {}, undefined])
+  assert.is(stats.cpu_stats.cpu_usage.total_usage, 0)
 })
 
 test.run()

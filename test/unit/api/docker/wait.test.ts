@@ -1,4 +1,4 @@
-/** `docker wait` answers for containers that end, or are removed, while nobody looks. */
+/** `docker wait` returns for containers that exit or are removed before the response is read. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createGateway } from '../../../../node/api/gateway/gateway.ts'
@@ -10,10 +10,10 @@ import { fakeLog } from '../../../harness/fake-consensus.ts'
 import { virtualClock } from '../../../harness/virtual-clock.ts'
 import { ANYBODY } from './world.ts'
 
-const ANSWER_WITHIN_MS = 5_000
+const TIMEOUT_MS = 5_000
 const CHANGES_KEPT_MAX = 10
 
-/** A plain container that was created, and never started. */
+/** Creates a standalone container without starting it. */
 const start = (log = fakeLog()) => {
   const world = apiWorld(['ash'], log)
   const { consensus } = world.deps('ash')
@@ -30,7 +30,7 @@ const start = (log = fakeLog()) => {
   })
   const wait = (condition: string): AsyncGenerator<string> => {
     const container = findContainer(log.state, 'once', ANYBODY)
-    const signal = AbortSignal.timeout(ANSWER_WITHIN_MS)
+    const signal = AbortSignal.timeout(TIMEOUT_MS)
     return waitForExit({ gateway }, container, { query: { condition }, signal })
   }
   const begin = (): Pod => {
@@ -51,7 +51,7 @@ const codeIn = async (lines: AsyncGenerator<string>): Promise<number | undefined
   return value === undefined ? undefined : JSON.parse(value).StatusCode
 }
 
-test('a container that starts and ends before the answer is read gives its code', async () => {
+test('wait returns the exit code of a container that starts and exits before the response is read', async () => {
   for (const condition of ['next-exit', 'removed']) {
     const { wait, begin, end, remove } = start()
     const lines = wait(condition)
@@ -61,14 +61,14 @@ test('a container that starts and ends before the answer is read gives its code'
   }
 })
 
-test('a container that is removed before the answer is read is no longer waited for', async () => {
+test('wait returns if the container is removed before the response is read', async () => {
   const { wait, remove } = start()
   const lines = wait('removed')
   remove()
   assert.is(await codeIn(lines), 0)
 })
 
-test('a removal that is no longer in the log of changes ends the wait', async () => {
+test('wait returns even if the removal was already dropped from the change log', async () => {
   const { log, wait, begin, remove, end } = start(fakeLog({ changesKeptMax: CHANGES_KEPT_MAX }))
   const pod = begin()
   const lines = wait('removed')
@@ -79,7 +79,7 @@ test('a removal that is no longer in the log of changes ends the wait', async ()
     log.commit({ type: 'node/Drain', id, atMs: AT_MS })
     log.commit({ type: 'node/Activate', id, atMs: AT_MS })
   }
-  assert.ok((await codeIn(lines)) !== undefined, 'it answers')
+  assert.ok((await codeIn(lines)) !== undefined, 'wait returns')
 })
 
 test.run()

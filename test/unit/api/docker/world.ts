@@ -1,24 +1,24 @@
-/** A small cluster whose pods have ids as real ones do, and whose nodes report containers. */
+/** A small cluster whose pods have realistic ids, and whose nodes report container statuses. */
 import { type ClientApi, clientApiOf } from '../../../../node/dialects/docker/protocol/versions.ts'
 import { type ContainerStatus, type Plan, type Pod, type PodId, plan } from '../../../../scheduler/index.ts'
 import { World } from '../../scheduler/fixtures.ts'
 
-/** What a caller sees who is bound to no namespace. */
+/** A caller that is not restricted to a namespace. */
 export const ANYBODY = { namespace: null }
 
-/** A client of this version. */
+/** Returns a client of this API version. */
 export const speaking = (version: string): ClientApi => clientApiOf({ path: `/v${version}/info` })
 
 export class DockerWorld extends World {
   #count = 0
 
   override nextPlan(): Plan | null {
-    // The digits that `docker ps` shows differ, as those of random ids do.
+    // The short ids that `docker ps` shows must differ, as random ids would.
     const podId = (): PodId => (++this.#count * 0x1357).toString(16).padStart(5, '0').repeat(4) as PodId
     return plan(this.state, { nowMs: this.nowMs, seed: this.seed, podId })
   }
 
-  /** Every container of the pod runs. */
+  /** Reports every container of the pod as running. */
   run(pod: Pod, facts: Partial<ContainerStatus> = {}): this {
     return this.report(pod, { state: 'running', health: 'none', containers: this.#statuses(pod, facts) })
   }

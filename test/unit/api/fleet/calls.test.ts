@@ -1,4 +1,4 @@
-/** `/fleet/v1` as its clients rely on it: statuses, pages and errors. */
+/** The behaviour of `/fleet/v1` that clients rely on: status codes, pagination and errors. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { closeAll, startApiCluster } from '../../../harness/api/api-cluster.ts'
@@ -9,12 +9,16 @@ test.after(closeAll)
 
 const options = [{ section: 'Service', name: 'ExecStart', value: '/bin/sleep 9' }]
 
-test('a unit is created, changed and removed with the statuses that clients know', async () => {
+test("creating, changing and removing a unit returns fleet's status codes", async () => {
   const { local } = await startApiCluster(['ash'])
   const call = async (method: string, path: string, body?: object): Promise<number> => {
-    const answer = await ask(local, `/fleet/v1/${path}`, { method, ...(body === undefined ? {} : { body }) })
-    if (answer.status >= 400) assert.is(answer.json<{ error: { code: number } }>().error.code, answer.status)
-    return answer.status
+    const response = await ask(local, `/fleet/v1/${path}`, {
+      method,
+      ...(body === undefined ? {} : { body }),
+    })
+    if (response.status >= 400)
+      assert.is(response.json<{ error: { code: number } }>().error.code, response.status)
+    return response.status
   }
   const web = 'units/web.service'
   assert.is(await call('GET', web), 404)
@@ -32,11 +36,11 @@ test('a unit is created, changed and removed with the statuses that clients know
   assert.is(await call('DELETE', web), 404)
 })
 
-test('a service keeps the sockets that are left when one of its socket units ends', async () => {
+test('a service keeps its remaining sockets when one of its socket units is deactivated', async () => {
   const { world, local } = await startApiCluster(['ash'])
   const put = async (name: string, body: object): Promise<void> => {
-    const answer = await ask(local, `/fleet/v1/units/${name}`, { method: 'PUT', body })
-    assert.ok(answer.status < 300, `${name}: ${answer.status} ${answer.text}`)
+    const response = await ask(local, `/fleet/v1/units/${name}`, { method: 'PUT', body })
+    assert.ok(response.status < 300, `${name}: ${response.status} ${response.text}`)
   }
   const socket = (port: string) => ({
     desiredState: 'launched',
@@ -57,7 +61,7 @@ test('a service keeps the sockets that are left when one of its socket units end
   assert.equal([ports(), world.log.state.workloads.get('web')!.stopped], [[], true])
 })
 
-test('long lists come in pages, and nodes tell their labels', async () => {
+test('long lists are paginated, and machine metadata can be patched', async () => {
   const { world, local } = await startApiCluster(['ash', 'birch'])
   for (let at = 0; at < 130; at++) world.apply(spec(`web-${at}`, { count: 0 }))
   type Page = { readonly units: readonly { readonly name: string }[]; readonly nextPageToken?: string }

@@ -1,4 +1,6 @@
-/** The scripts of units, run by a real shell, against systemd.service(5) and systemd.exec(5). */
+/**
+ * Runs the generated scripts of units in a real shell, and checks them against systemd.service(5) and systemd.exec(5).
+ */
 import { existsSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { release } from 'node:os'
 import { test } from 'uvu'
@@ -51,7 +53,7 @@ test('the values of an environment file are parsed as systemd parses them', asyn
   assert.equal(await outcome([...lines, last].join('\n')), [0, expected])
 })
 
-test('the text of a unit stays text in its script', async () => {
+test("a unit's values cannot inject shell code into its script", async () => {
   const folder = newFolder()
   const texts = [
     `'; touch ${folder}/ran; '`,
@@ -76,11 +78,11 @@ ExecStop=${PRINT} ${words}
 ConditionPathExists=${file}`)
   const printed = texts.map(text => `<${text}>`).join('')
   assert.is(output, `${printed}<*><$(touch><${folder}/ran)><;><><>${printed}`)
-  assert.not.ok(existsSync(`${folder}/ran`), 'no text has run')
+  assert.not.ok(existsSync(`${folder}/ran`), 'no injected command has run')
   assert.equal(await outcome('ExecStartPre=-exit 3\nExecStart=/bin/echo main'), [0, 'main\n'])
 })
 
-test('a oneshot that remains runs ExecStartPost after its command, and ExecStop at its stop', async () => {
+test('a oneshot with RemainAfterExit runs ExecStartPost after its command, and ExecStop when stopped', async () => {
   const unit = startUnit(`Type=oneshot
 RemainAfterExit=yes
 ExecStart=/bin/echo start
@@ -91,20 +93,20 @@ ExecStop=/bin/echo stop`)
   assert.equal(await unit.stop(), { code: 0, output: 'start\npost\nstop\n', errors: '' })
 })
 
-test('a unit may have nothing but ExecStop', async () => {
+test('a unit may have ExecStop without ExecStart', async () => {
   const unit = startUnit('RemainAfterExit=yes\nExecStop=/bin/echo stop')
   await unit.started()
   assert.is((await unit.stop()).output, 'stop\n')
 })
 
-test('ExecStop follows a program that ends by itself, but not a failed start', async () => {
+test('ExecStop runs after the main process exits, but not after a failed start', async () => {
   const end = `ExecStop=/bin/echo stop $MAINPID\nExecStopPost=/bin/echo $SERVICE_RESULT $EXIT_STATUS`
   assert.equal(await outcome(`ExecStart=/bin/sh -c "exit 3"\n${end}`), [3, 'stop\nexit-code 3\n'])
   assert.equal(await outcome(`Type=oneshot\nExecStart=/bin/true\n${end}`), [0, 'stop\nsuccess 0\n'])
   assert.equal(await outcome(`ExecStartPre=/bin/false\n${DAEMON}\n${end}`), [1, 'exit-code 1\n'])
 })
 
-test('all lines of ExecStop and ExecStopPost run once, even when the first ends the program', async () => {
+test('all ExecStop and ExecStopPost lines run once, even if the first kills the main process', async () => {
   const unit = startUnit(`${DAEMON}
 ExecStop=/bin/sh -c "kill $$MAINPID; while kill -0 $$MAINPID 2>/dev/null; do sleep 0.02; done"
 ExecStop=/bin/echo second
@@ -119,14 +121,14 @@ for (const [line, signal] of [
   [`ExecStop=/bin/kill -s QUIT \${MAINPID}`, 'QUIT'],
   ['KillSignal=SIGINT\nExecStopPost=/bin/true', 'INT'],
 ] as const)
-  test(`a program gets SIG${signal} with ${line.split('\n')[0]}`, async () => {
+  test(`the main process gets SIG${signal} with ${line.split('\n')[0]}`, async () => {
     const program = `trap 'echo graceful; exit' ${signal}; echo up; sleep 300 & wait`
     const unit = startUnit(`ExecStart=/bin/sh -c "${program}"\nExecStartPost=/bin/true\n${line}`)
     await unit.started('up')
     assert.is((await unit.stop()).output, 'up\ngraceful\n')
   })
 
-test('a minus makes a failure harmless, and only a minus', async () => {
+test('a failure is ignored only with the - prefix', async () => {
   const unit = startUnit(
     `${DAEMON}\nExecStartPost=-/bin/false\nWorkingDirectory=-/missing\nExecStop=-/bin/false\nExecStop=/bin/pwd`,
   )
@@ -135,7 +137,7 @@ test('a minus makes a failure harmless, and only a minus', async () => {
   assert.is((await runUnit(`ExecStart=/bin/sleep 300\nExecStartPost=/bin/false`)).code, 1)
 })
 
-test('a command begins in the root directory, with the specifiers of the system and the node', async () => {
+test('a command starts in the root directory, with system and node specifiers expanded', async () => {
   assert.equal(await outcome('ExecStart=/bin/pwd'), [0, '/\n'])
   const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim().replaceAll('-', '')
   assert.equal(await outcome('ExecStart=/bin/echo %h %u %U %g %G %s %f %l %b %v'), [
@@ -144,7 +146,7 @@ test('a command begins in the root directory, with the specifiers of the system 
   ])
 })
 
-test('SuccessExitStatus names further successes of the main program', async () => {
+test('SuccessExitStatus adds successful exit codes for the main process', async () => {
   for (const type of ['simple', 'oneshot'])
     for (const [code, expected] of [
       [75, 0],
@@ -158,7 +160,7 @@ test('SuccessExitStatus names further successes of the main program', async () =
       )
 })
 
-test('a condition that is not met skips the unit, and an assertion fails it', async () => {
+test('a failed condition skips the unit, and a failed assertion fails it', async () => {
   for (const [lines, code, output] of [
     ['ExecCondition=/bin/false', 0, ''],
     ['ExecCondition=/bin/sh -c "exit 255"', 255, ''],
@@ -171,7 +173,7 @@ test('a condition that is not met skips the unit, and an assertion fails it', as
     assert.equal(await outcome(`ExecStart=/bin/echo ran\n${lines}`), [code, output], lines)
 })
 
-test('TimeoutStartSec ends a start that takes too long', async () => {
+test('TimeoutStartSec aborts a slow start', async () => {
   for (const lines of [
     'Type=oneshot\nExecStart=/bin/sleep 300',
     'ExecStartPre=/bin/sleep 300\nExecStart=/bin/true',
@@ -187,7 +189,7 @@ ExecStart=/bin/sh -c "echo run; [ -e ${file} ] && exit 1; : >${file}; kill -KILL
   assert.equal([unit.spec.restart.policy, code, output], ['never', 1, 'run\nrun\n'])
 })
 
-test('output goes to the files that the unit names, under its umask', async () => {
+test("StandardOutput writes to the named file, with the unit's umask", async () => {
   const file = `${newFolder()}/log`
   const lines = `UMask=0077\nStandardOutput=append:${file}\nExecStart=/bin/sh -c "umask; echo error >&2"`
   for (const _ of [1, 2]) assert.equal(await outcome(lines), [0, ''])
@@ -202,9 +204,9 @@ test('NoNewPrivileges is enforced by the kernel', async () => {
   assert.match(output, /NoNewPrivs:\s+1/)
 })
 
-test('directories are made with their mode, a runtime directory goes with the unit, and no link is followed', async () => {
+test('directories are created with their mode, RuntimeDirectory is removed on exit, and symlinks are not followed', async () => {
   const root = newFolder()
-  // Only root may write to the real places.
+  // Redirects the real directories, which only root may write to.
   const moved = (word: string): string => word.replace(/(?<=[ =])\/(?:run|var\/lib)\b/g, root)
   const lines = `RuntimeDirectory=run\nRuntimeDirectoryMode=0700\nStateDirectory=state/a`
   const { output } = await runUnit(

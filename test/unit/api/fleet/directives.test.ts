@@ -1,4 +1,7 @@
-/** Each directive is implemented, gets a warning, or is rejected. Units that are stored already stay readable and stoppable. */
+/**
+ * Each directive is implemented, gets a warning, or is rejected. Units that are already stored can still be read and
+ * stopped.
+ */
 import { readFileSync } from 'node:fs'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -28,7 +31,7 @@ test('every directive that systemd 252 lists has a row in the table', () => {
   )
 })
 
-test('a protection that Tutti cannot enforce is rejected', () => {
+test('a security directive that Tutti cannot enforce is rejected', () => {
   for (const line of [
     'DynamicUser=yes',
     'ProtectSystem=strict',
@@ -44,13 +47,13 @@ test('a protection that Tutti cannot enforce is rejected', () => {
     assert.throws(() => acceptUnit(`${SERVICE}\n${line}`), /is not supported/, line)
 })
 
-test('a protection that is turned off needs no warning', () => {
+test('a disabled security directive gets no warning', () => {
   const lines =
     'ProtectSystem=no\nPrivateTmp=False\nDynamicUser=yes\nDynamicUser=0\nReadOnlyPaths=/a\nReadOnlyPaths=\nDevicePolicy=auto'
   assert.equal(acceptUnit(`${SERVICE}\n${lines}`).warnings, [])
 })
 
-test('what has no effect because of its value gets a warning', () => {
+test('a directive that is ignored in its context gets a warning', () => {
   const docker = 'ExecStart=/usr/bin/docker run busybox'
   for (const [lines, expected] of [
     [`${docker}\nUser=core`, /^User has no effect/],
@@ -65,7 +68,7 @@ test('what has no effect because of its value gets a warning', () => {
     assert.match(acceptUnit(lines).warnings.join('\n'), expected)
 })
 
-test('tutti apply tells the warnings of a service and its socket, and rejects their protections', () => {
+test('tutti apply reports warnings for a service and its socket, and rejects unenforceable directives', () => {
   const warnings: string[] = []
   const read = (service: string, socket: string) =>
     readUnits(
@@ -118,23 +121,23 @@ type Stored = {
 }
 
 for (const { file, spec, manifest } of fixture<readonly Stored[]>('earlier-units.json'))
-  test(`the unit ${spec.name} of an earlier version is shown as written, stops unchanged, and starts by today's rules`, async () => {
+  test(`the unit ${spec.name} from an earlier version is returned as written, stops unchanged, and is retranslated on start`, async () => {
     const { world, call } = await openApi()
     world.log.commit({ type: 'workload/Apply', spec, manifest, checkIndex: null, atMs: 0 })
     const name = `${spec.name}.service`
-    const shown = async () => (await call('GET', name)).json<{ options: unknown; desiredState: string }>()
+    const getUnit = async () => (await call('GET', name)).json<{ options: unknown; desiredState: string }>()
     const specNow = () => world.log.state.workloads.get(spec.name)!.spec
-    assert.equal((await shown()).options, readUnitFile(file))
+    assert.equal((await getUnit()).options, readUnitFile(file))
     for (const desiredState of ['loaded', 'inactive']) {
       assert.is((await call('PUT', name, { desiredState })).status, 204)
       assert.equal(
-        [(await shown()).desiredState, specNow().pod.containers],
+        [(await getUnit()).desiredState, specNow().pod.containers],
         [desiredState, spec.pod.containers],
       )
     }
     const started = await call('PUT', name, { desiredState: 'launched' })
     assert.is(started.status, file.includes('DynamicUser') ? 400 : 204, started.text)
-    assert.equal((await shown()).options, readUnitFile(file))
+    assert.equal((await getUnit()).options, readUnitFile(file))
     if (started.status === 204) {
       const { mayReachNode: _, ...pod } = specNow().pod
       assert.equal({ ...specNow(), pod }, acceptUnit(file, name).change.spec)

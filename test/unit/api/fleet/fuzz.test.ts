@@ -15,7 +15,7 @@ const CPU_MS_MAX = 1_000
 const SPEC_LENGTH_MAX = 2_000_000
 const NAME = `${'long-'.repeat(30)}@a-b`
 
-/** Null: the unit is rejected. Fails for any other exception, and for too much time or output. */
+/** Returns null if the unit is rejected. Fails on any other exception, and on too much CPU time or output. */
 const translate = (service: string, trigger?: readonly [type: string, text: string]): WorkloadSpec | null => {
   const before = process.cpuUsage()
   try {
@@ -32,13 +32,13 @@ const translate = (service: string, trigger?: readonly [type: string, text: stri
   }
 }
 
-const piece = fc.constantFrom(
+const token = fc.constantFrom(
   ...`$A \${A} $B $$ $MAINPID \${1} %n %I %H %b %% % ' " \\ \\x41 \\; ; - @ : | ! * = / .. # ( ) \` 1 0s yes A=x -e -p -v /bin/a append:/a __proto__ ä`.split(
     ' ',
   ),
   ...[' ', ' ', '\t', '\\\n', '\\n', '/usr/bin/docker run '],
 )
-const short = fc.array(piece, { maxLength: 6 }).map(pieces => pieces.join(''))
+const short = fc.array(token, { maxLength: 6 }).map(tokens => tokens.join(''))
 const long = fc
   .tuple(short, short, fc.constantFrom(50, 2_000, 20_000), short)
   .map(([head, body, count, tail]) => head + body.repeat(count) + tail)
@@ -106,8 +106,8 @@ test('the script of a generated unit is valid shell', () => {
 
 const START = '[Service]\nExecStart=/bin/a'
 const TOO_LARGE = {
-  'a long variable that is used often': `[Service]\nEnvironment=A=${'a'.repeat(30_000)}\nExecStart=/bin/echo ${`\${A}`.repeat(10_000)}`,
-  'a variable of many words': `[Service]\nEnvironment="A=${'a '.repeat(5_000)}"\nExecStart=/bin/echo $A`,
+  'a long variable that is expanded many times': `[Service]\nEnvironment=A=${'a'.repeat(30_000)}\nExecStart=/bin/echo ${`\${A}`.repeat(10_000)}`,
+  'a variable that splits into many arguments': `[Service]\nEnvironment="A=${'a '.repeat(5_000)}"\nExecStart=/bin/echo $A`,
   'docker run -e NAME, many times': `[Service]\nEnvironment=A=${'a'.repeat(100_000)}\nExecStart=/bin/docker run ${'-eA '.repeat(100)} a`,
   'many specifiers': `${START} ${'%n'.repeat(100_000)}`,
   'many lines': `${START}\n${'Nice=1\n'.repeat(1_001)}`,
@@ -118,9 +118,9 @@ const TOO_LARGE = {
 }
 
 for (const [what, text] of Object.entries(TOO_LARGE))
-  test(`a unit with ${what} is rejected at once`, () => assert.is(translate(text), null))
+  test(`a unit with ${what} is rejected quickly`, () => assert.is(translate(text), null))
 
-test('the name of a section or line reaches no prototype', () => {
+test('a section named __proto__ causes no prototype pollution', () => {
   toDocument('a.service', 'loaded', [{ section: '__proto__', name: 'polluted', value: 'yes' }])
   assert.not.ok('polluted' in {}, 'Object.prototype is unchanged')
 })

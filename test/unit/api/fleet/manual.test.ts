@@ -1,4 +1,4 @@
-/** What the manuals of fleet and systemd say about units, with examples of our own. */
+/** Unit behaviour as the manuals of fleet and systemd describe it, with our own examples. */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,7 +12,7 @@ import { writeWords } from '../../../../node/dialects/fleet/units/syntax/words.t
 
 const triggered = (...units: Parameters<typeof translateUnits>) => translateUnits(...units).spec
 
-/** Its message and its way out. */
+/** Returns the error's message and hint. */
 const refusalOf = (read: () => unknown): string => {
   try {
     read()
@@ -25,7 +25,7 @@ const refusalOf = (read: () => unknown): string => {
 
 const unit = (name: string, text: string): Unit => parseUnit(parseUnitName(name), text)
 const SERVICE = '[Service]\nExecStart=/usr/bin/sweep'
-/** The service `sweep`, with a timer or sockets that have these lines. */
+/** Translates the service `sweep` with timers or sockets that have these lines. */
 const withTrigger = (type: 'timer' | 'socket', ...texts: readonly string[]) =>
   triggered(
     unit('sweep.service', SERVICE),
@@ -48,7 +48,7 @@ test('a service gets the sockets of all its socket units', () => {
   assert.equal(portsOf('ListenStream=7001\nAccept=false\nKeepAlive=true'), [7001])
 })
 
-const NO_SOCKETS = [
+const INVALID_SOCKETS = [
   ['ListenStream=vsock:3:7001', /ListenStream=vsock.*a port/],
   ['ListenStream=70001', /ListenStream=70001.*from 1 to 65535/],
   ['ListenStream=0', /from 1 to 65535/],
@@ -58,15 +58,15 @@ const NO_SOCKETS = [
   ['Backlog=9', /needs ListenStream/],
 ] as const
 
-for (const [text, expected] of NO_SOCKETS)
-  test(`a socket with ${text.replace('\n', ' and ')} is refused with a way out`, () => {
+for (const [text, expected] of INVALID_SOCKETS)
+  test(`a socket with ${text.replace('\n', ' and ')} is rejected with a hint`, () => {
     assert.match(
       refusalOf(() => portsOf(text)),
       expected,
     )
   })
 
-test('timers and sockets name their service and their ports with specifiers, too', () => {
+test('specifiers are expanded in timer and socket units', () => {
   const service = unit('sweep@7001.service', SERVICE)
   const socket = unit('sweep@7001.socket', '[Socket]\nListenStream=%i')
   assert.is(triggered(service, [socket]).pod.containers[0]!.ports[0]!.host, 7001)
@@ -85,7 +85,7 @@ const readUnit = (name: string, text: string) => triggered(unit(name, text), [])
 const commandOf = (text: string, name = 'sweep@a-b.service'): readonly string[] =>
   readUnit(name, `[Service]\n${text}`).pod.containers[0]!.command
 
-test('specifiers have their values in every line of a service', () => {
+test('specifiers are expanded in every line of a service', () => {
   const { dependsOn, place, pod } = readUnit(
     'herald@2.service',
     `[Unit]
@@ -108,7 +108,7 @@ MachineOf=shop@%i.service`,
   assert.equal(command, ['/usr/bin/herald', '2'])
 })
 
-test('a variable may have the name or the id of the node', () => {
+test("an environment variable may be the node's name, but only as its entire value", () => {
   const { containers } = readUnit(
     'sweep.service',
     '[Service]\nEnvironment=WHERE=%H SHARE=%%H\nExecStart=/bin/a $WHERE $SHARE',
@@ -122,7 +122,7 @@ test('a variable may have the name or the id of the node', () => {
   )
 })
 
-test('an instance is read as a path by %I, and two percent signs are one', () => {
+test('%I unescapes the instance name, and %% is a literal percent sign', () => {
   assert.equal(commandOf('ExecStart=/bin/ls /%I %i %j %t/x %S %%i %%p'), [
     '/bin/ls',
     '/a/b',
@@ -135,12 +135,12 @@ test('an instance is read as a path by %I, and two percent signs are one', () =>
   ])
 })
 
-test('a service may name its own socket as the unit to run beside', () => {
+test("MachineOf with the service's own socket adds no affinity", () => {
   const { place } = readUnit('sweep.service', `${SERVICE}\n[X-Fleet]\nMachineOf=%p.socket`)
   assert.is(place.podAffinity, undefined)
 })
 
-test('a semicolon between commands separates them, and an escaped or quoted one does not', () => {
+test('a semicolon separates commands, unless it is escaped or quoted', () => {
   const [, , script] = commandOf('Type=oneshot\nExecStart=/bin/a 1 ; /bin/b "x ; y" \\; z')
   assert.is(script, "/bin/a 1 || exit\nexec /bin/b 'x ; y' ';' z")
 })
@@ -153,12 +153,16 @@ const WORDS = [
 ] as const
 
 for (const [text, words] of WORDS)
-  test(`a command has the escapes of C: ${text}`, () => {
+  test(`a command supports C escapes: ${text}`, () => {
     assert.equal(commandOf(`ExecStart=/bin/a ${text}`), ['/bin/a', ...words])
-    assert.equal(commandOf(`ExecStart=/bin/a ${writeWords(words)}`), ['/bin/a', ...words], 'as it is written')
+    assert.equal(
+      commandOf(`ExecStart=/bin/a ${writeWords(words)}`),
+      ['/bin/a', ...words],
+      'the arguments round-trip',
+    )
   })
 
-test('behind a colon, a command keeps its dollar signs', () => {
+test('the : prefix disables variable expansion', () => {
   const lines = 'Environment=A=1\nExecStart='
   const inBraces = `${'$'}{A}`
   assert.equal(commandOf(`${lines}:/bin/a $A \${A} $$ %i`), ['/bin/a', '$A', inBraces, '$$', 'a-b'])
@@ -172,13 +176,13 @@ test('behind a colon, a command keeps its dollar signs', () => {
   assert.equal([env, command], [{ A: '$A' }, [inBraces]])
 })
 
-test('the words of a variable may have quotes', () => {
+test('splitting a variable into arguments honours quotes', () => {
   const lines = `Environment="A=one 'two three'"\nExecStart=/bin/a`
   assert.equal(commandOf(`${lines} $A`), ['/bin/a', 'one', 'two three'])
   assert.equal(commandOf(`${lines} \${A}`), ['/bin/a', "one 'two three'"])
 })
 
-test('a service without a limit for its end gets a day', () => {
+test('an unlimited stop timeout becomes one day', () => {
   const graceOf = (text: string) => readUnit('sweep.service', `${SERVICE}\n${text}`).pod.stopGraceMs
   assert.is(graceOf('TimeoutStopSec=infinity'), 86_400_000)
   assert.is(graceOf('TimeoutStopSec=0'), 86_400_000)
@@ -186,7 +190,7 @@ test('a service without a limit for its end gets a day', () => {
   assert.is(graceOf('TimeoutSec=7\nTimeoutStopSec=8'), 8_000)
 })
 
-test('limits may have units, and a working directory is a path', () => {
+test('limits accept units, and WorkingDirectory must be a path', () => {
   const [container] = readUnit(
     'sweep.service',
     `${SERVICE}\nLimitFSIZE=2K:1M\nCPUQuota=7.5%\nWorkingDirectory=/srv/sweep`,
@@ -204,7 +208,7 @@ test('limits may have units, and a working directory is a path', () => {
   )
 })
 
-test('a daemon that leaves its first process is refused with a way out', () => {
+test('Type=forking and unknown types are rejected with a hint', () => {
   assert.match(
     refusalOf(() => commandOf('Type=forking\nExecStart=/usr/sbin/sweepd')),
     /Type=forking.*foreground/,
@@ -215,7 +219,7 @@ test('a daemon that leaves its first process is refused with a way out', () => {
   )
 })
 
-test('a file of variables is read as systemd reads it, and nothing in it runs', () => {
+test('an EnvironmentFile is parsed as by systemd, and nothing in it is executed', () => {
   const folder = mkdtempSync(join(tmpdir(), 'units-'))
   writeFileSync(
     join(folder, 'sweep-1.env'),

@@ -1,4 +1,4 @@
-/** Runs the command and the hooks of a unit as a node does: in a working folder and a process group of their own. */
+/** Runs the command and hooks of a unit as a node does: in their own working directory and process group. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
@@ -29,7 +29,7 @@ export const newFolder = (): string => {
   return folder
 }
 
-/** `edit`: changes each word of the command. */
+/** Starts a unit. `edit` transforms each argument of the command. */
 export const startUnit = (text: string, edit = (word: string): string => word) => {
   const { spec } = acceptUnit(text).change
   const { command, env: own, workingDir, hooks = {}, stopSignal = 'SIGTERM' } = spec.pod.containers[0]!
@@ -45,7 +45,7 @@ export const startUnit = (text: string, edit = (word: string): string => word) =
     try {
       process.kill(-child.pid!, name)
     } catch {
-      // All of its processes have ended.
+      // All processes of the group have already exited.
     }
   }
   const exit = once(child, 'exit').then(() => signal('SIGKILL'))
@@ -62,7 +62,7 @@ export const startUnit = (text: string, edit = (word: string): string => word) =
     spec,
     ended,
     isRunning: (): boolean => child.exitCode === null && child.signalCode === null,
-    /** Until it counts as started, and has printed `text`. */
+    /** Waits until the unit has started and has printed `text`. */
     async started(text = ''): Promise<void> {
       await runHook(hooks.postStart)
       for (const endMs = Date.now() + DEADLINE_MS; !streams.output.includes(text); await setTimeout(POLL_MS))

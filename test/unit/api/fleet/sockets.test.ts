@@ -1,4 +1,4 @@
-/** What systemd.socket(5) and systemd.exec(5) say about the sockets of a service, with examples of our own. */
+/** Socket activation as systemd.socket(5) and systemd.exec(5) describe it, with our own examples. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parseUnit, translateUnits } from '../../../../node/dialects/fleet/units/files.ts'
@@ -14,7 +14,7 @@ const specOf = (socket: string, service: string, name = 'greet.service') =>
 const containerOf = (socket: string, service = 'ExecStart=/usr/bin/greet', name?: string): ContainerSpec =>
   specOf(socket, service, name).pod.containers[0]!
 
-test('a socket with Accept=yes starts the template of its name', () => {
+test('a socket with Accept=yes starts the template unit of the same name', () => {
   const socket = parseUnit(parseUnitName('greet.socket'), '[Socket]\nListenStream=7001\nAccept=yes')
   assert.is(socket.starts, 'greet@.service')
   const { name, kind, restart, pod } = specOf(
@@ -27,7 +27,7 @@ test('a socket with Accept=yes starts the template of its name', () => {
   assert.equal([startsForEachConnection, startsOnConnection, connectionsMax], [true, undefined, undefined])
 })
 
-test('a template has no name for each connection, but its commands have variables', () => {
+test('a per-connection template cannot use %i, but can use connection variables', () => {
   const accept = 'ListenStream=7001\nAccept=yes'
   assert.throws(
     () => containerOf(accept, 'ExecStart=/usr/bin/greet 100%% %i', 'greet@.service'),
@@ -52,14 +52,14 @@ for (const [text, streams] of STREAMS)
     assert.equal(socketStreams, streams)
   })
 
-test('the limits of connections are those of the socket', () => {
+test('connection limits come from the socket unit', () => {
   const { connectionsMax, connectionsMaxPerSource } = containerOf(
     'ListenStream=7001\nAccept=yes\nMaxConnections=8\nMaxConnectionsPerSource=2',
   )
   assert.equal([connectionsMax, connectionsMaxPerSource], [8, 2])
 })
 
-/** The ports and files of a service, as its command gets them. */
+/** Returns the ports and socket files that the service's command gets. */
 const listening = (...sockets: readonly string[]) => {
   const service = parseUnit(parseUnitName('greet.service'), '[Service]\nExecStart=/usr/bin/greet')
   const units = sockets.map((text, at) => parseUnit(parseUnitName(`greet-${at}.socket`), `[Socket]\n${text}`))
@@ -67,7 +67,7 @@ const listening = (...sockets: readonly string[]) => {
   return [socketActivation, ports.map(({ host, protocol }) => `${host}/${protocol}`), socketFiles]
 }
 
-test('a service listens for datagrams, and on files with their permissions', () => {
+test('a service can listen on datagram sockets, and on socket files with their permissions', () => {
   assert.equal(listening('ListenDatagram=7001\nListenStream=7001'), ['all', ['7001/udp', '7001/tcp'], {}])
   assert.equal(
     listening(
@@ -94,7 +94,7 @@ test('a service listens for datagrams, and on files with their permissions', () 
   ])
 })
 
-test('sockets keep the order of their lines, and an empty line takes back those before it', () => {
+test('sockets keep the order of their lines, and an empty assignment resets the list', () => {
   assert.equal(listening('ListenStream=/run/a\nListenStream=7001\nListenStream=/run/b'), [
     true,
     ['7001/tcp'],
@@ -124,11 +124,11 @@ const WRONG = [
 ] as const
 
 for (const [sockets, expected] of WRONG)
-  test(`sockets with ${sockets.join(' and ').replaceAll('\n', ' and ')} are refused`, () => {
+  test(`sockets with ${sockets.join(' and ').replaceAll('\n', ' and ')} are rejected`, () => {
     assert.throws(() => listening(...sockets), expected)
   })
 
-test('the next connection starts a service that has ended, whatever Restart says', () => {
+test('the next connection restarts an exited service, regardless of Restart', () => {
   assert.is(specOf('ListenStream=7001', 'ExecStart=/usr/bin/greet\nRestart=no').restart.policy, 'always')
 })
 

@@ -1,4 +1,4 @@
-/** Timers as the manual of systemd describes them, with examples of our own. */
+/** Timers as systemd's manual describes them, with our own examples. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
@@ -10,7 +10,7 @@ import { nextTime, validate } from '../../../../node/schedules/cron.ts'
 
 const triggered = (...units: Parameters<typeof translateUnits>) => translateUnits(...units).spec
 
-/** Its message and its way out. */
+/** Returns the error's message and hint. */
 const refusalOf = (read: () => unknown): string => {
   try {
     read()
@@ -44,7 +44,7 @@ const CALENDAR = [
 ] as const
 
 for (const [text, ...times] of CALENDAR)
-  test(`OnCalendar=${text} comes when systemd says`, () => {
+  test(`OnCalendar=${text} fires at the same times as in systemd`, () => {
     const { cron } = readCalendar(text)
     assert.is(validate(cron), null)
     let atMs = Date.parse('2026-01-01T12:00Z')
@@ -57,12 +57,12 @@ for (const [text, ...times] of CALENDAR)
     assert.equal(writeCalendar({ cron })!.map(readCalendar), [{ cron }])
   })
 
-test('a calendar time may end with a time zone', () => {
+test('a calendar expression may end with a time zone', () => {
   assert.equal(readCalendar('6:00 utc'), { cron: '0 6 * * *', timeZone: 'UTC' })
   assert.equal(readCalendar('yearly Asia/Tokyo'), { cron: '0 0 1 1 *', timeZone: 'Asia/Tokyo' })
 })
 
-const NO_CALENDAR = [
+const INVALID_CALENDARS = [
   ['227-04-01 6:00', /has the year 227.*from 1970 to 2199/],
   ['6:00:60', /has the second 60/],
   ['6:00:20.5', /has a part of a second.*whole seconds/],
@@ -79,27 +79,27 @@ const NO_CALENDAR = [
   ['', /cannot be read/],
 ] as const
 
-for (const [text, expected] of NO_CALENDAR)
-  test(`OnCalendar=${text} is refused with the reason and a way out`, () => {
+for (const [text, expected] of INVALID_CALENDARS)
+  test(`OnCalendar=${text} is rejected with the reason and a hint`, () => {
     const refusal = refusalOf(() => readCalendar(text))
     assert.ok(refusal.startsWith(`OnCalendar=${text} `), refusal)
     assert.match(refusal, expected)
   })
 
-test('what other clients have scheduled is written as systemd reads it, or not at all', () => {
+test('a cron schedule from another API is written as OnCalendar only if systemd can express it', () => {
   const written = (cron: string) => writeCalendar({ cron })
   assert.equal(written('0 6 * * 1-5'), ['Mon..Fri *-*-* 6:0:00'])
   assert.equal(written('*/5 0-12/4 * * *'), ['*-*-* 0..12/4:0/5:00'])
   assert.equal(written('0 6 * * SUN-TUE'), ['Sun,Mon,Tue *-*-* 6:0:00'])
   assert.equal(written('5 0 6 * * *; 0 7 L-2 * *'), ['*-*-* 6:0:5', '*-*~3 7:0:00'])
-  // One of the two is enough for cron, and systemd wants both.
+  // Cron matches either the day of the month or the day of the week, but systemd requires both.
   assert.is(written('0 6 1 * MON'), null)
   assert.is(written('0 6 * JAN *'), null)
 })
 
 const unit = (name: string, text: string): Unit => parseUnit(parseUnitName(name), text)
 const SERVICE = '[Service]\nExecStart=/usr/bin/sweep'
-/** The service `sweep`, with a timer or sockets that have these lines. */
+/** Translates the service `sweep` with timers or sockets that have these lines. */
 const withTrigger = (type: 'timer' | 'socket', ...texts: readonly string[]) =>
   triggered(
     unit('sweep.service', SERVICE),
@@ -110,7 +110,7 @@ const withTrigger = (type: 'timer' | 'socket', ...texts: readonly string[]) =>
 const scheduleOf = (...texts: readonly string[]) => withTrigger('timer', ...texts).schedule
 const LATE = { startWithinMs: 60_000 }
 
-test('times of a timer that differ in one part become one schedule', () => {
+test('OnCalendar lines that differ in one field merge into one cron expression', () => {
   assert.equal(scheduleOf('OnCalendar=6:00\nOnCalendar=18:00'), { cron: '0 6,18 * * *', ...LATE })
   assert.equal(scheduleOf('OnCalendar=Mon..Thu 6:00\nOnCalendar=Sat 6:00'), {
     cron: '0 6 * * MON-THU,SAT',
@@ -124,7 +124,7 @@ test('times of a timer that differ in one part become one schedule', () => {
   assert.equal(scheduleOf('OnCalendar=6:00', 'OnCalendar=7:00'), { cron: '0 6,7 * * *', ...LATE })
 })
 
-test('other times of a timer become several expressions of one schedule', () => {
+test('OnCalendar lines that cannot merge become several expressions of one schedule', () => {
   assert.equal(scheduleOf('OnCalendar=6:00\nOnCalendar=Sat 7:30\nOnCalendar=Sat 8:30'), {
     cron: '0 6 * * *; 30 7,8 * * SAT',
     ...LATE,
@@ -161,19 +161,19 @@ const DELAYS = [
   ['OnActiveSec=1s\nOnUnitInactiveSec=4min', { initialDelayMs: 1_000, delayMs: 240_000 }],
   ['OnCalendar=6:00\nOnUnitActiveSec=1h', { cron: '0 6 * * *', intervalMs: 3_600_000, ...LATE }],
   ['OnCalendar=6:00\nOnBootSec=5\nPersistent=yes', { cron: '0 6 * * *', initialDelayMs: 5_000 }],
-  // Whenever any of them elapses: the longer one never does.
+  // A timer fires whenever any interval elapses, so the longer one never does.
   ['OnUnitActiveSec=1h\nOnUnitActiveSec=3h', { interval: 'PT3600S', ...LATE }],
 ] as const
 
 for (const [text, schedule] of DELAYS)
-  test(`a timer with ${text.replaceAll('\n', ' and ')} counts from its start or from the run before`, () => {
+  test(`a timer with ${text.replaceAll('\n', ' and ')} is relative to its start or to the previous run`, () => {
     assert.equal(scheduleOf(text), schedule)
     const written = writeTimer(schedule) as Readonly<Record<string, readonly string[]>>
     const lines = Object.entries(written).flatMap(([name, values]) => values.map(value => `${name}=${value}`))
-    assert.equal(scheduleOf(lines.join('\n')), schedule, 'it is written as it is read')
+    assert.equal(scheduleOf(lines.join('\n')), schedule, 'the schedule round-trips')
   })
 
-const NO_TIMERS = [
+const INVALID_TIMERS = [
   [
     'OnBootSec=3min\nOnActiveSec=20',
     /one time after its start, got 20s and 180s.*a timer and a service for each/,
@@ -186,8 +186,8 @@ const NO_TIMERS = [
   ['OnUnitActiveSec=200ms', /OnUnitActiveSec.*a second or more/],
 ] as const
 
-for (const [text, expected] of NO_TIMERS)
-  test(`a timer with ${text.replace('\n', ' and ')} is refused, and does not start its service at once`, () => {
+for (const [text, expected] of INVALID_TIMERS)
+  test(`a timer with ${text.replace('\n', ' and ')} is rejected instead of starting its service immediately`, () => {
     assert.match(
       refusalOf(() => scheduleOf(text)),
       expected,

@@ -1,4 +1,4 @@
-/** Units of fleet, under the rules that hold for the documents of every API. */
+/** Checks the properties that all translations share on fleet units, and the translation of single directives. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json } from '../../../../node/api/manifests/json.ts'
@@ -164,7 +164,7 @@ const TRIGGERED: readonly Json[] = [
   },
 ]
 
-/** Other clients leave out the command of a container, which no command of the host can do. */
+/** Only container units, because other clients may remove the command, which a host command requires. */
 const CONTAINERS = EXAMPLES.filter(example => JSON.stringify(example).includes('docker run'))
 
 for (const { name, check } of PROPERTIES)
@@ -178,7 +178,7 @@ for (const { name, check } of PROPERTIES)
 const containerOf = (text: string) =>
   UNITS.read(toDocument('a.service', 'launched', readUnitFile(`[Service]\n${text}`)), null).pod.containers[0]!
 
-test('docker run becomes a container, and with other commands beside it runs as it is written', () => {
+test('docker run becomes a container, but runs as a host command if the unit has other commands', () => {
   const around = 'ExecStartPre=-/usr/bin/docker rm a\nExecStart=/usr/bin/docker run --name a busybox ls\n'
   assert.is(containerOf(around).image, 'busybox')
   const { image, command } = containerOf(`${around}ExecStartPost=/usr/bin/announce a`)
@@ -189,7 +189,7 @@ test('docker run becomes a container, and with other commands beside it runs as 
   )
 })
 
-test('only docker pull, stop, kill and rm are left to Tutti, and only beside a container', () => {
+test('only docker pull, stop, kill and rm are dropped, and only from a unit that becomes a container', () => {
   const run = 'ExecStart=/usr/bin/docker run --name a busybox ls\n'
   for (const step of ['pull busybox', 'image pull busybox', 'kill a', 'container rm -f a', 'stop a'])
     assert.is(containerOf(`${run}ExecStartPre=/usr/bin/docker ${step}`).image, 'busybox', step)
@@ -205,7 +205,7 @@ test('only docker pull, stop, kill and rm are left to Tutti, and only beside a c
   )
 })
 
-test('docker run -e NAME takes the value that the unit has', () => {
+test("docker run -e NAME takes its value from the unit's environment", () => {
   const envOf = (text: string) =>
     containerOf(`ExecStart=/usr/bin/docker run -e A --env=B -eC busybox\n${text}`).env
   assert.equal(envOf('Environment=A=1 B=$x'), { A: '1', B: '$x' })
@@ -217,7 +217,7 @@ test('a long flag of docker run with a single dash is rejected', () => {
     assert.throws(() => containerOf(`ExecStart=/usr/bin/docker run ${flags} busybox`), /has no flag -\w\w/)
 })
 
-test('a signal that ExecStop sends to docker run stops the container', () => {
+test("a signal that ExecStop sends to docker run becomes the container's stop signal", () => {
   const { image, stopSignal } = containerOf(
     'ExecStart=/usr/bin/docker run nginx\nExecStop=/bin/kill -s QUIT $MAINPID',
   )
@@ -227,7 +227,7 @@ test('a signal that ExecStop sends to docker run stops the container', () => {
 const specOf = (text: string) =>
   UNITS.read(toDocument('a.service', 'launched', readUnitFile(`[Service]\nExecStart=/bin/a\n${text}`)), null)
 
-test('a unit stops with those of BindsTo, and does not need those of Wants', () => {
+test('BindsTo stops a unit with its dependency, and Wants is an optional dependency', () => {
   const { dependsOn, dependsOnOptional, stopsWith } = specOf(
     '[Unit]\nWants=b.service c.service\nRequires=c.service\nBindsTo=d.service docker.service\nAfter=b.service c.service',
   )
@@ -242,7 +242,7 @@ test('a line of Conflicts or MachineOf may name several units', () => {
     )
 })
 
-test('a unit is never moved for a more even load', () => {
+test('a unit is never rebalanced', () => {
   assert.is(specOf('').place.rebalance, false)
 })
 
@@ -253,12 +253,12 @@ test('a line that ends with an escaped backslash does not continue', () => {
   )
 })
 
-test('a line that only ends the program adds nothing', () => {
+test('an ExecStop that only sends SIGTERM adds no hook', () => {
   const { command, hooks } = containerOf('ExecStart=/bin/a\nExecStop=/bin/kill -TERM $MAINPID')
   assert.equal([command, hooks], [['/bin/a'], undefined])
 })
 
-test('variables are those of the unit, of the node, or of a file', () => {
+test("variables are expanded from the unit's Environment, or at run time from an EnvironmentFile", () => {
   const words = (text: string) => containerOf(text).command
   assert.equal(words(`Environment="A=x y"\nExecStart=/bin/a \${A} $A $$A %% \${B}`), [
     '/bin/a',
@@ -294,12 +294,12 @@ for (const [text, cron] of TIMES)
     assert.equal(readCalendar(text), { cron })
   })
 
-test('a time that no schedule has is refused with a way out', () => {
+test('an invalid OnCalendar value is rejected, and the error names it', () => {
   for (const text of ['2026-12-24 30:00', '*:*:75', 'someday'])
     assert.throws(() => readCalendar(text), new RegExp(`OnCalendar=${text.replace(/[*.]/g, '\\$&')}`))
 })
 
-test('lines go on after a backslash, and comments, a byte order mark and other line ends are taken', () => {
+test('unit files may have line continuations, comments, a byte order mark and CRLF', () => {
   const text = '\uFEFF# a\r\n[Service]\r\nExecStart = /bin/a \\\r\n; b\r\n  --c\r\n'
   assert.equal(readUnitFile(text), [{ section: 'Service', name: 'ExecStart', value: '/bin/a --c' }])
   assert.throws(() => readUnitFile('ExecStart=/bin/a'), /line 1 must be a section/)

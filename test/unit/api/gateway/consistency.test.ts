@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import { formatConsistency, parseConsistency } from '../../../../node/api/gateway/consistency.ts'
 import { createFreshness } from '../../../../node/api/gateway/freshness.ts'
 
-test('there are three forms of consistency, and other texts are refused', () => {
+test('the consistency levels local, linear and bounded are parsed, and other strings are rejected', () => {
   assert.is(parseConsistency('local'), 'local')
   assert.is(parseConsistency('linear'), 'linear')
   assert.equal(parseConsistency('bounded:500ms'), { ageMsMax: 500 })
@@ -22,13 +22,13 @@ test('there are three forms of consistency, and other texts are refused', () => 
     assert.is(parseConsistency(text), null, text)
 })
 
-test('a consistency is written as it is parsed', () => {
+test('a consistency level round-trips through parse and format', () => {
   for (const text of ['local', 'linear', 'bounded:500ms'])
     assert.is(formatConsistency(parseConsistency(text)!), text)
 })
 
-/** Barriers that are answered when the test says so, on clocks that it moves. */
-const scene = () => {
+/** Sets up read barriers that the test resolves, and clocks that it advances. */
+const setUp = () => {
   const waiting: { resolve(index: number): void; reject(thrown: Error): void }[] = []
   const at = { monotonicMs: 0, wallMs: 1_000_000 }
   const freshness = createFreshness(
@@ -47,19 +47,19 @@ const scene = () => {
   return { freshness, waiting, at, pass }
 }
 
-test('the age of a confirmed state counts from the request, not from the answer', async () => {
-  const { freshness, waiting, pass } = scene()
+test('staleness is measured from the barrier request, not from its response', async () => {
+  const { freshness, waiting, pass } = setUp()
   assert.is(freshness.provenAgeMs(), null)
   const renewed = freshness.renew(1_000)
   pass(300)
-  assert.is(freshness.provenAgeMs(), null, 'nothing is proven before the answer')
+  assert.is(freshness.provenAgeMs(), null, 'the age is unknown before the response')
   waiting[0]!.resolve(7)
   await renewed
   assert.is(freshness.provenAgeMs(), 300)
 })
 
-test('a late answer does not replace a newer one, and a failure confirms nothing', async () => {
-  const { freshness, waiting, pass } = scene()
+test('a late response does not override a newer one, and a failed barrier does not reset the age', async () => {
+  const { freshness, waiting, pass } = setUp()
   const first = freshness.renew(1_000)
   pass(100)
   const second = freshness.renew(1_000)
@@ -75,8 +75,8 @@ test('a late answer does not replace a newer one, and a failure confirms nothing
   assert.is(freshness.provenAgeMs(), 50)
 })
 
-test('the time of a suspend counts, even if the monotonic clock omits it', async () => {
-  const { freshness, waiting, at } = scene()
+test('staleness includes a system suspend, even if the monotonic clock omits it', async () => {
+  const { freshness, waiting, at } = setUp()
   const renewed = freshness.renew(1_000)
   waiting[0]!.resolve(7)
   await renewed
@@ -84,7 +84,7 @@ test('the time of a suspend counts, even if the monotonic clock omits it', async
   assert.is(freshness.provenAgeMs(), 3_600_000)
   at.wallMs -= 7_200_000
   at.monotonicMs += 20
-  assert.is(freshness.provenAgeMs(), 20, 'a wall clock that was set back proves nothing')
+  assert.is(freshness.provenAgeMs(), 20, 'setting the wall clock back does not reduce the age')
 })
 
 test.run()

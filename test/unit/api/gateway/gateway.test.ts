@@ -30,7 +30,7 @@ test('a command is applied once, however often it is retried', async () => {
   assert.is(gateway.state().workloads.get('web')?.createdIndex, first)
 })
 
-test('a transaction numbers the steps after its commit, and a retry that skips a step repeats none', async () => {
+test('steps after a commit in a transaction are numbered, so a retry that skips one repeats none', async () => {
   const { world, gateway } = gatewayOf()
   for (const name of ['web', 'db']) world.apply(spec(name))
   const scale = (name: string, count: number) =>
@@ -42,7 +42,7 @@ test('a transaction numbers the steps after its commit, and a retry that skips a
     await scale('web', 3)
     await scale('web', 4)
   })
-  assert.equal(counts(), [4, 1], 'no step is taken for a retry of another')
+  assert.equal(counts(), [4, 1], 'no step is mistaken for a retry of another')
   await gateway.transaction(write, async () => {
     await gateway.commit()
     await scale('db', 2)
@@ -52,7 +52,7 @@ test('a transaction numbers the steps after its commit, and a retry that skips a
   assert.equal(counts(), [4, 5], 'the new steps apply, and the repeated one does not')
 })
 
-test('a refusal says what was probably meant', async () => {
+test('a not-found error suggests a similar name', async () => {
   const { world, gateway } = gatewayOf()
   world.apply(spec('web'))
   const failure = await failureOf(gateway.submit({ type: 'workload/Scale', name: 'wbe', count: 2 }, write))
@@ -65,7 +65,7 @@ test('a refusal says what was probably meant', async () => {
   assert.is(strange.hint, 'tutti workloads')
 })
 
-test('a command that a member would not understand is refused, and the member is named', async () => {
+test('a command that an older member does not support is rejected, naming that member', async () => {
   const { consensus, clock } = gatewayOf()
   const state = consensus.state()
   const [node] = state.nodes.values()
@@ -79,7 +79,7 @@ test('a command that a member would not understand is refused, and the member is
   await gateway.submit(apply, write)
 })
 
-test('a failure of consensus says what still works and what to try', async () => {
+test('a consensus error says what still works and what to try', async () => {
   const { consensus, gateway } = gatewayOf()
   consensus.fail(new Failure('E_NO_LEADER', 'no leader'))
   const failure = await failureOf(gateway.submit({ type: 'workload/Stop', name: 'web' }, write))
@@ -90,12 +90,12 @@ test('a failure of consensus says what still works and what to try', async () =>
   assert.is(await gateway.read('local', 10), gateway.state())
 })
 
-test('a bounded read asks the leader only when the last answer is too old', async () => {
+test('a bounded read contacts the leader only if the last confirmation is too old', async () => {
   const { consensus, clock, gateway } = gatewayOf()
   const bounded = { ageMsMax: 500 }
   consensus.pretend({ ageMs: 9_000 })
   await gateway.read(bounded, 10)
-  assert.is(gateway.status().ageMs, 0, 'the age that is told is the one that was found out')
+  assert.is(gateway.status().ageMs, 0, 'the reported age is the confirmed one')
   consensus.fail(new Failure('E_NO_QUORUM', 'no quorum'))
   clock.advance(500)
   assert.is(await gateway.read(bounded, 10), gateway.state())
@@ -113,7 +113,7 @@ test('a bounded read asks the leader only when the last answer is too old', asyn
 
 const { signal: never } = new AbortController()
 
-test('row changes come from the requested index on, with the rows before and after', async () => {
+test('row changes start at the requested index, and have the rows before and after', async () => {
   const { world, gateway } = gatewayOf()
   world.apply(spec('web'))
   const created = gateway.state().index
@@ -144,7 +144,7 @@ test('a watch from a future index waits for it', async () => {
   await watched.return?.()
 })
 
-test('a watch from an index that is no longer kept begins with a gap; from 0 it does not', async () => {
+test('a watch from a compacted index starts with a gap, but a watch from 0 does not', async () => {
   const { world, gateway } = gatewayOf(fakeLog({ changesKeptMax: 3 }))
   for (const name of ['a', 'b', 'c', 'd', 'e']) world.apply(spec(name))
   const { index } = gateway.state()
@@ -159,7 +159,7 @@ test('a watch from an index that is no longer kept begins with a gap; from 0 it 
   assert.equal(await read(index - 2), [index - 2, index - 1, index])
 })
 
-test('a malformed row does not end a stream of events', async () => {
+test('a malformed row does not end an event stream', async () => {
   const { world, gateway, consensus } = gatewayOf()
   const command = { type: 'workload/Stop', name: 'web', atMs: AT_MS } as const
   const pod = { workload: 'web', slot: 1 } as Pod
@@ -173,7 +173,7 @@ test('a malformed row does not end a stream of events', async () => {
   assert.equal(subjects, ['workload/api'])
 })
 
-test('events are the row changes in words', async () => {
+test('events are human-readable descriptions of row changes', async () => {
   const { world, gateway } = gatewayOf()
   const fromIndex = gateway.state().index + 1
   world.apply(spec('web'))

@@ -1,4 +1,4 @@
-/** What an older member does not understand yet is refused, and that member is named. */
+/** A command that an older member does not support is rejected, and the error names that member. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { requireUpgrade } from '../../../../node/api/gateway/require-upgrade.ts'
@@ -21,7 +21,7 @@ const refusalIn = (
   }
 }
 
-test('a new command may be used once every member understands it, those that left aside', () => {
+test('a new command is allowed once all members support it, ignoring those that left', () => {
   assert.is(
     refusalIn([
       { name: 'ash', protocol: PROTOCOL },
@@ -31,7 +31,7 @@ test('a new command may be used once every member understands it, those that lef
   )
 })
 
-test('the members that are too old are named, dead ones included', () => {
+test('the error names the outdated members, including dead ones', () => {
   const birch = { name: 'birch', protocol: 3 }
   const one = refusalIn([{ name: 'ash', protocol: PROTOCOL }, birch])
   assert.is(one?.code, 'E_VERSION')
@@ -41,7 +41,7 @@ test('the members that are too old are named, dead ones included', () => {
   assert.is(both?.message, 'nodes birch, cedar do not understand transactions yet')
 })
 
-test('times of a schedule that an older member cannot read wait for its upgrade', () => {
+test('cron syntax that an older member cannot parse is rejected until it is upgraded', () => {
   const applied = (cron: string) =>
     refusalIn([{ name: 'birch', protocol: 3 }], {
       type: 'workload/Apply',
@@ -52,7 +52,7 @@ test('times of a schedule that an older member cannot read wait for its upgrade'
   for (const cron of ['0 3 * * *', ' 0  3 * * * ', '0 3 L * *', '@daily']) assert.is(applied(cron), undefined)
 })
 
-test('a command waits only for the protocol that introduced it, also inside a group', () => {
+test('a command requires only the protocol version that introduced it, also inside a group', () => {
   const members = [{ name: 'birch', protocol: 4 }]
   const spec = { pod: { containers: [{ security: { runAsNonRoot: true } }] } }
   const applied = { type: 'workload/Apply', spec } as const
@@ -63,7 +63,7 @@ test('a command waits only for the protocol that introduced it, also inside a gr
   }
 })
 
-test('a node that does not know the members refuses too', () => {
+test('a node that does not know the members yet rejects new commands', () => {
   assert.match(refusalIn([])?.message ?? '', /does not know yet/)
 })
 

@@ -3,12 +3,12 @@ import * as assert from 'uvu/assert'
 import { watchEntries } from '../../../../node/api/gateway/watch.ts'
 import { ChangeLog } from '../../../../scheduler/index.ts'
 
-/** A node whose log is written by hand: each entry changes one row. */
+/** A fake node whose log the test writes. Each entry changes one row. */
 const createNode = (firstIndex: number, options?: ConstructorParameters<typeof ChangeLog>[1]) => {
   let changes = new ChangeLog(firstIndex, options)
   let index = firstIndex - 1
   const listeners = new Set<() => void>()
-  const tell = (): void => {
+  const notify = (): void => {
     for (const listener of listeners) listener()
   }
   return {
@@ -19,13 +19,13 @@ const createNode = (firstIndex: number, options?: ConstructorParameters<typeof C
         const change = { index, atMs: 0, table: 'pod', before: null, after: null } as const
         changes.add({ index, command: { type: 'workload/Stop', name: 'web', atMs: 0 }, changes: [change] }, 0)
       }
-      tell()
+      notify()
     },
-    /** The state of another node takes the place of this one's. */
+    /** Installs a snapshot from another node. */
     install(snapshotIndex: number): void {
       index = snapshotIndex
       changes = new ChangeLog(snapshotIndex + 1, options)
-      tell()
+      notify()
     },
     watch(fromIndex: number, { follow = true, signal = new AbortController().signal } = {}) {
       const consensus = {
@@ -48,7 +48,7 @@ const take = async (watched: AsyncIterator<unknown>, count: number): Promise<unk
 }
 const gap = (fromIndex: number) => ({ type: 'gap', fromIndex })
 
-test('a reader that is slower than the writers continues without a gap while its changes are kept', async () => {
+test('a slow reader sees no gap while its changes are retained', async () => {
   const node = createNode(1)
   const watched = node.watch(1)
   const seen: unknown[] = []
@@ -63,7 +63,7 @@ test('a reader that is slower than the writers continues without a gap while its
   )
 })
 
-test('a reader gets a gap at the first change that it missed, then the oldest that is kept', async () => {
+test('a reader that falls behind gets a gap, then the oldest retained change', async () => {
   const node = createNode(1, { changesMax: 200 })
   const watched = node.watch(1)
   node.write(1)
@@ -71,11 +71,11 @@ test('a reader gets a gap at the first change that it missed, then the oldest th
   node.write(1_000)
   const [missing, oldest] = await take(watched, 2)
   assert.equal(missing, gap(2))
-  assert.ok(Number(oldest) <= 802, 'the newest 200 changes are kept')
+  assert.ok(Number(oldest) <= 802, 'the newest 200 changes are retained')
   assert.equal(await take(watched, 2), [Number(oldest) + 1, Number(oldest) + 2])
 })
 
-test('a snapshot that overtakes a reader is a gap', async () => {
+test("installing a snapshot beyond the reader's position causes a gap", async () => {
   const node = createNode(1)
   node.write(10)
   const watched = node.watch(1)
@@ -86,7 +86,7 @@ test('a snapshot that overtakes a reader is a gap', async () => {
   assert.equal(await next, [gap(11), 51])
 })
 
-test('a restarted node has no changes from before its snapshot, and says so', async () => {
+test("after a restart, a watch from before the node's snapshot starts with a gap", async () => {
   const node = createNode(1)
   node.install(40)
   node.write(2)
@@ -94,19 +94,19 @@ test('a restarted node has no changes from before its snapshot, and says so', as
   assert.equal(await take(node.watch(41), 2), [41, 42])
 })
 
-test('a cluster that was recovered at an older index takes its readers back there', async () => {
+test('a recovery to an older index rewinds readers to that index', async () => {
   const node = createNode(1)
   node.write(10)
   const watched = node.watch(9)
   assert.equal(await take(watched, 2), [9, 10])
   const next = take(watched, 6)
   node.install(7)
-  // The reader looks only when the new log is longer than the old one.
+  // The reader resumes only after the new log has grown longer than the old one.
   node.write(5)
   assert.equal(await next, [gap(8), 8, 9, 10, 11, 12])
 })
 
-test('a watch without follow ends at the index of its beginning', async () => {
+test('a watch without follow ends at the index that was current when it started', async () => {
   const node = createNode(1)
   node.write(3)
   const seen: unknown[] = []

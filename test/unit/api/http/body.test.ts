@@ -9,7 +9,7 @@ import { virtualClock } from '../../../harness/virtual-clock.ts'
 const read = (text: string): Promise<unknown> =>
   readJson({ lengthBytes: null, bytes: Readable.from([Buffer.from(text)]) }, systemClock())
 
-test('numbers in text fields keep their spelling, and others become numbers', async () => {
+test('numbers in string fields keep their source text, and other numbers are parsed', async () => {
   const container = '{"env":{"A":1.10,"B":12345678901234567890,"C":7,"D":true},"command":["x",1e3,-0]}'
   assert.equal(await read(`{"count":1.0,"pod":{"labels":{"v":2.50},"containers":[${container}]}}`), {
     count: 1,
@@ -22,7 +22,7 @@ test('numbers in text fields keep their spelling, and others become numbers', as
   })
 })
 
-test('an empty body is undefined, and a malformed or deeply nested one is refused', async () => {
+test('an empty body is undefined, and a malformed or deeply nested one is rejected', async () => {
   assert.is(await read(' '), undefined)
   for (const [text, pattern] of [
     ['{"a":1.10', /not valid JSON/],
@@ -34,9 +34,9 @@ test('an empty body is undefined, and a malformed or deeply nested one is refuse
     )
 })
 
-/** Sends a byte after each pause. Gives the number of bytes that are read, or why the body is refused. */
+/** Sends one byte after each pause. Returns the number of bytes read, or the error code. */
 const readSlowly = async (
-  way: 'body' | 'bytes',
+  reader: 'body' | 'bytes',
   pausesMs: readonly number[],
 ): Promise<number | ErrorCode> => {
   const clock = virtualClock()
@@ -51,21 +51,21 @@ const readSlowly = async (
   }
   const request = bodyReaders({ lengthBytes: null, bytes: { [Symbol.asyncIterator]: send } }, clock)
   try {
-    if (way === 'body') return String(await request.body()).length
+    if (reader === 'body') return String(await request.body()).length
     let count = 0
-    for await (const piece of request.bytes()) count += piece.byteLength
+    for await (const chunk of request.bytes()) count += chunk.byteLength
     return count
   } catch (thrown) {
     return failureOf(thrown).code
   }
 }
 
-test('an upload may take any time while bytes arrive, and is refused when they stop', async () => {
+test('an upload has an idle timeout, but no total timeout', async () => {
   assert.is(await readSlowly('bytes', [20_000, 20_000, 20_000, 20_000]), 4)
   assert.is(await readSlowly('bytes', [20_000, 31_000]), 'E_REQUEST_TIMEOUT')
 })
 
-test('a JSON body must arrive within 30 s as a whole', async () => {
+test('a JSON body has a total timeout of 30 s', async () => {
   assert.is(await readSlowly('body', [14_000, 14_000]), 2)
   assert.is(await readSlowly('body', [20_000, 20_000]), 'E_REQUEST_TIMEOUT')
 })

@@ -15,17 +15,17 @@ const replyOf = (body: Reply['body']): Reply => ({
 
 const bytesOf = async ({ body }: Reply): Promise<Buffer> => {
   if (typeof body === 'string' || body instanceof Uint8Array) return Buffer.from(body)
-  const pieces: Uint8Array[] = []
-  for await (const piece of body) pieces.push(Buffer.from(piece))
-  return Buffer.concat(pieces)
+  const chunks: Uint8Array[] = []
+  for await (const chunk of body) chunks.push(Buffer.from(chunk))
+  return Buffer.concat(chunks)
 }
 
-async function* inPieces(text: string): AsyncGenerator<string> {
+async function* inChunks(text: string): AsyncGenerator<string> {
   for (let at = 0; at < text.length; at += 1_000) yield text.slice(at, at + 1_000)
 }
 
-test('a long reply is compressed, whole or in pieces', async () => {
-  for (const body of [LONG, inPieces(LONG)]) {
+test('a large response is compressed, buffered or streamed', async () => {
+  for (const body of [LONG, inChunks(LONG)]) {
     const reply = await compressed(GZIP, replyOf(body))
     assert.equal(reply.headers, { 'content-type': 'text/plain', 'content-encoding': 'gzip' })
     const bytes = await bytesOf(reply)
@@ -34,7 +34,7 @@ test('a long reply is compressed, whole or in pieces', async () => {
   }
 })
 
-test('short replies, and those for other clients, stay as they are', async () => {
+test('small responses, and responses to clients without gzip, are not compressed', async () => {
   const [short, long] = [replyOf('ok'), replyOf(LONG)]
   assert.is(await compressed(GZIP, short), short)
   assert.is(await compressed({ headers: {} }, long), long)

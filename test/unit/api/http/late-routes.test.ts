@@ -1,4 +1,4 @@
-// Routes that an API loads with its first request.
+// Routes that an API loads lazily on its first request.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Dialect } from '../../../../node/api/dialect.ts'
@@ -24,7 +24,7 @@ const routerWith = (lateRoutes: NonNullable<Dialect['lateRoutes']>) => {
   return async (path: string) => (await match({ method: 'GET', path, headers: {}, query: {} })).type
 }
 
-test('the first requests load the routes once, and all wait for the last one', async () => {
+test('concurrent first requests load lazy routes once, and wait until all are loaded', async () => {
   let loads = 0
   const match = routerWith(async function* () {
     loads++
@@ -33,13 +33,13 @@ test('the first requests load the routes once, and all wait for the last one', a
     yield route('/late/b')
   })
   assert.is(await match('/other/a'), 'none')
-  assert.is(loads, 0, 'another API needs none of them')
+  assert.is(loads, 0, 'a request to another API does not load them')
   assert.equal(await Promise.all([match('/late/a'), match('/late/b')]), ['found', 'found'])
   assert.is(await match('/late/c'), 'none')
-  assert.is(loads, 1, 'there is nothing more to load')
+  assert.is(loads, 1, 'an unknown path does not load them again')
 })
 
-test('routes that could not be loaded are loaded by the next request', async () => {
+test('a failed load of lazy routes is retried by the next request', async () => {
   let isBroken = true
   const match = routerWith(async function* () {
     if (isBroken) throw new Error('no such file')

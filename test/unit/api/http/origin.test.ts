@@ -23,7 +23,7 @@ test('IP addresses, localhost and configured names are accepted as Host', () => 
     assert.not.throws(check(host), host)
 })
 
-test('any other Host is refused, however it is written', () => {
+test('any other Host is rejected, in any spelling', () => {
   const foreign = [
     'evil.example',
     'ash.evil.example',
@@ -41,7 +41,7 @@ test('any other Host is refused, however it is written', () => {
   assert.throws(check(undefined), isForbidden)
 })
 
-test('an Origin must belong to this server, whatever Host says', () => {
+test('an Origin must belong to this server, regardless of Host', () => {
   for (const own of ['ash', '127.0.0.1', '[::1]', 'localhost', 'TUTTI.example.org'])
     assert.not.throws(check('127.0.0.1:7700', `http://${own}:7700`), own)
   assert.not.throws(check('ash:7700', 'https://ash:7700', 'https'))
@@ -58,10 +58,10 @@ test('an Origin must belong to this server, whatever Host says', () => {
   for (const origin of foreign) assert.throws(check('127.0.0.1:7700', origin), isForbidden, origin)
 })
 
-test('a foreign Origin is refused even if Host is the same', () => {
+test('a foreign Origin is rejected even if it matches Host', () => {
   assert.not.throws(
     check('10.9.9.9:7700'),
-    'an address needs no rebinding, so a client may use any that leads here',
+    'DNS rebinding cannot use an IP address, so any address is a valid Host',
   )
   assert.throws(check('10.9.9.9:7700', 'http://10.9.9.9:7700'), isForbidden)
 })
@@ -73,16 +73,16 @@ test('origins omit the default port of their scheme', () => {
   assert.equal(own('http', 443), ['http://localhost:443', 'http://ash:443'])
 })
 
-test('a foreign Host is refused even if Origin is the same', () => {
+test('a foreign Host is rejected even if it matches Origin', () => {
   assert.throws(check('evil.example', 'http://evil.example'), isForbidden)
 })
 
-test('the unix socket refuses requests with an Origin', () => {
+test('the Unix socket rejects requests with an Origin', () => {
   assert.not.throws(() => checkNoOrigin({ host: 'localhost', origin: undefined }))
   assert.throws(() => checkNoOrigin({ host: 'localhost', origin: 'http://localhost' }), isForbidden)
 })
 
-test('a Host header is read without port, brackets and final dot', () => {
+test('parsing a Host header strips the port, brackets and trailing dot', () => {
   assert.is(hostNameOf('[2001:DB8::1]:80'), '2001:db8::1')
   assert.is(hostNameOf('Ash.:7700'), 'ash')
 })

@@ -30,7 +30,7 @@ test('a parameter may be as long as a name with its namespace, percent-encoded',
   assert.equal(match.type === 'found' && { ...match.params }, { name })
 })
 
-test('HEAD finds the route of GET', () => {
+test('HEAD matches the GET route', () => {
   assert.is(routes.match('HEAD', '/tutti/v1/pods').type, 'found')
   assert.equal(routes.match('HEAD', '/tutti/v1/workloads/web/scale'), {
     type: 'wrong-method',
@@ -38,14 +38,14 @@ test('HEAD finds the route of GET', () => {
   })
 })
 
-test('a path may end with a name that has slashes', () => {
+test('a trailing wildcard matches a name with slashes', () => {
   const own = createRoutes()
   own.add(route('GET', '/v2/apps/*'))
   const match = own.match('GET', '/v2/apps/prod/db/mysql')
   assert.equal(match.type === 'found' && { ...match.params }, { '*': 'prod/db/mysql' })
 })
 
-test('a known path with another method lists the methods that it takes', () => {
+test('a known path with a wrong method lists the allowed methods', () => {
   assert.equal(routes.match('PUT', '/tutti/v1/pods'), { type: 'wrong-method', allowed: ['GET'] })
   assert.equal(routes.match('BREW', '/tutti/v1/pods'), { type: 'wrong-method', allowed: ['GET'] })
 })
@@ -62,18 +62,18 @@ test('unknown and malformed paths have no route', () => {
     assert.is(routes.match('GET', path).type, 'none', path)
 })
 
-test('broken percent-encoding is an error of the caller', () => {
+test('invalid percent-encoding is a client error', () => {
   assert.throws(
     () => routes.match('GET', '/tutti/v1/workloads/%zz'),
     (thrown: unknown) => thrown instanceof Failure && thrown.code === 'E_INVALID',
   )
 })
 
-test('two routes for one path are a bug', () => {
+test('registering a duplicate route throws', () => {
   assert.throws(() => routes.add(route('GET', '/tutti/v1/pods')))
 })
 
-/** As Mesos and Kubernetes share `/api/v1`. */
+/** Builds a dialect that shares a path with another, as Mesos and Kubernetes share `/api/v1`. */
 const sharing = (name: string, owns: Dialect['owns'], own: readonly Route[]): Dialect => ({
   name,
   owns,
@@ -91,28 +91,28 @@ const objects = sharing('objects', ({ path }) => path.startsWith('/api/'), [
 ])
 const request = (method: string, path: string, headers = {}) => ({ method, path, headers, query: {} })
 
-test('two APIs that share a path are told apart by method and headers', async () => {
+test('two APIs that share a path are distinguished by method and headers', async () => {
   const shared = createRouter([streams, objects])
-  for (const [asked, api, at] of [
+  for (const [sent, api, at] of [
     [request('POST', '/api/v1'), streams, 0],
     [request('GET', '/api/v1'), objects, 0],
     [request('GET', '/api/v1', { 'stream-id': '7' }), streams, 1],
     [request('POST', '/api/v1/pods'), objects, 1],
   ] as const) {
-    const match = await shared.match(asked)
+    const match = await shared.match(sent)
     const expected: Route[] = []
     api.mount({ add: own => void expected.push(own) })
-    assert.is(shared.dialectOf(asked), api)
+    assert.is(shared.dialectOf(sent), api)
     assert.is(match.type === 'found' && match.route, expected[at])
   }
 })
 
-test('an API lists the methods of its own routes only', async () => {
+test('the allowed methods come only from the API that owns the request', async () => {
   const match = await createRouter([streams, objects]).match(request('PUT', '/api/v1'))
   assert.equal(match, { type: 'wrong-method', allowed: ['GET'] })
 })
 
-test('the first API answers requests that none owns', () => {
+test('the first API handles requests that no API owns', () => {
   assert.is(createRouter([streams, objects]).dialectOf(request('GET', '/other')), streams)
 })
 

@@ -1,4 +1,7 @@
-/** A small body that no route reads is taken in before the reply, so that its client does not write into a closed connection. */
+/**
+ * A small body that no route reads is drained before the response, so that the client does not write to a closed
+ * connection.
+ */
 import { PassThrough } from 'node:stream'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -9,35 +12,35 @@ import { virtualClock } from '../../../harness/virtual-clock.ts'
 const begin = (lengthBytes: number | null, headers: Readonly<Record<string, string>> = {}) => {
   const message = Object.assign(new PassThrough(), { headers })
   const clock = virtualClock()
-  let isTaken = false
+  let isDrained = false
   const client = { message, body: { lengthBytes }, isReusable: () => false } as unknown as ClientConnection
-  const taken = drainBody(client, clock).then(() => {
-    isTaken = true
+  const drained = drainBody(client, clock).then(() => {
+    isDrained = true
   })
-  return { message, clock, taken, isTaken: () => isTaken }
+  return { message, clock, drained, isDrained: () => isDrained }
 }
 
-const turn = () => new Promise(resolve => setImmediate(resolve))
+const nextTick = () => new Promise(resolve => setImmediate(resolve))
 
-test('the reply waits for the end of a small body, also of one in chunks', async () => {
-  for (const { message, taken, isTaken } of [begin(4), begin(null, { 'transfer-encoding': 'chunked' })]) {
+test('the response waits until a small body is drained, chunked or not', async () => {
+  for (const { message, drained, isDrained } of [begin(4), begin(null, { 'transfer-encoding': 'chunked' })]) {
     message.write('bo')
-    await turn()
-    assert.not(isTaken())
+    await nextTick()
+    assert.not(isDrained())
     message.end('dy')
-    await taken
+    await drained
   }
 })
 
-test('it does not wait long, and not for a body that is large or not sent yet', async () => {
+test('draining times out, and is skipped for a large body or Expect: 100-continue', async () => {
   const slow = begin(4)
-  await turn()
-  assert.not(slow.isTaken())
+  await nextTick()
+  assert.not(slow.isDrained())
   slow.clock.advance(300)
-  await slow.taken
-  await begin(1024 * 1024).taken
-  await begin(null).taken
-  await begin(4, { expect: '100-continue' }).taken
+  await slow.drained
+  await begin(1024 * 1024).drained
+  await begin(null).drained
+  await begin(4, { expect: '100-continue' }).drained
 })
 
 test.run()

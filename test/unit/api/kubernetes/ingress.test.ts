@@ -1,4 +1,4 @@
-// Ingresses, as people write them for other controllers, and the sites that they mean.
+// Translation of Ingresses that were written for other controllers into sites.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -15,7 +15,7 @@ const path = (text: string, pathType = 'Prefix', service = 'web') => ({
   backend: backend(service),
 })
 
-test('rules, path types and the default backend', () => {
+test('rules, path types and the default backend become sites', () => {
   const { sites, siteClass } = sitesOfIngress(
     ingress({
       ingressClassName: 'nginx',
@@ -39,7 +39,7 @@ test('rules, path types and the default backend', () => {
   assert.equal(sitesOfIngress(ingress({ rules: [{ host: 'a.org' }] })), {})
 })
 
-test('certificates, and annotations of the controller that most documents are written for', () => {
+test('tls entries and common ingress-nginx annotations become site settings', () => {
   const nginx = 'nginx.ingress.kubernetes.io/'
   const document = ingress(
     {
@@ -77,7 +77,7 @@ test('certificates, and annotations of the controller that most documents are wr
   assert.equal(sites[0]?.rules, [{ type: 'body-limit', bytesMax: 8 * 2 ** 20 }])
 })
 
-/** How many warnings and rejections each annotation gets. */
+/** Asserts the numbers of warnings and rejections for each annotation. */
 const assertReviewed = (
   expected: readonly [number, number],
   annotations: Readonly<Record<string, string>>,
@@ -92,7 +92,7 @@ const prefixed = (prefix: string, names: string, value = 'x') =>
 const NGINX = 'nginx.ingress.kubernetes.io'
 const TRAEFIK = 'traefik.ingress.kubernetes.io'
 
-test('protective annotations that Tutti lacks or cannot read are rejected', () => {
+test('unsupported or invalid security annotations are rejected', () => {
   assertReviewed([0, 1], {
     ...prefixed(
       NGINX,
@@ -115,7 +115,7 @@ test('protective annotations that Tutti lacks or cannot read are rejected', () =
   })
 })
 
-test("other annotations of controllers get a warning, and metadata and switched-off protections don't", () => {
+test('other controller annotations get a warning, but metadata and disabled protections do not', () => {
   assertReviewed([1, 0], {
     ...prefixed(NGINX, 'proxy-read-timeout cors-allow-origin session-cookie-secure future'),
     'nginx.org/rewrite-target': '/',
@@ -142,13 +142,13 @@ const annotated = (annotations: Readonly<Record<string, string>>, paths = ['/'],
     },
     Object.fromEntries(Object.entries(annotations).map(([name, value]) => [`${NGINX}/${name}`, value])),
   )
-const served = (...asked: Parameters<typeof annotated>) => {
-  const { sites, rejections } = readIngressDocument('prod/front', annotated(...asked))
+const served = (...args: Parameters<typeof annotated>) => {
+  const { sites, rejections } = readIngressDocument('prod/front', annotated(...args))
   assert.equal(rejections, [])
   return sites.map(({ host: _host, service: _service, port: _port, https: _https, ...rest }) => rest)
 }
 
-test('annotations of ingress-nginx become rules, in the order of nginx', () => {
+test("ingress-nginx annotations become rules, in nginx's order", () => {
   const [site] = served({
     'auth-type': 'basic',
     'auth-secret': 'prod/users',
@@ -193,7 +193,7 @@ test('a secret of another namespace, an unknown variable and digest auth are rej
   }
 })
 
-test('paths are patterns with use-regex, rewrite-target or a protection, and otherwise get a warning', () => {
+test('paths are regexes with use-regex, rewrite-target or a protection, and otherwise get a warning', () => {
   const pathPattern = '(?i)^(?:/v1/(.*))'
   const place = { path: '/v1/', isStringPrefix: true, pathPattern }
   assert.equal(served({ 'use-regex': 'true' }, ['/v1/(.*)']), [place])
@@ -209,7 +209,7 @@ test('paths are patterns with use-regex, rewrite-target or a protection, and oth
   assert.match(readIngressDocument('front', annotated({}, ['/v1/(.*)'])).warnings[0]!, 'matched literally')
 })
 
-test('a wildcard in tls, or an entry without hosts, gives its certificate to the rules', () => {
+test('a tls entry with a wildcard or without hosts supplies the certificate of matching rules', () => {
   const read = (...tls: readonly object[]) => {
     const { sites, warnings } = readIngressDocument('front', annotated({}, ['/'], { tls }))
     return [sites[0]?.certificate, sites[0]?.https, warnings.length]

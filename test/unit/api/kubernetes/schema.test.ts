@@ -8,7 +8,7 @@ const deployment = (await schemaOf({ group: 'apps', version: 'v1', kind: 'Deploy
 const at = (schema: Schema, path: string): Schema =>
   path.split('.').reduce((part, name) => (name === '[]' ? part.items! : part.properties.get(name)!), schema)
 
-test('a schema knows the type of each field', () => {
+test('a schema has the type of each field', () => {
   const types = {
     'metadata.labels': 'map',
     'metadata.creationTimestamp': 'string',
@@ -25,7 +25,7 @@ test('a schema knows the type of each field', () => {
   assert.equal(at(deployment, 'spec').required, ['selector', 'template'])
 })
 
-test('a schema knows how lists are merged', () => {
+test('a schema has the merge strategy of each list', () => {
   const containers = at(deployment, 'spec.template.spec.containers')
   assert.is(containers.mergeKey, 'name')
   assert.equal(containers.mergeStrategies, ['merge'])
@@ -39,7 +39,7 @@ test('a schema knows how lists are merged', () => {
   assert.is(at(deployment, 'metadata.labels').ownership, 'granular')
 })
 
-test('a definition that holds itself can be read to any depth', async () => {
+test('a recursive definition can be traversed to any depth', async () => {
   const crd = await schemaOf({
     group: 'apiextensions.k8s.io',
     version: 'v1',
@@ -49,11 +49,11 @@ test('a definition that holds itself can be read to any depth', async () => {
   assert.is(at(own, 'properties.[].properties.[].not.format').type, 'string')
 })
 
-test('other kinds have no schema', async () => {
+test('unknown kinds have no schema', async () => {
   assert.is(await schemaOf({ group: 'example.org', version: 'v1', kind: 'Deployment' }), null)
 })
 
-test('the definitions have no description texts, and keep the fields that are called description', async () => {
+test('definitions omit documentation, but keep fields named description', async () => {
   const { texts } = await loadDefinitions()
   assert.equal(
     [...texts].filter(([, text]) => text.includes('"description":"')).map(([name]) => name),

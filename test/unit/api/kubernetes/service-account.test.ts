@@ -1,4 +1,4 @@
-/** Which pods get what it takes to call the API of their node. */
+/** Which pods get the credentials and address for their node's Kubernetes API. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { RunSource } from '../../../../node/agent/assignments/assignments.ts'
@@ -13,13 +13,13 @@ type Case = {
   readonly template?: Partial<PodTemplate>
   readonly pods?: 'addresses' | 'host-ports'
   readonly image?: null
-  /** Of the account. */
+  /** The manifest of the ServiceAccount. */
   readonly manifest?: object
   readonly mounts?: readonly string[]
 }
 
-/** The names of the variables and of the mounted files. */
-const given = ({ template, pods = 'addresses', image, manifest, mounts = [] }: Case) => {
+/** Returns the environment variables and files that are injected into the pod. */
+const injected = ({ template, pods = 'addresses', image, manifest, mounts = [] }: Case) => {
   const row = { manifests: { kubernetes: JSON.stringify(manifest) } }
   const state = {
     cluster: { network: NETWORK },
@@ -52,7 +52,7 @@ const ENV = {
   KUBERNETES_SERVICE_PORT_HTTPS: '443',
 }
 
-test('services have the variables of Kubernetes, and of links of Docker', () => {
+test('a service has Kubernetes-style and Docker-link-style environment variables', () => {
   const ports = [
     { name: 'http', port: 80, protocol: 'tcp' },
     { name: 'dns-udp', port: 53, protocol: 'udp' },
@@ -74,9 +74,9 @@ test('services have the variables of Kubernetes, and of links of Docker', () => 
   })
 })
 
-test('a pod with a service account gets its token, the certificate and the address', () => {
+test('a pod with a service account gets a token, the CA certificate and the API address', () => {
   const claims = { namespace: 'shop', account: 'web', pod: { name: 'api.2', uid: 'p1' } }
-  assert.equal(given({}), {
+  assert.equal(injected({}), {
     env: ENV,
     files: [
       [`${DIRECTORY}/token`, JSON.stringify(claims)],
@@ -86,23 +86,23 @@ test('a pod with a service account gets its token, the certificate and the addre
   })
 })
 
-test('pods of other APIs, without an address, or outside an engine get nothing', () => {
+test('pods from other APIs, pods without an IP address and host commands get no credentials', () => {
   const others: readonly Case[] = [
     { template: { serviceAccount: undefined } as object },
     { pods: 'host-ports' },
     { image: null },
   ]
-  for (const one of others) assert.equal(given(one), { env: {}, files: [] }, JSON.stringify(one))
+  for (const one of others) assert.equal(injected(one), { env: {}, files: [] }, JSON.stringify(one))
 })
 
-test('an account may keep its token from pods that do not ask for it', () => {
+test('automountServiceAccountToken: false on the account applies unless the pod overrides it', () => {
   const manifest = { automountServiceAccountToken: false }
-  assert.equal(given({ manifest }), { env: ENV, files: [] })
-  assert.is(given({ manifest, template: { serviceAccountToken: true } }).files.length, 3)
+  assert.equal(injected({ manifest }), { env: ENV, files: [] })
+  assert.is(injected({ manifest, template: { serviceAccountToken: true } }).files.length, 3)
 })
 
-test('a mount of the pod itself at that place stays', () => {
-  assert.equal(given({ mounts: [`${DIRECTORY}/`] }).files, [])
+test("a pod's own mount at the token path takes precedence", () => {
+  assert.equal(injected({ mounts: [`${DIRECTORY}/`] }).files, [])
 })
 
 test.run()

@@ -1,4 +1,4 @@
-/** Who may call, by a token of the cluster. */
+/** Authentication with cluster tokens. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createAuthenticator } from '../../../../node/api/logins/auth.ts'
@@ -7,7 +7,7 @@ import { createToken } from '../../../../node/membership/token.ts'
 import { virtualClock } from '../../../harness/virtual-clock.ts'
 import { World } from '../../scheduler/fixtures.ts'
 
-test('a token that another node has just made opens this one, too', async () => {
+test('a token that another node just created is accepted after catching up', async () => {
   const world = new World().init('ash')
   const clock = virtualClock(0)
   const { text, id, secretHash } = createToken('cluster')
@@ -24,14 +24,14 @@ test('a token that another node has just made opens this one, too', async () => 
       world.ok({ type: 'token/Create', token: { ...token, expiresAtMs: world.nowMs + 60_000 } })
     },
   })
-  const ask = async () => authenticate({ authorization: `Bearer ${text}`, address: '192.0.2.1', path: '/' })
-  await ask().then(
-    () => assert.unreachable('nobody knows it'),
+  const logIn = async () => authenticate({ authorization: `Bearer ${text}`, address: '192.0.2.1', path: '/' })
+  await logIn().then(
+    () => assert.unreachable('the token does not exist yet'),
     thrown => assert.is(thrown.code, 'E_AUTH'),
   )
-  assert.is((await ask()).role, 'viewer')
-  await ask()
-  assert.is(catchUps, 2, 'a known one needs no question to the leader')
+  assert.is((await logIn()).role, 'viewer')
+  await logIn()
+  assert.is(catchUps, 2, 'a known token needs no request to the leader')
 })
 
 test.run()

@@ -5,7 +5,7 @@ import { Failure } from '../../../../node/diagnostics/errors.ts'
 
 const isBusy = (thrown: unknown): boolean => thrown instanceof Failure && thrown.code === 'E_BUSY'
 
-test('ten failed logins are allowed at once, and then one every six seconds', () => {
+test('a burst of ten failed logins is allowed, and then one every six seconds', () => {
   const attempts = createAttempts()
   for (let count = 0; count < 10; count++) {
     attempts.check('a', 0)
@@ -29,7 +29,7 @@ test('a client can log in again after a minute, however often it failed', () => 
   assert.throws(() => attempts.check('a', 60_010), isBusy)
 })
 
-test('of too many addresses, the one that failed longest ago is dropped first', () => {
+test('with too many addresses, the one with the oldest failure is evicted first', () => {
   const attempts = createAttempts()
   for (let count = 0; count < 10; count++) attempts.failed('first', 0)
   for (let other = 0; other < 1_999; other++) attempts.failed(`other ${other}`, 1)

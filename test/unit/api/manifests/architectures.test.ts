@@ -1,4 +1,4 @@
-/** Processors by the names of each API. Nodes tell that of `uname -m`. */
+/** CPU architecture names in each API. Nodes report the name from `uname -m`. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { goArchOf } from '../../../../node/api/manifests/architectures.ts'
@@ -17,7 +17,7 @@ const conditionsOf = ({ place }: WorkloadSpec): readonly Condition[] =>
     return [operator, ...values]
   })
 
-test('machines have the names that images and clients use', () => {
+test('uname machine names map to Go architecture names', () => {
   const names = {
     x86_64: 'amd64',
     aarch64: 'arm64',
@@ -29,7 +29,7 @@ test('machines have the names that images and clients use', () => {
   for (const [machine, name] of Object.entries(names)) assert.is(goArchOf(machine), name)
 })
 
-test('a pod selects nodes by the names of Kubernetes, and is shown as it was written', () => {
+test("a pod selects nodes by Kubernetes' architecture names, which round-trip", () => {
   const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution'
   const affinity = (operator: string, ...values: string[]): JsonMap => {
     const matchExpressions = [{ key: 'kubernetes.io/arch', operator, values }]
@@ -48,16 +48,16 @@ test('a pod selects nodes by the names of Kubernetes, and is shown as it was wri
     [affinity('NotIn', '386'), ['notin', 'i386', 'i686']],
     [affinity('NotIn', 'arm64'), ['!=', 'aarch64']],
   ]
-  for (const [asked, condition, shown = asked] of cases) {
+  for (const [sent, condition, expected = sent] of cases) {
     const containers = [{ name: 'main', image: 'web' }]
-    const spec = PODS.read({ metadata: { name: 'web' }, spec: { containers, ...asked } }, null)
+    const spec = PODS.read({ metadata: { name: 'web' }, spec: { containers, ...sent } }, null)
     assert.equal(conditionsOf(spec), [condition])
     const { containers: _, ...written } = (PODS.write(spec) as { spec: JsonMap }).spec
-    assert.equal(written, shown)
+    assert.equal(written, expected)
   }
 })
 
-test('nodes have the labels that Kubernetes gives them', () => {
+test("nodes have Kubernetes' well-known labels", () => {
   const attributes = { 'node.os': 'linux', 'node.arch': 'x86_64' }
   assert.equal(labelsOfNode({ name: 'ash', labels: { disk: 'ssd' }, attributes } as unknown as Node), {
     disk: 'ssd',
@@ -69,7 +69,7 @@ test('nodes have the labels that Kubernetes gives them', () => {
   })
 })
 
-test('a service of Docker and a workload file take both names', () => {
+test('Docker services and workload files accept both amd64 and x86_64', () => {
   for (const name of ['amd64', 'x86_64']) {
     const Placement = { Constraints: [`node.platform.arch==${name}`] }
     const service = { Name: 'web', TaskTemplate: { ContainerSpec: { Image: 'web' }, Placement } }
@@ -81,7 +81,7 @@ test('a service of Docker and a workload file take both names', () => {
     assert.equal(parsed.ok && parsed.value.values, ['x86_64'])
   }
   const label = parseConstraint('arch==amd64')
-  assert.equal(label.ok && label.value.values, ['amd64'], 'labels stay as they are')
+  assert.equal(label.ok && label.value.values, ['amd64'], 'values of ordinary labels are not translated')
 })
 
 test.run()

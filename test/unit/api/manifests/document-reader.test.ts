@@ -19,7 +19,7 @@ test('fields are read by type, and absent ones have their default', () => {
   assert.equal(reader.maps('items')[0]!.texts('args'), ['a', 'b'])
 })
 
-test('an error names the place, the type and the value', () => {
+test('an error names the field path, the expected type and the value', () => {
   const cases: readonly [() => unknown, string][] = [
     [() => reader.text('none'), 'none is missing'],
     [() => reader.text('count'), 'count must be a string, got 2'],

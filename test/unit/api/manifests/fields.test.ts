@@ -26,10 +26,10 @@ const failureOf = (document: Json): Failure => {
     if (thrown instanceof Failure) return thrown
     throw thrown
   }
-  throw new Error('the document is taken')
+  throw new Error('the document was accepted')
 }
 
-test('output is left out of what is stored, at any depth', () => {
+test('output-only fields are not stored, at any depth', () => {
   const received = {
     name: 'web',
     notes: { a: 1, seen: 2 },
@@ -42,12 +42,12 @@ test('output is left out of what is stored, at any depth', () => {
   })
 })
 
-test('lists keep null and lists within them', () => {
+test('nulls and nested lists in a list are preserved', () => {
   const document = { containers: [null, [['a']], { image: 'b' }] }
   assert.equal(checkFields(fields, document).document, document)
 })
 
-test('a refused field fails the request, and the error says what to do instead', () => {
+test('an unsupported field fails the request, and the error says what to do instead', () => {
   const failure = failureOf({ scheduler: 'mine', claims: ['a'] })
   assert.is(failure.code, 'E_INVALID')
   assert.is(
@@ -56,7 +56,7 @@ test('a refused field fails the request, and the error says what to do instead',
   )
 })
 
-test('an unsupported field with its default or zero value is taken', () => {
+test('an unsupported field with its default or zero value is accepted', () => {
   for (const document of [
     { scheduler: 'default' },
     { scheduler: '', claims: [], cpuCount: 0 },
@@ -65,7 +65,7 @@ test('an unsupported field with its default or zero value is taken', () => {
     assert.equal(checkFields(fields, document), { document, warnings: [] })
 })
 
-test('a field without effect is a warning with its place', () => {
+test('an ignored field produces a warning with its path', () => {
   const { warnings, document } = checkFields(fields, {
     cpuCount: 2,
     networks: { front: { aliases: ['a'], mac: 'x' } },
@@ -78,16 +78,16 @@ test('a field without effect is a warning with its place', () => {
     'containers[1].imagee is not a known field and has no effect; did you mean "image"?',
     'other is not a known field and has no effect',
   ])
-  assert.equal((document as { other: number }).other, 1, 'it is stored all the same')
+  assert.equal((document as { other: number }).other, 1, 'the unknown field is still stored')
 })
 
-test('a document that is nested too deeply is refused', () => {
+test('a document that is nested too deeply is rejected', () => {
   let notes: Json = 1
   for (let level = 0; level < 50_000; level++) notes = [notes]
   assert.match(failureOf({ notes }).message, 'nested deeper than 64 levels')
 })
 
-test('a problem of the spec is told with the name that the document has for the field', () => {
+test('a field path in the spec maps to the path in the document', () => {
   assert.is(findDocumentPath(fields, 'pod.containers[2].image'), 'containers[2].image')
   assert.is(findDocumentPath(fields, 'pod.containers[0].health.port'), 'containers[0].probe')
   assert.is(findDocumentPath(fields, 'pod.containers[0].name'), null)

@@ -15,12 +15,12 @@ test('only what differs between base and theirs is changed', () => {
   })
 })
 
-test('without a change, the very same document is returned', () => {
+test('without a change, the same object is returned', () => {
   const ours = { b: 1, a: [2] }
   assert.is(merge({ x: [1, { y: 2 }] }, ours, { x: [1, { y: 2 }] }), ours)
 })
 
-test('items of a list match by name, and items without a name by their order', () => {
+test('list items are matched by name, and unnamed items by position', () => {
   const base = [{ name: 'main', image: 'a' }, { name: 'log' }]
   const theirs = [{ name: 'log' }, { name: 'main', image: 'b' }, { name: 'new' }]
   const ours = [{ name: 'main', image: 'a', probe: 1 }, { name: 'own' }, { name: 'log' }]
@@ -46,7 +46,7 @@ test('items of a list match by name, and items without a name by their order', (
   )
 })
 
-test('a removed map loses what base had of it, a removed item all', () => {
+test('removing a map removes only the keys of base, but removing a list item removes all of it', () => {
   const ours = {
     security: { user: 1, caps: ['X'] },
     containers: [{ name: 'log', probe: 1 }, { name: 'main' }],
@@ -56,10 +56,10 @@ test('a removed map loses what base had of it, a removed item all', () => {
     security: { caps: ['X'] },
     containers: [{ name: 'main' }],
   })
-  assert.equal(merge({ a: { b: 1 } }, { a: { b: 1 } }, {}), {}, 'nothing is left of it')
+  assert.equal(merge({ a: { b: 1 } }, { a: { b: 1 } }, {}), {}, 'an emptied map is removed')
 })
 
-test('a rule says how a list or map is merged', () => {
+test('merge rules override how a list or map is merged', () => {
   const cases: readonly [Parameters<typeof mergeRules>[0][string], Json, Json, Json, Json][] = [
     [byPrefix('='), ['A=1', 'B=2'], ['B=2', 'A=1', 'C=3'], ['A=5', 'B=2'], ['B=2', 'A=5', 'C=3']],
     [byValue, ['x', 'y'], ['x', 'own', 'y'], ['x', 'z'], ['x', 'z', 'own']],
@@ -95,11 +95,11 @@ test('a rule says how a list or map is merged', () => {
   })
 })
 
-test('lists of texts are replaced as one value, because their order has a meaning', () => {
+test('lists of strings are replaced atomically, because their order matters', () => {
   assert.equal(merge(['sh', '-c', 'a'], ['sh', '-x', '-c', 'a'], ['sh', '-c', 'b']), ['sh', '-c', 'b'])
 })
 
-test('names that JavaScript gives a meaning are names like any other', () => {
+test('__proto__, constructor and toString are ordinary keys', () => {
   const parse = (text: string): Json => JSON.parse(text) as Json
   const merged = merge(
     parse('{}'),

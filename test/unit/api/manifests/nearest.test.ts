@@ -3,18 +3,18 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { nearest } from '../../../../node/api/manifests/nearest.ts'
 
-test('a mistyped name finds the similar one, and an unknown name finds none', () => {
+test('a mistyped name matches the most similar one, and an unrelated name matches none', () => {
   assert.is(nearest('wbe', ['web', 'db']), 'web')
   assert.is(nearest('brich', ['ash', 'birch', 'cedar']), 'birch')
   assert.is(nearest('zzzzzz', ['web', 'db']), null)
   assert.is(nearest('web', []), null)
 })
 
-test('the first letters of a name find it', () => {
+test('a prefix matches the full name', () => {
   assert.is(nearest('checkout', ['checkout-service']), 'checkout-service')
 })
 
-test('a name finds itself, also with one wrong letter', () => {
+test('a name matches itself, also with one letter missing', () => {
   fc.assert(
     fc.property(fc.stringMatching(/^[a-z]{4,12}$/), fc.nat(11), (name, at) => {
       assert.is(nearest(name, [name]), name)

@@ -1,4 +1,4 @@
-/** Protective settings are enforced or rejected in every dialect, and harmless ones are reported. */
+/** Security settings are enforced or rejected in every dialect, and harmless ignored settings produce warnings. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
@@ -32,7 +32,7 @@ const object = (kind: string, metadata: JsonMap, spec: JsonMap = {}) => ({
 })
 const BALANCER = { type: 'LoadBalancer', ports: [{ port: 80 }] }
 
-test('an unknown setting is protective if its name says so', () => {
+test('an unknown setting is rejected if its name suggests security, and otherwise gets a warning', () => {
   for (const name of ['auth-url', 'ProtectClock', 'security_context', 'ipAllowList', 'router.middlewares'])
     assert.ok('refused' in classifyUnknown(name), name)
   for (const name of ['author', 'Description', 'replicas']) assert.ok('warned' in classifyUnknown(name), name)
@@ -110,7 +110,7 @@ for (const [setting, path, body] of REJECTED)
     assert.equal(rows(), before)
   })
 
-test('the same settings are accepted with a value that protects nothing', async () => {
+test('security settings are accepted with values that restrict nothing', async () => {
   await cluster.create(`${APPS}/deployments`, withPod('open', { hostUsers: true }))
   await cluster.create(
     `${CORE}/services`,
@@ -124,7 +124,7 @@ test('the same settings are accepted with a value that protects nothing', async 
   assert.match(String(warned.headers.warning), 'no Pod Security Admission')
 })
 
-test('runAsNonRoot reaches the container unless runAsUser satisfies it, and runAsGroup does not choose root', async () => {
+test('runAsNonRoot applies unless runAsUser satisfies it, and runAsGroup alone does not select root', async () => {
   const securityContext = { runAsNonRoot: true }
   const cases = [
     ['image-user', {}, true, undefined],
@@ -142,7 +142,7 @@ test('runAsNonRoot reaches the container unless runAsUser satisfies it, and runA
   }
 })
 
-test('the mode of an item restricts its file', async () => {
+test('the mode of a volume item sets the file permissions', async () => {
   const volumes = (...modes: number[]) => [
     {
       name: 'v',
@@ -189,7 +189,7 @@ test('explain reports a proxy label that has no effect', async () => {
   assert.match(text, /Warning: [^"]*retry/)
 })
 
-test('a protective setting that an earlier version stored is reported, and blocks only new pod templates', () => {
+test('an unenforced security setting from an earlier version is reported, and blocks only template changes', () => {
   const stored = withPod('old', { hostUsers: false })
   const row = { spec: DEPLOYMENTS.read(stored, null), manifests: { kubernetes: JSON.stringify(stored) } }
   assert.match(reviewManifest(DEPLOYMENTS, row).join(), 'Not enforced: spec.template.spec.hostUsers')

@@ -21,7 +21,7 @@ const all = <T>(
   }
 }
 
-test('cpu is cores or thousandths of one', () => {
+test('cpu is parsed as cores or millicores', () => {
   all(parseCpu, [
     [0.5, 500],
     ['0.5', 500],
@@ -57,7 +57,7 @@ test('memory has binary units', () => {
   ])
 })
 
-test('durations may be nothing, intervals may not', () => {
+test('a duration may be zero, but an interval may not', () => {
   all(parseDuration, [
     ['500ms', 500],
     [5, 5000],
@@ -101,7 +101,7 @@ test('ports are numbers or HOST:CONTAINER with a protocol', () => {
   ])
 })
 
-test('constraints are read in all their spellings', () => {
+test('constraints are parsed in all their spellings', () => {
   const hard = { hard: true, weight: 50 }
   all(parseConstraint, [
     ['zone==eu', { attribute: 'zone', operator: '==', values: ['eu'], ...hard }],
@@ -131,7 +131,7 @@ test('constraints are read in all their spellings', () => {
   ])
 })
 
-test('a condition of any length is read in no time', () => {
+test('very long constraints are rejected quickly', () => {
   const before = process.cpuUsage()
   for (const text of [
     `a${' '.repeat(100_000)}b`,

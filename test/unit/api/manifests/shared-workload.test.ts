@@ -22,13 +22,13 @@ const web = {
   },
 }
 
-test('a document shows the changes of other clients, and keeps all else as it was sent', () => {
+test('a rendered document reflects changes by other clients, and is otherwise as sent', () => {
   const created = put(deployments, null, web)
   const scaled = { ...created, spec: { ...created.spec, count: 5 } }
   assert.equal(renderDocument(deployments, scaled), { ...web, spec: { ...web.spec, replicas: 5 } })
 })
 
-test('a client of another API changes what it sees and removes nothing else', () => {
+test('an update through another API changes only the fields that this API can express', () => {
   const created = put(deployments, null, web)
   const seen = renderDocument(containers, created)
   assert.equal(seen, { Name: 'web', Image: 'nginx:1.27', Replicas: 3, Env: ['A=1'] })
@@ -42,7 +42,7 @@ test('a client of another API changes what it sees and removes nothing else', ()
     },
   })
   const back = put(deployments, updated, web)
-  assert.equal(back.spec, created.spec, 'the old document brings the old spec back')
+  assert.equal(back.spec, created.spec, 'reapplying the old document restores the old spec')
   assert.equal(renderDocument(containers, back), seen)
 })
 
@@ -52,12 +52,12 @@ test('a field that a complete document omits is removed', () => {
   assert.is(put(deployments, created, { ...web, spec }).spec.count, 1)
 })
 
-test('the shown document of a row is made once', () => {
+test('the rendered document of a row is cached', () => {
   const row = put(deployments, null, web)
   assert.is(renderDocument(deployments, row), renderDocument(deployments, row))
 })
 
-test('a manifest that this version does not take is shown as if there were none', () => {
+test('a stored manifest that this version rejects is ignored when rendering', () => {
   const row = put(deployments, null, web)
   const strict = {
     ...deployments,
@@ -68,12 +68,12 @@ test('a manifest that this version does not take is shown as if there were none'
   assert.equal(renderDocument(strict, row), deployments.write(row.spec))
 })
 
-test('an invalid value is told with the name of its field in the document', () => {
+test('a validation error has the field path of the document', () => {
   const [main, log] = web.spec.containers
   const document = { ...web, spec: { ...web.spec, containers: [main!, { ...log!, image: '' }] } }
   try {
     acceptDocument(deployments, null, document)
-    assert.unreachable('an empty image is refused')
+    assert.unreachable('an empty image is rejected')
   } catch (thrown) {
     assert.match((thrown as Failure).message, 'spec.containers[1].image: an image is not empty')
   }

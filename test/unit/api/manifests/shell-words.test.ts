@@ -8,7 +8,7 @@ const wordsOf = (text: string): readonly string[] | string => {
   return split.ok ? split.words : split.message
 }
 
-test('a line is cut as a shell would', () => {
+test('a command line is split as by a shell', () => {
   const cases: readonly (readonly [string, readonly string[]])[] = [
     ['', []],
     ['  ', []],
@@ -28,13 +28,13 @@ test('a line is cut as a shell would', () => {
   for (const [text, words] of cases) assert.equal(wordsOf(text), words, text)
 })
 
-test('what is not closed is refused', () => {
+test('unclosed quotes and a trailing backslash are rejected', () => {
   assert.is(wordsOf(`a 'b`), "has an unclosed '")
   assert.is(wordsOf('a "b'), 'has an unclosed "')
   assert.is(wordsOf('a\\'), 'ends with a lone backslash')
 })
 
-test('words that only a shell understands are found outside of quotes', () => {
+test('shell syntax is detected outside of quotes', () => {
   const cases: readonly (readonly [string, string | null])[] = [
     ['a && b', '&&'],
     ['a || exit 1', '||'],
@@ -65,7 +65,7 @@ test('words that only a shell understands are found outside of quotes', () => {
   for (const [text, word] of cases) assert.is(findShellSyntax(text), word, text)
 })
 
-test('any words come back when they are quoted', () => {
+test('any quoted arguments round-trip', () => {
   fc.assert(
     fc.property(fc.array(fc.string()), words => {
       const line = words.map(word => `'${word.replaceAll("'", `'\\''`)}'`).join(' ')

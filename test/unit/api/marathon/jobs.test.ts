@@ -1,4 +1,4 @@
-/** Jobs of Chronos, under the rules that hold for the documents of every API. */
+/** Checks the properties that all translations share on Chronos jobs. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json } from '../../../../node/api/manifests/json.ts'
@@ -52,7 +52,7 @@ const EXAMPLES: readonly Json[] = [
 
 for (const { name, check } of PROPERTIES) test(name, () => check({ translation: JOBS, examples: EXAMPLES }))
 
-/** On a day before summer time begins, and on the two after. */
+/** Returns the run times on the day before daylight saving time begins, and on the next two days. */
 const timesOf = (job: Json): readonly string[] => {
   const { schedule } = acceptDocument(JOBS, null, job).change.spec
   assert.ok(schedule !== undefined && 'interval' in schedule)
@@ -65,7 +65,7 @@ const timesOf = (job: Json): readonly string[] => {
   return times
 }
 
-test('a job with a time zone keeps its hour when summer time begins, and one without keeps its distance', async () => {
+test('across a DST change, a job with a time zone keeps its local hour, and one without keeps its interval', async () => {
   await loadCalendar([{ interval: 'P1D' }])
   const job = { name: 'wake', command: 'ring', schedule: 'R/2026-03-01T06:30:00Z/P1D' }
   assert.equal(timesOf(job), ['03-28T06:30', '03-29T06:30', '03-30T06:30'])
@@ -78,7 +78,7 @@ test('a job with a time zone keeps its hour when summer time begins, and one wit
   assert.equal(timesOf(hours), ['03-28T05:30', '03-29T05:30', '03-30T05:30'])
 })
 
-test('the graph keeps jobs of two namespaces apart, and each job on its line', () => {
+test('the dependency graph distinguishes namespaces, and has one line for each job', () => {
   const rowOf = (name: string, document: Json) => {
     const { spec, manifest } = acceptDocument(JOBS, null, document).change
     return { spec: { ...spec, name }, manifests: { chronos: manifest.text } } as unknown as Workload

@@ -1,4 +1,4 @@
-/** Pods of Marathon, under the rules that hold for the documents of every API. */
+/** Checks the properties that all translations share on Marathon pods. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json } from '../../../../node/api/manifests/json.ts'
@@ -46,7 +46,7 @@ const EXAMPLES: readonly Json[] = [
   },
 ]
 
-/** Their variables and user are those of all containers. */
+/** A pod whose environment and user apply to all its containers. */
 const SHARED: Json = {
   id: '/shop/shared',
   user: 'www',
@@ -81,7 +81,7 @@ for (const { name, check } of PROPERTIES) {
   )
 }
 
-test('once another client has changed a shared variable for one container, each has its own', () => {
+test('a pod-level variable becomes per-container after another client changes it for one container', () => {
   const { change } = acceptDocument(PODS, null, SHARED)
   const [one, two] = change.spec.pod.containers
   const containers = [{ ...one!, env: { A: '2' } }, two!]

@@ -1,4 +1,4 @@
-/** The ISO 8601 parsers behind Chronos jobs answer every text quickly, with a schedule or with an error for the client. */
+/** The ISO 8601 parsers of Chronos jobs handle any string quickly, and return a schedule or a client error. */
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -10,10 +10,10 @@ import { nextTime, validate } from '../../../../node/schedules/interval.ts'
 const CPU_MS_MAX = 250
 const NOW_MS = Date.UTC(2026, 0, 1)
 
-const piece = fc.constantFrom(...'P T R / Y M W D H S Z + - : . , 0 1 99 [ \n'.split(' '))
-/** Long runs of one piece are what makes a backtracking parser slow. */
+const token = fc.constantFrom(...'P T R / Y M W D H S Z + - : . , 0 1 99 [ \n'.split(' '))
+/** Long runs of one token are what makes a backtracking parser slow. */
 const noise = fc
-  .array(fc.tuple(piece, fc.constantFrom(1, 1, 1, 2, 20, 200, 30_000)), { maxLength: 6 })
+  .array(fc.tuple(token, fc.constantFrom(1, 1, 1, 2, 20, 200, 30_000)), { maxLength: 6 })
   .map(runs => runs.map(([text, count]) => text.repeat(count)).join(''))
 const amount = fc.constantFrom('0', '1', '7', '1.5', '0.001', '400', '999999999', '99999999999999999999')
 const units = (letters: string) =>
@@ -43,7 +43,7 @@ const job = fc.oneof(
   fc.record({ schedule: fc.constant('R//P1D'), epsilon: duration }),
 )
 
-test('any schedule or epsilon is read or rejected within the CPU limit, and what is read can be written and read again', () => {
+test('any schedule or epsilon is parsed or rejected within the CPU limit, and parsed ones round-trip', () => {
   nextTime('P1D', 'Europe/Berlin', NOW_MS)
   fc.assert(
     fc.property(job, fields => {
@@ -56,7 +56,7 @@ test('any schedule or epsilon is read or rejected within the CPU limit, and what
           nextTime(read.interval, read.timeZone ?? 'UTC', NOW_MS)
         }
       } catch (thrown) {
-        // A time beyond the calendar is a RangeError, which the calendar takes for "never".
+        // An out-of-range time throws a RangeError, which the calendar treats as "never".
         if (!hasCode(thrown, 'E_INVALID') && !(thrown instanceof RangeError)) throw thrown
       }
       const { user, system } = process.cpuUsage(before)

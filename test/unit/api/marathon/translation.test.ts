@@ -1,4 +1,4 @@
-/** Apps of Marathon, under the rules that hold for the documents of every API. */
+/** Checks the properties that all translations share on Marathon apps. */
 import { test } from 'uvu'
 import { APPS } from '../../../../node/dialects/marathon/apps/translation.ts'
 import { deployments } from '../../../contract/dialects/deployments.ts'

@@ -1,4 +1,4 @@
-/** Frameworks whose schedulers don't come back are removed, with all that they run. */
+/** A framework whose scheduler does not reconnect is removed, with all its tasks. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createActorSystem } from '../../../../node/actor/system.ts'
@@ -12,7 +12,7 @@ import { spec as specOf, World } from '../../scheduler/fixtures.ts'
 const STEP_MS = 1_000
 const KEY = 'framework/f1/framework'
 
-const led = (failoverMs: number) => {
+const startLeader = (failoverMs: number) => {
   const world = new World().init('ash')
   const spec = { type: 'stored', kind: 'framework', name: 'f1/framework', role: 'web', failoverMs } as const
   world.ok({ type: 'object/Put', spec, checkIndex: null })
@@ -24,17 +24,17 @@ const led = (failoverMs: number) => {
   })
   const clock = virtualClock(0)
   const connected = new Set<string>()
-  const kept = new Set<string>()
+  const reserved = new Set<string>()
   const system = createActorSystem({ clock, random: prng(1).random, log: silentLog })
   const submit = async (command: Command) => world.do(command)
   system.spawn('frameworks', () =>
     frameworksActor({
       consensus: { state: () => world.state, submit, status: () => ({ role: 'leader' }) as never },
       offers: {
-        isSeeking: id => connected.has(id) || kept.has(id),
+        isSeeking: id => connected.has(id) || reserved.has(id),
         seek(id) {
-          kept.add(id)
-          return () => kept.delete(id)
+          reserved.add(id)
+          return () => reserved.delete(id)
         },
       },
     }),
@@ -46,44 +46,44 @@ const led = (failoverMs: number) => {
       await new Promise(resolve => setImmediate(resolve))
     }
   }
-  return { world, connected, kept, run }
+  return { world, connected, reserved, run }
 }
 
-test('a framework and its tasks go when its scheduler has been away for longer than it said', async () => {
-  const { world, connected, run } = led(100_000)
+test('a framework and its tasks are removed when its scheduler is disconnected beyond the failover timeout', async () => {
+  const { world, connected, run } = startLeader(100_000)
   await run(90_000)
   connected.add('f1')
   await run(90_000)
   connected.delete('f1')
   await run(90_000)
-  assert.ok(world.state.objects.has(KEY), 'each absence counts by itself')
+  assert.ok(world.state.objects.has(KEY), 'the timeout restarts with each disconnect')
   await run(20_000)
   assert.not(world.state.objects.has(KEY))
   assert.not(world.state.workloads.has('f1/task'))
 })
 
-test('without a time, it may find another node after a death', async () => {
-  const { world, run } = led(0)
+test('a failover timeout of 0 still leaves 30 s to reconnect to another node', async () => {
+  const { world, run } = startLeader(0)
   await run(25_000)
   assert.ok(world.state.objects.has(KEY))
   await run(10_000)
   assert.not(world.state.objects.has(KEY))
 })
 
-test('its share is kept for a moment', async () => {
-  const { world, connected, kept, run } = led(60_000)
+test("a disconnected framework's share stays reserved briefly", async () => {
+  const { world, connected, reserved, run } = startLeader(60_000)
   await run(5_000)
-  assert.ok(kept.has('f1'))
+  assert.ok(reserved.has('f1'))
   await run(10_000)
-  assert.not(kept.has('f1'))
+  assert.not(reserved.has('f1'))
   connected.add('f1')
   await run(5_000)
   connected.delete('f1')
   await run(5_000)
-  assert.ok(kept.has('f1'))
+  assert.ok(reserved.has('f1'))
   world.ok({ type: 'object/Remove', key: KEY, checkIndex: null })
   await run(2_000)
-  assert.not(kept.has('f1'), 'not for one that was torn down')
+  assert.not(reserved.has('f1'), 'a removed framework has no reserved share')
 })
 
 test.run()

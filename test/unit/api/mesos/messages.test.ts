@@ -31,7 +31,7 @@ const TYPES: readonly MessageType[] = [
   'master.Event',
 ]
 
-/** Written by the Java library of Mesos 1.11. */
+/** Encoded by the Java library of Mesos 1.11. */
 const ENCODED: readonly { readonly type: MessageType; readonly hex: string; readonly message: JsonMap }[] = [
   {
     type: 'scheduler.Call',
@@ -100,7 +100,7 @@ const refusalOf = (act: () => unknown): Failure => {
     if (thrown instanceof Failure) return thrown
     throw thrown
   }
-  throw new Error('nothing was refused')
+  throw new Error('nothing was rejected')
 }
 
 const values = (type: ValueType): fc.Arbitrary<Json> => {
@@ -116,7 +116,7 @@ const values = (type: ValueType): fc.Arbitrary<Json> => {
   return fc.integer({ min: Math.max(type.min, -1e15), max: Math.min(type.max, 1e15) })
 }
 
-/** With few of the optional fields, because the messages are large. */
+/** Generates messages with only a few optional fields, because the schemas are large. */
 const messages = (schema: Message): fc.Arbitrary<JsonMap> => {
   const isRequired = ({ form }: Field): boolean => form === 'required'
   const optional = schema.fields.filter(field => !isRequired(field))
@@ -135,7 +135,7 @@ const fieldValues = ({ form, value }: Field): fc.Arbitrary<Json> => {
   return values(value)
 }
 
-test('messages are read and written as by the library of Mesos', () => {
+test("messages are decoded and encoded as by Mesos' own library", () => {
   for (const { type, hex, message } of ENCODED) {
     assert.equal(readMessage(type, Buffer.from(hex, 'hex'), PROTOBUF_TYPE), message)
     assert.is(Buffer.from(writeMessage(type, message, PROTOBUF_TYPE)).toString('hex'), hex)
@@ -177,7 +177,7 @@ test('JSON has the defaults of fields that are not set, and is ASCII only', () =
   })
 })
 
-test('nulls, empty lists, unknown fields and unknown names are left out', () => {
+test('nulls, empty lists, unknown fields and unknown enum values are dropped', () => {
   const call = {
     type: 'REVIVES',
     framework_id: null,
@@ -190,7 +190,7 @@ test('nulls, empty lists, unknown fields and unknown names are left out', () => 
   assert.equal(readMessage('scheduler.Call', unknown, PROTOBUF_TYPE), { framework_id: { value: 'f1' } })
 })
 
-test('numbers may be texts of digits', () => {
+test('numbers may be sent as strings', () => {
   const call = { type: 'DECLINE', decline: { filters: { refuse_seconds: '2.5' } } }
   assert.equal(readJson('scheduler.Call', call).decline, { filters: { refuse_seconds: 2.5 } })
 })
@@ -212,15 +212,15 @@ test('only the limits of a task may be infinite', () => {
   )
 })
 
-test('the largest numbers of 64 bits stay within them', () => {
+test('the largest int64 does not overflow in a round trip', () => {
   const shown = { unavailability: { start: { nanoseconds: '9223372036854775807' } } }
   const schedule = { update_maintenance_schedule: { schedule: { windows: [shown] } } }
   const json = text(writeMessage('master.Call', readJson('master.Call', schedule), JSON_TYPE))
   const [digits = ''] = /\d{10,}/.exec(json) ?? []
-  assert.ok(BigInt(digits) < 2n ** 63n, `${digits} has 64 bits`)
+  assert.ok(BigInt(digits) < 2n ** 63n, `${digits} fits in an int64`)
 })
 
-test('a packed list and a message in several parts are read', () => {
+test('packed lists and messages split into several parts are decoded', () => {
   const check = messageNamed('HealthCheck.HTTPCheckInfo')
   assert.equal(decodeMessage(check, Buffer.from('2204c801cc0120cd01', 'hex')), { statuses: [200, 204, 205] })
   const declined = Buffer.from('2a060a040a026f312a060a040a026f32', 'hex')
@@ -229,14 +229,14 @@ test('a packed list and a message in several parts are read', () => {
   })
 })
 
-test('a message to a client that lacks a required field is no fault of the client', () => {
+test('an outgoing message that lacks a required field is an internal error', () => {
   assert.throws(
     () => writeMessage('scheduler.Event', { error: {} }, undefined),
     /wrong scheduler.Event to send: .* error.message/,
   )
 })
 
-test('a wrong value is refused with the place of its field', () => {
+test('an invalid value is rejected with its field path', () => {
   const info = { user: 'root', name: 'x' }
   for (const [field, call] of [
     ['subscribe.framework_info', { subscribe: {} }],
@@ -258,14 +258,14 @@ test('a wrong value is refused with the place of its field', () => {
   }
 })
 
-test('a required field is also missing in protobuf', () => {
+test('a missing required field is also rejected in protobuf', () => {
   const { code, message } = refusalOf(() =>
     readMessage('scheduler.Call', Buffer.from('1a00', 'hex'), PROTOBUF_TYPE),
   )
   assert.equal([code, message], ['E_INVALID', 'the required field subscribe.framework_info is missing'])
 })
 
-test('bodies that are no message are refused', () => {
+test('malformed bodies are rejected', () => {
   const nested = (levels: number): string => `${'{"parent":'.repeat(levels)}{}${'}'.repeat(levels)}`
   for (const [body, contentType] of [
     ['', JSON_TYPE],
@@ -282,13 +282,13 @@ test('bodies that are no message are refused', () => {
     )
 })
 
-test('a client gets protobuf if it takes no JSON', () => {
+test('a client gets protobuf only if it does not accept JSON', () => {
   for (const accept of [undefined, '*/*', JSON_TYPE, `${PROTOBUF_TYPE}, ${JSON_TYPE};q=0.5`, 'text/html'])
     assert.is(contentTypeOf(accept), JSON_TYPE)
   assert.is(contentTypeOf(PROTOBUF_TYPE), PROTOBUF_TYPE)
 })
 
-test('a record begins with its length in bytes', () => {
+test('a RecordIO record starts with its length in bytes', () => {
   assert.is(text(recordOf(Buffer.from('{"type":"HEARTBEAT"}'))), '20\n{"type":"HEARTBEAT"}')
 })
 

@@ -1,4 +1,4 @@
-/** Which requests are for Mesos, where other APIs have the same paths. */
+/** Which requests go to Mesos on paths that other APIs also use. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DialectDeps } from '../../../../node/api/dialect.ts'
@@ -8,7 +8,7 @@ const { owns } = mesosDialect({} as DialectDeps)
 const isOwn = (method: string, path: string, headers: Readonly<Record<string, string>> = {}): boolean =>
   owns({ method, path, headers, query: {} })
 
-test('Kubernetes keeps its lists, and Docker its containers', () => {
+test('Mesos does not claim the similar paths of Kubernetes, Docker and metrics', () => {
   assert.is(isOwn('POST', '/api/v1'), true)
   assert.is(isOwn('GET', '/api/v1'), false)
   assert.is(isOwn('GET', '/containers'), true)
@@ -17,20 +17,20 @@ test('Kubernetes keeps its lists, and Docker its containers', () => {
   assert.is(isOwn('GET', '/metrics'), false)
 })
 
-test('the version is for Mesos only when a client in Python sends no name', () => {
+test('/version goes to Mesos only for a Python client without a User-Agent', () => {
   assert.is(isOwn('GET', '/version', { 'accept-encoding': 'identity' }), true)
   assert.is(isOwn('GET', '/version', { 'accept-encoding': 'identity', 'user-agent': 'curl/8' }), false)
-  assert.is(isOwn('GET', '/version'), false, 'clients of Docker in JavaScript send no name either')
+  assert.is(isOwn('GET', '/version'), false, 'JavaScript clients of Docker send no User-Agent either')
 })
 
-test('a list of tasks is for Mesos when it has parameters of Mesos', () => {
-  const ask = (query: Readonly<Record<string, string>>) =>
+test('/tasks goes to Mesos if it has Mesos query parameters', () => {
+  const ownsQuery = (query: Readonly<Record<string, string>>) =>
     owns({ method: 'GET', path: '/tasks', headers: {}, query })
-  assert.is(ask({ limit: '-1', order: 'asc' }), true)
-  assert.is(ask({ filters: '{}' }), false)
+  assert.is(ownsQuery({ limit: '-1', order: 'asc' }), true)
+  assert.is(ownsQuery({ filters: '{}' }), false)
 })
 
-test('older endpoints work with and without the name of the program', () => {
+test('legacy endpoints match with and without the process prefix', () => {
   for (const path of ['/state', '/state.json', '/master/state', '/slave(1)/state', '/quota/eng', '/health'])
     assert.is(isOwn('GET', path), true, path)
   assert.is(isOwn('GET', '/stateful'), false)

@@ -20,7 +20,7 @@ const plusOne = (row: Workload | null) => ({
   dependsOnRow: true,
 })
 
-test('a write that was overtaken is computed again on the newer row', async () => {
+test('a write that conflicts with a concurrent one is recomputed on the newer row', async () => {
   const { world, gateway } = start()
   const seen: (number | undefined)[] = []
   const compute = (row: Workload | null) => {
@@ -34,7 +34,7 @@ test('a write that was overtaken is computed again on the newer row', async () =
   assert.is(gateway.state().workloads.get('web')?.modifiedIndex, index)
 })
 
-test('a repeated request is applied once, also when it was overtaken the first time', async () => {
+test('a repeated request is applied once, even if its first attempt conflicted', async () => {
   const { world, gateway } = start()
   let isFirst = true
   const compute = (row: Workload | null) => {
@@ -47,7 +47,7 @@ test('a repeated request is applied once, also when it was overtaken the first t
   assert.is(gateway.state().workloads.get('web')?.spec.count, 11)
 })
 
-test('a client with an outdated lock is refused at once', async () => {
+test('a stale optimistic lock fails without a retry', async () => {
   const { world, gateway } = start()
   const lock = gateway.state().workloads.get('web')!.modifiedIndex
   await applyComputed(gateway, { name: 'web', lock, compute: plusOne }, write)
@@ -69,7 +69,7 @@ test('a client with an outdated lock is refused at once', async () => {
   assert.is(gateway.state().workloads.get('web')?.spec.count, 7)
 })
 
-test('a spec that does not depend on the row is applied without a lock of its own', async () => {
+test('a spec that does not depend on the row is applied without an optimistic lock', async () => {
   const { world, gateway } = start()
   const compute = () => {
     world.apply(spec('web', { count: 7 }))
@@ -81,7 +81,7 @@ test('a spec that does not depend on the row is applied without a lock of its ow
   assert.is(gateway.state().workloads.get('web')?.spec.count, 3)
 })
 
-test('a new workload is created, unless the lock says that it existed', async () => {
+test('a missing workload is created, unless the lock expects it to exist', async () => {
   const { gateway } = start()
   const compute = () => ({ apply: { spec: spec('api') }, dependsOnRow: true })
   const failure = await applyComputed(gateway, { name: 'api', lock: 3, compute }, write).catch(String)

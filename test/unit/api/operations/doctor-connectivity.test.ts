@@ -1,4 +1,4 @@
-// What the nodes see of each other: the ways that are closed, and those on which large messages are lost.
+// The doctor's connectivity checks: blocked paths between nodes, and paths that drop large messages.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -17,9 +17,9 @@ const view = (
   mtu,
   sights: [{ node, tookMs: 1, passesLarge: true, why: null, ...sight }],
 })
-const blind = { tookMs: null, passesLarge: null, why: 'node cedar does not answer' } as const
+const unreachable = { tookMs: null, passesLarge: null, why: 'node cedar does not answer' } as const
 
-test('when all nodes reach each other, the slowest connection is named', () => {
+test('when all nodes reach each other, the slowest path is reported', () => {
   const found = checkReach([view('ash', 'birch'), view('birch', 'ash', { tookMs: 80.5 })])
   assert.equal(
     [found.state, found.text],
@@ -28,15 +28,19 @@ test('when all nodes reach each other, the slowest connection is named', () => {
   assert.is(checkReach([{ from: 'ash', mtu: null, sights: [] }]).text, 'no other node to reach')
 })
 
-test('a blocked connection between two other nodes is found with its direction', () => {
-  const found = checkReach([view('ash', 'cedar'), view('birch', 'cedar', blind), view('cedar', 'birch')])
+test('a blocked path between two other nodes is reported with its direction', () => {
+  const found = checkReach([
+    view('ash', 'cedar'),
+    view('birch', 'cedar', unreachable),
+    view('cedar', 'birch'),
+  ])
   assert.is(found.state, 'warning')
   assert.is(found.text, 'birch does not reach cedar (node cedar does not answer)')
   assert.match(found.try ?? '', /7701/)
 })
 
-test('of many blocked connections, a few are named', () => {
-  const found = checkReach(Array.from({ length: 40 }, (_, at) => view(`n${at}`, 'cedar', blind)))
+test('only the first few of many blocked paths are listed', () => {
+  const found = checkReach(Array.from({ length: 40 }, (_, at) => view(`n${at}`, 'cedar', unreachable)))
   assert.match(found.text, /n4 does not reach cedar .*; and 35 more$/)
 })
 
@@ -55,8 +59,8 @@ test('different MTUs are a warning, except for loopback and unknown ones', () =>
   assert.is(checkMtu([view('ash', 'b', {}, 65_536), { ...view('birch', 'a'), mtu: null }]).state, 'ok')
 })
 
-test('an unreachable node is no sign of a wrong MTU', () => {
-  assert.is(checkMtu([view('ash', 'birch', blind)]).state, 'ok')
+test('an unreachable node is not reported as an MTU problem', () => {
+  assert.is(checkMtu([view('ash', 'birch', unreachable)]).state, 'ok')
 })
 
 test.run()

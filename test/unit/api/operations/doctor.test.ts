@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { diagnose, type Findings } from '../../../../node/api/operations/doctor/doctor.ts'
 
-const WELL: Findings = {
+const HEALTHY: Findings = {
   hasQuorum: true,
   leader: 'ash',
   voters: ['ash', 'birch', 'cedar'],
@@ -38,13 +38,13 @@ const WELL: Findings = {
   ],
 }
 
-const unwell = (changes: Partial<Findings>): string[] =>
-  diagnose({ ...WELL, ...changes })
+const failedChecks = (changes: Partial<Findings>): string[] =>
+  diagnose({ ...HEALTHY, ...changes })
     .filter(({ state }) => state !== 'ok')
     .map(({ check, state }) => `${check}: ${state}`)
 
 test('the doctor finds nothing wrong with a healthy node', () => {
-  assert.equal(unwell({}), [])
+  assert.equal(failedChecks({}), [])
 })
 
 const CASES: readonly (readonly [Partial<Findings>, readonly string[]])[] = [
@@ -88,7 +88,7 @@ const CASES: readonly (readonly [Partial<Findings>, readonly string[]])[] = [
   [{ freeDisk: { bytes: 1024, totalBytes: 1024 ** 3 } }, ['space: failure']],
   [{ freeDisk: { bytes: 5 * 1024 ** 3, totalBytes: 100 * 1024 ** 3 } }, ['space: warning']],
   [{ freeDisk: null }, ['space: warning']],
-  [{ network: { ...WELL.network, problems: ['port 80/tcp is not served'] } }, ['network: warning']],
+  [{ network: { ...HEALTHY.network, problems: ['port 80/tcp is not served'] } }, ['network: warning']],
   [{ siteProblems: [] }, []],
   [{ siteProblems: ['shop.example.com has no address in DNS'] }, ['sites: warning']],
   [{ loopLagMs: 250 }, ['event loop: warning']],
@@ -110,13 +110,14 @@ const CASES: readonly (readonly [Partial<Findings>, readonly string[]])[] = [
   ],
 ]
 
-test('each fault is found, and no other check fails with it', () => {
-  for (const [changes, expected] of CASES) assert.equal(unwell(changes), expected, JSON.stringify(changes))
+test('each fault is detected by its own check, and by no other', () => {
+  for (const [changes, expected] of CASES)
+    assert.equal(failedChecks(changes), expected, JSON.stringify(changes))
 })
 
-test('the clock check tells nodes that do not answer from a cluster of one', () => {
+test('the clock check distinguishes unresponsive nodes from a single-node cluster', () => {
   const textOf = (members: number): string | undefined =>
-    diagnose({ ...WELL, members, clocks: [] }).find(({ check }) => check === 'clock')?.text
+    diagnose({ ...HEALTHY, members, clocks: [] }).find(({ check }) => check === 'clock')?.text
   assert.equal(
     [textOf(1), textOf(3)],
     ['no other node to compare with', 'not compared: no other node responded in time'],
@@ -125,16 +126,17 @@ test('the clock check tells nodes that do not answer from a cluster of one', () 
 
 test('each warning and failure has a command to try', () => {
   for (const [changes] of CASES)
-    for (const { state, text, try: hint } of diagnose({ ...WELL, ...changes })) {
+    for (const { state, text, try: hint } of diagnose({ ...HEALTHY, ...changes })) {
       assert.ok(text.length > 0)
       assert.is(hint === null, state === 'ok')
     }
 })
 
-test('the doctor names the kind of network of this node, and what it would take to do better', () => {
+test("the doctor reports this node's network mode, and the reason for a fallback", () => {
   const textOf = (network: Partial<Findings['network']>): string | undefined =>
-    diagnose({ ...WELL, network: { ...WELL.network, ...network } }).find(({ check }) => check === 'network')
-      ?.text
+    diagnose({ ...HEALTHY, network: { ...HEALTHY.network, ...network } }).find(
+      ({ check }) => check === 'network',
+    )?.text
   const reason = 'Tutti does not run as root'
   assert.is(
     textOf({ own: { pods: 'host-ports', services: 'proxy', reason } }),

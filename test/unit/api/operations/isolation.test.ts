@@ -1,4 +1,4 @@
-/** Pods that could reach their node take the permission `host-mounts`, whichever way a workload is applied. */
+/** Pods with host access require the permission `host-mounts`, however the workload is applied. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createGateway } from '../../../../node/api/gateway/gateway.ts'
@@ -10,7 +10,7 @@ import { containers } from '../../../contract/dialects/containers.ts'
 import { AT_MS, apiWorld, spec } from '../../../harness/api/world.ts'
 import { virtualClock } from '../../../harness/virtual-clock.ts'
 
-const story = suite('isolation')
+const test = suite('isolation')
 
 const PLAIN = spec('web')
 const withFields = (facts: Partial<ContainerSpec>, base = PLAIN): WorkloadSpec => ({
@@ -48,7 +48,7 @@ const start = () => {
     requestId: `r${++count}`,
     signal: new AbortController().signal,
   })
-  const input = (asked: WorkloadSpec) => ({ spec: asked, keepsCount: false, checkIndex: null })
+  const input = (desired: WorkloadSpec) => ({ spec: desired, keepsCount: false, checkIndex: null })
   return { world, workloads, callOf, input }
 }
 
@@ -58,21 +58,21 @@ const codeOf = (promise: Promise<unknown>): Promise<string> =>
     (thrown: Failure) => (thrown instanceof Failure ? thrown.code : String(thrown)),
   )
 
-story('an operator needs the permission for a file, a dry run and a rollback', async () => {
+test('an operator needs host-mounts to apply, dry-run or roll back to a host path', async () => {
   const { world, workloads, callOf, input } = start()
   assert.is(await codeOf(workloads.apply.run(callOf(ANNE), input(HOST_PATH))), 'E_FORBIDDEN')
   assert.is(await codeOf(workloads.planApply.run(callOf(ANNE), input(HOST_PATH))), 'E_FORBIDDEN')
-  assert.is(world.log.state.workloads.size, 0, 'a refused workload is not stored')
+  assert.is(world.log.state.workloads.size, 0, 'a rejected workload is not stored')
   for (const who of [caller({ grants: ['host-mounts'] }), caller({ role: 'admin' })])
     assert.is(await codeOf(workloads.apply.run(callOf(who), input(HOST_PATH))), 'ok')
   assert.is(await codeOf(workloads.apply.run(callOf(ANNE), input({ ...HOST_PATH, count: 2 }))), 'ok')
   assert.is(await codeOf(workloads.apply.run(callOf(ANNE), input(PLAIN))), 'ok')
-  const back = { name: 'web', version: null }
-  assert.is(await codeOf(workloads.rollback.run(callOf(ANNE), back)), 'E_FORBIDDEN')
-  assert.is(await codeOf(workloads.rollback.run(callOf(caller({ role: 'admin' })), back)), 'ok')
+  const rollback = { name: 'web', version: null }
+  assert.is(await codeOf(workloads.rollback.run(callOf(ANNE), rollback)), 'E_FORBIDDEN')
+  assert.is(await codeOf(workloads.rollback.run(callOf(caller({ role: 'admin' })), rollback)), 'ok')
 })
 
-story('an operator needs it for the document of another system, too', async () => {
+test('an operator also needs host-mounts for documents of other APIs', async () => {
   const { workloads, callOf } = start()
   const translation = { ...containers, read: () => HOST_PATH }
   const input = { name: 'web', translation, document: { Name: 'web', Image: 'nginx' }, lock: null }
@@ -81,33 +81,34 @@ story('an operator needs it for the document of another system, too', async () =
   assert.is(await codeOf(workloads.applyDocument.run(callOf(trusted), input)), 'ok')
 })
 
-story(
-  'every operator may write a command of the host, and the permission lets it run beside an engine',
-  async () => {
-    const { world, workloads, callOf, input } = start()
-    const trusted = caller({ grants: ['host-mounts'] })
-    const command = (text: string): WorkloadSpec => withFields({ image: null, command: [text] })
-    const applied = async (who: Caller, asked: WorkloadSpec): Promise<boolean> => {
-      assert.is(await codeOf(workloads.apply.run(callOf(who), input(asked))), 'ok')
-      return world.log.state.workloads.get('web')?.spec.pod.mayReachNode === true
-    }
-    assert.is(await applied(ANNE, command('a')), false)
-    const claims = { ...command('a'), pod: { ...command('a').pod, mayReachNode: true as const } }
-    assert.is(await applied(ANNE, claims), false, 'a client cannot claim it')
-    assert.is(await applied(trusted, command('a')), true)
-    assert.is(await applied(ANNE, { ...command('a'), count: 2 }), true, 'another may scale it')
-    assert.is(await applied(ANNE, command('b')), false, 'another command is another matter')
-    assert.is(await codeOf(workloads.autoscale.run(callOf(trusted), { name: 'web', autoscale: null })), 'ok')
-    assert.is(
-      world.log.state.workloads.get('web')?.spec.pod.mayReachNode,
-      undefined,
-      'a change of its count is no word for it',
-    )
-    assert.is(await applied(trusted, PLAIN), false, 'an image needs none')
-  },
-)
+test('any operator may apply a host command, but only host-mounts sets mayReachNode', async () => {
+  const { world, workloads, callOf, input } = start()
+  const trusted = caller({ grants: ['host-mounts'] })
+  const command = (text: string): WorkloadSpec => withFields({ image: null, command: [text] })
+  const applied = async (who: Caller, desired: WorkloadSpec): Promise<boolean> => {
+    assert.is(await codeOf(workloads.apply.run(callOf(who), input(desired))), 'ok')
+    return world.log.state.workloads.get('web')?.spec.pod.mayReachNode === true
+  }
+  assert.is(await applied(ANNE, command('a')), false)
+  const claims = { ...command('a'), pod: { ...command('a').pod, mayReachNode: true as const } }
+  assert.is(await applied(ANNE, claims), false, 'a client cannot set mayReachNode')
+  assert.is(await applied(trusted, command('a')), true)
+  assert.is(
+    await applied(ANNE, { ...command('a'), count: 2 }),
+    true,
+    'scaling by another caller preserves it',
+  )
+  assert.is(await applied(ANNE, command('b')), false, 'changing the command clears it')
+  assert.is(await codeOf(workloads.autoscale.run(callOf(trusted), { name: 'web', autoscale: null })), 'ok')
+  assert.is(
+    world.log.state.workloads.get('web')?.spec.pod.mayReachNode,
+    undefined,
+    'an autoscale change does not grant it',
+  )
+  assert.is(await applied(trusted, PLAIN), false, 'a container with an image does not need it')
+})
 
-story('what weakens the isolation of a pod is named, and nothing else', () => {
+test('weakenedBy lists exactly the settings that weaken isolation', () => {
   const reasons = (facts: Partial<ContainerSpec>) => weakenedBy(withFields(facts).pod)
   assert.equal(weakenedBy({ ...PLAIN.pod, hostNamespaces: ['pid'] }), ['hostNamespaces pid'])
   const device = { hostPath: '/dev/fuse', path: '/dev/fuse', permissions: 'rwm' }
@@ -124,10 +125,10 @@ story('what weakens the isolation of a pod is named, and nothing else', () => {
     'device /dev/fuse',
     'profile seccomp',
   ])
-  // A program of the machine would gain rights there.
-  const mayGain = { security: { allowPrivilegeEscalation: true } } as const
-  assert.equal(reasons({ ...mayGain, image: null }), ['allowPrivilegeEscalation'])
-  assert.equal(reasons(mayGain), [])
+  // A host command could escalate its privileges on the host.
+  const escalation = { security: { allowPrivilegeEscalation: true } } as const
+  assert.equal(reasons({ ...escalation, image: null }), ['allowPrivilegeEscalation'])
+  assert.equal(reasons(escalation), [])
   assert.equal(reasons({ dockerOptions: { CgroupParent: 'system.slice', Runtime: 'runsc', ShmSize: 1 } }), [
     'CgroupParent',
     'Runtime',
@@ -147,15 +148,15 @@ story('what weakens the isolation of a pod is named, and nothing else', () => {
   )
 })
 
-story('a caller of one namespace cannot mount volumes of another', async () => {
+test('a namespaced caller cannot mount volumes of another namespace', async () => {
   const { workloads, callOf, input } = start()
   const source = { volume: 'data', namespace: 'prod' }
-  const wanted = withFields({ mounts: [{ path: '/data', source }] }, spec('test/web'))
+  const desired = withFields({ mounts: [{ path: '/data', source }] }, spec('test/web'))
   assert.is(
-    await codeOf(workloads.apply.run(callOf(caller({ namespace: 'test' })), input(wanted))),
+    await codeOf(workloads.apply.run(callOf(caller({ namespace: 'test' })), input(desired))),
     'E_FORBIDDEN',
   )
-  assert.is(await codeOf(workloads.apply.run(callOf(ANNE), input(wanted))), 'ok')
+  assert.is(await codeOf(workloads.apply.run(callOf(ANNE), input(desired))), 'ok')
 })
 
-story.run()
+test.run()

@@ -1,4 +1,4 @@
-/** The limits of a namespace hold for single containers, too, which clients of Docker start. */
+/** Namespace quotas also apply to standalone containers that Docker clients start. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createGateway } from '../../../../node/api/gateway/gateway.ts'
@@ -38,7 +38,7 @@ const start = () => {
   return { world, deps: { ...deps, gateway, ...others }, call }
 }
 
-test('a container that a quota has no room for does not start', async () => {
+test('a container that would exceed a quota does not start', async () => {
   const { world, deps, call } = start()
   const containers = containerOperations(deps)
 
@@ -56,13 +56,13 @@ test('a container that a quota has no room for does not start', async () => {
   }
   await containers.start.run(call(), { name: 'first' })
   await containers.start.run(call(), { name: 'second' }).then(
-    () => assert.unreachable('there is room for one'),
+    () => assert.unreachable('the quota allows only one pod'),
     thrown => assert.match(String(thrown), /exceeded quota: small, requested: pods=1, used: pods=1/),
   )
   assert.is(world.log.state.workloads.get('second')?.stopped, true)
 })
 
-test('a workload that comes into the scope of a quota counts there with all its pods', () => {
+test("a workload that enters a quota's scope is charged for all its pods", () => {
   const world = apiWorld(['ash'])
   const hard = { pods: '2' }
   const document = { metadata: { name: 'paid' }, spec: { hard, scopes: ['NotBestEffort'] } }
@@ -86,7 +86,7 @@ test('a workload that comes into the scope of a quota counts there with all its 
   )
 })
 
-test('a quota needs no document, and replaces that of a released version', async () => {
+test('a quota needs no Kubernetes manifest, and replaces one that a released version stored', async () => {
   const { world, deps, call } = start()
   const quotas = quotaOperations(deps)
   const input = { name: 'prod/small', labels: {}, lock: null }
@@ -109,13 +109,13 @@ test('a quota needs no document, and replaces that of a released version', async
   withinLimits(world.log.state, null, { spec: spec('prod/web', { count: 10 }) })
 })
 
-test('a quota with a wrong amount is refused', async () => {
+test('a quota with an invalid quantity is rejected', async () => {
   const { world, deps, call } = start()
   const quota = { hard: { cpu: 'much' }, scopes: [] }
   await quotaOperations(deps)
     .put.run(call(), { name: 'small', labels: {}, lock: null, quota })
     .then(
-      () => assert.unreachable('it has no meaning'),
+      () => assert.unreachable('the quantity is invalid'),
       thrown => assert.match(String(thrown), /"much" is not a valid quantity of cpu/),
     )
   assert.is(world.log.state.objects.size, 0)

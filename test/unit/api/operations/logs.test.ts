@@ -23,7 +23,7 @@ const line = (atMs: number, text: string): LocalLogLine => ({
   line: text,
 })
 
-const give = (...lines: readonly LocalLogLine[]): Source =>
+const finite = (...lines: readonly LocalLogLine[]): Source =>
   async function* ({ tail }) {
     yield* tail === null ? lines : lines.slice(Math.max(0, lines.length - tail))
   }
@@ -34,8 +34,8 @@ const fail = (failure: Failure): Source =>
     throw failure
   }
 
-/** Gives its lines and stays open until it is let go. */
-const stay = (...lines: readonly LocalLogLine[]): Source =>
+/** A source that yields its lines, and then stays open until it is aborted. */
+const endlessAfter = (...lines: readonly LocalLogLine[]): Source =>
   async function* ({ signal, tail }) {
     yield* tail === null ? lines : lines.slice(Math.max(0, lines.length - tail))
     await new Promise<void>(resolve => {
@@ -44,7 +44,10 @@ const stay = (...lines: readonly LocalLogLine[]): Source =>
     })
   }
 
-/** Logs of a workload `web` with a pod on each of these nodes; `sources` says by slot what its node gives, try by try. */
+/**
+ * Sets up logs of a workload `web` with `count` pods. `sources` has, for each slot, what its node returns on each
+ * attempt.
+ */
 const logsOf = (count: number, sources: Record<number, Source[]>) => {
   const world = apiWorld(['ash', 'birch', 'cedar'])
   world.apply(spec('web', { count }))
@@ -90,35 +93,35 @@ const textsOf = async (views: AsyncIterable<LogView>): Promise<string[]> => {
   return all
 }
 
-const turns = async (): Promise<void> => {
+const flushMicrotasks = async (): Promise<void> => {
   for (let turn = 0; turn < 200; turn++) await Promise.resolve()
 }
 
-test('lines of several pods are ordered by time, and come from their nodes', async () => {
+test('lines of several pods are fetched from their nodes and merged by time', async () => {
   const { read, opened } = logsOf(3, {
-    1: [give(line(1, 'a'), line(5, 'e'))],
-    2: [give(line(2, 'b'))],
-    3: [give(line(3, 'c'), line(4, 'd'))],
+    1: [finite(line(1, 'a'), line(5, 'e'))],
+    2: [finite(line(2, 'b'))],
+    3: [finite(line(3, 'c'), line(4, 'd'))],
   })
   assert.equal(await textsOf(read('web')), ['web.1 a', 'web.2 b', 'web.3 c', 'web.3 d', 'web.1 e'])
   assert.is(opened.filter(({ where }) => where === 'here').length, 1)
   assert.is(opened.filter(({ where }) => where === 'there').length, 2)
 })
 
-test('the tail is counted for each pod', async () => {
-  const { read } = logsOf(1, { 1: [give(line(1, 'a'), line(2, 'b'), line(3, 'c'))] })
+test('tail applies to each pod', async () => {
+  const { read } = logsOf(1, { 1: [finite(line(1, 'a'), line(2, 'b'), line(3, 'c'))] })
   assert.equal(await textsOf(read('web', { tail: 2 })), ['web.1 b', 'web.1 c'])
 })
 
-test('a node that does not answer causes a gap, and the others are read', async () => {
+test('an unreachable node causes a gap, and the other nodes are still read', async () => {
   const unreachable = fail(new Failure('E_UNREACHABLE', 'node birch does not answer'))
-  const { read } = logsOf(2, { 1: [unreachable], 2: [give(line(1, 'b'))] })
+  const { read } = logsOf(2, { 1: [unreachable], 2: [finite(line(1, 'b'))] })
   const texts = await textsOf(read('web'))
   assert.equal(texts.sort(), ['web.1 GAP node birch does not answer', 'web.2 b'])
 })
 
-test('the previous run of a new pod is that of the failed pod in its slot', async () => {
-  const { world, read, opened } = logsOf(1, { 1: [give(line(1, 'a'))] })
+test('the previous logs of a new pod are those of the failed pod in its slot', async () => {
+  const { world, read, opened } = logsOf(1, { 1: [finite(line(1, 'a'))] })
   const [failed] = world.log.state.pods.values()
   world.report({ id: failed!.id, state: 'failed' })
   world.log.commit({ type: 'workload/Restart', name: 'web', atMs: AT_MS })
@@ -135,23 +138,23 @@ test('the previous run of a new pod is that of the failed pod in its slot', asyn
   )
 })
 
-test('one slot is read alone', async () => {
-  const { read } = logsOf(2, { 1: [give(line(1, 'a'))], 2: [give(line(2, 'b'))] })
+test('a slot target reads only that slot', async () => {
+  const { read } = logsOf(2, { 1: [finite(line(1, 'a'))], 2: [finite(line(2, 'b'))] })
   assert.equal(await textsOf(read('web.2')), ['web.2 b'])
 })
 
 test('a new pod is followed from its first line', async () => {
   const { world, read, clock, opened, abort } = logsOf(1, {
-    1: [stay(line(1, 'old'), line(1, 'a'))],
-    2: [stay(line(2, 'b'))],
+    1: [endlessAfter(line(1, 'old'), line(1, 'a'))],
+    2: [endlessAfter(line(2, 'b'))],
   })
   const texts = textsOf(read('web', { follow: true, tail: 0 }))
-  await turns()
+  await flushMicrotasks()
   world.log.commit({ type: 'workload/Scale', name: 'web', count: 2, atMs: AT_MS })
   world.settle()
-  await turns()
+  await flushMicrotasks()
   clock.advance(1_500)
-  await turns()
+  await flushMicrotasks()
   abort.abort()
   assert.equal(await texts, ['web.2 b'])
   assert.equal(
@@ -170,40 +173,40 @@ test('an interruption causes one gap, and no line is repeated', async () => {
     throw new Failure('E_UNREACHABLE', 'node birch does not answer')
   }
   const still = fail(new Failure('E_UNREACHABLE', 'node birch does not answer'))
-  const back = stay(line(1, 'a'), line(2, 'b'), line(3, 'c'))
+  const back = endlessAfter(line(1, 'a'), line(2, 'b'), line(3, 'c'))
   const { read, clock, abort } = logsOf(1, { 1: [cut, still, back] })
   const texts = textsOf(read('web', { follow: true }))
   for (let round = 0; round < 3; round++) {
-    await turns()
+    await flushMicrotasks()
     clock.advance(2_000)
   }
-  await turns()
+  await flushMicrotasks()
   abort.abort()
   assert.equal(await texts, ['web.1 a', 'web.1 b', 'web.1 GAP node birch does not answer', 'web.1 c'])
 })
 
-test('followed lines are ordered by time, but a silent pod holds up the others for a moment only', async () => {
+test('followed lines are ordered by time, but an idle pod delays the others only briefly', async () => {
   const { read, clock, abort } = logsOf(3, {
-    1: [stay(line(1, 'a'), line(4, 'd'))],
-    2: [stay(line(2, 'b'), line(3, 'c'), line(5, 'e'))],
-    3: [stay()],
+    1: [endlessAfter(line(1, 'a'), line(4, 'd'))],
+    2: [endlessAfter(line(2, 'b'), line(3, 'c'), line(5, 'e'))],
+    3: [endlessAfter()],
   })
   const seen: string[] = []
   const reading = (async () => {
     for await (const view of read('web', { follow: true })) seen.push(view.line)
   })()
-  await turns()
-  assert.equal(seen, [], 'the third may have an earlier one')
+  await flushMicrotasks()
+  assert.equal(seen, [], 'the third pod may still send an earlier line')
   for (let round = 0; round < 3; round++) {
     clock.advance(1_500)
-    await turns()
+    await flushMicrotasks()
   }
   assert.equal(seen, ['a', 'b', 'c', 'd', 'e'])
   abort.abort()
   await reading
 })
 
-test('after an interruption every line comes once, also of those with the same time', async () => {
+test('after an interruption each line is sent exactly once, even with equal timestamps', async () => {
   const cut = (...lines: readonly LocalLogLine[]): Source =>
     async function* () {
       yield* lines
@@ -213,20 +216,20 @@ test('after an interruption every line comes once, also of those with the same t
   const { read, clock, abort } = logsOf(1, {
     1: [
       cut(line(1, 'a'), line(7, 'x'), line(7, 'x')),
-      stay(line(1, 'a'), error, line(7, 'x'), line(7, 'x'), line(7, 'x'), line(8, 'y')),
+      endlessAfter(line(1, 'a'), error, line(7, 'x'), line(7, 'x'), line(7, 'x'), line(8, 'y')),
     ],
   })
   const texts = textsOf(read('web', { follow: true }))
-  await turns()
+  await flushMicrotasks()
   clock.advance(2_000)
-  await turns()
+  await flushMicrotasks()
   abort.abort()
   const gap = 'web.1 GAP node birch does not answer'
   assert.equal(await texts, ['web.1 a', 'web.1 x', 'web.1 x', gap, 'web.1 error', 'web.1 x', 'web.1 y'])
 })
 
-test('following a pod by its id ends with the pod', async () => {
-  const { world, read } = logsOf(1, { 1: [give(line(1, 'a'))] })
+test('following a pod by id ends when the pod terminates', async () => {
+  const { world, read } = logsOf(1, { 1: [finite(line(1, 'a'))] })
   const [pod] = world.log.state.pods.values()
   world.report({ id: pod!.id, state: 'stopped' })
   assert.equal(await textsOf(read(pod!.id, { follow: true })), ['web.1 a'])
@@ -234,17 +237,17 @@ test('following a pod by its id ends with the pod', async () => {
 
 test('a pod that has not started yet causes no gap', async () => {
   const { read, clock, abort } = logsOf(1, {
-    1: [fail(new Failure('E_NOT_FOUND', 'not started')), stay(line(1, 'a'))],
+    1: [fail(new Failure('E_NOT_FOUND', 'not started')), endlessAfter(line(1, 'a'))],
   })
   const texts = textsOf(read('web', { follow: true }))
-  await turns()
+  await flushMicrotasks()
   clock.advance(2_000)
-  await turns()
+  await flushMicrotasks()
   abort.abort()
   assert.equal(await texts, ['web.1 a'])
 })
 
-test('a slow reader slows the nodes down, and one line of each pod waits', async () => {
+test('a slow reader applies backpressure to the nodes', async () => {
   let givenCount = 0
   const endless: Source = async function* () {
     for (;;) yield line(++givenCount, 'x')
@@ -252,13 +255,13 @@ test('a slow reader slows the nodes down, and one line of each pod waits', async
   const { read, abort } = logsOf(1, { 1: [endless] })
   const views = read('web', { follow: true })[Symbol.asyncIterator]()
   await views.next()
-  await turns()
+  await flushMicrotasks()
   assert.ok(givenCount <= 3, `${givenCount} lines were read ahead of the reader`)
   abort.abort()
   await views.return?.()
 })
 
-test('a request for too many pods is refused at once', () => {
+test('a request for too many pods is rejected immediately', () => {
   const { read } = logsOf(101, {})
   assert.throws(
     () => read('web'),

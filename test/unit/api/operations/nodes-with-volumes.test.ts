@@ -9,7 +9,7 @@ import type { NodeId } from '../../../../scheduler/index.ts'
 import { AT_MS, apiWorld } from '../../../harness/api/world.ts'
 import { virtualClock } from '../../../harness/virtual-clock.ts'
 
-const story = suite('nodes with volumes')
+const test = suite('nodes with volumes')
 const ASH = 'peer-ash' as NodeId
 
 const start = () => {
@@ -19,7 +19,7 @@ const start = () => {
   return world
 }
 
-story('it does not leave, and is not drained for it', async () => {
+test('a node with the only copy of a volume cannot leave, and is not drained by the attempt', async () => {
   const world = start()
   const { consensus } = world.deps('ash')
   const by = { who: 'local', from: null }
@@ -30,7 +30,7 @@ story('it does not leave, and is not drained for it', async () => {
   assert.is(world.log.state.nodes.get(ASH)?.schedulable, true)
 })
 
-story('it is removed by force only', () => {
+test('a node with the only copy of a volume can be removed only by force', () => {
   const world = start()
   world.log.commit({ type: 'node/Verdict', id: ASH, state: 'dead', reason: 'no answer', atMs: AT_MS })
   const { state } = world.log
@@ -48,4 +48,4 @@ story('it is removed by force only', () => {
   checkRemoval(input, node, { isForced: true })
 })
 
-story.run()
+test.run()

@@ -4,7 +4,7 @@ import type { AuditEvent } from '../../../../node/api/audit-writer.ts'
 import { createForwardAudit } from '../../../../node/api/operations/port-forward-audit.ts'
 import { virtualClock } from '../../../harness/virtual-clock.ts'
 
-test('a caller’s connections to one port are recorded once in ten minutes, and failures apart', () => {
+test('port-forward connections are audited once in ten minutes per caller, port and outcome', () => {
   const clock = virtualClock(0)
   const recorded: AuditEvent[] = []
   const note = createForwardAudit({ clock, note: event => void recorded.push(event) })

@@ -5,7 +5,7 @@ import { Failure } from '../../../../node/diagnostics/errors.ts'
 import type { RaftView } from '../../../../node/dialects/native/schema/api.ts'
 import { raft } from '../../../harness/fake-cluster.ts'
 
-/** One of three voters that knows no leader. */
+/** Returns the Raft status of a node that knows no leader. */
 const lost = (node: string, changes: Partial<RaftView> = {}): { name: string; answer: RaftView } => ({
   name: node,
   answer: {
@@ -20,7 +20,7 @@ const lost = (node: string, changes: Partial<RaftView> = {}): { name: string; an
   },
 })
 
-const silent = (name: string) => ({ name, answer: 'connection refused' })
+const unreachable = (name: string) => ({ name, answer: 'connection refused' })
 
 const codeOf = (act: () => void): string => {
   try {
@@ -31,23 +31,23 @@ const codeOf = (act: () => void): string => {
   return 'allowed'
 }
 
-test('the most advanced log is the one that would win an election, but a newer epoch comes first', () => {
+test('the most advanced log is the one that would win an election, but a newer epoch takes precedence', () => {
   const bestOf = (changes: Partial<RaftView>): string | null =>
     rankSurvivors('ash', [
       lost('ash', { lastTerm: 8, lastIndex: 240 }),
       lost('birch', changes),
-      silent('cedar'),
+      unreachable('cedar'),
     ]).best
   assert.is(bestOf({ lastTerm: 8, lastIndex: 241 }), 'birch')
   assert.is(bestOf({ lastTerm: 9, lastIndex: 200 }), 'birch')
   assert.is(bestOf({ lastTerm: 7, lastIndex: 900 }), 'ash')
-  assert.is(bestOf({ lastTerm: 8, lastIndex: 240 }), 'ash', 'among equals the one that was asked')
+  assert.is(bestOf({ lastTerm: 8, lastIndex: 240 }), 'ash', 'the local node wins a tie')
   assert.is(bestOf({ lastTerm: 1, lastIndex: 3, epoch: 1 }), 'birch')
   assert.is(bestOf({ lastTerm: 9, lastIndex: 999, fatal: 'the disk failed' }), 'ash')
 })
 
-test('only the node with the most advanced log may recover the cluster, and others name that node', () => {
-  const view = rankSurvivors('ash', [lost('ash'), lost('birch', { lastIndex: 300 }), silent('cedar')])
+test('only the node with the most advanced log may recover the cluster', () => {
+  const view = rankSurvivors('ash', [lost('ash'), lost('birch', { lastIndex: 300 }), unreachable('cedar')])
   assert.is(view.refusal, null)
   assert.is(
     codeOf(() => checkRecovery('birch', view)),
@@ -59,19 +59,19 @@ test('only the node with the most advanced log may recover the cluster, and othe
   )
 })
 
-test('a recovery is refused while there is a leader, or a quorum that can elect one', () => {
+test('a recovery is rejected while there is a leader, or a quorum that can elect one', () => {
   const led = rankSurvivors('ash', [
     lost('ash'),
     lost('birch', { leader: 'doug', hasQuorum: true }),
-    silent('cedar'),
+    unreachable('cedar'),
   ])
   assert.match(led.refusal?.message ?? '', /doug leads/)
   const three = rankSurvivors('ash', [
     lost('ash'),
     lost('birch'),
     lost('cedar'),
-    silent('doug'),
-    silent('elm'),
+    unreachable('doug'),
+    unreachable('elm'),
   ])
   assert.match(three.refusal?.message ?? '', /there is still a quorum: ash, birch, cedar/)
   assert.is(
@@ -83,10 +83,10 @@ test('a recovery is refused while there is a leader, or a quorum that can elect 
     lost('birch'),
     lost('cedar', { fatal: 'the disk failed' }),
   ])
-  assert.is(broken.refusal, null, 'a voter without a disk elects nobody')
+  assert.is(broken.refusal, null, 'a voter with a failed disk does not count toward the quorum')
 })
 
-test('learners do not count for a quorum, but the cluster may be recovered from one', () => {
+test('learners do not count toward a quorum, but the cluster may be recovered from one', () => {
   const view = rankSurvivors('ash', [
     lost('fir', { role: 'learner', lastIndex: 300 }),
     lost('ash'),
@@ -104,8 +104,8 @@ test('learners do not count for a quorum, but the cluster may be recovered from 
   )
 })
 
-test('a recovery is refused when no node has a log', () => {
-  const view = rankSurvivors('ash', [lost('ash', { lastIndex: 0, lastTerm: 0 }), silent('birch')])
+test('a recovery is rejected if no node has a log', () => {
+  const view = rankSurvivors('ash', [lost('ash', { lastIndex: 0, lastTerm: 0 }), unreachable('birch')])
   assert.is(view.best, null)
   assert.match(view.refusal?.try ?? '', /tutti restore/)
 })

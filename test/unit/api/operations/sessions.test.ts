@@ -17,7 +17,7 @@ const ANNE: Caller = {
   grants: ['exec'],
 }
 
-const story = suite('sessions for callers')
+const test = suite('sessions for callers')
 
 const oneWorkload = () => {
   const world = apiWorld(['ash'])
@@ -43,7 +43,7 @@ const oneWorkload = () => {
   return { pod: pod as PodId, notes, exec, open }
 }
 
-story('the audit trail names the caller, the pod and the command', async () => {
+test('the audit trail names the caller, the pod and the command', async () => {
   const { pod, notes, exec, open } = oneWorkload()
   const session = await open(ANNE, exec(pod, ['sh', '-c', 'echo "hi" | wc']))
   session.close()
@@ -60,7 +60,7 @@ story('the audit trail names the caller, the pod and the command', async () => {
   ])
 })
 
-story('a permission for commands does not allow copies, whatever the route has checked', async () => {
+test('the exec permission does not allow copying, even if the route allowed the request', async () => {
   const { pod, notes, open } = oneWorkload()
   await open(ANNE, { type: 'archive', pod, container: null, path: '/etc' }).then(
     () => assert.unreachable('it opened'),
@@ -69,7 +69,7 @@ story('a permission for commands does not allow copies, whatever the route has c
   assert.equal(notes, [])
 })
 
-story('a privileged command also takes the permission host-mounts', async () => {
+test('a privileged exec also requires the permission host-mounts', async () => {
   const { pod, exec, open } = oneWorkload()
   const request = { ...exec(pod, ['ls']), privileged: true } as SessionRequest
   await open(ANNE, request).then(
@@ -80,7 +80,7 @@ story('a privileged command also takes the permission host-mounts', async () => 
   session.close()
 })
 
-story('a session that does not open is recorded with the code of its failure', async () => {
+test('a session that fails to open is audited with its error code', async () => {
   const { pod, notes, exec, open } = oneWorkload()
   const openSession = async () => {
     throw new Failure('E_UNREACHABLE', 'node ash does not answer')
@@ -95,7 +95,7 @@ story('a session that does not open is recorded with the code of its failure', a
   )
 })
 
-story('a pod of another namespace is as unknown as one that never was', async () => {
+test('a pod of another namespace gives the same error as a nonexistent pod', async () => {
   const { pod, notes, exec, open } = oneWorkload()
   const messageOf = (caller: Caller, id: PodId) =>
     open(caller, exec(id, ['ls'])).then(
@@ -107,7 +107,7 @@ story('a pod of another namespace is as unknown as one that never was', async ()
   assert.equal(notes, [], 'nothing was opened')
 })
 
-story('commands and copies take a permission each, beside the role operator', () => {
+test('all sessions require the operator role, and exec and copy each require a permission', () => {
   assert.equal(
     Object.entries(SESSION_ACCESS).map(([type, { role, grant, scope }]) => [type, role, grant, scope]),
     [
@@ -125,4 +125,4 @@ story('commands and copies take a permission each, beside the role operator', ()
   )
 })
 
-story.run()
+test.run()

@@ -55,9 +55,9 @@ test('a dialect stores a new kind by defining it, and tenants reach only their o
   assert.equal((await ask(local, '/ships/berths')).json(), ['argo'])
 })
 
-/** Counts reads of the existing rows of a kind, and walks of the whole table. */
-const countReadsOf = (one: ApiCluster, kind: string): (() => number) => {
-  const table = allObjects(one.world.log.state)
+/** Counts reads of the existing rows of a kind, and scans of the whole table. */
+const countReadsOf = (cluster: ApiCluster, kind: string): (() => number) => {
+  const table = allObjects(cluster.world.log.state)
   let readCount = 0
   const countReads = (target: object, field: PropertyKey): void => {
     const value: unknown = Reflect.get(target, field)
@@ -74,23 +74,23 @@ const countReadsOf = (one: ApiCluster, kind: string): (() => number) => {
   return () => readCount
 }
 
-test('requests read no object of another kind, and never walk the table', async () => {
-  const one = await startWithWidgets(50)
+test('requests read no object of another kind, and never scan the table', async () => {
+  const cluster = await startWithWidgets(50)
   // The first use of an index builds it.
-  for (const round of [0, 1]) for (const request of Object.values(REQUESTS)) await request(one, round)
-  const readCount = countReadsOf(one, 'widgets')
+  for (const round of [0, 1]) for (const request of Object.values(REQUESTS)) await request(cluster, round)
+  const readCount = countReadsOf(cluster, 'widgets')
   for (const [position, [name, request]] of Object.entries(REQUESTS).entries()) {
-    addWidget(one, `more-${position}`)
-    await request(one, 2)
+    addWidget(cluster, `more-${position}`)
+    await request(cluster, 2)
     assert.is(readCount(), 0, name)
   }
 })
 
 test('a cascading delete reads no object but the owner and its dependents', async () => {
-  const one = await startApiCluster()
+  const cluster = await startApiCluster()
   const core = '/api/v1/namespaces/default'
   const create = async (path: string, name: string, ownerReferences: readonly object[] = []) => {
-    const { status, json } = await ask(one.local, path, {
+    const { status, json } = await ask(cluster.local, path, {
       method: 'POST',
       body: { metadata: { name, ownerReferences } },
     })
@@ -101,15 +101,15 @@ test('a cascading delete reads no object but the owner and its dependents', asyn
   const cascade = async (): Promise<void> => {
     const owner = await create(`${core}/configmaps`, 'owner')
     await create(`${core}/secrets`, 'dependent', [owner])
-    await ask(one.local, `${core}/configmaps/owner`, { method: 'DELETE' })
-    assert.is((await ask(one.local, `${core}/secrets/dependent`)).status, 404)
+    await ask(cluster.local, `${core}/configmaps/owner`, { method: 'DELETE' })
+    assert.is((await ask(cluster.local, `${core}/secrets/dependent`)).status, 404)
   }
   const other = { apiVersion: 'example.com/v1', kind: 'Widget', name: 'other', uid: 'other' }
   for (let number = 0; number < 10; number++)
     await create('/apis/coordination.k8s.io/v1/namespaces/default/leases', `lease-${number}`, [other])
   // The first use of an index builds it.
   await cascade()
-  const readCount = countReadsOf(one, 'leases')
+  const readCount = countReadsOf(cluster, 'leases')
   await cascade()
   assert.is(readCount(), 0)
 })

@@ -1,4 +1,4 @@
-/** The versions of a workload as people see them. */
+/** The version history of a workload, as users see it. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { summarizeDiff } from '../../../../node/dialects/native/views/diff-summary.ts'
@@ -46,7 +46,7 @@ const workload = (more: Partial<Workload>): Workload => ({
   ...more,
 })
 
-test('a new workload has one version, which runs since it was created', () => {
+test('a new workload has one version, running since its creation', () => {
   assert.equal(
     historyView(workload({}), () => null).map(({ spec: _, ...row }) => row),
     [
@@ -64,7 +64,7 @@ test('a new workload has one version, which runs since it was created', () => {
   )
 })
 
-test('versions come newest first, with what changed and how each went', () => {
+test('versions are listed newest first, with their changes and outcomes', () => {
   const rows = historyView(
     workload({
       generation: 4,
@@ -87,10 +87,10 @@ test('versions come newest first, with what changed and how each went', () => {
       [1, 'replaced', null, null],
     ],
   )
-  assert.is(rows[1]?.since, rows[2]?.until, 'a version begins when the one before ends')
+  assert.is(rows[1]?.since, rows[2]?.until, 'a version begins when the previous one ends')
 })
 
-test('a version that came back is still the one that the failed version is compared with', () => {
+test('a failed version is compared with the version that the rollback restored', () => {
   const rows = historyView(
     workload({
       generation: 4,
@@ -102,10 +102,10 @@ test('a version that came back is still the one that the failed version is compa
   )
   assert.equal(rows[1]?.changes, ['image three'])
   const { rollout: _, ...later } = workload({ generation: 2, versions: [version(1, 'zero')] })
-  assert.equal(historyView(later, () => null)[0]?.changes, ['image one'], 'older rows know no update')
+  assert.equal(historyView(later, () => null)[0]?.changes, ['image one'], 'older rows have no rollout')
 })
 
-test('the present version says what its update does', () => {
+test('the current version shows the state of its rollout', () => {
   const stateOf = (more: Partial<Workload>) =>
     historyView(workload({ generation: 2, versions: [version(1, 'zero')], ...more }), () => null)[0]?.state
   assert.is(stateOf({ rollout: rollout(2, { state: 'running' }) }), 'updating')
@@ -115,7 +115,7 @@ test('the present version says what its update does', () => {
   assert.is(stateOf({ stopped: true }), 'stopped')
 })
 
-test('a version says who sent it, to callers that may know', () => {
+test('a version shows its author to authorized callers', () => {
   const world = new World().init('ash')
   const by = { who: 'local', from: null, node: 'id-ash' }
   for (const image of ['one', 'two']) {
@@ -141,11 +141,11 @@ test('versions survive a snapshot, as in a restart and in a backup', () => {
   assert.equal(rowsOf(restored), rowsOf(world.state))
 })
 
-test('changes are told in a few words, and without the values of variables', () => {
+test('changes are summarized without the values of environment variables', () => {
   const before = web('nginx:1', { A: 'x', B: 'x', C: 'x', D: 'x', E: 'same' })
   const after = web('nginx:1', { A: 'secret', B: 'secret', D: 'secret', F: 'secret', E: 'same' })
   assert.equal(summarizeDiff(before, after), ['variables A, B, C and 2 more'])
-  assert.equal(summarizeDiff(before, { ...before, count: 9 }), [], 'scaling makes no version')
+  assert.equal(summarizeDiff(before, { ...before, count: 9 }), [], 'scaling is not a version change')
   const { containers } = before.pod
   const other = { ...before.place, maxPerNode: 1 }
   const two = [containers[0]!, container({ name: 'proxy', image: 'envoy:2' })]

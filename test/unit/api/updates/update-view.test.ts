@@ -1,4 +1,4 @@
-/** What the API tells of an update. */
+/** The API's view of a rolling update. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { updateSentences, updateView } from '../../../../node/dialects/native/views/updates.ts'
@@ -28,7 +28,7 @@ const web = (rollout: Partial<Rollout>, more: Partial<Workload> = {}): Workload 
 const view = (rollout: Partial<Rollout>, more: Partial<Workload> = {}) =>
   updateView(web(rollout, more), { wanted: 5, updated: [], isWatched: true, held: null })!
 
-test('an update says how far it is, and what it waits for', () => {
+test('an update reports its progress, and what it waits for', () => {
   const seen = view({})
   assert.equal([seen.state, seen.ready, seen.total, seen.version], ['updating', 2, 5, 2])
   assert.is(seen.waitsFor, 'its newest pods to become available')
@@ -38,18 +38,21 @@ test('an update says how far it is, and what it waits for', () => {
   assert.is(view({}, { spec: spec('web', { count: 5, update: partition }) }).total, 3)
 })
 
-test('each state of an update has its word, and a sentence with what to do', () => {
+test('each update state has a name, and a sentence with the next step', () => {
   const undoes = { generation: 1, reason: 'web.1 has failed' }
-  const told = (rollout: Partial<Rollout>, more: Partial<Workload> = {}): string => {
+  const describe = (rollout: Partial<Rollout>, more: Partial<Workload> = {}): string => {
     const seen = view(rollout, more)
     return `${seen.state}: ${updateSentences('web', seen).join(' ')}`
   }
-  assert.is(told({ state: 'done' }), 'done: ')
-  assert.match(told({}, { isPaused: true }), /^paused: .* 2 of 5 new pods.*tutti resume web/)
-  assert.match(told({ state: 'waiting' }), /^waiting: .*tutti promote web/)
-  assert.match(told({ state: 'failed', reason: 'no luck' }), /^failed: .*: no luck\..*tutti rollback web/)
-  assert.match(told({ undoes }), /^rolling back: It is rolling back from version 1: web\.1 has failed\./)
-  assert.match(told({ state: 'done', undoes }), /^rolled back: It was rolled back from version 1: web\.1 has/)
+  assert.is(describe({ state: 'done' }), 'done: ')
+  assert.match(describe({}, { isPaused: true }), /^paused: .* 2 of 5 new pods.*tutti resume web/)
+  assert.match(describe({ state: 'waiting' }), /^waiting: .*tutti promote web/)
+  assert.match(describe({ state: 'failed', reason: 'no luck' }), /^failed: .*: no luck\..*tutti rollback web/)
+  assert.match(describe({ undoes }), /^rolling back: It is rolling back from version 1: web\.1 has failed\./)
+  assert.match(
+    describe({ state: 'done', undoes }),
+    /^rolled back: It was rolled back from version 1: web\.1 has/,
+  )
   assert.equal(updateSentences('web', null), [])
 })
 

@@ -1,4 +1,4 @@
-/** Names of fields in any case, as Docker's servers take them. */
+/** Field names in request bodies are case-insensitive, as in Docker's daemon. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { BODIES } from '../../../../../node/dialects/docker/protocol/body-fields.ts'
@@ -6,18 +6,18 @@ import { caseNormalizer } from '../../../../../node/dialects/docker/protocol/fie
 import { closeAll } from '../../../../harness/api/api-cluster.ts'
 import { create, dockerHouse } from '../house.ts'
 
-const spell = (path: string, body: unknown): unknown => caseNormalizer(BODIES[path]!)(body)
+const normalize = (path: string, body: unknown): unknown => caseNormalizer(BODIES[path]!)(body)
 
 test.after.each(closeAll)
 
-test('fields get their documented names, at every depth', () => {
+test('field names are normalized to their documented case, at every depth', () => {
   const service = {
     name: 'web',
     mode: { replicated: { replicas: 2 } },
     UpdateConfig: { order: 'start-first', PARALLELISM: 1 },
     taskTemplate: { containerspec: { mounts: [{ type: 'volume', volumeOptions: { nocopy: true } }] } },
   }
-  assert.equal(spell('/services/create', service), {
+  assert.equal(normalize('/services/create', service), {
     Name: 'web',
     Mode: { Replicated: { Replicas: 2 } },
     UpdateConfig: { Order: 'start-first', Parallelism: 1 },
@@ -25,37 +25,38 @@ test('fields get their documented names, at every depth', () => {
   })
 })
 
-test('names that are the client’s own stay as they are', () => {
+test('user-defined map keys keep their case', () => {
   const body = {
     labels: { name: 'a', Name: 'b' },
     HostConfig: { logconfig: { type: 'json-file', config: { Type: 'x' } }, sysctls: { name: '1' } },
     networkingConfig: { endpointsConfig: { links: { aliases: ['db'] } } },
   }
-  assert.equal(spell('/containers/create', body), {
+  assert.equal(normalize('/containers/create', body), {
     Labels: { name: 'a', Name: 'b' },
     HostConfig: { LogConfig: { Type: 'json-file', Config: { Type: 'x' } }, Sysctls: { name: '1' } },
     NetworkingConfig: { EndpointsConfig: { links: { Aliases: ['db'] } } },
   })
 })
 
-test('the documented spelling wins, and unknown fields stay', () => {
-  assert.equal(spell('/volumes/create', { name: 'a', Name: 'b', colour: 'red' }), {
+test('the documented spelling takes precedence, and unknown fields are preserved', () => {
+  assert.equal(normalize('/volumes/create', { name: 'a', Name: 'b', colour: 'red' }), {
     Name: 'b',
     colour: 'red',
   })
-  for (const body of [undefined, null, 'text', [1], {}]) assert.equal(spell('/volumes/create', body), body)
+  for (const body of [undefined, null, 'text', [1], {}])
+    assert.equal(normalize('/volumes/create', body), body)
 })
 
-test('every route takes them: containers, volumes, networks, secrets and services', async () => {
-  const one = await dockerHouse()
+test('the create routes of containers, volumes, networks, secrets and services accept any case', async () => {
+  const cluster = await dockerHouse()
   const send = async (path: string, body: object): Promise<void> => {
-    const answer = await one.call(path, { method: 'POST', body })
-    assert.is(answer.status, 201, `${path}: ${answer.text}`)
+    const response = await cluster.call(path, { method: 'POST', body })
+    assert.is(response.status, 201, `${path}: ${response.text}`)
   }
   await send('/volumes/create', { name: 'data' })
   await send('/networks/create', { name: 'front', labels: { a: 'b' } })
   await send('/secrets/create', { name: 'key', data: 'eA==' })
-  await create(one, 'db', { env: ['A=1'], hostconfig: { binds: ['data:/data'] } })
+  await create(cluster, 'db', { env: ['A=1'], hostconfig: { binds: ['data:/data'] } })
   const updateConfig = { order: 'start-first' }
   const TaskTemplate = { containerSpec: { image: 'nginx' } }
   await send('/services/create', {
@@ -64,7 +65,7 @@ test('every route takes them: containers, volumes, networks, secrets and service
     updateConfig,
     TaskTemplate,
   })
-  const { workloads, objects } = one.world.log.state
+  const { workloads, objects } = cluster.world.log.state
   assert.ok(objects.has('volume/data') && objects.has('network/front'))
   const [db, web] = [workloads.get('db')?.spec, workloads.get('web')?.spec]
   assert.equal(

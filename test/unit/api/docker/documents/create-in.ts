@@ -1,4 +1,4 @@
-/** `docker create` without a node. */
+/** Simulates `docker create` without an API server. */
 
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
 import { acceptDocument } from '../../../../../node/api/manifests/shared-workload.ts'

@@ -1,4 +1,4 @@
-/** What `docker create` makes of a body: completed from the image, refused in the words of an engine, and with names for what has none. */
+/** How `docker create` translates a body: defaults from the image, Docker's validation errors, and generated names. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json, JsonMap } from '../../../../../node/api/manifests/json.ts'
@@ -43,7 +43,7 @@ const refusalOf = (body: JsonMap): string | null => {
   }
 }
 
-test('the config of the image fills in what the client leaves out', () => {
+test('the image config supplies defaults for omitted fields', () => {
   const image: JsonMap = {
     Cmd: ['serve'],
     Entrypoint: ['/start.sh'],
@@ -81,7 +81,7 @@ test('the config of the image fills in what the client leaves out', () => {
   )
 })
 
-test('an entrypoint or a command of the client sets that of the image aside', () => {
+test("the client's entrypoint or command overrides the image's", () => {
   const image: JsonMap = { Cmd: ['serve'], Entrypoint: ['/start.sh'] }
   const programOf = (body: JsonMap) => {
     const { main } = created({ Image: 'web', ...body }, { image })
@@ -92,7 +92,7 @@ test('an entrypoint or a command of the client sets that of the image aside', ()
   assert.equal(programOf({ Entrypoint: [''], Cmd: 'top' }), [[], ['top']])
 })
 
-test('volumes without a name have one that no other container gets', () => {
+test('anonymous volumes get unique names', () => {
   const volumeOf = (seed: string): Json => {
     const { main } = created({ Image: 'busybox', Volumes: { '/data': {} } }, { seed })
     const [mount] = main.mounts ?? []
@@ -102,7 +102,7 @@ test('volumes without a name have one that no other container gets', () => {
   assert.not.equal(volumeOf('one'), volumeOf('two'))
 })
 
-test('a container has the volumes of another one, by any of its names', () => {
+test('VolumesFrom mounts the volumes and host paths of another container', () => {
   const mounts = [
     { path: '/data', source: { volume: 'data', perSlot: true } },
     { path: '/etc/app', source: { hostPath: '/etc/app' } },
@@ -120,7 +120,7 @@ test('a container has the volumes of another one, by any of its names', () => {
   ])
 })
 
-test('the socket of an engine is that of the API, and is shown as the client named it', () => {
+test("a mount of Docker's socket gets Tutti's API socket, and is returned with the requested path", () => {
   const socket = '/var/run/docker.sock'
   const HostConfig = { Binds: [`${socket}:${socket}:ro`, '/run/docker.sock:/own.sock'] }
   const { main } = created({ Image: 'busybox', HostConfig })
@@ -131,7 +131,7 @@ test('the socket of an engine is that of the API, and is shown as the client nam
   assert.equal(writeMounts(main.mounts).host.Binds, ['/run/docker.sock:/own.sock', HostConfig.Binds[0]])
 })
 
-test('a link is a name for the workload of the other container', () => {
+test('a link becomes a host alias for the workload of the linked container', () => {
   const world = new DockerWorld().init('ash').apply({ count: 1 }).settle()
   const { spec } = created(
     { Image: 'busybox', HostConfig: { Links: ['/web.1:/me/backend'] } },
@@ -140,7 +140,7 @@ test('a link is a name for the workload of the other container', () => {
   assert.equal(spec.pod.hostAliases, { backend: 'web' })
 })
 
-test('expressions of classic Swarm say where a container runs, and go to its labels', () => {
+test('classic Swarm expressions become placement rules, and move to the labels', () => {
   const world = new DockerWorld().init('ash').apply({ count: 1 }).settle()
   const Env = ['constraint:disk==ssd', 'affinity:container==web', 'reschedule:off', 'A=b']
   const { spec, main } = created({ Image: 'busybox', Env }, { state: world.state })
@@ -153,7 +153,7 @@ test('expressions of classic Swarm say where a container runs, and go to its lab
   assert.is(spec.pod.labels['com.docker.swarm.constraints'], '["disk==ssd"]')
 })
 
-test('a container that replaces one that has ended may run anywhere', () => {
+test('an affinity to a stopped container is dropped', () => {
   const world = createIn(new DockerWorld().init('ash'), 'old', { Image: 'busybox', Cmd: ['top'] })
   const { spec, main } = created(
     { Image: 'busybox', Env: ['affinity:container==old'] },
@@ -245,7 +245,7 @@ const HOST_REFUSALS: readonly (readonly [host: JsonMap, message: string])[] = [
   [{ Links: ['a:b:c'] }, 'bad format for links: a:b:c'],
 ]
 
-test('what an engine refuses is refused in its words', () => {
+test("invalid bodies are rejected with Docker's messages", () => {
   const all = [
     ...REFUSALS,
     ...HOST_REFUSALS.map(([HostConfig, message]) => [{ HostConfig }, message] as const),
@@ -256,7 +256,7 @@ test('what an engine refuses is refused in its words', () => {
   )
 })
 
-test('a container with the rights of Docker needs no permission, and what reaches the node does', () => {
+test("Docker's default privileges need no permission, but host access does", () => {
   const reasonsFor = (HostConfig: JsonMap) => weakenedBy(created({ Image: 'busybox', HostConfig }).spec.pod)
   assert.equal(reasonsFor({}), [])
   assert.equal(reasonsFor({ Binds: ['data:/data'], CapDrop: ['CHOWN'], Memory: 2 ** 23 }), [])
@@ -268,9 +268,9 @@ test('a container with the rights of Docker needs no permission, and what reache
   ])
 })
 
-test('a port of a container may be open on several ports of its node', () => {
-  const places = [{ HostPort: '8080' }, { HostPort: '8081' }]
-  const { main } = created({ Image: 'busybox', HostConfig: { PortBindings: { '80/tcp': places } } })
+test('a container port may be published on several host ports', () => {
+  const bindings = [{ HostPort: '8080' }, { HostPort: '8081' }]
+  const { main } = created({ Image: 'busybox', HostConfig: { PortBindings: { '80/tcp': bindings } } })
   assert.equal(
     main.ports.map(({ name, container: port, host }) => [name, port, host]),
     [
@@ -280,11 +280,11 @@ test('a port of a container may be open on several ports of its node', () => {
   )
 })
 
-test('an image without a command needs one', () => {
+test('a command is required if the image has none', () => {
   assert.throws(() => created({ Image: 'empty' }, { image: {} }), 'No command specified')
 })
 
-test('protective settings reach the container, or are rejected', () => {
+test('security settings are applied or rejected', () => {
   const Mounts = [{ Type: 'tmpfs', Target: '/b', TmpfsOptions: { Mode: 0o700 } }]
   const { main } = created({
     Image: 'busybox',
@@ -307,7 +307,7 @@ test('protective settings reach the container, or are rejected', () => {
   assert.match(refusalOf({ HostConfig: { SeccompLevel: 2 } }) ?? '', 'suggests a protection')
 })
 
-test('what has no effect is warned about', () => {
+test('ignored settings produce warnings', () => {
   const warningsOf = (HostConfig: JsonMap) => created({ Image: 'busybox', HostConfig }).warnings
   assert.equal(warningsOf({ NetworkMode: 'host', PortBindings: { '80/tcp': [{ HostPort: '80' }] } }), [
     'Published ports are discarded when using host network mode',

@@ -1,4 +1,4 @@
-/** What `docker inspect` and `docker ps` show of plain containers, in every state that they can be in. */
+/** The output of `docker inspect` and `docker ps` for standalone containers, in every state. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
@@ -32,7 +32,7 @@ const BODY: JsonMap = {
   },
 }
 
-/** `db`, which was created and not started. */
+/** Returns a cluster with the container `db`, which is created but not started. */
 const created = (body: JsonMap = BODY): DockerWorld => {
   const world = new DockerWorld().init('ash')
   // The network `front` exists because another workload names it.
@@ -47,7 +47,7 @@ const started = (body: JsonMap = BODY, facts: Partial<ContainerStatus> = {}): Do
   return world.run(world.slot('db.1'), { runtimeId: ENGINE_ID, startedAtMs: world.nowMs, ...facts })
 }
 
-type Shown = {
+type Inspection = {
   readonly State: JsonMap
   readonly HostConfig: JsonMap
   readonly Config: JsonMap
@@ -55,10 +55,10 @@ type Shown = {
   readonly NetworkSettings: { readonly Ports: JsonMap }
 }
 
-const inspected = ({ state }: DockerWorld): Shown =>
-  inspectionOf(state, findContainer(state, 'db', ANYBODY), NEWEST) as unknown as Shown
+const inspected = ({ state }: DockerWorld): Inspection =>
+  inspectionOf(state, findContainer(state, 'db', ANYBODY), NEWEST) as unknown as Inspection
 
-test('inspect shows what the client asked for, with the defaults of an engine', () => {
+test("inspect returns the requested settings, with Docker's defaults", () => {
   const { Config, HostConfig, Mounts } = inspected(started())
   assert.equal([Config.Env, Config.Cmd, Config.Labels], [['A=b'], BODY.Cmd, { app: 'shop' }])
   assert.match(String(Config.Hostname), /^[0-9a-f]{12}$/)
@@ -75,7 +75,7 @@ test('inspect shows what the client asked for, with the defaults of an engine', 
   )
 })
 
-test('the ports of a running container are those of its node, and those that only others reach are empty', () => {
+test("published ports of a running container have the node's address, and unpublished ones are null", () => {
   const world = started()
   const { address } = [...world.state.nodes.values()][0]!
   const ports = { '80/tcp': [{ HostIp: address, HostPort: '8080' }], '99/tcp': null }
@@ -83,7 +83,7 @@ test('the ports of a running container are those of its node, and those that onl
   assert.equal(inspected(created()).NetworkSettings.Ports, {})
 })
 
-test('a container is created, running, paused and exited as an engine has it', () => {
+test("the states created, running, paused and exited match Docker's", () => {
   const read = (world: DockerWorld) => {
     const shown = findContainer(world.state, 'db', ANYBODY)
     const { Running, Paused, ExitCode, Error: error } = inspected(world).State
@@ -121,7 +121,7 @@ test('a row of docker ps has the quoted command, the mounts and the networks', (
   )
 })
 
-test('containers are chosen by their volumes, networks, and whether they belong to a service', () => {
+test('the filters volume, network and is-task select containers', () => {
   const world = started({ ...BODY, HostConfig: { NetworkMode: 'front', Binds: ['data:/data'] } })
   const db = findContainer(world.state, 'db', ANYBODY)
   const passes = (name: string, value: string): boolean =>

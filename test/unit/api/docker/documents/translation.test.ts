@@ -1,4 +1,4 @@
-/** Bodies of `POST /containers/create`, under the rules that hold for the documents of every API. */
+/** Checks the properties that all translations share on bodies of `POST /containers/create`. */
 import { test } from 'uvu'
 import type { Translation } from '../../../../../node/api/manifests/shared-workload.ts'
 import { contextFromSpec } from '../../../../../node/dialects/docker/containers/documents/context.ts'
@@ -9,7 +9,7 @@ import { PROPERTIES } from '../../../../contract/dialects/suite.ts'
 import { EXAMPLES } from './examples.ts'
 import { SCHEMA } from './schema.ts'
 
-/** In a cluster with a container that others may have the volumes of. */
+/** The translation, in a context where `VolumesFrom` resolves to a container with one volume. */
 const translation: Translation = {
   ...CONTAINERS,
   read: (document, current) =>
@@ -20,7 +20,7 @@ const translation: Translation = {
 }
 
 for (const { name, check } of PROPERTIES)
-  test(`plain containers: ${name}`, () =>
+  test(`standalone containers: ${name}`, () =>
     check({ translation, examples: EXAMPLES, schema: SCHEMA, others: [deployments] }))
 
 test.run()

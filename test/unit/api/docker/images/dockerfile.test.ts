@@ -4,7 +4,7 @@ import { imagesIn, replaceImages } from '../../../../../node/dialects/docker/ima
 
 const lines = (...text: readonly string[]): string => text.join('\n')
 
-test('a Dockerfile takes images from FROM and COPY, and not its own stages', () => {
+test('images are collected from FROM and COPY --from, excluding build stages', () => {
   const text = lines(
     '# syntax=docker/dockerfile:1',
     'FROM --platform=linux/amd64 node:24 AS Build',
@@ -18,18 +18,18 @@ test('a Dockerfile takes images from FROM and COPY, and not its own stages', () 
   assert.equal(imagesIn(text, {}), ['node:24', 'tools:1'])
 })
 
-test('arguments before the first FROM may name the image, and the client has the last word', () => {
+test('ARGs before the first FROM are expanded in image names, and build args override them', () => {
   const text = lines('ARG V=1', 'ARG BASE="team/app"', 'arg EMPTY', 'from $BASE:$' + '{V}$' + '{EMPTY:-a}')
   assert.equal(imagesIn(text, {}), ['team/app:1a'])
   assert.equal(imagesIn(text, { V: '2', EMPTY: 'b', OTHER: '3' }), ['team/app:2b'])
 })
 
-test('an instruction may go over several lines', () => {
+test('an instruction may span several lines', () => {
   assert.equal(imagesIn(lines('FROM \\', '  # why', '  web:1'), {}), ['web:1'])
   assert.equal(imagesIn(lines('# escape=`', 'FROM `', '  web:2'), {}), ['web:2'])
 })
 
-test('images are replaced in place, and stages and line numbers stay', () => {
+test('replacing images preserves stage names and line numbers', () => {
   const text = lines(
     'ARG B=base',
     'FROM \\',

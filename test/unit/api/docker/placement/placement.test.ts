@@ -1,4 +1,4 @@
-/** The expressions of classic Swarm in `docker create` and `docker build`. */
+/** Classic Swarm's scheduling expressions in `docker create` and `docker build`. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { readSwarmRules } from '../../../../../node/dialects/docker/containers/documents/placement.ts'
@@ -13,7 +13,7 @@ const constraints = (...texts: readonly string[]) =>
       `${attribute} ${negated ? '! ' : ''}${operator} ${values.join(',')}${hard ? '' : ' soft'}`,
   )
 
-test('constraints name labels, nodes and what engines tell of themselves', () => {
+test('constraints match node labels, node names and engine attributes', () => {
   assert.equal(constraints('storage==ssd', 'region!=us-east', 'node==ash', 'ostype==linux'), [
     'storage == ssd',
     'region != us-east',
@@ -43,12 +43,12 @@ test('values may be globs and regular expressions', () => {
 test('a regular expression may ignore case', () => {
   const [constraint] = read(['constraint:node==/(?i)^Ash[a-c\\d]$/']).place.constraints
   const compiled = compilePattern(constraint!.values[0]!)
-  assert.ok(compiled.ok, 'the scheduler knows the pattern')
+  assert.ok(compiled.ok, 'the scheduler can compile the pattern')
   for (const name of ['ashb', 'ASHB', 'aSh7']) assert.ok(compiled.ok && compiled.matches(name), name)
-  assert.not.ok(compiled.ok && compiled.matches('ashd'), 'ashd is another name')
+  assert.not.ok(compiled.ok && compiled.matches('ashd'), 'ashd does not match')
 })
 
-test('affinities lead to containers, images and labels of containers', () => {
+test('affinities select by container, image and container label', () => {
   const { podAffinity } = read([
     'affinity:container==4f2a',
     'affinity:container!=web',
@@ -69,7 +69,7 @@ test('affinities lead to containers, images and labels of containers', () => {
   )
 })
 
-test('a container runs beside those whose volumes it uses', () => {
+test('a container is co-located with its VolumesFrom containers', () => {
   const { podAffinity = [] } = read([], { volumesFrom: ['data:ro', '/4f2a', 'data'] }).place
   assert.equal(
     podAffinity.map(({ selector }) => selector !== 'self' && selector[0]?.values[0]),
@@ -78,7 +78,7 @@ test('a container runs beside those whose volumes it uses', () => {
   assert.equal(read(['A=1'], {}).place, { constraints: [] })
 })
 
-test('expressions move from the variables to the labels, after those that are there', () => {
+test('expressions move from the environment to the labels, after the existing ones', () => {
   const labels = { team: 'a', 'com.docker.swarm.constraints': '["zone==eu"]' }
   const env = ['A=constraint:x==y', 'constraint:disk==ssd', 'reschedule:on-node-failure', 'URL=http://a']
   const placed = read(env, { labels })
@@ -93,23 +93,23 @@ test('expressions move from the variables to the labels, after those that are th
     ['zone', 'disk'],
   )
   const again = read(placed.env, { labels: placed.labels })
-  assert.equal(again, placed, 'what was written is read in the same way')
+  assert.equal(again, placed, 'parsing is idempotent')
 })
 
-test('a whitelist names nodes, whatever its key', () => {
+test('a whitelist becomes a constraint on node names', () => {
   const { constraints: found } = read(['whitelist:node==ash|birch']).place
   assert.equal(found, [
     { attribute: 'node.name', operator: 'in', values: ['ash', 'birch'], hard: true, weight: 1 },
   ])
 })
 
-test('a policy says what happens when the node fails', () => {
+test('the reschedule policy sets whether pods of a failed node are replaced', () => {
   assert.equal(read(['reschedule:off']).unreachable, { replaceAfterMs: null })
   assert.equal(read(['reschedule:on-node-failure']).unreachable, { replaceAfterMs: 0 })
   assert.is(read([]).unreachable, undefined)
 })
 
-test('errors have the words of Swarm', () => {
+test("invalid expressions fail with Swarm's messages", () => {
   const errors: readonly (readonly [string, string])[] = [
     ['constraint:storage=ssd', 'One of operator ==, != is expected'],
     ['constraint:a==ssd', "Key 'a' is invalid"],

@@ -1,4 +1,4 @@
-/** A service that mounts the socket of an engine. */
+/** A service that mounts Docker's socket. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
@@ -16,7 +16,7 @@ for (const [mode, path] of [
   [{ Replicated: { Replicas: 1 } }, '/run/tutti.sock'],
   [{ Global: {} }, SOCKET],
 ] as const)
-  test(`${Object.keys(mode)}: it is ${path}, and comes back as it was sent`, () => {
+  test(`${Object.keys(mode)}: Docker's socket maps to ${path}, and is returned as sent`, () => {
     const spec = SERVICES.read(serviceIn(mode), null)
     assert.equal(spec.pod.containers[0]?.mounts?.[0]?.source, { hostPath: path })
     assert.match(JSON.stringify(SERVICES.write(spec)), `"Source":"${SOCKET}"`)

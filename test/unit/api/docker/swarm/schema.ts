@@ -1,4 +1,4 @@
-/** Every field of a `ServiceSpec`, by the definitions of Docker's API. */
+/** Every field of a `ServiceSpec`, according to Docker's API definition. */
 import { SERVICE } from '../../../../../node/dialects/docker/protocol/body-fields.ts'
 import type { Names } from '../../../../../node/dialects/docker/protocol/field-case.ts'
 

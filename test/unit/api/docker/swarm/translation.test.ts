@@ -1,4 +1,4 @@
-/** Services of Docker's swarm mode, under the rules that hold for the documents of every API. */
+/** Checks the properties that all translations share on Swarm services. */
 import { test } from 'uvu'
 import type { Json } from '../../../../../node/api/manifests/json.ts'
 import { SERVICES } from '../../../../../node/dialects/docker/swarm/services/translation.ts'
@@ -10,7 +10,7 @@ import { SCHEMA } from './schema.ts'
 type Spec = { readonly Mode?: object }
 const modeOf = (example: Json): string => Object.keys((example as Spec).Mode ?? {})[0] ?? 'Replicated'
 
-/** A service never changes its mode, so these rules hold within one. Those about the table need all examples. */
+/** A service's mode is immutable, so the properties hold per mode. Those about the field table need all examples. */
 const byMode = Object.entries(Object.groupBy(EXAMPLES, modeOf))
 const isAboutTable = (name: string): boolean => name.includes('the table')
 

@@ -13,22 +13,22 @@ import { container } from '../../../scheduler/fixtures.ts'
 import { ANYBODY, DockerWorld } from '../world.ts'
 import { EXAMPLES } from './examples.ts'
 
-type Shown = {
+type Service = {
   readonly Spec: JsonMap
   readonly PreviousSpec?: JsonMap
   readonly UpdateStatus?: { readonly State: string; readonly Message: string }
   readonly ServiceStatus?: object
 }
 
-const shown = (world: DockerWorld, hasStatus = false): Shown =>
-  serviceOf(world.state, world.state.workloads.get('web')!, { hasStatus }) as Shown
+const inspect = (world: DockerWorld, hasStatus = false): Service =>
+  serviceOf(world.state, world.state.workloads.get('web')!, { hasStatus }) as Service
 
-test('the defaults that clients get ask for nothing else', () => {
+test('a spec with its defaults filled in translates to the same workload', () => {
   for (const example of EXAMPLES)
     for (const isWhole of [false, true])
       assert.equal(
         SERVICES.read(withDefaults(example, isWhole), null),
-        // Docker shows that a task has no init process and 10 s to stop, and these are the defaults.
+        // Docker shows no init process and a stop grace period of 10 s, which are the defaults.
         { ...SERVICES.read(example, null), ...withGrace(example, isWhole) },
       )
 })
@@ -38,7 +38,7 @@ const withGrace = (example: (typeof EXAMPLES)[number], isWhole: boolean): object
   return isWhole ? { pod: { ...spec.pod, stopGraceMs: spec.pod.stopGraceMs ?? 10_000 } } : {}
 }
 
-test('a client that reads missing numbers as 0 and sends them back changes nothing', () => {
+test('numbers are explicit where a client would read a missing one as 0 and send it back', () => {
   const mounts = [
     { path: '/run/secrets/key', source: { config: 'key' }, subPath: 'content' },
     { path: '/www', source: { hostPath: '/srv' } },
@@ -48,14 +48,14 @@ test('a client that reads missing numbers as 0 and sends them back changes nothi
     pod: { labels: {}, containers: [container({ image: 'nginx', mounts })] },
     update: { parallelism: 1, order: 'stop-first' },
   })
-  const { TaskTemplate, UpdateConfig } = shown(world).Spec as {
+  const { TaskTemplate, UpdateConfig } = inspect(world).Spec as {
     readonly TaskTemplate: { readonly ContainerSpec: JsonMap }
     readonly UpdateConfig: JsonMap
   }
   assert.is(
     UpdateConfig.Parallelism,
     1,
-    'it has the number, because the failure action differs from the usual one',
+    'Parallelism is explicit, because the failure action is not the default',
   )
   const [secret] = TaskTemplate.ContainerSpec.Secrets as readonly { readonly File: JsonMap }[]
   assert.is(secret?.File.Mode, 0o444)
@@ -63,43 +63,47 @@ test('a client that reads missing numbers as 0 and sends them back changes nothi
   assert.is(mount?.Type, 'bind')
 })
 
-test('a workload of another client is a service, with the numbers that clients need', () => {
+test('a workload from another API appears as a service, with replica and task counts', () => {
   const world = new DockerWorld().init('ash') as DockerWorld
   world.apply({ count: 2, pod: { labels: {}, containers: [container({ image: 'nginx' })] } })
   world.step()
-  const { Spec, ServiceStatus } = shown(world, true)
+  const { Spec, ServiceStatus } = inspect(world, true)
   assert.equal(Spec.Mode, { Replicated: { Replicas: 2 } })
   assert.equal((Spec.TaskTemplate as { readonly ForceUpdate: number }).ForceUpdate, 0)
   assert.equal(ServiceStatus, { RunningTasks: 0, DesiredTasks: 2, CompletedTasks: 0 })
   for (const pod of world.state.pods.values()) world.run(pod)
-  assert.equal(shown(world, true).ServiceStatus, { RunningTasks: 2, DesiredTasks: 2, CompletedTasks: 0 })
-  assert.is(shown(world).ServiceStatus, undefined, 'only when it is asked for')
+  assert.equal(inspect(world, true).ServiceStatus, { RunningTasks: 2, DesiredTasks: 2, CompletedTasks: 0 })
+  assert.is(inspect(world).ServiceStatus, undefined, 'ServiceStatus is returned only on request')
 })
 
-test('a plain container is no service', () => {
+test('a standalone container is not listed as a service', () => {
   const world = new DockerWorld().init('ash') as DockerWorld
   world.apply({ pod: { labels: {}, containers: [container({ image: 'nginx' })], keepContainers: true } })
   assert.equal(ownServices(world.state, ANYBODY as Caller), [])
 })
 
-test('an update is shown until the next change by a client, with the spec before it', () => {
+test('UpdateStatus and PreviousSpec are returned until the next change by a client', () => {
   const world = new DockerWorld().init('ash') as DockerWorld
   const withImage = (image: string) => ({ pod: { labels: {}, containers: [container({ image })] } })
   world.apply(withImage('nginx:1'))
   world.step()
   for (const pod of world.state.pods.values()) world.run(pod)
-  assert.is(shown(world).UpdateStatus, undefined)
+  assert.is(inspect(world).UpdateStatus, undefined)
   world.wait(1_000)
   world.apply(withImage('nginx:2'))
-  const { PreviousSpec, UpdateStatus } = shown(world)
+  const { PreviousSpec, UpdateStatus } = inspect(world)
   assert.is(UpdateStatus?.State, 'updating')
   assert.is(SERVICES.read(PreviousSpec ?? {}, null).pod.containers[0]?.image, 'nginx:1')
   world.wait(1_000)
   world.apply({ ...withImage('nginx:2'), count: 5 })
-  assert.is(shown(world).UpdateStatus, undefined, 'clients that wait for a scale would stop at an old one')
+  assert.is(
+    inspect(world).UpdateStatus,
+    undefined,
+    'a stale UpdateStatus would end the wait of docker service scale',
+  )
 })
 
-test('the tasks of a job count from 0, and those of a global service have no slot', () => {
+test('job slots start at 0, and tasks of a global service have no slot', () => {
   const world = new DockerWorld().init('ash') as DockerWorld
   const tasks = (kind: Workload['spec']['kind']) => {
     const image = { pod: { labels: {}, containers: [container({ image: 'nginx' })] } }

@@ -25,7 +25,7 @@ const containersOf = ({ spec }: KubernetesObject): unknown =>
 
 const PORT = { containerPort: 80 }
 
-test('managers share a list, and each removes only its own items', () => {
+test('field managers share a list, and each removes only its own items', () => {
   const first = apply(null, 'one', web([{ name: 'a', image: 'a:1', ports: [PORT] }]))
   const second = apply(first, 'two', web([{ name: 'b', image: 'b:1' }]))
   assert.equal(containersOf(second), [
@@ -44,7 +44,7 @@ test('managers share a list, and each removes only its own items', () => {
   ])
 })
 
-test('fields have the paths that clients expect', () => {
+test('managedFields has the FieldsV1 format', () => {
   const { metadata } = apply(null, 'one', web([{ name: 'a', image: 'a:1', args: ['x'], ports: [PORT] }]))
   assert.equal(metadata.managedFields, [
     {
@@ -76,22 +76,22 @@ test('fields have the paths that clients expect', () => {
   ])
 })
 
-test('a conflict names the field in the words of the original server', () => {
+test("a conflict names the fields with kube-apiserver's message, and force takes ownership", () => {
   const first = apply(null, 'one', web([{ name: 'a', image: 'a:1' }], { replicas: 1 }))
-  const wanted = web([{ name: 'a', image: 'a:2' }], { replicas: 2 })
+  const desired = web([{ name: 'a', image: 'a:2' }], { replicas: 2 })
   assert.throws(
-    () => apply(first, 'two', wanted),
+    () => apply(first, 'two', desired),
     (thrown: Error) =>
       thrown.message ===
       'Apply failed with 2 conflicts: conflicts with "one":\n- .spec.replicas\n- .spec.template.spec.containers[name="a"].image',
   )
-  const forced = apply(first, 'two', wanted, true)
+  const forced = apply(first, 'two', desired, true)
   assert.equal(containersOf(forced), [{ name: 'a', image: 'a:2' }])
-  // What "one" has lost is no longer its own to remove.
+  // "one" no longer owns the field, so it cannot remove it.
   assert.equal(containersOf(apply(forced, 'one', web([]))), [{ name: 'a', image: 'a:2' }])
 })
 
-test('a change by another way belongs to its writer', () => {
+test('a field changed by an update belongs to the updating manager', () => {
   const first = apply(null, 'one', web([{ name: 'a', image: 'a:1' }], { replicas: 1 }))
   const scaled = { ...first, spec: { ...(first.spec as JsonMap), replicas: 3 } }
   const tracked = trackUpdate(first, scaled, schema, { name: 'kubectl-scale', time: '2026-01-01T00:00:01Z' })

@@ -6,7 +6,7 @@ import { parseProtobuf } from '../../../../../node/dialects/kubernetes/bodies/pr
 
 const file = (name: string): Buffer => readFileSync(new URL(name, import.meta.url))
 
-test('a body of kubectl create namespace is a document without empty fields', async () => {
+test('the body of kubectl create namespace decodes without empty fields', async () => {
   const sent = 'azhzAAoPCgJ2MRIJTmFtZXNwYWNlEhwKFAoEc2hvcBIAGgAiACoAMgA4AEIAEgAaAgoAGgAiAA=='
   assert.equal(await parseProtobuf(Buffer.from(sent, 'base64')), {
     apiVersion: 'v1',
@@ -15,12 +15,12 @@ test('a body of kubectl create namespace is a document without empty fields', as
   })
 })
 
-test('every field of a pod has its name and type', async () => {
+test('every field of a pod decodes with the right name and type', async () => {
   const expected = JSON.parse(brotliDecompressSync(file('pod.json.br')).toString())
   assert.equal(await parseProtobuf(file('pod.pb')), expected)
 })
 
-test('bytes that are no message are refused', async () => {
+test('malformed protobuf is rejected', async () => {
   const whole = file('pod.pb')
   for (const bytes of [Buffer.from('{}'), Buffer.alloc(0), whole.subarray(0, 5_000), whole.subarray(0, 9)]) {
     const outcome = await parseProtobuf(bytes).then(

@@ -2,8 +2,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { canonicalQuantity } from '../../../../../node/dialects/kubernetes/validation/decode.ts'
 
-test('amounts get the largest unit without a fraction', () => {
-  for (const [sent, shown] of [
+test('a canonical quantity uses the largest unit that needs no fraction', () => {
+  for (const [sent, expected] of [
     [0.5, '500m'],
     ['1.5', '1500m'],
     ['1000', '1k'],
@@ -15,10 +15,10 @@ test('amounts get the largest unit without a fraction', () => {
     ['0m', '0'],
     ['0.1n', '1n'],
   ] as const)
-    assert.is(canonicalQuantity(sent), shown, String(sent))
+    assert.is(canonicalQuantity(sent), expected, String(sent))
 })
 
-test('other texts are no amounts', () => {
+test('invalid quantities are rejected', () => {
   for (const text of ['', 'x', '1 Gi', '1gi', '.', '1e', null, {}]) assert.is(canonicalQuantity(text), null)
 })
 

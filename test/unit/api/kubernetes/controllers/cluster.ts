@@ -7,7 +7,7 @@ import { ask } from '../../../../harness/api/client.ts'
 
 export const APPS = '/apis/apps/v1/namespaces/default'
 
-/** The part of an answer that tests read. */
+/** The fields of a response that tests read. */
 export type Shown = {
   readonly kind: string
   readonly message?: string
@@ -28,31 +28,31 @@ export class KubernetesCluster {
     return new KubernetesCluster(await startApiCluster(names))
   }
 
-  /** Its status must be this one. */
+  /** Sends a request, and asserts the response status. */
   async send(status: number, method: string, path: string, body?: unknown): Promise<Shown> {
-    const answer = await ask(this.api.local, path, { method, ...(body === undefined ? {} : { body }) })
-    assert.is(answer.status, status, `${method} ${path} answers ${answer.text}`)
-    return answer.json<Shown>()
+    const response = await ask(this.api.local, path, { method, ...(body === undefined ? {} : { body }) })
+    assert.is(response.status, status, `${method} ${path} returned ${response.text}`)
+    return response.json<Shown>()
   }
 
   get(path: string): Promise<Shown> {
     return this.send(200, 'GET', path)
   }
 
-  /** A merge patch. */
+  /** Sends a JSON merge patch. */
   async patch(path: string, body: unknown): Promise<Shown> {
     const headers = { 'content-type': 'application/merge-patch+json' }
-    const answer = await ask(this.api.local, path, { method: 'PATCH', headers, body })
-    assert.is(answer.status, 200, `PATCH ${path} answers ${answer.text}`)
+    const response = await ask(this.api.local, path, { method: 'PATCH', headers, body })
+    assert.is(response.status, 200, `PATCH ${path} returned ${response.text}`)
     this.api.world.settle()
-    return answer.json<Shown>()
+    return response.json<Shown>()
   }
 
-  /** Creates it, and lets its pods run. */
+  /** Creates an object, and lets its pods start. */
   async create(path: string, body: unknown): Promise<Shown> {
-    const shown = await this.send(201, 'POST', path, body)
+    const created = await this.send(201, 'POST', path, body)
     this.api.world.settle()
-    return shown
+    return created
   }
 
   get state(): State {

@@ -22,7 +22,7 @@ const timeOf = (name: string) => {
   return schedule && ('cron' in schedule ? schedule.cron : 'interval' in schedule && schedule.interval)
 }
 
-test('a schedule that never comes is for jobs that clients begin, and can be given and taken back', async () => {
+test('a CronJob can switch between a schedule that never fires, for manual jobs, and a real one', async () => {
   await cluster.create(CRON_JOBS, cronJob('by-hand', '59 23 31 2 *'))
   assert.match(String(timeOf('by-hand')), /^R1\/2001/)
   const change = async (schedule: string): Promise<void> => {
@@ -37,7 +37,7 @@ test('a schedule that never comes is for jobs that clients begin, and can be giv
   assert.is(timeOf('by-hand'), 'PT1H30M')
 })
 
-test('a client that writes other fields leaves a time that Kubernetes has no word for', async () => {
+test('a patch of other fields preserves a schedule that Kubernetes cannot express', async () => {
   const schedule = { after: ['by-hand'] }
   const spec = { name: 'report', schedule, pod: { containers: [{ image: 'nginx' }] } }
   await cluster.send(200, 'POST', '/tutti/v1/workloads', { spec })
@@ -47,7 +47,7 @@ test('a client that writes other fields leaves a time that Kubernetes has no wor
   assert.equal(cluster.specOf('report')?.schedule, schedule)
 })
 
-const OWN_TIMES = [
+const NATIVE_SCHEDULES = [
   '0 0 L * *',
   '0 0 * * MON#L',
   '0 0 1-7 * +MON',
@@ -56,8 +56,8 @@ const OWN_TIMES = [
   '0 3 * * *; 0 7 L-2 * *',
 ]
 
-for (const cron of OWN_TIMES)
-  test(`a client may write back a CronJob that another API has given the time ${cron}`, async () => {
+for (const cron of NATIVE_SCHEDULES)
+  test(`a CronJob with the schedule ${cron} from another API can be written back unchanged`, async () => {
     const spec = { name: 'own', schedule: { cron }, pod: { containers: [{ image: 'nginx' }] } }
     await cluster.send(200, 'POST', '/tutti/v1/workloads', { spec })
     const before = cluster.specOf('own')

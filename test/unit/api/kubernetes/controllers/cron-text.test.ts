@@ -1,4 +1,4 @@
-/** Schedules of CronJobs mean what robfig/cron v3 makes of them. */
+/** CronJob schedules have the semantics of robfig/cron v3. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parseSchedule } from '../../../../../node/dialects/kubernetes/kinds/controllers/cronjobs/parse-schedule.ts'
@@ -29,7 +29,7 @@ const TIMES: readonly (readonly [text: string, ...times: readonly string[]])[] =
   ['0 0 * * Mon-fri/2', '06-03 00:00', '06-05 00:00', '06-08 00:00'],
   ['0 0 1 JAN,jul *', '07-01 00:00', '01-01 00:00', '07-01 00:00'],
   ['+5,,6 01 * * *', '06-01 01:05', '06-01 01:06', '06-02 01:05'],
-  // One of both days is enough, unless one of them is any.
+  // Either the day of the month or the day of the week must match, unless one of them is a wildcard.
   ['0 0 13 * 5', '06-05 00:00', '06-12 00:00', '06-13 00:00'],
   ['0 0 */10 * 5', '06-05 00:00', '06-11 00:00', '06-12 00:00'],
   ['0 0 1-31 * 5', '06-02 00:00', '06-03 00:00', '06-04 00:00'],
@@ -40,13 +40,13 @@ const TIMES: readonly (readonly [text: string, ...times: readonly string[]])[] =
   ['@hourly', '06-01 01:00', '06-01 02:00', '06-01 03:00'],
   ['@every 1.5h', '06-01 01:30', '06-01 03:00', '06-01 04:30'],
   ['@every 1h0m100ms', '06-01 01:00', '06-01 02:00', '06-01 03:00'],
-  // What workload files have beyond the original server.
+  // Extensions from workload files, which kube-apiserver lacks.
   ['0 0 L * *', '06-30 00:00', '07-31 00:00', '08-31 00:00'],
   ['0 0 * * MON#L', '06-29 00:00', '07-27 00:00', '08-31 00:00'],
   ['0 0 1-7 * +MON', '07-06 00:00', '08-03 00:00', '09-07 00:00'],
   ['0 30 3 * * *', '06-01 03:30', '06-02 03:30', '06-03 03:30'],
   ['30 3 * * *; 0 4 * * MON', '06-01 03:30', '06-01 04:00', '06-02 03:30'],
-  // Never.
+  // Schedules that never fire.
   ['59 23 31 2 *'],
   ['0 0 31 4,6,9,11 *'],
   ['0 0 30-31 2 ?'],
@@ -54,10 +54,10 @@ const TIMES: readonly (readonly [text: string, ...times: readonly string[]])[] =
 ]
 
 for (const [text, ...times] of TIMES)
-  test(`${text}: ${times.join(', ') || 'never'}`, async () => {
+  test(`${text} fires at: ${times.join(', ') || 'never'}`, async () => {
     assert.equal(timesOf(text), times)
     const read = parseSchedule(text)
-    assert.is(read && (await validateTime(read)), null, 'the cluster takes it')
+    assert.is(read && (await validateTime(read)), null, 'the schedule is valid')
   })
 
 for (const text of [
@@ -73,6 +73,6 @@ for (const text of [
   ],
   ...['TZ=UTC 0 0 * * *', '@reboot', '@every 5', '@every 5x', '@every soon', '@every '],
 ])
-  test(`${text} is refused, as by the original server`, () => assert.is(parseSchedule(text), null))
+  test(`${text} is rejected, as by kube-apiserver`, () => assert.is(parseSchedule(text), null))
 
 test.run()

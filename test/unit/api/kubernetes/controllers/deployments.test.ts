@@ -12,7 +12,7 @@ const DEPLOYMENTS = `${APPS}/deployments`
 
 test.after(closeAll)
 
-test('a Deployment is a service, and its status counts the pods', async () => {
+test('a Deployment becomes a service workload, and its status counts the pods', async () => {
   await cluster.create(DEPLOYMENTS, deployment({ replicas: 3 }))
   assert.is(cluster.specOf('web')?.kind, 'service')
   assert.is(cluster.specOf('web')?.count, 3)
@@ -34,7 +34,7 @@ test('a Deployment is a service, and its status counts the pods', async () => {
   )
 })
 
-test('a client reads back what it wrote, with the defaults of Kubernetes', async () => {
+test("a client reads back what it wrote, with Kubernetes' defaults", async () => {
   const { spec } = await cluster.get(`${DEPLOYMENTS}/web`)
   const sent = deployment({ replicas: 3 })
   assert.equal(merge({}, spec, sent.spec as JsonMap), spec, 'nothing that was sent is missing')
@@ -48,7 +48,7 @@ test('a client reads back what it wrote, with the defaults of Kubernetes', async
   assert.is((template as Shown).spec.terminationGracePeriodSeconds, 30)
 })
 
-test('a service of another client is a Deployment, too, and Kubernetes changes and removes it', async () => {
+test('a service from another API appears as a Deployment that can be updated and deleted', async () => {
   cluster.api.world.apply(spec('api', { count: 2 }))
   cluster.api.world.settle()
   const shown = await cluster.get(`${DEPLOYMENTS}/api`)
@@ -59,21 +59,21 @@ test('a service of another client is a Deployment, too, and Kubernetes changes a
   await cluster.send(404, 'GET', `${DEPLOYMENTS}/api`)
 })
 
-test('a deletion in the foreground takes until the pods have ended', async () => {
+test('a foreground deletion waits until the pods have terminated', async () => {
   const path = `${DEPLOYMENTS}/web`
-  let isOver = false
+  let isDone = false
   const deletion = cluster.send(200, 'DELETE', path, { propagationPolicy: 'Foreground' }).then(() => {
-    isOver = true
+    isDone = true
   })
   while (cluster.specOf('web') !== undefined) await new Promise(setImmediate)
   await cluster.send(404, 'GET', path)
-  assert.not.ok(isOver)
+  assert.not.ok(isDone)
   for (const { id } of podsOfWorkload(cluster.state, 'web'))
     cluster.api.world.report({ id, state: 'stopped' })
   await deletion
 })
 
-test('what the common check of specs refuses has the field of the document', async () => {
+test('a workload validation error has the field path of the Kubernetes document', async () => {
   const [container] = (template().spec as { readonly containers: readonly JsonMap[] }).containers
   const twice = { ...template(), spec: { containers: [container!, container!] } }
   const refused = await cluster.send(422, 'POST', DEPLOYMENTS, deployment({ template: twice }, 'twice'))
@@ -85,7 +85,7 @@ test('what the common check of specs refuses has the field of the document', asy
   )
 })
 
-test('a pod that moves to another node is one replica, and starts no rollout', async () => {
+test('a pod that moves to another node counts as one replica, and starts no rollout', async () => {
   await cluster.create(DEPLOYMENTS, deployment({ replicas: 2 }, 'moving'))
   const { log } = cluster.api.world
   const live = podsOfWorkload(cluster.state, 'moving')
@@ -95,7 +95,7 @@ test('a pod that moves to another node is one replica, and starts no rollout', a
   log.commit({ type: 'plan/Apply', plan: { basedOnIndex: cluster.state.index, changes }, atMs: AT_MS })
   cluster.api.world.settle()
   const running = podsOfWorkload(cluster.state, 'moving').filter(({ desired }) => desired === 'running')
-  assert.is(running.length, 3, 'the successor runs beside the pod')
+  assert.is(running.length, 3, 'the replacement runs alongside the old pod')
   const { status } = await cluster.get(`${DEPLOYMENTS}/moving`)
   assert.equal([status.replicas, status.updatedReplicas, status.readyReplicas], [2, 2, 2])
   assert.is(status.conditions?.[1]?.reason, 'NewReplicaSetAvailable')

@@ -1,11 +1,14 @@
-/** Documents of each controller. Together they have every field that Tutti translates, but for those of the pods' template. */
+/**
+ * Example documents of each controller. Together they have every field that Tutti translates, except those of the pod
+ * template.
+ */
 import type { Json, JsonMap } from '../../../../../node/api/manifests/json.ts'
 
 const SMALL: JsonMap = { spec: { containers: [{ name: 'main', image: 'nginx:1.27' }] } }
 
 const metadata = { name: 'web', namespace: 'shop', labels: { team: 'a' }, annotations: { note: 'b' } }
 
-/** One for each set of own fields. */
+/** Builds a base document, and one more for each set of fields in `own`. */
 const documents = (template: (pod: JsonMap) => JsonMap, own: readonly JsonMap[]): readonly Json[] => [
   { metadata, spec: template({ metadata: { labels: { app: 'web' } }, ...SMALL }) },
   ...own.map(fields => ({ metadata: { name: 'web' }, spec: { ...template(SMALL), ...fields } })),

@@ -9,7 +9,7 @@ test.after(closeAll)
 
 const ended = { ...template(), spec: { ...(template().spec as JsonMap), restartPolicy: 'Never' } }
 
-/** Each with another change of its spec. */
+/** An object of each kind, with a patch that changes its spec. */
 const KINDS: readonly { path: string; body: JsonMap; change: JsonMap; observes: boolean }[] = [
   ...['Deployment', 'ReplicaSet', 'StatefulSet'].map(kind => ({
     path: `/apis/apps/v1/namespaces/default/${kind.toLowerCase()}s`,
@@ -56,7 +56,7 @@ const KINDS: readonly { path: string; body: JsonMap; change: JsonMap; observes: 
   },
 ]
 
-test('the generation of an object counts the changes of its spec, and its status names it', async () => {
+test('generation increments only on spec changes, and observedGeneration follows it', async () => {
   for (const { path, body, change, observes } of KINDS) {
     const { name } = body.metadata as { readonly name: string }
     const one = `${path}/${name}`
@@ -68,15 +68,15 @@ test('the generation of an object counts the changes of its spec, and its status
     }
     assert.is(await seen(), 1, `${name}, when it is new and its pods run`)
     await cluster.patch(one, { metadata: { labels: { a: '1' } } })
-    assert.is(await seen(), 1, `${name} with another label`)
+    assert.is(await seen(), 1, `${name} after a label change`)
     await cluster.patch(one, { spec: change })
-    assert.is(await seen(), 2, `${name} with another spec`)
+    assert.is(await seen(), 2, `${name} after a spec change`)
     await cluster.patch(one, { spec: change })
     assert.is(await seen(), 2, `${name} after a patch that changes nothing`)
   }
 })
 
-test('a change by another client is a generation more, too', async () => {
+test('scaling through another API or the scale subresource increments the generation', async () => {
   const path = '/apis/apps/v1/namespaces/default/deployments/a-deployment'
   const generation = async () => (await cluster.get(path)).metadata.generation
   assert.is(await generation(), 2)

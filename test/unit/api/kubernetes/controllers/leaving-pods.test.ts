@@ -1,4 +1,4 @@
-/** Pods whose workload was removed, while they stop and afterwards. */
+/** Pods of a deleted workload, while they terminate and afterwards. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { isEnded } from '../../../../../scheduler/index.ts'
@@ -25,7 +25,7 @@ const endPods = (): void => {
     if (desired === 'stopped' && !isEnded(state)) cluster.api.world.report({ id, state: 'stopped' })
 }
 
-test('pods keep their names, labels and owner when their workload is removed, and so do their events', async () => {
+test('terminating pods of a deleted workload keep their names, labels and owner, and their events too', async () => {
   await cluster.create(`${APPS}/statefulsets`, document('StatefulSet', 'db', { replicas: 2 }))
   cluster.api.world.settle()
   await cluster.create(`${CORE}/pods`, { metadata: { name: 'lone' }, spec: template().spec })
@@ -38,13 +38,13 @@ test('pods keep their names, labels and owner when their workload is removed, an
 
   await cluster.send(200, 'DELETE', `${APPS}/statefulsets/db`)
   assert.is((await ask(cluster.api.local, '/tutti/v1/workloads/lone', { method: 'DELETE' })).status, 200)
-  const leaving = await cluster.get(`${CORE}/pods`)
-  assert.equal(namesIn(leaving.items), names)
-  for (const { metadata } of leaving.items) {
+  const terminating = await cluster.get(`${CORE}/pods`)
+  assert.equal(namesIn(terminating.items), names)
+  for (const { metadata } of terminating.items) {
     const { labels, ownerReferences, uid, deletionTimestamp } = metadata
     const old = before.items.find(one => one.metadata.name === metadata.name)!.metadata
     assert.equal([labels, ownerReferences, uid], [old.labels, old.ownerReferences, old.uid])
-    assert.type(deletionTimestamp, 'string', `${metadata.name} shows that it ends`)
+    assert.type(deletionTimestamp, 'string', `${metadata.name} has a deletionTimestamp`)
     assert.is((await cluster.get(`${CORE}/pods/${metadata.name}`)).metadata.uid, uid)
   }
   endPods()
@@ -59,7 +59,7 @@ test('pods keep their names, labels and owner when their workload is removed, an
   watch.close()
 })
 
-test('the pods of a new workload get the names, and no name is there twice', async () => {
+test('the pods of a recreated workload take over the names, and no name is listed twice', async () => {
   await cluster.create(`${APPS}/statefulsets`, document('StatefulSet', 'db', { replicas: 1 }))
   await cluster.send(200, 'DELETE', `${APPS}/statefulsets/db`)
   await cluster.create(`${APPS}/statefulsets`, document('StatefulSet', 'db', { replicas: 1 }))

@@ -26,7 +26,7 @@ const pod = (name: string, spec: object = {}) => ({
 
 const podsOf = (workload: string): readonly Pod[] => podsOfWorkload(cluster.state, workload)
 
-/** What a program in the pod learns: its host name, and `metadata.name` of the downward API. */
+/** Returns the names seen inside the pod: its hostname, and `metadata.name` from the downward API. */
 const namesWithin = (row: Pod): readonly (string | null)[] => {
   const { workloads, nodes } = cluster.state
   const template = revisionOf(workloads.get(row.workload), row.generation)!.pod
@@ -34,7 +34,7 @@ const namesWithin = (row: Pod): readonly (string | null)[] => {
   return [hostnameOf(source), readPodInfo('pod.name', source, template.containers[0]!)]
 }
 
-test('programs learn the name of their pod that kubectl shows', async () => {
+test('the hostname and downward API name of a pod match the name in kubectl', async () => {
   await cluster.create(`${APPS}/deployments`, deployment({ replicas: 2 }))
   await cluster.create(
     `${APPS}/statefulsets`,
@@ -48,7 +48,7 @@ test('programs learn the name of their pod that kubectl shows', async () => {
   assert.equal(rows.map(row => namesWithin(row)).toSorted(), shown.map(name => [name, name]).toSorted())
 })
 
-test('the host of a pod in a StatefulSet has a whole name, as programs in it look it up', () => {
+test('a StatefulSet pod has an FQDN, which is also in /etc/hosts', () => {
   const [row] = podsOf('db')
   const { workloads, nodes } = cluster.state
   const template = revisionOf(workloads.get('db'), row!.generation)!.pod
@@ -64,7 +64,7 @@ test('the host of a pod in a StatefulSet has a whole name, as programs in it loo
   assert.match(Buffer.from(hosts!.bytes).toString(), `10.80.0.9\t${fullHostname} db-0\n`)
 })
 
-test('a StatefulSet from before pods had a domain is shown as it was written', () => {
+test('a StatefulSet that was stored before pods had subdomains keeps its serviceName', () => {
   const row = cluster.state.workloads.get('db')!
   const { subdomain, serviceVariables: _, ...pod } = row.spec.pod
   assert.is(subdomain, 'db')
@@ -72,9 +72,9 @@ test('a StatefulSet from before pods had a domain is shown as it was written', (
   assert.is((shown as { spec: JsonMap }).spec.serviceName, 'db')
 })
 
-test('a pod with an unknown service account is refused', async () => {
-  const asked = pod('reading', { serviceAccountName: 'reader' })
-  const { message } = await cluster.send(403, 'POST', PODS, asked)
+test('a pod with an unknown service account is rejected', async () => {
+  const body = pod('reading', { serviceAccountName: 'reader' })
+  const { message } = await cluster.send(403, 'POST', PODS, body)
   assert.is(
     message,
     'pods "reading" is forbidden: error looking up service account default/reader: serviceaccount "reader" not found',
@@ -84,20 +84,20 @@ test('a pod with an unknown service account is refused', async () => {
     kind: 'ServiceAccount',
     metadata: { name: 'reader' },
   })
-  await cluster.create(PODS, asked)
+  await cluster.create(PODS, body)
   await cluster.send(200, 'DELETE', `${PODS}/reading`)
 })
 
-test('new labels and annotations reach a running pod', async () => {
+test('changing labels and annotations does not replace a running pod', async () => {
   const [before] = podsOf('one')
   const shown = await cluster.get(`${PODS}/one`)
   const metadata = { ...shown.metadata, labels: { app: 'other' }, annotations: { note: 'a' } }
   await cluster.send(200, 'PUT', `${PODS}/one`, { ...shown, metadata })
-  assert.equal(podsOf('one'), [before], 'the same pod runs on')
+  assert.equal(podsOf('one'), [before], 'the same pod is still running')
   assert.equal((await cluster.get(`${PODS}/one`)).metadata.labels, { app: 'other' })
 })
 
-test('a pod takes another image, and keeps the rest of what it runs', async () => {
+test("a pod's image can be updated, but not the rest of its spec", async () => {
   const shown = await cluster.get(`${PODS}/one`)
   const refused = await cluster.send(422, 'PUT', `${PODS}/one`, {
     ...shown,
@@ -107,10 +107,14 @@ test('a pod takes another image, and keeps the rest of what it runs', async () =
   const containers = [{ ...(shown.spec.containers as readonly object[])[0], image: 'busybox:2' }]
   await cluster.send(200, 'PUT', `${PODS}/one`, { ...shown, spec: { ...shown.spec, containers } })
   assert.is(cluster.specOf('one')?.pod.containers[0]?.image, 'busybox:2')
-  assert.is(cluster.specOf('one')?.unreachable, undefined, 'what every pod shows is no wish of its own')
+  assert.is(
+    cluster.specOf('one')?.unreachable,
+    undefined,
+    'the default tolerations are not stored as settings',
+  )
 })
 
-test('a pod has the priority of its class, and loses it with the class', async () => {
+test('priorityClassName sets the priority, and removing it clears the priority', async () => {
   const classes = '/apis/scheduling.k8s.io/v1/priorityclasses'
   const high = {
     apiVersion: 'scheduling.k8s.io/v1',
@@ -129,7 +133,7 @@ test('a pod has the priority of its class, and loses it with the class', async (
   assert.is(cluster.specOf('first')?.priority, 1_000_000)
 })
 
-test('pods without a class get the default one, once there is one', async () => {
+test('new pods without a priority class get the global default, while one exists', async () => {
   const classes = '/apis/scheduling.k8s.io/v1/priorityclasses'
   const of = (name: string, value: number, globalDefault: boolean) => ({
     apiVersion: 'scheduling.k8s.io/v1',
@@ -143,7 +147,7 @@ test('pods without a class get the default one, once there is one', async () => 
   await cluster.create(classes, of('usual', 7, true))
   await cluster.patch(old, { metadata: { labels: { team: 'shop' } } })
   const now = cluster.specOf('web')!
-  assert.equal([now.pod, now.priority], [template, priority], 'one from before stays as it is')
+  assert.equal([now.pod, now.priority], [template, priority], 'an existing workload is unchanged')
   await cluster.create(classes, of('rare', 9, false))
   await cluster.create(PODS, pod('plain'))
   assert.is(cluster.specOf('plain')?.priority, 7)
@@ -154,7 +158,7 @@ test('pods without a class get the default one, once there is one', async () => 
   assert.is(cluster.specOf('later')?.priority, undefined)
 })
 
-test('a client is warned of what its pods do not get', async () => {
+test('ignored pod fields produce warnings', async () => {
   const spec = {
     priorityClassName: 'nosuch',
     dnsPolicy: 'Default',

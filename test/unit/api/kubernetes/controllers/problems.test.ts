@@ -1,4 +1,7 @@
-/** What is refused. Names, required and immutable fields have the words of kube-apiserver 1.32.13, other values only their field. */
+/**
+ * Validation of controllers. Errors for names, required fields and immutable fields match kube-apiserver 1.32.13. For
+ * other errors, only the field path matches.
+ */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
@@ -22,14 +25,14 @@ const problemsOf = (kind: string, spec: JsonMap, before?: JsonMap): readonly str
   return problems.map(({ field, message }) => `${field}: ${message}`)
 }
 
-const MISFIT =
+const SELECTOR_MISMATCH =
   'spec.template.metadata.labels: Invalid value: map[string]string{"app":"a"}: `selector` does not match template `labels`'
 
 const CASES: readonly (readonly [kind: string, spec: JsonMap, ...problems: readonly string[]])[] = [
   ['Deployment', selected],
   ['Deployment', { ...selected, replicas: -1 }, 'spec.replicas'],
-  ['Deployment', { ...selected, selector: { matchLabels: { app: 'b' } } }, MISFIT],
-  ['Deployment', { template: pods() }, 'spec.selector: Required value', MISFIT],
+  ['Deployment', { ...selected, selector: { matchLabels: { app: 'b' } } }, SELECTOR_MISMATCH],
+  ['Deployment', { template: pods() }, 'spec.selector: Required value', SELECTOR_MISMATCH],
   [
     'Deployment',
     { ...selected, strategy: { type: 'Recreate', rollingUpdate: { maxSurge: 1 } } },
@@ -66,7 +69,7 @@ const CASES: readonly (readonly [kind: string, spec: JsonMap, ...problems: reado
 ]
 
 for (const [kind, spec, ...problems] of CASES)
-  test(`${kind}: ${problems.join(' ') || `${JSON.stringify(spec)} is taken`}`, () => {
+  test(`${kind}: ${problems.join(' ') || `${JSON.stringify(spec)} is accepted`}`, () => {
     const found = problemsOf(kind, spec)
     assert.equal(
       found.map((text, at) => (problems[at]?.includes(': ') ? text : text.split(':', 1)[0])),
@@ -74,7 +77,7 @@ for (const [kind, spec, ...problems] of CASES)
     )
   })
 
-test('what pods have begun with does not change', () => {
+test('changes to immutable fields are rejected', () => {
   const other = {
     selector: { matchLabels: { app: 'b' } },
     template: { ...pods(), metadata: { labels: { app: 'b' } } },

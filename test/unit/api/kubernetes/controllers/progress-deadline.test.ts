@@ -1,4 +1,4 @@
-/** What clients are told of a Deployment whose new pods come late. */
+/** The Progressing condition of a Deployment whose new pods are slow to become ready. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
@@ -21,7 +21,7 @@ const progressing = ({ state, nowMs }: World): readonly unknown[] => {
   return [found?.status, found?.reason]
 }
 
-test('a Deployment has exceeded its deadline while no new pod is ready, and goes on with the next good one', () => {
+test('a Deployment reports ProgressDeadlineExceeded until a new pod is ready, and then continues', () => {
   const world = new World().init('ash', 'birch').apply({ count: 2, update }, { image: 'old' }).settle()
   assert.equal(progressing(world), ['True', 'NewReplicaSetAvailable'])
   world.apply({ count: 2, update }, { image: 'new' }).step()
@@ -36,12 +36,12 @@ test('a Deployment has exceeded its deadline while no new pod is ready, and goes
   world.wait(6_000)
   const before = world.state.index
   world.step()
-  assert.ok(world.state.index > before, 'a change tells the clients that watch it')
+  assert.ok(world.state.index > before, 'the state changes, so watchers are notified')
   assert.equal(progressing(world), ['False', 'ProgressDeadlineExceeded'])
   world.obey()
   world.wait(5_000)
   while (world.step());
-  assert.equal(progressing(world), ['True', 'ReplicaSetUpdated'], 'the next pod has its own time')
+  assert.equal(progressing(world), ['True', 'ReplicaSetUpdated'], 'the deadline restarts for the next pod')
   world.settle()
   assert.equal(progressing(world), ['True', 'NewReplicaSetAvailable'])
   assert.is(world.state.workloads.get('web')!.rollout?.state, 'done')

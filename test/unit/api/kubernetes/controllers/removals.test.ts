@@ -1,4 +1,4 @@
-/** Removing objects with and without what they own, by all three propagation policies. */
+/** Deletion of objects with and without their dependents, under all three propagation policies. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
@@ -14,9 +14,9 @@ const JOBS = '/apis/batch/v1/namespaces/default/jobs'
 
 test.after(closeAll)
 
-/** Lets stopped pods end and new ones start, until nothing changes. */
+/** Lets stopped pods terminate and new ones start, until nothing changes. */
 const settle = (): void => {
-  for (let turn = 0; turn < 4; turn++) {
+  for (let round = 0; round < 4; round++) {
     for (const { id, state, desired } of cluster.state.pods.values())
       if (desired === 'stopped' && !isEnded(state)) world.report({ id, state: 'stopped' })
     world.settle()
@@ -28,7 +28,7 @@ type Owners = readonly { readonly kind: string; readonly name: string }[]
 const ownersOf = ({ metadata }: Shown): readonly string[] =>
   ((metadata.ownerReferences ?? []) as unknown as Owners).map(({ kind, name }) => `${kind}/${name}`)
 
-/** `of`: the start of their names. */
+/** Returns the pods whose names start with the prefix `of`. */
 const podsOf = async (of: string): Promise<readonly Shown[]> =>
   (await cluster.get(PODS)).items.filter(({ metadata }) => metadata.name.startsWith(`${of}-`))
 const idsOf = (pods: readonly Shown[]): readonly unknown[] => pods.map(({ metadata }) => metadata.uid).sort()
@@ -40,7 +40,7 @@ const ORPHAN: readonly JsonMap[] = [{ propagationPolicy: 'Orphan' }, { orphanDep
 
 for (const [at, options] of ORPHAN.entries())
   for (const kind of ['StatefulSet', 'ReplicaSet', 'DaemonSet'])
-    test(`the pods of a ${kind} stay with ${JSON.stringify(options)}, and a new one takes them back`, async () => {
+    test(`deleting a ${kind} with ${JSON.stringify(options)} orphans its pods, and a new one adopts them`, async () => {
       const [all, name] = [`${APPS}/${kind.toLowerCase()}s`, `${kind.toLowerCase()}${at}`]
       const body = document(kind, name, kind === 'DaemonSet' ? {} : { replicas: 3 })
       await cluster.create(all, body)
@@ -57,7 +57,7 @@ for (const [at, options] of ORPHAN.entries())
 
       await remove(`${PODS}/${left[1]!.metadata.name}`)
       settle()
-      assert.is((await podsOf(name)).length, 2, 'nothing replaces a pod without a controller')
+      assert.is((await podsOf(name)).length, 2, 'an orphaned pod is not replaced')
 
       await cluster.create(all, body)
       settle()
@@ -73,10 +73,10 @@ for (const [at, options] of ORPHAN.entries())
       for (const { metadata } of await podsOf(name)) await remove(`${PODS}/${metadata.name}`)
       settle()
       assert.equal(await podsOf(name), [])
-      assert.not.ok(cluster.state.workloads.has(name), 'nothing is left of it')
+      assert.not.ok(cluster.state.workloads.has(name), 'the workload is removed')
     })
 
-test('a Deployment leaves its ReplicaSets, which keep their pods until they are removed themselves', async () => {
+test('orphaned ReplicaSets of a Deployment keep managing their pods until they are deleted', async () => {
   const body = document('Deployment', 'web', { replicas: 2 })
   await cluster.create(`${APPS}/deployments`, body)
   settle()
@@ -105,7 +105,7 @@ test('a Deployment leaves its ReplicaSets, which keep their pods until they are 
   assert.equal(await podsOf('web'), [])
 })
 
-test('a Deployment makes a removed ReplicaSet again, with new pods, unless it is an earlier one', async () => {
+test('a Deployment recreates its current ReplicaSet when that is deleted, but not an old one', async () => {
   const body = document('Deployment', 'api', { replicas: 2, strategy: { type: 'Recreate' } })
   await cluster.create(`${APPS}/deployments`, body)
   settle()
@@ -113,19 +113,19 @@ test('a Deployment makes a removed ReplicaSet again, with new pods, unless it is
   settle()
   const names = async (): Promise<readonly string[]> =>
     (await cluster.get(`${APPS}/replicasets`)).items.map(({ metadata }) => metadata.name)
-  const present = ownersOf((await podsOf('api'))[0]!)[0]!.slice('ReplicaSet/'.length)
-  const former = (await names()).find(name => name !== present)!
+  const current = ownersOf((await podsOf('api'))[0]!)[0]!.slice('ReplicaSet/'.length)
+  const previous = (await names()).find(name => name !== current)!
   const before = await podsOf('api')
   for (const propagationPolicy of ['Orphan', 'Background']) {
-    await remove(`${APPS}/replicasets/${present}`, { propagationPolicy })
+    await remove(`${APPS}/replicasets/${current}`, { propagationPolicy })
     settle()
     const after = await podsOf('api')
     const kept = idsOf(after).filter(id => idsOf(before).includes(id))
     assert.equal([after.length, kept.length], [2, propagationPolicy === 'Orphan' ? 2 : 0], propagationPolicy)
-    assert.equal((await names()).toSorted(), [former, present].toSorted())
+    assert.equal((await names()).toSorted(), [previous, current].toSorted())
   }
-  await remove(`${APPS}/replicasets/${former}`)
-  assert.equal(await names(), [present])
+  await remove(`${APPS}/replicasets/${previous}`)
+  assert.equal(await names(), [current])
   assert.is((await podsOf('api')).length, 2)
   await remove(`${APPS}/deployments/api`)
   settle()
@@ -145,7 +145,7 @@ const finish = (name: string): void => {
   settle()
 }
 
-test('the ended pod of a Job can be removed, and the Job stays complete', async () => {
+test('the completed pod of a Job can be deleted, and the Job stays complete', async () => {
   await cluster.create(JOBS, job('once'))
   finish('once')
   const [pod] = await podsOf('once')
@@ -161,7 +161,7 @@ test('the ended pod of a Job can be removed, and the Job stays complete', async 
   watch.close()
 })
 
-test('the pods of a Job stay with the policy Orphan, and a new Job with its name runs', async () => {
+test('deleting a Job with the policy Orphan keeps its pods, and a new Job of that name runs', async () => {
   await cluster.create(JOBS, job('twice'))
   finish('twice')
   const [first] = await podsOf('twice')
@@ -176,7 +176,7 @@ test('the pods of a Job stay with the policy Orphan, and a new Job with its name
   assert.equal(await podsOf('twice'), [])
 })
 
-test('the Jobs of a CronJob stay with the policy Orphan, and no other one begins', async () => {
+test('deleting a CronJob with the policy Orphan keeps its Jobs, and starts no new ones', async () => {
   const cronJobs = '/apis/batch/v1/namespaces/default/cronjobs'
   const spec = { schedule: '0 3 * * *', jobTemplate: { spec: job('').spec! } }
   await cluster.create(cronJobs, {
@@ -193,7 +193,7 @@ test('the Jobs of a CronJob stay with the policy Orphan, and no other one begins
   await remove(`${cronJobs}/tick`, { propagationPolicy: 'Orphan' })
   await cluster.send(404, 'GET', `${cronJobs}/tick`)
   assert.equal((await jobs()).map(ownersOf), [[]])
-  assert.ok(cluster.state.workloads.get('tick')?.stopped, 'its schedule has ended')
+  assert.ok(cluster.state.workloads.get('tick')?.stopped, 'the schedule is stopped')
 })
 
 test.run()

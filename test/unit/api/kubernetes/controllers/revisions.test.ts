@@ -23,10 +23,10 @@ test('each template of a Deployment is a ReplicaSet with its revision', async ()
   const { items } = await cluster.get(SETS)
   assert.equal(items.map(revisionOf).sort(), ['1', '2'])
   const first = items.find(set => revisionOf(set) === '1')!
-  assert.is(imageOf(first.spec.template as Shown), 'nginx:1', 'it has the template of that time')
+  assert.is(imageOf(first.spec.template as Shown), 'nginx:1', 'the old ReplicaSet keeps its template')
 })
 
-test('an earlier template that returns has its old ReplicaSet, with a new revision', async () => {
+test('reverting to an earlier template reuses its ReplicaSet, with a new revision', async () => {
   const before = (await cluster.get(SETS)).items.find(set => revisionOf(set) === '1')!
   await cluster.patch(`${APPS}/deployments/web`, { spec: { template: template('nginx:1') } })
   const after = await cluster.get(`${SETS}/${before.metadata.name}`)
@@ -34,7 +34,7 @@ test('an earlier template that returns has its old ReplicaSet, with a new revisi
   assert.is(revisionOf(after), '3')
 })
 
-test('a ReplicaSet wants as many pods as its Deployment, also while others still stop', async () => {
+test("a ReplicaSet's desired replicas follow its Deployment, even while surplus pods terminate", async () => {
   await cluster.create(`${APPS}/deployments`, document('Deployment', 'shrinking', { replicas: 2 }))
   const path = `${APPS}/deployments/shrinking`
   await cluster.send(200, 'PUT', `${path}/scale`, { metadata: { name: 'shrinking' }, spec: { replicas: 1 } })
@@ -52,14 +52,14 @@ test('pods belong to the ReplicaSet of their template, and have the labels that 
   assert.equal(owner.labels, (set.spec.selector as { matchLabels: object }).matchLabels)
 })
 
-test('only its Deployment changes a ReplicaSet', async () => {
+test('a ReplicaSet that a Deployment owns cannot be updated directly', async () => {
   const [set] = (await cluster.get(SETS)).items
   const changed = { ...set!, spec: { ...set!.spec, replicas: 9 } }
   const { message = '' } = await cluster.send(403, 'PUT', `${SETS}/${set!.metadata.name}`, changed)
   assert.match(message, 'it is a revision of deployments.apps "web"')
 })
 
-test('a ReplicaSet of its own keeps its pods when its template changes', async () => {
+test('a standalone ReplicaSet keeps its pods when its template changes', async () => {
   await cluster.create(SETS, document('ReplicaSet', 'plain', { replicas: 2 }))
   const ids = podsOfWorkload(cluster.state, 'plain').map(({ id }) => id)
   await cluster.patch(`${SETS}/plain`, { spec: { template: template('nginx:2') } })
@@ -78,14 +78,14 @@ test('a paused Deployment replaces no pods until it is resumed', async () => {
   assert.is(status.conditions?.[1]?.reason, 'DeploymentPaused')
   const { spec } = await cluster.patch(path, { spec: { paused: null } })
   assert.is(spec.paused, undefined)
-  assert.ok((await cluster.get(path)).status.updatedReplicas, 'the update goes on')
+  assert.ok((await cluster.get(path)).status.updatedReplicas, 'the rollout resumes')
 })
 
 for (const [kind, plural] of [
   ['StatefulSet', 'statefulsets'],
   ['DaemonSet', 'daemonsets'],
 ] as const)
-  test(`the templates of a ${kind} are ControllerRevisions, and one of them is a patch that goes back`, async () => {
+  test(`the templates of a ${kind} are ControllerRevisions, whose data is a rollback patch`, async () => {
     const name = kind.toLowerCase()
     await cluster.create(`${APPS}/${plural}`, document(kind, name, {}))
     await cluster.patch(`${APPS}/${plural}/${name}`, { spec: { template: template('nginx:2') } })

@@ -1,4 +1,4 @@
-/** Controllers of Kubernetes, under the rules that hold for the documents of every API. */
+/** Checks the properties that all translations share on Kubernetes controllers. */
 import { test } from 'uvu'
 import { type Fields, fieldTable } from '../../../../../node/api/manifests/fields.ts'
 import { rowsOf } from '../../../../../node/api/manifests/paths.ts'
@@ -7,7 +7,7 @@ import { deployments } from '../../../../contract/dialects/deployments.ts'
 import { PROPERTIES } from '../../../../contract/dialects/suite.ts'
 import { EXAMPLES } from './examples.ts'
 
-/** Pods have examples of their own for the fields of a template. */
+/** Drops the fields of the pod template, which the pod examples cover. */
 const withoutTemplate = (fields: Fields): Fields => {
   const rows = [...rowsOf(fields)].filter(([path]) => !path.includes('.template.'))
   const template = rows.some(([path]) => path.startsWith('spec.jobTemplate.'))

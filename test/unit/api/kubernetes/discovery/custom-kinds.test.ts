@@ -5,7 +5,7 @@ import { ask } from '../../../../harness/api/client.ts'
 
 test.after.each(closeAll)
 
-test('a client that does not know a kind learns that nobody has defined it', async () => {
+test('the list of CustomResourceDefinitions is empty and read-only', async () => {
   const { local } = await startApiCluster()
   const path = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
   assert.equal((await ask(local, path)).json<{ items: unknown }>().items, [])

@@ -1,12 +1,12 @@
-/** What each cluster has from the start. */
+/** The built-in objects of every cluster. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { closeAll, startApiCluster } from '../../../../harness/api/api-cluster.ts'
 import { ask } from '../../../../harness/api/client.ts'
 import { sender } from './core.ts'
 
-const made = await startApiCluster()
-const send = sender(made)
+const cluster = await startApiCluster()
+const send = sender(cluster)
 const RBAC = '/apis/rbac.authorization.k8s.io/v1'
 
 test.after(closeAll)
@@ -16,7 +16,7 @@ const namesOf = async (path: string): Promise<readonly string[]> => {
   return items.map(({ metadata }) => metadata.name)
 }
 
-test('a cluster has the namespaces, roles and priority classes of Kubernetes', async () => {
+test("a cluster has Kubernetes' built-in namespaces, roles and priority classes", async () => {
   assert.equal(await namesOf('/api/v1/namespaces'), [
     'default',
     'kube-node-lease',
@@ -32,7 +32,7 @@ test('a cluster has the namespaces, roles and priority classes of Kubernetes', a
   await send(403, 'DELETE', '/api/v1/namespaces/kube-public')
 })
 
-test('the rules of a ClusterRole are what it allows', async () => {
+test('the rules of a built-in ClusterRole list its permissions', async () => {
   type Rule = { readonly resources: readonly string[]; readonly verbs: readonly string[] }
   const verbsOf = async (role: string, resource: string): Promise<readonly string[]> => {
     const { rules } = (await send(200, 'GET', `${RBAC}/clusterroles/${role}`)) as unknown as {
@@ -42,11 +42,11 @@ test('the rules of a ClusterRole are what it allows', async () => {
   }
   assert.equal(await verbsOf('view', 'pods'), ['get', 'list', 'watch'])
   assert.equal(await verbsOf('view', 'secrets'), [])
-  assert.ok((await verbsOf('edit', 'secrets')).includes('update'), 'edit changes secrets')
+  assert.ok((await verbsOf('edit', 'secrets')).includes('update'), 'edit may update secrets')
   assert.equal(await verbsOf('cluster-admin', '*'), ['*'])
 })
 
-test('a client may write an object of the cluster, and it is back once that is removed', async () => {
+test('a built-in object can be overwritten, and deleting it restores the original', async () => {
   const path = `${RBAC}/clusterroles/view`
   const { metadata, ...view } = await send(200, 'GET', path)
   await send(200, 'PUT', path, { ...view, metadata: { ...metadata, labels: { team: 'shop' } } })
@@ -55,10 +55,10 @@ test('a client may write an object of the cluster, and it is back once that is r
   assert.equal((await send(200, 'GET', path)).metadata, metadata)
 })
 
-test('everything of the cluster has its age', async () => {
+test('built-in objects have an age in tables', async () => {
   const accept = 'application/json;as=Table;v=v1;g=meta.k8s.io'
   for (const kind of ['/apis/storage.k8s.io/v1/storageclasses', '/api/v1/namespaces']) {
-    const table = (await ask(made.local, kind, { headers: { accept } })).json<{
+    const table = (await ask(cluster.local, kind, { headers: { accept } })).json<{
       readonly columnDefinitions: readonly { readonly name: string }[]
       readonly rows: readonly { readonly cells: readonly string[] }[]
     }>()
@@ -67,7 +67,7 @@ test('everything of the cluster has its age', async () => {
   }
 })
 
-test('a node tells how many pods it takes, and the version of what runs them', async () => {
+test('a node reports its pod capacity and container runtime version', async () => {
   const { items } = await send(200, 'GET', '/api/v1/nodes')
   const { capacity, allocatable, nodeInfo } = items[0]!.status as Record<string, Record<string, string>>
   assert.equal([capacity!.pods, allocatable!.pods], ['253', '253'])

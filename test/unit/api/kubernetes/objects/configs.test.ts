@@ -1,4 +1,4 @@
-/** ConfigMaps and Secrets: the configs of the cluster, as clients of Kubernetes write and read them. */
+/** ConfigMaps and Secrets, which are the cluster's configs in the Kubernetes API. */
 
 import { X509Certificate } from 'node:crypto'
 import { test } from 'uvu'
@@ -8,8 +8,8 @@ import { bearer, closeAll, post, startApiCluster } from '../../../../harness/api
 import { ask } from '../../../../harness/api/client.ts'
 import { CORE, object, sender } from './core.ts'
 
-const made = await startApiCluster()
-const send = sender(made)
+const cluster = await startApiCluster()
+const send = sender(cluster)
 const APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 
 test.after(closeAll)
@@ -18,7 +18,7 @@ const configMap = (name: string, fields: object) => object('ConfigMap', name, fi
 const secret = (name: string, fields: object) => object('Secret', name, fields)
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
-test('a ConfigMap and a Secret of one name are two configs, and each client changes both', async () => {
+test('a ConfigMap and a Secret of the same name are separate, and both APIs can change each', async () => {
   await send(
     201,
     'POST',
@@ -26,8 +26,8 @@ test('a ConfigMap and a Secret of one name are two configs, and each client chan
     configMap('web', { data: { a: '1' }, binaryData: { t: base64('x') } }),
   )
   await send(201, 'POST', '/secrets', secret('web', { stringData: { password: 'hunter2' } }))
-  await post(made.local, '/configs', { name: 'web', data: { a: base64('2') } })
-  await post(made.local, '/secrets', { name: 'web:secret', data: { user: base64('me') } })
+  await post(cluster.local, '/configs', { name: 'web', data: { a: base64('2') } })
+  await post(cluster.local, '/secrets', { name: 'web:secret', data: { user: base64('me') } })
   const { data, binaryData } = await send(200, 'GET', '/configmaps/web')
   assert.equal({ data, binaryData }, { data: { a: '2' }, binaryData: { t: base64('x') } })
   assert.equal((await send(200, 'GET', '/secrets/web')).data, {
@@ -42,17 +42,17 @@ test('a ConfigMap and a Secret of one name are two configs, and each client chan
   await send(200, 'GET', '/secrets/web')
 })
 
-test('the log has no value of a secret, also not in what kubectl apply remembers', async () => {
+test('secret values are never stored in plaintext, not even in last-applied-configuration', async () => {
   const annotations = { [APPLIED]: '{"stringData":{"password":"correct horse"}}', team: 'x' }
   const body = secret('db', { stringData: { password: 'correct horse' } })
   await send(201, 'POST', '/secrets', { ...body, metadata: { name: 'db', annotations } })
-  const rows = JSON.stringify([...allObjects(made.world.log.state)])
+  const rows = JSON.stringify([...allObjects(cluster.world.log.state)])
   assert.not.match(rows, /correct horse/)
   assert.not.match(rows, new RegExp(base64('correct horse').replace(/=*$/, '')))
   assert.equal((await send(200, 'GET', '/secrets/db')).metadata.annotations, annotations)
 })
 
-test('wrong values are refused in the words of Kubernetes', async () => {
+test("invalid ConfigMaps and Secrets are rejected with Kubernetes' messages", async () => {
   const bad = await send(422, 'POST', '/configmaps', configMap('bad', { data: { 'a/b': '1' } }))
   assert.match(
     bad.message ?? '',
@@ -71,23 +71,27 @@ test('wrong values are refused in the words of Kubernetes', async () => {
   )
 })
 
-test('only callers with the permission read secrets', async () => {
-  const answer = await ask(made.remote, `${CORE}/secrets/db`, bearer(await made.tokenFor('viewer')))
-  assert.is(answer.status, 403)
+test('reading secrets requires a permission', async () => {
+  const response = await ask(cluster.remote, `${CORE}/secrets/db`, bearer(await cluster.tokenFor('viewer')))
+  assert.is(response.status, 403)
 })
 
-test('every namespace has the certificate of the cluster, and gets it again', async () => {
+test('every namespace has kube-root-ca.crt, which is recreated after deletion', async () => {
   const path = '/configmaps/kube-root-ca.crt'
   const first = await send(200, 'GET', path)
   const text = (first.data as { 'ca.crt': string })['ca.crt']
-  assert.ok(new X509Certificate(text).ca, 'it is that of an authority')
+  assert.ok(new X509Certificate(text).ca, 'it is a CA certificate')
   await send(200, 'DELETE', path)
   const second = await send(200, 'GET', path)
   assert.is((second.data as { 'ca.crt': string })['ca.crt'], text)
-  assert.is.not(second.metadata.uid, first.metadata.uid, 'clients wait until the first one has gone')
+  assert.is.not(
+    second.metadata.uid,
+    first.metadata.uid,
+    'the uid changes, because clients wait for the deletion',
+  )
   const names = (await send(200, 'GET', '/configmaps')).items.map(({ metadata }) => metadata.name)
   assert.is(names.filter(name => name === 'kube-root-ca.crt').length, 1)
-  const elsewhere = await ask(made.local, '/api/v1/namespaces/nosuch/configmaps')
+  const elsewhere = await ask(cluster.local, '/api/v1/namespaces/nosuch/configmaps')
   assert.equal(elsewhere.json<{ items: readonly unknown[] }>().items, [], 'there is no such namespace')
 })
 

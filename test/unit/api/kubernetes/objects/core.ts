@@ -1,4 +1,4 @@
-/** Requests to the core group of Kubernetes' API of a small cluster. */
+/** Sends requests to the Kubernetes core API group of a small cluster. */
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
 import type { ApiCluster } from '../../../../harness/api/api-cluster.ts'
@@ -6,7 +6,7 @@ import { ask } from '../../../../harness/api/client.ts'
 
 export const CORE = '/api/v1/namespaces/default'
 
-/** The part of an answer that tests read. */
+/** The fields of a response that tests read. */
 export type Shown = {
   readonly data?: JsonMap
   readonly binaryData?: JsonMap
@@ -24,14 +24,17 @@ export type Shown = {
 
 export type Send = (status: number, method: string, path: string, body?: unknown) => Promise<Shown>
 
-/** The answer must have the status. A path without `/api` is within the default namespace. */
+/**
+ * Returns a function that sends a request and asserts its status. A path without `/api` is relative to the default
+ * namespace.
+ */
 export const sender =
   ({ local }: ApiCluster): Send =>
   async (status, method, path, body) => {
-    const whole = path.startsWith('/api') ? path : CORE + path
-    const answer = await ask(local, whole, { method, ...(body === undefined ? {} : { body }) })
-    assert.is(answer.status, status, `${method} ${whole} answers ${answer.text}`)
-    return answer.json<Shown>()
+    const fullPath = path.startsWith('/api') ? path : CORE + path
+    const response = await ask(local, fullPath, { method, ...(body === undefined ? {} : { body }) })
+    assert.is(response.status, status, `${method} ${fullPath} returned ${response.text}`)
+    return response.json<Shown>()
   }
 
 export const object = (kind: string, name: string, fields: object): JsonMap => ({

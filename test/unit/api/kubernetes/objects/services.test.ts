@@ -1,4 +1,4 @@
-/** Services: those of clients, and those of workloads that have ports. */
+/** Services that clients create, and the implicit Services of workloads with ports. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { servicesOf } from '../../../../../scheduler/index.ts'
@@ -6,14 +6,14 @@ import { closeAll, startApiCluster } from '../../../../harness/api/api-cluster.t
 import { spec } from '../../../../harness/api/world.ts'
 import { object, sender } from './core.ts'
 
-const made = await startApiCluster(['ash', 'birch'])
-const send = sender(made)
-const { world } = made
+const cluster = await startApiCluster(['ash', 'birch'])
+const send = sender(cluster)
+const { world } = cluster
 const service = (name: string, fields: object) => object('Service', name, { spec: fields })
 
 test.after(closeAll)
 
-test('a Service leads to the pods that it selects, by a port of another number or name', async () => {
+test('a Service routes to the selected pods through a named targetPort', async () => {
   const [container] = spec('web').pod.containers
   const ports = [{ name: 'http', container: 8080, host: null, protocol: 'tcp' as const }]
   const pod = { labels: { app: 'web' }, containers: [{ ...container!, ports }] }
@@ -26,7 +26,7 @@ test('a Service leads to the pods that it selects, by a port of another number o
   assert.is(front?.ports[0]?.endpoints.length, 2)
 })
 
-test('a workload of another client with ports is a Service, which Kubernetes changes and removes there', async () => {
+test('a workload with service ports from another API appears as a Service that can be updated and deleted', async () => {
   const own = {
     ports: [{ name: 'main', port: 80, targetPort: 80, protocol: 'tcp', nodePort: 9090 }],
   } as const
@@ -42,7 +42,7 @@ test('a workload of another client with ports is a Service, which Kubernetes cha
   await send(200, 'DELETE', '/services/api')
   assert.is(world.log.state.workloads.get('api')?.spec.service, undefined)
   await send(404, 'GET', '/services/api')
-  // `kubectl expose` makes one of these.
+  // `kubectl expose` creates such a Service.
   await send(
     201,
     'POST',
@@ -52,7 +52,7 @@ test('a workload of another client with ports is a Service, which Kubernetes cha
   assert.is(servicesOf(world.log.state).find(({ name }) => name === 'api')?.members.length, 1)
 })
 
-test('a balancer has the addresses of the nodes, and none while its port is taken', async () => {
+test('a LoadBalancer has the node addresses as ingress, and none while its port is in use', async () => {
   const balancer = { type: 'LoadBalancer', selector: { app: 'web' }, ports: [{ port: 8088 }] }
   const first = await send(201, 'POST', '/services', service('one', balancer))
   const { ingress = [] } = (first.status as { loadBalancer: { ingress?: object[] } }).loadBalancer
@@ -61,14 +61,14 @@ test('a balancer has the addresses of the nodes, and none while its port is take
   assert.equal(second.status, { loadBalancer: {} })
 })
 
-test('another type keeps the address, and closes the ports of the nodes', async () => {
+test('changing the type to ClusterIP keeps the cluster IP and releases the node ports', async () => {
   const { spec: before } = await send(200, 'GET', '/services/one')
   const after = await send(200, 'PUT', '/services/one', service('one', { ...before, type: 'ClusterIP' }))
   assert.is(after.spec.clusterIP, before.clusterIP)
   assert.equal(after.spec.ports, [{ port: 8088, targetPort: 8088, protocol: 'TCP' }])
 })
 
-test('a port of the nodes belongs to one Service', async () => {
+test('a node port can be allocated to only one Service', async () => {
   const ports = [{ port: 80, nodePort: 30_080 }]
   await send(201, 'POST', '/services', service('first', { type: 'NodePort', ports }))
   const { message } = await send(422, 'POST', '/services', service('again', { type: 'NodePort', ports }))
@@ -78,7 +78,7 @@ test('a port of the nodes belongs to one Service', async () => {
   )
 })
 
-test('clients choose node ports from the range of Kubernetes, and send others back', async () => {
+test("a NodePort must be in Kubernetes' range, but a LoadBalancer may use and write back any port", async () => {
   const ports = [{ port: 80, nodePort: 80 }]
   const { message } = await send(422, 'POST', '/services', service('low', { type: 'NodePort', ports }))
   assert.is(
@@ -90,7 +90,7 @@ test('clients choose node ports from the range of Kubernetes, and send others ba
   await send(200, 'PUT', '/services/lb', { ...sent, spec: { ...sent.spec, sessionAffinity: 'ClientIP' } })
 })
 
-test('wrong fields are refused in the words of Kubernetes', async () => {
+test("invalid Services are rejected with Kubernetes' messages", async () => {
   const wrong = { type: 'ClusterIP', ports: [{ port: 0 }, { port: 1, name: 'a', nodePort: 30_000 }] }
   const { message } = await send(422, 'POST', '/services', service('bad', wrong))
   assert.is(

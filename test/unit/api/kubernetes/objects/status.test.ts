@@ -1,14 +1,14 @@
-/** The status of kinds that are only kept: a controller of the user's own writes it. */
+/** The status subresource of kinds that Tutti only stores. A user's own controller writes it. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { closeAll, startApiCluster } from '../../../../harness/api/api-cluster.ts'
 import { ask } from '../../../../harness/api/client.ts'
 import { sender } from './core.ts'
 
-const made = await startApiCluster()
-const send = sender(made)
-const WAYS = '/apis/networking.k8s.io/v1/namespaces/default/ingresses'
-const way = {
+const cluster = await startApiCluster()
+const send = sender(cluster)
+const INGRESSES = '/apis/networking.k8s.io/v1/namespaces/default/ingresses'
+const ingress = {
   apiVersion: 'networking.k8s.io/v1',
   kind: 'Ingress',
   metadata: { name: 'way' },
@@ -18,40 +18,43 @@ const status = { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } }
 
 test.after(closeAll)
 
-test('a written status stays when the object changes, and changes nothing else itself', async () => {
-  await send(201, 'POST', WAYS, way)
-  const written = await send(200, 'PUT', `${WAYS}/way/status`, { ...way, spec: {}, status })
-  assert.equal([written.status, written.spec], [status, way.spec])
-  await send(200, 'PUT', `${WAYS}/way`, { ...way, spec: { ...way.spec, ingressClassName: 'any' } })
-  const { status: shown, spec } = await send(200, 'GET', `${WAYS}/way/status`)
+test('an object update preserves the status, and a status update preserves the spec', async () => {
+  await send(201, 'POST', INGRESSES, ingress)
+  const written = await send(200, 'PUT', `${INGRESSES}/way/status`, { ...ingress, spec: {}, status })
+  assert.equal([written.status, written.spec], [status, ingress.spec])
+  await send(200, 'PUT', `${INGRESSES}/way`, {
+    ...ingress,
+    spec: { ...ingress.spec, ingressClassName: 'any' },
+  })
+  const { status: shown, spec } = await send(200, 'GET', `${INGRESSES}/way/status`)
   assert.equal([shown, spec.ingressClassName], [status, 'any'])
 })
 
-test('a patch changes a part of the status', async () => {
-  const answer = await ask(made.local, `${WAYS}/way/status`, {
+test('a patch of the status subresource changes only the status', async () => {
+  const response = await ask(cluster.local, `${INGRESSES}/way/status`, {
     method: 'PATCH',
     headers: { 'content-type': 'application/merge-patch+json' },
     body: { spec: null, status: { loadBalancer: { ingress: [{ hostname: 'way.example' }] } } },
   })
-  assert.is(answer.status, 200, answer.text)
-  const { status: shown, spec } = await send(200, 'GET', `${WAYS}/way`)
+  assert.is(response.status, 200, response.text)
+  const { status: shown, spec } = await send(200, 'GET', `${INGRESSES}/way`)
   assert.equal(shown, { loadBalancer: { ingress: [{ hostname: 'way.example' }] } })
   assert.is(spec.ingressClassName, 'any')
 })
 
-test('a controller replaces what the cluster says of its own nodes', async () => {
+test('a status written by a controller overrides the generated node addresses', async () => {
   const name = 'served'
-  const { status: first } = await send(201, 'POST', WAYS, { ...way, metadata: { name } })
+  const { status: first } = await send(201, 'POST', INGRESSES, { ...ingress, metadata: { name } })
   assert.match(JSON.stringify(first), /"ip"/)
   const headers = { 'content-type': 'application/merge-patch+json' }
-  await ask(made.local, `${WAYS}/${name}/status`, { method: 'PATCH', headers, body: { status } })
-  assert.equal((await send(200, 'GET', `${WAYS}/${name}`)).status, status)
+  await ask(cluster.local, `${INGRESSES}/${name}/status`, { method: 'PATCH', headers, body: { status } })
+  assert.equal((await send(200, 'GET', `${INGRESSES}/${name}`)).status, status)
 })
 
-test('a status for an older version of the object is refused', async () => {
-  const { metadata } = await send(200, 'GET', `${WAYS}/way`)
-  await send(200, 'PUT', `${WAYS}/way/status`, { ...way, status })
-  await send(409, 'PUT', `${WAYS}/way/status`, { ...way, metadata, status: {} })
+test('a status update with a stale resourceVersion is rejected', async () => {
+  const { metadata } = await send(200, 'GET', `${INGRESSES}/way`)
+  await send(200, 'PUT', `${INGRESSES}/way/status`, { ...ingress, status })
+  await send(409, 'PUT', `${INGRESSES}/way/status`, { ...ingress, metadata, status: {} })
 })
 
 test.run()

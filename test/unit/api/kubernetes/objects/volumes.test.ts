@@ -1,4 +1,4 @@
-/** PersistentVolumeClaims: the volumes of the cluster, and the nodes that have their files. */
+/** PersistentVolumeClaims, which are the cluster's volumes, and their binding to nodes. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { closeAll, startApiCluster } from '../../../../harness/api/api-cluster.ts'
@@ -6,11 +6,11 @@ import { spec } from '../../../../harness/api/world.ts'
 import { until } from '../../../../harness/run-command.ts'
 import { object, sender } from './core.ts'
 
-const made = await startApiCluster(['ash', 'birch'])
-const send = sender(made)
-const { world } = made
+const cluster = await startApiCluster(['ash', 'birch'])
+const send = sender(cluster)
+const { world } = cluster
 const CLAIMS = '/persistentvolumeclaims'
-const asked = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+const claimSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
 
 test.after(closeAll)
 
@@ -22,8 +22,8 @@ const runWith = (name: string, volume: string, perSlot = false, count = 1) => {
   world.settle()
 }
 
-test('a claim is a volume, and bound once a pod has brought it to a node', async () => {
-  await send(201, 'POST', CLAIMS, object('PersistentVolumeClaim', 'files', { spec: asked }))
+test('a claim is a volume, and is bound when a pod that mounts it is scheduled', async () => {
+  await send(201, 'POST', CLAIMS, object('PersistentVolumeClaim', 'files', { spec: claimSpec }))
   assert.equal((await send(200, 'GET', `${CLAIMS}/files`)).status, { phase: 'Pending' })
   assert.is(world.log.state.objects.get('volume/files')?.spec.type, 'volume')
   runWith('web', 'files')
@@ -36,7 +36,7 @@ test('a claim is a volume, and bound once a pod has brought it to a node', async
   )
 })
 
-test('the volume of each slot has the name that a StatefulSet gives it, and is a claim of its own', async () => {
+test('each per-slot volume is a separate claim, named as by a StatefulSet', async () => {
   runWith('db', 'data', true, 2)
   const claims = await Promise.all([0, 1].map(slot => send(200, 'GET', `${CLAIMS}/data-db-${slot}`)))
   assert.equal(
@@ -47,10 +47,10 @@ test('the volume of each slot has the name that a StatefulSet gives it, and is a
   assert.is.not(claims[0]!.spec.volumeName, claims[1]!.spec.volumeName)
 })
 
-test('a claim and its PersistentVolume have the size that was asked for', async () => {
+test('a claim and its PersistentVolume report the requested size', async () => {
   const sizes = { plain: '1Gi', odd: '1500M', small: '512Mi', large: '2Ti' }
   for (const [name, storage] of Object.entries(sizes)) {
-    const spec = { ...asked, resources: { requests: { storage } } }
+    const spec = { ...claimSpec, resources: { requests: { storage } } }
     await send(201, 'POST', CLAIMS, object('PersistentVolumeClaim', name, { spec }))
     runWith(`uses-${name}`, name)
     const claim = await send(200, 'GET', `${CLAIMS}/${name}`)
@@ -60,11 +60,11 @@ test('a claim and its PersistentVolume have the size that was asked for', async 
   }
 })
 
-test('the claims of a StatefulSet are as its templates say, also after it has gone', async () => {
+test("a StatefulSet's claims follow its volumeClaimTemplates, even after it is deleted", async () => {
   const SETS = '/apis/apps/v1/namespaces/default/statefulsets'
   const labels = { app: 'store' }
   const volumeMounts = [{ name: 'files-of-all', mountPath: '/data' }]
-  const claim = { ...asked, storageClassName: 'fast', resources: { requests: { storage: '1024Mi' } } }
+  const claim = { ...claimSpec, storageClassName: 'fast', resources: { requests: { storage: '1024Mi' } } }
   await send(201, 'POST', SETS, {
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
@@ -93,20 +93,20 @@ test('the claims of a StatefulSet are as its templates say, also after it has go
   await check()
 })
 
-test('a removed claim stays until its pods have gone', async () => {
+test('a deleted claim remains until its pods have terminated', async () => {
   await send(200, 'DELETE', `${CLAIMS}/files`)
   const { metadata } = await send(200, 'GET', `${CLAIMS}/files`)
   assert.type((metadata as { deletionTimestamp?: string }).deletionTimestamp, 'string')
   await send(200, 'DELETE', '/apis/apps/v1/namespaces/default/deployments/web')
   for (const { id, desired } of world.log.state.pods.values())
     if (desired === 'stopped') world.report({ id, state: 'stopped' })
-  await until('the claim to go', 10_000, async () => {
+  await until('the removal of the claim', 10_000, async () => {
     const { items } = await send(200, 'GET', CLAIMS)
     return items.some(item => item.metadata.name === 'files') ? null : true
   })
 })
 
-test('wrong claims are refused in the words of Kubernetes', async () => {
+test("invalid claims are rejected with Kubernetes' messages", async () => {
   const { message } = await send(422, 'POST', CLAIMS, object('PersistentVolumeClaim', 'bad', { spec: {} }))
   assert.is(
     message,

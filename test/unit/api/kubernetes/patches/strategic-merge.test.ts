@@ -14,7 +14,7 @@ const [a, b] = [
   { name: 'b', image: 'b:1' },
 ]
 
-test('items of a list are merged by their key, and new ones follow', () => {
+test('list items are merged by their merge key, and new ones are appended', () => {
   const containers = [
     { name: 'b', image: 'b:2' },
     { name: 'c', image: 'c:1' },
@@ -31,7 +31,7 @@ test('items of a list are merged by their key, and new ones follow', () => {
   })
 })
 
-test('a list without a key is replaced', () => {
+test('a list without a merge key is replaced', () => {
   const before = { containers: [{ ...a, command: ['x', 'y'] }] }
   const patch = { containers: [{ name: 'a', command: ['z'] }] }
   assert.equal(merged(before, patch), { containers: [{ ...a, command: ['z'] }] })
@@ -49,13 +49,13 @@ test('$patch removes an item or replaces a list or map', () => {
   })
 })
 
-test('$setElementOrder orders the items, and those of others keep their place', () => {
+test('$setElementOrder orders the listed items, and unlisted ones keep their relative position', () => {
   const order = [{ name: 'c' }, { name: 'a' }]
   const patch = { '$setElementOrder/containers': order, containers: [{ name: 'c' }] }
   assert.equal(merged({ containers: [b, a] }, patch), { containers: [{ name: 'c' }, b, a] })
 })
 
-test('$deleteFromPrimitiveList and $retainKeys remove what they name, or do not name', () => {
+test('$deleteFromPrimitiveList removes the listed values, and $retainKeys the unlisted keys', () => {
   const metadata = { finalizers: ['a/b', 'c/d'] }
   const patch = { metadata: { '$deleteFromPrimitiveList/finalizers': ['a/b'] } }
   assert.equal(strategicMerge({ metadata }, patch, schema), { metadata: { finalizers: ['c/d'] } })
@@ -66,7 +66,7 @@ test('$deleteFromPrimitiveList and $retainKeys remove what they name, or do not 
   })
 })
 
-test('an item without its key and an unknown $patch are refused', () => {
+test('an item without its merge key and an unknown $patch are rejected', () => {
   for (const [containers, message] of [
     [[{ image: 'x' }], 'map: {"image":"x"} does not contain declared merge key: name'],
     [[{ name: 'a', $patch: 'x' }], 'unknown patch type: "x" in map: {"name":"a","$patch":"x"}'],

@@ -6,7 +6,7 @@ const SMALL: Json = {
   spec: { containers: [{ name: 'main', image: 'nginx:1.27' }] },
 }
 
-/** All that a container may say. */
+/** A container with every supported field. */
 const FULL: JsonMap = {
   image: 'web:3',
   command: ['web'],
@@ -92,7 +92,7 @@ const HANDLERS: readonly JsonMap[] = [
   { grpc: { port: 80, service: 'live' } },
 ]
 
-/** With each way to probe. */
+/** Returns one container for each probe handler. */
 const probed = (prefix: string, more: JsonMap): readonly JsonMap[] =>
   HANDLERS.map((handler, at) => ({
     name: `${prefix}-${at}`,

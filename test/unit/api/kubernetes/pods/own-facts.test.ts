@@ -1,4 +1,4 @@
-/** What containers learn about their own pod: variables and files of the downward API. And which rights they have. */
+/** The downward API's environment variables and files, and the privileges of containers. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
@@ -26,7 +26,7 @@ const env = (sources: Readonly<Record<string, object>>): object => ({
 })
 const resources = { limits: { memory: '64Mi' }, requests: { cpu: '250m' } }
 
-test('variables tell all that Kubernetes offers', () => {
+test('environment variables support all fieldRef and resourceFieldRef sources', () => {
   const sources = {
     IP: field('status.podIP'),
     IPS: field('status.podIPs'),
@@ -63,7 +63,7 @@ test('variables tell all that Kubernetes offers', () => {
   ])
 })
 
-test('files tell annotations and amounts, also those of another container', () => {
+test('downwardAPI volumes support annotations and the resources of a named container', () => {
   const items = [
     { path: 'name', ...field('metadata.name') },
     { path: 'notes', ...field('metadata.annotations') },
@@ -79,7 +79,7 @@ test('files tell annotations and amounts, also those of another container', () =
   })
 })
 
-test('a pod keeps what it has learnt when its annotations change', () => {
+test('changing annotations does not change the downward API values of a pod', () => {
   const volumes = [
     { name: 'info', downwardAPI: { items: [{ path: 'all', ...field('metadata.annotations') }] } },
   ]
@@ -91,33 +91,33 @@ test('a pod keeps what it has learnt when its annotations change', () => {
   assert.equal(PODS.read(pod(container, { volumes }, { note: 'new' }), before), before)
 })
 
-test('unknown fields and resources are refused by their name', () => {
-  const refusedIn = (source: object): string =>
+test('unknown field paths, resources and divisors are rejected, naming the field', () => {
+  const invalidFields = (source: object): string =>
     templateProblems(pod(env({ A: source })))
       .map(({ field: at }) => at.replace(/^.*valueFrom\./, ''))
       .join()
-  assert.is(refusedIn(field('status.podIP')), '')
+  assert.is(invalidFields(field('status.podIP')), '')
   for (const path of ['status.podIp', 'metadata.labels', "spec.nodeName['a']"])
-    assert.is(refusedIn(field(path)), 'fieldRef.fieldPath', path)
-  assert.is(refusedIn(resource('limits.gpu')), 'resourceFieldRef.resource')
-  assert.is(refusedIn(resource('limits.cpu', '1Mi')), 'resourceFieldRef.divisor')
+    assert.is(invalidFields(field(path)), 'fieldRef.fieldPath', path)
+  assert.is(invalidFields(resource('limits.gpu')), 'resourceFieldRef.resource')
+  assert.is(invalidFields(resource('limits.cpu', '1Mi')), 'resourceFieldRef.divisor')
 })
 
-test('a pod has the variables of services unless it does without, and a domain by its subdomain', () => {
-  const { pod: usual } = PODS.read(pod({}), null)
-  assert.equal([usual.serviceVariables, usual.subdomain], [true, undefined])
-  const asked = { enableServiceLinks: false, subdomain: 'db', setHostnameAsFQDN: true }
-  const { pod: other } = PODS.read(pod({}, asked), null)
+test('service links are enabled by default, and subdomain and setHostnameAsFQDN are applied', () => {
+  const { pod: defaults } = PODS.read(pod({}), null)
+  assert.equal([defaults.serviceVariables, defaults.subdomain], [true, undefined])
+  const fields = { enableServiceLinks: false, subdomain: 'db', setHostnameAsFQDN: true }
+  const { pod: other } = PODS.read(pod({}, fields), null)
   assert.equal([other.serviceVariables, other.subdomain, other.fullHostname], [undefined, 'db', true])
 })
 
-test('programs may gain rights, as by sudo, unless the container forbids it', () => {
-  const rightsOf = (securityContext?: object) =>
+test('privilege escalation is allowed unless the container disables it', () => {
+  const securityOf = (securityContext?: object) =>
     first(PODS.read(pod(securityContext ? { securityContext } : {}), null)).security
-  assert.equal(rightsOf(), { allowPrivilegeEscalation: true })
-  assert.equal(rightsOf({ allowPrivilegeEscalation: true }), { allowPrivilegeEscalation: true })
-  assert.is(rightsOf({ allowPrivilegeEscalation: false }), undefined)
-  assert.equal(rightsOf({ privileged: true }), { privileged: true })
+  assert.equal(securityOf(), { allowPrivilegeEscalation: true })
+  assert.equal(securityOf({ allowPrivilegeEscalation: true }), { allowPrivilegeEscalation: true })
+  assert.is(securityOf({ allowPrivilegeEscalation: false }), undefined)
+  assert.equal(securityOf({ privileged: true }), { privileged: true })
 })
 
 test.run()

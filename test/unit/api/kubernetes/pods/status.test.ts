@@ -1,4 +1,4 @@
-/** How pods look to clients of Kubernetes, in their status and in the columns of `kubectl get pods`. */
+/** Pod status in the Kubernetes API, and the columns of `kubectl get pods`. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { podChanges } from '../../../../../node/dialects/kubernetes/kinds/pods/changes.ts'
@@ -27,7 +27,7 @@ const start = (facts: Partial<WorkloadSpec> = {}): World =>
     .ok({ type: 'workload/Apply', spec: spec({ name: 'web', count: 1, ...facts }), checkIndex: null })
     .settle()
 
-/** `NAME READY STATUS RESTARTS` of each pod. */
+/** Returns `NAME READY STATUS RESTARTS` for each pod. */
 const rowsOf = ({ state }: World): readonly string[] =>
   [...allPodViews(state, null)].map(seen => {
     const object = podObject(state, seen)
@@ -37,7 +37,7 @@ const rowsOf = ({ state }: World): readonly string[] =>
 
 const report = (world: World, facts: Partial<Pod>): World => world.report(world.pods('web').at(-1)!, facts)
 
-test('a running pod is ready, and one that cannot get its image says so', () => {
+test('a running pod is ready, and one whose image pull fails is in ImagePullBackOff', () => {
   const world = start()
   report(world, { state: 'running', health: 'none', containers: [status()] })
   assert.equal(rowsOf(world), ['web-1-ID 1/1 Running 0'])
@@ -50,7 +50,7 @@ test('a running pod is ready, and one that cannot get its image says so', () => 
   assert.equal(rowsOf(other), ['web-1-ID 0/1 ImagePullBackOff 0'])
 })
 
-test('a container that cannot start says why, as in Kubernetes', () => {
+test("a container that cannot start has Kubernetes' waiting reason", () => {
   const text = 'no such thing'
   const cases: readonly (readonly [WaitReason, string, number?])[] = [
     [{ type: 'image-name', text }, 'InvalidImageName'],
@@ -72,14 +72,14 @@ test('a container that cannot start says why, as in Kubernetes', () => {
   }
 })
 
-test('a container that waits for its restart is in a back-off', () => {
+test('a container that waits for its restart is in CrashLoopBackOff', () => {
   const world = start()
   const ended = status({ state: 'exited', exitCode: 1, restarts: 3, endedAtMs: NOW_MS - 5_000 })
   report(world, { state: 'running', health: 'unhealthy', containers: [ended] })
   assert.equal(rowsOf(world), ['web-1-ID 0/1 CrashLoopBackOff 3 (5s ago)'])
 })
 
-test('a slot without a node is a pending pod with the reason of the scheduler', () => {
+test("an unschedulable slot is a pending pod with the scheduler's reason", () => {
   const big = container({ resources: { cpuMillis: 0, memoryBytes: 2 ** 50 } })
   const { state } = start({ pod: { labels: {}, containers: [big] } })
   const [seen] = [...allPodViews(state, null)]
@@ -87,10 +87,10 @@ test('a slot without a node is a pending pod with the reason of the scheduler', 
     conditions: { reason: string; message: string }[]
   }
   assert.is(conditions[0]?.reason, 'Unschedulable')
-  assert.ok(conditions[0]?.message, 'the reason is told')
+  assert.ok(conditions[0]?.message, 'the condition has a message')
 })
 
-test('a pod without a controller has its own name, and a watch tells when it is gone', () => {
+test('a bare pod has no name suffix, and a watch reports its deletion', () => {
   const world = new World()
     .init('ash')
     .ok({
@@ -107,9 +107,9 @@ test('a pod without a controller has its own name, and a watch tells when it is 
   assert.equal(rowsOf(world), [])
   const rows = pods.map(pod => ({ table: 'pod', before: pod, after: null, index: 1, atMs: 0 }) as const)
   const changes = [{ table: 'workload', before, after: null, index: 1, atMs: 0 } as const, ...rows]
-  const told = [...podChanges(world.state, { index: 1, command: null as never, changes })]
+  const events = [...podChanges(world.state, { index: 1, command: null as never, changes })]
   assert.equal(
-    told.map(change => [change.before?.metadata.name, change.after]),
+    events.map(change => [change.before?.metadata.name, change.after]),
     [['web', null]],
   )
 })

@@ -1,4 +1,4 @@
-/** Pods of Kubernetes, under the rules that hold for the documents of every API. */
+/** Checks the properties that all translations share on Kubernetes pods. */
 import { test } from 'uvu'
 import type { Json } from '../../../../../node/api/manifests/json.ts'
 import { PODS } from '../../../../../node/dialects/kubernetes/kinds/pods/bare/translation.ts'

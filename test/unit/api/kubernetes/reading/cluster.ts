@@ -1,4 +1,4 @@
-/** A node with a few objects, and readers of its Kubernetes API. */
+/** A node with a few objects, and helpers that list and watch them through the Kubernetes API. */
 import * as assert from 'uvu/assert'
 import type { ApiDeps } from '../../../../../node/api/deps.ts'
 import type { KubernetesObject } from '../../../../../node/dialects/kubernetes/core/object.ts'
@@ -60,23 +60,23 @@ export class ObjectCluster {
   }
 
   async remove(name: string, namespace = 'default') {
-    const answer = await ask(this.api.local, `${ofNamespace(namespace)}/${name}`, { method: 'DELETE' })
-    assert.is(answer.status, 200, answer.text)
+    const response = await ask(this.api.local, `${ofNamespace(namespace)}/${name}`, { method: 'DELETE' })
+    assert.is(response.status, 200, response.text)
   }
 
-  /** The log keeps so many bytes of changes only. */
+  /** Compacts the change log, by exceeding its size limit. */
   forgetChanges() {
     const { log } = this.api.world
     const changes = log.consensus('reader').changes()
     const note = { index: log.state.index, command: { type: 'audit/Note' }, changes: [] } as never
     changes.add(note, CHANGES_KEPT_BYTES_MAX * 1.2)
-    assert.ok(changes.firstIndex >= log.state.index, 'earlier changes are gone')
+    assert.ok(changes.firstIndex >= log.state.index, 'earlier changes are compacted')
   }
 
   async read(path: string, { status = 200, accept = 'application/json' } = {}): Promise<Listed> {
-    const answer = await ask(this.api.local, path, { headers: { accept } })
-    assert.is(answer.status, status, `${path} answers ${answer.text}`)
-    return answer.json<Listed>()
+    const response = await ask(this.api.local, path, { headers: { accept } })
+    assert.is(response.status, status, `${path} returned ${response.text}`)
+    return response.json<Listed>()
   }
 
   watch(query: string, { accept = 'application/json', path = INGRESSES } = {}): Promise<Stream> {

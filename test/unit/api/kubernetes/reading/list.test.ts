@@ -1,4 +1,4 @@
-/** Lists of objects: order, selectors, chunks, versions, and the forms in which clients want them. */
+/** List requests: order, selectors, pagination, resource versions and content negotiation. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { closeAll } from '../../../../harness/api/api-cluster.ts'
@@ -17,7 +17,7 @@ const withObjects = async (): Promise<ObjectCluster> => {
 
 test.after.each(closeAll)
 
-test('a list is in the order of namespaces and names', async () => {
+test('a list is sorted by namespace and name', async () => {
   const cluster = await withObjects()
   const list = await cluster.read(INGRESSES)
   assert.is(list.kind, 'IngressList')
@@ -25,7 +25,7 @@ test('a list is in the order of namespaces and names', async () => {
   assert.is(list.metadata.resourceVersion, String(cluster.api.world.log.state.index))
 })
 
-test('selectors choose objects by their labels and fields', async () => {
+test('label and field selectors filter a list', async () => {
   const cluster = await withObjects()
   const found = async (query: string) => namesOf(await cluster.read(`${INGRESSES}?${query}`))
   assert.equal(await found('labelSelector=app%3Dweb'), ['default/b', 'prod/d'])
@@ -37,7 +37,7 @@ test('selectors choose objects by their labels and fields', async () => {
   assert.match(refused.message ?? '', /"spec.x" is not a known field selector/)
 })
 
-test('a list in chunks is one list, whatever changes in between', async () => {
+test('a paginated list is a consistent snapshot, despite changes between pages', async () => {
   const cluster = await withObjects()
   const first = await cluster.read(`${INGRESSES}?limit=2`)
   assert.equal(namesOf(first), ['alpha/c', 'default/a'])
@@ -48,13 +48,13 @@ test('a list in chunks is one list, whatever changes in between', async () => {
   const token = first.metadata.continue ?? ''
   const second = await cluster.read(`${INGRESSES}?limit=2&continue=${token}`)
   assert.equal(namesOf(second), ['default/b', 'prod/d'])
-  assert.equal(second.items[1]?.metadata.labels, { app: 'web' }, 'as it was')
+  assert.equal(second.items[1]?.metadata.labels, { app: 'web' }, 'the labels are those of the snapshot')
   assert.equal(second.metadata, { resourceVersion: first.metadata.resourceVersion }, 'nothing remains')
   const exact = `resourceVersion=${first.metadata.resourceVersion}&resourceVersionMatch=Exact`
   assert.equal(namesOf(await cluster.read(`${INGRESSES}?${exact}`)), [...namesOf(first), ...namesOf(second)])
 })
 
-test('a wrong or old place to go on is refused', async () => {
+test('an invalid or expired continue token is rejected', async () => {
   const cluster = await withObjects()
   const refused = await cluster.read(`${INGRESSES}?continue=nonsense`, { status: 400 })
   assert.match(refused.message ?? '', /continue key is not valid/)
@@ -65,7 +65,11 @@ test('a wrong or old place to go on is refused', async () => {
   const expired = await cluster.read(`${INGRESSES}?continue=${metadata.continue}`, { status: 410 })
   assert.is(expired.reason, 'Expired')
   const rest = await cluster.read(`${INGRESSES}?continue=${expired.metadata.continue}`)
-  assert.equal(namesOf(rest), ['default/b', 'prod/d', 'prod/new'], 'the present objects, if the client wants')
+  assert.equal(
+    namesOf(rest),
+    ['default/b', 'prod/d', 'prod/new'],
+    'the token in the error continues with the current objects',
+  )
   const match = await cluster.read(`${INGRESSES}?resourceVersionMatch=Exact`, { status: 422 })
   assert.match(match.message ?? '', /resourceVersionMatch: Forbidden: requires a resourceVersion/)
 })
@@ -88,7 +92,7 @@ test('a table has the columns of the kind, and the metadata of each object', asy
   assert.is(none.rows[0]?.object, null)
 })
 
-test('a client gets the first form of its Accept header that there is', async () => {
+test('the response has the most preferred supported type in the Accept header', async () => {
   const cluster = await withObjects()
   const metadata = 'application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io'
   const kindFor = async (accept: string) => (await cluster.read(INGRESSES, { accept })).kind

@@ -1,4 +1,4 @@
-/** Label and field selectors, with the errors of the original server. */
+/** Label and field selectors, with kube-apiserver's error messages. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parseFieldSelector } from '../../../../../node/dialects/kubernetes/selectors/field-selector.ts'
@@ -8,7 +8,7 @@ const PODS = { group: '', version: 'v1', kind: 'Pod', plural: 'pods', isNamespac
 const SERVICES = { ...PODS, kind: 'Service', plural: 'services' }
 const LEASES = { ...PODS, group: 'coordination.k8s.io', kind: 'Lease', plural: 'leases' }
 
-test('a label selector takes all operators', () => {
+test('a label selector supports all operators', () => {
   const labels = { app: 'web', tier: 'front', 'example.org/size': '12', empty: '' }
   const selectors = {
     '': true,
@@ -34,7 +34,7 @@ test('a label selector takes all operators', () => {
     assert.is(parseLabelSelector(text)(labels), isMet, text)
 })
 
-test('a wrong label selector names what it cannot read', () => {
+test('a label selector syntax error names the invalid token', () => {
   const errors = {
     'app in': "unable to parse requirement: found '' expected: '('",
     'app web': "unable to parse requirement: found 'web', expected: in, notin, =, ==, !=, >, <",
@@ -80,7 +80,7 @@ test('a field selector compares fields, also absent ones', () => {
     assert.is(parseFieldSelector(text, PODS)(pod), isMet, text)
 })
 
-test('each kind has its own fields', () => {
+test('unsupported field labels for a kind, and malformed field selectors, are rejected', () => {
   const errorOf = (text: string, kind = PODS): string => {
     try {
       parseFieldSelector(text, kind)

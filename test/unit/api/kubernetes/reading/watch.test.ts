@@ -1,4 +1,4 @@
-/** Watches: no change is missed, and each client sees only what its selectors choose. */
+/** Watches miss no change, and return only the objects that match their selectors. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../../node/async/clock.ts'
@@ -10,20 +10,20 @@ import { INGRESSES, ObjectCluster, type WatchEvent } from './cluster.ts'
 type Watching = Awaited<ReturnType<ObjectCluster['watch']>>
 
 const nextOf = async (stream: Watching): Promise<WatchEvent> => (await stream.next<WatchEvent>())!
-const briefly = async (stream: Watching): Promise<string> => {
+const nextSummary = async (stream: Watching): Promise<string> => {
   const { type, object } = await nextOf(stream)
   return `${type} ${object.metadata.name}`
 }
 
 test.after.each(closeAll)
 
-test('a watch tells all changes after a list', async () => {
+test("a watch returns all changes after a list's resourceVersion", async () => {
   const cluster = await ObjectCluster.start()
   await cluster.put('a')
   const { metadata } = await cluster.read(INGRESSES)
   await cluster.put('b')
   const stream = await cluster.watch(`resourceVersion=${metadata.resourceVersion}`)
-  assert.is(await briefly(stream), 'ADDED b', 'it came before the watch')
+  assert.is(await nextSummary(stream), 'ADDED b', 'the change preceded the watch')
   await cluster.put('b', { app: 'web' })
   const changed = await nextOf(stream)
   assert.is(changed.type, 'MODIFIED')
@@ -32,43 +32,46 @@ test('a watch tells all changes after a list', async () => {
   await cluster.remove('b')
   const removed = await nextOf(stream)
   assert.is(removed.type, 'DELETED')
-  assert.ok(Number(removed.object.metadata.resourceVersion) > before, 'a client goes on after the removal')
+  assert.ok(
+    Number(removed.object.metadata.resourceVersion) > before,
+    'the deletion has a newer resourceVersion',
+  )
   stream.close()
 })
 
-test('a watch without a version begins with the present objects', async () => {
+test('a watch without a resourceVersion starts with the existing objects', async () => {
   const cluster = await ObjectCluster.start()
   await cluster.put('a')
   const stream = await cluster.watch('')
-  assert.is(await briefly(stream), 'ADDED a')
+  assert.is(await nextSummary(stream), 'ADDED a')
   await cluster.put('b')
-  assert.is(await briefly(stream), 'ADDED b')
+  assert.is(await nextSummary(stream), 'ADDED b')
   stream.close()
 })
 
-test('an object that leaves the selector is deleted, and one that enters it is added', async () => {
+test('an object that stops matching the selector is DELETED, and one that starts matching is ADDED', async () => {
   const cluster = await ObjectCluster.start()
   await cluster.put('a', { app: 'web' })
   await cluster.put('b')
   const stream = await cluster.watch('labelSelector=app%3Dweb')
-  assert.is(await briefly(stream), 'ADDED a')
+  assert.is(await nextSummary(stream), 'ADDED a')
   await cluster.put('b', { app: 'web' })
-  assert.is(await briefly(stream), 'ADDED b')
+  assert.is(await nextSummary(stream), 'ADDED b')
   await cluster.put('a', { app: 'db' })
   const left = await nextOf(stream)
   assert.equal([left.type, left.object.metadata.labels], ['DELETED', { app: 'web' }])
   await cluster.put('a', { app: 'cache' })
   await cluster.remove('b')
-  assert.is(await briefly(stream), 'DELETED b')
+  assert.is(await nextSummary(stream), 'DELETED b')
   stream.close()
 })
 
-test('a bookmark ends the present objects when the client asks for it', async () => {
+test('with sendInitialEvents, a bookmark follows the existing objects', async () => {
   const cluster = await ObjectCluster.start()
   await cluster.put('a')
   const query = 'sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true'
   const stream = await cluster.watch(query)
-  assert.is(await briefly(stream), 'ADDED a')
+  assert.is(await nextSummary(stream), 'ADDED a')
   const { type, object } = await nextOf(stream)
   assert.is(type, 'BOOKMARK')
   assert.equal(object.metadata.annotations, { 'k8s.io/initial-events-end': 'true' })
@@ -76,7 +79,7 @@ test('a bookmark ends the present objects when the client asks for it', async ()
   stream.close()
 })
 
-test('a version that is no longer kept is an error, after which the client lists again', async () => {
+test('a watch from a compacted resourceVersion ends with 410 Expired', async () => {
   const cluster = await ObjectCluster.start()
   await cluster.put('a')
   cluster.forgetChanges()
@@ -87,23 +90,23 @@ test('a version that is no longer kept is an error, after which the client lists
   assert.is(await stream.next(), null, 'the watch ends')
 })
 
-test('a watch ends after the time that the client chose', async () => {
+test('a watch ends after timeoutSeconds', async () => {
   const cluster = await ObjectCluster.start()
   const stream = await cluster.watch('timeoutSeconds=1')
   assert.is(await stream.next(), null)
 })
 
-test('a watch waits for a version that is still to come', async () => {
+test('a watch waits for a future resourceVersion', async () => {
   const cluster = await ObjectCluster.start()
   const { index } = cluster.api.world.log.state
   const stream = await cluster.watch(`resourceVersion=${index + 1}`)
   await cluster.put('a')
   await cluster.put('b')
-  assert.is(await briefly(stream), 'ADDED b', 'the client knows the first change already')
+  assert.is(await nextSummary(stream), 'ADDED b', 'the client knows the first change already')
   stream.close()
 })
 
-test('one object can be watched, and a table names its columns once', async () => {
+test('a table watch of one object sends the column definitions only once', async () => {
   const cluster = await ObjectCluster.start()
   await cluster.put('a')
   await cluster.put('b')
@@ -119,7 +122,7 @@ test('one object can be watched, and a table names its columns once', async () =
   stream.close()
 })
 
-test('a client that loses its connection between two changes of one entry gets both again', async () => {
+test('a client that reconnects between two changes of one log entry misses neither', async () => {
   const cluster = await ObjectCluster.start()
   const { world } = cluster.api
   const path = '/api/v1/pods'
@@ -136,12 +139,12 @@ test('a client that loses its connection between two changes of one entry gets b
   assert.ok(broken >= 0, 'one entry changes several pods')
   const again = await from(versionOf(events[broken]!))
   const { type, object } = events[broken + 1]!
-  const repeated = [await briefly(again), await briefly(again), await briefly(again)]
-  assert.ok(repeated.includes(`${type} ${object.metadata.name}`), 'the change that the client has missed')
+  const repeated = [await nextSummary(again), await nextSummary(again), await nextSummary(again)]
+  assert.ok(repeated.includes(`${type} ${object.metadata.name}`), 'the missed change is sent')
   again.close()
 })
 
-test('a silent watch names the newest version now and then', async () => {
+test('an idle watch sends periodic bookmarks with the newest resourceVersion', async () => {
   const clock = systemClock()
   const fast = { ...clock, after: (ms: number, act: () => void) => clock.after(ms / 100, act) }
   const cluster = await ObjectCluster.start({ clock: fast })

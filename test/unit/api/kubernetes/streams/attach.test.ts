@@ -1,4 +1,4 @@
-/** `kubectl attach`, and `kubectl run` with it: containers that begin, run and have ended. */
+/** `kubectl attach` and `kubectl run` with containers that are starting, running or terminated. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { SessionRequest } from '../../../../../node/runtime/session.ts'
@@ -14,10 +14,10 @@ const PODS = '/api/v1/namespaces/default/pods'
 const ATTACH = `${PODS}/box/attach?stdout=1&stderr=1`
 
 const withPod = async () => {
-  const asked: SessionRequest[] = []
+  const requests: SessionRequest[] = []
   const { local, remote, world, tokenFor } = await startApiCluster(['ash'], {
     openSession: async (request, { signal }) => {
-      asked.push(request)
+      requests.push(request)
       return scriptedSession(async function* () {
         yield { type: 'exit', code: 0 }
       }, signal)
@@ -31,7 +31,7 @@ const withPod = async () => {
   const is = (status: Partial<ContainerStatus> & Pick<ContainerStatus, 'state'>): void =>
     world.report({ id: pod!.id, containers: [{ ...main, ...status }] })
   const headers = bearer(await tokenFor('admin')).headers
-  /** Resolves with the channel of each message. */
+  /** Attaches, and resolves with the channel number of each message. */
   const attach = async (userAgent = 'node'): Promise<readonly number[]> => {
     const socket = new WebSocket(`ws://${remote.host}:${remote.port}${ATTACH}`, {
       protocols: ['v4.channel.k8s.io'],
@@ -43,33 +43,33 @@ const withPod = async () => {
     await new Promise(closed => socket.addEventListener('close', closed))
     return channels
   }
-  return { local, world, pod: pod!, asked, is, attach, nowMs: world.deps('ash').clock.wallMs() }
+  return { local, world, pod: pod!, requests, is, attach, nowMs: world.deps('ash').clock.wallMs() }
 }
 
-test('attaching to a container that does not run is an error, so that kubectl reads its logs', async () => {
-  const { local, world, pod, asked, is } = await withPod()
+test('attaching to a container that is not running fails, so that kubectl falls back to its logs', async () => {
+  const { local, world, pod, requests, is } = await withPod()
   const refusal = async (): Promise<readonly [number, string]> => {
     const { status, text } = await ask(local, ATTACH, { headers: UPGRADE_HEADERS.at(-1)! })
     return [status, (JSON.parse(text) as { readonly message: string }).message]
   }
   const expected = [404, 'container main not found in pod box_default']
   is({ state: 'waiting' })
-  assert.equal(await refusal(), expected, 'it begins or restarts')
+  assert.equal(await refusal(), expected, 'it is starting or restarting')
   is({ state: 'exited', exitCode: 0 })
-  assert.equal(await refusal(), expected, 'it has ended')
+  assert.equal(await refusal(), expected, 'it has exited')
   world.report({ id: pod.id, state: 'succeeded' })
-  assert.equal(await refusal(), expected, 'its pod has ended')
-  assert.equal(asked, [])
+  assert.equal(await refusal(), expected, 'its pod has terminated')
+  assert.equal(requests, [])
 })
 
-test('who attaches right after the start gets the output from the first byte on', async () => {
-  const { asked, is, attach, nowMs } = await withPod()
+test('a client that attaches right after the start gets the output from the beginning', async () => {
+  const { requests, is, attach, nowMs } = await withPod()
   is({ state: 'running', startedAtMs: nowMs - 1_000 })
   await attach()
   is({ state: 'running', startedAtMs: nowMs - 60_000 })
   await attach()
   assert.equal(
-    asked.map(request => request.type === 'attach' && request.fromStart),
+    requests.map(request => request.type === 'attach' && request.fromStart),
     [true, false],
   )
 })

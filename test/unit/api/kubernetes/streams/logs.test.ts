@@ -1,4 +1,4 @@
-/** What `kubectl logs` may ask for. */
+/** The query parameters of `kubectl logs`. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -11,7 +11,7 @@ const NOW_MS = Date.parse('2026-01-31T12:00:00Z')
 const read = (query: Readonly<Record<string, string>>) =>
   parseLogOptions({ query } as Parameters<typeof parseLogOptions>[0], 'web', NOW_MS)
 
-test('without parameters all output is shown that there is', () => {
+test('without parameters, all available output is returned', () => {
   assert.equal(read({}), {
     follow: false,
     isPrevious: false,
@@ -22,7 +22,7 @@ test('without parameters all output is shown that there is', () => {
   })
 })
 
-test('parameters are read as the original server reads them', () => {
+test('log parameters are parsed as by kube-apiserver', () => {
   const { follow, isPrevious, tail, sinceMs } = read({
     follow: 'true',
     previous: 'false',
@@ -33,7 +33,7 @@ test('parameters are read as the original server reads them', () => {
   assert.is(read({ sinceTime: '2026-01-31T11:00:00Z' }).sinceMs, NOW_MS - 3_600_000)
 })
 
-test('wrong values are refused in the words of the original server', () => {
+test("invalid log parameters are rejected with kube-apiserver's messages", () => {
   const refusals = {
     'tailLines: Invalid value: -1: must be greater than or equal to 0': { tailLines: '-1' },
     'limitBytes: Invalid value: 0: must be greater than 0': { limitBytes: '0' },
@@ -52,12 +52,12 @@ test('wrong values are refused in the words of the original server', () => {
     )
 })
 
-test('after a restart, the output of earlier runs is left out', () => {
+test('after a restart, the output of earlier runs is omitted', () => {
   const status = { name: 'main', image: null, runtimeId: 'a', state: 'running', exitCode: null } as const
   const pod = (restarts: number) => ({ containers: [{ ...status, startedAtMs: NOW_MS, restarts }] })
-  assert.is(startOfOutput(pod(0), 'main'), 0, 'nothing is left out of the first run')
+  assert.is(startOfOutput(pod(0), 'main'), 0, 'the first run is returned in full')
   const from = startOfOutput(pod(2), 'main')
-  assert.ok(from < NOW_MS && from > NOW_MS - 1_000, 'only what is from just before the start')
+  assert.ok(from < NOW_MS && from > NOW_MS - 1_000, 'the output begins just before the latest start')
   assert.is(startOfOutput(pod(2), 'other'), 0)
 })
 

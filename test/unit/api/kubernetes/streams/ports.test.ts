@@ -1,4 +1,4 @@
-/** Forwarded ports: which connection each stream belongs to, and what a client hears of one that fails. */
+/** Port forwarding: how streams map to connections, and how connection errors are reported. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ConnectPort } from '../../../../../node/dialects/kubernetes/kinds/pods/streams/ports/connect.ts'
@@ -8,7 +8,7 @@ import {
 } from '../../../../../node/dialects/kubernetes/kinds/pods/streams/ports/forward.ts'
 import type { ChannelPart } from '../../../../../node/dialects/kubernetes/kinds/pods/streams/websocket/channels.ts'
 
-/** Port 81 is closed; all others send back what they get. */
+/** Port 81 is closed. All others echo their input. */
 const connect: ConnectPort = async (port, { bytes, write }) => {
   if (port === 81) return 'nothing listens there'
   for await (const part of bytes) await write(part)
@@ -19,11 +19,11 @@ async function* messages(...sent: readonly (readonly [number, string])[]): Async
   for (const [channel, text] of sent) yield { channel, bytes: Buffer.from(text) }
 }
 
-test('each port has a stream for data and one for errors, which begin with its number', async () => {
+test('each port has a data stream and an error stream, which start with the port number', async () => {
   const received: Record<number, string> = {}
   let isClosed = false
   const channels = {
-    // Streams 1 and 9 take no data.
+    // Streams 1 and 9 accept no data.
     parts: messages([0, 'one '], [4, 'three'], [0, 'two'], [1, 'x'], [9, 'x'], [8, 'x']),
     async write(channel: number, bytes: Uint8Array) {
       received[channel] = (received[channel] ?? '') + Buffer.from(bytes).toString('latin1')
@@ -44,7 +44,7 @@ test('each port has a stream for data and one for errors, which begin with its n
   assert.ok(isClosed)
 })
 
-test('a client whose connection breaks ends all connections', async () => {
+test('a broken client connection closes all forwarded connections', async () => {
   async function* broken(): AsyncGenerator<ChannelPart> {
     yield* messages([0, 'half'])
     throw new Error('the connection was reset')
@@ -57,7 +57,7 @@ test('a client whose connection breaks ends all connections', async () => {
   assert.match(output, /half$/)
 })
 
-test('ports are named once or several times, and what is none is refused', () => {
+test('ports may be comma-separated or repeated, and invalid ones are rejected', () => {
   assert.equal(parsePorts({ parameters: { ports: ['80,81', '8080'] } }), [80, 81, 8080])
   for (const ports of [undefined, [''], ['0'], ['65536'], ['http'], [Array(128).fill('80').join()]])
     assert.throws(() => parsePorts({ parameters: ports === undefined ? {} : { ports } }), /port/)

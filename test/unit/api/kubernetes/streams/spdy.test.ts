@@ -9,7 +9,9 @@ import type { SpdyStream } from '../../../../../node/dialects/kubernetes/kinds/p
 import type { Frame } from '../../../../../node/runtime/session.ts'
 import { until } from '../../../../harness/run-command.ts'
 
-/** Opens the streams `error`, `stdin`, `stdout` and `stderr`, whose headers are compressed one after the other. */
+/**
+ * Frames that open the streams `error`, `stdin`, `stdout` and `stderr`. Their headers share one compression context.
+ */
 const OPENING = [
   '80030001000000290000000100000000000078f9e3c6a7c26260606004a7b392a2d4c45c6851c29a0a0a6800000000ffff',
   '800300010000001700000003000000000000c22e555c92929907000000ffff',
@@ -19,7 +21,7 @@ const OPENING = [
 const STDIN = 3
 const PING = '800300060000000400000001'
 const REPLY_TO_FIRST = '8003000200000014000000017801000400fbff00000000000000ffff'
-/** To the last of the four. */
+/** The reply to the last of the four opening frames. */
 const REPLY_TO_LAST = '800300020000001200000007'
 const WITHIN_MS = 10_000
 
@@ -55,13 +57,13 @@ class Peer {
       this.#here.write(typeof frame === 'string' ? Buffer.from(frame, 'hex') : frame)
   }
 
-  /** Until the other side has sent this. */
-  hear(frame: string | Uint8Array): Promise<true> {
+  /** Waits until the server has sent this frame. */
+  waitFor(frame: string | Uint8Array): Promise<true> {
     const awaited = typeof frame === 'string' ? frame : Buffer.from(frame).toString('hex')
     return until(`the frame ${awaited}`, WITHIN_MS, () => this.received.includes(awaited) || null)
   }
 
-  hangUp(): void {
+  disconnect(): void {
     this.#here.end()
   }
 }
@@ -72,14 +74,14 @@ const textOf = async (bytes: AsyncIterable<Uint8Array>): Promise<string> => {
   return Buffer.concat(parts).toString()
 }
 
-test('streams open with their headers, however the bytes arrive', async () => {
+test('streams open with their headers, however the bytes are chunked', async () => {
   for (const isSplit of [false, true]) {
     const peer = new Peer()
     const streams: SpdyStream[] = []
     const connection = serveSpdy(peer.wire, stream => streams.push(stream) > 0)
     const bytes = Buffer.from(OPENING.join(''), 'hex')
     peer.send(...(isSplit ? [...bytes].map(byte => Uint8Array.of(byte)) : [bytes]))
-    await peer.hear(REPLY_TO_LAST)
+    await peer.waitFor(REPLY_TO_LAST)
     const types = streams.map(({ id, headers }) => `${id} ${headers.streamtype}`)
     assert.equal(types, ['1 error', '3 stdin', '5 stdout', '7 stderr'])
     assert.ok(peer.received.startsWith(REPLY_TO_FIRST), peer.received)
@@ -87,58 +89,58 @@ test('streams open with their headers, however the bytes arrive', async () => {
   }
 })
 
-test('data reaches its stream until the client ends it, and pings are answered', async () => {
+test('data reaches its stream until the client half-closes it, and pings get a reply', async () => {
   const peer = new Peer()
   const streams: SpdyStream[] = []
   serveSpdy(peer.wire, stream => streams.push(stream) > 0)
   peer.send(...OPENING, data(STDIN, Buffer.from('some ')), PING, data(STDIN, Buffer.from('input'), 1))
-  await peer.hear(PING)
+  await peer.waitFor(PING)
   assert.is(await textOf(streams[1]!.bytes), 'some input')
-  peer.hangUp()
+  peer.disconnect()
 })
 
-test('a client that hangs up ends all streams', async () => {
+test('a client disconnect closes all streams', async () => {
   const peer = new Peer()
   const streams: SpdyStream[] = []
   const connection = serveSpdy(peer.wire, stream => streams.push(stream) > 0)
   peer.send(...OPENING, data(STDIN, Buffer.from('half')))
-  await peer.hear(REPLY_TO_LAST)
+  await peer.waitFor(REPLY_TO_LAST)
   const reading = textOf(streams[1]!.bytes)
-  peer.hangUp()
+  peer.disconnect()
   await connection.closed
   assert.is(await reading, 'half')
 })
 
-test('what is no frame ends the connection, and a refused stream only itself', async () => {
+test('a malformed frame closes the connection, but a rejected stream does not', async () => {
   const peer = new Peer()
   const connection = serveSpdy(peer.wire, ({ headers }) => headers.streamtype !== 'stdin')
   peer.send(...OPENING)
-  await peer.hear('80030003000000080000000300000001')
-  await peer.hear(REPLY_TO_LAST)
-  // The headers are cut short.
+  await peer.waitFor('80030003000000080000000300000001')
+  await peer.waitFor(REPLY_TO_LAST)
+  // The headers are truncated.
   peer.send('80030001000000120000000900000000000078f9e3c6a7c2ffff')
   await connection.closed
 })
 
-test('input that nobody reads makes the client wait', async () => {
+test('unread input applies backpressure to the client', async () => {
   const peer = new Peer()
   const streams: SpdyStream[] = []
   serveSpdy(peer.wire, stream => streams.push(stream) > 0)
   peer.send(...OPENING)
   for (let count = 0; count < 40; count++) peer.send(data(STDIN, Buffer.alloc(32 * 1024)))
   peer.send(PING)
-  await peer.hear(REPLY_TO_LAST)
-  assert.not(peer.received.endsWith(PING), 'the ping is behind data that does not fit')
+  await peer.waitFor(REPLY_TO_LAST)
+  assert.not(peer.received.endsWith(PING), 'the ping is queued behind the unread data')
   let byteCount = 0
   for await (const part of streams[1]!.bytes) {
     byteCount += part.byteLength
     if (byteCount === 40 * 32 * 1024) break
   }
-  await peer.hear(PING)
-  peer.hangUp()
+  await peer.waitFor(PING)
+  peer.disconnect()
 })
 
-test('a command has its streams once the client has opened them all, and its outcome at the end', async () => {
+test('an exec starts once the client has opened all streams, and ends with the exit status', async () => {
   const peer = new Peer()
   const requested = { stdin: true, stdout: true, stderr: true, tty: false }
   const { signal } = new AbortController()
@@ -161,14 +163,14 @@ test('a command has its streams once the client has opened them all, and its out
   ])
   await client.send('stderr', Buffer.from('oops'))
   await client.finish({ type: 'exit', code: 3 })
-  await peer.hear(data(7, Buffer.from('oops')))
+  await peer.waitFor(data(7, Buffer.from('oops')))
   assert.match(
     Buffer.from(peer.received, 'hex').toString('latin1'),
     '"causes":[{"reason":"ExitCode","message":"3"}]',
   )
 })
 
-test('a client that hangs up before it has opened its streams gets no command', async () => {
+test('no exec starts if the client disconnects before it opens all streams', async () => {
   const peer = new Peer()
   const requested = { stdin: true, stdout: true, stderr: true, tty: true }
   const { signal } = new AbortController()
@@ -179,7 +181,7 @@ test('a client that hangs up before it has opened its streams gets no command', 
     signal,
   })
   peer.send(...OPENING)
-  peer.hangUp()
+  peer.disconnect()
   assert.is(await opening, null, 'the stream `resize` is missing')
 })
 

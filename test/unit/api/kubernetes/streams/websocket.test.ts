@@ -1,4 +1,4 @@
-/** The frames of RFC 6455, and the streams that Kubernetes' clients put into them. */
+/** WebSocket framing (RFC 6455), and the Kubernetes channel protocols on top of it. */
 import { duplexPair } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import { test } from 'uvu'
@@ -17,7 +17,7 @@ const MASK = [0x37, 0xfa, 0x21, 0x3d]
 const BINARY = 0x82
 const TEXT = 0x81
 
-/** As clients send it: masked. `head`: whether it is final, and its type. */
+/** Builds a masked client frame. `head` has the FIN bit and the opcode. */
 const frame = (head: number, content: string | Uint8Array): Uint8Array => {
   const bytes = Buffer.from(content)
   const { length } = bytes
@@ -56,7 +56,7 @@ const connect = async () => {
       finish()
       return served
     },
-    /** What the server has sent, once it is as long. */
+    /** Resolves with the server's output once it has `length` bytes. */
     received: (length: number) =>
       until(`${length} bytes`, WITHIN_MS, () => {
         const bytes = Buffer.concat(received)
@@ -70,11 +70,11 @@ const ALL = { stdin: true, stdout: true, stderr: true, tty: false }
 const inputOf = async (
   protocol: (typeof CHANNEL_PROTOCOLS)[number],
   messages: readonly Uint8Array[],
-  wanted = ALL,
+  requested = ALL,
 ): Promise<readonly Frame[]> => {
   const { here, socket } = await connect()
-  const client = channelClient(socket, protocol, wanted)
-  // Copies, as a socket does: the server unmasks in place.
+  const client = channelClient(socket, protocol, requested)
+  // Copies each message, as a socket does, because the server unmasks in place.
   for (const message of messages) here.write(Buffer.from(message))
   here.end()
   const frames: Frame[] = []
@@ -85,7 +85,7 @@ const inputOf = async (
 const textOf = (frames: readonly Frame[]): string =>
   Buffer.concat(frames.flatMap(each => (each.type === 'data' ? [each.bytes] : []))).toString()
 
-test('messages of any length arrive whole, in one frame or several', async () => {
+test('messages of any length arrive intact, fragmented or not', async () => {
   for (const length of [0, 1, 125, 126, 65_535, 65_536, 200_000]) {
     const text = 'x'.repeat(length)
     const whole = await inputOf('v5.channel.k8s.io', [frame(BINARY, `\0${text}`)])
@@ -101,7 +101,7 @@ test('messages of any length arrive whole, in one frame or several', async () =>
   assert.is(textOf(await inputOf('v5.channel.k8s.io', parts)), 'one two three')
 })
 
-test('pings are answered, and a close ends the input', async () => {
+test('pings get a pong, and a close frame ends the input', async () => {
   const { here, socket, received } = await connect()
   here.write(frame(0x89, 'mark'))
   here.write(frame(0x88, Uint8Array.of(0x03, 0xe8)))
@@ -109,7 +109,7 @@ test('pings are answered, and a close ends the input', async () => {
   assert.equal([...(await received(10))], [0x8a, 4, ...Buffer.from('mark'), 0x88, 2, 0x03, 0xe8])
 })
 
-test('frames without a mask and of unknown types end the input', async () => {
+test('unmasked frames and invalid opcodes end the input', async () => {
   for (const wrong of [Uint8Array.of(0x82, 1, 0), frame(0x83, '\0x'), frame(0x80, '\0x'), frame(0xc2, '\0x')])
     assert.equal(await inputOf('v5.channel.k8s.io', [wrong, frame(BINARY, '\0later')]), [])
 })
@@ -135,7 +135,7 @@ test('a large message reaches the session in frames of at most 64 KiB', async ()
   )
 })
 
-test('input that nobody reads pauses the connection, and none of it is lost', async () => {
+test('unread input pauses the connection, and none of it is lost', async () => {
   const { here, there, socket } = await connect()
   const message = frame(BINARY, Buffer.alloc(50_000))
   for (let count = 0; count < 20; count++) here.write(Buffer.from(message))
@@ -147,7 +147,7 @@ test('input that nobody reads pauses the connection, and none of it is lost', as
   assert.is(count, 20)
 })
 
-test('output waits for a client that does not read, until the client is gone', async () => {
+test('sending blocks on a client that does not read, until it disconnects', async () => {
   const { here, there, socket, finish } = await connect()
   here.pause()
   const sent = socket.send(Buffer.alloc(200_000), 'binary').then(() => 'sent')
@@ -167,25 +167,25 @@ test('all output is written before the server closes the connection', async () =
   assert.equal([...(await received(7))], [BINARY, 1, 7, 0x88, 2, 0x03, 0xe8])
 })
 
-test('version 5 can end the input, and older ones cannot', async () => {
+test('protocol v5 can close stdin, and older versions cannot', async () => {
   const messages = [frame(BINARY, '\0hi'), frame(BINARY, Uint8Array.of(255, 0))]
   const hi = { type: 'data', stream: 'stdin', bytes: Buffer.from('hi') } as const
   assert.equal(await inputOf('v5.channel.k8s.io', messages), [hi, { type: 'end', stream: 'stdin' }])
   assert.equal(await inputOf('v4.channel.k8s.io', messages), [hi])
 })
 
-test('sizes of the terminal are read, and what is none is left out', async () => {
+test('terminal resize messages are parsed, and invalid ones are ignored', async () => {
   const messages = ['{"Width":100,"Height":40}', '{"Width":-1,"Height":40}', 'null', '{'].map(text =>
     frame(BINARY, `\u0004${text}`),
   )
   assert.equal(await inputOf('v5.channel.k8s.io', messages), [{ type: 'resize', columns: 100, rows: 40 }])
 })
 
-test('input that the client has not asked for is left out', async () => {
+test('input is ignored unless the client requested stdin', async () => {
   assert.equal(await inputOf('v5.channel.k8s.io', [frame(BINARY, '\0hi')], { ...ALL, stdin: false }), [])
 })
 
-test('in base64, streams are digits, and a message may be cut anywhere', async () => {
+test('in base64 protocols, channels are digits, and a message may be fragmented anywhere', async () => {
   const text = Buffer.from('some longer input').toString('base64')
   const cut = [frame(0x01, `0${text.slice(0, 6)}`), frame(0x80, text.slice(6))]
   assert.is(textOf(await inputOf('v4.base64.channel.k8s.io', cut)), 'some longer input')
@@ -205,13 +205,13 @@ test('in base64, streams are digits, and a message may be cut anywhere', async (
   assert.equal(await received(expected.length), expected)
 })
 
-test('the client’s first known protocol is chosen', async () => {
+test("the handshake selects the client's first supported subprotocol", async () => {
   const known = ['v5.channel.k8s.io', 'v4.channel.k8s.io', '']
   const offer = (protocols: string, more = {}) =>
     handshake({ headers: { ...HEADERS, 'sec-websocket-protocol': protocols, ...more } }, known)
   const { protocol, accept } = await offer('other, v4.channel.k8s.io, v5.channel.k8s.io')
   assert.is(protocol, 'v4.channel.k8s.io')
-  // The key and its answer are the example of the standard.
+  // The key and its accept value are the example from RFC 6455.
   assert.equal(accept(async () => undefined).headers, {
     'sec-websocket-accept': 's3pPLMBiTxaQ9kYGzzhZRbK+xOo=',
     'sec-websocket-protocol': 'v4.channel.k8s.io',

@@ -1,4 +1,4 @@
-/** Executors of frameworks: what they are told, what they tell, and who may call in their name. */
+/** Custom executors: the events that they get, the updates that they send, and their authentication. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { suite } from 'uvu'
@@ -20,7 +20,7 @@ test.after.each(async () => {
   await closeWorlds()
 })
 
-/** The variables that the agent gives to the executor. */
+/** Returns the environment that the agent gives to the executor. */
 const environmentOf = async ({ gateway, vault }: DialectDeps, name = 'fw-1/minimal') => {
   const state = gateway.state()
   const container = state.workloads.get(name)!.spec.pod.containers[0]!
@@ -32,7 +32,10 @@ const environmentOf = async ({ gateway, vault }: DialectDeps, name = 'fw-1/minim
   } as Record<string, string>
 }
 
-/** A program without credentials, as old libraries are: it sends each line of its input as a call, and prints what comes. */
+/**
+ * An executor that sends no credentials, like old libraries. It sends each input line as a call, and prints events and
+ * responses.
+ */
 const PROGRAM = `
 const http = require('node:http')
 const [host, port] = process.env.MESOS_AGENT_ENDPOINT.split(':')
@@ -75,7 +78,7 @@ const status = (id: string, state: string, uuid: string) => ({
 test('an executor without credentials runs a task', async () => {
   const { world, deps, backend, request, launch, task } = await start()
   assert.ok(backend.canRun(taskNamed('one')), 'it has an executor with a command')
-  assert.not(backend.canRun({ command: { value: 'true' } }), 'it is a workload')
+  assert.not(backend.canRun({ command: { value: 'true' } }), 'a command task runs as a workload instead')
   await launch(taskNamed('one'))
   world.settle()
   const program = run(await environmentOf(deps))
@@ -112,25 +115,25 @@ test('an executor without credentials runs a task', async () => {
   assert.is(backend.find(world.log.state, 'fw-1', 'one'), null)
 })
 
-test('another process of the machine is refused, and so is a token on other paths', async () => {
+test('a process without the executor token is rejected, and the token is invalid on other paths', async () => {
   const { deps, launch } = await start()
   await launch(taskNamed('one'))
   const { MESOS_EXECUTOR_AUTHENTICATION_TOKEN: token, ...env } = await environmentOf(deps)
-  const stranger = run(env)
-  stranger.call({ type: 'SUBSCRIBE', subscribe: {} })
-  assert.is((await stranger.next()).status, 401)
+  const tokenless = run(env)
+  tokenless.call({ type: 'SUBSCRIBE', subscribe: {} })
+  assert.is((await tokenless.next()).status, 401)
   const wrong = run({ ...env, MESOS_EXECUTOR_AUTHENTICATION_TOKEN: `${token!.slice(0, -4)}AAAA` })
   wrong.call({ type: 'SUBSCRIBE', subscribe: {} })
   assert.is((await wrong.next()).status, 401)
-  const ask = (path: string) =>
+  const get = (path: string) =>
     fetch(`http://${env.MESOS_AGENT_ENDPOINT}${path}`, { headers: { authorization: `Bearer ${token}` } })
-  const state = (await (await ask('/state')).json()) as JsonMap
-  assert.equal([state.id, state.frameworks], ['peer-ash', []], 'it knows its agent only')
-  assert.is((await ask('/master/state')).status, 401)
-  assert.is((await ask('/tutti/v1/workloads')).status, 401)
+  const state = (await (await get('/state')).json()) as JsonMap
+  assert.equal([state.id, state.frameworks], ['peer-ash', []], 'the token shows only the agent')
+  assert.is((await get('/master/state')).status, 401)
+  assert.is((await get('/tutti/v1/workloads')).status, 401)
 })
 
-test('tasks reserve their resources in the pod that runs', async () => {
+test("tasks reserve their resources in the executor's running pod", async () => {
   const { world, deps, backend, request, launch, task } = await start()
   const reserved = () => [...world.log.state.pods.values()].map(({ resources }) => resources.cpuMillis)
   await launch(taskNamed('one'))
@@ -138,14 +141,14 @@ test('tasks reserve their resources in the pod that runs', async () => {
   assert.equal(reserved(), [1_100])
   assert.equal(await launch(taskNamed('two')), ['fw-1/minimal'])
   world.settle()
-  assert.equal(reserved(), [2_100], 'the same pod has more')
+  assert.equal(reserved(), [2_100], "the same pod's reservation grows")
   const program = run(await environmentOf(deps))
   program.call({ type: 'SUBSCRIBE' })
   for (const type of ['SUBSCRIBED', 'LAUNCH', 'LAUNCH']) assert.is((await program.next()).type, type)
   program.call(status('one', 'TASK_FINISHED', 'AAAA'))
   assert.is((await program.next()).status, 202)
   world.settle()
-  assert.equal(reserved(), [1_100], 'what has ended reserves nothing')
+  assert.equal(reserved(), [1_100], 'a finished task reserves nothing')
   const large = { ...taskNamed('large'), resources: [scalar('cpus', 100)] }
   const refused = await launch(large).catch(thrown => thrown)
   assert.match(refused.message, 'runs on node ash, which has')
@@ -154,7 +157,7 @@ test('tasks reserve their resources in the pod that runs', async () => {
   assert.is(task('one').acknowledgedCount, 1)
 })
 
-test('a status waits for the next leader', async () => {
+test('a status update is retried during a leader election', async () => {
   const { deps, launch, request, task } = await start()
   await launch(taskNamed('one'))
   const losses = ['E_NO_QUORUM', 'E_TIMEOUT'] as const
@@ -179,7 +182,7 @@ test('a status waits for the next leader', async () => {
   )
 })
 
-test('an acknowledgement is no conflict with the next status', async () => {
+test('an acknowledgement does not conflict with a concurrent status update', async () => {
   const { deps, backend, launch, request, task } = await start()
   await launch(taskNamed('one'))
   const program = run(await environmentOf(deps))
@@ -208,7 +211,7 @@ test('an acknowledgement is no conflict with the next status', async () => {
   await backend.acknowledge(request(), task('one'))
 })
 
-test('tasks end with their executor, and with its node', async () => {
+test('tasks fail when their executor exits, and are lost with its node', async () => {
   const { world, request, backend, launch, task } = await start()
   const last = (id: string) => task(id).statuses.at(-1)!
   await launch(taskNamed('one'))
@@ -219,7 +222,7 @@ test('tasks end with their executor, and with its node', async () => {
   const { uuid } = last('one')
   await backend.acknowledge(request(), task('one'))
   assert.equal([task('one').acknowledgedCount, last('one').uuid], [1, uuid])
-  assert.equal(await launch(taskNamed('two')), ['fw-1/minimal-2'], 'another executor has the same id')
+  assert.equal(await launch(taskNamed('two')), ['fw-1/minimal-2'], 'a new executor with the same id starts')
   assert.is(task('two').statuses.length, 0)
   world.settle()
   const second = [...world.log.state.pods.values()].at(-1)!
@@ -232,7 +235,7 @@ test('tasks end with their executor, and with its node', async () => {
   )
 })
 
-test('an executor that comes back gets what it lacks, and its statuses are not lost', async () => {
+test('a resubscribing executor gets the tasks that it missed, and its pending updates are stored', async () => {
   const { deps, launch, task } = await start()
   await launch(taskNamed('one'))
   await launch(taskNamed('two'))
@@ -249,7 +252,7 @@ test('an executor that comes back gets what it lacks, and its statuses are not l
   )
 })
 
-test('a group starts as a whole, and a stop is an event before it is a signal', async () => {
+test('a task group launches as one event, and shutdown sends an event before any signal', async () => {
   const { world, deps, request, launch } = await start()
   await launch(taskNamed('one'), taskNamed('two'))
   world.settle()
@@ -263,26 +266,26 @@ test('a group starts as a whole, and a stop is an event before it is a signal', 
     (tasks as readonly JsonMap[]).map(({ name }) => name),
     ['one', 'two'],
   )
-  const place = { framework: 'fw-1', executorId: 'minimal', agentId: 'peer-ash' }
-  await shutdownExecutor(deps, request(), place)
+  const target = { framework: 'fw-1', executorId: 'minimal', agentId: 'peer-ash' }
+  await shutdownExecutor(deps, request(), target)
   assert.equal(await program.next(), { type: 'SHUTDOWN' })
   const { containers, stopGraceMs } = world.log.state.workloads.get('fw-1/minimal')!.spec.pod
   assert.equal([containers[0]!.stopSignal, stopGraceMs], ['SIGCONT', 5_000])
 })
 
-test('messages reach an executor on another node, and the framework wherever it listens', async () => {
+test('framework messages are delivered in both directions across nodes', async () => {
   const { seen, messages, request, launch } = await start(['ash', 'birch'])
   await launch(taskNamed('one', 'peer-birch'))
   const program = run(await environmentOf(seen[1]!))
   program.call({ type: 'SUBSCRIBE' })
   for (const type of ['SUBSCRIBED', 'LAUNCH']) assert.is((await program.next()).type, type)
-  const place = { framework: 'fw-1', executorId: 'minimal', agentId: 'peer-birch' }
-  await messages.toExecutor(request(), { ...place, data: 'bWFyY28=' })
+  const target = { framework: 'fw-1', executorId: 'minimal', agentId: 'peer-birch' }
+  await messages.toExecutor(request(), { ...target, data: 'bWFyY28=' })
   assert.equal(await program.next(), { type: 'MESSAGE', message: { data: 'bWFyY28=' } })
   const end = new AbortController()
   const received = messages.messagesFrom('fw-1', end.signal)[Symbol.asyncIterator]()
   program.call({ type: 'MESSAGE', message: { data: 'cG9sbw==' } })
-  assert.equal((await received.next()).value, { ...place, data: 'cG9sbw==' })
+  assert.equal((await received.next()).value, { ...target, data: 'cG9sbw==' })
   end.abort()
 })
 

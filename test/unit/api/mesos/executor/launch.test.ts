@@ -1,4 +1,4 @@
-/** Tasks that start in executors, also many at the same time. */
+/** Launching tasks in executors, also concurrently. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { executorTasks } from '../../../../../node/dialects/mesos/executor/tasks.ts'
@@ -7,7 +7,7 @@ import { closeWorlds, FRAMEWORK, scalar, start, taskNamed } from './world.ts'
 const test = suite('launches in executors')
 test.after.each(closeWorlds)
 
-test('another task starts in an executor whose node does not answer for a moment', async () => {
+test('a task launches in an existing executor whose node is briefly unreachable', async () => {
   const { deps, launch, request, task } = await start(['ash', 'birch'])
   await launch(taskNamed('one', 'peer-birch'))
   const peers = { ...deps.peers, forward: () => Promise.reject(new Error('unreachable')) }
@@ -15,7 +15,7 @@ test('another task starts in an executor whose node does not answer for a moment
   assert.equal(task('two').statuses, [])
 })
 
-test('the tasks of one call ask their agent once', async () => {
+test('the tasks of one call share one request to their agent', async () => {
   const { deps, request } = await start(['ash', 'birch'])
   let count = 0
   const forward: typeof deps.peers.forward = (...call) => {
@@ -37,12 +37,12 @@ const smallTask = (id: string, agent?: string) => ({
   resources: [scalar('cpus', 0.01)],
 })
 
-test('tasks that come at the same time share one executor, which reserves room for all of them', async () => {
+test('concurrent launches share one executor, which reserves resources for all of them', async () => {
   const { world, launch } = await start()
   const launches = []
   for (let number = 0; number < 80; number++) {
     launches.push(launch(smallTask(`t${number}`)))
-    // Each begins at another step of the earlier ones.
+    // Staggers the launches, so that each starts at a different step of the earlier ones.
     await null
   }
   assert.equal([...new Set((await Promise.all(launches)).flat())], ['fw-1/minimal'])
@@ -60,7 +60,7 @@ test('an executor starts on many agents at the same time', async () => {
   assert.is(new Set(executors.flat()).size, names.length)
 })
 
-test('a task that is refused keeps no other one from starting', async () => {
+test('a rejected task does not prevent concurrent tasks from launching', async () => {
   const { world, launch } = await start()
   await launch(smallTask('first'))
   world.settle()

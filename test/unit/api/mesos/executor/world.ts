@@ -1,4 +1,4 @@
-/** Nodes with the real API, on which tasks of a framework start in its executor. */
+/** Nodes with the real API, on which a framework's tasks launch in its custom executor. */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -38,8 +38,8 @@ export const start = async (names: readonly string[] = ['ash']) => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-executors-'))
   folders.push(folder)
   const seen: DialectDeps[] = []
-  /** Owns nothing, and shows what dialects get. */
-  const witness = (deps: DialectDeps): Dialect => {
+  /** A dialect without routes that captures the dependencies that dialects get. */
+  const spy = (deps: DialectDeps): Dialect => {
     seen.push(deps)
     return { name: 'witness', owns: () => false, mount() {}, errorReply: () => empty(500) }
   }
@@ -51,7 +51,7 @@ export const start = async (names: readonly string[] = ['ash']) => {
       const node = { id: `peer-${name}`, name, version: '0.1.0', runtime: 'fake', startedAtMs: 0 } as const
       return { node: { ...node, dataDirectory } }
     },
-    [...DIALECTS, witness],
+    [...DIALECTS, spy],
   )
   let count = 0
   const request = (): ApiRequest =>

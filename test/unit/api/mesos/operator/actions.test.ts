@@ -1,4 +1,4 @@
-/** What operators change by calls: nodes, maintenance and frameworks. */
+/** Operator calls that change agents, maintenance and frameworks. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type JsonMap, mapOf } from '../../../../../node/api/manifests/json.ts'
@@ -16,21 +16,21 @@ const scheduleOf = (...names: readonly string[]): JsonMap => ({
 })
 
 const start = async () => {
-  const made = await operatorWorld()
-  const nodeOf = (name: string) => made.world.log.state.nodes.get(`peer-${name}` as NodeId)!
+  const cluster = await operatorWorld()
+  const nodeOf = (name: string) => cluster.world.log.state.nodes.get(`peer-${name}` as NodeId)!
   const refusal = async (type: string, more: JsonMap = {}): Promise<string> => {
     try {
-      await made.call(type, more)
+      await cluster.call(type, more)
     } catch (thrown) {
       const { message, why = '' } = thrown as { readonly message: string; readonly why?: string }
       return `${message}: ${why}`
     }
-    throw new Error(`${type} was not refused`)
+    throw new Error(`${type} was not rejected`)
   }
-  return { ...made, nodeOf, refusal }
+  return { ...cluster, nodeOf, refusal }
 }
 
-test('an agent that is drained or deactivated takes pods again when it is reactivated', async () => {
+test('a drained or deactivated agent is schedulable again after reactivation', async () => {
   const { call, nodeOf } = await start()
   await call('DRAIN_AGENT', { drain_agent: ASH })
   assert.is(nodeOf('ash').schedulable, false)
@@ -42,7 +42,7 @@ test('an agent that is drained or deactivated takes pods again when it is reacti
   assert.is(nodeOf('ash').cordoned, undefined)
 })
 
-test('an agent that runs cannot be marked as gone', async () => {
+test('a running agent cannot be marked as gone', async () => {
   const { refusal } = await start()
   assert.match(
     await refusal('MARK_AGENT_GONE', { mark_agent_gone: { agent_id: { value: 'peer-birch' } } }),
@@ -50,7 +50,7 @@ test('an agent that runs cannot be marked as gone', async () => {
   )
 })
 
-test('maintenance drains the machines of the schedule, and its end takes them out of it', async () => {
+test('starting maintenance drains a scheduled machine, and stopping it removes it from the schedule', async () => {
   const { call, refusal, nodeOf } = await start()
   const machines = (name: string): JsonMap => ({ machines: [machine(name)] })
   assert.match(
@@ -73,7 +73,7 @@ test('maintenance drains the machines of the schedule, and its end takes them ou
   )
 })
 
-test('a schedule with an unknown machine, or with one twice, is refused as a whole', async () => {
+test('a schedule with an unknown or duplicate machine is rejected entirely', async () => {
   const { call, refusal } = await start()
   assert.match(await refusal('UPDATE_MAINTENANCE_SCHEDULE', scheduleOf('ash', 'oak')), /machine "oak"/)
   assert.match(await refusal('UPDATE_MAINTENANCE_SCHEDULE', scheduleOf('ash', 'ash')), /twice/)
@@ -81,7 +81,7 @@ test('a schedule with an unknown machine, or with one twice, is refused as a who
   assert.equal(get_maintenance_schedule, { schedule: {} })
 })
 
-test('a framework that is torn down is gone', async () => {
+test('TEARDOWN removes a framework', async () => {
   const { call, refusal } = await start()
   const teardown = { teardown: { framework_id: { value: 'f1' } } }
   await call('TEARDOWN', teardown)
@@ -89,14 +89,14 @@ test('a framework that is torn down is gone', async () => {
   assert.match(await refusal('TEARDOWN', teardown), /there is no framework f1/)
 })
 
-test('a call that makes no sense here is refused with the reason', async () => {
+test('unsupported and unknown calls are rejected with the reason', async () => {
   const { refusal } = await start()
   const more = { set_logging_level: { level: 1, duration: { nanoseconds: 1 } } }
   assert.match(await refusal('SET_LOGGING_LEVEL', more), /log level of a node is set at startup/)
   assert.match(await refusal('NO_SUCH_CALL'), /no known type/)
 })
 
-test('the older endpoints do the same as the calls', async () => {
+test('the legacy endpoints have the same effect as the v1 calls', async () => {
   const { send, get, nodeOf } = await start()
   const post = (path: string, body: unknown) => send('POST', path, { body: async () => body })
   const { update_maintenance_schedule } = scheduleOf('ash')

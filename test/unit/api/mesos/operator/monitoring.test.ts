@@ -6,11 +6,11 @@ import { command } from '../tasks/world.ts'
 import { operatorWorld } from './world.ts'
 
 const withTask = async () => {
-  const made = await operatorWorld()
-  await made.launch(command('t1'))
-  made.world.settle()
-  made.report('t1', 'running')
-  return made
+  const cluster = await operatorWorld()
+  await cluster.launch(command('t1'))
+  cluster.world.settle()
+  cluster.report('t1', 'running')
+  return cluster
 }
 
 test('metrics count agents, tasks and resources, for the master and for the agent', async () => {
@@ -31,7 +31,7 @@ test('metrics count agents, tasks and resources, for the master and for the agen
   assert.is(listed.find(({ name }) => name === 'master/tasks_running')?.value, 1)
 })
 
-test('an agent lists its tasks below their executors', async () => {
+test('an agent lists its tasks under their executors', async () => {
   const { get } = await withTask()
   const { id, version, frameworks } = await get('/slave(1)/state')
   assert.equal([id, version], ['peer-ash', '1.11.0'])
@@ -41,7 +41,7 @@ test('an agent lists its tasks below their executors', async () => {
   assert.equal([executor.id, task.slave_id, task.state], ['t1', 'peer-ash', 'TASK_RUNNING'])
 })
 
-test('an agent tells what the containers of its tasks use', async () => {
+test('an agent reports the resource usage of its containers', async () => {
   const { get } = await withTask()
   const [container = {}] = (await get('/monitor/statistics')) as unknown as readonly JsonMap[]
   assert.equal([container.executor_id, container.framework_id], ['t1', 'f1'])

@@ -16,11 +16,11 @@ const cpus = (value: number, more: JsonMap = {}): JsonMap => ({
 
 const start = async () => {
   const { call, world } = await operatorWorld()
-  const ask = (type: string, resources: readonly JsonMap[], agent = 'peer-ash') =>
+  const send = (type: string, resources: readonly JsonMap[], agent = 'peer-ash') =>
     call(type, { [type.toLowerCase()]: { agent_id: { value: agent }, resources } })
   return {
-    reserve: (resources: readonly JsonMap[], agent?: string) => ask('RESERVE_RESOURCES', resources, agent),
-    unreserve: (resources: readonly JsonMap[]) => ask('UNRESERVE_RESOURCES', resources),
+    reserve: (resources: readonly JsonMap[], agent?: string) => send('RESERVE_RESOURCES', resources, agent),
+    unreserve: (resources: readonly JsonMap[]) => send('UNRESERVE_RESOURCES', resources),
     reserved: () => {
       const spec = world.log.state.objects.get('reservation/peer-ash')?.spec
       return spec?.type === 'stored' ? spec.reserved : undefined
@@ -33,7 +33,7 @@ const start = async () => {
   }
 }
 
-test('equal reservations add up, and go with the last of them', async () => {
+test('reservations for a role add up, and the object is removed with the last of them', async () => {
   const { reserve, unreserve, reserved } = await start()
   await reserve([cpus(0.5), cpus(0.25)])
   await reserve([cpus(0.25, { principal: 'me' })])
@@ -44,10 +44,10 @@ test('equal reservations add up, and go with the last of them', async () => {
   assert.is(reserved(), undefined)
 })
 
-test('older documents tell what is reserved', async () => {
+test('the legacy endpoints report reserved resources', async () => {
   const { call, get } = await operatorWorld()
-  const asked = { agent_id: { value: 'peer-ash' }, resources: [cpus(0.5)] }
-  await call('RESERVE_RESOURCES', { reserve_resources: asked })
+  const body = { agent_id: { value: 'peer-ash' }, resources: [cpus(0.5)] }
+  await call('RESERVE_RESOURCES', { reserve_resources: body })
   const { slaves } = (await get('/slaves')) as { readonly slaves: readonly JsonMap[] }
   const ash = slaves.find(({ id }) => id === 'peer-ash')!
   assert.equal(ash.reserved_resources, { db: { cpus: 0.5, gpus: 0, mem: 0, disk: 0 } })
@@ -58,7 +58,7 @@ test('older documents tell what is reserved', async () => {
   assert.is(cpusOf(ash.unreserved_resources), cpusOf(ash.resources) - 0.5)
 })
 
-test('a reservation that makes no sense is refused with the reason', async () => {
+test('an invalid reservation is rejected with the reason', async () => {
   const { reserve, unreserve, refusal } = await start()
   assert.match(await refusal(reserve([])), 'there are no resources')
   assert.match(await refusal(reserve([cpus(10_000)])), 'cannot reserve 10000 cpus')
@@ -74,7 +74,7 @@ test('a reservation that makes no sense is refused with the reason', async () =>
   assert.match(await refusal(unreserve([cpus(1, { principal: 'me' })])), 'has not reserved 1 cpus')
 })
 
-test('a volume takes reserved disk, and is disk again when it is destroyed', async () => {
+test('a persistent volume consumes reserved disk, and releases it when destroyed', async () => {
   const { call, world } = await operatorWorld()
   const ash = world.log.state.nodes.get('peer-ash' as NodeId)!
   const nodes = world.log.state.nodes as Map<NodeId, Node>
@@ -84,7 +84,7 @@ test('a volume takes reserved disk, and is disk again when it is destroyed', asy
     ...disk,
     disk: { persistence: { id: 'data' }, volume: { mode: 'RW', container_path: 'data' } },
   }
-  const ask = (type: string, list: JsonMap): Promise<unknown> =>
+  const send = (type: string, list: JsonMap): Promise<unknown> =>
     call(type, { [type.toLowerCase()]: { agent_id: { value: 'peer-ash' }, ...list } })
   const refusal = (done: Promise<unknown>): Promise<string> =>
     done.then(
@@ -93,16 +93,19 @@ test('a volume takes reserved disk, and is disk again when it is destroyed', asy
     )
   const volumes = (): readonly string[] =>
     [...allObjects(world.log.state).keys()].filter(key => key.startsWith('volume/mesos-data-'))
-  assert.match(await refusal(ask('CREATE_VOLUMES', { volumes: [volume] })), 'has not reserved 100 disk')
-  await ask('RESERVE_RESOURCES', { resources: [disk] })
-  await ask('CREATE_VOLUMES', { volumes: [volume] })
+  assert.match(await refusal(send('CREATE_VOLUMES', { volumes: [volume] })), 'has not reserved 100 disk')
+  await send('RESERVE_RESOURCES', { resources: [disk] })
+  await send('CREATE_VOLUMES', { volumes: [volume] })
   assert.is(volumes().length, 1)
-  assert.match(await refusal(ask('CREATE_VOLUMES', { volumes: [volume] })), 'has a volume data there already')
-  assert.match(await refusal(ask('UNRESERVE_RESOURCES', { resources: [disk] })), 'has not reserved 100 disk')
-  assert.match(await refusal(ask('DESTROY_VOLUMES', { volumes: [disk] })), 'is not a persistent volume')
-  await ask('DESTROY_VOLUMES', { volumes: [volume] })
+  assert.match(
+    await refusal(send('CREATE_VOLUMES', { volumes: [volume] })),
+    'has a volume data there already',
+  )
+  assert.match(await refusal(send('UNRESERVE_RESOURCES', { resources: [disk] })), 'has not reserved 100 disk')
+  assert.match(await refusal(send('DESTROY_VOLUMES', { volumes: [disk] })), 'is not a persistent volume')
+  await send('DESTROY_VOLUMES', { volumes: [volume] })
   assert.is(volumes().length, 0)
-  await ask('UNRESERVE_RESOURCES', { resources: [disk] })
+  await send('UNRESERVE_RESOURCES', { resources: [disk] })
 })
 
 test.run()

@@ -8,17 +8,17 @@ const cpus = (value: number): JsonMap => ({ cpus: { value } })
 const quotas = (...quota_configs: readonly JsonMap[]): JsonMap => ({ update_quota: { quota_configs } })
 
 const start = async () => {
-  const made = await operatorWorld()
-  const configs = async () => mapOf((await made.call('GET_QUOTA')).get_quota, 'status').configs ?? []
+  const cluster = await operatorWorld()
+  const configs = async () => mapOf((await cluster.call('GET_QUOTA')).get_quota, 'status').configs ?? []
   const refusal = (type: string, more: JsonMap): Promise<string> =>
-    made.call(type, more).then(
+    cluster.call(type, more).then(
       () => 'none',
       thrown => (thrown as Error).message,
     )
-  return { ...made, configs, refusal }
+  return { ...cluster, configs, refusal }
 }
 
-test('weights are those of the tenants', async () => {
+test('role weights are set and returned by calls and legacy endpoints', async () => {
   const { call, get } = await start()
   await call('UPDATE_WEIGHTS', { update_weights: { weight_infos: [{ role: 'eng', weight: 2 }] } })
   assert.equal((await call('GET_WEIGHTS')).get_weights, { weight_infos: [{ weight: 2, role: 'eng' }] })
@@ -33,7 +33,7 @@ test('weights are those of the tenants', async () => {
   )
 })
 
-test('a quota replaces the one before, and an empty one ends it', async () => {
+test('a quota replaces the previous one, and an empty quota removes it', async () => {
   const { call, configs } = await start()
   await call('UPDATE_QUOTA', quotas({ role: 'eng', guarantees: cpus(1), limits: cpus(2) }))
   assert.equal(await configs(), [{ role: 'eng', guarantees: cpus(1), limits: cpus(2) }])
@@ -43,12 +43,12 @@ test('a quota replaces the one before, and an empty one ends it', async () => {
   assert.equal(await configs(), [])
 })
 
-test('of several quotas, all or none are set', async () => {
+test('several quotas are updated atomically', async () => {
   const { call, configs, refusal } = await start()
   const wrong = quotas({ role: 'eng', guarantees: cpus(1) }, { role: 'ops', guarantees: cpus(100) })
   assert.match(await refusal('UPDATE_QUOTA', wrong), /cannot guarantee/)
   assert.equal(await configs(), [])
-  // The cluster has 8.
+  // The cluster has 8 CPUs.
   await call('UPDATE_QUOTA', quotas({ role: 'eng', guarantees: cpus(6) }))
   await call(
     'UPDATE_QUOTA',
@@ -57,7 +57,7 @@ test('of several quotas, all or none are set', async () => {
   assert.is(((await configs()) as readonly unknown[]).length, 2)
 })
 
-test('more than the cluster has is guaranteed only by force', async () => {
+test("a guarantee above the cluster's capacity is accepted with force", async () => {
   const { call, configs } = await start()
   await call('UPDATE_QUOTA', {
     update_quota: { force: true, quota_configs: [{ role: 'eng', guarantees: cpus(100) }] },
@@ -65,7 +65,7 @@ test('more than the cluster has is guaranteed only by force', async () => {
   assert.equal(await configs(), [{ role: 'eng', guarantees: cpus(100) }])
 })
 
-test('a quota that makes no sense is refused', async () => {
+test('an invalid quota is rejected', async () => {
   const { refusal } = await start()
   const above = quotas({ role: 'eng', guarantees: cpus(2), limits: cpus(1) })
   assert.match(await refusal('UPDATE_QUOTA', above), /more than its limit/)
@@ -73,7 +73,7 @@ test('a quota that makes no sense is refused', async () => {
   assert.match(await refusal('UPDATE_QUOTA', disk), /has disk/)
 })
 
-test('quotas from before limits are set once and removed', async () => {
+test('the legacy SET_QUOTA sets a quota only once, and REMOVE_QUOTA removes it', async () => {
   const { call, configs, refusal } = await start()
   const guarantee = [{ name: 'cpus', type: 'SCALAR', scalar: { value: 1 } }]
   const set = { set_quota: { quota_request: { role: 'eng', guarantee } } }

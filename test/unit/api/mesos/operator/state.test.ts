@@ -1,4 +1,4 @@
-/** What the cluster runs, in the messages of operators and in the older documents. */
+/** The cluster's state in the v1 operator API and in the legacy endpoints. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type JsonMap, mapOf } from '../../../../../node/api/manifests/json.ts'
@@ -9,15 +9,15 @@ import { operatorWorld } from './world.ts'
 const listOf = (value: unknown): readonly JsonMap[] => value as readonly JsonMap[]
 
 const withTasks = async () => {
-  const made = await operatorWorld()
+  const cluster = await operatorWorld()
   const ports = { name: 'ports', type: 'RANGES', ranges: { range: [{ begin: 31_001, end: 31_002 }] } }
   const cpus = { name: 'cpus', type: 'SCALAR', scalar: { value: 0.1 } }
-  await made.launch(command('t1', { resources: [cpus, ports] }))
-  await made.launch(command('t2'))
-  made.world.settle()
-  made.report('t1', 'running')
-  made.report('t2', 'succeeded', { exitCode: 0, state: 'exited' })
-  return made
+  await cluster.launch(command('t1', { resources: [cpus, ports] }))
+  await cluster.launch(command('t2'))
+  cluster.world.settle()
+  cluster.report('t1', 'running')
+  cluster.report('t2', 'succeeded', { exitCode: 0, state: 'exited' })
+  return cluster
 }
 
 test('GET_STATE has agents, frameworks and tasks', async () => {
@@ -42,7 +42,7 @@ test('GET_STATE has agents, frameworks and tasks', async () => {
   )
 })
 
-test('a task that its framework has forgotten stays among the completed ones', async () => {
+test('an acknowledged terminal task stays in completed_tasks', async () => {
   const { call, acknowledge, backend, request, task } = await withTasks()
   await acknowledge('t2')
   await backend.forget(request(), task('t2'))
@@ -53,7 +53,7 @@ test('a task that its framework has forgotten stays among the completed ones', a
   )
 })
 
-test('workloads that no framework runs count as used on their agent', async () => {
+test('workloads from other APIs count as allocated on their agent', async () => {
   const { world, call } = await withTasks()
   world.apply(spec('web', { count: 2 }))
   world.settle()
@@ -67,7 +67,7 @@ test('workloads that no framework runs count as used on their agent', async () =
   assert.is(cpusOf('eng'), 0.1)
 })
 
-test('the older state has ids as texts and ports as a range', async () => {
+test('the legacy state has ids as strings and ports as a range string', async () => {
   const { get } = await withTasks()
   const state = await get('/master/state')
   assert.is(state.version, '1.11.0')
@@ -89,7 +89,7 @@ test('the older state has ids as texts and ports as a range', async () => {
   )
 })
 
-test('lists of tasks can be limited to one task, and to a part', async () => {
+test('the task list can be filtered by task id and paginated', async () => {
   const { get } = await withTasks()
   const idsOf = async (query: Readonly<Record<string, string>>) =>
     listOf((await get('/master/tasks', query)).tasks).map(({ id }) => id)

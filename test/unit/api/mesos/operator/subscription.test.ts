@@ -1,4 +1,4 @@
-/** The events that operators get by SUBSCRIBE. */
+/** The event stream of the operator API's SUBSCRIBE call. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type JsonMap, mapOf } from '../../../../../node/api/manifests/json.ts'
@@ -7,17 +7,17 @@ import { AT_MS } from '../../../../harness/api/world.ts'
 import { command } from '../tasks/world.ts'
 import { operatorWorld } from './world.ts'
 
-/** The timers of this small cluster do not keep the program running. */
+/** Keeps the process alive, because the test cluster's timers do not. */
 const running = setInterval(() => undefined, 1_000)
 test.after(() => clearInterval(running))
 
 const subscribe = async () => {
-  const made = await operatorWorld()
-  made.deps.offers.open('test', () => undefined)
-  const leaving = new AbortController()
+  const cluster = await operatorWorld()
+  cluster.deps.offers.open('test', () => undefined)
+  const abort = new AbortController()
   const body = Buffer.from(JSON.stringify({ type: 'SUBSCRIBE' }))
-  const reply = await made.send('POST', '/api/v1', {
-    signal: leaving.signal,
+  const reply = await cluster.send('POST', '/api/v1', {
+    signal: abort.signal,
     async *bytes() {
       yield body
     },
@@ -27,23 +27,23 @@ const subscribe = async () => {
     const { value } = await records.next()
     return JSON.parse(Buffer.from(value).toString().split('\n')[1]!) as JsonMap
   }
-  return { ...made, next, leave: () => leaving.abort(), records }
+  return { ...cluster, next, disconnect: () => abort.abort(), records }
 }
 
-test('it begins with the state and a heartbeat, and ends with the client', async () => {
-  const { next, leave, records } = await subscribe()
+test('the stream starts with the state and a heartbeat, and ends when the client disconnects', async () => {
+  const { next, disconnect, records } = await subscribe()
   const { type, subscribed } = await next()
   assert.is(type, 'SUBSCRIBED')
   assert.is(mapOf(subscribed).heartbeat_interval_seconds, 15)
   const { frameworks } = mapOf(mapOf(subscribed, 'get_state').get_frameworks)
   assert.is((frameworks as readonly unknown[]).length, 1)
   assert.is((await next()).type, 'HEARTBEAT')
-  leave()
+  disconnect()
   assert.is((await records.next()).done, true)
 })
 
-test('a task is added, and each of its statuses comes once', async () => {
-  const { next, leave, launch, world, report } = await subscribe()
+test('a launch emits TASK_ADDED, and each status is sent once', async () => {
+  const { next, disconnect, launch, world, report } = await subscribe()
   await next()
   await next()
   await launch(command('t1'))
@@ -56,11 +56,11 @@ test('a task is added, and each of its statuses comes once', async () => {
   assert.equal(updates, ['TASK_STARTING', 'TASK_RUNNING'])
   report('t1', 'failed', { exitCode: 3, state: 'exited' })
   assert.is(mapOf((await next()).task_updated).state, 'TASK_FAILED')
-  leave()
+  disconnect()
 })
 
-test('agents leave when they have no contact, and frameworks when they are torn down', async () => {
-  const { next, leave, call, world } = await subscribe()
+test('a dead agent emits AGENT_REMOVED, and a teardown emits FRAMEWORK_REMOVED', async () => {
+  const { next, disconnect, call, world } = await subscribe()
   await next()
   await next()
   const id = 'peer-birch' as NodeId
@@ -69,7 +69,7 @@ test('agents leave when they have no contact, and frameworks when they are torn 
   assert.equal(removed.agent_removed, { agent_id: { value: 'peer-birch' } })
   await call('TEARDOWN', { teardown: { framework_id: { value: 'f1' } } })
   assert.is(mapOf((await next()).framework_removed, 'framework_info').name, 'spark')
-  leave()
+  disconnect()
 })
 
 test.run()

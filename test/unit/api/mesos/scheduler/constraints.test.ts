@@ -24,7 +24,7 @@ const parse = (...groups: readonly (readonly JsonMap[])[]) =>
     ['web', 'db'],
   )!
 
-test('each predicate holds as in Mesos, also for a missing attribute', () => {
+test('each predicate evaluates as in Mesos, also for a missing attribute', () => {
   for (const [predicate, ofPresent, ofMissing] of [
     [{ exists: {} }, true, false],
     [{ not_exists: {} }, false, true],
@@ -41,7 +41,7 @@ test('each predicate holds as in Mesos, also for a missing attribute', () => {
     )
 })
 
-test('a node needs all constraints of one group, and other roles need none', () => {
+test('a node must satisfy all constraints of one group, and other roles are unconstrained', () => {
   const zone = { selector: { pseudoattribute_type: 'ZONE' }, predicate: { text_equals: { value: 'a' } } }
   const never = on('gpu', { exists: {} })
   assert.equal(
@@ -50,11 +50,11 @@ test('a node needs all constraints of one group, and other roles need none', () 
   )
 })
 
-test('a pattern that makes a backtracking engine hang takes no time', () => {
+test('a pattern with catastrophic backtracking is matched quickly', () => {
   assert.is(parse([matches('long', '(a+)+b')])('web', NODE), false)
 })
 
-test('wrong and expensive constraints are rejected', () => {
+test('invalid and expensive constraints are rejected', () => {
   assert.throws(() => parse(), /at least one group/)
   assert.throws(() => parse([]), /no empty one/)
   assert.throws(() => parse([on('rack', {})]), /exactly one predicate/)

@@ -1,4 +1,4 @@
-/** Offers in the form that each framework expects. */
+/** The format of offers depends on the framework's capabilities. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
@@ -22,7 +22,7 @@ const withCapabilities = (...types: readonly string[]): JsonMap => ({
   capabilities: types.map(type => ({ type })),
 })
 
-test('only frameworks that know several roles are told for which one an offer is', async () => {
+test('only MULTI_ROLE frameworks get allocation_info in offers', async () => {
   const { world } = await operatorWorld()
   const offerFor = (info: JsonMap) => {
     const { allocation_info, resources } = viewOffer(world.log.state, OFFER, info)
@@ -38,7 +38,7 @@ test('only frameworks that know several roles are told for which one an offer is
   ])
 })
 
-test('an offer names the executors of the framework that run on its agent', async () => {
+test("an offer lists the framework's executors on its agent", async () => {
   const { world, deps, request } = await operatorWorld()
   const executorsOn = (node: string) =>
     viewOffer(world.log.state, { ...OFFER, node: node as NodeId }, withCapabilities()).executor_ids

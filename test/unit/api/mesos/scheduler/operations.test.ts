@@ -1,4 +1,4 @@
-/** Operations of an ACCEPT call, and what the framework hears of them. */
+/** The operations of an ACCEPT call, and their status updates. */
 import { randomUUID } from 'node:crypto'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -43,7 +43,8 @@ const start = async () => {
   const clock = { ...deps.clock, monotonicMs: () => nowMs }
   const lead = () => new Operations({ ...deps, clock, randomId: randomUUID, offers: new OfferBook() })
   const operations = lead()
-  const run = (...asked: readonly JsonMap[]) => operations.run(request(), { session, offers: [OFFER] }, asked)
+  const run = (...requested: readonly JsonMap[]) =>
+    operations.run(request(), { session, offers: [OFFER] }, requested)
   const states = (): readonly string[] =>
     statuses.splice(0).map(({ operation_id, state }) => `${mapOf(operation_id).value} ${state}`)
   const acknowledge = (by: Operations, { operation_id, uuid }: JsonMap) =>
@@ -63,11 +64,11 @@ test('a call cannot reserve more than its offers have', async () => {
   ])
 })
 
-test('a call that comes twice reserves once', async () => {
+test('a duplicate call reserves only once', async () => {
   const { operations, session, run, states } = await start()
   const first = run(reserve('a', 0.5))
   operations.refuse(session, [reserve('a', 0.5)])
-  assert.equal(states(), [], 'it has not ended yet')
+  assert.equal(states(), [], 'the operation is still pending')
   operations.reconcile(session, [])
   assert.equal(states(), ['a OPERATION_PENDING'])
   await first
@@ -75,7 +76,7 @@ test('a call that comes twice reserves once', async () => {
   assert.equal(states(), ['a OPERATION_FINISHED', 'a OPERATION_FINISHED'])
 })
 
-test('a status is kept until it is acknowledged', async () => {
+test('an operation status is retained until it is acknowledged', async () => {
   const { operations, session, run, states, statuses, acknowledge } = await start()
   await run(reserve('a', 0.5))
   const [status = {}] = statuses
@@ -92,20 +93,20 @@ test('a new leader knows the operations of its predecessor', async () => {
   states()
   const next = lead()
   const session = connect()
-  const asked = ['a', 'b'].map(value => ({ operation_id: { value }, agent_id: { value: OFFER.node } }))
-  next.reconcile(session, asked)
-  assert.is(statuses[0]?.uuid, undefined, 'an answer needs no acknowledgement')
+  const requested = ['a', 'b'].map(value => ({ operation_id: { value }, agent_id: { value: OFFER.node } }))
+  next.reconcile(session, requested)
+  assert.is(statuses[0]?.uuid, undefined, 'a reconciliation response needs no acknowledgement')
   assert.equal(states(), ['a OPERATION_FINISHED', 'b OPERATION_UNKNOWN'])
   next.refuse(session, [reserve('a', 0.5)])
-  assert.equal(states(), ['a OPERATION_FINISHED'], 'the call has come again')
+  assert.equal(states(), ['a OPERATION_FINISHED'], 'a duplicate call gets the stored status')
   next.sendUpdates(session)
   assert.equal(statuses[0], status)
   await acknowledge(next, status)
-  next.reconcile(session, asked)
+  next.reconcile(session, requested)
   assert.equal(states(), ['a OPERATION_FINISHED', 'a OPERATION_UNKNOWN', 'b OPERATION_UNKNOWN'])
 })
 
-test('the status of an operation is repeated until it is acknowledged', async () => {
+test('an operation status is resent with backoff until it is acknowledged', async () => {
   const { operations, session, run, states, statuses, acknowledge, pass } = await start()
   await run(reserve('a', 0.5))
   const [status = {}] = statuses
@@ -123,19 +124,19 @@ test('the status of an operation is repeated until it is acknowledged', async ()
   assert.equal(next(1_000_000), [])
 })
 
-test('a framework that acknowledges nothing has a limited number of statuses', async () => {
+test('the number of unacknowledged operation statuses is capped', async () => {
   const { deps, request, world } = await operatorWorld()
   for (let number = 0; number <= 1_000; number++)
     await transaction(deps, request(), () =>
       storeFinished(deps, request(), 'f1', { operation_id: { value: `o${number}` } }),
     )
-  const kept = finishedOperations(world.log.state, 'f1')
-  assert.equal([kept.length, kept[0]], [1_000, { operation_id: { value: 'o1' } }])
+  const retained = finishedOperations(world.log.state, 'f1')
+  assert.equal([retained.length, retained[0]], [1_000, { operation_id: { value: 'o1' } }])
 })
 
 const TASK: JsonMap = { task_id: { value: 't' }, agent_id: { value: OFFER.node } }
 
-/** An ACCEPT call. */
+/** Returns a function that sends an ACCEPT call with a LAUNCH operation. */
 const launchBy = async (
   backend: object,
   book: object,
@@ -153,7 +154,7 @@ const launchBy = async (
   return () => launch(request(), session, 'f1', { offer_ids: [{ value: 'o1' }], operations })
 }
 
-test('a task holds the room of its offer from the moment that it is taken', async () => {
+test("a launch reserves the offer's resources synchronously", async () => {
   const calls: string[] = []
   const accept = () => {
     calls.push('accept')
@@ -165,7 +166,7 @@ test('a task holds the room of its offer from the moment that it is taken', asyn
   await done
 })
 
-test('the first task of an executor takes room for both', async () => {
+test("the first task of an executor also reserves the executor's resources", async () => {
   const taken: number[] = []
   const accept = (_offer: Offer, { cpuMillis }: { readonly cpuMillis: number }) => {
     taken.push(cpuMillis)
@@ -179,7 +180,7 @@ test('the first task of an executor takes room for both', async () => {
   assert.equal(taken, [300, 100])
 })
 
-test('a task for an agent that does not answer is lost, not wrong', async () => {
+test('a task for an unreachable agent is TASK_LOST, not TASK_ERROR', async () => {
   const statuses: JsonMap[] = []
   const backend = {
     async launch() {
@@ -194,7 +195,7 @@ test('a task for an agent that does not answer is lost, not wrong', async () => 
   )
 })
 
-test('a task whose first attempt reaches the log late is not refused', async () => {
+test('a launch is not rejected if its timed-out first attempt commits late', async () => {
   const events: JsonMap[] = []
   let attempts = 0
   const backend = {

@@ -1,4 +1,4 @@
-/** The life of a framework through the HTTP API, and what a token of another namespace can do to it. */
+/** A framework's lifecycle through the HTTP API, and its isolation from tokens of other namespaces. */
 
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -62,17 +62,17 @@ test('the calls of a framework that has closed its stream are forbidden', async 
   framework.close()
   await until('the end of the stream', 30_000, () => (deps.offers.isSeeking(framework.id) ? null : true))
   const kill = { task_id: { value: 't' } }
-  for (const answer of [
+  for (const response of [
     await call('ACCEPT', accept(command('u'))),
     await call('KILL', kill),
     await call('KILL', kill, ''),
     await call('TEARDOWN'),
   ])
-    assert.equal(answer, { status: 403, text: 'Framework is not subscribed' })
-  assert.not.ok(world.log.state.workloads.get(`${framework.id}/t`)?.stopped, 'the task runs on')
+    assert.equal(response, { status: 403, text: 'Framework is not subscribed' })
+  assert.not.ok(world.log.state.workloads.get(`${framework.id}/t`)?.stopped, 'the task keeps running')
 })
 
-test('after a change of the leader, only the last stream may call, and its launches are reported as lost', async () => {
+test('after a leader change, only the last stream id may call, and its launches are reported as lost', async () => {
   const { framework, deps, address, lead, call } = await start()
   deps.offers.close()
   lead()
@@ -120,7 +120,7 @@ test('a malformed call gets 400, and leaves the stream open', async () => {
   assert.is((await framework.status(address, 't')).reason, 'REASON_INVALID_OFFERS')
 })
 
-test('UPDATE_FRAMEWORK changes what may change, and warns of what has no effect', async () => {
+test('UPDATE_FRAMEWORK changes mutable fields, and warns about ignored ones', async () => {
   const { framework, send, call } = await start()
   const info = {
     ...INFO,
@@ -186,7 +186,7 @@ test('a resource with the name of a built-in property does not break the state',
   assert.is((await send('/master/state')).status, 200)
 })
 
-test("the secret of a custom executor is in no API's answer", async () => {
+test('the secret of a custom executor is never stored in plaintext', async () => {
   const { launch, world } = await start('fw-1')
   const secret = { type: 'VALUE', value: { data: Buffer.from('hunter2').toString('base64') } }
   const command = { value: 'run', environment: { variables: [{ name: 'PASSWORD', type: 'SECRET', secret }] } }
@@ -198,11 +198,11 @@ test("the secret of a custom executor is in no API's answer", async () => {
     allObjects({ objects })
       .keys()
       .some(key => key.startsWith('config/fw-1/mesos-secrets-')),
-    'it is sealed',
+    'it is stored as an encrypted config',
   )
 })
 
-test('a token of another namespace reaches nothing of a framework', async () => {
+test('a token of another namespace has no access to a framework', async () => {
   const { framework, launch, run, send, tokenFor, world } = await start('fw-1')
   await launch(taskNamed('inner'))
   await run('plain', 'running')

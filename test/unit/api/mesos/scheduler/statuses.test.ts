@@ -1,4 +1,4 @@
-/** What a framework is told of its tasks after a new leader has taken over. */
+/** Reconciliation after a leader change. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
@@ -23,7 +23,7 @@ const start = () => {
 
 const info = { task_id: { value: 'late' }, agent_id: { value: 'ash' } }
 
-test('a task whose launch arrives after the new leader is not lost', () => {
+test('a task whose launch commits after a leader change is not reported as lost', () => {
   const { sent, tasks, statuses } = start()
   statuses.reconcile(STATE, [info], 1)
   statuses.sendUpdates(STATE, 0)
@@ -33,7 +33,7 @@ test('a task whose launch arrives after the new leader is not lost', () => {
   assert.equal(sent, ['TASK_STAGING'])
 })
 
-test('a task that nobody knows is lost', () => {
+test('an unknown task is reported as lost', () => {
   const { sent, statuses } = start()
   statuses.reconcile(STATE, [info], 1)
   statuses.sendUpdates(STATE, 0)
@@ -43,14 +43,14 @@ test('a task that nobody knows is lost', () => {
   assert.equal(sent, ['TASK_LOST', 'TASK_LOST'])
 })
 
-test('a question about operations waits for what the former leader has handed over', () => {
+test("operation reconciliation waits for the previous leader's in-flight writes", () => {
   const { sent, statuses } = start()
-  const ask = () => statuses.whenSettled(() => sent.push('answered'))
-  ask()
+  const reconcile = () => statuses.whenSettled(() => sent.push('answered'))
+  reconcile()
   statuses.sendUpdates(STATE, 0)
   assert.equal(sent, [])
   statuses.sendUpdates(STATE, 1_000)
-  ask()
+  reconcile()
   assert.equal(sent, ['answered', 'answered'])
 })
 

@@ -3,7 +3,7 @@ import type { Json } from '../../../../../node/api/manifests/json.ts'
 
 const framework = { id: { value: 'f1' }, user: 'www', role: 'batch' }
 
-/** Without an image. */
+/** A task without an image. */
 export const COMMAND: Json = {
   framework,
   tasks: [

@@ -1,4 +1,4 @@
-/** Protective settings of tasks and executors are enforced or rejected, and other settings without effect get a warning. */
+/** Security settings of tasks and executors are enforced or rejected, and other ignored settings get a warning. */
 
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -53,7 +53,7 @@ const UNENFORCEABLE: readonly (readonly [field: string, task: JsonMap])[] = [
   ],
 ]
 
-test('a task with a protection that cannot be enforced is rejected, and nothing is stored', async () => {
+test('a task with an unenforceable security setting is rejected, and nothing is stored', async () => {
   const { launch, world } = start()
   const defaultExecutor = (more: JsonMap) => ({
     executor: { type: 'DEFAULT', executor_id: { value: 'e' }, ...more },
@@ -73,7 +73,7 @@ test('a task with a protection that cannot be enforced is rejected, and nothing 
   assert.not.ok(world.log.state.workloads.has('f1/t'), 'no workload')
 })
 
-test('a custom executor is held to the same rules as a task', () => {
+test('a custom executor is validated by the same rules as a task', () => {
   for (const [field, more] of [
     ...UNENFORCEABLE,
     ['name', inImage({ network_infos: [{ name: 'private' }] })] as const,
@@ -83,7 +83,7 @@ test('a custom executor is held to the same rules as a task', () => {
   }
 })
 
-test('a Docker parameter for the whole pod is rejected where it would not apply', () => {
+test('a pod-wide Docker parameter is rejected where it would not apply', () => {
   const withParameter = (key: string, value: string, more: JsonMap = {}) =>
     inDocker({ parameters: [{ key, value }], ...more })
   const executor = {
@@ -121,7 +121,7 @@ test('a task of the Mesos containerizer runs as the user of its framework, also 
   assert.is(podOf(inImage({}), { ...FRAMEWORK, user: 'nobody' }).containers[0]?.user, 'nobody')
 })
 
-test('a group is in the networks of its default executor', async () => {
+test('a task group joins the networks of its default executor', async () => {
   const { launch, world } = start()
   const executor = {
     type: 'DEFAULT',
@@ -132,7 +132,7 @@ test('a group is in the networks of its default executor', async () => {
   assert.equal(world.log.state.workloads.get('f1/t')?.spec.networks, [{ name: 'back', aliases: [] }])
 })
 
-test('a secret that is sent by value is sealed, and goes with its task', async () => {
+test('a secret that is sent by value is encrypted, and is deleted with its framework', async () => {
   const { launch, leave, world } = start()
   await launch(
     command('t', {
@@ -153,7 +153,7 @@ test('a secret that is sent by value is sealed, and goes with its task', async (
   assert.not.ok(world.log.state.objects.has(key), 'the secret is removed')
 })
 
-test('a setting without effect is named in the first status, and by explain', async () => {
+test('an ignored setting is reported in the first status, and by explain', async () => {
   const { launch, report, task, world } = start()
   await launch(command('t', inImage({ linux_info: { shm_size: 512 } })))
   world.settle()
@@ -188,7 +188,7 @@ test('a port range beyond 65535 is rejected', () => {
     )
 })
 
-test('a persistent volume is for its role only, and is free as soon as its task has finished', async () => {
+test('a persistent volume is restricted to its role, and is released as soon as its task finishes', async () => {
   const { call, launch, report, world } = await operatorWorld()
   const agent_id = { value: 'peer-ash' }
   const nodes = world.log.state.nodes as Map<NodeId, Node>

@@ -1,4 +1,4 @@
-/** Tasks of frameworks, under the rules that hold for the documents of every API. */
+/** Checks the properties that all translations share on Mesos tasks. */
 import { test } from 'uvu'
 import { TASKS } from '../../../../../node/dialects/mesos/tasks/translation.ts'
 import { deployments } from '../../../../contract/dialects/deployments.ts'
@@ -8,7 +8,7 @@ import { COMMAND, DOCKER, GROUP, WITHOUT_NETWORK } from './examples.ts'
 const examplesFor = (property: string) => {
   if (property.includes('the table') || property.includes('read understands'))
     return [COMMAND, DOCKER, GROUP, WITHOUT_NETWORK]
-  // Other clients change images as those of Docker, which tasks for Mesos' own containers have elsewhere.
+  // Other clients write an image to the Docker field, but tasks of the Mesos containerizer have it in another field.
   if (property.includes('alters only')) return [DOCKER]
   // Without an image, a command may not be removed.
   return [DOCKER, GROUP]

@@ -18,14 +18,14 @@ test('a task runs on its agent, and its statuses follow its pod', async () => {
   assert.equal(statesOf('a'), ['TASK_STARTING', 'TASK_RUNNING'])
   report('a', 'failed', { state: 'exited', exitCode: 3, ...STARTED })
   assert.equal(statesOf('a'), ['TASK_STARTING', 'TASK_RUNNING', 'TASK_FAILED'])
-  const { statuses, info: kept } = task('a')
+  const { statuses, info: stored } = task('a')
   assert.is(statuses.at(-1)!.message, 'Command exited with status 3')
-  assert.equal(kept, info)
-  assert.equal(task('a').statuses, statuses, 'the same status is always the same')
+  assert.equal(stored, info)
+  assert.equal(task('a').statuses, statuses, 'statuses are deterministic')
   for (const { uuid } of statuses) assert.is(Buffer.from(String(uuid), 'base64').length, 16)
 })
 
-test('what went by too quickly to be seen is there, in order', async () => {
+test('a task that finishes immediately still has all intermediate statuses, in order', async () => {
   const { world, launch, statesOf, report } = start()
   await launch(command('a'))
   world.settle()
@@ -33,7 +33,7 @@ test('what went by too quickly to be seen is there, in order', async () => {
   assert.equal(statesOf('a'), ['TASK_STARTING', 'TASK_RUNNING', 'TASK_FINISHED'])
 })
 
-test('a killed task ends, also before it has a pod', async () => {
+test('a killed task becomes TASK_KILLED, even before it has a pod', async () => {
   const { world, backend, launch, statesOf, request, task, report } = start()
   await launch(command('a'))
   await launch(command('b'))
@@ -47,7 +47,7 @@ test('a killed task ends, also before it has a pod', async () => {
   assert.equal(statesOf('a'), ['TASK_STARTING', 'TASK_RUNNING', 'TASK_KILLED'])
 })
 
-test('KILL gives a task its own time to end', async () => {
+test("the kill policy of a KILL call overrides the task's grace period", async () => {
   const { world, backend, launch, request, task, report, podOf } = start()
   await launch(command('a', { kill_policy: { grace_period: { nanoseconds: 60_000_000_000 } } }))
   world.settle()
@@ -56,7 +56,7 @@ test('KILL gives a task its own time to end', async () => {
   assert.equal([podOf('a').desired, podOf('a').stopGraceMs], ['stopped', 1_500])
 })
 
-test('acknowledged statuses stay, and a forgotten task is kept for its logs only', async () => {
+test('acknowledgements are idempotent, and a forgotten task is retained only for its logs', async () => {
   const { world, backend, launch, request, task, report, acknowledge } = start()
   await launch(command('a'))
   world.settle()
@@ -75,7 +75,7 @@ test('acknowledged statuses stay, and a forgotten task is kept for its logs only
   assert.is(world.log.state.workloads.get('f1/a')?.batch?.end?.as, 'succeeded')
 })
 
-test('of the forgotten tasks of a framework, the last 50 are kept', async () => {
+test('the last 50 forgotten tasks of a framework are retained', async () => {
   const { world, backend, launch, request, task, report } = start()
   for (let number = 1; number <= 52; number++) {
     const id = `t${number}`
@@ -89,7 +89,7 @@ test('of the forgotten tasks of a framework, the last 50 are kept', async () => 
   assert.not.ok(names.includes('f1/t1') || names.includes('f1/t2'), 'the oldest are gone')
 })
 
-test('a task id may be used again once its task is forgotten', async () => {
+test('a task id may be reused once its task is forgotten', async () => {
   const { world, backend, launch, request, task, report, statesOf } = start()
   await launch(command('a'))
   world.settle()
@@ -106,7 +106,7 @@ test('a task id may be used again once its task is forgotten', async () => {
   assert.equal(statesOf('a'), ['TASK_STARTING', 'TASK_RUNNING'])
 })
 
-test('a task without a place is dropped after 20 s, and never starts later', async () => {
+test('an unschedulable task is lost after 20 s, and never starts later', async () => {
   const { world, launch, statesOf, pass, acknowledge, podOf } = start()
   await launch(command('a', { agent_id: { value: 'peer-gone' } }))
   world.settle()
@@ -120,10 +120,10 @@ test('a task without a place is dropped after 20 s, and never starts later', asy
 
 const ASH = 'peer-ash' as NodeId
 
-/** A task runs, and its node loses contact. */
+/** Starts a task, and declares its node dead. */
 const cutOff = async (capabilities: readonly string[] = []) => {
-  const house = start({ id: { value: 'f1' }, capabilities: capabilities.map(type => ({ type })) })
-  const { world, launch, report } = house
+  const setup = start({ id: { value: 'f1' }, capabilities: capabilities.map(type => ({ type })) })
+  const { world, launch, report } = setup
   await launch(command('a'))
   world.settle()
   report('a', 'running', STARTED)
@@ -133,38 +133,38 @@ const cutOff = async (capabilities: readonly string[] = []) => {
     world.log.commit({ type: 'node/Verdict', id: ASH, state: 'alive', reason: 'back', atMs: AT_MS })
     world.settle()
   }
-  return { ...house, returns }
+  return { ...setup, returns }
 }
 
-test('a task on a node without contact is lost, and does not run again when the node returns', async () => {
+test('a task on a dead node is lost, and does not run again when the node returns', async () => {
   const { world, statesOf, acknowledge, returns, podOf } = await cutOff()
   assert.equal(statesOf('a'), ['TASK_STARTING', 'TASK_RUNNING', 'TASK_LOST'])
   await acknowledge('a')
   returns()
   assert.equal(statesOf('a'), ['TASK_STARTING', 'TASK_RUNNING', 'TASK_LOST'])
   assert.is(podOf('a').state, 'stopped')
-  assert.is(world.log.state.pods.size, 1, 'no other pod takes its place')
+  assert.is(world.log.state.pods.size, 1, 'no replacement pod is created')
 })
 
-test('a task whose loss nobody has heard of runs on when its node returns', async () => {
+test('a task keeps running when its node returns before the loss is acknowledged', async () => {
   const { world, statesOf, returns } = await cutOff()
   returns()
   assert.equal(statesOf('a'), ['TASK_STARTING', 'TASK_RUNNING'])
   assert.is(world.log.state.pods.size, 1, 'it is the same pod')
 })
 
-test('a task that its node has stopped does not start again, also while its framework is away', async () => {
+test('a task that its node has stopped is not restarted, even while its framework is disconnected', async () => {
   const { world, launch, report, statesOf } = start()
   await launch(command('a'))
   world.settle()
   report('a', 'running', STARTED)
   report('a', 'stopped', STARTED, { reason: 'moved off drained node ash' })
   world.settle()
-  assert.is(world.log.state.pods.size, 1, 'no other pod takes its place')
+  assert.is(world.log.state.pods.size, 1, 'no replacement pod is created')
   assert.is(statesOf('a').at(-1), 'TASK_LOST')
 })
 
-test('a framework that knows of partitions learns when a task is out of reach, back, and gone', async () => {
+test('a partition-aware framework gets TASK_UNREACHABLE, TASK_RUNNING and TASK_GONE', async () => {
   const { world, statesOf, acknowledge, returns } = await cutOff(['PARTITION_AWARE'])
   const states = ['TASK_STARTING', 'TASK_RUNNING', 'TASK_UNREACHABLE']
   assert.equal(statesOf('a'), states)
@@ -176,10 +176,10 @@ test('a framework that knows of partitions learns when a task is out of reach, b
   world.settle()
   assert.equal(statesOf('a'), [...states, 'TASK_RUNNING', 'TASK_GONE'])
   await acknowledge('a')
-  assert.ok(world.log.state.workloads.get('f1/a')?.stopped, 'no other pod takes its place')
+  assert.ok(world.log.state.workloads.get('f1/a')?.stopped, 'no replacement pod is created')
 })
 
-test('a task whose time is over before it has begun has reached its limit', async () => {
+test('a task whose max_completion_time expires before it starts fails with that reason', async () => {
   const { launch, world, report, task } = start()
   await launch(command('a', { max_completion_time: { nanoseconds: 1_000_000 } }))
   world.settle()
@@ -190,7 +190,7 @@ test('a task whose time is over before it has begun has reached its limit', asyn
   assert.is(task('a').statuses.at(-1)!.reason, 'REASON_MAX_COMPLETION_TIME_REACHED')
 })
 
-test('a group is one pod, and runs on when one of its tasks has ended', async () => {
+test('a task group is one pod, which keeps running when one of its tasks finishes', async () => {
   const { world, backend, launch, report, statesOf, podOf, acknowledge, request, task } = start()
   await launch(command('a'), command('b'))
   world.settle()
@@ -210,11 +210,11 @@ test('a group is one pod, and runs on when one of its tasks has ended', async ()
   await acknowledge('b')
   await backend.forget(request(), task('b'))
   world.settle()
-  assert.is(podOf('a').desired, 'running', 'its node says how it has ended')
+  assert.is(podOf('a').desired, 'running', 'the pod is not stopped before its node reports the result')
   assert.equal(backend.tasksOf(world.log.state, 'f1'), [])
 })
 
-test('the tasks of a framework end with it', async () => {
+test('removing a framework stops its tasks', async () => {
   const { world, launch, report, leave, podOf } = start()
   await launch(command('a'))
   world.settle()
@@ -224,7 +224,7 @@ test('the tasks of a framework end with it', async () => {
   assert.is(podOf('a').desired, 'stopped')
 })
 
-test('several launches together are one entry of the log', async () => {
+test('launches in one transaction are one log entry', async () => {
   const { world, backend, deps, request, subscribe } = start()
   await subscribe()
   const before = world.log.state.index
@@ -239,7 +239,7 @@ test('several launches together are one entry of the log', async () => {
   assert.is(world.log.state.workloads.size, 3)
 })
 
-test('a change of health is a status of its own', async () => {
+test('a health change produces a status update', async () => {
   const { launch, world, report, task, acknowledge } = start()
   await launch(command('a', { health_check: { command: { value: 'true' } } }))
   world.settle()
@@ -252,13 +252,17 @@ test('a change of health is a status of its own', async () => {
   report('a', 'running', STARTED, { health: 'unhealthy' })
   assert.equal(healthOf(), [undefined, undefined, true, false])
   report('a', 'running', STARTED, { health: 'healthy' })
-  assert.equal(healthOf(), [undefined, undefined, true], 'nobody has to know of a change that is over')
+  assert.equal(
+    healthOf(),
+    [undefined, undefined, true],
+    'an unacknowledged change that has reverted is dropped',
+  )
   report('a', 'failed', { ...STARTED, state: 'exited', exitCode: 1 }, { health: 'unhealthy' })
   assert.equal(task('a').statuses.at(-1)!.state, 'TASK_FAILED')
   assert.is(task('a').statuses.length, 4)
 })
 
-test('the result of a check comes with each status', async () => {
+test('each status includes the check result', async () => {
   const { launch, world, report, task, acknowledge } = start()
   await launch(command('a', { check: { type: 'TCP', tcp: { port: 31_000 } } }))
   world.settle()
@@ -278,7 +282,7 @@ test('the result of a check comes with each status', async () => {
   assert.equal(resultsOf(), [none, none, passed, failed, failed])
 })
 
-test('a command of the host finds its folder and its words', async () => {
+test('a host command gets its sandbox directory and its arguments', async () => {
   const { launch, world } = start()
   const value = 'echo "$MESOS_SANDBOX|$MESOS_DIRECTORY|$MESOS_TASK_ID"'
   await launch(command('line', { command: { value } }))
@@ -298,7 +302,7 @@ test('a command of the host finds its folder and its words', async () => {
   assert.is(outputOf('words'), 'a b $PWD\n')
 })
 
-test('an executor of the framework is not for workloads', () => {
+test('the workload backend does not run tasks with a custom executor', () => {
   const { backend } = start()
   assert.ok(backend.canRun(command('a')))
   assert.ok(backend.canRun({ container: { type: 'DOCKER', docker: { image: 'a' } } }))

@@ -1,4 +1,4 @@
-/** The keeper of tasks on a small cluster, with a clock that the test sets. */
+/** The task backend on a small cluster, with a clock that the test sets. */
 import { createGateway } from '../../../../../node/api/gateway/gateway.ts'
 import { createLogins } from '../../../../../node/api/logins/logins.ts'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
@@ -74,7 +74,7 @@ export const start = (framework = FRAMEWORK) => {
     pass(ms: number): void {
       nowMs += ms
     },
-    /** Each container as given, by the names of the tasks. */
+    /** Reports the state of the task's pod. `container` applies to each of its containers. */
     report(
       id: string,
       state: Pod['state'],
@@ -98,7 +98,7 @@ export const start = (framework = FRAMEWORK) => {
       })
     },
     statesOf: (id: string): readonly unknown[] => task(id).statuses.map(({ state }) => state),
-    /** All statuses that wait for it. */
+    /** Acknowledges all pending statuses of the task. */
     async acknowledge(id: string): Promise<void> {
       for (let next = task(id); next.acknowledgedCount < next.statuses.length; next = task(id))
         await backend.acknowledge(request(), next)

@@ -1,4 +1,4 @@
-/** Changes of a workload whose built image may be lost. */
+/** Changes to a workload whose locally built image may be lost. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createGateway } from '../../../../../node/api/gateway/gateway.ts'
@@ -45,7 +45,7 @@ const createSite = () => {
 
 const refusalOf = (change: Promise<unknown>): Promise<string> => change.then(String, thrown => thrown.message)
 
-test('an update or restart to a lost image is refused', async () => {
+test('an update or restart to a lost image is rejected', async () => {
   const { build, apply, held, pinned, workloads, call } = createSite()
   await build('web:1', 1)
   await apply('web:1')
@@ -57,7 +57,7 @@ test('an update or restart to a lost image is refused', async () => {
   assert.is(pinned(), idOf(1))
 })
 
-test('a rollback to a lost image is refused, also after its name has moved on or was removed', async () => {
+test('a rollback to a lost image is rejected, even after its tag was moved or removed', async () => {
   for (const fate of ['moved', 'removed']) {
     const { build, apply, held, log, images, workloads, call } = createSite()
     for (const version of [1, 2]) {
@@ -73,11 +73,11 @@ test('a rollback to a lost image is refused, also after its name has moved on or
     )
     await workloads.remove.run(call(), { name: 'web' })
     await build('web:4', 4)
-    assert.equal(listTombstones(log.state), [], 'the tombstone goes with its last version')
+    assert.equal(listTombstones(log.state), [], 'the tombstone is removed with the last version that uses it')
   }
 })
 
-test('an unchanged spec takes a rebuilt image only if the pinned one is lost', async () => {
+test('an unchanged spec switches to a rebuilt image only if the pinned one is lost', async () => {
   const { build, apply, held, pinned } = createSite()
   await build('web:1', 1)
   await apply('web:1')

@@ -1,4 +1,4 @@
-/** What names of images mean in the whole cluster. */
+/** Cluster-wide image tags. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createGateway } from '../../../../../node/api/gateway/gateway.ts'
@@ -7,7 +7,7 @@ import type { Call, OperationDeps } from '../../../../../node/api/operations/ope
 import { imageNamed } from '../../../../../node/images/names.ts'
 import { apiWorld } from '../../../../harness/api/world.ts'
 
-test('a request may give a name and remove it again', async () => {
+test('one request may add a tag and remove it again', async () => {
   const { deps, log } = apiWorld(['ash'])
   const own = deps('ash')
   const images = imageOperations({ ...own, gateway: createGateway(own) } as unknown as OperationDeps)
