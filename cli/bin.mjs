@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// // The launcher. Runs the CLI on Node.js 24 or newer: the current Node.js, or the one that npm installed with Tutti.
+// The launcher. Runs the CLI on Node.js 24 or newer: the current Node.js, or the one that npm installed with Tutti.
 // This is plain JavaScript that Node.js 14 can parse, so that an old version gets a clear error.
 import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -28,7 +28,7 @@ function fail(what, why, hint) {
   process.exit(1)
 }
 
-// // The daemon is long-lived and mostly idle. It frees the memory that only startup needed
+// The daemon is long-lived and mostly idle. It frees the memory that only startup needed
 // (node/measures/memory-use.ts), and stops glibc from keeping a malloc arena for each of its dozen threads. Both
 // settings only take effect at process start.
 const isNode = process.argv.slice(2).find(word => !word.startsWith('-')) === 'start'
@@ -41,7 +41,7 @@ const allocator = {
 }
 const settings = isNode ? allocator : {}
 
-// // Runs the CLI in a child process that exits with the launcher. Signals are forwarded, and the IPC channel closes if
+// Runs the CLI in a child process that exits with the launcher. Signals are forwarded, and the IPC channel closes if
 // the launcher is killed before it can forward anything.
 function launch(node) {
   const child = spawn(node, flags.concat(process.argv.slice(1)), {
@@ -50,7 +50,7 @@ function launch(node) {
   })
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) {
     process.on(signal, () => {
-      // // A terminal already sends Ctrl-C to both processes.
+      // A terminal already sends Ctrl-C to both processes.
       if (signal !== 'SIGINT' || !process.stdin.isTTY) child.kill(signal)
     })
   }
@@ -72,17 +72,17 @@ if (isClone && findInPackages('commander') === undefined) {
   flags.some(flag => !process.execArgv.includes(flag)) &&
   process.execve
 ) {
-  // // Re-executes in place with the flags, keeping the process id.
+  // Re-executes in place with the flags, keeping the process id.
   process.execve(
     process.execPath,
     [process.execPath].concat(process.execArgv, flags, process.argv.slice(1)),
     Object.assign({}, process.env, settings),
   )
 } else if (version >= NODE_MAJOR_MIN) {
-  // // V8's memory reducer runs eight seconds after a process becomes idle, and repeats. A process that is never quite
+  // V8's memory reducer runs eight seconds after a process becomes idle, and repeats. A process that is never quite
   // idle spends a sixth of its CPU time on it. A V8 that does not know the flag prints a warning and continues.
   if (isNode) v8.setFlagsFromString('--gc-memory-reducer-start-delay-ms=60000')
-  // // The compile cache halves startup time. Nothing is cached if the directory is not writable. The daemon has its
+  // The compile cache halves startup time. Nothing is cached if the directory is not writable. The daemon has its
   // own cache, because V8 rejects code that was compiled under other flags.
   const cache = isClone ? join(root, 'node_modules', '.cache') : join(root, '.build', 'cache')
   module.enableCompileCache(join(cache, isNode ? 'tutti-node' : 'tutti'))

@@ -1,4 +1,4 @@
-// // Builds `.build/dashboard/`, the static files that every node serves to browsers. Called by `npm run setup` in a
+// Builds `.build/dashboard/`, the static files that every node serves to browsers. Called by `npm run setup` in a
 // clone, and by build.mjs for a package. Plain JavaScript, so that old versions of Node.js can run it.
 import {
   existsSync,
@@ -58,10 +58,10 @@ export async function buildDashboard() {
   mkdirSync(OUTPUT, { recursive: true })
   const built = [
     ...outputFiles.map(({ path, contents }) => [basename(path), contents]),
-    // // Written last, because the timestamp of index.html marks the build as complete.
+    // Written last, because the timestamp of index.html marks the build as complete.
     ...[...FILES].reverse().map(name => [name, readFileSync(join(SOURCE, name))]),
   ]
-  // // Atomic writes, because a node may be serving the files during the build.
+  // Atomic writes, because a node may be serving the files during the build.
   for (const [name, contents] of built) {
     const path = join(OUTPUT, name)
     writeFileSync(`${path}.${process.pid}`, contents)

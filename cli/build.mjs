@@ -1,4 +1,4 @@
-// // Builds `.build/`, the JavaScript bundle that an installed package runs, because Node.js does not strip types below
+// Builds `.build/`, the JavaScript bundle that an installed package runs, because Node.js does not strip types below
 // `node_modules`. npm calls this script (`prepare`) before it packs the project or installs it from git. Plain
 // JavaScript, so that old versions of Node.js can run it.
 import { spawnSync } from 'node:child_process'
@@ -83,7 +83,7 @@ function addonFile(path) {
   const { version, integrity } = packages[`node_modules/${name}`]
   const folder = join(OUTPUT, 'addons', name)
   mkdirSync(folder, { recursive: true })
-  // // Drops the settings of the outer `npm pack`, such as its destination directory.
+  // Drops the settings of the outer `npm pack`, such as its destination directory.
   const env = Object.fromEntries(Object.entries(process.env).filter(([key]) => !/^npm_/i.test(key)))
   const npm = spawnSync('npm', ['pack', `${name}@${version}`, '--json'], { cwd: folder, env })
   if (npm.status !== 0) return null
@@ -113,10 +113,10 @@ function licences(inputs) {
 }
 
 if (!isInstallOfClone) {
-  // // A clone's dependencies may be missing or outdated. When npm installs from a git URL, it has just installed them.
+  // A clone's dependencies may be missing or outdated. When npm installs from a git URL, it has just installed them.
   if (isPacked || !existsSync(join(ROOT, 'node_modules', 'esbuild'))) await import('./setup.mjs')
   const { build } = await import('esbuild')
-  // // The dashboard build replaces its own files.
+  // The dashboard build replaces its own files.
   for (const name of existsSync(OUTPUT) ? readdirSync(OUTPUT) : [])
     if (name !== 'dashboard') rmSync(join(OUTPUT, name), { recursive: true, force: true })
   const { metafile } = await build({
@@ -132,7 +132,7 @@ if (!isInstallOfClone) {
     target: 'node24',
     legalComments: 'none',
     logLevel: 'warning',
-    // // Bundled CommonJS packages need a `require` function.
+    // Bundled CommonJS packages need a `require` function.
     banner: {
       js: "import { createRequire as makeRequire } from 'node:module'\nconst require = makeRequire(import.meta.url)",
     },

@@ -12,13 +12,13 @@ const main = async (argv: readonly string[]): Promise<number> => {
   let exitOfSignal = EXIT_INTERRUPTED
   for (const [name, number] of Object.entries(SIGNAL_NUMBERS)) {
     process.on(name, () => {
-      // // A second signal exits immediately, without waiting for the command to clean up.
+      // A second signal exits immediately, without waiting for the command to clean up.
       if (interruption.signal.aborted) process.exit(128 + number)
       exitOfSignal = 128 + number
       interruption.abort()
     })
   }
-  // // A closed pipe is not an error, as in `tutti logs web | head`.
+  // A closed pipe is not an error, as in `tutti logs web | head`.
   process.stdout.on('error', error => process.exit((error as NodeJS.ErrnoException).code === 'EPIPE' ? 0 : 1))
   const host = {
     terminal: makeTerminal({ input: process.stdin, output: process.stdout, error: process.stderr }),
@@ -55,9 +55,9 @@ const hideToken = (argv: readonly string[]): void => {
 }
 
 hideToken(process.argv.slice(2))
-// // Node's own warnings, such as those about experimental modules, are shown only with --debug.
+// Node's own warnings, such as those about experimental modules, are shown only with --debug.
 if (!process.argv.includes('--debug')) process.removeAllListeners('warning')
 followLauncher()
 const code = await main(process.argv.slice(2))
-// // Flushes both streams, then exits explicitly, so that a leaked handle cannot keep a finished command alive.
+// Flushes both streams, then exits explicitly, so that a leaked handle cannot keep a finished command alive.
 process.stdout.write('', () => process.stderr.write('', () => process.exit(code)))

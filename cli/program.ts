@@ -40,7 +40,7 @@ export const readRequest = (argv: readonly string[]): Request => {
       .slice(at + 1)
       .filter(word => !word.startsWith('-'))
       .join(' ')
-    // // A topic takes precedence over a command of the same name (`images`), whose help is still available with
+    // A topic takes precedence over a command of the same name (`images`), whose help is still available with
     // `--help`.
     if (topicNames().includes(subject)) return { type: 'topic', verb: null, topic: subject }
     return { type: 'help', verb: subject === '' ? null : find(subject) }
@@ -48,7 +48,7 @@ export const readRequest = (argv: readonly string[]): Request => {
   const verb = verbNamed(first)
   const secondAt = verbPosition(argv, at + 1)
   const both = `${first} ${argv[secondAt] ?? ''}`.trim()
-  // // A command may also have subcommands: `shares` and `shares set`.
+  // A command may also have subcommands: `shares` and `shares set`.
   if (verb !== undefined && (both === first || !NOUNS.has(first) || verbNamed(both) === undefined))
     return { type: 'call', verb, words: [...flagsBefore, ...argv.slice(at + 1)] }
   if (!NOUNS.has(first)) return { type: 'help', verb: find(first, argv[at + 1]) }
@@ -92,7 +92,7 @@ export const readCall = (verb: Verb, command: Command, words: readonly string[])
   const own = cut === -1 ? words : words.slice(0, cut)
   const rest = cut === -1 ? null : words.slice(cut + 1)
   const isHelp = (word: string | undefined): boolean => word === '--help' || word === '-h'
-  // // In `exec web.2 ls --help`, the flag belongs to the container command.
+  // In `exec web.2 ls --help`, the flag belongs to the container command.
   const { passesFlags = false } = command
   const isPassing = typeof passesFlags === 'boolean' ? passesFlags : passesFlags(words)
   if (isPassing ? isHelp(own[0]) : own.some(isHelp)) throw new HelpRequested()

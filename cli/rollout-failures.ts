@@ -52,7 +52,7 @@ export const lastLines = async (
       for await (const { stream, line } of limited.logs([pod], options))
         if (stream !== 'gap') lines.push(line)
     } catch {
-      // // The failure is reported without the log lines.
+      // The failure is reported without the log lines.
     }
     if (lines.length > 0) return lines.slice(-TAIL_LINES)
   }

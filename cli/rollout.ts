@@ -71,7 +71,7 @@ export const waitForRollout = async (goal: Goal, session: CommandContext): Promi
         progress.show(snapshot.workload, snapshot.pods, nowMs - startedMs)
         const notice = watch.rollbackNotice(snapshot)
         if (notice !== null) progress.finish(escapeText(notice))
-        // // Checked before `isDone`, because after a rollback all pods of the previous version may be ready.
+        // Checked before `isDone`, because after a rollback all pods of the previous version may be ready.
         watch.checkUpdate(snapshot)
         if (watch.isDone(snapshot, nowMs)) {
           progress.finish(formatSummary(snapshot, session, nowMs - startedMs))
@@ -207,7 +207,7 @@ class Watch {
 
   /** Throws if pods have failed or cannot be placed, so that waiting longer is pointless. */
   checkPods({ workload, pods }: Snapshot, nowMs: number): void {
-    // // During an update, the cluster decides whether the new pods have failed.
+    // During an update, the cluster decides whether the new pods have failed.
     const isDecided = isUpdating(workload)
     const current = pods.filter(pod => isUpToDate(pod, workload))
     const unready = current.filter(pod => !current.some(other => other.slot === pod.slot && isReady(other)))
@@ -278,7 +278,7 @@ const formatSummary = (snapshot: Snapshot, session: CommandContext, tookMs: numb
   const isOver = hasSucceeded(snapshot)
   const count = `${isOver ? workload.wanted : workload.healthy}/${workload.wanted}`
   const state = describeIdle(workload) ?? `${count} ${isOver ? 'succeeded' : successState(snapshot)}`
-  // // A batch may run for hours after its pods have started.
+  // A batch may run for hours after its pods have started.
   const next =
     workload.batch?.state === 'running' ? `\n    to watch it: tutti workloads -w ${workload.name}` : ''
   const text = `${escapeLine(workload.name)} ${escapeLine(state)}${where}  ${took}${escapeText(next)}`

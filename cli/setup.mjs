@@ -1,4 +1,4 @@
-// // Installs the dependencies if they are missing or older than the lockfile, and builds the dashboard if its sources
+// Installs the dependencies if they are missing or older than the lockfile, and builds the dashboard if its sources
 // have changed. `npm start`, `npm test` and `npm run check` call this script first, so that a fresh clone needs no
 // other command. Plain JavaScript, so that old versions of Node.js can run it.
 import { spawnSync } from 'node:child_process'
@@ -28,7 +28,7 @@ function changedMs(file) {
 if (!isInstalled()) {
   const startedMs = Date.now()
   process.stderr.write(' installing packages (first run only) …\n')
-  // // Not `npm ci`, which deletes node_modules first. Versions and integrity hashes still come from the lockfile,
+  // Not `npm ci`, which deletes node_modules first. Versions and integrity hashes still come from the lockfile,
   // which is not modified. No dependency needs its install scripts.
   const npm = spawnSync(
     'npm',

@@ -39,7 +39,7 @@ type Files = {
 const readInput = async (path: string, bytesMax: number, session: CommandContext): Promise<string> => {
   if (path === '-') return session.terminal.readAll(bytesMax)
   try {
-    // // Reads up to the limit instead of checking the size first, because a pipe has no size.
+    // Reads up to the limit instead of checking the size first, because a pipe has no size.
     const bytes = Buffer.concat(await Array.fromAsync(createReadStream(path, { end: bytesMax })))
     if (bytes.length > bytesMax) throw new Failure('E_TOO_LARGE', `${path} is larger than ${bytesMax} bytes`)
     return textOf(bytes, path)

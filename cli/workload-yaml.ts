@@ -81,7 +81,7 @@ const readDocument = (document: Document.Parsed, complain: Complain): readonly F
     limits: LIMITS,
     complain,
   })
-  // // An empty document between two `---`.
+  // An empty document between two `---`.
   if (plain === null || plain.value === null) return []
   return specsIn(plain.value).flatMap(({ above, spec, isStopped }) => {
     if (spec === undefined) {

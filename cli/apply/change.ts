@@ -45,7 +45,7 @@ export const applyChange = async (change: Change, call: Call, session: CommandCo
     leaving,
     created.flatMap(({ name }) => desired.get(name)?.spec.pod ?? []),
   )
-  // // Machine-readable formats get a single document, at the end.
+  // Machine-readable formats get a single document, at the end.
   let isHandingOver = false
   const removed: WorkloadView[] = []
   try {
@@ -89,7 +89,7 @@ export const applyChange = async (change: Change, call: Call, session: CommandCo
     return 0
   } catch (thrown) {
     if (unreported.length > 0) await report(unreported, session)
-    // // The rollback gets its own deadline, because the command's timeout may have expired.
+    // The rollback gets its own deadline, because the command's timeout may have expired.
     const client = session.client.with({ signal: AbortSignal.timeout(ROLLBACK_TIMEOUT_MS) })
     const rollback = { ...session, client }
     if (isHandingOver)
@@ -97,7 +97,7 @@ export const applyChange = async (change: Change, call: Call, session: CommandCo
         at('between', ({ takes }) => takes),
         rollback,
       )
-    // // The new workloads need the volumes or ports of the stopped ones, so they must stop before those restart.
+    // The new workloads need the volumes or ports of the stopped ones, so they must stop before those restart.
     if (stopped.length > 0) for (const { name } of created) await client.stop(name).catch(() => {})
     for (const { spec } of removed) await client.apply({ spec })
     for (const workload of stopped) if (!removed.includes(workload)) await client.restart(workload.name)

@@ -48,7 +48,7 @@ const findSiteProblems = async (
       await pause(POLL_MS, undefined, { signal })
     }
   } catch {
-    // // Not an error: the deploy has succeeded, and `tutti sites` shows the same problems.
+    // Not an error: the deploy has succeeded, and `tutti sites` shows the same problems.
     return []
   }
 }

@@ -52,7 +52,7 @@ export const waitForBatch = async (goal: Goal, session: CommandContext): Promise
       last = workload ?? last
       const batch = workload?.batch ?? null
       if (workload !== null) {
-        // // The cluster does not track batch completion while one of its members runs a version that is too old.
+        // The cluster does not track batch completion while one of its members runs a version that is too old.
         if (batch === null && workload.running > 0) return await waitForRollout(goal, session)
         line.show(workload, nowMs - startedMs)
         if (batch !== null && batch.state !== 'running') {

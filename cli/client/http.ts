@@ -139,7 +139,7 @@ const attempt = async (
     },
     ...(address.type === 'unix' ? { socketPath: address.path } : { host: address.host, port: address.port }),
   }
-  // // Importing node:http also loads Node's WebSocket, which takes a third of a short command's run time.
+  // Importing node:http also loads Node's WebSocket, which takes a third of a short command's run time.
   const { request: begin } = process.getBuiltinModule(address.type === 'https' ? 'node:https' : 'node:http')
   return new Promise((resolve, reject) => {
     const outgoing = begin(options, response => resolve({ response, connection: null }))
@@ -194,7 +194,7 @@ const resolveTls = async (
   { token, authority }: { readonly token: string | null; readonly authority: string | null },
   signal: AbortSignal,
 ): Promise<{ readonly ca: string; readonly checkServerIdentity: () => undefined }> => {
-  // // Skips hostname verification: only cluster members hold the CA key, and all members are equally trusted.
+  // Skips hostname verification: only cluster members hold the CA key, and all members are equally trusted.
   const checkServerIdentity = (): undefined => undefined
   if (authority !== null) return { ca: authority, checkServerIdentity }
   if (token === null)
@@ -239,7 +239,7 @@ export const isNotTls = (thrown: unknown): boolean =>
 export const reasonOf = (thrown: unknown, address: string): string => {
   if (isNotTls(thrown)) return 'it does not use TLS, but plain HTTP or another protocol'
   const { code, message } = thrown as NodeJS.ErrnoException
-  // // A TLS server resets the connection when it receives plain HTTP.
+  // A TLS server resets the connection when it receives plain HTTP.
   if (code === 'ECONNRESET' && !/^(unix:|\/|https:)/.test(address))
     return 'connection reset; if the node uses TLS, write https://'
   return (code === undefined ? undefined : REASONS[code]) ?? message
@@ -280,13 +280,13 @@ export async function* readLines(response: IncomingMessage): AsyncGenerator<unkn
 
 const readFailure = async (response: IncomingMessage): Promise<Failure> => {
   const body = (await readJson(response)) as { error?: Record<string, unknown>; message?: unknown } | null
-  // // Errors of the Docker API have only a top-level `message`.
+  // Errors of the Docker API have only a top-level `message`.
   const error = body?.error ?? (typeof body?.message === 'string' ? { message: body.message } : undefined)
   const status = response.statusCode ?? 500
   const code = String(error?.code ?? '')
   const known = Object.hasOwn(ERRORS, code) ? (code as ErrorCode) : codeOfStatus(status)
   const facts = (error?.facts ?? {}) as Failure['facts']
-  // // Only the error for an unknown route has a `method` fact.
+  // Only the error for an unknown route has a `method` fact.
   if (known === 'E_NOT_FOUND' && 'method' in facts)
     return new Failure('E_VERSION', {
       message: 'the node runs an older version, which does not support this command',

@@ -118,7 +118,7 @@ export const createRelay = (target: Target): Relay => {
       })
       if (connection !== null) return await splice(reply, response, connection)
       reply.writeHead(response.statusCode ?? 502, response.statusMessage, responseHeaders(response))
-      // // Sends the headers now, because the first event of a stream may take a while.
+      // Sends the headers now, because the first event of a stream may take a while.
       reply.flushHeaders()
       await copy(response, reply)
     } catch (thrown) {
@@ -128,7 +128,7 @@ export const createRelay = (target: Target): Relay => {
   }
 
   const server = createServer((request, reply) => void forward(request, reply, request))
-  // // Disables the idle timeout, which races with a client's next request on a keep-alive connection.
+  // Disables the idle timeout, which races with a client's next request on a keep-alive connection.
   server.keepAliveTimeout = 0
   server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
     const reply = new ServerResponse(request)

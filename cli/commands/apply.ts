@@ -38,7 +38,7 @@ export const command: Command = {
     const checkIndex = call.flags.whole('checkIndex')
     const isDryRun = call.flags.is('dryRun')
     const others: Written[] = []
-    // // Optimistic locking applies only to the first write of each workload, because that write changes its index.
+    // Optimistic locking applies only to the first write of each workload, because that write changes its index.
     const locked = new Set(checkIndex === null ? [] : ordered.map(({ name }) => name))
     const write = async (
       list: readonly FileWorkload[],
@@ -55,7 +55,7 @@ export const command: Command = {
           ...(isDryRun ? { dryRun: true } : {}),
         }
         const result = await apply(request).catch(async thrown => {
-          // // Earlier writes are not undone, so they must be reported.
+          // Earlier writes are not undone, so they must be reported.
           await report([...others.splice(0), ...written], session)
           throw thrown
         })
@@ -63,7 +63,7 @@ export const command: Command = {
       }
       return written
     }
-    // // A single workload outside a Compose project has no ports to take over and no orphans.
+    // A single workload outside a Compose project has no ports to take over and no orphans.
     const existing = compose !== null || ordered.length > 1 ? await session.client.workloads() : []
     const leaving = compose?.findOrphans(existing) ?? []
     const { planHandover, parseDesired } = await import('../apply/port-handover.ts')

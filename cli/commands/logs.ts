@@ -126,7 +126,7 @@ export const command: Command = {
     }
     const isQuiet = session.format === 'name'
     const gutter = isQuiet ? null : await measureGutter(targets, container, session)
-    // // A single container's output has no prefix in a pipe, as other tools expect.
+    // A single container's output has no prefix in a pipe, as other tools expect.
     const isBare = isQuiet || (gutter?.isBare === true && !terminal.isOutputTTY)
     const write = lineWriter({ style, isRaw, hasTime, width: 0, hasContainer: false, ...gutter })
     let isEmpty = true

@@ -67,14 +67,14 @@ export const command: Command = {
     const ttlMs = flags.duration('ttl') ?? TTL_MS_DEFAULT
     const folder = resolve(directory)
     const write = writerIn(folder)
-    // // Written first, so that no token is created if the directory is not writable.
+    // Written first, so that no token is created if the directory is not writable.
     for (const name of STATIC_FILES) write(name, readFileSync(join(FOLDER, name), 'utf8'))
     const server = await findApiAddress(session, 'Prometheus')
     const { clusterKey } = await client.whoami()
     const authority = session.settings.authority ?? (await fetchPinnedCa(server, clusterKey, signal))
     const { token } = await client.createToken({ kind: 'api', role: 'viewer', name: 'prometheus', ttlMs })
     const nodes = (await client.nodes()).filter(({ state }) => state === 'alive')
-    // // The node that this command is connected to comes first.
+    // The node that this command is connected to comes first.
     const servers = new Set([formatHostPort(server), ...nodes.flatMap(({ apiAddress }) => apiAddress ?? [])])
     write('prometheus.yml', prometheusConfig([...servers]))
     write('token', token)

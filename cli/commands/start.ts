@@ -166,7 +166,7 @@ export const command: Command = {
       session.signal.addEventListener('abort', () => resolve('interrupted'), { once: true })
     })
     const node = await Promise.race([interrupted, startNode(options)])
-    // // Startup may wait a long time for other nodes. Exiting during startup is as safe as a crash: the node can start
+    // Startup may wait a long time for other nodes. Exiting during startup is as safe as a crash: the node can start
     // again.
     if (node === 'interrupted') throw session.signal.reason
     const settings = { ...session.settings, connect: [`unix:${node.socketPath}`] }
@@ -176,11 +176,11 @@ export const command: Command = {
     const unit = node.runtime === 'process' ? await unitThatEndsPods() : null
     const last = unit === null ? ' Ctrl-C stops the node; its containers run on' : unitWarning(unit)
     await writeBanner(session.terminal, introduction(node, session.style), async () => [
-      // // The node is running. A cluster that has no quorum yet is no reason to stop it.
+      // The node is running. A cluster that has no quorum yet is no reason to stop it.
       ...(await fetchAdvice(node, client, name).catch(() => [`${LEADERLESS} ${name} doctor`])),
       last,
     ])
-    // // Saves the compile cache, now that all modules for normal operation are loaded.
+    // Saves the compile cache, now that all modules for normal operation are loaded.
     keepCompiled()
     const end = await Promise.race([interrupted, node.ended])
     await node.stop()

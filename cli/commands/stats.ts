@@ -34,7 +34,7 @@ export const command: Command = {
       lines: () => table(containerColumns(last), last, { style }),
       onKey: () => false,
     })
-    // // Leaves the last values on the screen, as `docker stats` does.
+    // Leaves the last values on the screen, as `docker stats` does.
     return show(last)
   },
 }

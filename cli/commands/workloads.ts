@@ -13,7 +13,7 @@ const stateOf = (workload: WorkloadView): string => {
   if (workload.isAsleep === true) return 'asleep'
   if (workload.batch && workload.batch.state !== 'running') return workload.batch.state
   const { state: update = 'done' } = workload.update ?? {}
-  // // These update states take precedence, because they need user action or are more specific than the states below.
+  // These update states take precedence, because they need user action or are more specific than the states below.
   if (update === 'paused' || update === 'waiting' || update === 'failed' || update === 'rolling back')
     return update
   if (workload.pending.length > 0) return 'pending'

@@ -72,7 +72,7 @@ export const prepareCompose = async (
       const stored = await client.configs()
       const existing = new Set(stored.map(({ name }) => name))
       if (isDryRun) {
-        // // A dry run reports only new configs, because only the cluster can compare the value of a secret.
+        // A dry run reports only new configs, because only the cluster can compare the value of a secret.
         for (const { name } of project.configs.filter(isDeclared))
           if (!existing.has(name)) session.terminal.note(`${name} would be created\n`)
         return []
@@ -90,7 +90,7 @@ export const prepareCompose = async (
       const written: Written[] = []
       for (const config of project.configs) {
         const entry = await put(config)
-        // // Generated secrets are reported too when they change: they are updated in place, which replaces pods.
+        // Generated secrets are reported too when they change: they are updated in place, which replaces pods.
         if (isDeclared(config) || (config.isSecret && existing.has(config.name))) written.push(entry)
       }
       await removeUnusedFiles(project, { configs: stored, workloads: [...facts.stored.keys()] }, client)

@@ -28,7 +28,7 @@ export const buildImages = async (
       session.terminal.note(`${escapeLine(`${what} is not built: ${why}. ${build.name} must exist`)}\n`)
       continue
     }
-    // // Skip bases that resolve to the name already in the Dockerfile. They are not built here, and must not affect
+    // Skip bases that resolve to the name already in the Dockerfile. They are not built here, and must not affect
     // the digest.
     const bases = new Map(
       [...named]
@@ -38,7 +38,7 @@ export const buildImages = async (
     const request = { ...build, pushes: pushes && build.isNamed }
     const result = await buildImage(request, session, { what: escapeLine(what), isDryRun, bases })
     built.set(what, result)
-    // // A namespace-scoped token builds under prefixed names, so the cluster cannot resolve the file's names and tags.
+    // A namespace-scoped token builds under prefixed names, so the cluster cannot resolve the file's names and tags.
     // Map those too.
     const aliases = result.image.startsWith(build.name) ? [] : [`${build.name}:latest`, ...build.tags]
     for (const name of [build.name, ...aliases]) images.set(name, result.image)

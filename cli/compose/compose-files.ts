@@ -129,7 +129,7 @@ export const readText = (file: string): string | null => {
     return textOf(bytes, file)
   } catch (thrown) {
     if (thrown instanceof Failure) throw thrown
-    // // A directory counts as missing, because `.env` is often a Python virtual environment.
+    // A directory counts as missing, because `.env` is often a Python virtual environment.
     if (['ENOENT', 'EISDIR'].includes((thrown as NodeJS.ErrnoException).code ?? '')) return null
     throw usage(`${file} cannot be read`, { why: messageOf(thrown) })
   }
@@ -138,7 +138,7 @@ export const readText = (file: string): string | null => {
 /** Returns a deep copy in which `replace` is applied to each string value. Keys are unchanged. */
 const mapStrings = (value: unknown, path: Path, replace: (text: string, path: Path) => string): unknown => {
   if (typeof value === 'string') return replace(value, path)
-  // // Numbers and booleans occur only where the YAML has an explicit type tag.
+  // Numbers and booleans occur only where the YAML has an explicit type tag.
   if (typeof value === 'number' || typeof value === 'boolean') return String(value)
   if (Array.isArray(value)) return value.map((item, at) => mapStrings(item, [...path, at], replace))
   if (!isTree(value)) return value

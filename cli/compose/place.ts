@@ -159,7 +159,7 @@ const findCurrentNodes = async (workload: FormWorkload, { facts, client }: Input
   if (!mounts.some(({ source }) => 'hostPath' in source && paths.has(source.hostPath))) return []
   const pinned = pinnedNodesOf(stored)
   if (pinned.length > 0) return pinned
-  // // Earlier Tutti versions did not pin a service that was applied from another machine, so check where its pods run
+  // Earlier Tutti versions did not pin a service that was applied from another machine, so check where its pods run
   // or last ran.
   const live = await client.pods({ workload: workload.name })
   const pods = live.some(({ node }) => node !== null)
@@ -195,7 +195,7 @@ const pinToHostPaths = async (inputs: Inputs) => {
       written.some(data => doPathsOverlap(data, path)),
     )
     if (!usesData) {
-      // // Read-only paths may exist on every node. Pin the service only to a node that is known to have them: its
+      // Read-only paths may exist on every node. Pin the service only to a node that is known to have them: its
       // current node, or the CLI's.
       if (!isPinnable(workload)) continue
       const wasPinned = pinnedNodesOf(facts.stored.get(workload.name)).length > 0
@@ -227,7 +227,7 @@ const chooseNodeForData = async (
   { project, facts, client }: Inputs,
 ): Promise<string> => {
   if (facts.here !== null && isPinnable(workload)) return facts.here
-  // // Prefer a node that the project already uses, because its services often share volumes or must be co-located.
+  // Prefer a node that the project already uses, because its services often share volumes or must be co-located.
   const [preferred = null] = [
     ...(facts.here === null ? [] : [facts.here]),
     ...pinnedNodesOf(facts.stored.get(workload.name)),

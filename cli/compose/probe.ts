@@ -69,7 +69,7 @@ export const chooseNode = async (
     if (node !== undefined) return node
   }
   if (group.some(({ place }) => place?.constraints?.some(text => !text.endsWith('~')))) return null
-  // // The probe may not fit while the services' current pods hold their resources. Fall back to the preferred or least
+  // The probe may not fit while the services' current pods hold their resources. Fall back to the preferred or least
   // loaded node.
   const open = (facts.nodes ?? []).filter(({ state, schedulable }) => state === 'alive' && schedulable)
   const [emptiest] = open.sort((a, b) => a.pods - b.pods || (a.name < b.name ? -1 : 1))

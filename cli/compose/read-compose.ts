@@ -100,7 +100,7 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
   const project = toProject(tree, { name, profiles }, notes)
   const workloads = project.workloads.map(workload => {
     const service = workload.name.slice(name.length + 1)
-    // // Validate the workload as it will be applied, with ports published on every node. Several published ports may
+    // Validate the workload as it will be applied, with ports published on every node. Several published ports may
     // then map to one container port.
     const parsed = parseWorkload(openOnEveryNode(workload))
     for (const issue of parsed.ok ? [] : parsed.issues) {

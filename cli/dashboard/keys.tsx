@@ -19,7 +19,7 @@ export const startKeys = (): void =>
     if (page !== undefined) goTo(linkTo(page.path))
     if (key === '?') isShown.value = true
     const filter = key === '/' ? document.querySelector<HTMLInputElement>('[data-key="/"]') : null
-    // // If the page has no filter field, leave the key to the browser.
+    // If the page has no filter field, leave the key to the browser.
     if (filter === null) return
     event.preventDefault()
     filter.focus()

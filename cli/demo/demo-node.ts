@@ -148,7 +148,7 @@ export const sigkill = (pid: number): void => {
   try {
     process.kill(pid, 'SIGKILL')
   } catch {
-    // // The process has already exited.
+    // The process has already exited.
   }
 }
 

@@ -186,7 +186,7 @@ const removeWorkloads = async (nodes: readonly DemoNode[]): Promise<void> => {
   const client = node.client(AbortSignal.timeout(PODS_GONE_WITHIN_MS))
   for (const { name } of await client.workloads())
     await client.remove(name).catch(thrown => {
-      // // The runs of a scheduled workload are removed with it, so they may already be gone.
+      // The runs of a scheduled workload are removed with it, so they may already be gone.
       if (!(thrown instanceof Failure && thrown.code === 'E_NOT_FOUND')) throw thrown
     })
   const deadlineMs = performance.now() + PODS_GONE_WITHIN_MS

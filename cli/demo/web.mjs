@@ -1,4 +1,4 @@
-// // The demo's web server, which responds with the name of its pod. Plain JavaScript, so that any Node.js version can
+// The demo's web server, which responds with the name of its pod. Plain JavaScript, so that any Node.js version can
 // run it.
 import { createServer } from 'node:http'
 

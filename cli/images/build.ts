@@ -112,7 +112,7 @@ const withPrefix = (build: ImageBuild, prefix: string): ImageBuild => {
       why: 'an engine pushes by name, and the names of registries are shared by all namespaces',
       try: 'the same without --push: the cluster needs no registry',
     })
-  // // The registry host becomes a path component, which may contain neither a port nor capital letters.
+  // The registry host becomes a path component, which may contain neither a port nor capital letters.
   const prefixed = (name: string): string =>
     name.startsWith(prefix)
       ? name
@@ -135,7 +135,7 @@ const findOrBuild = async (
   const dockerfile = relative(build.folder, fileOf(build))
   const inline = build.inline !== null || dockerfile.startsWith('..') ? readDockerfile(build) : null
   const context = scanContext(build.folder, dockerfile)
-  // // The hashed JSON must stay identical across Tutti versions. A different digest for the same files would replace
+  // The hashed JSON must stay identical across Tutti versions. A different digest for the same files would replace
   // all pods after an upgrade.
   const {
     folder: _folder,
@@ -186,7 +186,7 @@ const findOrBuild = async (
         shmsize: build.shmBytes,
         platform: step.platform,
         nocache: isFresh ? 1 : null,
-        // // `pull` applies to all base images, and would fail for the project's own bases, which are in no registry.
+        // `pull` applies to all base images, and would fail for the project's own bases, which are in no registry.
         pull: pulls && bases.size === 0 ? 1 : null,
         rm: 1,
         forcerm: 1,

@@ -56,7 +56,7 @@ export const scanContext = (folder: string, dockerfile: string): BuildContext =>
           : stat.isFile()
             ? 'file'
             : null
-      // // Skip sockets, pipes and devices, which are meaningless in an image.
+      // Skip sockets, pipes and devices, which are meaningless in an image.
       if (type === null) continue
       if (!isExcluded)
         entries.push({
@@ -117,7 +117,7 @@ export const packTar = (
       }
       const entry = archive.entry({ ...head, size })
       if (size === 0) entry.end(Buffer.alloc(0))
-      // // Read only the size in the header, because a file such as a log may have grown since the scan.
+      // Read only the size in the header, because a file such as a log may have grown since the scan.
       else await pipeline(createReadStream(join(folder, path), { end: size - 1 }), entry)
     }
     archive.finalize()

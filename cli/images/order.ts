@@ -51,7 +51,7 @@ const findBases = (what: string, build: ImageBuild, builds: Builds): ReadonlyMap
   const produces = ({ name, tags }: ImageBuild, image: string): boolean =>
     [name, ...tags].some(each => isSameImage(each, image))
   const findBuilder = (image: string): NamedContext | undefined => {
-    // // In the build of an image named `nginx`, `FROM nginx` refers to the registry's image, not to the build itself.
+    // In the build of an image named `nginx`, `FROM nginx` refers to the registry's image, not to the build itself.
     const found = produces(build, image)
       ? undefined
       : [...builds].findLast(([other, each]) => other !== what && produces(each, image))

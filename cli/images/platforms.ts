@@ -12,7 +12,7 @@ export const fetchBuilders = async ({ client }: Pick<CommandContext, 'client'>):
   try {
     return (await readJson(await client.engine('GET', 'build/nodes'))) as BuildersView
   } catch (thrown) {
-    // // Nodes of earlier Tutti versions lack this route, so derive the builders from the node list.
+    // Nodes of earlier Tutti versions lack this route, so derive the builders from the node list.
     if (!hasCode(thrown, 'E_NOT_FOUND', 'E_VERSION')) throw thrown
     const builders = (await client.nodes()).filter(
       ({ state, runtime }) => state === 'alive' && runtime === 'docker',

@@ -3,14 +3,14 @@
  * untrusted text must pass through this file.
  */
 
-// // C0 controls except newline and tab, DEL, C1 controls, soft hyphen, Arabic letter mark, zero-width and bidi
+// C0 controls except newline and tab, DEL, C1 controls, soft hyphen, Arabic letter mark, zero-width and bidi
 // controls, line and paragraph separators, invisible operators, directional isolates, BOM, interlinear marks and tag
 // characters.
 const DANGEROUS =
   // biome-ignore lint/suspicious/noControlCharactersInRegex: this pattern detects control characters
   /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u00ad\u061c\u180e\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb]|[\u{e0000}-\u{e007f}]|\p{Surrogate}/gu
 
-// // Legitimate uses that are not escaped: joiners inside an emoji or between letters of joining scripts (Unicode UAX
+// Legitimate uses that are not escaped: joiners inside an emoji or between letters of joining scripts (Unicode UAX
 // #31, 2.3), and the tag characters in the flags of England, Scotland and Wales.
 const EMOJI = '\\p{Extended_Pictographic}'
 const JOINING = `[${'Arab Syrc Mong Nkoo Deva Beng Guru Gujr Orya Taml Telu Knda Mlym Sinh Khmr Mymr Tibt'

@@ -47,7 +47,7 @@ export const formatList = async <Item>(view: ListView<Item>, options: FormatOpti
     case 'jsonl':
       return view.items.map(item => escapeJson(JSON.stringify(item))).join('\n')
     case 'yaml':
-      // // Imported lazily, because the yaml package is slow to load.
+      // Imported lazily, because the yaml package is slow to load.
       return (await import('./yaml.ts')).yamlOf({ apiVersion: VERSION, items: view.items })
     case 'name':
       return view.items.map(item => escapeLine(view.name(item))).join('\n')

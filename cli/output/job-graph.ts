@@ -59,7 +59,7 @@ export const relatedJobs = (jobs: readonly Job[], names: readonly string[]): rea
   for (const { workload, after } of jobs)
     if (after.some(parent => behind.has(parent))) behind.add(workload.name)
   const related = jobs.filter(({ workload: { name } }) => before.has(name) || behind.has(name))
-  // // Recomputes the levels, which may be lower in the subgraph.
+  // Recomputes the levels, which may be lower in the subgraph.
   return jobsOf(related.map(({ workload }) => workload))
 }
 

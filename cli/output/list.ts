@@ -16,7 +16,7 @@ export type { Column } from './table.ts'
 
 export const WATCH_OPTION: OptionSpec = option('-w, --watch', 'watch for changes')
 
-// // Debounces events, so that one fetch serves a whole burst.
+// Debounces events, so that one fetch serves a whole burst.
 const DEBOUNCE_MS = 100
 
 type ListSource<Item> = Omit<ListView<Item>, 'items' | 'columns'> & {

@@ -41,7 +41,7 @@ const openScreen = (streams: Streams, { onKey, onResize }: ScreenEvents): Screen
     input.release()
     output.write(LEAVE)
   }
-  // // Restores the terminal even if an error terminates the process.
+  // Restores the terminal even if an error terminates the process.
   process.once('exit', close)
   output.write(ENTER)
   const input = borrowInput(streams.input, { isRaw: true })

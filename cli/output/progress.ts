@@ -36,7 +36,7 @@ export class ProgressLines {
     const isFirst = this.#changedMs.size === 0
     const changed = rows.filter(row => this.#recordChange(row, nowMs))
     if (this.#terminal.isErrorTTY) return this.#redraw(rows)
-    // // Omits the pods that were already healthy when the wait began.
+    // Omits the pods that were already healthy when the wait began.
     const updates = isFirst ? changed.filter(row => toneOf(row.state) !== 'good') : changed
     for (const line of this.#lines(updates)) this.#terminal.note(`${line}\n`)
   }

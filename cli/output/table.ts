@@ -22,7 +22,7 @@ const GAP = '  '
 const TEXT_WIDTH_MIN = 12
 
 const require = createRequire(import.meta.url)
-// // A fast path: printable ASCII, Latin letters and the glyphs of style.ts are one column wide. Only other text needs
+// A fast path: printable ASCII, Latin letters and the glyphs of style.ts are one column wide. Only other text needs
 // string-width, which is slow to load.
 const NARROW = /^[\x20-\x7e\u00a1-\u02ff\u2026\u2500-\u25ff\u2714\u2717\u00b7]*$/
 

@@ -71,7 +71,7 @@ export const clock = (iso: string): string => {
   if (Number.isNaN(at.getTime())) return iso
   const tenths = Math.floor(at.getMilliseconds() / 100)
   const time = `${pad2(at.getHours())}:${pad2(at.getMinutes())}:${pad2(at.getSeconds())}.${tenths}`
-  // // No space between date and time, so that scripts can split columns on whitespace.
+  // No space between date and time, so that scripts can split columns on whitespace.
   return isToday(at) ? time : `${day(iso).slice(0, 10)}T${time}`
 }
 

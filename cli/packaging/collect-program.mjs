@@ -1,4 +1,4 @@
-// // Collects the files that all self-contained packages share: the contents of the npm package, and `bin/node`.
+// Collects the files that all self-contained packages share: the contents of the npm package, and `bin/node`.
 import { spawnSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -21,7 +21,7 @@ export function collectProgram(folder) {
   })
   mkdirSync(join(folder, 'bin'), { recursive: true })
   must('tar', ['-xzf', join(parent, packed.trim()), '-C', folder, '--strip-components=1'])
-  // // This script only cleans up after `npm install`, so packages do not need it.
+  // This script only cleans up after `npm install`, so packages do not need it.
   rmSync(join(folder, 'cli', 'trim.mjs'))
 
   const node = join(ROOT, 'node_modules', `node-linux-${process.arch}`)

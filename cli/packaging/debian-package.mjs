@@ -1,4 +1,4 @@
-// // Builds `tutti_VERSION_amd64.deb` from the program files, the systemd unit and the files in `debian/`.
+// Builds `tutti_VERSION_amd64.deb` from the program files, the systemd unit and the files in `debian/`.
 import { mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -31,7 +31,7 @@ export function makeDebianPackage({ program, version, folder, work, isFast }) {
 
   mkdirSync(join(root, 'usr/lib/systemd'), { recursive: true })
   renameSync(join(root, HOME, 'node/systemd'), join(root, 'usr/lib/systemd/system'))
-  // // Only root may read this file, because it may contain a join token.
+  // Only root may read this file, because it may contain a join token.
   write('/etc/default/tutti', source('default'), 0o600)
   write(`${manual}/copyright`, source('copyright'))
   renameSync(join(root, HOME, '.build/LICENSES.txt'), join(root, manual, 'licences'))

@@ -1,4 +1,4 @@
-// // `npm run package`: builds packages that bundle Node.js, for this machine's CPU architecture:
+// `npm run package`: builds packages that bundle Node.js, for this machine's CPU architecture:
 // `tutti_VERSION_amd64.deb` and `tutti-linux-x64`. They are written to the current folder, as with `npm pack`, or to
 // `--to`. `--fast` uses weaker compression, which is much faster.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
@@ -10,11 +10,11 @@ import { makeDebianPackage } from './debian-package.mjs'
 import { makeSingleFile } from './single-file.mjs'
 
 const { values } = parseArgs({ options: { to: { type: 'string' }, fast: { type: 'boolean' } } })
-// // npm runs scripts in the project folder, and passes the caller's working directory in INIT_CWD.
+// npm runs scripts in the project folder, and passes the caller's working directory in INIT_CWD.
 const folder = resolve(process.env.INIT_CWD ?? '.', values.to ?? '.')
 const isFast = values.fast === true
 
-// // Importing this module runs the build.
+// Importing this module runs the build.
 await import('../build.mjs')
 const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
 const work = mkdtempSync(join(tmpdir(), 'tutti-package-'))

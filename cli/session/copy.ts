@@ -102,7 +102,7 @@ export const copyFrom = async (container: Container, from: string, to: string): 
   const isNew = root !== folder && (await createFolder(root))
   const rename = renameRoot(isFolder ? null : name, from)
   let mode = FOLDER_MODE
-  // // A separate object, because the types of tar-fs lack `chown` and `validateSymlinks`.
+  // A separate object, because the types of tar-fs lack `chown` and `validateSymlinks`.
   const options = {
     map: (header: Headers): Headers => {
       const mapped = rename(header)
@@ -164,7 +164,7 @@ const localKind = async (path: string): Promise<Kind | null> => {
 /** Determines the kind from the first tar header, without reading the rest. Returns null if the path does not exist. */
 const kindInContainer = async (container: Container, path: string): Promise<Kind | null> => {
   const tar = await container.copyOut(withName(path)).catch(thrown => {
-    // // E_NOT_FOUND without a `path` fact means that the pod is missing, and is rethrown.
+    // E_NOT_FOUND without a `path` fact means that the pod is missing, and is rethrown.
     if (thrown instanceof Failure && thrown.code === 'E_NOT_FOUND' && 'path' in thrown.facts) return null
     throw thrown
   })

@@ -26,7 +26,7 @@ export const relay = async (socket: Socket, session: Duplex): Promise<void> => {
     if (!socket.destroyed) throw thrown
   } finally {
     end()
-    // // Reset the socket after a failure, so that the client cannot mistake a truncated stream for a complete one.
+    // Reset the socket after a failure, so that the client cannot mistake a truncated stream for a complete one.
     if (socket.writableEnded) socket.destroySoon()
     else socket.resetAndDestroy()
   }

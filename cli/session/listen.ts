@@ -48,7 +48,7 @@ const bind = (server: Server, host: string, port: number): Promise<number> =>
     server.once('error', reject)
     server.listen({ host, port, exclusive: true }, () => {
       server.off('error', reject)
-      // // Ignore accept errors, such as running out of file descriptors, and keep listening.
+      // Ignore accept errors, such as running out of file descriptors, and keep listening.
       server.on('error', () => undefined)
       resolve((server.address() as { port: number }).port)
     })

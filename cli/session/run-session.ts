@@ -38,7 +38,7 @@ export const runSession = async (
   }
   const stopResizes = options.isTerminal ? forwardResizes(streams, send) : () => {}
   const input = options.hasInput ? borrowInput(streams.input, { isRaw: options.isTerminal }) : null
-  // // Sending fails only when the connection does, and the read loop below reports that with a better error.
+  // Sending fails only when the connection does, and the read loop below reports that with a better error.
   void sendInput(input?.source ?? null, options, send, detach).catch(() => {})
   try {
     for await (const frame of decodeFrames(connection)) {

@@ -27,7 +27,7 @@ export type LiveNames = (
   takesProject?: boolean,
 ) => Promise<readonly Completion[]>
 
-// // Names that would need shell quoting are not offered, so that completion cannot inject arguments.
+// Names that would need shell quoting are not offered, so that completion cannot inject arguments.
 const SAFE = /^[\w@./:=+-]+$/
 
 /**
@@ -181,7 +181,7 @@ export const liveNames =
         const [workloads, pods, nodes] = await Promise.all([
           workloadNames(client, takesProject),
           podNames(client),
-          // // A namespace-scoped token may not list nodes.
+          // A namespace-scoped token may not list nodes.
           nodeNames(client).catch(() => []),
         ])
         return [...workloads, ...pods, ...nodes.map(node => ({ ...node, value: `node/${node.value}` }))]

@@ -32,7 +32,7 @@ export const printCompletions = async (argv: readonly string[], host: Host): Pro
     let wantsFiles = false
     const found = await complete(words.slice(0, -1), words.at(-1) ?? '', {
       verbs: VERBS,
-      // // The calling shell completes file names itself, with its own quoting rules.
+      // The calling shell completes file names itself, with its own quoting rules.
       live: async (kind, current, takesProject) => {
         wantsFiles ||= kind === 'file'
         return kind === 'file' ? [] : names(kind, current, takesProject)

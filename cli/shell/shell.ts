@@ -53,7 +53,7 @@ class Shell implements ShellState {
         void this.#complete(line).then(found => done(null, found))
       },
     })
-    // // Preserve the cursor position for text typed while a command ran. Otherwise Tab would complete at the wrong
+    // Preserve the cursor position for text typed while a command ran. Otherwise Tab would complete at the wrong
     // position.
     const display = server.displayPrompt.bind(server)
     server.displayPrompt = () => display(true)
@@ -180,7 +180,7 @@ class Shell implements ShellState {
     server.on('history', (lines: string[]) => {
       if (lines[0] !== undefined && !isSaved(lines[0])) lines.shift()
     })
-    // // If the file cannot be read, the shell continues without history.
+    // If the file cannot be read, the shell continues without history.
     const options = { filePath, size: HISTORY_LINES_MAX, removeHistoryDuplicates: false }
     server.setupHistory(options, () => undefined)
   }

@@ -45,7 +45,7 @@ export const readDocuments = (
     if (++errorCount === ERRORS_MAX) throw new ParseAborted()
   }
   const composer = new Composer({ uniqueKeys: false, keepSourceTokens: true })
-  // // Replace the library's error handler, which creates an Error with a stack trace for each problem. There is no
+  // Replace the library's error handler, which creates an Error with a stack trace for each problem. There is no
   // option for this.
   Object.assign(composer, {
     onError: (source: Source, code: ErrorCode, message: string, isWarning?: boolean): void => {
@@ -74,7 +74,7 @@ function* tokenize(text: string, limits: Limits, refuse: Complain): Generator<CS
   }
   let parts = 0
   let documents = 0
-  // // A flow map has both a colon and a comma per entry, so the two are counted separately.
+  // A flow map has both a colon and a comma per entry, so the two are counted separately.
   let entries = 0
   let commas = 0
   for (const part of new Lexer().lex(text)) {
@@ -95,7 +95,7 @@ function* tokenize(text: string, limits: Limits, refuse: Complain): Generator<CS
     else if (part === ',') commas++
     if (Math.max(entries, commas) > limits.values)
       abort(`the workload holds more than ${limits.values} values`)
-    // // The parser's stack also holds the document and the innermost scalar.
+    // The parser's stack also holds the document and the innermost scalar.
     if (parser.stack.length > limits.depth + 2) abort(`is nested deeper than ${limits.depth} levels`)
   }
   for (const token of parser.end()) {

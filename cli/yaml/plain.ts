@@ -159,7 +159,7 @@ class Reader {
         offsets.set(name, offsetsOf(key, value))
       }
     }
-    // // Merge keys (`<<`): the map's own keys take precedence over merged keys, and earlier merged maps over later
+    // Merge keys (`<<`): the map's own keys take precedence over merged keys, and earlier merged maps over later
     // ones.
     for (const part of merged.flatMap(source => this.#mergedMaps(source, path))) {
       for (const [name, value] of Object.entries(part)) {
@@ -231,7 +231,7 @@ const scalarValue = (scalar: Scalar, kind: FieldKind): unknown => {
   const { value, source = '', type, tag } = scalar
   if (kind === 'command' && typeof value === 'string') return joinLines(scalar, value)
   if (type !== 'PLAIN' || tag !== undefined) return value
-  // // Keep values such as 22:22 as strings. YAML 1.1 would read them as base-60 numbers.
+  // Keep values such as 22:22 as strings. YAML 1.1 would read them as base-60 numbers.
   if (kind === 'value') return typeof value === 'number' && source.includes(':') ? source : value
   return value === null && (kind !== 'text' || source === '') ? null : source
 }

@@ -70,7 +70,7 @@ export const createTokenCheck = (
     if (role === 'leader') return false
     const row = leader === null ? undefined : consensus.state().nodes.get(leader as NodeId)
     if (row !== undefined && protocolOf(row) < FIRST_PROTOCOL_WITH_TOKENS) return true
-    // // The validation request may arrive before the challenge has been replicated to this node.
+    // The validation request may arrive before the challenge has been replicated to this node.
     await catchUp()
     return isPending(token)
   }

@@ -113,7 +113,7 @@ const register = async (session: Session, server: AcmeServer, key: string): Prom
     .catch(create)
   const url = response.headers.location
   if (url === undefined) throw transientError('the ACME server did not return an account URL')
-  // // Update the contact on a best-effort basis: some servers reject updates, and the account works without one.
+  // Update the contact on a best-effort basis: some servers reject updates, and the account works without one.
   if (email !== null && response.status === 200 && !response.text.includes(email))
     await session.post({ key, url }, url, contact).catch(() => undefined)
   return url
@@ -128,7 +128,7 @@ const order = async (context: Context): Promise<Ordered> => {
     })
   const isReplacing = replaces !== null && session.directory.renewalInfo !== undefined
   const created = await create(isReplacing ? { replaces } : {}).catch(thrown => {
-    // // Retry without `replaces`: the old certificate may belong to another account or server, or may already be
+    // Retry without `replaces`: the old certificate may belong to another account or server, or may already be
     // replaced (RFC 9773 §5).
     const isRefused = thrown instanceof OrderError && !thrown.facts.isTransient
     if (isReplacing && isRefused && thrown.facts.type !== 'rateLimited') return create({})

@@ -107,7 +107,7 @@ export const createIssuer = (parts: IssuerParts): Issuer => {
       const text = await readValue(consensus.state(), secretNameOf(host), 'tls.crt', vault)
       return text === null ? null : buildCertificateId(new X509Certificate(text))
     } catch {
-      // // A corrupt certificate is renewed without an ARI identifier.
+      // A corrupt certificate is renewed without an ARI identifier.
       return null
     }
   }
@@ -137,7 +137,7 @@ export const createIssuer = (parts: IssuerParts): Issuer => {
       const { host, server, settingsVersion, term, signal } = job
       const outcome = await attempt(job).catch(outcomeOf)
       if (outcome.type !== 'ordered') {
-        // // Do not record a failure after losing leadership. The next leader withdraws this leader's challenges, which
+        // Do not record a failure after losing leadership. The next leader withdraws this leader's challenges, which
         // may have caused it.
         if (signal.aborted || consensus.status().term !== term) return
         log.warn('certificate not ordered', { host, reason: outcome.problem })

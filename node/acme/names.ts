@@ -134,7 +134,7 @@ export const findCertificate = (state: State, host: string): ClusterObject | nul
   const preferred = own.ofOwner ?? findOrderedCertificate(state, host)
   if (preferred !== undefined) return preferred
   const wildcard = findGivenCertificates(state, wildcardOf(host))
-  // // An ordered wildcard certificate is used only while its site exists. The secret outlives the site, but is then no
+  // An ordered wildcard certificate is used only while its site exists. The secret outlives the site, but is then no
   // longer renewed.
   const hasWildcardSite = sitesByHost(sitesOf(state)).has(wildcardOf(host))
   const ofWildcard =

@@ -60,7 +60,7 @@ const follow = async ({ host, token, expected, guard, signal }: PreflightRequest
     }).catch(codeOf)
     if (typeof response === 'string') {
       if (isUnknownName(response)) return `${subject} has no address in DNS`
-      // // Only a redirect to a denied address is an error. The site's own hostname may map to loopback in the node's
+      // Only a redirect to a denied address is an error. The site's own hostname may map to loopback in the node's
       // /etc/hosts and still be public.
       if (isDenied && redirects > 0) return `${subject} has an internal address of the node or the cluster`
       return response === 'ECONNRESET' && url.protocol === 'https:'

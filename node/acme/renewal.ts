@@ -124,7 +124,7 @@ export const startRenewal = (parts: RenewalParts): (() => void) => {
         { host, dueMs, kind, namespace, provider: challenge.type === 'dns-01' ? challenge.provider : null },
       ]
     }
-    // // Start the most overdue jobs first.
+    // Start the most overdue jobs first.
     const due = hosts.flatMap(findDue).sort((a, b) => a.dueMs - b.dueMs)
     for (const { host, provider, kind, namespace } of due) {
       const job = { host, server, provider, settingsVersion: version, term, signal: controller.signal }
@@ -172,7 +172,7 @@ type DueJob = Slot & { readonly host: string; readonly dueMs: number; readonly p
 
 const createLeadership = (term: number): Leadership => {
   const controller = new AbortController()
-  // // Every job adds an abort listener. The number of jobs is already limited, so disable the listener leak warning.
+  // Every job adds an abort listener. The number of jobs is already limited, so disable the listener leak warning.
   setMaxListeners(0, controller.signal)
   return {
     term,

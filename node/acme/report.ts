@@ -67,7 +67,7 @@ export const createCertificateReporter = (
   return async ({ host, certificate, https }) => {
     if (https === 'off') return null
     const named = state.objects.get(certificate ?? '')
-    // // The certificate may come from another site with the same hostname. That site may be in another namespace, so
+    // The certificate may come from another site with the same hostname. That site may be in another namespace, so
     // its secret is not named.
     const row = named ?? (host === '' ? undefined : findUploadedCertificate(state, host))
     if (row === undefined) return host === '' ? null : describeOrdered(host)

@@ -37,10 +37,10 @@ export type Outcome =
 export const computeDueMs = (state: State, host: string, { directory, version }: SettingsVersion): number => {
   const status = statusOf(state, host)
   if (status === null) return 0
-  // // If a user has removed the certificate's secret, order a new certificate immediately.
+  // If a user has removed the certificate's secret, order a new certificate immediately.
   if (status.problem === null) return state.objects.has(`config/${secretNameOf(host)}`) ? status.nextMs : 0
   if (status.settingsVersion === version) return status.nextMs
-  // // Changed settings trigger an immediate retry. A rate limit still applies, unless the ACME server has changed.
+  // Changed settings trigger an immediate retry. A rate limit still applies, unless the ACME server has changed.
   return status.retryAfter?.directory === directory ? status.retryAfter.untilMs : 0
 }
 

@@ -113,7 +113,7 @@ export const ownExtension = (typeId: string, bytes: Buffer): x509.Extension => {
 
 const buildHostName = (host: string): x509.GeneralName => {
   if (isIP(host) === 0) return new x509.GeneralName({ dNSName: host })
-  // // The library parses neither an IPv6 zone nor the dotted suffix of `::ffff:1.2.3.4`. Strip the zone, and let the
+  // The library parses neither an IPv6 zone nor the dotted suffix of `::ffff:1.2.3.4`. Strip the zone, and let the
   // URL parser normalize the suffix.
   const iPAddress =
     isIP(host) === 4 ? host : new URL(`http://[${host.replace(/%.*$/, '')}]/`).hostname.slice(1, -1)

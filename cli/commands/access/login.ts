@@ -38,7 +38,7 @@ const readToken = async ({ flags }: Call, session: CommandContext): Promise<stri
 }
 
 const parseRemote = (text: string): Remote => {
-  // // An address without a scheme defaults to HTTPS.
+  // An address without a scheme defaults to HTTPS.
   const address = parseAddress(/^[a-z+]+:\/\/|^unix:|^\//.test(text) ? text : `https://${text}`)
   if (address.type === 'unix')
     throw usage('a unix socket needs no login', {

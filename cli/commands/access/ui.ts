@@ -11,7 +11,7 @@ const openBrowser = (url: string): void => {
   const { DISPLAY, WAYLAND_DISPLAY } = process.env
   if (!DISPLAY && !WAYLAND_DISPLAY) return
   const browser = spawn('xdg-open', [url], { stdio: 'ignore', detached: true })
-  // // Ignores a missing xdg-open, because the link is printed anyway.
+  // Ignores a missing xdg-open, because the link is printed anyway.
   browser.once('error', () => undefined)
   browser.unref()
 }
@@ -23,7 +23,7 @@ export const command: Command = {
     const { client, terminal, format } = session
     const address = await findApiAddress(session, 'a browser')
     const { path, validMs } = await client.createLoginLink()
-    // // Uses plain HTTP on loopback, because browsers do not trust the cluster's CA.
+    // Uses plain HTTP on loopback, because browsers do not trust the cluster's CA.
     const url = `${isLoopback(address.host) ? 'http' : address.type}://${formatHostPort(address)}${path}`
     await terminal.write(format === 'json' ? `${JSON.stringify({ url, validMs })}\n` : `${url}\n`)
     terminal.note(`the link works once, within ${span(validMs)}\n`)

@@ -157,13 +157,13 @@ export const command: Command = {
     if (everyMs < EVERY_MS_MIN) throw usage(`--every must be at least ${elapsed(EVERY_MS_MIN)}`)
     if (load !== null && !/^https?:/.test(URL.parse(load)?.protocol ?? ''))
       throw usage(`--load must be an address such as http://127.0.0.1:30000, got "${load}"`)
-    // // Fails early if the file is not writable. Appending nothing preserves an earlier report until the run is over.
+    // Fails early if the file is not writable. Appending nothing preserves an earlier report until the run is over.
     if (file !== null) save(file, '', 'a')
     const seed = flags.whole('seed') ?? Math.floor(Math.random() * 2 ** 31)
     const random = seededRandom(seed)
     await checkAllowed(session)
     const nodes = await connectAll(session, forMs)
-    // // An interrupted run may have left its config behind.
+    // An interrupted run may have left its config behind.
     await session.client.removeConfig('config', CONFIG).catch(() => undefined)
     await session.client.putConfig('config', { name: CONFIG, create: true })
     const [startedMs, startedAt] = [performance.now(), new Date().toISOString()]
@@ -185,7 +185,7 @@ export const command: Command = {
     await session.terminal.write(session.format === 'json' ? `${JSON.stringify(report)}\n` : summary(report))
     if (file !== null) save(file, `${JSON.stringify(report, null, 2)}\n`, 'w')
     session.signal.throwIfAborted()
-    // // A run without any injected fault proves nothing, so it fails.
+    // A run without any injected fault proves nothing, so it fails.
     return report.isGood && isRecovered && report.faults.length > 0 ? 0 : 8
   },
 }

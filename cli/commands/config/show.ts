@@ -45,7 +45,7 @@ const printValue = async (
     })
   const bytes = Buffer.from(value, 'base64')
   const { terminal } = session
-  // // Escapes only for a terminal, which would interpret control characters. Pipes get the exact bytes.
+  // Escapes only for a terminal, which would interpret control characters. Pipes get the exact bytes.
   if (terminal.isOutputTTY) await terminal.write(escapeText(String(bytes)))
   else terminal.streams.output.write(bytes)
 }

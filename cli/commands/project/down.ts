@@ -90,7 +90,7 @@ export const command: Command = {
     const project = await readProjectName(call, session)
     const { client, terminal } = session
     const { namespace } = await client.whoami()
-    // // A token for another namespace would see an empty project, which looks like success. This request fails
+    // A token for another namespace would see an empty project, which looks like success. This request fails
     // instead.
     if (namespace !== null && namespace !== project) await client.workload(`${project}/`)
     const all = workloadsOfProject(project, await client.with({ consistency: 'linear' }).workloads())

@@ -67,7 +67,7 @@ export const changeProject = async (
       try {
         written.push({ name, result: await session.client[action](name), mustSucceed: mustSucceed.has(name) })
       } catch (thrown) {
-        // // The workload may be gone already: a run is removed with its schedule, and a one-off command when its
+        // The workload may be gone already: a run is removed with its schedule, and a one-off command when its
         // client exits.
         if (!hasCode(thrown, 'E_NOT_FOUND')) throw thrown
       }

@@ -22,7 +22,7 @@ export const machineOf = (
 ): Machine => {
   if (isHere) return { node: node.name, shell: [] }
   const host = node.peerAddress.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1')
-  // // The host comes from the cluster and is untrusted: ssh would parse a leading dash as an option.
+  // The host comes from the cluster and is untrusted: ssh would parse a leading dash as an option.
   if (!/^[\w.:%][\w.:%-]*$/.test(host)) throw new Error(`${node.name} has an invalid host address: ${host}`)
   return { node: node.name, shell: [...ssh.split(/\s+/).filter(word => word !== ''), host] }
 }
@@ -49,7 +49,7 @@ export const runOn = async (
     child.on('error', ({ message }) => resolve(message))
     child.on('close', (code, killedBy) => resolve(code === 0 ? null : `it exited with ${code ?? killedBy}`))
   })
-  // // Ignores write errors: a script that fails early does not read all of its input, and prints its own error.
+  // Ignores write errors: a script that fails early does not read all of its input, and prints its own error.
   if (input === null) child.stdin.on('error', () => {}).end()
   else await pipeline(createReadStream(input), child.stdin).catch(() => {})
   const problem = await exited

@@ -71,7 +71,7 @@ esac
 const INSTALL: Readonly<Record<PackageKind, string>> = {
   deb: 'DEBIAN_FRONTEND=noninteractive dpkg --force-confold -i "$folder/tutti.deb" </dev/null',
   npm: 'npm install -g "$folder/tutti.tgz" </dev/null',
-  // // An atomic rename, because a running shell reads its script incrementally.
+  // An atomic rename, because a running shell reads its script incrementally.
   file: 'install -m 755 "$folder/tutti.file" "$program.new" && mv "$program.new" "$program"',
 }
 const EXTENSIONS: Readonly<Record<PackageKind, string>> = { deb: 'deb', npm: 'tgz', file: 'file' }

@@ -29,7 +29,7 @@ const STEADY_MS = 3_000
  */
 export const replaceNode = async (replacement: Replacement): Promise<void> => {
   const { machine, client, signal } = replacement
-  // // A node that is down is upgraded too. The baseline then comes from the connected node.
+  // A node that is down is upgraded too. The baseline then comes from the connected node.
   const before = await fetchNodeHealth(replacement).catch(() => fetchHealth(client))
   const startedMs = performance.now()
   await runOn(machine, replacement.script, { input: replacement.path, signal })

@@ -123,7 +123,7 @@ export const command: Command = {
   async run(call, session) {
     const { flags } = call
     const { signal, terminal, errorStyle } = session
-    // // Suppresses the staleness warning, because stale data is expected from a node that has just restarted.
+    // Suppresses the staleness warning, because stale data is expected from a node that has just restarted.
     const client = session.client.with({ onMeta: () => {} })
     const path = call.args[0] as string
     const scripts = scriptsFor(await readPackage(path), flags.text('restart'))
@@ -142,12 +142,12 @@ export const command: Command = {
     const withinMs = flags.duration('wait') ?? NODE_WITHIN_MS
     let left = machines
     while (left.length > 0) {
-      // // Recomputes the order, because leadership may have moved.
+      // Recomputes the order, because leadership may have moved.
       const [next] = inOrder(await client.nodes(), status.node).filter(({ name }) =>
         left.some(({ node }) => node === name),
       )
       const machine = left.find(({ node }) => node === next?.name)
-      // // The remaining nodes have left the cluster in the meantime.
+      // The remaining nodes have left the cluster in the meantime.
       if (machine === undefined) break
       left = left.filter(other => other !== machine)
       const startedMs = performance.now()
@@ -170,7 +170,7 @@ const stopped = (thrown: unknown, { node, shell }: Machine, others: readonly Mac
   return new Failure('E_DEPLOY_FAILED', {
     message: `the upgrade has stopped at ${node}${left === '' ? '' : `; ${left} not touched`}`,
     why: describeFailure(thrown),
-    // // This command cannot downgrade the node that it is connected to while that node is down.
+    // This command cannot downgrade the node that it is connected to while that node is down.
     try:
       shell.length === 0
         ? 'install the previous version on this machine: tutti help upgrading'

@@ -34,7 +34,7 @@ export type LocalContent =
 
 const readFile = (path: string, name: string, { size, mode }: Stats): LocalFile => {
   if (size > FILE_BYTES_MAX) throw new Error(`${path} is larger than ${FILE_BYTES_MAX / 1024} KiB`)
-  // // Drop the write bits of group and others. They depend on the umask of the checkout, and a difference must not
+  // Drop the write bits of group and others. They depend on the umask of the checkout, and a difference must not
   // replace pods.
   return { name, bytes: readFileSync(path), mode: mode & 0o755 }
 }

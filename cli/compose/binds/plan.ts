@@ -55,7 +55,7 @@ const findLocalBinds = (project: ComposeProject, { here, stored }: ClusterFacts)
         const source = mount.hostPath
         if (source === undefined) return []
         const storedMount = deployed.find(({ path }) => path === mount.path)
-        // // An absolute path inside the project (`${PWD}/conf`) also counts as local. The exception is a CLI that runs
+        // An absolute path inside the project (`${PWD}/conf`) also counts as local. The exception is a CLI that runs
         // on a node: an absolute path then remains a host path, unless it is already deployed as a copy or volume.
         const isInProject =
           project.directory !== sep &&
@@ -151,7 +151,7 @@ export const planBinds = (project: ComposeProject, facts: ClusterFacts): readonl
     })
     return { ...bind, content, form }
   })
-  // // If a source becomes a volume for one service, it does so for all, so that readers see what the writers write.
+  // If a source becomes a volume for one service, it does so for all, so that readers see what the writers write.
   const volumes = planned.filter(({ form }) => form.type === 'volume')
   return planned.map(bind => {
     const { form, content, source } = bind

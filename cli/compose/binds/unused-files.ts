@@ -24,7 +24,7 @@ export const removeUnusedFiles = async (
   for (const { name, kind } of unused) {
     if (versions.includes(`"${name.slice(prefix.length)}"`)) continue
     await client.removeConfig(kind, name).catch(thrown => {
-      // // Expected errors: a concurrent deploy has removed the config or started to use it, or this token may not
+      // Expected errors: a concurrent deploy has removed the config or started to use it, or this token may not
       // remove secrets.
       if (!hasCode(thrown, 'E_NOT_FOUND', 'E_CONFLICT', 'E_FORBIDDEN')) throw thrown
     })

@@ -55,7 +55,7 @@ export const readBuild = (
     network: reader.text('network'),
     hosts: Object.entries(reader.pairs('extra_hosts', /[=:]/)).map(([host, address]) => `${host}:${address}`),
     shmBytes: reader.bytes('shm_size'),
-    // // Joined into one string, because this value is part of the build digest.
+    // Joined into one string, because this value is part of the build digest.
     platform: platforms.length === 0 ? null : platforms.join(),
     tags: reader.texts('tags'),
     isFresh: reader.flag('no_cache') === true,

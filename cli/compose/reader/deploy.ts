@@ -39,7 +39,7 @@ export const readDeploy = (service: TreeReader): readonly [Deployment, Resources
     update: some(readUpdate(deploy?.map('update_config') ?? null)),
   })
   const amounts = readResources(service, deploy?.map('resources') ?? null)
-  // // Accepted and ignored: Tutti assigns service addresses itself, and rollbacks also follow `update_config`.
+  // Accepted and ignored: Tutti assigns service addresses itself, and rollbacks also follow `update_config`.
   for (const name of ['endpoint_mode', 'rollback_config']) deploy?.value(name)
   deploy?.end()
   return [result, amounts]
@@ -60,7 +60,7 @@ const readRestart = (service: TreeReader, policy: TreeReader | null): Tree => {
   if (restart !== null && !Object.hasOwn(RESTARTS, word))
     service.refuse('restart', `must be no, always, on-failure or unless-stopped, got "${restart}"`)
   if (policy === null)
-    // // Compose defaults to no restart. The default here is `on-failure`, so that a service survives a node restart
+    // Compose defaults to no restart. The default here is `on-failure`, so that a service survives a node restart
     // and a job that has succeeded does not run again.
     return compact({ policy: RESTARTS[word] ?? 'on-failure', attempts })
   const condition = policy.text('condition') ?? 'any'
@@ -81,7 +81,7 @@ const FAILURE_ACTIONS: ReadonlySet<string> = new Set(['pause', 'continue', 'roll
 const readUpdate = (update: TreeReader | null): Tree => {
   if (update === null) return {}
   const parallelism = update.text('parallelism')
-  // // `pause` is Docker's default. A file without `update_config` gets Tutti's default, which is to roll back.
+  // `pause` is Docker's default. A file without `update_config` gets Tutti's default, which is to roll back.
   const onFailure = update.text('failure_action') ?? 'pause'
   if (!FAILURE_ACTIONS.has(onFailure))
     update.refuse('failure_action', `must be pause, continue or rollback, got "${onFailure}"`)

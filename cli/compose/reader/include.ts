@@ -54,7 +54,7 @@ export const readIncludes = (
         reader.refuse('env_file', `is ${file}, of which ${(thrown as Error).message}`)
       }
     }
-    // // The including project's variables take precedence over the env files.
+    // The including project's variables take precedence over the env files.
     return [{ files, scope: { directory: base, variables: { ...found, ...scope.variables } } }]
   })
 }

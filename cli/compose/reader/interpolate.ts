@@ -93,7 +93,7 @@ const expand = (text: string, context: Context, depth: number): string => {
     }
     const name = NAME.exec(rest)?.[0]
     result += name === undefined ? '$' : readValue(name)
-    // // `$$` is a literal dollar sign, even before a name.
+    // `$$` is a literal dollar sign, even before a name.
     rest = rest.slice(name?.length ?? (rest.startsWith('$') ? 1 : 0))
   }
   return result + rest

@@ -176,7 +176,7 @@ const readFileMounts = (
         path: file,
         config,
         subPath: CONTENT_KEY,
-        // // World-readable by default, like the host file that Docker Compose would bind-mount.
+        // World-readable by default, like the host file that Docker Compose would bind-mount.
         mode: mode === null ? '0444' : mode,
         ...(uid === null && gid === null ? {} : { user: `${uid ?? 0}:${gid ?? 0}` }),
       },

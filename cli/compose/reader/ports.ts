@@ -42,7 +42,7 @@ const shortPort = (text: string, path: Path, { notes }: TreeReader): readonly Tr
     return refuse(`must be a port or a range of at most ${PORTS_MAX}, such as "3000-3005:3000-3005"`)
   if (!isPool && first !== undefined && Number(last) - Number(first) + 1 !== length)
     return refuse('must have as many host ports as container ports')
-  // // A host range for one container port means any free port in that range. The node allocates from its own range
+  // A host range for one container port means any free port in that range. The node allocates from its own range
   // instead.
   if (isPool) notes.warn(path, `uses any free port of the node, not one from ${first} to ${last}`)
   return Array.from({ length }, (_, at) => {
@@ -76,7 +76,7 @@ const longPort = (tree: unknown, path: Path, { notes }: TreeReader): readonly Tr
   const published = port.text('published') ?? ''
   const address = port.text('host_ip')
   const protocol = port.text('protocol') ?? 'tcp'
-  // // Accepted and ignored: a port is published on every node in both modes, and the other two fields are only
+  // Accepted and ignored: a port is published on every node in both modes, and the other two fields are only
   // descriptive.
   for (const name of ['mode', 'name', 'app_protocol']) port.text(name)
   port.end()

@@ -106,7 +106,7 @@ export const toProject = (
     name,
     workloads: withExternalProxy(workloads),
     builds: new Map(builds),
-    // // As in Docker Compose, configs and secrets that no service uses are not created.
+    // As in Docker Compose, configs and secrets that no service uses are not created.
     configs: configs.flatMap(({ config }) =>
       config !== null && mounted.has(JSON.stringify(config.name)) ? [config] : [],
     ),

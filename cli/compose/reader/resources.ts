@@ -23,7 +23,7 @@ export const readResources = (service: TreeReader, resources: TreeReader | null)
   const cpu = readCpuLimit(service, readEither(limits, 'cpus', service, 'cpus'))
   const memory = readEither(limits, 'memory', service, 'mem_limit')
   const pids = readEither(limits, 'pids', service, 'pids_limit')
-  // // Called only to validate that the values are integers.
+  // Called only to validate that the values are integers.
   limits?.integer('pids', -1, Number.MAX_SAFE_INTEGER)
   service.integer('pids_limit', -1, Number.MAX_SAFE_INTEGER)
   const reserved = compact({
@@ -38,7 +38,7 @@ export const readResources = (service: TreeReader, resources: TreeReader | null)
     )
   for (const each of [limits, reservations, resources]) each?.end()
   return {
-    // // In a workload file a reservation without a limit is also the limit. In Docker it is not, so set such limits to
+    // In a workload file a reservation without a limit is also the limit. In Docker it is not, so set such limits to
     // 0 (unlimited).
     limits: some({ ...unlimited(reserved), ...compact({ cpu, memory }) }),
     resources: some(reserved),

@@ -21,7 +21,7 @@ export const withFilesOfService = (service: Tree, path: Path, context: Context):
   const own = rest.environment ?? {}
   if (!isTree(own)) return rest
   const set = Object.fromEntries(Object.entries(own).filter(([, value]) => value !== null))
-  // // For interpolation inside env files, the project's variables take precedence over the service's `environment`.
+  // For interpolation inside env files, the project's variables take precedence over the service's `environment`.
   const outside = { ...(set as Variables), ...context.variables }
   const variables = { ...readFiles(env_file, [...path, 'env_file'], outside, context), ...own }
   const labels = readFiles(label_file, [...path, 'label_file'], {}, context)

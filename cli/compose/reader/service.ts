@@ -69,7 +69,7 @@ export const toWorkload = (name: string, tree: Tree, context: ServiceContext, no
       ...(!isOnHost && usesImagePort(container, siteLabels) ? { 'tutti.port': 'image' } : {}),
       ...deployment.labels,
       ...(isSeparated ? { [SEPARATE_NETWORKS_LABEL]: 'separate' } : {}),
-      // // Docker clients identify a project's containers by these labels.
+      // Docker clients identify a project's containers by these labels.
       'com.docker.compose.project': context.project,
       'com.docker.compose.service': name,
     },
@@ -95,7 +95,7 @@ const toContainer = (
   const hooks = compact({ postStart: hookOf(service, 'post_start'), preStop: hookOf(service, 'pre_stop') })
   return compact({
     name: 'main',
-    // // A placeholder: a missing image has already been reported above, so the project will be rejected.
+    // A placeholder: a missing image has already been reported above, so the project will be rejected.
     image: image ?? 'missing',
     entrypoint: service.words('entrypoint'),
     command: service.words('command'),

@@ -100,7 +100,7 @@ const joinMember = (owner: FormWorkload, ownerName: string, member: Member, note
   const added = workload.pod.containers.map(container => ({
     ...container,
     name: containerNameOf(name),
-    // // Containers of a pod share emptyDirs with the same name, so rename them to give each service its own tmpfs.
+    // Containers of a pod share emptyDirs with the same name, so rename them to give each service its own tmpfs.
     mounts: (container.mounts ?? []).map((mount, at) =>
       mount.emptyDir === undefined ? mount : { ...mount, emptyDir: `tmpfs.${others.length + 1}.${at}` },
     ),

@@ -120,7 +120,7 @@ export class TreeReader {
   bytes(name: string): number | null {
     const text = this.text(name)
     if (text === null) return null
-    // // -1 means unlimited in Docker.
+    // -1 means unlimited in Docker.
     if (text === '-1') return -1
     const parsed = parseMemory(text)
     return parsed.ok ? parsed.value : this.refuse(name, parsed.message)

@@ -61,7 +61,7 @@ const applyUpdate = (update: LiveUpdate): void => {
   const nowMs = Date.now()
   for (const view of [...(changed ?? []), ...Object.values(some).flatMap(row => row.pods)])
     receivedAtMs.set(view, nowMs)
-  // // Namespace-scoped users receive neither status nor nodes. A full update clears both, so that no data from a
+  // Namespace-scoped users receive neither status nor nodes. A full update clears both, so that no data from a
   // previous session remains.
   if (current !== null || isWhole) status.value = current
   if (changed !== null || isWhole) nodes.value = (changed ?? []).toSorted(byName)
@@ -90,7 +90,7 @@ export const follow = async (): Promise<void> => {
         applyUpdate(update)
       }
     } catch {
-      // // Reconnect below. The page shows the lost connection.
+      // Reconnect below. The page shows the lost connection.
     }
     clearTimeout(watchdog)
     abort.abort()

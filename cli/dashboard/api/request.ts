@@ -53,7 +53,7 @@ const send = async (path: string, { method = 'GET', body, headers = {}, signal }
   const response = await orNetworkError(request, signal)
   if (response.ok) return response
   const errorBody = (await response.json().catch(() => null)) as ErrorBody | null
-  // // A non-JSON error comes from a proxy, or from the node before it has parsed the request.
+  // A non-JSON error comes from a proxy, or from the node before it has parsed the request.
   if (errorBody === null) throw new Error(`the response has status ${response.status}`)
   const refusal = new Refusal(errorBody, response.status)
   if (response.status === 401) leave(refusal.message)

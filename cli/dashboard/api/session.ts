@@ -41,7 +41,7 @@ export const findSession = async (): Promise<void> => {
     if (data === 'who has one?' && session.value !== null) tabs.postMessage({ session: session.value })
     if (data === 'log out') leave()
   })
-  // // A login link may also be pasted into an open page, which changes only the fragment and does not reload.
+  // A login link may also be pasted into an open page, which changes only the fragment and does not reload.
   addEventListener('hashchange', () => void followLink())
   if (!(await followLink()) && session.value === null) await requestFromTabs()
 }
@@ -52,7 +52,7 @@ export const findSession = async (): Promise<void> => {
 const followLink = async (): Promise<boolean> => {
   const [, kind, given] = /^#(code|session)=([\w.-]+)$/.exec(location.hash) ?? []
   if (given === undefined) return false
-  // // Remove the credential from the URL, so that a link copied from the address bar does not grant access.
+  // Remove the credential from the URL, so that a link copied from the address bar does not grant access.
   history.replaceState(null, '', '/')
   if (kind === 'session') enter(given)
   else await redeem(given)

@@ -18,7 +18,7 @@ export const useMoves = (stage: RefObject<HTMLElement | null>): void => {
   const before = useRef<ReadonlyMap<string, readonly string[]>>(new Map())
   const now = new Map<string, string[]>()
   for (const { name, node } of pods.value) now.set(name, [...(now.get(name) ?? []), node ?? ''])
-  // // This runs during rendering, so the DOM still has the old positions.
+  // This runs during rendering, so the DOM still has the old positions.
   const moved = [...now].flatMap(([slot, hosts]): Moved[] => {
     const old = before.current.get(slot)
     const node = old && hosts.find(host => !old.includes(host))
@@ -34,7 +34,7 @@ export const useMoves = (stage: RefObject<HTMLElement | null>): void => {
       const block = findBlock(stage.current, slot, node)
       const to = block?.getBoundingClientRect()
       if (to === undefined) continue
-      // // Raise the block above the node boxes that it crosses.
+      // Raise the block above the node boxes that it crosses.
       block?.closest('.machine')?.animate([{ zIndex: 1 }, { zIndex: 1 }], MOVE_MS)
       block?.animate(
         [

@@ -21,7 +21,7 @@ const TITLES: Readonly<Record<Tab, string>> = {
 }
 
 export const Pod = ({ name }: { readonly name: string }) => {
-  // // A terminating pod and its replacement can have the same name. Show the newer one.
+  // A terminating pod and its replacement can have the same name. Show the newer one.
   const pod = pods.value.findLast(each => each.name === name)
   if (pod === undefined) return <Missing>There is no pod {name} now.</Missing>
   const tab = TABS.find(each => each === route.value.query.get('tab')) ?? 'state'

@@ -77,7 +77,7 @@ const open = async (
   screen.focus()
   return () => {
     observer.disconnect()
-    // // Wait until the socket is open, because closing it while it connects logs an error in the browser console.
+    // Wait until the socket is open, because closing it while it connects logs an error in the browser console.
     if (socket.readyState === WebSocket.CONNECTING) socket.addEventListener('open', () => socket.close())
     else socket.close()
     screen.dispose()

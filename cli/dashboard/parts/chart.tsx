@@ -15,7 +15,7 @@ export const Chart = ({
   readonly label: string
 }) => {
   const top = Math.max(max, ...values, 1)
-  // // Duplicate a single sample, because a line needs two points.
+  // Duplicate a single sample, because a line needs two points.
   const shown = values.length === 1 ? [...values, ...values] : values
   const steps = Math.max(POINTS_MIN, shown.length) - 1
   const xOf = (at: number): number => WIDTH - ((shown.length - 1 - at) * WIDTH) / steps

@@ -38,14 +38,14 @@ const Dialog = ({ change }: { readonly change: Change }) => {
   const [value, setValue] = useState(field?.value ?? '')
   const [problem, setProblem] = useState<Refusal | Error | null>(null)
   const [isBusy, setBusy] = useState(false)
-  // // Idempotency key. A request without a response may have been applied, so a retry reuses the id unless the input
+  // Idempotency key. A request without a response may have been applied, so a retry reuses the id unless the input
   // has changed.
   const requestId = useRef(crypto.randomUUID())
   const renewId = (): void => {
     requestId.current = crypto.randomUUID()
   }
   useEffect(() => dialog.current?.showModal(), [])
-  // // The response may arrive after this dialog was closed and another was opened.
+  // The response may arrive after this dialog was closed and another was opened.
   const isOpen = (): boolean => pending.peek() === change
   const close = (): void => {
     if (isOpen()) pending.value = null

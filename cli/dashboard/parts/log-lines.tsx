@@ -26,7 +26,7 @@ export const LogLines = ({ targets }: { readonly targets: readonly string[] }) =
     if (isFollowing) list.current?.scrollTo({ top: list.current.scrollHeight })
   }, [lines, isFollowing])
 
-  // // Container names are shown only for pods with several containers.
+  // Container names are shown only for pods with several containers.
   const multiContainer = new Set(
     pods.value.filter(({ containers }) => containers.length > 1).map(({ name }) => name),
   )

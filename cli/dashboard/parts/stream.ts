@@ -71,7 +71,7 @@ export const useStream = <Line>(
           if (thrown instanceof Refusal && thrown.isFinal) return
         }
         draw()
-        // // The next stream replays the same values, so its first batch replaces the list.
+        // The next stream replays the same values, so its first batch replaces the list.
         isFirst = true
         if (!hidden.signal.aborted) await new Promise(resolve => setTimeout(resolve, RETRY_MS))
       }

@@ -39,14 +39,14 @@ export const runHook = ({ program, env }: Hook, { action, record, log, signal }:
       try {
         if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
       } catch {
-        // // The process group has already exited.
+        // The process group has already exited.
       }
     }
     signal.addEventListener('abort', kill, { once: true })
     child.on('error', thrown =>
       reject(transientError(`the DNS hook did not start on the leader: ${codeOf(thrown)}`)),
     )
-    // // Use `exit` rather than `close`, because a background process of the hook may keep the pipes open.
+    // Use `exit` rather than `close`, because a background process of the hook may keep the pipes open.
     child.on('exit', (code, killedBy) => {
       signal.removeEventListener('abort', kill)
       if (code === 0) return resolve()

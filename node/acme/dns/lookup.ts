@@ -55,7 +55,7 @@ export const locateRecord = async (
     throw transientError(`${first} is a CNAME for ${name}, which is outside the zones of the DNS provider`)
   const labels = name.split('.')
   for (const zone of labels.map((_, at) => labels.slice(at).join('.'))) {
-    // // Skip CNAMEs, because a SOA query for a CNAME would return the record of its target.
+    // Skip CNAMEs, because a SOA query for a CNAME would return the record of its target.
     if (zone !== name && (await findAlias(zone)) !== undefined) continue
     if ((await query(zone, resolver.resolveSoa(zone))) !== null) return { name, zone }
   }

@@ -72,7 +72,7 @@ export const computeApproval = (data: Config['data']): string =>
 
 export const isApproved = (state: State, name: string): boolean => {
   const spec = CONFIG_KIND.get(state, name)?.spec
-  // // Compare the raw JSON, so that a malformed approval cannot cause a parse error.
+  // Compare the raw JSON, so that a malformed approval cannot cause a parse error.
   const approval = APPROVAL_KIND.get(state, name)?.manifests?.[APPROVAL_KIND.dialect]
   return spec !== undefined && approval === JSON.stringify(computeApproval(spec.data))
 }
@@ -180,7 +180,7 @@ export const parseDnsSettings = (values: ReadonlyMap<string, Uint8Array>): DnsSe
 const parseHook = (pairs: ReadonlyMap<string, string>): Hook | string => {
   const program = pairs.get('hook') ?? ''
   if (!program.startsWith('/')) return 'hook must be the absolute path of a program on the nodes'
-  // // Reject NUL here, because the error from `spawn` would quote the value, which may be a credential.
+  // Reject NUL here, because the error from `spawn` would quote the value, which may be a credential.
   if ([...pairs.values()].some(text => text.includes('\0'))) return 'a value must not contain a NUL character'
   return { type: 'hook', program, env: Object.fromEntries([...pairs].filter(([key]) => VARIABLE.test(key))) }
 }

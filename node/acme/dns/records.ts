@@ -62,7 +62,7 @@ export const createDnsRecords = (clock: Clock, log: Log): DnsRecords => {
       if (results.every(result => result === 'present')) return
       if (clock.monotonicMs() >= deadlineMs) {
         const lagging = servers[results.indexOf('absent')]
-        // // A firewall may block this node from name servers that the ACME server can reach. Proceed, with the timeout
+        // A firewall may block this node from name servers that the ACME server can reach. Proceed, with the timeout
         // having served as a fixed delay.
         if (lagging === undefined) return
         const seconds = provider.propagationTimeoutMs / 1_000

@@ -129,7 +129,7 @@ const checkResponse = (server: Rfc2136, response: Buffer, requestMac: Buffer): s
     const mac = computeMac(server, [withLength(2, requestMac), signed], tsig.timers, tsig.trailer)
     return mac.length === tsig.mac.length && timingSafeEqual(mac, tsig.mac) ? null : 'a wrong signature'
   } catch {
-    // // The parser read beyond the end of the message.
+    // The parser read beyond the end of the message.
     return 'a malformed response'
   }
 }

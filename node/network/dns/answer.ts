@@ -93,7 +93,7 @@ const find = (names: Names, name: string, client: DnsClient): Resolved | 'unknow
     }
     const domain = `${name}.${namespace}`
     const [, workload, slot] = /^(.+)\.(\d+)$/.exec(name) ?? []
-    // // `web.2` names the pod in slot 2 of `web`. Such a name is never forwarded, because no top-level domain is
+    // `web.2` names the pod in slot 2 of `web`. Such a name is never forwarded, because no top-level domain is
     // numeric.
     if (slot !== undefined) return findVisible(`${slot}.${workload}.${namespace}`, OWN_ZONE) ?? 'unknown'
     // As in Docker, containers that share no network cannot resolve each other's names.
