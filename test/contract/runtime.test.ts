@@ -25,8 +25,8 @@ import { realSessionStories, sessionStories } from './session-suite.ts'
 const isCommand = (command: readonly string[], other: readonly string[]): boolean =>
   JSON.stringify(command) === JSON.stringify(other)
 
-/** Plays the contract's commands. */
-const playCommands: BehaviorOf = ({ spec: { command, image } }) => {
+/** Simulates the contract's commands for the fake runtime. */
+const simulateCommands: BehaviorOf = ({ spec: { command, image } }) => {
   const is = (other: readonly string[]) => isCommand(command, other)
   const ends = (afterMs: number, code: number) => ({ afterMs, code, outOfMemory: false })
   const exit = is(COMMANDS.exitThree) ? ends(100, 3) : is(COMMANDS.talkAndEnd) ? ends(300, 0) : null
@@ -55,10 +55,10 @@ const playCommands: BehaviorOf = ({ spec: { command, image } }) => {
           { stream: 'stderr', line: 'two' },
           { stream: 'stdout', line: 'three' },
         ],
-    exec: asked => {
-      if (isCommand(asked, COMMANDS.echoOut)) return { exitCode: 5, output: 'out\n', tookMs: 1 }
-      if (isCommand(asked, COMMANDS.leaveBehind)) return { exitCode: 0, output: 'checked\n', tookMs: 1 }
-      if (isCommand(asked, COMMANDS.flood)) return { exitCode: 0, output: 'x'.repeat(100_000), tookMs: 1 }
+    exec: argv => {
+      if (isCommand(argv, COMMANDS.echoOut)) return { exitCode: 5, output: 'out\n', tookMs: 1 }
+      if (isCommand(argv, COMMANDS.leaveBehind)) return { exitCode: 0, output: 'checked\n', tookMs: 1 }
+      if (isCommand(argv, COMMANDS.flood)) return { exitCode: 0, output: 'x'.repeat(100_000), tookMs: 1 }
       return { exitCode: 0, output: '', tookMs: 1_000_000 }
     },
   }
@@ -66,7 +66,7 @@ const playCommands: BehaviorOf = ({ spec: { command, image } }) => {
 
 const fake = runtimeContract('fake', async () => {
   const capacity = { cpuMillis: 2_000, memoryBytes: 1_000_000 }
-  const host = new FakeHost({ clock: systemClock(), behaviorOf: playCommands, capacity })
+  const host = new FakeHost({ clock: systemClock(), behaviorOf: simulateCommands, capacity })
   return { open: async owner => createFakeRuntime(host, owner), image: null, close: async () => {} }
 })
 
@@ -84,13 +84,13 @@ const processes = runtimeContract('process', async () => {
 
 let engine: DockerEngine | null = null
 
-const theEngine = (): DockerEngine => {
+const getEngine = (): DockerEngine => {
   assert.ok(engine !== null, 'the engine is up')
   return engine as DockerEngine
 }
 
-/** As a node with an engine opens it. */
-const docker = runtimeContract('docker, beside commands of the host', async () => {
+/** The Docker runtime combined with the process runtime, as on a node with an engine. */
+const docker = runtimeContract('docker with host commands', async () => {
   engine = await startDockerEngine()
   const { socket } = engine
   const { directory, close } = makeProcessSandbox()
@@ -116,7 +116,7 @@ const docker = runtimeContract('docker, beside commands of the host', async () =
       }),
     image: TEST_IMAGE,
     close: async () => {
-      theEngine().close()
+      getEngine().close()
       close()
     },
   }
@@ -134,12 +134,12 @@ for (const story of [processes, docker]) {
 
 publishing(processes)
 publishing(docker)
-podStories(docker, theEngine)
+podStories(docker, getEngine)
 debugging(docker)
-mountStories(docker, theEngine)
-imageConfigStories(docker, theEngine)
+mountStories(docker, getEngine)
+imageConfigStories(docker, getEngine)
 
-processes('the node’s own environment does not leak into a process', async ({ runtime, make }) => {
+processes('the daemon’s environment does not leak into a process', async ({ runtime, make }) => {
   process.env.TUTTI_CONTRACT_SECRET = 'secret'
   try {
     const run = make(COMMANDS.sleep)
@@ -152,28 +152,30 @@ processes('the node’s own environment does not leak into a process', async ({ 
   }
 })
 
-processes('the connections of clients are counted', async ({ runtime, make }) => {
+processes('client connections are counted', async ({ runtime, make }) => {
   const run = make(['sh', '-c', 'exec busybox httpd -f -p $PORT -h /'], {}, [portNamed(await freePort(), 0)])
   await runtime.start(await prepared(runtime, run))
   const port = run.ports[0]?.host ?? 0
-  await eventually('the port answers', () => answers('127.0.0.1', port))
+  await eventually('the port to respond', () => answers('127.0.0.1', port))
   const has = (count: number) => async () => (await runtime.connections?.(run.key, run.ports)) === count
   await eventually('no connection', has(0))
   const client = connect({ host: '127.0.0.1', port })
   client.write('GET / HT')
-  await eventually('one connection that waits for an answer', has(1))
+  await eventually('one connection with a pending request', has(1))
   client.destroy()
-  await eventually('its end', has(0))
+  await eventually('the connection to close', has(0))
 })
 
-processes('what a command leaves behind in its group ends with it', async ({ runtime, make, events }) => {
+processes('a command’s process group is stopped when it exits', async ({ runtime, make, events }) => {
   const run = make(['sh', '-c', 'sleep 1000 & echo $!; exit 0'])
   await runtime.start(await prepared(runtime, run))
-  await until('the end', () => events.find(event => event.type === 'exited' && event.key.pod === run.key.pod))
+  await until('the exit', () =>
+    events.find(event => event.type === 'exited' && event.key.pod === run.key.pod),
+  )
   const lines: string[] = []
   const signal = new AbortController().signal
   for await (const { line } of runtime.logs(run.key, { follow: false, tail: null, signal })) lines.push(line)
-  await eventually('the child is gone', async () => {
+  await eventually('the child to exit', async () => {
     try {
       return / Z /.test(readFileSync(`/proc/${lines[0]}/stat`, 'utf8'))
     } catch {
@@ -182,19 +184,16 @@ processes('what a command leaves behind in its group ends with it', async ({ run
   })
 })
 
-processes(
-  'a command that is the name of a shell builtin is still a program',
-  async ({ runtime, make, events }) => {
-    const run = make(['false'])
-    await runtime.start(await prepared(runtime, run))
-    const exit = await until('the end', () =>
-      events.find(event => event.type === 'exited' && event.key.pod === run.key.pod),
-    )
-    assert.is(exit.type === 'exited' ? exit.exitCode : null, 1)
-  },
-)
+processes('a command named like a shell builtin runs as a program', async ({ runtime, make, events }) => {
+  const run = make(['false'])
+  await runtime.start(await prepared(runtime, run))
+  const exit = await until('the exit', () =>
+    events.find(event => event.type === 'exited' && event.key.pod === run.key.pod),
+  )
+  assert.is(exit.type === 'exited' ? exit.exitCode : null, 1)
+})
 
-docker('a command of the host runs beside an image, and shares its volume', async world => {
+docker('a host command runs next to a container, and shares its volume', async world => {
   const { runtime, make, fixture, events } = world
   const mounts = (path: string) => [{ path, source: { type: 'volume', name: 'shared' } }] as const
   const imaged = {
@@ -214,7 +213,7 @@ docker('a command of the host runs beside an image, and shares its volume', asyn
   const both = [imaged.key.pod, command.key.pod].sort()
   assert.equal(pods(await runtime.list()), both, 'both are listed')
   assert.equal(pods((await runtime.stats?.()) ?? []), both, 'both are measured')
-  await eventually('its output', async () => {
+  await eventually('the output of the command', async () => {
     const lines: string[] = []
     const signal = new AbortController().signal
     for await (const { line } of runtime.logs(command.key, { follow: false, tail: null, signal }))
@@ -223,21 +222,21 @@ docker('a command of the host runs beside an image, and shares its volume', asyn
   })
   const later = await fixture.open({ cluster: command.key.cluster, node: command.key.node })
   const adopted = (await later.list()).find(({ key }) => key.pod === command.key.pod)
-  assert.equal([adopted?.runtimeId, adopted?.state], [runtimeId, 'running'], 'a later program finds it')
+  assert.equal([adopted?.runtimeId, adopted?.state], [runtimeId, 'running'], 'the command is adopted')
   await later.close()
   await runtime.stop(command.key, 5_000)
-  await until('its end', () =>
+  await until('the exit', () =>
     events.find(event => event.type === 'exited' && event.key.pod === command.key.pod),
   )
   await runtime.closePod(command.key)
   await runtime.remove(command.key)
-  assert.equal(pods(await runtime.list()), [imaged.key.pod], 'the other one runs on')
+  assert.equal(pods(await runtime.list()), [imaged.key.pod], 'the container keeps running')
 })
 
-docker('containers carry labels, limits and no privileges to gain', async ({ runtime, make }) => {
+docker('containers get labels, resource limits and no-new-privileges', async ({ runtime, make }) => {
   const run = make(COMMANDS.sleep, { resources: { cpuMillis: 500, memoryBytes: 64 * 1_024 * 1_024 } })
   const { runtimeId } = await runtime.start(await prepared(runtime, run))
-  const [seen] = JSON.parse(theEngine().docker('inspect', runtimeId))
+  const [seen] = JSON.parse(getEngine().docker('inspect', runtimeId))
   assert.equal(seen.Config.Labels['tutti.pod'], run.key.pod)
   assert.equal(seen.Config.Labels['tutti.pod-name'], run.key.podName)
   assert.match(seen.Name, /^\/tutti-story\.\d+-pod\d+$/)
@@ -249,31 +248,28 @@ docker('containers carry labels, limits and no privileges to gain', async ({ run
   assert.is(seen.HostConfig.Init, true)
 })
 
-docker(
-  'a container with less than the engine’s least limits starts with those',
-  async ({ runtime, make }) => {
-    const run = make(COMMANDS.sleep, { resources: { cpuMillis: 1, memoryBytes: 1 } })
-    const { runtimeId } = await runtime.start(await prepared(runtime, run))
-    const [seen] = JSON.parse(theEngine().docker('inspect', runtimeId))
-    assert.equal([seen.HostConfig.NanoCpus, seen.HostConfig.Memory], [10_000_000, 6 * 1_024 * 1_024])
-  },
-)
+docker('limits below the engine’s minimum are raised to that minimum', async ({ runtime, make }) => {
+  const run = make(COMMANDS.sleep, { resources: { cpuMillis: 1, memoryBytes: 1 } })
+  const { runtimeId } = await runtime.start(await prepared(runtime, run))
+  const [seen] = JSON.parse(getEngine().docker('inspect', runtimeId))
+  assert.equal([seen.HostConfig.NanoCpus, seen.HostConfig.Memory], [10_000_000, 6 * 1_024 * 1_024])
+})
 
 docker('the limits of a running container change in place', async ({ runtime, make }) => {
   const megabytes = (count: number) => ({ cpuMillis: 0, memoryBytes: count * 1_024 * 1_024 })
   const run = make(COMMANDS.sleep, { resources: megabytes(64) })
   const { runtimeId } = await runtime.start(await prepared(runtime, run))
   await runtime.adjust?.(run.key, { ...run.spec, resources: { ...megabytes(96), cpuMillis: 500 } })
-  const [seen] = JSON.parse(theEngine().docker('inspect', runtimeId))
+  const [seen] = JSON.parse(getEngine().docker('inspect', runtimeId))
   assert.equal([seen.HostConfig.Memory, seen.HostConfig.NanoCpus], [96 * 1_024 * 1_024, 500_000_000])
-  assert.is((await runtime.start(run)).runtimeId, runtimeId, 'it runs on')
+  assert.is((await runtime.start(run)).runtimeId, runtimeId, 'the container is not restarted')
 })
 
-docker('an end for want of memory says so', async ({ runtime, make, events }) => {
+docker('an OOM kill is reported as out of memory', async ({ runtime, make, events }) => {
   const greedy = ['sh', '-c', 'sleep 0.5; exec tail /dev/zero']
   const run = make(greedy, { resources: { cpuMillis: 0, memoryBytes: 8 * 1_024 * 1_024 } })
   await runtime.start(await prepared(runtime, run))
-  const exit = await until('the end', () =>
+  const exit = await until('the exit', () =>
     events.find(event => event.type === 'exited' && event.key.pod === run.key.pod),
   )
   assert.equal(exit.type === 'exited' && [exit.exitCode, exit.outOfMemory], [137, true])
@@ -297,21 +293,23 @@ docker('the containers of a pod share the first one’s network', async ({ runti
   }
   const state = await runtime.start(await prepared(runtime, side))
   assert.equal(state.probe.ports, { http: 9090 })
-  await eventually('the probe’s address answers', () => answers(state.probe.address, 9090))
-  await eventually('the port published by the first answers', () => answers('127.0.0.1', host))
+  await eventually('the probe address to respond', () => answers(state.probe.address, 9090))
+  await eventually('the port published by the first container to respond', () => answers('127.0.0.1', host))
   assert.is(
-    theEngine().docker('port', runtimeId).trim(),
+    getEngine().docker('port', runtimeId).trim(),
     `9090/tcp -> 127.0.0.1:${host}`,
-    'on no other address',
+    'the port is published on no other address',
   )
 })
 
-docker('long lines come back whole, and the tail counts lines', async ({ runtime, make, events }) => {
+docker('long log lines are returned whole, and the tail counts lines', async ({ runtime, make, events }) => {
   const long = 'head -c 50000 /dev/zero | tr "\\0"'
   const script = `echo one; ${long} x; echo; sleep 0.2; ${long} y >&2; echo >&2; sleep 0.2; echo; echo two`
   const run = await prepared(runtime, make(['sh', '-c', script]))
   await runtime.start(run)
-  await until('the end', () => events.find(event => event.type === 'exited' && event.key.pod === run.key.pod))
+  await until('the exit', () =>
+    events.find(event => event.type === 'exited' && event.key.pod === run.key.pod),
+  )
   const signal = new AbortController().signal
   const expected = ['one', 'x'.repeat(50_000), 'y'.repeat(50_000), '', 'two']
   for (const tail of [null, 5, 4, 3, 1, 0]) {
@@ -325,7 +323,7 @@ docker('long lines come back whole, and the tail counts lines', async ({ runtime
   }
 })
 
-docker('what the engine has dropped is told, and what it only keeps is not', async world => {
+docker('a log gap is reported only when the engine’s rotation has dropped lines', async world => {
   const { runtime, make, events } = world
   const signal = new AbortController().signal
   for (const [megabytes, isDropped] of [
@@ -335,7 +333,7 @@ docker('what the engine has dropped is told, and what it only keeps is not', asy
     const print = `head -c ${megabytes}000000 /dev/zero | tr "\\0" x | fold -w 9999`
     const run = await prepared(runtime, make(['sh', '-c', print]))
     await runtime.start(run)
-    await until('the end', () => events.find(({ type, ...of }) => 'key' in of && of.key.pod === run.key.pod))
+    await until('the exit', () => events.find(({ type, ...of }) => 'key' in of && of.key.pod === run.key.pod))
     let gapCount = 0
     for await (const { stream } of runtime.logs(run.key, { follow: false, tail: null, signal }))
       if (stream === 'gap') gapCount++
@@ -343,35 +341,35 @@ docker('what the engine has dropped is told, and what it only keeps is not', asy
   }
 })
 
-docker('what a killed node of the demo has left goes with the demo', async ({ runtime, make }) => {
+docker('the demo’s cleanup removes the containers of its own cluster only', async ({ runtime, make }) => {
   await runtime.start(await prepared(runtime, make(COMMANDS.sleep)))
-  await removeContainers(theEngine().socket, 'another')
+  await removeContainers(getEngine().socket, 'another')
   assert.is((await runtime.list()).length > 0, true)
-  await removeContainers(theEngine().socket, 'contract')
+  await removeContainers(getEngine().socket, 'contract')
   assert.equal(await runtime.list(), [])
 })
 
-docker('nothing is pulled when the image is there', async ({ runtime, make }) => {
-  const told: string[] = []
+docker('an image that exists locally is not pulled', async ({ runtime, make }) => {
+  const messages: string[] = []
   const run = make(COMMANDS.sleep)
-  await runtime.prepare(run, { signal: new AbortController().signal, progress: text => told.push(text) })
-  assert.equal(told, [])
+  await runtime.prepare(run, { signal: new AbortController().signal, progress: text => messages.push(text) })
+  assert.equal(messages, [])
 })
 
 docker(
-  'an engine that dies is told once, and once again when it is back',
+  'the death and the recovery of the engine are each reported once',
   async ({ runtime, make, events }) => {
     const run = make(COMMANDS.sleep)
     const { runtimeId } = await runtime.start(await prepared(runtime, run))
     await until('the first connection', () => events.find(event => event.type === 'available'))
-    theEngine().kill()
+    getEngine().kill()
     const down = await until('unavailable', () => events.find(event => event.type === 'unavailable'))
     assert.ok(down.type === 'unavailable' && down.reason.length > 0)
     const failure = await failureFrom(runtime.list())
     assert.is(failure.code, 'E_RUNTIME_UNAVAILABLE')
     assert.match(failure.message, /docker\.sock/)
     assert.match(failure.hint ?? '', /--docker-socket/)
-    await theEngine().revive()
+    await getEngine().revive()
     await until('available again', () => events.at(-1)?.type === 'available')
     assert.equal(
       events.map(event => event.type),
@@ -383,13 +381,13 @@ docker(
   },
 )
 
-docker('an engine that hangs is noticed, and calls do not wait for ever', async ({ events }) => {
+docker('a hung engine is reported as unavailable until it responds again', async ({ events }) => {
   await until('the first connection', () => events.find(event => event.type === 'available'))
-  theEngine().freeze()
+  getEngine().freeze()
   try {
     await until('unavailable', () => events.find(event => event.type === 'unavailable'))
   } finally {
-    theEngine().thaw()
+    getEngine().thaw()
   }
   await until('available again', () => events.at(-1)?.type === 'available')
 })

@@ -14,7 +14,7 @@ import { generateCluster } from '../../../node/membership/generate-cluster.ts'
 import { type DetectOptions, detectRuntime } from '../../../node/runtime/detect.ts'
 import { failureFrom } from '../runtime-suite.ts'
 
-const story = suite<{ directory: string; server: Server | null }>('which runtime a machine offers')
+const story = suite<{ directory: string; server: Server | null }>('runtime detection')
 
 story.before.each(context => {
   context.directory = mkdtempSync(join(tmpdir(), 'tutti-detect-'))
@@ -50,7 +50,7 @@ const serveEngine = (socket: string, ping: number): Promise<Server> =>
     server.listen(socket, () => resolve(server))
   })
 
-story('an engine that answers is taken, with its own capacity', async context => {
+story('a responding engine is selected, and its capacity is used', async context => {
   const socket = join(context.directory, 'engine.sock')
   context.server = await serveEngine(socket, 200)
   const detected = await detectRuntime(options(context.directory, { dockerSocket: socket }))
@@ -60,7 +60,7 @@ story('an engine that answers is taken, with its own capacity', async context =>
   assert.is(detected.imageDirectory, '/images')
 })
 
-story('DOCKER_HOST names a socket too', async context => {
+story('DOCKER_HOST selects the socket', async context => {
   const socket = join(context.directory, 'engine.sock')
   context.server = await serveEngine(socket, 200)
   const environment = { DOCKER_HOST: `unix://${socket}` }
@@ -68,26 +68,23 @@ story('DOCKER_HOST names a socket too', async context => {
   assert.is(detected.description, `docker at ${socket}`)
 })
 
-story(
-  'docker demanded without an engine is a failure that names the socket and what to try',
-  async ({ directory }) => {
-    const dockerSocket = join(directory, 'no.sock')
-    const failure = await failureFrom(detectRuntime(options(directory, { wanted: 'docker', dockerSocket })))
-    assert.is(failure.code, 'E_RUNTIME_UNAVAILABLE')
-    assert.match(failure.message, /no\.sock/)
-    assert.match(failure.why ?? '', /ENOENT/)
-    assert.match(failure.hint ?? '', /--runtime process/)
-  },
-)
+story('requiring docker without an engine fails with the socket path and a hint', async ({ directory }) => {
+  const dockerSocket = join(directory, 'no.sock')
+  const failure = await failureFrom(detectRuntime(options(directory, { wanted: 'docker', dockerSocket })))
+  assert.is(failure.code, 'E_RUNTIME_UNAVAILABLE')
+  assert.match(failure.message, /no\.sock/)
+  assert.match(failure.why ?? '', /ENOENT/)
+  assert.match(failure.hint ?? '', /--runtime process/)
+})
 
-story('a socket that was named is not silently replaced by processes', async context => {
+story('a failing explicit socket does not fall back to the process runtime', async context => {
   const socket = join(context.directory, 'engine.sock')
   context.server = await serveEngine(socket, 500)
   const failure = await failureFrom(detectRuntime(options(context.directory, { dockerSocket: socket })))
   assert.match(failure.why ?? '', /status 500/)
 })
 
-story('processes are there on demand, and open needs no engine', async ({ directory }) => {
+story('the process runtime can be requested, and opens without an engine', async ({ directory }) => {
   const detected = await detectRuntime(options(directory, { wanted: 'process' }))
   assert.is(detected.kind, 'process')
   assert.ok(detected.capacity.cpuMillis >= 1_000)
@@ -96,7 +93,7 @@ story('processes are there on demand, and open needs no engine', async ({ direct
   await runtime.close()
 })
 
-story('a node that starts again waits for the engine that has its containers', async context => {
+story('a restarted node requires its previous engine, even if another one is available', async context => {
   const { directory } = context
   const [former, other] = [join(directory, 'former.sock'), join(directory, 'other.sock')]
   const environment = { DOCKER_HOST: `unix://${former}` }
@@ -111,7 +108,7 @@ story('a node that starts again waits for the engine that has its containers', a
   assert.match((await failureFrom(detectRuntime(again))).message, /former\.sock/)
 })
 
-story('a socket that was chosen works whatever the environment says of other engines', async context => {
+story('an explicit socket overrides the DOCKER_* environment variables', async context => {
   const socket = join(context.directory, 'engine.sock')
   context.server = await serveEngine(socket, 200)
   const { DOCKER_HOST, DOCKER_CERT_PATH, DOCKER_TLS_VERIFY } = process.env
@@ -133,23 +130,23 @@ story('a socket that was chosen works whatever the environment says of other eng
   }
 })
 
-story('an engine on TCP is asked with the keys that the docker command uses', async context => {
+story('a TCP engine is called with the client certificate in DOCKER_CERT_PATH', async context => {
   const hosts = ['127.0.0.1']
   const cluster = generateCluster(Date.now())
   const { key, cert } = issue(cluster, { name: 'engine', hosts, nowMs: Date.now() })
-  const authority = cert.slice(cert.lastIndexOf('-----BEGIN'))
-  for (const [file, text] of Object.entries({ 'ca.pem': authority, 'cert.pem': cert, 'key.pem': key }))
+  const ca = cert.slice(cert.lastIndexOf('-----BEGIN'))
+  for (const [file, text] of Object.entries({ 'ca.pem': ca, 'cert.pem': cert, 'key.pem': key }))
     writeFileSync(join(context.directory, file), text)
-  const guests = new Set<string>()
+  const clientNames = new Set<string>()
   const server = createSecureServer({
     key,
     cert,
-    ca: authority,
+    ca,
     requestCert: true,
     rejectUnauthorized: false,
   })
   server.on('request', (request, response) => {
-    guests.add(String((request.socket as TLSSocket).getPeerCertificate().subject?.CN))
+    clientNames.add(String((request.socket as TLSSocket).getPeerCertificate().subject?.CN))
     response.end(JSON.stringify({ NCPU: 5, MemTotal: 1 }))
   })
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
@@ -159,7 +156,7 @@ story('an engine on TCP is asked with the keys that the docker command uses', as
   const dockerSocket = `tcp://127.0.0.1:${port}`
   const detected = await detectRuntime(options(context.directory, { dockerSocket, environment }))
   assert.is(detected.capacity.cpuMillis, 5_000)
-  assert.equal([...guests], ['engine'])
+  assert.equal([...clientNames], ['engine'])
 })
 
 story.run()

@@ -1,4 +1,4 @@
-/** Events of an engine that came while nobody listened: it remembers them, and is asked for them. */
+/** The runtime replays the engine events that it missed while it was disconnected or not running. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type Server, type ServerResponse } from 'node:http'
 import { tmpdir } from 'node:os'
@@ -16,10 +16,10 @@ type Scene = {
   directory: string
   server: Server
   runtime: Runtime
-  heard: RuntimeEvent[]
+  received: RuntimeEvent[]
   past: Event[]
   streams: ServerResponse[]
-  /** When the container ended. */
+  /** When the container exited. */
   endedMs: number
 }
 
@@ -28,21 +28,24 @@ const lineOf = ({ id, action, atMs }: Event): string => {
   return `${JSON.stringify({ Action: action, Actor: { ID: id, Attributes }, timeNano: atMs * 1_000_000 })}\n`
 }
 
-/** As `GET /events` is documented: what was since `since` first, then, unless there is `until`, what comes. */
+/**
+ * Implements `GET /events` as documented: replays the events after `since`, then streams new ones unless `until` is
+ * set.
+ */
 const serveEvents = ({ past, streams }: Scene, { searchParams }: URL, response: ServerResponse): void => {
   const sinceMs = Number(searchParams.get('since') ?? Number.POSITIVE_INFINITY) * 1_000
-  const wanted = JSON.parse(searchParams.get('filters') ?? '{}').event as string[]
+  const actions = JSON.parse(searchParams.get('filters') ?? '{}').event as string[]
   response.writeHead(200).flushHeaders()
   for (const event of past)
-    if (event.atMs >= sinceMs && wanted.includes(event.action)) response.write(lineOf(event))
+    if (event.atMs >= sinceMs && actions.includes(event.action)) response.write(lineOf(event))
   if (searchParams.has('until')) response.end()
   else streams.push(response)
 }
 
-const story = suite<Scene>('events while nobody listened')
+const story = suite<Scene>('missed engine events')
 
 story.before.each(async context => {
-  Object.assign(context, { heard: [], past: [], streams: [], endedMs: Date.now() + 60_000 })
+  Object.assign(context, { received: [], past: [], streams: [], endedMs: Date.now() + 60_000 })
   context.directory = mkdtempSync(join(tmpdir(), 'tutti-events-'))
   const socket = join(context.directory, 'engine.sock')
   context.server = createServer((request, response) => {
@@ -59,7 +62,7 @@ story.before.each(async context => {
   })
   await new Promise<void>(resolve => context.server.listen(socket, resolve))
   context.runtime = await createDockerRuntime({ owner: OWNER, socket, clock: systemClock() })
-  context.runtime.subscribe(event => context.heard.push(event))
+  context.runtime.subscribe(event => context.received.push(event))
 })
 
 story.after.each(async ({ directory, server, runtime }) => {
@@ -69,20 +72,20 @@ story.after.each(async ({ directory, server, runtime }) => {
   rmSync(directory, { recursive: true, force: true })
 })
 
-story('ends that come while the connection is broken are told, and none twice', async context => {
-  const { heard, past, streams } = context
+story('exits during a broken event stream are reported exactly once', async context => {
+  const { received, past, streams } = context
   const first = await until('the first stream', () => streams[0])
   past.push({ id: 'id1', action: 'die', atMs: Date.now() + 1 })
   first.write(lineOf(past[0] as Event))
-  await until('the first end', () => heard.some(event => event.type === 'exited'))
+  await until('the first exit', () => received.some(event => event.type === 'exited'))
   past.push({ id: 'id2', action: 'die', atMs: Date.now() + 2 })
   first.destroy()
-  const endsOf = () => heard.flatMap(event => (event.type === 'exited' ? [event.runtimeId] : []))
-  await until('the second end', () => endsOf().includes('id2'))
-  assert.equal(endsOf(), ['id1', 'id2'])
+  const exitedIds = () => received.flatMap(event => (event.type === 'exited' ? [event.runtimeId] : []))
+  await until('the second exit', () => exitedIds().includes('id2'))
+  assert.equal(exitedIds(), ['id1', 'id2'])
 })
 
-story('a container that ran out of memory before the node started is told as such', async context => {
+story('an OOM kill from before the node started is reported as out of memory', async context => {
   context.endedMs = Date.now() - 60_000
   context.past.push({ id: 'id1', action: 'oom', atMs: context.endedMs })
   assert.is((await context.runtime.list())[0]?.outOfMemory, true)

@@ -1,4 +1,6 @@
-/** A node program in miniature for the test of the guard: has one pod guarded, says so, and waits to be killed. */
+/**
+ * A minimal daemon for `guard.test.ts`: registers one pod with the guard, prints its stop time, and waits to be killed.
+ */
 import { silentLog } from '../../../node/diagnostics/log.ts'
 import { createProcessGuard } from '../../../node/runtime/guard/process-guard.ts'
 import type { GuardedPod } from '../../../node/runtime/pod-guard.ts'

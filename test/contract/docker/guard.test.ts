@@ -1,4 +1,7 @@
-/** The guard ends the containers of a pod when the program is dead, also while the engine does not answer, and no others. */
+/**
+ * Fencing: when the daemon is dead, the guard process stops the containers of guarded pods and no others, even if the
+ * engine hangs.
+ */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -15,7 +18,7 @@ const LEASE_MS = 3_000
 const GRACE_MS = 1_000
 
 type Context = { engine: DockerEngine; directory: string; owners: ChildProcess[] }
-const story = suite<Context>('the guard of pods on an engine')
+const story = suite<Context>('the pod guard with an engine')
 
 story.before(async context => {
   context.engine = await startDockerEngine()
@@ -24,21 +27,21 @@ story.before(async context => {
 })
 story.after(({ engine, directory, owners }) => {
   for (const owner of owners) owner.kill('SIGKILL')
-  // It would look for the engine for an hour.
+  // Otherwise the guard would keep retrying the engine for an hour.
   const { guards } = JSON.parse(readFileSync(join(directory, 'pod-guards'), 'utf8'))
   for (const { pid } of guards) process.kill(pid)
   engine.close()
   rmSync(directory, { recursive: true, force: true })
 })
 
-/** It ignores the request to end. */
+/** Starts a container that ignores SIGTERM. */
 const start = ({ engine }: Context, pod: string): string => {
   const labels = { cluster: 'c1', node: 'ash', pod, 'pod-name': `${pod}.1`, container: 'main' }
   const flags = Object.entries(labels).flatMap(([name, value]) => ['--label', `tutti.${name}=${value}`])
   return engine.docker('run', '-d', ...flags, TEST_IMAGE, 'sleep', '600').trim()
 }
 
-/** By the kernel, because the engine may be frozen. */
+/** Reads /proc, because the engine may be frozen. */
 const isRunning = (container: string): boolean =>
   readdirSync('/proc')
     .filter(name => /^\d+$/.test(name))
@@ -53,38 +56,46 @@ const isRunning = (container: string): boolean =>
       }
     })
 
-const guarded = async (context: Context, pod: string): Promise<{ stopAtMs: number; owner: ChildProcess }> => {
+const startOwner = async (
+  context: Context,
+  pod: string,
+): Promise<{ stopAtMs: number; owner: ChildProcess }> => {
   const args = [OWNER, context.directory, context.engine.socket, pod, `${LEASE_MS}`, `${GRACE_MS}`]
   const owner = spawn(process.execPath, args, { detached: true, stdio: ['ignore', 'pipe', 'inherit'] })
   context.owners.push(owner)
-  const said = await new Promise<string>(resolve => owner.stdout!.once('data', data => resolve(String(data))))
-  return { stopAtMs: Number(said), owner }
+  const output = await new Promise<string>(resolve =>
+    owner.stdout!.once('data', data => resolve(String(data))),
+  )
+  return { stopAtMs: Number(output), owner }
 }
 
-const endOf = async (container: string, stopAtMs: number): Promise<void> => {
-  await until('it has ended', 30_000, async () => (isRunning(container) ? null : true))
+const waitForExit = async (container: string, stopAtMs: number): Promise<void> => {
+  await until('the container to exit', 30_000, async () => (isRunning(container) ? null : true))
   const lateMs = bootMs() - stopAtMs - GRACE_MS
-  process.stdout.write(`  ended ${lateMs} ms after its lease and grace\n`)
+  process.stdout.write(`  exited ${lateMs} ms after its lease and grace period\n`)
   assert.ok(lateMs < 5_000, `${lateMs} ms`)
 }
 
-story('a killed program: its pod ends, and another one runs on', async context => {
-  const other = start(context, 'web')
-  const container = start(context, 'db')
-  const { stopAtMs, owner } = await guarded(context, 'db')
-  owner.kill('SIGKILL')
-  assert.ok(isRunning(container))
-  await endOf(container, stopAtMs)
-  assert.ok(isRunning(other))
-})
+story(
+  'after the daemon is killed, the guarded pod is stopped and another pod keeps running',
+  async context => {
+    const other = start(context, 'web')
+    const container = start(context, 'db')
+    const { stopAtMs, owner } = await startOwner(context, 'db')
+    owner.kill('SIGKILL')
+    assert.ok(isRunning(container))
+    await waitForExit(container, stopAtMs)
+    assert.ok(isRunning(other))
+  },
+)
 
-story('an engine that is frozen as well: the processes of the pod are killed', async context => {
+story('if the engine is frozen too, the guard kills the processes of the pod directly', async context => {
   const container = start(context, 'kv')
-  const { stopAtMs, owner } = await guarded(context, 'kv')
+  const { stopAtMs, owner } = await startOwner(context, 'kv')
   owner.kill('SIGKILL')
   context.engine.freeze()
   try {
-    await endOf(container, stopAtMs)
+    await waitForExit(container, stopAtMs)
   } finally {
     context.engine.thaw()
   }

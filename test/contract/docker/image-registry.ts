@@ -1,4 +1,4 @@
-/** A registry of images on a loopback address that asks for a user and a password. It ends with this process. */
+/** An image registry with basic authentication on a loopback address. It exits with this process. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
@@ -8,12 +8,12 @@ import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { until } from '../../harness/run-command.ts'
 
 export const REGISTRY_USER = { name: 'ann', password: 'sesame' } as const
-/** Of that password, by bcrypt, which is all that the registry takes. */
+/** The bcrypt hash of the password. The registry accepts no other algorithm. */
 const HASH = '$2y$05$abcdefghijklmnopqrstuuKcS.CYWVYVaLiiCKrrc0A5s3mGesJ9O'
 const START_DEADLINE_MS = 20_000
 
 export type ImageRegistry = {
-  /** `127.0.0.1:PORT`, which an engine speaks plain HTTP to. */
+  /** `127.0.0.1:PORT`. Engines use plain HTTP for loopback registries. */
   readonly host: string
   stop(): Promise<void>
 }
@@ -30,12 +30,12 @@ export const startImageRegistry = async (directory: string): Promise<ImageRegist
   }
   mkdirSync(directory, { recursive: true })
   writeFileSync(join(directory, 'users'), `${REGISTRY_USER.name}:${HASH}\n`)
-  // JSON is YAML, too.
+  // JSON is valid YAML.
   writeFileSync(join(directory, 'config.yml'), JSON.stringify(config))
   const args = ['--pdeathsig', 'KILL', '--', 'docker-registry', 'serve', join(directory, 'config.yml')]
   const child = spawn('setpriv', args, { stdio: 'ignore' })
-  await until('the registry answers', START_DEADLINE_MS, () => isUp(host))
-  return { host, stop: () => ended(child) }
+  await until('the registry to respond', START_DEADLINE_MS, () => isUp(host))
+  return { host, stop: () => kill(child) }
 }
 
 const isUp = async (host: string): Promise<true | null> => {
@@ -43,7 +43,7 @@ const isUp = async (host: string): Promise<true | null> => {
   return response?.status === 401 ? true : null
 }
 
-const ended = (child: ChildProcess): Promise<void> =>
+const kill = (child: ChildProcess): Promise<void> =>
   new Promise(done => {
     if (child.exitCode !== null || child.signalCode !== null) return done()
     child.once('exit', () => done())

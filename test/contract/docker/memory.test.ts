@@ -1,4 +1,6 @@
-/** The engine may tell of a lack of memory after the end that it caused; what it says of the container stays wrong then. */
+/**
+ * OOM detection. The engine may send the `oom` event after the `die` event, and its `OOMKilled` field then stays false.
+ */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type Server, type ServerResponse } from 'node:http'
 import { tmpdir } from 'node:os'
@@ -16,7 +18,7 @@ type Scene = {
   server: Server
   runtime: Runtime
   events: RuntimeEvent[]
-  /** Resolves with the open stream of events. */
+  /** Resolves with the open event stream. */
   stream: Promise<ServerResponse>
 }
 
@@ -45,7 +47,7 @@ const serve = (
     server.listen(socket, () => resolve(server))
   })
 
-const story = suite<Scene>('ends for want of memory')
+const story = suite<Scene>('out-of-memory exits')
 
 story.after.each(async ({ directory, server, runtime }) => {
   await runtime.close()
@@ -65,13 +67,13 @@ const open = async (context: Scene, container: { exitCode: number; memory: numbe
   context.runtime.subscribe(event => context.events.push(event))
 }
 
-const say = (stream: ServerResponse, action: string, attributes: object): void =>
+const sendEvent = (stream: ServerResponse, action: string, attributes: object): void =>
   void stream.write(
     `${JSON.stringify({ Action: action, Actor: { ID: 'id1', Attributes: { ...LABELS, ...attributes } } })}\n`,
   )
 
-const exit = async ({ events }: Scene) => {
-  const event = await until('the end', () => events.find(({ type }) => type === 'exited'))
+const waitForExit = async ({ events }: Scene) => {
+  const event = await until('the exit', () => events.find(({ type }) => type === 'exited'))
   return event.type === 'exited' ? { exitCode: event.exitCode, outOfMemory: event.outOfMemory } : null
 }
 
@@ -79,25 +81,25 @@ for (const order of [
   ['die', 'oom'],
   ['oom', 'die'],
 ])
-  story(`told in the order ${order.join(', ')}`, async context => {
+  story(`an OOM kill is detected when the events arrive in the order ${order.join(', ')}`, async context => {
     await open(context, { exitCode: 137, memory: 8_388_608 })
     const stream = await context.stream
-    for (const action of order) say(stream, action, action === 'die' ? { exitCode: '137' } : {})
-    assert.equal(await exit(context), { exitCode: 137, outOfMemory: true })
+    for (const action of order) sendEvent(stream, action, action === 'die' ? { exitCode: '137' } : {})
+    assert.equal(await waitForExit(context), { exitCode: 137, outOfMemory: true })
   })
 
-story('killed within its limit: the end is told, and memory was not why', async context => {
+story('exit code 137 without an oom event is not reported as out of memory', async context => {
   await open(context, { exitCode: 137, memory: 8_388_608 })
-  say(await context.stream, 'die', { exitCode: '137' })
-  assert.equal(await exit(context), { exitCode: 137, outOfMemory: false })
+  sendEvent(await context.stream, 'die', { exitCode: '137' })
+  assert.equal(await waitForExit(context), { exitCode: 137, outOfMemory: false })
 })
 
-story('a part of it was killed long before its own end: memory was not why', async context => {
+story('an oom event followed by exit code 1 is not reported as out of memory', async context => {
   await open(context, { exitCode: 1, memory: 8_388_608 })
   const stream = await context.stream
-  say(stream, 'oom', {})
-  say(stream, 'die', { exitCode: '1' })
-  assert.equal(await exit(context), { exitCode: 1, outOfMemory: false })
+  sendEvent(stream, 'oom', {})
+  sendEvent(stream, 'die', { exitCode: '1' })
+  assert.equal(await waitForExit(context), { exitCode: 1, outOfMemory: false })
 })
 
 story.run()

@@ -1,6 +1,6 @@
 /**
- * What Podman 5 answers where it differs from Docker. The form is that of `pkg/api/handlers/compat` in its sources, for
- * an ordinary user's containers: their own network (pasta) has no address that Podman could tell.
+ * Podman 5's responses where they differ from Docker's. They follow `pkg/api/handlers/compat` in Podman's source, for
+ * rootless containers, whose network (pasta) has no address that Podman can report.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
@@ -35,29 +35,29 @@ const INFO = {
   PidsLimit: true,
   SecurityOptions: ['name=seccomp,profile=default', 'name=rootless'],
 }
-/** A regular file that everybody may run, as Go writes its mode. */
+/** The stat header of a world-executable regular file, with the mode as Go encodes it. */
 const PROGRAM = Buffer.from(JSON.stringify({ name: 'httpd', size: 1, mode: 0o755 })).toString('base64')
 
-type Answer = readonly [status: number, body?: unknown, headers?: Readonly<Record<string, string>>]
+type Reply = readonly [status: number, body?: unknown, headers?: Readonly<Record<string, string>>]
 
-const refusal = (cause: string, message: string): Answer => [500, { cause, message, response: 500 }]
+const refusal = (cause: string, message: string): Reply => [500, { cause, message, response: 500 }]
 
-const create = (context: Scene, wanted: Created): Answer => {
+const create = (context: Scene, request: Created): Reply => {
   if (context.isNameTaken)
     return refusal(
       'that name is already in use',
       'container create: creating container storage: that name is already in use',
     )
-  if (wanted.HostConfig.Init && !context.hasInit)
+  if (request.HostConfig.Init && !context.hasInit)
     return refusal(
       'no such file or directory',
       'container create: container-init binary not found on the host: stat /usr/libexec/podman/catatonit: no such file or directory',
     )
-  context.containers.push(wanted)
+  context.containers.push(request)
   return [201, { Id: 'id1', Warnings: [] }]
 }
 
-const answerTo = (context: Scene, route: string, body: string): Answer => {
+const replyTo = (context: Scene, route: string, body: string): Reply => {
   const [container] = context.containers
   if (route === 'GET /_ping') return [200, 'OK', { 'api-version': '1.41', 'libpod-api-version': '5.4.2' }]
   if (route === 'GET /v1.41/info') return [200, INFO]
@@ -83,17 +83,17 @@ const answerTo = (context: Scene, route: string, body: string): Answer => {
   return [200, [{ Id: 'id1', State: 'running', Labels, Ports, NetworkSettings, Created: 1 }]]
 }
 
-const story = suite<Scene>('what podman 5 answers')
+const story = suite<Scene>('responses of Podman 5')
 
 story.before.each(async context => {
   Object.assign(context, { hasInit: true, isNameTaken: false, containers: [] })
   context.directory = mkdtempSync(join(tmpdir(), 'tutti-podman5-'))
   const socket = join(context.directory, 'podman.sock')
   context.server = createServer(async (request, response) => {
-    let asked = ''
-    for await (const chunk of request) asked += chunk
+    let requestBody = ''
+    for await (const chunk of request) requestBody += chunk
     const { pathname } = new URL(request.url ?? '/', 'http://podman')
-    const [status, body, headers] = answerTo(context, `${request.method} ${pathname}`, asked)
+    const [status, body, headers] = replyTo(context, `${request.method} ${pathname}`, requestBody)
     response.writeHead(status, headers)
     response.end(body === undefined ? '' : typeof body === 'string' ? body : JSON.stringify(body))
   })
@@ -110,19 +110,22 @@ story.after.each(async ({ directory, server, runtime }) => {
 
 const run = () => makeRun(OWNER, 'web', ['httpd', '-f'], {}, [PORT])
 
-story('its own init is not taken for the command, and checks go to the published port', async context => {
-  const started = await context.runtime.start(run())
-  assert.is(started.state, 'running')
-  assert.equal(started.probe, { address: '127.0.0.1', ports: { http: PORT.host }, isProxied: true })
-})
+story(
+  'the init of Podman is not mistaken for the command, and probes use the published port',
+  async context => {
+    const started = await context.runtime.start(run())
+    assert.is(started.state, 'running')
+    assert.equal(started.probe, { address: '127.0.0.1', ports: { http: PORT.host }, isProxied: true })
+  },
+)
 
-story('containers run without an init where the machine has none', async context => {
+story('containers run without an init if the host has none', async context => {
   context.hasInit = false
   assert.is((await context.runtime.start(run())).state, 'running')
   assert.is(context.containers[0]?.HostConfig.Init, false)
 })
 
-story('a name that is taken is told as such', async context => {
+story('a name conflict is reported as E_NAME_IN_USE', async context => {
   context.isNameTaken = true
   assert.is((await failureFrom(context.runtime.start(run()))).code, 'E_NAME_IN_USE')
 })

@@ -1,4 +1,4 @@
-/** The program that pods get: it holds their namespaces, and hands variables to commands. */
+/** The pod helper binary: it holds a pod's namespaces, and passes environment variables to commands. */
 import { spawn, spawnSync } from 'node:child_process'
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -10,7 +10,7 @@ import { PROGRAMS } from '../../../node/runtime/docker/pod/program.ts'
 import { NETWORK_TOOLS } from '../../harness/prerequisites/catalog.ts'
 import { need, needRoot } from '../../harness/prerequisites/prerequisite.ts'
 
-const story = suite<{ directory: string; program: string; variables: string }>('the program for pods')
+const story = suite<{ directory: string; program: string; variables: string }>('the pod helper binary')
 
 story.before(context => {
   context.directory = mkdtempSync(join(tmpdir(), 'tutti-program-'))
@@ -23,20 +23,23 @@ story.before(context => {
 
 story.after(({ directory }) => rmSync(directory, { recursive: true, force: true }))
 
-story('a command gets the variables of the file beside its own', ({ program, variables }) => {
-  const env = { KEY: 'public', KEYS: 'many', PATH: '/nowhere:/usr/bin:/bin' }
-  const { stdout } = spawnSync(program, [variables, 'env', '-0'], { env, encoding: 'utf8' })
-  const expected = ['KEY=secret', 'KEYS=many', 'LINES=one\ntwo=2', `PATH=${env.PATH}`]
-  assert.equal(stdout.split('\0').filter(Boolean).sort(), expected)
-})
+story(
+  'variables from the file are added to the environment of a command, and override it',
+  ({ program, variables }) => {
+    const env = { KEY: 'public', KEYS: 'many', PATH: '/nowhere:/usr/bin:/bin' }
+    const { stdout } = spawnSync(program, [variables, 'env', '-0'], { env, encoding: 'utf8' })
+    const expected = ['KEY=secret', 'KEYS=many', 'LINES=one\ntwo=2', `PATH=${env.PATH}`]
+    assert.equal(stdout.split('\0').filter(Boolean).sort(), expected)
+  },
+)
 
-story('it finds commands as a shell does, and scripts without a first line', context => {
+story('commands are looked up as in a shell, including scripts without a shebang', context => {
   const { directory, program, variables } = context
   const script = join(directory, 'greet-them')
   writeFileSync(script, 'echo "$KEY $1"')
-  const run = (...words: string[]) => {
+  const run = (...argv: string[]) => {
     const options = { env: { PATH: `${directory}:/bin:/usr/bin` }, encoding: 'utf8' } as const
-    const { status, stdout, stderr } = spawnSync(program, [variables, ...words], options)
+    const { status, stdout, stderr } = spawnSync(program, [variables, ...argv], options)
     return [status, stdout.trim(), stderr.trim()]
   }
   assert.equal(run('greet-them', 'a b'), [126, '', 'greet-them: cannot be executed'])
@@ -46,7 +49,7 @@ story('it finds commands as a shell does, and scripts without a first line', con
   assert.equal(run('no-such-command'), [127, '', 'no-such-command: not found'])
 })
 
-story('as the first process it buries dead children, and ends when asked', async ({ program }) => {
+story('as PID 1 it reaps orphans, and exits on SIGTERM', async ({ program }) => {
   needRoot()
   need(NETWORK_TOOLS)
   const args = ['--pid', '--fork', '--kill-child=KILL', '--mount-proc', program]
@@ -60,7 +63,7 @@ story('as the first process it buries dead children, and ends when asked', async
   while (children(outer.pid).length === 0) await pause(10)
   const [first] = children(outer.pid)
   while (spawnSync('cat', [`/proc/${first}/comm`], { encoding: 'utf8' }).stdout !== 'pod\n') await pause(10)
-  // Its parent ends at once, so the first process gets it.
+  // The shell exits immediately, so PID 1 adopts its child.
   const leave = ['--target', String(first), '--pid', 'sh', '-c', 'sleep 1000 & exit 0']
   spawnSync('nsenter', leave, { stdio: 'ignore' })
   const [orphan] = children(first)

@@ -1,4 +1,4 @@
-/** Images from a registry that asks who is there, pulled by a real engine. */
+/** A real engine pulls images from a registry that requires authentication. */
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -26,7 +26,7 @@ type World = {
   image: string
 }
 
-const story = suite<World>('images of a registry')
+const story = suite<World>('images from a registry')
 const { DOCKER_CONFIG, PATH } = process.env
 
 const configure = (directory: string, config: object): void => {
@@ -43,7 +43,7 @@ const authsFor = (host: string) => ({
 const idOf = ({ engine }: World, image: string): string =>
   engine.docker('image', 'inspect', '--format', '{{.Id}}', image).trim()
 
-/** Pushes another image under the same tag, and leaves the engine with the one that it had. */
+/** Pushes a different image under the same tag. The engine's local tag keeps pointing to the old image. */
 const pushAnother = (world: World, text: string): { readonly old: string; readonly pushed: string } => {
   const { engine, image, directory, registry } = world
   const old = idOf(world, image)
@@ -97,7 +97,7 @@ story.after(async ({ directory, engine, registry, runtime }) => {
   rmSync(directory, { recursive: true, force: true })
 })
 
-story('without credentials a private image is refused with the registry’s reason', async world => {
+story('without credentials, pulling a private image fails with the registry’s error', async world => {
   world.engine.docker('rmi', world.image)
   configure(world.directory, {})
   const failure = await failureFrom(prepare(world))
@@ -106,13 +106,13 @@ story('without credentials a private image is refused with the registry’s reas
   assert.match(failure.hint ?? '', /docker login/)
 })
 
-story('what docker login has left is used', async world => {
+story('the credentials stored by docker login are used', async world => {
   configure(world.directory, authsFor(world.registry.host))
   await prepare(world)
   assert.match(idOf(world, world.image), /^sha256:/)
 })
 
-story('a credential helper is asked, for one registry or for all', async world => {
+story('a credential helper is used, from credHelpers or credsStore', async world => {
   const answer = JSON.stringify({ ServerURL: world.registry.host, Username: name, Secret: password })
   const helper = join(world.directory, 'docker-credential-test')
   const script = `#!/bin/sh\nread -r host; [ "$1 $host" = "get ${world.registry.host}" ] && echo '${answer}'\n`
@@ -127,20 +127,20 @@ story('a credential helper is asked, for one registry or for all', async world =
   }
 })
 
-story('a tag that was pushed again is pulled for a new revision, and for nothing else', async world => {
+story('a re-pushed tag is pulled only for a new revision', async world => {
   const { old, pushed } = pushAnother(world, 'second')
   await prepare(world)
-  assert.is(idOf(world, world.image), old, 'nothing new begins')
+  assert.is(idOf(world, world.image), old, 'there is no new revision')
   const ran = makeRun(OWNER, world.image, COMMANDS.sleep)
   await world.runtime.start(ran)
   await prepare(world, { key: ran.key, revision: 'app/1/1' })
-  assert.is(idOf(world, world.image), old, 'it has run before')
+  assert.is(idOf(world, world.image), old, 'the container has run before')
   await world.runtime.remove(ran.key)
   assert.is(await prepare(world, { revision: 'app/1/1' }), undefined)
   assert.is(idOf(world, world.image), pushed)
   world.engine.docker('tag', old, world.image)
   await prepare(world, { revision: 'app/1/1' })
-  assert.is(idOf(world, world.image), old, 'it was asked for before')
+  assert.is(idOf(world, world.image), old, 'the revision was already pulled')
 })
 
 const withSpec = (world: World, over: Partial<ContainerSpec>): Partial<ContainerRun> => ({
@@ -150,27 +150,27 @@ const withSpec = (world: World, over: Partial<ContainerSpec>): Partial<Container
 const digestOf = (world: World, image = world.image): Promise<string | null> | undefined =>
   world.runtime.images?.digestOf(image, { registryConfigs: [], signal: new AbortController().signal })
 
-story('a digest names one image, which is pulled and runs whatever its tag means now', async world => {
+story('an image pinned by digest is pulled and run even after its tag has moved', async world => {
   const { engine, image } = world
   const { pushed } = pushAnother(world, 'of-a-digest')
   const imageDigest = (await digestOf(world)) ?? ''
   assert.match(imageDigest, /^sha256:[0-9a-f]{64}$/)
   pushAnother(world, 'of-its-tag')
-  assert.is.not(await digestOf(world), imageDigest, 'the registry tells what its tag means now')
+  assert.is.not(await digestOf(world), imageDigest, 'the tag resolves to the new digest')
   engine.docker('rmi', '--force', pushed)
   const run = { ...makeRun(OWNER, image, COMMANDS.sleep), ...withSpec(world, { imageDigest }) }
-  const told: string[] = []
+  const messages: string[] = []
   await world.runtime.prepare(run, {
     signal: new AbortController().signal,
-    progress: text => told.push(text),
+    progress: text => messages.push(text),
   })
-  assert.is(told[0], `pulling ${image}`)
+  assert.is(messages[0], `pulling ${image}`)
   const { runtimeId } = await world.runtime.start(run)
   assert.is(engine.docker('inspect', '--format', '{{.Image}}', runtimeId).trim(), pushed)
   await world.runtime.remove(run.key)
 })
 
-story('a registry tells the same digest without an engine', async world => {
+story('querying the registry directly returns the same digest as the engine', async world => {
   const { auth } = await findAuth(world.image)
   const { signal } = new AbortController()
   assert.is(await digestFromRegistry(world.image, auth, signal), await digestOf(world))
@@ -180,23 +180,23 @@ story('a registry tells the same digest without an engine', async world => {
   assert.is(await refusal(world.image, null), 'the registry responded with status 401')
 })
 
-story('an image that was built here has no digest, and an unknown one is refused', async world => {
+story('a locally built image has no digest, and resolving an unknown image fails', async world => {
   assert.is(await digestOf(world, TEST_IMAGE), null)
   assert.ok(await failureFrom(Promise.resolve(digestOf(world, `${world.registry.host}/nosuch:1`))))
 })
 
-story('a pull policy decides whether the registry is asked', async world => {
+story('the pull policy decides whether the registry is contacted', async world => {
   const { old, pushed } = pushAnother(world, 'for-policies')
   await prepare(world, { ...withSpec(world, { pullPolicy: 'never' }), revision: 'app/7/1' })
   assert.is(idOf(world, world.image), old)
   await prepare(world, withSpec(world, { pullPolicy: 'always' }))
-  assert.is(idOf(world, world.image), pushed, 'also when nothing new begins')
+  assert.is(idOf(world, world.image), pushed, '"always" pulls without a new revision')
   const absent = withSpec(world, { pullPolicy: 'never', image: `${world.registry.host}/absent:1` })
   const failure = await failureFrom(prepare(world, absent))
   assert.equal([failure.code, failure.why], ['E_IMAGE_MISSING', 'its pull policy is "never"'])
 })
 
-story('credentials of a workload come before those of the machine', async world => {
+story('a workload’s registry credentials are used when the host has none', async world => {
   configure(world.directory, {})
   const wanted = { ...withSpec(world, { pullPolicy: 'always' }) }
   const without = prepare(world, { ...wanted, registryConfigs: [{ name: 'login', text: null }] })
@@ -211,44 +211,44 @@ story('credentials of a workload come before those of the machine', async world 
   configure(world.directory, authsFor(world.registry.host))
 })
 
-story('without its registry a node goes on with the image that it has, and says so', async world => {
+story('when the registry is down, the local image is used with a warning', async world => {
   const { old } = pushAnother(world, 'third')
   await world.registry.stop()
-  const remark = await prepare(world, { revision: 'app/1/2' })
-  assert.match(remark ?? '', /^may run an older image: /)
+  const warning = await prepare(world, { revision: 'app/1/2' })
+  assert.match(warning ?? '', /^may run an older image: /)
   assert.is(idOf(world, world.image), old)
-  assert.is(await prepare(world, { revision: 'app/1/2' }), undefined, 'it is asked once')
-  assert.match((await digestOf(world)) ?? '', /^sha256:/, 'it knows the digest of what it has')
+  assert.is(await prepare(world, { revision: 'app/1/2' }), undefined, 'the pull is tried once per revision')
+  assert.match((await digestOf(world)) ?? '', /^sha256:/, 'the digest of the local image is known')
 })
 
-/** What another node would send of the image that is here, and a node that has it. */
+/** Returns the local image as another node would offer it: its metadata and its archive. */
 const copyOfImage = async ({ runtime, image }: World, digest: string | null) => {
   const images = runtime.images as ImageStore
   const held = await images.find(image, digest)
-  assert.ok(held, 'the image is here')
-  const pieces: Uint8Array[] = []
-  for await (const piece of images.save(image, digest, new AbortController().signal)) pieces.push(piece)
+  assert.ok(held, 'the image exists locally')
+  const chunks: Uint8Array[] = []
+  for await (const chunk of images.save(image, digest, new AbortController().signal)) chunks.push(chunk)
   const archive = async function* (isWhole = true) {
-    yield* isWhole ? pieces : pieces.slice(0, 1)
+    yield* isWhole ? chunks : chunks.slice(0, 1)
     if (!isWhole) throw new Error('the connection broke')
   }
   return { ...(held as HeldImage), from: 'birch', archive }
 }
 
-story('without its registry an image comes from another node, and is the same', async world => {
+story('when the registry is down, the identical image is copied from another node', async world => {
   const { engine, image, runtime } = world
   const imageDigest = (await digestOf(world)) ?? ''
   const { archive, ...held } = await copyOfImage(world, imageDigest)
   const versions = engine.docker('images', '--quiet', '--no-trunc', `${world.registry.host}/app`)
   engine.docker('rmi', '--force', ...new Set(versions.trim().split('\n')))
-  // One of them had this name as well.
+  // One of the removed images also had this tag.
   engine.docker('import', join(world.directory, 'image.tar'), TEST_IMAGE)
-  const asked: unknown[] = []
+  const requests: unknown[] = []
   let copies: readonly ('busy' | 'broken' | 'whole')[] = ['broken']
   runtime.images?.connect({
     async copyOf(wanted, { waits }) {
       assert.is(wanted.platform, held.platform)
-      asked.push([wanted.image, wanted.digest, waits])
+      requests.push([wanted.image, wanted.digest, waits])
       const [next, ...others] = copies
       copies = others
       if (next === undefined) return null
@@ -260,22 +260,22 @@ story('without its registry an image comes from another node, and is the same', 
     isBuilt: () => false,
   })
   const run = { ...makeRun(OWNER, image, COMMANDS.sleep), ...withSpec(world, { imageDigest }) }
-  const told: string[] = []
-  const options = { signal: new AbortController().signal, progress: (text: string) => told.push(text) }
+  const messages: string[] = []
+  const options = { signal: new AbortController().signal, progress: (text: string) => messages.push(text) }
   assert.is((await failureFrom(runtime.prepare(run, options))).code, 'E_IMAGE_MISSING')
   copies = ['busy', 'whole']
-  asked.length = 0
+  requests.length = 0
   await runtime.prepare(run, options)
-  assert.equal(asked, [
+  assert.equal(requests, [
     [image, imageDigest, false],
     [image, imageDigest, true],
   ])
-  assert.is(told.at(-1), `copying ${image} from birch`)
+  assert.is(messages.at(-1), `copying ${image} from birch`)
   const { runtimeId } = await runtime.start(run)
   assert.is(engine.docker('inspect', '--format', '{{.Image}}', runtimeId).trim(), held.id)
-  asked.length = 0
+  requests.length = 0
   await runtime.prepare(run, options)
-  assert.equal(asked, [], 'it is here now')
+  assert.equal(requests, [], 'the image is now local')
 
   const unused = { isWanted: () => false, isEnough: async () => false }
   const name = `${image}@${imageDigest}`
@@ -283,10 +283,10 @@ story('without its registry an image comes from another node, and is the same', 
   await runtime.remove(run.key)
   assert.equal(await runtime.images?.removeUnused({ ...unused, isWanted: () => true }), [])
   assert.equal(await runtime.images?.removeUnused(unused), [name])
-  assert.match(idOf(world, TEST_IMAGE), /^sha256:/, 'an image of people stays')
+  assert.match(idOf(world, TEST_IMAGE), /^sha256:/, 'an image created by a user is not removed')
 })
 
-story('an image that was built on another node comes with its name', async world => {
+story('an image built on another node is copied with its tag', async world => {
   const { engine, runtime } = world
   engine.docker('tag', TEST_IMAGE, 'built:1')
   const built = { ...world, image: 'built:1' }

@@ -1,4 +1,4 @@
-/** Engines as an ordinary user runs them: a web workload starts, is healthy, ends and goes. */
+/** Rootless Docker and Podman: a web workload starts, passes its health checks, stops and is removed. */
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
@@ -55,7 +55,7 @@ const rootless = (kind: RootlessKind) => {
   })
 
   story(
-    'a web workload runs, is checked at its published port, and ends',
+    'a web workload runs, is probed at its published port, and stops',
     async ({ engine, runtime, events }) => {
       const port: PodPort = { ...PORT, host: await freePort() }
       const run = await prepared(runtime, makeRun(OWNER, engine.image, WEB, {}, [port]))
@@ -63,12 +63,12 @@ const rootless = (kind: RootlessKind) => {
       assert.equal(started.probe, { address: '127.0.0.1', ports: { http: port.host }, isProxied: true })
       const prober = createProber(runtime)
       const target = { key: run.key, ...started.probe }
-      const asks: HealthCheck[] = [
+      const checks: HealthCheck[] = [
         { type: 'tcp', ...CHECK },
         { type: 'http', path: '/hosts', ...CHECK },
         { type: 'exec', command: ['test', '-f', '/etc/hosts'], ...CHECK, timeoutMs: 5_000 },
       ]
-      for (const check of asks) {
+      for (const check of checks) {
         let result = await prober.probe(check, target)
         for (let left = 50; left > 0 && !result.ok; left--) {
           await pause(100)
@@ -77,14 +77,14 @@ const rootless = (kind: RootlessKind) => {
         assert.ok(result.ok, result.text)
       }
       await runtime.stop(run.key, 5_000)
-      const exit = await until('the end', () => events.find(event => event.type === 'exited'))
+      const exit = await until('the exit', () => events.find(event => event.type === 'exited'))
       assert.is(exit.type === 'exited' && exit.runtimeId, started.runtimeId)
       await runtime.remove(run.key)
       assert.equal(await runtime.list(), [])
     },
   )
 
-  story('a pod with a sandbox keeps its port and name when a container starts anew', async context => {
+  story('a pod with a sandbox keeps its port and hostname when a container restarts', async context => {
     const { engine, runtime } = context
     const port: PodPort = { ...PORT, host: await freePort() }
     const main = withSandbox(makeRun(OWNER, engine.image, ['sleep', '1000'], {}, [port]), {
@@ -94,7 +94,7 @@ const rootless = (kind: RootlessKind) => {
     for (const run of [main, side]) await runtime.start(run)
     await runtime.stop(main.key, 100)
     await runtime.start(main)
-    await eventually('the published port answers', () => answers('127.0.0.1', port.host))
+    await eventually('the published port to respond', () => answers('127.0.0.1', port.host))
     assert.is(await outputIn(runtime, main, 'hostname'), 'db-0')
     for (const { key } of [main, side]) await runtime.remove(key)
     await runtime.closePod?.(main.key)
@@ -107,13 +107,16 @@ const rootless = (kind: RootlessKind) => {
 const docker = rootless('docker')
 const podman = rootless('podman')
 
-// What Docker does in the following is part of the runtime contract.
-podman('a command that is not in the image is told before the start', async ({ engine, runtime }) => {
-  const run = await prepared(runtime, makeRun(OWNER, engine.image, ['/no/such/command']))
-  assert.is((await failureFrom(runtime.start(run))).code, 'E_COMMAND_INVALID')
-})
+// For Docker, the runtime contract covers the following cases.
+podman(
+  'starting a command that is not in the image fails with E_COMMAND_INVALID',
+  async ({ engine, runtime }) => {
+    const run = await prepared(runtime, makeRun(OWNER, engine.image, ['/no/such/command']))
+    assert.is((await failureFrom(runtime.start(run))).code, 'E_COMMAND_INVALID')
+  },
+)
 
-podman('the health check and the ports of an image are known', async ({ engine, runtime }) => {
+podman('the health check and exposed ports are read from the image', async ({ engine, runtime }) => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-image-'))
   writeFileSync(
     join(folder, 'Dockerfile'),
@@ -140,34 +143,37 @@ podman('the health check and the ports of an image are known', async ({ engine, 
   await runtime.remove(run.key)
 })
 
-podman('containers of a pod share a network, start anew and end together', async ({ engine, runtime }) => {
-  const host = await freePort()
-  const port: PodPort = { ...PORT, owner: 'side', host }
-  // Podman lists adjacent ports as one.
-  const before: PodPort = { ...PORT, name: 'other', container: port.container - 1, host: host - 1 }
-  const pod = { firstContainer: 'main', ports: [before, port] }
-  const main = { ...makeRun(OWNER, engine.image, ['sleep', '1000']), pod }
-  const key = { ...main.key, container: 'side' }
-  const side = { ...main, key, spec: { ...main.spec, name: 'side', command: WEB }, ports: [port] }
-  const first = await runtime.start(main)
-  const { probe } = await runtime.start(side)
-  assert.equal(probe, { address: '127.0.0.1', ports: { http: port.host }, isProxied: true })
-  await runtime.stop(main.key, 1_000)
-  assert.is.not((await runtime.start(main)).runtimeId, first.runtimeId)
-  await runtime.start(side)
-  await Promise.all([runtime.remove(main.key), runtime.stop(key, 1_000).then(() => runtime.remove(key))])
-  assert.equal(await runtime.list(), [])
-})
+podman(
+  'the containers of a pod share a network, restart, and can be removed concurrently',
+  async ({ engine, runtime }) => {
+    const host = await freePort()
+    const port: PodPort = { ...PORT, owner: 'side', host }
+    // Podman lists adjacent ports as one range.
+    const before: PodPort = { ...PORT, name: 'other', container: port.container - 1, host: host - 1 }
+    const pod = { firstContainer: 'main', ports: [before, port] }
+    const main = { ...makeRun(OWNER, engine.image, ['sleep', '1000']), pod }
+    const key = { ...main.key, container: 'side' }
+    const side = { ...main, key, spec: { ...main.spec, name: 'side', command: WEB }, ports: [port] }
+    const first = await runtime.start(main)
+    const { probe } = await runtime.start(side)
+    assert.equal(probe, { address: '127.0.0.1', ports: { http: port.host }, isProxied: true })
+    await runtime.stop(main.key, 1_000)
+    assert.is.not((await runtime.start(main)).runtimeId, first.runtimeId)
+    await runtime.start(side)
+    await Promise.all([runtime.remove(main.key), runtime.stop(key, 1_000).then(() => runtime.remove(key))])
+    assert.equal(await runtime.list(), [])
+  },
+)
 
-podman('the last lines are those that were printed, long ones too', async ({ engine, runtime }) => {
+podman('the log tail counts whole lines, including long ones', async ({ engine, runtime }) => {
   const long = 'head -c 20000 /dev/zero | tr "\\0" x'
   const run = await prepared(
     runtime,
     makeRun(OWNER, engine.image, ['sh', '-c', `echo one; ${long}; echo; echo two`]),
   )
   await runtime.start(run)
-  // A busy machine may never tell of the end of such a short run. The list always knows.
-  await eventually('the end', async () =>
+  // On a busy machine the exit event of such a short run may never arrive. The listing is reliable.
+  await eventually('the exit', async () =>
     (await runtime.list()).some(({ key, state }) => key.pod === run.key.pod && state === 'exited'),
   )
   for (const [tail, expected] of [

@@ -1,4 +1,4 @@
-/** Volumes of an engine keep the contract of volumes that are directories. */
+/** Engine volumes meet the same contract as directory volumes. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../../harness/
 import { COMMANDS, failureFrom, makeRun, prepared } from '../runtime-suite.ts'
 import { tarOf, volumeStories } from '../volume-suite.ts'
 
-const story = suite<{ engine: DockerEngine; runtime: Runtime; directory: string }>('volumes of an engine')
+const story = suite<{ engine: DockerEngine; runtime: Runtime; directory: string }>('engine volumes')
 story.before(async context => {
   context.directory = mkdtempSync(join(tmpdir(), 'tutti-volumes-'))
   context.engine = await startDockerEngine()
@@ -29,7 +29,7 @@ story.after(async ({ engine, runtime, directory }) => {
   rmSync(directory, { recursive: true, force: true })
 })
 
-story('a stopped container that is kept counts as a user of its volume', async ({ runtime }) => {
+story('a volume of a stopped, retained container cannot be overwritten or removed', async ({ runtime }) => {
   const store = runtime.volumes
   if (store === undefined) throw new Error('an engine has volumes')
   await store.write('data', tarOf([{ name: 'file', text: 'of before' }]))
@@ -43,15 +43,15 @@ story('a stopped container that is kept counts as a user of its volume', async (
   await runtime.stop(run.key, 100)
   await runtime.closePod(run.key)
   const write = store.write('data', tarOf([{ name: 'file', text: 'new' }]))
-  assert.is((await failureFrom(write)).code, 'E_CONFLICT', 'its files are not replaced')
-  assert.is((await failureFrom(store.remove('data'))).code, 'E_CONFLICT', 'it is not removed')
+  assert.is((await failureFrom(write)).code, 'E_CONFLICT', 'the files are not replaced')
+  assert.is((await failureFrom(store.remove('data'))).code, 'E_CONFLICT', 'the volume is not removed')
   assert.equal(
     (await runtime.list()).map(({ key }) => key.pod),
     [run.key.pod],
-    'the container is there',
+    'the container still exists',
   )
   const tar = Buffer.concat(await Array.fromAsync(store.read('data')))
-  assert.ok(tar.includes('of before'), 'with its files')
+  assert.ok(tar.includes('of before'), 'the volume still has its files')
   await runtime.remove(run.key)
   await runtime.closePod(run.key)
   await store.remove('data')

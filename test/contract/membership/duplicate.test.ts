@@ -1,4 +1,4 @@
-/** A node that comes back while another process runs under its key, each connected to the same member. */
+/** Duplicate identity: a node restarts while another process with the same key is connected to a member. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { silentLog } from '../../../node/diagnostics/log.ts'
@@ -24,7 +24,7 @@ const open = async ({ privateKey }: Identity): Promise<Libp2pTransport> => {
 
 const addressOf = (transport: Libp2pTransport): string => transport.addresses()[0] as string
 
-const befriend = (one: Libp2pTransport, other: Libp2pTransport): void => {
+const introduce = (one: Libp2pTransport, other: Libp2pTransport): void => {
   one.admit(new Set([one.self, other.self]))
   one.setAddresses(other.self, [addressOf(other)])
 }
@@ -34,36 +34,39 @@ story.after.each(async () => {
 })
 
 for (const isMemberLower of [true, false])
-  story(`found wherever the log has it, by a ${isMemberLower ? 'lower' : 'higher'} member`, async () => {
-    const [low, high] = [await generateIdentity(), await generateIdentity()].sort((one, other) =>
-      one.peerId < other.peerId ? -1 : 1,
-    ) as [Identity, Identity]
-    const member = await open(isMemberLower ? low : high)
-    const identity = isMemberLower ? high : low
-    const first = await open(identity)
-    const { ledger, token } = foundOn(member)
-    const { id } = token()
-    ledger.commit({
-      type: 'node/Join',
-      atMs: clock.wallMs(),
-      node: factsOf(first, 'twin'),
-      tokenId: id,
-      secretHash: ledger.state.tokens.get(id)?.secretHash ?? '',
-    })
-    assert.ok(ledger.state.nodes.has(first.self as NodeId))
-    serveJoins({ transport: first, consensus: ledger.consensus(first.self), clock, log: silentLog })
-    befriend(member, first)
-    befriend(first, member)
-    await until('both are connected', SOON_MS, () => (first.connected().size === 1 ? true : null))
-    const second = await open(identity)
-    const found = await findDuplicate({
-      identity,
-      peers: new Map([[member.self, [addressOf(member)]]]),
-      addresses: [addressOf(second)],
-      formerAddress: addressOf(second),
-      openTemporary: async () => open(await generateIdentity()),
-    })
-    assert.is(found, addressOf(first))
-  })
+  story(
+    `a duplicate is found at its address in the log, through a member with a ${isMemberLower ? 'lower' : 'higher'} id`,
+    async () => {
+      const [low, high] = [await generateIdentity(), await generateIdentity()].sort((one, other) =>
+        one.peerId < other.peerId ? -1 : 1,
+      ) as [Identity, Identity]
+      const member = await open(isMemberLower ? low : high)
+      const identity = isMemberLower ? high : low
+      const first = await open(identity)
+      const { ledger, token } = foundOn(member)
+      const { id } = token()
+      ledger.commit({
+        type: 'node/Join',
+        atMs: clock.wallMs(),
+        node: factsOf(first, 'twin'),
+        tokenId: id,
+        secretHash: ledger.state.tokens.get(id)?.secretHash ?? '',
+      })
+      assert.ok(ledger.state.nodes.has(first.self as NodeId))
+      serveJoins({ transport: first, consensus: ledger.consensus(first.self), clock, log: silentLog })
+      introduce(member, first)
+      introduce(first, member)
+      await until('the connection', SOON_MS, () => (first.connected().size === 1 ? true : null))
+      const second = await open(identity)
+      const found = await findDuplicate({
+        identity,
+        peers: new Map([[member.self, [addressOf(member)]]]),
+        addresses: [addressOf(second)],
+        formerAddress: addressOf(second),
+        openTemporary: async () => open(await generateIdentity()),
+      })
+      assert.is(found, addressOf(first))
+    },
+  )
 
 story.run()

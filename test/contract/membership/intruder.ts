@@ -1,15 +1,15 @@
-/** Somebody with a node's key, or one of its own, who speaks to real nodes as it likes. */
+/** A peer with a stolen node key or a key of its own, which tests use to send arbitrary messages to real nodes. */
 import { systemClock } from '../../../node/async/clock.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
 import { generateIdentity, loadIdentity } from '../../../node/transport/identity.ts'
 import { createLibp2pTransport, type Libp2pTransport } from '../../../node/transport/libp2p.ts'
 import type { LocalCluster } from '../../harness/local-cluster.ts'
 
-/** Not started, so that handlers can be set. */
+/** Returns the transport unstarted, so that the caller can set handlers first. */
 export const intruder = async (options: {
   /** `HOST:PORT` */
   readonly listen: string
-  /** The data directory of a node that has ended; null: a stranger. */
+  /** The data directory of the stopped node whose key is used. Null generates a non-member key. */
   readonly stolenFrom: string | null
 }): Promise<Libp2pTransport> => {
   const { listen, stolenFrom } = options
@@ -17,7 +17,7 @@ export const intruder = async (options: {
   return createLibp2pTransport({ privateKey, listen, clock: systemClock(), log: silentLog })
 }
 
-/** Takes the living nodes of the cluster for members, and resolves with their ids by name. */
+/** Admits the cluster's live nodes to the transport, and resolves with their ids by name. */
 export const introduceTo = async (
   transport: Libp2pTransport,
   cluster: LocalCluster,

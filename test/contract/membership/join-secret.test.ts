@@ -1,4 +1,4 @@
-/** What a token's secret is worth and who gets to see it, over both transports; and the one word that ends a membership. */
+/** Secrecy of join tokens, rate limiting of guesses, and the signed notice of removal, over both transports. */
 import * as assert from 'uvu/assert'
 import type { Log } from '../../../node/diagnostics/log.ts'
 import { encode } from '../../../node/encoding/codec.ts'
@@ -18,8 +18,8 @@ const stories = tellOfJoining('tokens', (story, { open, joinAs }) => {
     const { text } = token()
     const secret = text.split('_')[3] as string
     const seen: Uint8Array[] = []
-    const answers = [
-      // Another cluster's key, the right key without the private one, a recorded proof for somebody else, nonsense.
+    const responses = [
+      // Another cluster's key; the right key with a wrong, an empty and a missing signature; null.
       { clusterPublicKey: generateCluster(0).publicKey, signature: 'AAAA' },
       { clusterPublicKey: cluster.publicKey, signature: Buffer.alloc(64, 7).toString('base64') },
       { clusterPublicKey: cluster.publicKey, signature: '' },
@@ -28,24 +28,24 @@ const stories = tellOfJoining('tokens', (story, { open, joinAs }) => {
     ]
     liar.onCall('join', async function* ({ request }) {
       seen.push(encode(request))
-      yield answers[seen.length - 1]
+      yield responses[seen.length - 1]
     })
-    for (let count = 1; count <= answers.length; count += 1) {
+    for (let count = 1; count <= responses.length; count += 1) {
       const failure = await failureOf(joinAs(joiner, [liar], text))
       assert.is(failure.code, 'E_JOIN_WRONG_CLUSTER')
-      assert.is(seen.length, count, 'one question each, and no second')
+      assert.is(seen.length, count, 'each attempt sends exactly one request')
     }
     assert.not(seen.some(bytes => Buffer.from(bytes).includes(secret)))
     assert.not(seen.some(bytes => Buffer.from(bytes).includes(text)))
   })
 
-  story('S2: a proof that was made for another node is no proof', async () => {
+  story('S2: a proof relayed by a man in the middle is rejected', async () => {
     const [seed, middle, joiner] = [await open('seed'), await open('middle'), await open('joiner')]
     const { token } = foundOn(seed)
-    const asked: unknown[] = []
-    // The one in the middle passes the challenge on to a real member and hands its answer back.
+    const requests: unknown[] = []
+    // The man in the middle relays the challenge to a real member and returns its response.
     middle.onCall('join', async function* ({ request }) {
-      asked.push(request)
+      requests.push(request)
       const values: unknown[] = []
       for await (const value of middle.callAddress(seed.addresses()[0] as string, 'join', request, {
         timeoutMs: 5_000,
@@ -55,40 +55,37 @@ const stories = tellOfJoining('tokens', (story, { open, joinAs }) => {
     })
     const failure = await failureOf(joinAs(joiner, [middle], token().text))
     assert.is(failure.code, 'E_JOIN_WRONG_CLUSTER')
-    assert.is(asked.length, 1)
+    assert.is(requests.length, 1)
   })
 
-  story(
-    'S2: no word of a joiner holds the secret, not even to a member, and no proof serves twice',
-    async () => {
-      const [seed, joiner] = [await open('seed'), await open('joiner')]
-      const said: unknown[] = []
-      const onCall: Transport['onCall'] = (protocol, responder) =>
-        seed.onCall(protocol, call => {
-          said.push(call.request)
-          return responder(call)
-        })
-      const { token, ledger } = foundOn({
-        ...seed,
-        self: seed.self,
-        onCall,
-        addresses: () => seed.addresses(),
+  story('S2: no join request contains the secret, and a proof cannot be replayed', async () => {
+    const [seed, joiner] = [await open('seed'), await open('joiner')]
+    const requests: unknown[] = []
+    const onCall: Transport['onCall'] = (protocol, responder) =>
+      seed.onCall(protocol, call => {
+        requests.push(call.request)
+        return responder(call)
       })
-      const { text } = token()
-      await joinAs(joiner, [seed], text)
-      assert.is(said.length, 2)
-      const secret = text.split('_')[3] as string
-      const bytes = Buffer.from(encode(said))
-      assert.not(bytes.includes(secret))
-      assert.not(bytes.includes(Buffer.from(secret).toString('base64')))
-      const again = await failureOf(callAt(joiner, seed.addresses()[0] as string, said[1], 5_000))
-      assert.is(again.code, 'E_INVALID')
-      assert.match(again.message, 'this node has not requested one')
-      assert.is(ledger.state.nodes.size, 2)
-    },
-  )
+    const { token, ledger } = foundOn({
+      ...seed,
+      self: seed.self,
+      onCall,
+      addresses: () => seed.addresses(),
+    })
+    const { text } = token()
+    await joinAs(joiner, [seed], text)
+    assert.is(requests.length, 2)
+    const secret = text.split('_')[3] as string
+    const bytes = Buffer.from(encode(requests))
+    assert.not(bytes.includes(secret))
+    assert.not(bytes.includes(Buffer.from(secret).toString('base64')))
+    const again = await failureOf(callAt(joiner, seed.addresses()[0] as string, requests[1], 5_000))
+    assert.is(again.code, 'E_INVALID')
+    assert.match(again.message, 'this node has not requested one')
+    assert.is(ledger.state.nodes.size, 2)
+  })
 
-  story('who guesses is not listened to any more for a while, whatever it comes with', async () => {
+  story('after too many wrong proofs a peer is rate-limited, even with a valid token', async () => {
     const [seed, joiner] = [await open('seed'), await open('joiner')]
     const { cluster, ledger, token } = foundOn(seed)
     for (let count = 0; count < WRONG_PROOFS_PER_MINUTE; count += 1) {
@@ -99,24 +96,27 @@ const stories = tellOfJoining('tokens', (story, { open, joinAs }) => {
     assert.is(ledger.state.nodes.size, 1)
   })
 
-  story('who has left is told so in the cluster’s name, and nobody else is', async () => {
-    const [seed, joiner, thief] = [await open('seed'), await open('joiner'), await open('thief')]
-    const { cluster, ledger, token } = foundOn(seed)
-    await joinAs(joiner, [seed], token().text)
-    const address = seed.addresses()[0] as string
-    const standing = (who: Transport) => checkRemoval(who, address, cluster.publicKey)
-    assert.is(await standing(joiner), 'unknown')
-    ledger.commit({ type: 'node/Leave', atMs: clock.wallMs(), id: joiner.self as NodeId })
-    assert.is(await standing(joiner), 'left')
-    assert.is(await standing(thief), 'unknown')
-    assert.is(
-      await checkRemoval(joiner, address, generateCluster(0).publicKey),
-      'unknown',
-      'another cluster says so',
-    )
-  })
+  story(
+    'only a node that has left gets a removal notice, which is verified with the cluster key',
+    async () => {
+      const [seed, joiner, thief] = [await open('seed'), await open('joiner'), await open('thief')]
+      const { cluster, ledger, token } = foundOn(seed)
+      await joinAs(joiner, [seed], token().text)
+      const address = seed.addresses()[0] as string
+      const statusOf = (who: Transport) => checkRemoval(who, address, cluster.publicKey)
+      assert.is(await statusOf(joiner), 'unknown')
+      ledger.commit({ type: 'node/Leave', atMs: clock.wallMs(), id: joiner.self as NodeId })
+      assert.is(await statusOf(joiner), 'left')
+      assert.is(await statusOf(thief), 'unknown')
+      assert.is(
+        await checkRemoval(joiner, address, generateCluster(0).publicKey),
+        'unknown',
+        'a notice signed by another cluster is ignored',
+      )
+    },
+  )
 
-  story('S7: neither side’s log shows the secret', async () => {
+  story('S7: the seed’s log does not contain the secret', async () => {
     const lines: string[] = []
     const note = (message: string, fields?: unknown) =>
       void lines.push(`${message} ${JSON.stringify(fields)}`)

@@ -1,4 +1,4 @@
-/** Strangers and a member for the stories of joining, over both transports. */
+/** Fixtures for the join tests, over both transports: a seed member and joining nodes. */
 import { suite, type Test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../node/async/clock.ts'
@@ -33,13 +33,16 @@ export const factsOf = (transport: Transport, name: string): NodeRegistration =>
   version: '0.1.0',
 })
 
-/** A member with a cluster of one, and tokens for it. `lostAnswers`: so many writes come to pass, and nobody hears of it. */
-export const foundOn = (seed: Transport, log: Log = silentLog, lostAnswers = 0) => {
+/**
+ * Founds a one-node cluster on `seed`, with a token factory. The first `lostResponses` writes commit, but are reported
+ * as failed.
+ */
+export const foundOn = (seed: Transport, log: Log = silentLog, lostResponses = 0) => {
   const cluster = generateCluster(clock.wallMs())
   const ledger: FakeLog = fakeLog()
   ledger.commit({ type: 'cluster/Init', atMs: clock.wallMs(), cluster, node: factsOf(seed, 'seed') })
   const consensus = ledger.consensus(seed.self)
-  let lostLeft = lostAnswers
+  let lostLeft = lostResponses
   const submit: typeof consensus.submit = async (command, options) => {
     const outcome = await consensus.submit(command, options)
     if (lostLeft-- > 0) throw new Failure('E_NO_QUORUM', 'an election is under way')
@@ -73,10 +76,10 @@ export const failureOf = async (promise: Promise<unknown>): Promise<Failure> => 
     assert.instance(thrown, Failure)
     return thrown as Failure
   }
-  return assert.unreachable('it succeeded') as never
+  return assert.unreachable('expected a failure') as never
 }
 
-/** The transports of one story; all are stopped after it. */
+/** Opens the transports of one test. All are stopped after the test. */
 export type JoinWorld = {
   open(who: string): Promise<Transport>
   joinAs(
@@ -87,7 +90,11 @@ export type JoinWorld = {
   ): ReturnType<typeof joinCluster>
 }
 
-const withWorld = (name: string, makeNetwork: () => Make, tell: (story: Test, world: JoinWorld) => void) => {
+const withWorld = (
+  name: string,
+  makeNetwork: () => Make,
+  define: (story: Test, world: JoinWorld) => void,
+) => {
   const story = suite(name)
   let running: Transport[] = []
   let make: Make
@@ -112,14 +119,14 @@ const withWorld = (name: string, makeNetwork: () => Make, tell: (story: Test, wo
       token,
       facts: factsOf(joiner, nodeName),
     })
-  tell(story, { open, joinAs })
+  define(story, { open, joinAs })
   return story
 }
 
-/** The stories once for each transport; `run` runs them. */
+/** Defines the tests once for each transport. `run` runs both suites. */
 export const tellOfJoining = (
   name: string,
-  tell: (story: Test, world: JoinWorld) => void,
+  define: (story: Test, world: JoinWorld) => void,
 ): { run(): void } => {
   const inMemory = () => {
     const network = memoryNetwork({ clock, faults: { deliver: () => [1] } })
@@ -130,8 +137,8 @@ export const tellOfJoining = (
     return createLibp2pTransport({ privateKey, listen: '127.0.0.1:0', clock, log: silentLog })
   }
   const suites = [
-    withWorld(`${name} in memory`, inMemory, tell),
-    withWorld(`${name} over libp2p`, overLibp2p, tell),
+    withWorld(`${name} in memory`, inMemory, define),
+    withWorld(`${name} over libp2p`, overLibp2p, define),
   ]
   return {
     run() {

@@ -1,4 +1,4 @@
-/** Joining over both transports: who is let in by the log, and what each refusal says. */
+/** Joining over both transports: which nodes the log admits, and the error for each rejection. */
 import * as assert from 'uvu/assert'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
@@ -25,7 +25,7 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
   })
 
   story(
-    'S3: expired, spent, revoked, unknown and malformed tokens are refused, each by its name',
+    'S3: expired, spent, revoked, unknown and malformed tokens are rejected, each with its own error code',
     async () => {
       const [seed, joiner] = [await open('seed'), await open('joiner')]
       const { cluster, ledger, token } = foundOn(seed)
@@ -45,15 +45,15 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
       for (const [code, text] of cases) {
         const failure = await failureOf(joinAs(second, [seed], text, 'second'))
         assert.is(failure.code, code)
-        assert.ok(failure.hint !== undefined, `${code} says what to try`)
-        const told = [failure.message, failure.why, failure.hint, JSON.stringify(failure.facts)].join(' ')
-        assert.not(told.includes(text.split('_')[3] as string), `${code} repeats the secret`)
+        assert.ok(failure.hint !== undefined, `${code} has a hint`)
+        const output = [failure.message, failure.why, failure.hint, JSON.stringify(failure.facts)].join(' ')
+        assert.not(output.includes(text.split('_')[3] as string), `${code} contains the secret`)
       }
       assert.not(ledger.state.nodes.has(second.self as NodeId))
     },
   )
 
-  story('whoever speaks a protocol two apart is told so, and its token is not spent', async () => {
+  story('a joiner two protocol versions ahead is rejected without spending its token', async () => {
     const [seed, joiner] = [await open('seed'), await open('joiner')]
     const { ledger, token } = foundOn(seed)
     const { id, text } = token()
@@ -74,26 +74,29 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
     assert.is(ledger.state.nodes.get(joiner.self as NodeId)?.protocol, 2)
   })
 
-  story('whose machine uses the ranges of the cluster keeps its token', async () => {
-    const [seed, joiner] = [await open('seed'), await open('joiner')]
-    const { ledger, token } = foundOn(seed)
-    ledger.commit({ type: 'cluster/SetNetwork', atMs: clock.wallMs(), network: NETWORK_DEFAULT })
-    const { id, text } = token()
-    const join = joinCluster({
-      transport: joiner,
-      clock,
-      seeds: [seed.addresses()[0] as string],
-      token: text,
-      facts: factsOf(joiner, 'joiner'),
-      async checkRanges({ pods }) {
-        throw new Failure('E_CONFLICT', `${pods} is in use`)
-      },
-    })
-    assert.is((await failureOf(join)).message, `${NETWORK_DEFAULT.pods} is in use`)
-    assert.is(ledger.state.tokens.get(id)?.usesLeft, 1)
-  })
+  story(
+    'a joiner whose host uses the CIDR ranges of the cluster fails without spending its token',
+    async () => {
+      const [seed, joiner] = [await open('seed'), await open('joiner')]
+      const { ledger, token } = foundOn(seed)
+      ledger.commit({ type: 'cluster/SetNetwork', atMs: clock.wallMs(), network: NETWORK_DEFAULT })
+      const { id, text } = token()
+      const join = joinCluster({
+        transport: joiner,
+        clock,
+        seeds: [seed.addresses()[0] as string],
+        token: text,
+        facts: factsOf(joiner, 'joiner'),
+        async checkRanges({ pods }) {
+          throw new Failure('E_CONFLICT', `${pods} is in use`)
+        },
+      })
+      assert.is((await failureOf(join)).message, `${NETWORK_DEFAULT.pods} is in use`)
+      assert.is(ledger.state.tokens.get(id)?.usesLeft, 1)
+    },
+  )
 
-  story('who shows no valid secret writes nothing to the log', async () => {
+  story('a join without a valid secret writes nothing to the log', async () => {
     const [seed, stranger] = [await open('seed'), await open('stranger')]
     const { cluster, ledger, token } = foundOn(seed)
     const { text } = token(-1)
@@ -103,7 +106,7 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
     assert.is(ledger.state.index, before)
   })
 
-  story('a request id that somebody else used admits nobody', async () => {
+  story('a reused request id does not bypass the log, and an overlong one is rejected', async () => {
     const [seed, joiner, thief] = [await open('seed'), await open('joiner'), await open('thief')]
     const { ledger, token } = foundOn(seed)
     const { id: tokenId, secret } = parseToken(token().text)
@@ -121,7 +124,7 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
       timeoutMs: 5_000,
     }))
       values.push(value)
-    assert.ok(ledger.state.nodes.has(thief.self as NodeId), 'it was let in by the log, not by the id')
+    assert.ok(ledger.state.nodes.has(thief.self as NodeId), 'the log admitted the node despite the reused id')
     const long = { ...admit, requestId: 'r'.repeat(65) }
     const refused = thief.callAddress(seed.addresses()[0] as string, 'join', long, { timeoutMs: 5_000 })
     const failure = await failureOf(
@@ -132,7 +135,7 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
     assert.is(failure.code, 'E_INVALID')
   })
 
-  story('who is a member already joins again without spending a use', async () => {
+  story('an existing member rejoins without spending a token use', async () => {
     const [seed, joiner] = [await open('seed'), await open('joiner')]
     const { ledger, token } = foundOn(seed)
     await joinAs(joiner, [seed], token().text)
@@ -141,7 +144,7 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
     assert.is(ledger.state.tokens.get(next.id)?.usesLeft, 1)
   })
 
-  story('a member that lost its log and kept its key is told what to do', async () => {
+  story('a member that lost its log but kept its key is rejected with a repair hint', async () => {
     const [seed, joiner] = [await open('seed'), await open('joiner')]
     const { ledger, token } = foundOn(seed)
     await joinAs(joiner, [seed], token().text)
@@ -151,25 +154,25 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
     assert.is(failure.code, 'E_LOG_LOST')
     assert.match(failure.why ?? '', 'must not vote again with the same key')
     assert.match(failure.hint ?? '', 'tutti repair --join')
-    assert.is(ledger.state.tokens.get(next.id)?.usesLeft, 1, 'no use is spent on it')
+    assert.is(ledger.state.tokens.get(next.id)?.usesLeft, 1, 'the token is not spent')
   })
 
-  story('a member that has admitted the joiner long ago still answers it', async () => {
+  story('a seed that already treats the joiner as a member still serves its join', async () => {
     const [seed, joiner] = [await open('seed'), await open('joiner')]
     const { token } = foundOn(seed)
     seed.admit(new Set([seed.self, joiner.self]))
     assert.is((await joinAs(joiner, [seed], token().text)).members.length, 1)
   })
 
-  story('a cluster that elects its leader is asked again, and the token is spent once', async () => {
+  story('a join is retried during an election, and spends the token once', async () => {
     const [seed, joiner] = [await open('seed'), await open('joiner')]
     const { ledger, token } = foundOn(seed, silentLog, 2)
-    // It has one use: a second one would be refused.
+    // The token is single-use, so spending it twice would fail.
     await joinAs(joiner, [seed], token().text)
     assert.ok(ledger.state.nodes.has(joiner.self as NodeId))
   })
 
-  story('a member that hangs up once is asked again', async () => {
+  story('a join is retried when the seed disconnects once', async () => {
     const [seed, joiner] = [await open('seed'), await open('joiner')]
     const { token } = foundOn(seed)
     let callCount = 0
@@ -183,10 +186,10 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
     const seeds = [seed.addresses()[0] as string]
     const facts = factsOf(joiner, 'joiner')
     assert.is((await joinCluster({ transport, clock, seeds, token: token().text, facts })).members.length, 1)
-    assert.is(callCount, 4, 'greeting and request, twice')
+    assert.is(callCount, 4, 'two attempts of hello and admit')
   })
 
-  story('seeds are tried in order, and all are named when none answers', async () => {
+  story('seeds are tried in order, and the error lists them all if none responds', async () => {
     const [dead, seed, joiner] = [await open('dead'), await open('seed'), await open('joiner')]
     const { token } = foundOn(seed)
     const [address] = dead.addresses()
@@ -202,7 +205,7 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
     for (const tried of gone) assert.ok(failure.why?.includes(tried), `${failure.why} names ${tried}`)
   })
 
-  story('nobody can ask in another’s name, and nonsense is refused', async () => {
+  story('join requests for another identity, and malformed ones, are rejected', async () => {
     const [seed, joiner, thief] = [await open('seed'), await open('joiner'), await open('thief')]
     const { ledger } = foundOn(seed)
     const facts = factsOf(joiner, 'joiner')

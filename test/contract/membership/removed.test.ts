@@ -1,4 +1,7 @@
-/** S4: a node that was removed is cut off everywhere, learns of it, gives up its work, and its key never returns. */
+/**
+ * Security property S4: a removed node is disconnected by all members, learns of its removal, stops its pods, and
+ * cannot rejoin with its key.
+ */
 import { cpSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
@@ -9,7 +12,7 @@ import { until } from '../../harness/run-command.ts'
 import { introduceTo, intruder } from './intruder.ts'
 
 const CUT_OFF_WITHIN_MS = 2_000
-/** Longer than any dial loop's patience. */
+/** Longer than the backoff of any redial loop. */
 const RETURNS_WITHIN_MS = 4_000
 const SOON_MS = 30_000
 const START_MS_MAX = 60_000
@@ -28,10 +31,13 @@ const clientOf = (node: DemoNode) => node.client(AbortSignal.timeout(SOON_MS))
 const logOf = (cluster: LocalCluster, node: DemoNode): string =>
   readFileSync(join(cluster.directory, `${node.name}.log`), 'utf8')
 
-/** Resolves when its program runs: on a busy machine that may take long, and is no part of what it does then. */
+/**
+ * Resolves when the daemon responds or has exited. Startup can be slow on a busy machine, and must not count toward
+ * later deadlines.
+ */
 const startAgain = async (cluster: LocalCluster, node: DemoNode): Promise<void> => {
   cluster.restart(node)
-  await until(`${node.name} runs`, START_MS_MAX, async () => {
+  await until(`${node.name} to start`, START_MS_MAX, async () => {
     if (node.hasEnded()) return true
     return clientOf(node)
       .status()
@@ -51,14 +57,14 @@ const isRunning = (pid: number): boolean => {
   }
 }
 
-/** The processes of the node's pods, as the cluster knows them. */
-const workOf = async (seen: DemoNode, node: DemoNode): Promise<readonly number[]> =>
+/** The pids of the pods on `node`, as reported by `seen`. */
+const fetchPids = async (seen: DemoNode, node: DemoNode): Promise<readonly number[]> =>
   (await clientOf(seen).pods())
     .filter(pod => pod.node === node.name && pod.state === 'running')
     .flatMap(pod => pod.containers.map(container => Number.parseInt(String(container.runtimeId), 10)))
 
 story(
-  'a running node is thrown out: no member has a connection with it after 2 s, nor later',
+  'a removed node is disconnected by all members within 2 s, and cannot reconnect',
   async ({ cluster }) => {
     const doug = cluster.node(3)
     await doug.stop()
@@ -66,15 +72,17 @@ story(
     await thief.start()
     try {
       await introduceTo(thief, cluster)
-      await until('the thief is taken for a member', SOON_MS, () =>
+      await until('the intruder to be accepted as a member', SOON_MS, () =>
         thief.connected().size === 3 ? true : null,
       )
       const ash = clientOf(cluster.node(0))
       await ash.removeNode('doug', { force: true })
       const removedAtMs = performance.now()
-      await until('it is cut off', CUT_OFF_WITHIN_MS, () => (thief.connected().size === 0 ? true : null))
+      await until('the intruder to be disconnected', CUT_OFF_WITHIN_MS, () =>
+        thief.connected().size === 0 ? true : null,
+      )
       while (performance.now() - removedAtMs < RETURNS_WITHIN_MS) {
-        assert.is(thief.connected().size, 0, 'it is back')
+        assert.is(thief.connected().size, 0, 'the intruder has reconnected')
         await new Promise(resolve => setTimeout(resolve, 20))
       }
     } finally {
@@ -83,7 +91,7 @@ story(
   },
 )
 
-story('its key is not admitted again, with a fresh token either', async ({ cluster }) => {
+story('the key of a removed node cannot rejoin, even with a new token', async ({ cluster }) => {
   const [ash, doug] = [cluster.node(0), cluster.node(3)]
   const directory = join(cluster.directory, 'again')
   mkdirSync(directory)
@@ -108,40 +116,40 @@ story('its key is not admitted again, with a fresh token either', async ({ clust
 })
 
 story(
-  'who was away when it was removed is told when it is back, and stops its pods and itself',
+  'a node removed while offline learns of it on restart, stops its pods and exits',
   async ({ cluster }) => {
     const [ash, , cedar] = cluster.nodes as [DemoNode, DemoNode, DemoNode, DemoNode]
-    // Where else they would go depends on how the nodes fare just now.
+    // Without the constraint, placement would depend on the current state of the nodes.
     const work = ['run', '--name', 'web', '--count', '2', '--constraint', 'node.name==cedar']
     const done = await cluster.tutti(ash, [...work, '--', 'sh', '-c', 'while sleep 1; do :; done'])
     assert.is(done.code, 0, done.stderr)
-    const pids = await workOf(ash, cedar)
+    const pids = await fetchPids(ash, cedar)
     assert.ok(pids.length === 2 && pids.every(isRunning))
     const refused = await cluster.tutti(ash, ['node', 'rm', 'cedar'])
-    assert.is(refused.code, 4, 'it runs')
+    assert.is(refused.code, 4, 'a running node cannot be removed without force')
     assert.match(refused.stderr, ' leave')
     cedar.kill()
-    await until('cedar is taken for dead', SOON_MS, async () => {
+    await until('cedar to be marked dead', SOON_MS, async () => {
       const node = (await clientOf(ash).nodes()).find(({ name }) => name === 'cedar')
       return node?.state === 'dead' ? true : null
     })
     await clientOf(ash).removeNode('cedar', { force: false })
-    assert.ok(pids.every(isRunning), 'its pods do not know')
+    assert.ok(pids.every(isRunning), 'the pods of cedar still run')
     const before = logOf(cluster, cedar).length
     await startAgain(cluster, cedar)
-    await until('its pods are ended', SOON_MS, () => (pids.some(isRunning) ? null : true))
-    await until('it ends', SOON_MS, () => (cedar.hasEnded() ? true : null))
-    const said = logOf(cluster, cedar).slice(before)
-    assert.match(said, 'was removed from its cluster while it was offline')
-    assert.match(said, 'is no longer a member of its cluster')
+    await until('the pods of cedar to stop', SOON_MS, () => (pids.some(isRunning) ? null : true))
+    await until('cedar to exit', SOON_MS, () => (cedar.hasEnded() ? true : null))
+    const log = logOf(cluster, cedar).slice(before)
+    assert.match(log, 'was removed from its cluster while it was offline')
+    assert.match(log, 'is no longer a member of its cluster')
   },
 )
 
-story('started again, it says the same', async ({ cluster }) => {
+story('a removed node exits with the same message on every restart', async ({ cluster }) => {
   const cedar = cluster.node(2)
   const before = logOf(cluster, cedar).length
   await startAgain(cluster, cedar)
-  await until('it ends', SOON_MS, () => (cedar.hasEnded() ? true : null))
+  await until('cedar to exit', SOON_MS, () => (cedar.hasEnded() ? true : null))
   assert.match(logOf(cluster, cedar).slice(before), 'is no longer a member of its cluster')
   const { stderr, code } = await cluster.tutti(cluster.node(0), ['ps'])
   assert.is(code, 0, stderr)

@@ -1,4 +1,4 @@
-/** Pods with addresses of their own, on a real engine and a real kernel: what a runtime and its machine's network do together. */
+/** Pods with their own IP addresses: the Docker runtime together with the host network, on a real engine and kernel. */
 import { spawn } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -36,8 +36,8 @@ const web = withSandbox(
 )
 const side = besides(web, 'side', { command: ['sleep', '1000'], user: '1000' })
 let address = ''
-/** One of those of the pod. */
-let nameFile = ''
+/** The host path of one of the pod's DNS files. */
+let dnsFile = ''
 
 test.before(async () => {
   hosts = new Hosts(1)
@@ -50,7 +50,7 @@ test.after(async () => {
   hosts?.close()
 })
 
-test('a pod has an address that its node and the probes reach, and the DNS of its node', async () => {
+test('a pod has an address that its node and probes can reach, and uses the DNS server of its node', async () => {
   const state = await node.start(web)
   address = state.address ?? ''
   assert.match(address, /^10\.80\.1\.\d+$/)
@@ -65,13 +65,16 @@ test('a pod has an address that its node and the probes reach, and the DNS of it
   const [sandbox] = JSON.parse(
     engine.docker('inspect', seen.HostConfig.NetworkMode.replace('container:', '')),
   )
-  assert.ok(sandbox.Config.NetworkDisabled, 'a network made by the engine would take twice as long')
+  assert.ok(
+    sandbox.Config.NetworkDisabled,
+    'the engine creates no network, which would double the start time',
+  )
   const [{ Source }] = sandbox.HostConfig.Mounts
-  nameFile = Source
-  assert.is((await node.start(side)).address, address, 'the containers of a pod share it')
+  dnsFile = Source
+  assert.is((await node.start(side)).address, address, 'the containers of a pod share its address')
 })
 
-test('the containers of a pod share its names, which root may change, and may have files of their own', async () => {
+test('the containers of a pod share a hostname and an /etc/hosts that root can edit and a mount can replace', async () => {
   assert.is(await read(web, 'hostname -i'), `${address}\n`)
   assert.is(await read(web, 'echo 10.1.2.4 new >> /etc/hosts; hostname; cat /etc/hostname'), 'web.2\nweb.2\n')
   const hosts = await read(side, 'cat /etc/hosts')
@@ -89,7 +92,7 @@ test('the containers of a pod share its names, which root may change, and may ha
   await node.call('remove', other.key)
 })
 
-test('the host ports of a pod answer on the address that each is for', async () => {
+test('each host port of a pod listens only on its configured address', async () => {
   const areOpen = (port: number) => [HOST, '127.0.0.1'].map(address => isOpen(hosts, 1, address, port))
   assert.equal(areOpen(20_001), [true, false])
   assert.equal(areOpen(20_002), [false, true])
@@ -103,7 +106,7 @@ test('the host ports of a pod answer on the address that each is for', async () 
   await node.call('closePod', podOf(other))
 })
 
-test('connections and bytes of a pod are counted', async () => {
+test('the connections and resource usage of a pod are measured', async () => {
   const count = () => node.call<number | null>('connections', podOf(web), web.ports)
   assert.is(await count(), 0)
   const client = spawn('nsenter', [
@@ -114,7 +117,7 @@ test('connections and bytes of a pod are counted', async () => {
   ])
   await until('one connection', 5_000, async () => ((await count()) === 1 ? true : null))
   client.kill()
-  await until('its end', 5_000, async () => ((await count()) === 0 ? true : null))
+  await until('the connection to close', 5_000, async () => ((await count()) === 0 ? true : null))
   const stats = await node.call<readonly ContainerStats[]>('stats')
   assert.ok(stats.some(({ receivedBytes }) => (receivedBytes ?? 0) > 0))
   for (const { key, cpuMs, memoryBytes, memoryLimitBytes, readBytes, processes } of stats) {
@@ -127,7 +130,7 @@ test('connections and bytes of a pod are counted', async () => {
   }
 })
 
-test('a restarted program takes over pods with their addresses, also from an engine that restarted', async () => {
+test('a restarted daemon adopts pods with their addresses, even after an engine restart', async () => {
   await node.end()
   engine.kill()
   await engine.revive()
@@ -149,13 +152,13 @@ test('a restarted program takes over pods with their addresses, also from an eng
   await opens(hosts, 1, address, 80)
 })
 
-test('a pod whose sandbox has ended gets another one', async () => {
+test('a killed sandbox is recreated', async () => {
   engine.docker('kill', engine.docker('ps', '-q', '--filter', `name=${web.key.pod.slice(0, 8)}.pod`).trim())
   const state = await node.start(web)
   await opens(hosts, 1, state.address ?? '', 80)
 })
 
-test('a pod in the network of the host has no address of its own', async () => {
+test('a pod in the host network has no address of its own', async () => {
   const run = makeRun(OWNER, TEST_IMAGE, COMMANDS.sleep)
   const state = await node.start(withSandbox({ ...run, address: HOST }, { hostNamespaces: ['network'] }))
   assert.is(state.address, undefined)
@@ -163,13 +166,13 @@ test('a pod in the network of the host has no address of its own', async () => {
   await node.call('closePod', podOf(run))
 })
 
-test('a closed pod leaves nothing', async () => {
+test('closing a pod removes its links, routes and DNS files', async () => {
   for (const { key } of [web, side]) await node.call('remove', key)
-  assert.ok(existsSync(nameFile))
+  assert.ok(existsSync(dnsFile))
   await node.call('closePod', podOf(web))
   assert.not.match(hosts.inside('tk-h1', 'ip -o link; ip route'), /tutti(?!vx)/)
   assert.equal(await node.call('openPods'), [])
-  assert.not.ok(existsSync(join(nameFile, '../../../..')), 'nor in memory')
+  assert.not.ok(existsSync(join(dnsFile, '../../../..')), 'the DNS files are removed from tmpfs')
 })
 
 test.run()

@@ -1,4 +1,4 @@
-/** Web sites of a busy node: HAProxy answers what it can, and the node's program the rest. */
+/** Sites on a busy node: HAProxy serves the requests that it can, and the daemon's built-in proxy serves the rest. */
 import { connect } from 'node:net'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -13,7 +13,7 @@ const world = new SiteWorld()
 test.before(() => void need(HAPROXY))
 test.after.each(() => world.end())
 
-test('requests go to the same sites as without it', async () => {
+test('HAProxy routes requests like the built-in proxy', async () => {
   await world.start(certificatesFor(), true)
   const [shop, api, any] = [await world.app('shop'), await world.app('api'), await world.app('any')]
   await world.serve(
@@ -22,7 +22,7 @@ test('requests go to the same sites as without it', async () => {
       site('example.com', 'api', { path: '/api', stripsPath: true }),
       site('example.com', 'any', { path: '/api/exact', isExact: true }),
       site('*.example.com', 'any'),
-      // Its file can't hold this one.
+      // HAProxy's configuration cannot express this path.
       site('odd.example.com', 'api', { path: "/it's{odd}" }),
       site('odd.example.com', 'shop'),
     ],
@@ -45,7 +45,7 @@ test('requests go to the same sites as without it', async () => {
     assert.is((await world.ask({ host })).status, 404, host)
 })
 
-test('cookies that HTTP/2 splits reach the pod as one line', async () => {
+test('cookie headers split by HTTP/2 reach the pod as one header', async () => {
   await world.start(certificatesFor('example.com'), true)
   const cookies = ['theme=dark', 'session=a,b; lang=de', 'csrf=1']
   assert.equal(await world.cookieLinesFor('example.com', cookies), [
@@ -53,14 +53,14 @@ test('cookies that HTTP/2 splits reach the pod as one line', async () => {
   ])
 })
 
-test('pods learn the same of their visitors, whoever answers', async () => {
+test('forwarding headers, HTTPS redirects and ACME challenges work as in the built-in proxy', async () => {
   await world.start(certificatesFor('example.com'), true)
   const app = await world.app('app')
   await world.serve([site('example.com'), site('plain.example.com')], { web: [app.port] })
-  const asked = {
+  const request = {
     headers: { 'x-forwarded-for': '6.6.6.6', 'x-forwarded-prefix': '/x', forwarded: 'for=6.6.6.6' },
   }
-  const { headers } = await world.heard({ host: 'example.com', isSecure: true, ...asked })
+  const { headers } = await world.heard({ host: 'example.com', isSecure: true, ...request })
   assert.equal(
     [
       'host',
@@ -83,7 +83,7 @@ test('pods learn the same of their visitors, whoever answers', async () => {
   assert.is(token.text, 'abc.account')
 })
 
-test('a certificate that comes later is used, and one that cannot be read harms no other site', async () => {
+test('a site with an unreadable certificate is served over HTTP, and a later certificate is picked up', async () => {
   let current: Certificates = {
     ...certificatesFor(),
     textFor: async () => {
@@ -101,13 +101,13 @@ test('a certificate that comes later is used, and one that cannot be read harms 
   await world.serve([site('example.com')], { web: [app.port] })
   assert.is((await world.heard({ host: 'example.com' })).name, 'app')
   current = certificatesFor('example.com')
-  const { name } = await until('an answer with the certificate', 15_000, () =>
+  const { name } = await until('a response over HTTPS', 15_000, () =>
     world.heard({ host: 'example.com', isSecure: true }).catch(() => null),
   )
   assert.is(name, 'app')
 })
 
-test('pods that refuse, come and go: no request fails', async () => {
+test('no request fails when a pod refuses connections or is replaced', async () => {
   await world.start(certificatesFor(), true)
   const [one, two] = [await world.app('one'), await world.app('two')]
   await world.serve([site('example.com')], { web: [await freePort(), one.port] })
@@ -119,7 +119,7 @@ test('pods that refuse, come and go: no request fails', async () => {
   )
 })
 
-test('a pod that sleeps is waited for, and a WebSocket passes', async () => {
+test('a request waits for a workload scaled to zero, and WebSockets are proxied', async () => {
   await world.start(certificatesFor(), true)
   const app = await world.app('app')
   app.server.on('connection', socket => socket.unref())
@@ -132,9 +132,9 @@ test('a pod that sleeps is waited for, and a WebSocket passes', async () => {
   })
   const sleeper = { sleeper: 'web', sleepAfterMs: 60_000 }
   await world.serve([site('example.com')], { web: [] }, sleeper)
-  const answer = world.heard({ host: 'example.com' })
+  const response = world.heard({ host: 'example.com' })
   await world.serve([site('example.com')], { web: [app.port] }, sleeper)
-  assert.is((await answer).name, 'app')
+  assert.is((await response).name, 'app')
   const client = connect(world.ports.http, '127.0.0.1')
   let heard = ''
   client.on('data', data => {
@@ -145,8 +145,8 @@ test('a pod that sleeps is waited for, and a WebSocket passes', async () => {
   )
   await until('the upgrade', 5_000, () => heard.includes(' 101 ') || null)
   client.write('hello')
-  await until('an answer', 5_000, () => heard.endsWith('heard hello') || null)
-  // It stays open, and this program must end all the same.
+  await until('the echo', 5_000, () => heard.endsWith('heard hello') || null)
+  // The connection stays open, but must not keep this process alive.
   client.unref()
 })
 

@@ -1,4 +1,8 @@
-/** Real clients ask the DNS of a node, which listens on loopback addresses: the ranges of this cluster are there. */
+/**
+ * Real clients query a node's DNS server. The cluster's CIDR ranges lie in 127.0.0.0/8, so the server listens on
+ * loopback.
+ */
+
 import { createSocket } from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
@@ -33,15 +37,15 @@ const world = new NetworkWorld({ pods: '127.80.0.0/14', services: '127.84.0.0/16
   .run('many', MANY)
 
 const directory = mkdtempSync(join(tmpdir(), 'tutti-dns-'))
-let outside: readonly NameServer[] = []
+let upstreams: readonly NameServer[] = []
 let dns: Dns
 
-const parts = { clock: systemClock(), log: silentLog, nameServers: async () => outside }
+const parts = { clock: systemClock(), log: silentLog, nameServers: async () => upstreams }
 
 const openDns = async (hasRules = true): Promise<Dns> => {
   const opened = createDns({ ...parts, hasRules, onListening: () => undefined })
   opened.update(world.view('ash'))
-  await until('DNS to listen, or to say why not', 5_000, () =>
+  await until('DNS to listen or report a problem', 5_000, () =>
     opened.ports().size + opened.problems().length === 2 ? true : null,
   )
   return opened
@@ -54,19 +58,19 @@ const resolverOf = (pod: string): Resolver => {
   return resolver
 }
 
-/** What a failed question says. */
+/** The error code of a query, or `found`. */
 const codeOf = (asked: Promise<unknown>): Promise<string> =>
   asked.then(
     () => 'found',
     ({ code }) => code,
   )
 
-const ask = (name: string, id = 77, type = 'A'): Buffer =>
+const buildQuery = (name: string, id = 77, type = 'A'): Buffer =>
   packet.encode({ type: 'query', id, flags: 0x100, questions: [{ name, type }] })
 
-/** The answer has the question in it, and one address. */
-const addressFor = (question: Buffer, data: string): Buffer => {
-  const { id, questions } = packet.decode(question)
+/** Builds a response to the query with one A record. */
+const addressFor = (query: Buffer, data: string): Buffer => {
+  const { id, questions } = packet.decode(query)
   const answers = [{ type: 'A', name: questions[0]!.name, ttl: 60, data }]
   return packet.encode({ type: 'response', id, flags: 0x8180, questions, answers })
 }
@@ -76,7 +80,7 @@ test.before(async () => {
   dns = await openDns()
 })
 
-test('pods find each other by the names of their namespace, and by addresses', async () => {
+test('pods resolve names relative to their namespace, and reverse lookups work', async () => {
   assert.equal(await resolverOf(API).resolve4('api', { ttl: true }), [{ address: API, ttl: 5 }])
   assert.equal(await resolverOf(WEB).resolve4('api.shop'), [API])
   assert.equal(await resolverOf(WEB).reverse(API), ['1.api.shop.tutti'])
@@ -84,32 +88,32 @@ test('pods find each other by the names of their namespace, and by addresses', a
   assert.is(await codeOf(resolverOf(WEB).resolve4('no.shop.tutti')), 'ENOTFOUND')
 })
 
-test('what does not fit into a datagram comes over TCP', async () => {
+test('a response too large for UDP is served over TCP', async () => {
   assert.equal((await resolverOf(WEB).resolve4('many')).sort(), [...MANY].sort())
 })
 
-/** Answers of the machine's name servers while `act` runs. */
+/** Runs `act` with mock upstream name servers, one for each of `replies`. */
 const withServers = async <Result>(
   replies: readonly Reply[],
   act: (asked: readonly (readonly Buffer[])[]) => Promise<Result>,
 ): Promise<Result> => {
   const servers = await Promise.all(replies.map(startNameServer))
-  outside = servers
+  upstreams = servers
   try {
     return await act(servers.map(({ asked }) => asked))
   } finally {
     for (const server of servers) server.close()
-    outside = []
+    upstreams = []
   }
 }
 
-test('a silent and a failing name server delay one question only', async () => {
-  const failing: Reply = question => {
-    const refusal = Buffer.from(question)
+test('an unresponsive or failing upstream delays only the first query', async () => {
+  const failing: Reply = query => {
+    const refusal = Buffer.from(query)
     refusal.writeUInt16BE(0x8182, 2)
     return [refusal]
   }
-  await withServers([() => [], failing, question => [addressFor(question, '192.0.2.1')]], async asked => {
+  await withServers([() => [], failing, query => [addressFor(query, '192.0.2.1')]], async asked => {
     assert.equal(await resolverOf(WEB).resolve4('example.org'), ['192.0.2.1'])
     assert.equal(await resolverOf(API).resolve4('www.example.org'), ['192.0.2.1'])
     assert.equal(
@@ -117,28 +121,24 @@ test('a silent and a failing name server delay one question only', async () => {
       [1, 1, 2],
     )
   })
-  assert.is(await codeOf(resolverOf(WEB).resolve4('example.org')), 'ESERVFAIL', 'there is no server')
+  assert.is(await codeOf(resolverOf(WEB).resolve4('example.org')), 'ESERVFAIL', 'there is no upstream')
 })
 
-test('each client gets its own answer, also when strangers send others', async () => {
-  const numbers = new Set<number>()
-  const replies: Reply = question => {
-    const forged = addressFor(question, '192.0.2.66')
-    forged.writeUInt16BE((question.readUInt16BE(0) + 1) % 65_536, 0)
-    numbers.add(question.readUInt16BE(0))
-    const other = addressFor(ask('other.org', question.readUInt16BE(0)), '192.0.2.66')
-    return [
-      forged,
-      other,
-      addressFor(question, `192.0.2.${packet.decode(question).questions[0]!.name.length}`),
-    ]
+test('each client gets its own response, and responses with a wrong id or question are ignored', async () => {
+  const ids = new Set<number>()
+  const replies: Reply = query => {
+    const forged = addressFor(query, '192.0.2.66')
+    forged.writeUInt16BE((query.readUInt16BE(0) + 1) % 65_536, 0)
+    ids.add(query.readUInt16BE(0))
+    const other = addressFor(buildQuery('other.org', query.readUInt16BE(0)), '192.0.2.66')
+    return [forged, other, addressFor(query, `192.0.2.${packet.decode(query).questions[0]!.name.length}`)]
   }
   await withServers([replies], async () => {
     const answers = await Promise.all(
       [WEB, API].flatMap(pod =>
         ['a.org', 'ab.org', 'abc.org'].map(async name => {
           const client = createSocket('udp4').bind(0, pod)
-          client.send(ask(name), dns.ports().get(GATEWAY)!, GATEWAY)
+          client.send(buildQuery(name), dns.ports().get(GATEWAY)!, GATEWAY)
           const [answer] = (await once(client, 'message')) as [Buffer]
           client.close()
           const { id, answers: found } = packet.decode(answer)
@@ -148,12 +148,12 @@ test('each client gets its own answer, also when strangers send others', async (
     )
     const expected = [5, 6, 7].map(length => [77, `192.0.2.${length}`])
     assert.equal(answers, [...expected, ...expected])
-    assert.ok(numbers.size > 3, 'each question has a number of its own')
+    assert.ok(ids.size > 3, 'upstream queries get their own ids')
   })
 })
 
-/** The answers on one TCP connection, on which all of `bytes` came at once. */
-const askByStream = async (...messages: readonly Buffer[]): Promise<readonly Buffer[]> => {
+/** Sends all messages at once on one TCP connection, and returns the responses. */
+const queryOverTcp = async (...messages: readonly Buffer[]): Promise<readonly Buffer[]> => {
   const socket = connect({ port: dns.ports().get(GATEWAY)!, host: GATEWAY, localAddress: WEB })
   socket.end(Buffer.concat(messages.map(asStream)))
   let read = Buffer.alloc(0)
@@ -166,12 +166,10 @@ const askByStream = async (...messages: readonly Buffer[]): Promise<readonly Buf
   return answers
 }
 
-test('questions on one TCP connection are answered in order, and passed on by TCP', async () => {
-  const replies: Reply = (question, way) => [
-    addressFor(question, way === 'stream' ? '192.0.2.2' : '192.0.2.1'),
-  ]
+test('pipelined TCP queries are answered in order, and forwarded over TCP', async () => {
+  const replies: Reply = (query, way) => [addressFor(query, way === 'stream' ? '192.0.2.2' : '192.0.2.1')]
   const answers = await withServers([replies], () =>
-    askByStream(ask('web', 1), ask('example.org', 2), ask('web', 3)),
+    queryOverTcp(buildQuery('web', 1), buildQuery('example.org', 2), buildQuery('web', 3)),
   )
   assert.equal(
     answers.map(answer => {
@@ -186,17 +184,17 @@ test('questions on one TCP connection are answered in order, and passed on by TC
   )
 })
 
-test('broken messages do not keep others from their answers', async () => {
-  const dice = prng(1)
+test('malformed messages do not affect other clients', async () => {
+  const rng = prng(1)
   const client = createSocket('udp4').bind(0, WEB)
   await once(client, 'listening')
-  const samples = [ask('web'), ask('many'), ask('example.org')]
-  const broken = (): Buffer => Buffer.from(mutateBytes(dice.pick(samples), samples, dice))
+  const samples = [buildQuery('web'), buildQuery('many'), buildQuery('example.org')]
+  const broken = (): Buffer => Buffer.from(mutateBytes(rng.pick(samples), samples, rng))
   for (let round = 0; round < 2_000; round++) client.send(broken(), dns.ports().get(GATEWAY)!, GATEWAY)
   const streams = Array.from({ length: 100 }, async () => {
     const socket = connect({ port: dns.ports().get(GATEWAY)!, host: GATEWAY, localAddress: API })
     socket.on('error', () => undefined).resume()
-    socket.end(dice.chance(0.5) ? broken() : asStream(broken()))
+    socket.end(rng.chance(0.5) ? broken() : asStream(broken()))
     await once(socket, 'close')
   })
   await Promise.all(streams)
@@ -204,7 +202,10 @@ test('broken messages do not keep others from their answers', async () => {
   assert.equal(await resolverOf(API).resolve4('api'), [API])
 })
 
-/** Runs it with this DNS in `resolv.conf`, which only it sees. The C library asks port 53. */
+/**
+ * Runs a command in a mount namespace whose `resolv.conf` points to this DNS server. The C library always queries port
+ * 53.
+ */
 const inPod = async (command: string): Promise<string> => {
   const file = join(directory, 'resolv.conf')
   writeFileSync(file, `nameserver ${GATEWAY}\nnameserver ${OTHER_DNS}\nsearch .\noptions timeout:1\n`)
@@ -215,24 +216,24 @@ const inPod = async (command: string): Promise<string> => {
   return `${done.stdout}${done.stderr}`.trim()
 }
 
-test('glibc finds a pod by a short name', async () => {
+test('glibc resolves a pod by its short name', async () => {
   assert.match(await inPod('getent ahosts web'), new RegExp(`^${WEB} +STREAM web`))
   assert.match(await inPod('getent hosts api.shop.svc.cluster.local'), new RegExp(`^${API} `))
 })
 
-test('a client that asks as musl does is never told that the name is unknown', async () => {
-  // One socket, both kinds of addresses and all name servers at once. The first error ends the search.
+test('parallel A and AAAA queries, as musl sends them, never get NXDOMAIN', async () => {
+  // musl queries both record types on all name servers at once, from one socket. The first error ends its search.
   const client = createSocket('udp4').bind(0, WEB)
   const results: number[] = []
   client.on('message', answer => results.push(answer.readUInt16BE(2) & 15))
   for (const server of [GATEWAY, OTHER_DNS])
-    for (const type of ['A', 'AAAA']) client.send(ask('web', 77, type), 53, server)
-  await until('all answers', 5_000, () => (results.length === 4 ? true : null))
+    for (const type of ['A', 'AAAA']) client.send(buildQuery('web', 77, type), 53, server)
+  await until('all responses', 5_000, () => (results.length === 4 ? true : null))
   client.close()
   assert.equal(results, [0, 0, 0, 0])
 })
 
-test('when another program has port 53 of all addresses, kernel rules lead to another port', async () => {
+test('if another process holds port 53, DNS uses a fallback port with kernel rules, and retries without them', async () => {
   await dns.stop()
   const other = createSocket('udp4').bind(53, '0.0.0.0')
   await once(other, 'listening')
@@ -249,7 +250,7 @@ test('when another program has port 53 of all addresses, kernel rules lead to an
     assert.equal(await resolverOf(API).resolve4('api'), [API])
     assert.match(without.problems()[0] ?? '', /another process uses port 53/)
     other.close()
-    await until('the port to be taken when it is free', 10_000, () =>
+    await until('port 53 to be bound once it is free', 10_000, () =>
       without.ports().size === 2 ? true : null,
     )
     assert.is(without.ports().get(GATEWAY), 53)

@@ -1,6 +1,6 @@
 /**
- * Machines without engines for the kernel's part of the network: namespaces on a bridge that is itself in one, so that the network of this
- * machine stays as it is. Needs root on Linux.
+ * Simulated hosts for kernel networking tests, without engines. Each host is a network namespace on a bridge. The
+ * bridge has its own namespace too, so this machine's network is not changed. Requires root on Linux.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -18,7 +18,7 @@ export class Hosts {
   readonly #namespaces: string[] = []
   readonly #children: ChildProcess[] = []
 
-  /** Host N has the address 10.99.1.N; a client outside, `tk-client`, is behind a router. */
+  /** Host N has the address 10.99.1.N. The external client `tk-client` is behind a router. */
   constructor(count: number) {
     needRoot()
     need(NETWORK_TOOLS)
@@ -64,12 +64,15 @@ export class Hosts {
     must('ip', ['-n', namespace, 'route', 'add', 'default', 'via', `10.99.${network}.254`])
   }
 
-  /** What a shell command prints in a namespace. Throws when it fails. */
+  /** Runs a shell command in a namespace and returns its output. Throws if the command fails. */
   inside(namespace: string, command: string): string {
     return must('nsenter', [`--net=/run/netns/${namespace}`, 'bash', '-c', command]).trim()
   }
 
-  /** A pod's namespace, whose server names itself and the address of its caller. Resolves when it listens. */
+  /**
+   * Starts a server in a pod's namespace that replies with the pod's name and the client's address. Resolves when it
+   * listens.
+   */
   async pod(name: string, port = 80): Promise<string> {
     const path = `/run/netns/${name}`
     if (!existsSync(path)) this.#add(name)
@@ -83,7 +86,7 @@ export class Hosts {
     return path
   }
 
-  /** What the server at an address says to a client in the namespace; null: no connection in this time. */
+  /** Connects from the namespace and returns the server's reply, or null if there is none within `seconds`. */
   ask(namespace: string, { address, port }: NonNullable<Endpoint['own']>, seconds = 10): string | null {
     const command = `exec 3<>/dev/tcp/${address}/${port} && cat <&3`
     const done = spawnSync(
@@ -94,7 +97,7 @@ export class Hosts {
     return done.status === 0 && done.stdout !== '' ? done.stdout : null
   }
 
-  /** Like `ask`, with the time that connecting may need. */
+  /** Like `ask`, but asynchronous, and with enough time for SYN retransmissions. */
   async connect(namespace: string, address: string, port: number): Promise<string> {
     const command = `exec 3<>/dev/tcp/${address}/${port} && cat <&3`
     const done = await run('nsenter', [`--net=/run/netns/${namespace}`, 'bash', '-c', command], {
@@ -103,7 +106,7 @@ export class Hosts {
     return done.stdout
   }
 
-  /** Writes to a connection until it ends, and returns why. */
+  /** Writes to a connection until it closes, and returns the error output. */
   async write(namespace: string, address: string, port: number): Promise<string> {
     const command = `trap '' PIPE; exec 3<>/dev/tcp/${address}/${port}; while echo x >&3; do sleep 0.2; done`
     const done = await run('nsenter', [`--net=/run/netns/${namespace}`, 'bash', '-c', command], {
@@ -112,7 +115,10 @@ export class Hosts {
     return done.stderr
   }
 
-  /** The kernel's part of a node's program, in a process on that host. `without`: a program that it doesn't find. `first`: a folder before its PATH. */
+  /**
+   * Starts the daemon's kernel networking in a process on that host. `without` hides a program from it, and `first` is
+   * prepended to its PATH.
+   */
   async node(
     number: number,
     { without, first }: { readonly without?: string; readonly first?: string } = {},
@@ -148,17 +154,17 @@ export class NodeProgram<Call extends object = KernelCall> {
     this.#child = child
   }
 
-  /** Calls are answered in their order, one at a time. */
+  /** Only one call may be in flight, because responses are matched by order. */
   call<T>(call: Call): Promise<T> {
     return new Promise((resolve, reject) => {
-      this.#child.once('message', (answer: { readonly error?: string; readonly value: T }) =>
-        answer.error === undefined ? resolve(answer.value) : reject(new Error(answer.error)),
+      this.#child.once('message', (reply: { readonly error?: string; readonly value: T }) =>
+        reply.error === undefined ? resolve(reply.value) : reject(new Error(reply.error)),
       )
       this.#child.send(call, error => error && reject(error))
     })
   }
 
-  /** Ends without any cleaning. */
+  /** Kills the process without any cleanup. */
   kill(): Promise<void> {
     return new Promise(resolve => {
       this.#child.once('exit', () => resolve())

@@ -1,4 +1,4 @@
-/** The kernel's part of the network without the rest of a node, for `hosts.ts`, which calls it. */
+/** A child process that runs only a node's kernel networking. `hosts.ts` calls it over IPC. */
 import { tmpdir } from 'node:os'
 import { systemClock } from '../../../node/async/clock.ts'
 import { failureOf } from '../../../node/diagnostics/errors.ts'
@@ -15,16 +15,16 @@ export type KernelCall =
   | { readonly type: 'attach'; readonly pod: string; readonly place: PodIp; readonly namespace: Namespace }
   | { readonly type: 'resume'; readonly pod: string; readonly address: string }
   | { readonly type: 'close'; readonly pod: string }
-  /** Answers when the last update has been carried out. */
+  /** Responds when the last update has been applied. */
   | { readonly type: 'settled' }
   | { readonly type: 'problems' }
   | { readonly type: 'failure' }
   | { readonly type: 'check'; readonly ranges: ClusterNetwork; readonly isFounder: boolean }
-  /** The node is no member any longer. */
+  /** The node has left the cluster. */
   | { readonly type: 'leave' }
 
 const address = `10.99.1.${process.argv[2]}`
-/** Instead of `CHECK_MS`, so that the tests need not wait for it. */
+/** Replaces `CHECK_MS`, so that tests need not wait for the drift check. */
 const SOON_MS = 300
 const clock = systemClock()
 const kernel = await openKernel({
@@ -41,7 +41,7 @@ const kernel = await openKernel({
   onFailure: () => undefined,
 })
 
-const answer = async (call: KernelCall): Promise<unknown> => {
+const handleCall = async (call: KernelCall): Promise<unknown> => {
   switch (call.type) {
     case 'abilities':
       return kernel.abilities
@@ -71,7 +71,7 @@ const answer = async (call: KernelCall): Promise<unknown> => {
 process.on(
   'message',
   (call: KernelCall) =>
-    void answer(call)
+    void handleCall(call)
       .then(value => ({ value }))
       .catch(thrown => {
         const { message, why, hint } = failureOf(thrown)

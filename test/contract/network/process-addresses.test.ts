@@ -1,4 +1,4 @@
-/** Commands of the host with a network of their own, in the real kernel. */
+/** Process pods with their own network namespace, on a real kernel. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -18,14 +18,14 @@ let hosts: Hosts
 let node: RuntimeNode
 const directory = mkdtempSync(join(tmpdir(), 'tutti-own-'))
 
-const apart = (run: ContainerRun): ContainerRun =>
+const withOwnNetwork = (run: ContainerRun): ContainerRun =>
   withSandbox(
     { ...run, address: HOST, pod: { ...run.pod, hasOwnNetwork: true } },
     { hostname: run.key.podName, networks: [{ name: 'shop', aliases: ['web'] }] },
   )
 
 const internal = { name: 'admin', container: 81, host: null, protocol: 'tcp', internal: true } as const
-const web = apart(makeRun(OWNER, null, WEB, {}, [portNamed(20_001, 80)]))
+const web = withOwnNetwork(makeRun(OWNER, null, WEB, {}, [portNamed(20_001, 80)]))
 const admin = besides(web, 'admin', { ports: [internal] })
 let address = ''
 
@@ -39,12 +39,12 @@ test.after(async () => {
   rmSync(directory, { recursive: true, force: true })
 })
 
-const says = async (run: ContainerRun, script: string): Promise<string> => {
+const exec = async (run: ContainerRun, script: string): Promise<string> => {
   const options = { timeoutMs: 5_000 }
   return (await node.call<{ output: string }>('exec', run.key, ['sh', '-c', script], options)).output.trim()
 }
 
-test('the commands of a pod share an address, and have the numbers of their ports', async () => {
+test('the processes of a pod share an address, and listen on their container ports', async () => {
   const state = await node.start(web)
   address = state.address ?? ''
   assert.match(address, /^10\.80\.1\.\d+$/)
@@ -57,16 +57,16 @@ test('the commands of a pod share an address, and have the numbers of their port
   assert.is(await node.call('connections', podOf(web), web.ports), 0)
 })
 
-test('such a command asks the DNS of its node, and the machine keeps its own', async () => {
+test('a process in its own network uses the DNS server of its node, and the host’s resolv.conf is unchanged', async () => {
   assert.match(
-    await says(web, 'cat /etc/resolv.conf'),
+    await exec(web, 'cat /etc/resolv.conf'),
     /^nameserver 10\.80\.1\.1\nnameserver 10\.84\.0\.53\n/,
   )
-  assert.match(await says(web, 'ip -o -4 address show eth0'), new RegExp(address))
+  assert.match(await exec(web, 'ip -o -4 address show eth0'), new RegExp(address))
   assert.not.match(hosts.inside('tk-h1', 'cat /etc/resolv.conf'), /10\.80\.1\.1/)
 })
 
-test('a restarted program takes it over, and a command that starts again has the same address', async () => {
+test('a restarted daemon adopts the pod, and a restarted process keeps its address', async () => {
   await node.end()
   node = await startRuntime(1, { place: directory })
   const listed = await node.call<readonly ContainerState[]>('list')
@@ -83,7 +83,7 @@ test('a restarted program takes it over, and a command that starts again has the
   await opens(hosts, 1, address, 80)
 })
 
-test('a closed pod leaves nothing', async () => {
+test('closing a pod removes its link, route and network namespace', async () => {
   for (const { key } of [web, admin]) await node.call('remove', key)
   assert.equal(await node.call('openPods'), [{ ...podOf(web), podName: web.key.pod }])
   await node.call('closePod', podOf(web))

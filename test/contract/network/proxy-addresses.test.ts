@@ -1,4 +1,7 @@
-/** Virtual addresses, host ports of pods and UDP, with real sockets. Addresses of loopback stand for those of the cluster. */
+/**
+ * Virtual IPs, host ports and UDP in the userspace proxy, with real sockets. Loopback addresses represent the cluster's
+ * addresses.
+ */
 import { createSocket } from 'node:dgram'
 import { createServer } from 'node:net'
 import { test } from 'uvu'
@@ -27,13 +30,13 @@ const hostPort = (host: number, container: number, protocol: 'tcp' | 'udp' = 'tc
   protocol,
 })
 
-test('a port that is open everywhere does not answer for other services', async () => {
+test('a port published on all addresses does not capture the virtual IPs of other services', async () => {
   const [one, two, port] = [await world.pod('one'), await world.pod('two'), await freePort()]
   const [web, db] = [endpoint('one', one.port), endpoint('two', two.port)]
   const services = [{ name: 'db', port, address: '127.84.0.2', endpoints: [db] }]
   const proxy = world.proxy()
   proxy.update(viewOf(services, { pods: 'addresses' }))
-  await until('the virtual address', 5_000, async () =>
+  await until('the virtual IP', 5_000, async () =>
     (await ask(port, 'hello', '127.84.0.2')) === 'two: hello' ? true : null,
   )
   assert.is(await ask(port, 'hello', '127.84.0.3'), 'ECONNREFUSED')
@@ -44,32 +47,32 @@ test('a port that is open everywhere does not answer for other services', async 
   assert.is(await ask(port, 'hello', '127.84.0.2'), 'two: hello')
   assert.is(await ask(port, 'hello', '127.84.0.3'), 'ECONNRESET')
   proxy.update(viewOf(services, { pods: 'addresses' }))
-  await until('the address of its own again', 5_000, async () =>
+  await until('the virtual IP to be bound again', 5_000, async () =>
     (await ask(port, 'hello', '127.84.0.2')) === 'two: hello' ? true : null,
   )
   assert.is(await ask(port), 'ECONNREFUSED')
 })
 
-test('where another program has the port of a service everywhere, kernel rules lead to another one', async () => {
+test('if another process holds a service port on all addresses, kernel rules redirect to a fallback port', async () => {
   const [one, other] = [await world.pod('one'), await world.pod('other', { host: '0.0.0.0' })]
   const proxy = world.proxy()
   const service = { port: other.port, address: '127.84.0.2', endpoints: [endpoint('one', one.port)] }
   proxy.update(viewOf([service], { pods: 'addresses', services: 'kernel' }))
-  const [detour] = await until('the detour', 5_000, () =>
+  const [detour] = await until('the fallback port', 5_000, () =>
     proxy.detours().length > 0 ? proxy.detours() : null,
   )
-  const place = detour!.ports[0]!.endpoints[0]!.own!
+  const target = detour!.ports[0]!.endpoints[0]!.own!
   assert.equal([detour!.address, detour!.ports[0]!.port], ['127.84.0.2', other.port])
-  assert.is(await ask(place.port, 'hello', place.address), 'one: hello')
+  assert.is(await ask(target.port, 'hello', target.address), 'one: hello')
   assert.equal(proxy.problems(), [])
   await other.stop()
-  await until('the port itself', 5_000, async () =>
+  await until('the service port to be bound', 5_000, async () =>
     (await ask(other.port, 'hello', '127.84.0.2')) === 'one: hello' ? true : null,
   )
   assert.equal(proxy.detours(), [])
 })
 
-test('host ports of a pod lead to its own address, and no other pod or program gets them', async () => {
+test('host ports route to the pod’s address, and no other pod or proxy can take them', async () => {
   const port = await freePort()
   const pod = await world.pod('own', { host: '127.80.0.2' })
   const udp = await world.udpPod('own')
@@ -93,7 +96,7 @@ test('host ports of a pod lead to its own address, and no other pod or program g
   assert.is(await askUdp(port), 'own: hello from 127.0.0.1')
 })
 
-test('a refused pod holds none of its ports', async () => {
+test('a pod with a port conflict holds none of its ports', async () => {
   const [free, taken] = [await freePort(), await freePort()]
   const other = createServer()
   await new Promise<void>(resolve => other.listen(taken, '127.0.0.1', resolve))
@@ -108,7 +111,7 @@ test('a refused pod holds none of its ports', async () => {
   await new Promise(resolve => other.close(resolve))
 })
 
-test('UDP: a client keeps its pod until that leaves, and is answered from the address it asked', async () => {
+test('UDP: a client sticks to its pod until the pod is removed, and replies come from the address it called', async () => {
   const [one, two, port] = [await world.udpPod('one'), await world.udpPod('two'), await freePort()]
   const proxy = world.proxy()
   const service = { protocol: 'udp', port, nodePort: port, address: '127.84.0.2' } as const
@@ -122,19 +125,19 @@ test('UDP: a client keeps its pod until that leaves, and is answered from the ad
   assert.is(await askUdp(port, 'hello', '127.84.0.2'), 'one: hello from 127.84.0.2')
 
   const client = createSocket('udp4')
-  const answers: string[] = []
-  client.on('message', answer => answers.push(`${answer}`))
-  const say = async (text: string): Promise<string | undefined> => {
-    const before = answers.length
+  const replies: string[] = []
+  client.on('message', reply => replies.push(`${reply}`))
+  const send = async (text: string): Promise<string | undefined> => {
+    const before = replies.length
     client.send(text, port, '127.0.0.1')
-    await until(`an answer to ${text}`, 5_000, () => answers.length > before || null)
-    return answers.at(-1)
+    await until(`a reply to ${text}`, 5_000, () => replies.length > before || null)
+    return replies.at(-1)
   }
-  assert.is(await say('1'), 'one: 1')
+  assert.is(await send('1'), 'one: 1')
   proxy.update(view(['two', two.port], ['one', one.port]))
-  assert.equal([await say('2'), await say('3')], ['one: 2', 'one: 3'])
+  assert.equal([await send('2'), await send('3')], ['one: 2', 'one: 3'])
   proxy.update(view(['two', two.port]))
-  assert.is(await say('4'), 'two: 4')
+  assert.is(await send('4'), 'two: 4')
   client.close()
 })
 

@@ -1,4 +1,4 @@
-/** Network policies in the node's own proxy, from a replicated state to real sockets. Pods have addresses on loopback. */
+/** Network policies in the userspace proxy, from the replicated state to real sockets. Pods have loopback addresses. */
 import { createSocket } from 'node:dgram'
 import { createServer, get } from 'node:http'
 import { test } from 'uvu'
@@ -62,7 +62,7 @@ const putPolicy = (world: NetworkWorld, name: string, spec: object): void => {
   })
 }
 
-/** The log refuses endpoints on loopback, so they are stored in 10.0.0.0/8, and `viewOf` moves them back. */
+/** The state machine rejects loopback endpoints, so they are stored in 10.0.0.0/8, and `viewOf` maps them back. */
 const endpointsAt = (address: string, port: number) => [{ address: address.replace(/^127\./, '10.'), port }]
 
 const putService = (world: NetworkWorld, name: string, service: Partial<Service>): void =>
@@ -88,7 +88,7 @@ const egressTo = (labels: object, port: number) => ({
   egress: [{ to: [{ podSelector: { matchLabels: labels } }], ports: [{ port }] }],
 })
 
-test('TCP connections to a virtual address and a host port obey ingress and egress policies', async () => {
+test('TCP connections to a virtual IP and a host port obey ingress and egress policies', async () => {
   const { port } = await sockets.pod('db', { host: DB })
   const [world, virtualPort, hostPort] = [worldWith(portOf(port)), port, await freePort()]
   const proxy = sockets.proxy({ policies: sourcesOf(world) })
@@ -104,15 +104,15 @@ test('TCP connections to a virtual address and a host port obey ingress and egre
     5_000,
     async () => (await ask(virtualPort, 'a', VIRTUAL, FRIEND)) === 'db: a' || null,
   )
-  const answersTo = async (client: string) =>
+  const countReplies = async (client: string) =>
     [await ask(virtualPort, 'a', VIRTUAL, client), await ask(hostPort, 'a', '127.0.0.1', client)].filter(
-      answer => answer === 'db: a',
+      response => response === 'db: a',
     ).length
-  assert.is(await answersTo(FRIEND), 2)
-  assert.is(await answersTo(OTHER), 0)
-  assert.is(await answersTo('127.0.0.1'), 2)
+  assert.is(await countReplies(FRIEND), 2)
+  assert.is(await countReplies(OTHER), 0)
+  assert.is(await countReplies('127.0.0.1'), 2)
   putPolicy(world, 'red/closed', { policyTypes: ['Egress'] })
-  assert.is(await answersTo(FRIEND), 0)
+  assert.is(await countReplies(FRIEND), 0)
 })
 
 test('datagrams of a denied client reach no pod', async () => {
@@ -155,7 +155,7 @@ test('a denied client does not wake a workload', async () => {
   assert.equal(used, ['red/db'])
 })
 
-test('an egress policy decides about waking by the labels and the port of the future pod', () => {
+test('waking a workload is checked against egress policies with the labels and port of its future pod', () => {
   const world = worldWith(portOf(80))
   const sleeper = { allowFrom: ['friend'], sleepAfterMs: 60_000, service: { ports: [portOf(80)] } }
   world.run('red/idle', [], sleeper, { labels: { role: 'idle' } })
@@ -168,7 +168,7 @@ test('an egress policy decides about waking by the labels and the port of the fu
   assert.is(mayWake(egressTo({ role: 'busy' }, 80)), false)
 })
 
-test('the policy of a pod on another node judges outside clients by their address, and admits nodes', () => {
+test('the policy of a remote pod checks external clients by their address, and admits nodes', () => {
   const world = worldWith(portOf(80))
   putPolicy(world, 'red/office', { ingress: [{ from: [{ ipBlock: { cidr: '198.51.100.0/24' } }] }] })
   const route = routeOf(world, 'red/db', 'forService', { ...sourcesOf(world), local: () => [] })
@@ -178,7 +178,7 @@ test('the policy of a pod on another node judges outside clients by their addres
     assert.not.ok(admits(route, client), client)
 })
 
-test('a client gets only those pods of a service that admit it', () => {
+test('a client is routed only to the pods of a service that admit it', () => {
   const world = worldWith(portOf(80))
   const selector = [{ attribute: 'none', operator: '!=', values: ['x'], hard: true, weight: 1 }] as const
   putService(world, 'red/all', { selector, ports: [portOf(80)] })
@@ -199,7 +199,7 @@ test("without policies, a client's address is not even read", () => {
   assert.is(route.pick(client, 0)?.address, DB)
 })
 
-test("a hand-written endpoint lends nobody the node's access to a protected pod", async () => {
+test("a manual endpoint cannot use the node's access to reach a protected pod", async () => {
   const world = worldWith(portOf(80))
   const routeTo = (name: string, address: string, kind: 'forService' | 'forSite'): Balancer => {
     putService(world, name, { ports: [portOf(80)], externalEndpoints: endpointsAt(address, 80) })
@@ -223,11 +223,11 @@ test("a hand-written endpoint lends nobody the node's access to a protected pod"
   assert.equal(
     sites.map(({ targets }) => targets),
     [null],
-    "HAProxy asks the node's own proxy",
+    'HAProxy forwards to the built-in proxy',
   )
 })
 
-test('a site reaches a protected pod only for the namespace of that pod', async () => {
+test('a site reaches a protected pod only from the namespace of that pod', async () => {
   const server = createServer((_request, response) => response.end('secret'))
   await new Promise<void>(resolve => server.listen(0, '0.0.0.0', resolve))
   const { port } = server.address() as { port: number }
@@ -262,7 +262,9 @@ test('a site reaches a protected pod only for the namespace of that pod', async 
         headers: { host: hostOf(name) },
         agent: false,
       }
-      const status = await new Promise(resolve => get(options, answer => resolve(answer.resume().statusCode)))
+      const status = await new Promise(resolve =>
+        get(options, response => resolve(response.resume().statusCode)),
+      )
       assert.is(status, expected, name)
     }
   } finally {
@@ -271,12 +273,12 @@ test('a site reaches a protected pod only for the namespace of that pod', async 
   }
 })
 
-test('the name of an alias is checked by the address that it resolves to', async () => {
+test('an ExternalName is checked by the address that it resolves to', async () => {
   const world = worldWith(portOf(80))
   const resolve = (name: string, host: string): Promise<unknown> => {
     putService(world, name, { ports: [portOf(80)], externalName: 'db.example.test' })
     const { lookup } = routeOf(world, name, 'forSite').policy.resolver!
-    // An address resolves to itself, without a name server.
+    // An IP address resolves to itself, without a name server.
     return new Promise(done => lookup(host, {}, (error, address) => done(error === null ? address : null)))
   }
   for (const host of [DB, `::ffff:${DB}`, VIRTUAL, '::1', '0.0.0.0'])

@@ -1,4 +1,4 @@
-/** What clients of a published port see, with real sockets. */
+/** The userspace TCP proxy as clients of a published port see it, with real sockets. */
 import { connect } from 'node:net'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -12,49 +12,49 @@ import { freePort } from '../runtime-ports.ts'
 const world = new ProxyWorld()
 test.after.each(() => world.end())
 
-test('each pod gets its turn, and one that refuses is passed over', async () => {
+test('connections are balanced over all pods, and a pod that refuses them is skipped', async () => {
   const [one, two, nodePort] = [await world.pod('one'), await world.pod('two'), await freePort()]
   const [gone, here] = [endpoint('gone', await freePort()), endpoint('one', one.port)]
   const web = world.proxy()
   web.update(viewOf([{ nodePort, endpoints: [here, gone, endpoint('two', two.port)] }]))
   await waitForListener(web, nodePort)
-  const answers = []
-  for (let count = 0; count < 6; count++) answers.push(await ask(nodePort))
-  assert.equal(new Set(answers), new Set(['one: hello', 'two: hello']))
+  const replies = []
+  for (let count = 0; count < 6; count++) replies.push(await ask(nodePort))
+  assert.equal(new Set(replies), new Set(['one: hello', 'two: hello']))
   assert.equal(web.problems(), [])
 })
 
-test('a connection goes on when its pod leaves the service, and new ones go elsewhere', async () => {
+test('a connection stays open when its pod leaves the service, and new ones go to another pod', async () => {
   const [one, two, nodePort] = [await world.pod('one'), await world.pod('two'), await freePort()]
   const web = world.proxy()
   web.update(viewOf([{ nodePort, endpoints: [endpoint('one', one.port)] }]))
   await waitForListener(web, nodePort)
   const client = connect(nodePort, '127.0.0.1')
-  const heard: string[] = []
-  client.on('data', text => heard.push(`${text}`))
+  const received: string[] = []
+  client.on('data', text => received.push(`${text}`))
   client.write('first')
-  await until('the first answer', 5_000, () => heard.length === 1 || null)
+  await until('the first reply', 5_000, () => received.length === 1 || null)
   assert.is(web.connectionsOf('one'), 1)
   web.update(viewOf([{ nodePort, endpoints: [endpoint('two', two.port)] }]))
   assert.is(await ask(nodePort), 'two: hello')
   client.write('second')
-  await until('the second answer', 5_000, () => heard.length === 2 || null)
-  assert.equal(heard, ['one: first', 'one: second'])
+  await until('the second reply', 5_000, () => received.length === 2 || null)
+  assert.equal(received, ['one: first', 'one: second'])
   client.end()
-  await until('the end of the connection', 5_000, () => web.connectionsOf('one') === 0 || null)
+  await until('the connection to close', 5_000, () => web.connectionsOf('one') === 0 || null)
 })
 
-test('each direction ends by itself, and a slow reader slows the writer', async () => {
+test('half-close is forwarded, and a slow reader applies backpressure to the writer', async () => {
   const size = 64 * 1024 * 1024
   let taken = 0
   const big = await world.pod('big', {}, socket => {
     socket.resume()
-    // Answers once the client has said all.
+    // Responds after the client has closed its side.
     socket.on('end', () => {
-      const piece = Buffer.alloc(64 * 1024, 7)
-      for (let sent = 0; sent < size; sent += piece.length)
-        socket.write(piece, () => {
-          taken += piece.length
+      const chunk = Buffer.alloc(64 * 1024, 7)
+      for (let sent = 0; sent < size; sent += chunk.length)
+        socket.write(chunk, () => {
+          taken += chunk.length
         })
       socket.end()
     })
@@ -66,10 +66,10 @@ test('each direction ends by itself, and a slow reader slows the writer', async 
   const client = connect({ port: nodePort, host: '127.0.0.1', allowHalfOpen: true })
   client.end('question')
   let before = 0
-  await until('the pod to be held up', 10_000, () => {
-    const isHeldUp = taken > 0 && taken === before
+  await until('backpressure to stall the pod', 10_000, () => {
+    const isStalled = taken > 0 && taken === before
     before = taken
-    return isHeldUp || null
+    return isStalled || null
   })
   assert.ok(taken < size / 2, `the pod could send ${taken} bytes to a client that reads nothing`)
   let count = 0
@@ -81,7 +81,7 @@ test('each direction ends by itself, and a slow reader slows the writer', async 
   assert.equal([count, isRight], [size, true])
 })
 
-test('a client learns that its pod was killed', async () => {
+test('a connection reset by the pod is forwarded to the client', async () => {
   const one = await world.pod('one', {}, socket => void socket.on('data', () => socket.resetAndDestroy()))
   const nodePort = await freePort()
   const web = world.proxy()
@@ -90,7 +90,7 @@ test('a client learns that its pod was killed', async () => {
   assert.is(await ask(nodePort), 'ECONNRESET')
 })
 
-test('clients of a node that died are told, and the others stay connected', async () => {
+test('connections to a dead node are reset, and the others stay open', async () => {
   const [one, two, nodePort] = [await world.pod('one'), await world.pod('two'), await freePort()]
   const endpoints = [endpoint('one', one.port), endpoint('two', two.port, 'birch')]
   const view = viewOf([{ nodePort, endpoints }])
@@ -106,30 +106,30 @@ test('clients of a node that died are told, and the others stay connected', asyn
   })
   await until('both pods to be in use', 5_000, () => one.sockets.size + two.sockets.size === 2 || null)
   web.update({ ...view, others: [{ ...birch, isAlive: false }] })
-  await until('the end of one', 5_000, () => ends.length > 0 || null)
+  await until('one connection to be reset', 5_000, () => ends.length > 0 || null)
   assert.equal([ends, one.sockets.size], [['ECONNRESET'], 1])
   for (const client of clients) client.destroy()
 })
 
-test('a request that is under way when the program ends is answered', async () => {
+test('a request in flight completes during shutdown', async () => {
   const nodePort = await freePort()
-  const answers: (() => void)[] = []
+  const replies: (() => void)[] = []
   const slow = await world.pod('slow', {}, socket => {
-    socket.on('data', () => answers.push(() => socket.write('at last')))
+    socket.on('data', () => replies.push(() => socket.write('at last')))
   })
   const web = world.proxy()
   web.update(viewOf([{ nodePort, endpoints: [endpoint('slow', slow.port)] }]))
   await waitForListener(web, nodePort)
-  const answer = ask(nodePort)
-  await until('the request', 5_000, () => answers.length > 0 || null)
+  const reply = ask(nodePort)
+  await until('the request', 5_000, () => replies.length > 0 || null)
   const stopped = web.stop()
   assert.is(await ask(nodePort), 'ECONNREFUSED')
-  for (const say of answers) say()
-  assert.is(await answer, 'at last')
+  for (const say of replies) say()
+  assert.is(await reply, 'at last')
   await stopped
 })
 
-test('an answer arrives though its pod has closed and the client goes on talking', async () => {
+test('a response is delivered in full when the pod has closed and the client keeps writing', async () => {
   const [nodePort, size] = [await freePort(), 32 * 1024]
   let isClosed = false
   const pod = await world.pod('one', {}, socket => {
@@ -144,7 +144,7 @@ test('an answer arrives though its pod has closed and the client goes on talking
   const client = connect({ port: nodePort, host: '127.0.0.1', allowHalfOpen: true })
   client.write('question')
   await until('the pod to close', 5_000, () => isClosed || null)
-  await until('the refusal', 5_000, () => {
+  await until('the proxy to release the pod', 5_000, () => {
     client.write('more')
     return web.connectionsOf('one') === 0 || null
   })
@@ -153,7 +153,7 @@ test('an answer arrives though its pod has closed and the client goes on talking
   assert.is(count, size)
 })
 
-test('a service can lead to a name outside', async () => {
+test('a service can route to an external name', async () => {
   const [nodePort, one] = [await freePort(), await world.pod('one')]
   const web = world.proxy()
   const view = viewOf([{ nodePort, endpoints: [], externalName: 'localhost' }])
@@ -166,13 +166,13 @@ test('a service can lead to a name outside', async () => {
   assert.is(await ask(nodePort), 'one: hello')
 })
 
-test('a pod that asks for it hears of the client first', async () => {
+test('the PROXY protocol header precedes the data if the service enables it', async () => {
   const nodePort = await freePort()
-  const heard: Buffer[] = []
+  const received: Buffer[] = []
   const pod = await world.pod('one', {}, socket => {
     socket.on('data', data => {
-      heard.push(data)
-      if (Buffer.concat(heard).includes('hello')) socket.write('thanks')
+      received.push(data)
+      if (Buffer.concat(received).includes('hello')) socket.write('thanks')
     })
   })
   const web = world.proxy()
@@ -181,29 +181,30 @@ test('a pod that asks for it hears of the client first', async () => {
   await waitForListener(web, nodePort)
   assert.is(await ask(nodePort), 'thanks')
   const [signature, localhost] = ['0d0a0d0a000d0a515549540a2111000c', '7f000001']
-  const text = Buffer.concat(heard).toString('hex')
+  const text = Buffer.concat(received).toString('hex')
   const to = nodePort.toString(16).padStart(4, '0')
   const hello = Buffer.from('hello').toString('hex')
   assert.match(text, new RegExp(`^${signature}${localhost}${localhost}[0-9a-f]{4}${to}${hello}$`))
 })
 
-test('200 connections to a sleeping workload wait for its pod, and it is woken at once and only once', async () => {
+test('200 connections to a workload scaled to zero wait for its pod, and wake it exactly once', async () => {
   const nodePort = await freePort()
   const uses: string[] = []
   const web = world.proxy({ use: name => uses.push(name) })
   const service = { nodePort, sleeper: 'web', sleepAfterMs: 60_000 }
   web.update(viewOf([{ ...service, endpoints: [] }]))
   await waitForListener(web, nodePort)
-  const answers = Promise.all(Array.from({ length: 200 }, () => ask(nodePort)))
-  await until('the call for a pod', 5_000, () => uses.length > 0 || null)
-  // As with many small servers. The system would drop most of 200 connections at once, and repeat them after seconds.
+  const replies = Promise.all(Array.from({ length: 200 }, () => ask(nodePort)))
+  await until('the wake-up request', 5_000, () => uses.length > 0 || null)
+  // Many servers have a small backlog. The kernel would drop most of 200 simultaneous connections, and retry them
+  // seconds later.
   const one = await world.pod('one', { backlog: 5 })
   web.update(viewOf([{ ...service, endpoints: [endpoint('one', one.port)] }]))
-  assert.equal(new Set(await answers), new Set(['one: hello']))
+  assert.equal(new Set(await replies), new Set(['one: hello']))
   assert.equal(uses, ['web'])
 })
 
-test('a pod that says it is ready before it listens costs no request', async () => {
+test('a connection is retried when a pod is ready before it listens', async () => {
   const [nodePort, port] = [await freePort(), await freePort()]
   const clock = systemClock()
   let refusals = 0
@@ -214,13 +215,13 @@ test('a pod that says it is ready before it listens costs no request', async () 
   const web = world.proxy({ clock: { ...clock, after } })
   web.update(viewOf([{ nodePort, endpoints: [endpoint('late', port)] }]))
   await waitForListener(web, nodePort)
-  const answer = ask(nodePort)
-  await until('a refusal', 5_000, () => refusals > 0 || null)
+  const reply = ask(nodePort)
+  await until('a refused connection', 5_000, () => refusals > 0 || null)
   await world.pod('late', { port })
-  assert.is(await answer, 'late: hello')
+  assert.is(await reply, 'late: hello')
 })
 
-test('connections that wait for a service learn of its end', async () => {
+test('queued connections are reset when their service is removed', async () => {
   const nodePort = await freePort()
   const web = world.proxy()
   web.update(viewOf([{ nodePort, endpoints: [] }]))
@@ -234,13 +235,13 @@ test('connections that wait for a service learn of its end', async () => {
   assert.is(await ask(nodePort), 'ECONNREFUSED')
 })
 
-test('a port of another program is named, and taken once it is free', async () => {
+test('a port held by another process is reported, and bound once it is free', async () => {
   const [one, other] = [await world.pod('one'), await world.pod('other')]
   const web = world.proxy()
   web.update(viewOf([{ nodePort: other.port, endpoints: [endpoint('one', one.port)] }]))
   await until('the problem', 5_000, () => web.problems().length > 0 || null)
-  // Only a machine with further addresses serves the port there.
-  const refused = `port ${other.port}/tcp is not served by this node( on 127.0.0.1)?: another program`
+  // The address appears only if the host has other addresses, on which the port is served.
+  const refused = `port ${other.port}/tcp is not served by this node( on 127.0.0.1)?: another process`
   assert.match(web.problems()[0] ?? '', new RegExp(refused))
   assert.not(web.holds(other.port, 'tcp'))
   await other.stop()
@@ -249,7 +250,7 @@ test('a port of another program is named, and taken once it is free', async () =
   assert.is(await ask(other.port), 'one: hello')
 })
 
-test('nodes on one machine share a port: each has its own address, and another one takes over the common one', async () => {
+test('nodes on one host share a port: each binds its own address, and the shared address fails over', async () => {
   const [one, nodePort] = [await world.pod('one'), await freePort()]
   const services = [{ nodePort, endpoints: [endpoint('one', one.port)] }]
   const nodes = ['127.0.66.1', '127.0.66.2'].map(address => {
@@ -258,7 +259,7 @@ test('nodes on one machine share a port: each has its own address, and another o
     return { node, address }
   })
   for (const { address } of nodes)
-    await until(`an answer of ${address}`, 5_000, async () =>
+    await until(`a reply from ${address}`, 5_000, async () =>
       (await ask(nodePort, 'hello', address)) === 'one: hello' ? true : null,
     )
   assert.is(await ask(nodePort), 'one: hello')

@@ -1,4 +1,4 @@
-/** A runtime with the network of its host, in a program of its own there, as `runtime-program.ts` runs it. */
+/** Starts and calls `runtime-program.ts`: a runtime with kernel networking, in a child process on a simulated host. */
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import * as assert from 'uvu/assert'
@@ -40,13 +40,16 @@ export type RuntimeNode = {
   end(): Promise<void>
 }
 
-/** `place`: the socket of an engine, or a data directory for commands of the host. `beside`: words before the program. */
+/**
+ * `place` is an engine's socket, or a data directory for the process runtime. `beside` is a command prefix for the
+ * child process.
+ */
 export const startRuntime = async (
   number: number,
   { place, beside = [] }: { readonly place: string; readonly beside?: readonly string[] },
 ): Promise<RuntimeNode> => {
-  const words = [`--net=/run/netns/tk-h${number}`, ...beside, process.execPath, PROGRAM]
-  const child = spawn('nsenter', [...words, JSON.stringify(OWNER), `10.99.1.${number}`, place], {
+  const nsenterArgs = [`--net=/run/netns/tk-h${number}`, ...beside, process.execPath, PROGRAM]
+  const child = spawn('nsenter', [...nsenterArgs, JSON.stringify(OWNER), `10.99.1.${number}`, place], {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   })
   const program = new NodeProgram<RuntimeCall>(child)
@@ -72,11 +75,11 @@ export const startRuntime = async (
 
 export const podOf = ({ key: { container: _, ...pod } }: ContainerRun): PodKey => pod
 
-/** Whether a web server answers to a shell on the host. */
+/** Whether a web server responds to a request from the host. */
 export const isOpen = (hosts: Hosts, number: number, address: string, port: number): boolean => {
   const script = `exec 3<>/dev/tcp/${address}/${port}; printf "GET / HTTP/1.0\\r\\n\\r\\n" >&3; cat <&3`
   return /^HTTP/.test(hosts.inside(`tk-h${number}`, `timeout 2 bash -c '${script}' 2>&1 || true`))
 }
 
 export const opens = (hosts: Hosts, number: number, address: string, port: number): Promise<true> =>
-  until(`${address}:${port} to answer`, 10_000, () => isOpen(hosts, number, address, port) || null)
+  until(`${address}:${port} to respond`, 10_000, () => isOpen(hosts, number, address, port) || null)

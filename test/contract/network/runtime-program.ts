@@ -1,4 +1,7 @@
-/** A runtime with the network of its machine, and no node around it, for `addresses.test.ts`, which calls it. */
+/**
+ * A child process that runs a runtime with kernel networking, without the rest of a node. `runtime-node.ts` calls it
+ * over IPC.
+ */
 import { tmpdir } from 'node:os'
 import { systemClock } from '../../../node/async/clock.ts'
 import { createLog } from '../../../node/diagnostics/log.ts'
@@ -10,7 +13,7 @@ import { createDockerRuntime } from '../../../node/runtime/docker/docker.ts'
 import { createProcessRuntime } from '../../../node/runtime/process/process.ts'
 import type { Runtime } from '../../../node/runtime/runtime.ts'
 
-/** Methods of a runtime that answer once, with arguments that have a JSON form. */
+/** The runtime methods that return a single result and take JSON-serialisable arguments. */
 type Method =
   | 'prepare'
   | 'start'
@@ -45,7 +48,7 @@ const runtime: Runtime = hasEngine
   ? await createDockerRuntime({ ...options, socket: place })
   : createProcessRuntime({ ...options, directory: place, environment: { PATH: process.env.PATH }, log })
 
-const answer = async (call: RuntimeCall): Promise<unknown> => {
+const handleCall = async (call: RuntimeCall): Promise<unknown> => {
   if (call.type === 'update') return kernel.update(call.view)
   const { method, args } = call
   if (method === 'prepare')
@@ -56,11 +59,11 @@ const answer = async (call: RuntimeCall): Promise<unknown> => {
 process.on(
   'message',
   (call: RuntimeCall) =>
-    void answer(call)
+    void handleCall(call)
       .then(value => ({ value }))
       .catch(thrown => ({ error: `${thrown.code}: ${thrown.message}` }))
       .then(reply => process.send?.(reply)),
 )
 process.send?.({ value: kernel.abilities })
-// It is behind another program, which a signal would end alone.
+// This process runs under a wrapper, so a signal would kill only the wrapper.
 process.once('disconnect', () => process.exit())

@@ -1,4 +1,4 @@
-/** What visitors of web sites see, with real sockets. */
+/** The built-in reverse proxy as HTTP clients see it, with real sockets. */
 import { createHash } from 'node:crypto'
 import { connect as connectHttp2, createServer as createHttp2Server } from 'node:http2'
 import { type AddressInfo, connect } from 'node:net'
@@ -11,7 +11,7 @@ import { freePort } from '../runtime-ports.ts'
 const world = new SiteWorld()
 test.after.each(() => world.end())
 
-test('a request goes to the site that fits best, by host and then by path', async () => {
+test('a request is routed to the most specific site, by host and then by path', async () => {
   await world.start()
   const [shop, api, any] = [await world.app('shop'), await world.app('api'), await world.app('any')]
   await world.serve(
@@ -20,7 +20,7 @@ test('a request goes to the site that fits best, by host and then by path', asyn
       site('example.com', 'api', { path: '/api' }),
       site('example.com', 'any', { path: '/api/exact', isExact: true }),
       site('*.example.com', 'any'),
-      // A younger one for the same requests.
+      // A newer site with the same host and path, which loses.
       site('example.com', 'any', { createdIndex: 2 }),
     ],
     { shop: [shop.port], api: [api.port], any: [any.port] },
@@ -37,7 +37,7 @@ test('a request goes to the site that fits best, by host and then by path', asyn
     assert.is((await world.ask({ host })).status, 404, host)
 })
 
-test('a path cannot lead out of its site', async () => {
+test('dot segments cannot escape the path of a site', async () => {
   await world.start()
   const open = await world.app('open')
   await world.serve([site('example.com', 'open', { path: '/open' })], { open: [open.port] })
@@ -46,7 +46,7 @@ test('a path cannot lead out of its site', async () => {
   assert.is((await world.heard({ host: 'example.com', path: '/open/a/../b?x=../y' })).url, '/open/b?x=../y')
 })
 
-test('pods learn who asks, and visitors cannot pretend to be somebody else', async () => {
+test('forwarding headers carry the client address, and cannot be spoofed', async () => {
   await world.start()
   const app = await world.app('app')
   await world.serve([site('example.com', 'web', { path: '/app', stripsPath: true })], { web: [app.port] })
@@ -72,24 +72,24 @@ test('pods learn who asks, and visitors cannot pretend to be somebody else', asy
   assert.equal([headers.forwarded, headers['x-secret']], [undefined, undefined])
 })
 
-test('no request fails because of a pod that refuses connections, or closes them', async () => {
+test('a refused request is retried on another pod, and a dropped one only if it is idempotent', async () => {
   await world.start()
   const good = await world.app('good')
-  const rude = await world.app('rude', request => request.socket.destroy())
-  await world.serve([site('example.com')], { web: [await freePort(), good.port, rude.port] })
+  const dropping = await world.app('rude', request => request.socket.destroy())
+  await world.serve([site('example.com')], { web: [await freePort(), good.port, dropping.port] })
   for (let count = 0; count < 9; count++) assert.is((await world.heard({ host: 'example.com' })).name, 'good')
-  // Nobody knows what the rude one has done with a POST, so it is not repeated.
+  // A pod that drops the connection may have processed a POST, so the POST is not retried.
   await world.serve([site('example.com')], { web: [await freePort(), good.port] })
   for (let count = 0; count < 6; count++)
     assert.is(
       (await world.heard({ host: 'example.com', method: 'POST', body: 'x'.repeat(100_000) })).body.length,
       100_000,
     )
-  await world.serve([site('example.com')], { web: [rude.port] })
+  await world.serve([site('example.com')], { web: [dropping.port] })
   assert.is((await world.ask({ host: 'example.com', method: 'POST', body: 'x' })).status, 502)
 })
 
-test('large bodies pass in both directions, as fast as the slower side reads', async () => {
+test('large bodies stream intact in both directions to a slow reader', async () => {
   await world.start()
   const size = 24 * 1024 * 1024
   const echo = await world.app('echo', (request, response) => void request.pipe(response))
@@ -103,9 +103,9 @@ test('large bodies pass in both directions, as fast as the slower side reads', a
       `POST / HTTP/1.1\r\nhost: example.com\r\nconnection: close\r\ncontent-length: ${size}\r\n\r\n`,
     )
     for (let at = 0; at < size / 65_536; at++) {
-      const piece = Buffer.alloc(65_536, at)
-      expected.update(piece)
-      socket.write(piece)
+      const chunk = Buffer.alloc(65_536, at)
+      expected.update(chunk)
+      socket.write(chunk)
     }
     let head = Buffer.alloc(0)
     let isBody = false
@@ -121,7 +121,7 @@ test('large bodies pass in both directions, as fast as the slower side reads', a
         chunks.push(head.subarray(end + 4))
       } else chunks.push(data)
       length += data.length
-      // Now and then it reads nothing.
+      // Pause now and then, to cause backpressure.
       if (length > 1_000_000) {
         length = 0
         socket.pause()
@@ -148,7 +148,7 @@ const unchunked = (bytes: Buffer): Buffer => {
   return Buffer.concat(parts)
 }
 
-test('a WebSocket is a conversation with one pod', async () => {
+test('a WebSocket is proxied to one pod in both directions', async () => {
   await world.start(certificatesFor('example.com'))
   const app = await world.app('app')
   app.server.on('upgrade', (request, socket, head) => {
@@ -166,7 +166,7 @@ test('a WebSocket is a conversation with one pod', async () => {
   client.write(
     'GET /chat HTTP/1.1\r\nhost: example.com\r\nconnection: Upgrade\r\nupgrade: websocket\r\nsec-websocket-key: k\r\n\r\nfirst',
   )
-  await until('the answer', 5_000, () => heard.includes('first') || null)
+  await until('the first echo', 5_000, () => heard.includes('first') || null)
   assert.match(heard, /^HTTP\/1\.1 101 /)
   assert.match(
     heard,
@@ -174,13 +174,13 @@ test('a WebSocket is a conversation with one pod', async () => {
     'early bytes wait for the 101, because they could be a request',
   )
   client.write('second')
-  await until('the second answer', 5_000, () => heard.endsWith('heard second') || null)
+  await until('the second echo', 5_000, () => heard.endsWith('heard second') || null)
   assert.is(world.proxy.connectionsOf('web.1'), 1)
   client.destroy()
-  await until('the end', 5_000, () => world.proxy.connectionsOf('web.1') === 0 || null)
+  await until('the connection to close', 5_000, () => world.proxy.connectionsOf('web.1') === 0 || null)
 })
 
-test('HTTPS is answered with the certificate of the site, and plain HTTP is sent there', async () => {
+test('HTTPS is served with the certificate of the site, and plain HTTP is redirected', async () => {
   await world.start(certificatesFor('example.com', 'both.example.com'))
   const app = await world.app('app')
   await world.serve(
@@ -193,7 +193,7 @@ test('HTTPS is answered with the certificate of the site, and plain HTTP is sent
   )
   const { status, headers } = await world.ask({ host: 'example.com', path: '/a?b=c' })
   assert.equal([status, headers.location], [308, `https://example.com:${world.ports.https}/a?b=c`])
-  // Without a certificate there is nothing better.
+  // A site without a certificate is not redirected.
   assert.is((await world.ask({ host: 'plain.example.com' })).status, 200)
   assert.is((await world.ask({ host: 'both.example.com' })).status, 200)
   await world.ask({ host: 'plain.example.com', isSecure: true }).then(
@@ -204,7 +204,7 @@ test('HTTPS is answered with the certificate of the site, and plain HTTP is sent
   assert.equal([token.status, token.text], [200, 'abc.account'])
 })
 
-test('headers that nobody may say twice harm only their own request', async () => {
+test('duplicated single-value headers do not affect other requests', async () => {
   await world.start(certificatesFor('example.com'))
   const app = await world.app('app', (_request, response) => {
     response.writeHead(200, [
@@ -247,7 +247,7 @@ test('headers that nobody may say twice harm only their own request', async () =
   assert.is((await world.ask({ host: 'example.com' })).status, 308)
 })
 
-test('cookies that HTTP/2 splits reach the pod as one line', async () => {
+test('cookie headers split by HTTP/2 reach the pod as one header', async () => {
   await world.start(certificatesFor('example.com'))
   const cookies = ['theme=dark', 'session=a,b; lang=de', 'csrf=1']
   assert.equal(await world.cookieLinesFor('example.com', cookies), [
@@ -255,7 +255,7 @@ test('cookies that HTTP/2 splits reach the pod as one line', async () => {
   ])
 })
 
-test('many requests share one connection of HTTP/2', async () => {
+test('concurrent requests are multiplexed on one HTTP/2 connection', async () => {
   await world.start(certificatesFor('example.com'))
   const app = await world.app('app')
   await world.serve([site('example.com')], { web: [app.port] })
@@ -281,17 +281,17 @@ test('many requests share one connection of HTTP/2', async () => {
       stream.on('end', () => resolve(text))
       stream.end(body)
     })
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     Array.from({ length: 20 }, (_, at) => ask(`/${at}`, at % 2 ? 'body' : undefined)),
   )
-  for (const [at, answer] of answers.entries()) {
-    const { url, body, headers } = JSON.parse(answer)
+  for (const [at, response] of responses.entries()) {
+    const { url, body, headers } = JSON.parse(response)
     assert.equal([url, body, headers.host], [`/${at}`, at % 2 ? 'body' : '', 'example.com'])
   }
   session.close()
 })
 
-test('a client stays with its pod by a cookie, and gets another one when that is gone', async () => {
+test('a sticky cookie keeps a client on its pod until that pod is removed', async () => {
   await world.start()
   const apps = [await world.app('one'), await world.app('two'), await world.app('three')]
   const sites = [site('example.com', 'web', { isSticky: true })]
@@ -310,14 +310,14 @@ test('a client stays with its pod by a cookie, and gets another one when that is
   assert.is.not((await world.heard({ host: 'example.com', headers })).name, name)
 })
 
-test('a request waits for the first pod of a workload that sleeps', async () => {
+test('a request waits for the first pod of a workload scaled to zero', async () => {
   await world.start()
   const app = await world.app('app')
   await world.serve([site('example.com')], { web: [] }, { sleeper: 'web', sleepAfterMs: 60_000 })
-  const answer = world.heard({ host: 'example.com' })
+  const response = world.heard({ host: 'example.com' })
   await new Promise(resolve => setTimeout(resolve, 50))
   await world.serve([site('example.com')], { web: [app.port] }, { sleeper: 'web', sleepAfterMs: 60_000 })
-  assert.is((await answer).name, 'app')
+  assert.is((await response).name, 'app')
 })
 
 test('malformed and ambiguous requests reach no pod', async () => {
@@ -331,12 +331,12 @@ test('malformed and ambiguous requests reach no pod', async () => {
   const send = (text: string): Promise<string> =>
     new Promise(resolve => {
       const socket = connect(world.ports.http, '127.0.0.1')
-      let answer = ''
+      let response = ''
       socket.on('data', data => {
-        answer += data
+        response += data
       })
       socket.on('error', () => undefined)
-      socket.on('close', () => resolve(answer))
+      socket.on('close', () => resolve(response))
       socket.write(text)
     })
   const head = 'host: example.com\r\nconnection: close\r\n'

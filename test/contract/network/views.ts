@@ -1,4 +1,4 @@
-/** What the nodes of these tests know of their cluster: node N has the address 10.99.1.N. */
+/** Network views for the nodes of these tests. Node N has the address 10.99.1.N. */
 import type { NetworkNode, NetworkView } from '../../../node/network/view.ts'
 import type { NodeId, NodeNetwork } from '../../../scheduler/index.ts'
 

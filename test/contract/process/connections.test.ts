@@ -1,4 +1,4 @@
-/** Commands that start for each connection. */
+/** Socket activation with one process per connection, as with inetd. */
 import { once } from 'node:events'
 import { existsSync, realpathSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
@@ -18,7 +18,7 @@ import { makeProcessSandbox } from '../../harness/process-sandbox.ts'
 import { eventually, freePort, portNamed } from '../runtime-ports.ts'
 import { failureFrom, makeRun, prepared } from '../runtime-suite.ts'
 
-// Some of these tests run commands as other users, or give files to them.
+// Some of these tests run commands as other users, or chown files to them.
 needRoot()
 
 const owner = { cluster: 'connections', node: 'ash' }
@@ -51,10 +51,13 @@ const open = async ({ ports }: ContainerRun): Promise<Socket> => {
   return socket
 }
 
-/** What comes back until the other side ends. One that closes without reading resets the connection. */
-const ask = async (run: ContainerRun, said = ''): Promise<string> => {
+/**
+ * Sends `input` and returns the whole reply. A server that closes without reading resets the connection, which returns
+ * ''.
+ */
+const ask = async (run: ContainerRun, input = ''): Promise<string> => {
   const socket = await open(run)
-  socket.end(said)
+  socket.end(input)
   return text(socket).catch(thrown => {
     if (thrown.code === 'ECONNRESET') return ''
     throw thrown
@@ -63,7 +66,7 @@ const ask = async (run: ContainerRun, said = ''): Promise<string> => {
 
 const AS_INPUT = { socketStreams: ['stdin', 'stdout'] } as const
 
-test('each connection is the input and output of its own process, which knows its client', async () => {
+test('each connection is stdin and stdout of its own process, which gets the client address', async () => {
   const script = 'read -r line; echo "$line $REMOTE_ADDR $REMOTE_PORT $' + '{LISTEN_FDS-none}"'
   const run = await started(script, { ...AS_INPUT, user: 'nobody' })
   const first = await open(run)
@@ -78,45 +81,41 @@ test('each connection is the input and output of its own process, which knows it
   }
 })
 
-test('without streams, the connection is file 3', async () => {
+test('without socketStreams, the connection is file descriptor 3', async () => {
   const script = 'echo "$LISTEN_FDS $LISTEN_FDNAMES $((LISTEN_PID == $$))" >&3; cat <&3 >&3'
   assert.is(await ask(await started(script), 'hello'), '1 connection 1\nhello')
 })
 
-test('connections beyond the limits are closed, until others have ended', async () => {
+test('connections above the limits are closed until others finish', async () => {
   for (const limit of [{ connectionsMax: 2 }, { connectionsMaxPerSource: 2 }]) {
     const run = await started('echo ready; cat', { ...AS_INPUT, ...limit })
     const both = [await open(run), await open(run)]
     for (const socket of both) await once(socket, 'data')
-    assert.is(await ask(run), '', 'the third is closed')
+    assert.is(await ask(run), '', 'the third connection is closed')
     both[0]!.end()
     await once(both[0]!, 'close')
-    // Its process has closed the connection, and ends.
-    await eventually('room for another', async () => (await ask(run, '!')) === 'ready\n!')
+    // The process has closed the connection, but may not have exited yet.
+    await eventually('a free connection slot', async () => (await ask(run, '!')) === 'ready\n!')
     both[1]!.destroy()
   }
 })
 
-test('a stop takes no further connections, and lets those that are open finish', async () => {
+test('a stop accepts no new connections, and drains the open ones', async () => {
   const run = await started('echo ready; cat; echo bye', AS_INPUT)
   const socket = await open(run)
   await once(socket, 'data')
   const stopping = runtime.stop(run.key, GRACE_MS)
   const folder = folderOf(realpathSync(sandbox.directory), run.key)
-  await eventually('the end of the acceptor', async () => existsSync(join(folder, EXIT_FILE)))
+  await eventually('the acceptor to exit', async () => existsSync(join(folder, EXIT_FILE)))
   const later = ask(run, 'later')
   socket.end('last words\n')
   assert.is(await text(socket), 'last words\nbye\n')
   await stopping
   await runtime.start(run)
-  assert.is(
-    await later,
-    'ready\nlaterbye\n',
-    'a connection that came after the stop waits for the next start',
-  )
+  assert.is(await later, 'ready\nlaterbye\n', 'a connection made after the stop waits for the next start')
 })
 
-test('a connection that goes on is cut at the end of the time', async () => {
+test('a connection still open after the grace period is closed', async () => {
   const run = await started('echo ready; trap "" TERM; cat', AS_INPUT)
   const socket = await open(run)
   await once(socket, 'data')
@@ -126,7 +125,7 @@ test('a connection that goes on is cut at the end of the time', async () => {
   await closed
 })
 
-test('a node without perl refuses it with a way out', async () => {
+test('a node without perl rejects the command with a hint', async () => {
   const abilities = {
     isRoot: false,
     toolPath: '/bin',

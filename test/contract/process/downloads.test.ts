@@ -1,4 +1,7 @@
-/** Files that a container asks for are there when it starts: beside a command, and in a folder of their own with an image. */
+/**
+ * A container's downloads exist when it starts: in the working directory of a process, or in a dedicated directory of
+ * an image.
+ */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
@@ -68,7 +71,7 @@ const runWith = (image: string | null, command: string, downloads: readonly Down
   return { ...run, spec: { ...run.spec, downloads } }
 }
 
-test('an archive is unpacked, a program may be run, and a name may be another', async () => {
+test('a download can be extracted, made executable, renamed or left unextracted', async () => {
   for (const [image, runtime] of runtimes) {
     const folder = image === null ? '.' : DOWNLOADS_FOLDER
     const run = runWith(image, `cd ${folder} && cat app/text && ./bin/tool && ls && test -f kept.tgz`, [
@@ -77,16 +80,16 @@ test('an archive is unpacked, a program may be run, and a name may be another', 
       { url: `${origin}/app.tgz`, name: 'kept.tgz', isKept: true },
     ])
     await runtime.start(run)
-    const ended = await until('its end', 30_000, async () => {
+    const ended = await until('the exit', 30_000, async () => {
       const found = (await runtime.list()).find(({ key }) => key.pod === run.key.pod)
       return found?.state === 'exited' ? found : null
     })
-    assert.is(ended.exitCode, 0, image ?? 'a command')
+    assert.is(ended.exitCode, 0, image ?? 'process runtime')
     await runtime.remove(run.key)
   }
 })
 
-test('a file of the node is unpacked like any other, a command finds it by MESOS_SANDBOX, and an image by a mount', async () => {
+test('a file:// archive is extracted, found through MESOS_SANDBOX or a mount, and denied to confined pods', async () => {
   const downloads = [{ url: `file://${directory}/files/app.tgz` }]
   const mount = {
     path: '/text',
@@ -98,11 +101,11 @@ test('a file of the node is unpacked like any other, a command finds it by MESOS
     const plain = runWith(image, `cd / && test "$(cat ${path})" = packed`, downloads)
     const run = { ...plain, env: { MESOS_TASK_ID: 'web' }, mounts: image === null ? [] : [mount] }
     await runtime.start(run)
-    const code = await until('its end', 30_000, async () => {
+    const code = await until('the exit', 30_000, async () => {
       const found = (await runtime.list()).find(({ key }) => key.pod === run.key.pod)
       return found?.exitCode ?? null
     })
-    assert.is(code, 0, image ?? 'a command')
+    assert.is(code, 0, image ?? 'process runtime')
     await runtime.remove(run.key)
     const confined = { ...runWith(image, 'true', downloads), confinement: { clusterRanges: [] } }
     assert.match((await failureFrom(runtime.start(confined))).why ?? '', 'host-mounts')
@@ -110,7 +113,7 @@ test('a file of the node is unpacked like any other, a command finds it by MESOS
   }
 })
 
-test('no name and no link leads out of the folder of the downloads', async () => {
+test('neither a file name nor a symlink can escape the download directory', async () => {
   for (const [image, runtime] of runtimes) {
     const run = runWith(image, 'sleep 9', [
       { url: `${origin}/link.tgz` },
@@ -122,7 +125,7 @@ test('no name and no link leads out of the folder of the downloads', async () =>
     const folder = image === null ? '.' : DOWNLOADS_FOLDER
     const odd = runWith(image, `test -f ${folder}/y`, [{ url: `${origin}/a/..%2f..%2f..%2fy` }])
     await runtime.start(odd)
-    const code = await until('its end', 20_000, async () => {
+    const code = await until('the exit', 20_000, async () => {
       const found = (await runtime.list()).find(({ key }) => key.pod === odd.key.pod)
       return found?.exitCode ?? null
     })
@@ -131,7 +134,7 @@ test('no name and no link leads out of the folder of the downloads', async () =>
   }
 })
 
-test('what cannot be had is named, and nothing starts', async () => {
+test('a failed download fails the start with its URL and the reason', async () => {
   for (const [image, runtime] of runtimes)
     for (const [path, why] of [
       ['/absent', /404/],
@@ -139,7 +142,7 @@ test('what cannot be had is named, and nothing starts', async () => {
     ] as const) {
       const run = runWith(image, 'true', [{ url: `${origin}${path}` }])
       const failure = await runtime.start(run).then(
-        () => assert.unreachable('it starts'),
+        () => assert.unreachable('the container started'),
         thrown => thrown,
       )
       assert.match(failure.message, `${origin}${path} cannot be fetched`)

@@ -11,11 +11,11 @@ import { makeProcessSandbox, type ProcessSandbox } from '../../harness/process-s
 import { makeRun, until } from '../runtime-suite.ts'
 
 type Context = { sandbox: ProcessSandbox; program: string; runtimes: Runtime[] }
-const story = suite<Context>('all that a command starts ends with it')
+const story = suite<Context>('stopping a command stops its whole process tree')
 const owner = { cluster: 'family', node: 'ash' }
 const GRACE_MS = 10_000
 
-/** Says when it is up, and takes a moment to say goodbye. `$1` names its file. */
+/** A script that writes to the file `$1` when it is up, and takes a moment to exit after SIGTERM. */
 const PROGRAM = `
 trap 'sleep 0.4; echo finished >> "$1"; exit 0' TERM
 echo up > "$1"
@@ -48,7 +48,7 @@ const open = ({ sandbox, runtimes }: Context): Runtime => {
   return runtime
 }
 
-const said = (path: string): string => {
+const readOrEmpty = (path: string): string => {
   try {
     return readFileSync(path, 'utf8')
   } catch {
@@ -59,7 +59,9 @@ const said = (path: string): string => {
 const runningWith = (text: string): string[] =>
   readdirSync('/proc').filter(name => {
     if (!/^\d+$/.test(name)) return false
-    return said(`/proc/${name}/cmdline`).includes(text) && !/\) Z /.test(said(`/proc/${name}/stat`))
+    return (
+      readOrEmpty(`/proc/${name}/cmdline`).includes(text) && !/\) Z /.test(readOrEmpty(`/proc/${name}/stat`))
+    )
   })
 
 type Started = { readonly run: ContainerRun; readonly file: string }
@@ -69,11 +71,14 @@ const start = async (context: Context, runtime: Runtime, line: string): Promise<
   const file = join(context.sandbox.directory, `goodbye-${++fileCount}`)
   const run = makeRun(owner, null, ['sh', '-c', line.replaceAll('PROGRAM', `sh ${context.program} ${file}`)])
   await runtime.start(run)
-  await until('the program is up', () => said(file) === 'up\n')
+  await until('the script to start', () => readOrEmpty(file) === 'up\n')
   return { run, file }
 }
 
-/** Below a shell; in a session of its own; there with nobody left who started it; and without its environment as well. */
+/**
+ * The script runs as a child of a shell; in its own session; there as an orphan; and as an orphan with an empty
+ * environment.
+ */
 const LINES = [
   'PROGRAM; echo over',
   'setsid PROGRAM & wait',
@@ -84,7 +89,7 @@ const LINES = [
 const stopAll = async (context: Context, runtime: Runtime, started: readonly Started[]): Promise<void> => {
   await Promise.all(started.map(({ run }) => runtime.stop(run.key, GRACE_MS)))
   assert.equal(
-    started.map(({ file }) => said(file)),
+    started.map(({ file }) => readOrEmpty(file)),
     LINES.map(() => 'up\nfinished\n'),
   )
   assert.equal(runningWith(context.program), [])
@@ -94,19 +99,19 @@ const stopAll = async (context: Context, runtime: Runtime, started: readonly Sta
   )
 }
 
-story('each has the grace to end, below a shell and in whatever session', async context => {
+story('every descendant gets the grace period, in any session', async context => {
   const runtime = open(context)
   await stopAll(context, runtime, await Promise.all(LINES.map(line => start(context, runtime, line))))
 })
 
-story('each has the grace to end when another node program stops it', async context => {
+story('every descendant gets the grace period when a restarted daemon stops the command', async context => {
   const first = open(context)
   const started = await Promise.all(LINES.map(line => start(context, first, line)))
   await first.close()
   await stopAll(context, open(context), started)
 })
 
-story('what refuses to end is killed, in whatever session it is', async context => {
+story('a descendant that ignores SIGTERM is killed, in any session', async context => {
   const runtime = open(context)
   writeFileSync(context.program, `trap '' TERM; echo up > "$1"; while :; do sleep 0.05; done`)
   const lines = ['setsid PROGRAM & wait', 'env -i PATH="$PATH" setsid PROGRAM & wait']
@@ -115,24 +120,24 @@ story('what refuses to end is killed, in whatever session it is', async context 
   assert.equal(runningWith(context.program), [])
 })
 
-story('what a command leaves behind in another session ends with it', async context => {
+story('a descendant in another session is stopped when the command exits', async context => {
   const runtime = open(context)
   await start(context, runtime, 'setsid PROGRAM & sleep 0.5')
-  await until('it is gone', () => runningWith(context.program).length === 0)
+  await until('the descendant to exit', () => runningWith(context.program).length === 0)
 })
 
-story('what was left behind while no node was there ends when one is back', async context => {
+story('orphans left while the daemon was down are stopped when it restarts', async context => {
   const first = open(context)
   const { run } = await start(context, first, '(setsid PROGRAM &); sleep 0.5')
   await first.close()
   const exitFile = join(context.sandbox.directory, 'pods', run.key.pod, run.key.container, 'exit')
-  await until('the command has ended', () => said(exitFile) !== '')
-  assert.ok(runningWith(context.program).length > 0, 'nobody has ended it')
+  await until('the command to exit', () => readOrEmpty(exitFile) !== '')
+  assert.ok(runningWith(context.program).length > 0, 'the orphan still runs')
   await open(context).list()
-  await until('it is gone', () => runningWith(context.program).length === 0)
+  await until('the orphan to exit', () => runningWith(context.program).length === 0)
 })
 
-story('the programs of other containers run on', async context => {
+story('the processes of other containers keep running', async context => {
   const runtime = open(context)
   const { run } = await start(context, runtime, 'PROGRAM')
   const other = makeRun(owner, null, ['sleep', '1000'])
@@ -142,28 +147,28 @@ story('the programs of other containers run on', async context => {
   assert.is(found?.state, 'running')
 })
 
-story('programs that got the number of an ended command later run on', async context => {
+story('processes that reuse the pid of an exited command are not killed', async context => {
   const runtime = open(context)
   const run = makeRun(owner, null, ['true'])
   await runtime.start(run)
-  await until('it has ended', async () => (await runtime.list())[0]?.state === 'exited')
+  await until('the command to exit', async () => (await runtime.list())[0]?.state === 'exited')
   writeFileSync(context.program, 'while :; do sleep 0.05; done')
-  const stranger = spawn('sh', ['-c', `sh ${context.program} & read line`], {
+  const unrelated = spawn('sh', ['-c', `sh ${context.program} & read line`], {
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
   })
-  const leader = Number(stranger.pid)
+  const leader = Number(unrelated.pid)
   try {
-    await until('it is up', () => runningWith(`sh\0${context.program}`).length > 0)
-    const identity = said(`/proc/${leader}/stat`)
-    stranger.stdin.end()
-    await until('nobody leads its session', () => said(`/proc/${leader}/stat`) === '')
-    // Not before: as long as the stranger lives, the runtime would take it for the command itself.
+    await until('the unrelated process to start', () => runningWith(`sh\0${context.program}`).length > 0)
+    const identity = readOrEmpty(`/proc/${leader}/stat`)
+    unrelated.stdin.end()
+    await until('the session leader to exit', () => readOrEmpty(`/proc/${leader}/stat`) === '')
+    // Written only now: while the session leader lived, the runtime would have mistaken it for the command.
     const started = join(context.sandbox.directory, 'pods', run.key.pod, run.key.container, 'started')
     writeFileSync(started, identity)
     await runtime.remove(run.key)
-    // Each of its commands is a copy of the shell at first.
-    assert.ok(runningWith(`sh\0${context.program}`).length > 0, 'it runs on')
+    // There may be several matches, because each fork of the shell has the shell's command line until it execs.
+    assert.ok(runningWith(`sh\0${context.program}`).length > 0, 'the unrelated process still runs')
   } finally {
     process.kill(-leader, 'SIGKILL')
   }

@@ -1,6 +1,6 @@
 /**
- * Real nodes whose program is killed or frozen: what guards their pods ends those before others start. Each pod notes when it ran, by the
- * clock that all processes of this machine share.
+ * Fencing on real nodes whose daemon is killed or frozen: the guard process stops a pod before its replacement starts.
+ * Each pod records when it ran, using the uptime clock that all processes of this machine share.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -18,13 +18,13 @@ const NOTE_MS = 100
 
 type Run = { readonly node: string; readonly firstMs: number; readonly lastMs: number }
 
-const story = suite<{ cluster: LocalCluster; notes: string }>('pods that never run twice')
+const story = suite<{ cluster: LocalCluster; notes: string }>('fenced pods never run twice')
 
 story.before(async context => {
   context.cluster = await LocalCluster.start(3)
   context.notes = join(context.cluster.directory, 'notes')
   const file = join(context.cluster.directory, 'db.yaml')
-  // It ignores the request to end.
+  // The command ignores SIGTERM.
   const command = `trap : TERM; while :; do read up _ < /proc/uptime; echo "$TUTTI_NODE $up" >> ${context.notes}; sleep ${NOTE_MS / 1_000}; done`
   writeFileSync(
     file,
@@ -48,7 +48,7 @@ story.before(async context => {
 
 story.after(async ({ cluster }) => cluster?.stop())
 
-/** One for each stay on a node, in order. */
+/** Returns one run for each period that the pod spent on a node, in order. */
 const runsIn = (notes: string): readonly Run[] => {
   const runs: Run[] = []
   if (!existsSync(notes)) return runs
@@ -62,40 +62,42 @@ const runsIn = (notes: string): readonly Run[] => {
   return runs
 }
 
-const moved = async (cluster: LocalCluster, notes: string, fail: (node: DemoNode) => void) => {
-  const before = await until('it runs', 30_000, async () => runsIn(notes).at(-1) ?? null)
+const assertFailover = async (cluster: LocalCluster, notes: string, fail: (node: DemoNode) => void) => {
+  const before = await until('the pod to run', 30_000, async () => runsIn(notes).at(-1) ?? null)
   const node = cluster.nodes.find(({ name }) => name === before.node)
   assert.ok(node)
   // Long enough for the guard to have the lease.
-  await until('it runs for a while', 10_000, async () =>
+  await until('the pod to run for 2 s', 10_000, async () =>
     runsIn(notes).at(-1)!.lastMs > before.firstMs + 2_000 ? true : null,
   )
   const failedAtMs = bootMs()
   fail(node)
   const count = runsIn(notes).length
-  await until('it runs elsewhere', 60_000, async () => (runsIn(notes).length > count ? true : null))
+  await until('the pod to run on another node', 60_000, async () =>
+    runsIn(notes).length > count ? true : null,
+  )
   const [last, next] = runsIn(notes).slice(-2)
   assert.ok(last && next)
   const endedMs = last.lastMs - failedAtMs
   const startedMs = next.firstMs - failedAtMs
-  process.stdout.write(`  ended after ${endedMs} ms, started elsewhere after ${startedMs} ms\n`)
-  assert.ok(endedMs <= STOP_AFTER_MS + GRACE_MS + 1_000, `it ended ${endedMs} ms after the failure`)
+  process.stdout.write(`  stopped after ${endedMs} ms, started elsewhere after ${startedMs} ms\n`)
+  assert.ok(endedMs <= STOP_AFTER_MS + GRACE_MS + 1_000, `the pod stopped ${endedMs} ms after the failure`)
   assert.ok(startedMs >= silenceOfEndMs({ stopAfterMs: STOP_AFTER_MS, graceMs: GRACE_MS }))
   return node
 }
 
-story('the program is killed', async ({ cluster, notes }) => {
-  const node = await moved(cluster, notes, one => one.kill())
+story('the pod of a killed daemon stops before its replacement starts', async ({ cluster, notes }) => {
+  const node = await assertFailover(cluster, notes, one => one.kill())
   cluster.restart(node)
   await node.ready(AbortSignal.timeout(60_000))
 })
 
-story('the program is frozen', async ({ cluster, notes }) => {
-  const node = await moved(cluster, notes, one => process.kill(one.pid!, 'SIGSTOP'))
+story('the pod of a frozen daemon stops before its replacement starts', async ({ cluster, notes }) => {
+  const node = await assertFailover(cluster, notes, one => process.kill(one.pid!, 'SIGSTOP'))
   const { length } = runsIn(notes)
   process.kill(node.pid!, 'SIGCONT')
   await new Promise(resolve => setTimeout(resolve, 3_000))
-  assert.is(runsIn(notes).length, length, 'it does not start its pod again')
+  assert.is(runsIn(notes).length, length, 'the resumed daemon does not restart the pod')
 })
 
 story.run()

@@ -19,7 +19,7 @@ import { LOG_BYTES_MAX, readLogs, rotate } from '../../../node/runtime/process/l
 import type { LogLine } from '../../../node/runtime/runtime.ts'
 import { until } from '../../harness/run-command.ts'
 
-const story = suite<{ folder: string }>('output of processes')
+const story = suite<{ folder: string }>('process logs')
 const { PATH } = process.env
 
 story.before.each(context => {
@@ -51,7 +51,7 @@ const numbered = (from: number, end: number): string[] =>
 
 const bytesOnDisk = (folder: string): number => statSync(join(folder, 'stdout.log')).blocks * 512
 
-/** Every number from 0 to `count` is there once, in order, or counted as missing. */
+/** Asserts that every line from 0 to `count` appears once and in order, or is counted as missing. */
 const assertComplete = (lines: readonly LogLine[], count: number): void => {
   let next = 0
   for (const { line, lostCount } of lines) {
@@ -61,27 +61,30 @@ const assertComplete = (lines: readonly LogLine[], count: number): void => {
   assert.is(next, count)
 }
 
-story('the tail is exact across chunks, and in what an older version moved aside', async ({ folder }) => {
-  const lines = numbered(0, 20_000)
-  write(folder, `${lines.slice(0, 12_000).join('\n')}\n`)
-  renameSync(join(folder, 'stdout.log'), join(folder, 'stdout.log.1'))
-  write(folder, `${lines.slice(12_000).join('\n')}\n`)
-  for (const tail of [0, 3, 7_500, 15_000, 1_000_000]) {
-    const expected = tail === 0 ? [] : lines.slice(-tail)
-    assert.ok((await read(folder, tail)).join() === expected.join(), `the last ${tail} lines`)
-  }
-  assertComplete(await readAll(folder), 20_000)
-  await rotate(folder, 100_000)
-  assertComplete(await readAll(folder), 20_000)
-})
+story(
+  'the tail is exact across chunks, and includes a file rotated by an older version',
+  async ({ folder }) => {
+    const lines = numbered(0, 20_000)
+    write(folder, `${lines.slice(0, 12_000).join('\n')}\n`)
+    renameSync(join(folder, 'stdout.log'), join(folder, 'stdout.log.1'))
+    write(folder, `${lines.slice(12_000).join('\n')}\n`)
+    for (const tail of [0, 3, 7_500, 15_000, 1_000_000]) {
+      const expected = tail === 0 ? [] : lines.slice(-tail)
+      assert.ok((await read(folder, tail)).join() === expected.join(), `the last ${tail} lines`)
+    }
+    assertComplete(await readAll(folder), 20_000)
+    await rotate(folder, 100_000)
+    assertComplete(await readAll(folder), 20_000)
+  },
+)
 
-story('a last line without an end counts, an empty line too', async ({ folder }) => {
+story('an unterminated last line and an empty line both count as lines', async ({ folder }) => {
   write(folder, 'one\n\nthree')
   assert.equal(await read(folder, null), ['one', '', 'three'])
   assert.equal(await read(folder, 2), ['', 'three'])
 })
 
-story('a long line is whole, and one without end is cut, so that it fills no memory', async ({ folder }) => {
+story('a long line is returned whole, and is split at LINE_BYTES_MAX to bound memory', async ({ folder }) => {
   write(folder, `${'x'.repeat(100_000)}\n${'y'.repeat(LINE_BYTES_MAX + 1)}`)
   assert.equal(
     (await read(folder, null)).map(line => line.length),
@@ -89,18 +92,21 @@ story('a long line is whole, and one without end is cut, so that it fills no mem
   )
 })
 
-story('what is over the cap leaves the disk, and a line says how many are missing', async ({ folder }) => {
-  write(folder, `${numbered(0, 20_000).join('\n')}\n`)
-  await rotate(folder, 50_000)
-  assert.ok(bytesOnDisk(folder) < 60_000, `${bytesOnDisk(folder)} bytes are left`)
-  const lines = await readAll(folder)
-  assertComplete(lines, 20_000)
-  assert.is(lines[0]?.stream, 'gap')
-  assert.is(lines[0]?.line, `${lines[0]?.lostCount} lines are missing here`)
-  assert.equal(await read(folder, 2), ['line 19998', 'line 19999'])
-})
+story(
+  'rotation frees the disk space above the cap, and a gap line counts the missing lines',
+  async ({ folder }) => {
+    write(folder, `${numbered(0, 20_000).join('\n')}\n`)
+    await rotate(folder, 50_000)
+    assert.ok(bytesOnDisk(folder) < 60_000, `${bytesOnDisk(folder)} bytes are left`)
+    const lines = await readAll(folder)
+    assertComplete(lines, 20_000)
+    assert.is(lines[0]?.stream, 'gap')
+    assert.is(lines[0]?.line, `${lines[0]?.lostCount} lines are missing here`)
+    assert.equal(await read(folder, 2), ['line 19998', 'line 19999'])
+  },
+)
 
-/** A process that prints as fast as it can, and is cut all the while. */
+/** Runs a process that prints as fast as it can, while its log is rotated continuously. */
 const flood = async (folder: string, count: number) => {
   const out = openSync(join(folder, 'stdout.log'), 'a')
   const child = spawn('seq', ['-f', 'line %.0f', '0', String(count - 1)], {
@@ -123,7 +129,7 @@ story('no line of a busy process is lost without being counted', async ({ folder
   assert.ok(bytesOnDisk(folder) < 200_000)
 })
 
-story('where the disk can have no holes, the output goes on in an empty file', async ({ folder }) => {
+story('without hole punching, rotation continues in an empty file', async ({ folder }) => {
   process.env.PATH = '/nowhere'
   for (let n = 0; n < 10; n++) {
     write(folder, `${numbered(n * 1_000, n * 1_000 + 1_000).join('\n')}\n`)
@@ -133,7 +139,7 @@ story('where the disk can have no holes, the output goes on in an empty file', a
   }
 })
 
-story('a follower misses nothing when the file is cut under its eyes', async ({ folder }) => {
+story('a follower misses no line during rotation', async ({ folder }) => {
   for (const path of [PATH, '/nowhere']) {
     process.env.PATH = path
     let isRunning = true
@@ -150,7 +156,7 @@ story('a follower misses nothing when the file is cut under its eyes', async ({ 
             .join(''),
         )
         await rotate(folder, 4_000)
-        await until('what was written', 5_000, () => (seen.length === n + 10 ? true : null))
+        await until('the written lines', 5_000, () => (seen.length === n + 10 ? true : null))
       }
       write(folder, 'the end')
       isRunning = false
@@ -162,7 +168,7 @@ story('a follower misses nothing when the file is cut under its eyes', async ({ 
   }
 })
 
-story('a line keeps its time at every reading, and older ones can be left out', async ({ folder }) => {
+story('a line has the same timestamp on every read, and sinceMs omits older lines', async ({ folder }) => {
   const path = join(folder, 'stdout.log')
   const atMs = [1_000_000, 2_000_000]
   for (const [at, ms] of atMs.entries()) {
@@ -186,19 +192,22 @@ story('a line keeps its time at every reading, and older ones can be left out', 
   )
 })
 
-story('what a process wrote while no node held the cap fills neither memory nor disk', async ({ folder }) => {
-  write(folder, 'first\n')
-  // Sparse: only its length counts.
-  truncateSync(join(folder, 'stdout.log'), 4 * LOG_BYTES_MAX)
-  write(folder, '\nlast\n')
-  assert.equal(await read(folder, 1), ['last'])
-  await rotate(folder)
-  const lines = await read(folder, null)
-  assert.is(lines.at(-1), 'last')
-  assert.ok(lines.reduce((sum, line) => sum + line.length, 0) <= 2 * LOG_BYTES_MAX)
-})
+story(
+  'a log that outgrew the cap while the daemon was down is read and rotated within bounds',
+  async ({ folder }) => {
+    write(folder, 'first\n')
+    // A sparse file, because only its length matters.
+    truncateSync(join(folder, 'stdout.log'), 4 * LOG_BYTES_MAX)
+    write(folder, '\nlast\n')
+    assert.equal(await read(folder, 1), ['last'])
+    await rotate(folder)
+    const lines = await read(folder, null)
+    assert.is(lines.at(-1), 'last')
+    assert.ok(lines.reduce((sum, line) => sum + line.length, 0) <= 2 * LOG_BYTES_MAX)
+  },
+)
 
-story('of a flood little stays on disk, and about how many lines are missing is told', async ({ folder }) => {
+story('after a flood, rotation keeps little on disk and estimates the missing lines', async ({ folder }) => {
   const line = 'a line of the flood'
   const lineCount = 2_000_000
   write(folder, `${line}\n`.repeat(lineCount))

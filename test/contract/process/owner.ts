@@ -1,4 +1,4 @@
-/** A node program in miniature for the survival test: starts one container, says so, and waits to be killed. */
+/** A minimal daemon for `survival.test.ts`: starts one container, prints its key and id, and waits to be killed. */
 import { systemClock } from '../../../node/async/clock.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
 import { createProcessRuntime } from '../../../node/runtime/process/process.ts'

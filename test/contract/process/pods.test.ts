@@ -1,4 +1,4 @@
-/** Fields of a pod that the process runtime carries out with the means of the machine, and those that it refuses. */
+/** The pod fields that the process runtime implements with host features, and those that it rejects. */
 import {
   chmodSync,
   existsSync,
@@ -24,7 +24,7 @@ import { needRoot } from '../../harness/prerequisites/prerequisite.ts'
 import { makeProcessSandbox, type ProcessSandbox } from '../../harness/process-sandbox.ts'
 import { failureFrom, makeRun, prepared } from '../runtime-suite.ts'
 
-// Some of these tests run commands as other users, or give files to them.
+// Some of these tests run commands as other users, or chown files to them.
 needRoot()
 
 type Context = { sandbox: ProcessSandbox; runtime: Runtime; host: string }
@@ -80,7 +80,7 @@ const output = async (runtime: Runtime, run: ContainerRun): Promise<string[]> =>
 }
 
 story(
-  'it runs as the user, in the groups and in the folder that it asks for',
+  'a command runs with the requested user, groups, ulimits and working directory',
   async ({ runtime, sandbox }) => {
     const text =
       'id -u; id -g; id -G; pwd; ulimit -n; : > own; echo $HOME; ls "$PWD/.." 2>&1 | wc -l; grep NoNew /proc/self/status'
@@ -95,7 +95,7 @@ story(
 )
 
 story(
-  'a secret variable is in its environment, and in no file or list of arguments',
+  'a secret variable is in the environment, but not in run.json or the command line',
   async ({ runtime, sandbox }) => {
     const run = { ...script('echo $TOKEN; sleep 1000'), secretEnv: { TOKEN: 'open-sesame-42' } }
     const { runtimeId } = await runtime.start(await prepared(runtime, run))
@@ -119,7 +119,7 @@ const file = (name: string, text: string) => ({ name, bytes: Buffer.from(text), 
 
 for (const isRoot of [true, false])
   story(
-    `volumes, directories and files of a pod are where it asks for them, ${isRoot ? 'mounted' : 'linked'}`,
+    `volumes, directories and files of a pod are ${isRoot ? 'mounted' : 'linked'} at the requested paths`,
     async context => {
       const { sandbox } = context
       const runtime = open(sandbox.directory, isRoot)
@@ -155,9 +155,9 @@ for (const isRoot of [true, false])
       )
       await runtime.remove(run.key)
       const isOpen = async () => (await runtime.openPods()).some(({ pod }) => pod === run.key.pod)
-      assert.ok(await isOpen(), 'it is still known to have directories')
+      assert.ok(await isOpen(), 'the pod stays open while it has directories')
       const memory = readFileSync(join(sandbox.directory, 'shared/.memory'), 'utf8')
-      assert.ok(existsSync(memory), 'something is in memory')
+      assert.ok(existsSync(memory), 'the tmpfs directory exists')
       await runtime.closePod(run.key)
       assert.is(existsSync(memory), false)
       assert.not(await isOpen())
@@ -170,37 +170,34 @@ for (const isRoot of [true, false])
     },
   )
 
-story(
-  'as root, a command alone sees what is mounted over a directory of the host',
-  async ({ runtime, host }) => {
-    const over = join(host, 'srv')
-    chmodSync(host, 0o755)
-    mkdirSync(over)
-    writeFileSync(join(over, 'of-the-host'), '')
-    const mounts = [
-      volume('site', over),
-      volume('site', join(over, 'part'), { subPath: 'a/b', readOnly: true }),
-    ]
-    const run = script(
-      `cd ${over}; : > new; ls; touch part/no 2>/dev/null || echo read-only; exec sleep 1000`,
-      { user: 'nobody' },
-      mounts,
-    )
-    await runtime.start(await prepared(runtime, run))
-    const { output: inside } = await runtime.exec(
-      run.key,
-      ['sh', '-c', `id -u; until [ -e ${over}/new ]; do sleep 0.05; done; ls ${over}; pwd`],
-      { timeoutMs: 5_000 },
-    )
-    assert.match(inside, /^65534\na\nnew\npart\n\/.*\/work\n$/)
-    assert.equal(existsSync(join(over, 'of-the-host')) && !existsSync(join(over, 'new')), true)
-    await runtime.stop(run.key, 5_000)
-    const lines = await linesOf(runtime, run)
-    assert.equal([lines.slice(0, 3), lines.at(-1)], [['a', 'new', 'part'], 'read-only'])
-  },
-)
+story('as root, a mount over a host directory is visible only to the command', async ({ runtime, host }) => {
+  const over = join(host, 'srv')
+  chmodSync(host, 0o755)
+  mkdirSync(over)
+  writeFileSync(join(over, 'of-the-host'), '')
+  const mounts = [
+    volume('site', over),
+    volume('site', join(over, 'part'), { subPath: 'a/b', readOnly: true }),
+  ]
+  const run = script(
+    `cd ${over}; : > new; ls; touch part/no 2>/dev/null || echo read-only; exec sleep 1000`,
+    { user: 'nobody' },
+    mounts,
+  )
+  await runtime.start(await prepared(runtime, run))
+  const { output: inside } = await runtime.exec(
+    run.key,
+    ['sh', '-c', `id -u; until [ -e ${over}/new ]; do sleep 0.05; done; ls ${over}; pwd`],
+    { timeoutMs: 5_000 },
+  )
+  assert.match(inside, /^65534\na\nnew\npart\n\/.*\/work\n$/)
+  assert.equal(existsSync(join(over, 'of-the-host')) && !existsSync(join(over, 'new')), true)
+  await runtime.stop(run.key, 5_000)
+  const lines = await linesOf(runtime, run)
+  assert.equal([lines.slice(0, 3), lines.at(-1)], [['a', 'new', 'part'], 'read-only'])
+})
 
-story('a link in a volume leads no mount out of it', async ({ runtime, sandbox }) => {
+story('a subPath cannot escape its volume through a symlink', async ({ runtime, sandbox }) => {
   await runtime.volumes?.create('tricky')
   const folder = join(sandbox.directory, 'volumes', 'tricky')
   await output(runtime, script('ln -s /etc out; ln -s /nowhere/at-all gone', { workingDir: folder }))
@@ -213,7 +210,7 @@ story('a link in a volume leads no mount out of it', async ({ runtime, sandbox }
   assert.equal(existsSync('/nowhere'), false)
 })
 
-story('its use counts all that it has started, also what has ended', async ({ runtime }) => {
+story('resource usage includes all descendants, even exited ones', async ({ runtime }) => {
   const busy = 'i=0; while [ $i -lt 200000 ]; do i=$((i+1)); done'
   const run = script(`sh -c '${busy}'; sleep 1000 & echo done; wait`)
   await runtime.start(await prepared(runtime, run))
@@ -229,13 +226,13 @@ story('its use counts all that it has started, also what has ended', async ({ ru
   assert.equal([use?.processes, use?.receivedBytes, use?.memoryLimitBytes], [3, null, null])
 })
 
-story('a stop begins with the signal that it asks for', async ({ runtime }) => {
+story('a stop sends the configured stop signal first', async ({ runtime }) => {
   const run = script('trap "echo asked; exit 7" INT; echo ready; while :; do sleep 0.05; done', {
     stopSignal: 'SIGINT',
   })
   await runtime.start(await prepared(runtime, run))
   const signal = new AbortController().signal
-  // From then on it can be asked.
+  // The trap is installed once the command prints "ready".
   for await (const { line } of runtime.logs(run.key, { follow: true, tail: null, signal }))
     if (line === 'ready') break
   await runtime.stop(run.key, 5_000)
@@ -243,7 +240,7 @@ story('a stop begins with the signal that it asks for', async ({ runtime }) => {
   assert.is((await runtime.list())[0]?.exitCode, 7)
 })
 
-story('what needs an engine is refused by name before anything starts', async ({ runtime }) => {
+story('unsupported and invalid fields are rejected by name before anything starts', async ({ runtime }) => {
   const sandbox = {
     hostname: 'other',
     dns: { servers: ['192.0.2.1'] },
@@ -269,17 +266,20 @@ story('what needs an engine is refused by name before anything starts', async ({
   }
 })
 
-story('without root, another user and absolute paths are refused with the reason', async ({ sandbox }) => {
-  const runtime = open(sandbox.directory, false)
-  for (const [over, mounts] of [
-    [{ user: 'nobody' }, []],
-    [{}, [volume('x', '/srv')]],
-    [{}, [volume('x', 'data', { readOnly: true })]],
-  ] as const) {
-    const { why } = await failureFrom(prepared(runtime, script(':', over, mounts)))
-    assert.match(why ?? '', /only (?:as )?root/)
-  }
-  await runtime.close()
-})
+story(
+  'without root, another user, absolute mount paths and read-only mounts are rejected with the reason',
+  async ({ sandbox }) => {
+    const runtime = open(sandbox.directory, false)
+    for (const [over, mounts] of [
+      [{ user: 'nobody' }, []],
+      [{}, [volume('x', '/srv')]],
+      [{}, [volume('x', 'data', { readOnly: true })]],
+    ] as const) {
+      const { why } = await failureFrom(prepared(runtime, script(':', over, mounts)))
+      assert.match(why ?? '', /only root may run them|mounting for them requires root/)
+    }
+    await runtime.close()
+  },
+)
 
 story.run()

@@ -1,4 +1,4 @@
-/** Commands that are given UDP ports, and sockets in files. */
+/** Socket activation with UDP ports, Unix sockets and FIFOs. */
 import { spawnSync } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -38,7 +38,7 @@ test.after(async () => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-/** Reads one datagram from each file after the other, and writes down what it had. */
+/** Reads one datagram from each file descriptor in turn, and prints it. */
 const RECEIVE = `
 for my $file (3 .. 2 + $ENV{LISTEN_FDS}) {
   open(my $socket, '+<&=', $file) or die;
@@ -82,35 +82,35 @@ const printed = async (run: ContainerRun): Promise<string> => {
   return lines.join('|')
 }
 
-const ask = async (path: string, said: string): Promise<string> => {
+const ask = async (path: string, input: string): Promise<string> => {
   const socket = connect(path)
   await once(socket, 'connect')
-  socket.end(said)
+  socket.end(input)
   return text(socket)
 }
 
-/** Node has no datagram sockets of this family. */
-const send = (path: string, said: string): void => {
+/** Uses Perl, because Node.js has no Unix datagram sockets. */
+const send = (path: string, input: string): void => {
   const script = `use Socket; socket(my $s, AF_UNIX, SOCK_DGRAM, 0); send($s, $ARGV[1], 0, pack_sockaddr_un($ARGV[0])) or die "$!"`
-  const { status, stderr } = spawnSync(PERL, ['-e', script, path, said], { encoding: 'utf8' })
+  const { status, stderr } = spawnSync(PERL, ['-e', script, path, input], { encoding: 'utf8' })
   assert.is(status, 0, stderr)
 }
 
-test('a datagram starts the command, which gets it, and those that come between two runs', async () => {
+test('a datagram starts the command and is delivered, even if it arrives between two runs', async () => {
   const port = { ...portNamed(await freePort(), 0), protocol: 'udp' } as const
   const run = await makeListener(RECEIVE, {}, {}, [port])
   const client = createSocket('udp4')
   await runtime.start(run)
   client.send('one', port.host, '127.0.0.1')
-  await eventually('the first', async () => (await printed(run)) === 'http one')
+  await eventually('the first datagram', async () => (await printed(run)) === 'http one')
   await runtime.stop(run.key, 1_000)
   client.send('two', port.host, '127.0.0.1')
   await runtime.start(run)
-  await eventually('the second', async () => (await printed(run)) === 'http two')
+  await eventually('the second datagram', async () => (await printed(run)) === 'http two')
   client.close()
 })
 
-test('datagram sockets, pipes and ports are handed over in their order', async () => {
+test('datagram sockets, FIFOs and ports are passed in the configured order', async () => {
   const [socket, pipe] = [join(folder, 'log.sock'), join(folder, 'log.pipe')]
   const port = { ...portNamed(await freePort(), 0), protocol: 'udp' } as const
   const files = { [socket]: { type: 'datagram', position: 0 }, [pipe]: { type: 'fifo' } } as const
@@ -128,7 +128,7 @@ test('datagram sockets, pipes and ports are handed over in their order', async (
   await end(run)
 })
 
-test('a stream socket has its permissions, and stays open between two runs', async () => {
+test('a stream socket has the configured permissions, and stays open between two runs', async () => {
   const path = join(folder, 'deep/er/shop.sock')
   const isRoot = process.getuid?.() === 0
   const settings = { mode: 0o620, directoryMode: 0o710, ...(isRoot ? { user: 'nobody' } : {}) }
@@ -145,7 +145,7 @@ test('a stream socket has its permissions, and stays open between two runs', asy
   await end(run)
 })
 
-test('a command may wait in accept', async () => {
+test('with blockingSockets, a command can block in accept', async () => {
   const path = join(folder, 'wait.sock')
   const script = `
 use Socket;
@@ -155,20 +155,20 @@ while (accept(my $client, $listener)) { print $client "$$ ", <$client> }
   const port = portNamed(await freePort(), 0)
   for (const startsOnConnection of [true, undefined] as const) {
     const spec = { blockingSockets: true, ...(startsOnConnection ? { startsOnConnection } : {}) } as const
-    const words = ['perl', '-e', script]
+    const argv = ['perl', '-e', script]
     const files = { socketActivation: true, socketFiles: { [path]: { position: 0 } }, ...spec } as const
-    const run = await prepared(runtime, makeRun(owner, null, words, files, [port]))
+    const run = await prepared(runtime, makeRun(owner, null, argv, files, [port]))
     await runtime.start(run)
-    const answers = [await ask(path, 'one'), await ask(path, 'two')].map(answer => answer.split(' '))
-    assert.equal(answers, [
-      [answers[0]![0], 'one'],
-      [answers[0]![0], 'two'],
+    const replies = [await ask(path, 'one'), await ask(path, 'two')].map(reply => reply.split(' '))
+    assert.equal(replies, [
+      [replies[0]![0], 'one'],
+      [replies[0]![0], 'two'],
     ])
     await end(run)
   }
 })
 
-test('a command can start for each connection to a file', async () => {
+test('a command can start for each connection to a Unix socket', async () => {
   const path = join(folder, 'each.sock')
   const over = { startsForEachConnection: true, socketStreams: ['stdin', 'stdout'] } as const
   const run = await makeListener('print scalar <STDIN>, $ENV{REMOTE_ADDR} // "local"', { [path]: {} }, over)
@@ -177,16 +177,16 @@ test('a command can start for each connection to a file', async () => {
   await end(run)
 })
 
-test('a file without a listener is replaced, and stays or goes at the end as it is asked', async () => {
+test('a stale socket file is replaced, and removed on stop only with removeOnStop', async () => {
   for (const removeOnStop of [undefined, true] as const) {
     const path = join(folder, `left-${removeOnStop}.sock`)
-    // As a node program that was killed leaves it.
+    // Leaves a stale socket file, as a killed daemon would.
     spawnSync(PERL, [
       '-e',
       'use Socket; socket(my $s, AF_UNIX, SOCK_STREAM, 0); bind($s, pack_sockaddr_un($ARGV[0]))',
       path,
     ])
-    assert.ok(existsSync(path), 'a file is left')
+    assert.ok(existsSync(path), 'the stale file exists')
     const run = await makeListener(ECHO, { [path]: removeOnStop ? { removeOnStop } : {} })
     await runtime.start(run)
     assert.match(await ask(path, 'hello'), /hello/)
@@ -196,11 +196,11 @@ test('a file without a listener is replaced, and stays or goes at the end as it 
         () => false,
         thrown => thrown.code === (removeOnStop ? 'ENOENT' : 'ECONNREFUSED'),
       )
-    await eventually('its end', isClosed)
+    await eventually('the socket to close', isClosed)
   }
 })
 
-test('what belongs to others is not taken away', async () => {
+test('a socket in use, a regular file and the socket of another user are never replaced', async () => {
   const [used, file, foreign] = ['used.sock', 'file', 'foreign.sock'].map(name => join(folder, name)) as [
     string,
     string,
@@ -231,7 +231,7 @@ test('what belongs to others is not taken away', async () => {
   await new Promise(resolve => server.close(resolve))
 })
 
-test('a second pod does not share the socket of the first', async () => {
+test('a second pod cannot use the socket of the first until that pod is closed', async () => {
   const path = join(folder, 'one.sock')
   const first = await makeListener(ECHO, { [path]: {} })
   await runtime.start(first)

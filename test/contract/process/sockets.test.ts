@@ -1,4 +1,4 @@
-/** Commands that are given their listening sockets. */
+/** Socket activation: commands inherit their listening TCP sockets. */
 import { get } from 'node:http'
 import { createServer } from 'node:net'
 import { test } from 'uvu'
@@ -12,7 +12,7 @@ import { makeProcessSandbox } from '../../harness/process-sandbox.ts'
 import { eventually, freePort, portNamed } from '../runtime-ports.ts'
 import { failureFrom, makeRun, prepared } from '../runtime-suite.ts'
 
-// Some of these tests run commands as other users, or give files to them.
+// Some of these tests run commands as other users, or chown files to them.
 needRoot()
 
 const owner = { cluster: 'sockets', node: 'ash' }
@@ -30,7 +30,7 @@ test.after(async () => {
   sandbox.close()
 })
 
-/** Says what it was told, and ends well: requests are answered first. */
+/** A server that responds with its LISTEN_* variables, and shuts down gracefully. */
 const SERVER = `
 const { LISTEN_PID, LISTEN_FDS, LISTEN_FDNAMES } = process.env
 const server = require('node:http').createServer((_, answer) => {
@@ -49,14 +49,14 @@ const serverRun = async (number: number, over: Partial<ContainerSpec> = {}) => {
 
 const ask = (port: number): Promise<string> =>
   new Promise((resolve, reject) => {
-    const request = get({ host: '127.0.0.1', port, agent: false, timeout: 20_000 }, async answer =>
-      resolve(Buffer.concat(await answer.toArray()).toString()),
+    const request = get({ host: '127.0.0.1', port, agent: false, timeout: 20_000 }, async response =>
+      resolve(Buffer.concat(await response.toArray()).toString()),
     )
-    request.on('timeout', () => request.destroy(new Error('no answer')))
+    request.on('timeout', () => request.destroy(new Error('no response')))
     request.on('error', reject)
   })
 
-test('a command has its sockets as sd_listen_fds(3) says, whichever user it has', async () => {
+test('a command gets its sockets as sd_listen_fds(3) specifies, as any user', async () => {
   const first = await serverRun(1)
   await runtime.start(first)
   assert.is(await ask(first.ports[0]!.host), 'true 2 http:admin 1')
@@ -65,7 +65,7 @@ test('a command has its sockets as sd_listen_fds(3) says, whichever user it has'
   assert.is(await ask(second.ports[1]!.host), 'true 2 http:admin 2')
 })
 
-test('a restart refuses no connection, and the end of the pod closes the port', async () => {
+test('no connection is refused during a restart, and closing the pod closes the port', async () => {
   const run = await serverRun(1)
   const port = run.ports[0]!.host
   await runtime.start(run)
@@ -80,7 +80,7 @@ test('a restart refuses no connection, and the end of the pod closes the port', 
     await runtime.stop(run.key, 10_000)
     const held = ask(port)
     await runtime.start(run)
-    assert.match(await held, /^true/, 'a client that came while no command ran')
+    assert.match(await held, /^true/, 'a client that connected while no command ran is served')
   }
   isOver = true
   await Promise.all(clients)
@@ -94,7 +94,7 @@ test('a restart refuses no connection, and the end of the pod closes the port', 
   await eventually('the port to be closed', isRefused)
 })
 
-test('a command that waits for the first connection answers it, and runs as if it had not waited', async () => {
+test('with startsOnConnection, the first connection starts the command and is served', async () => {
   const printed = async (): Promise<string> => {
     const lines: string[] = []
     const options = { follow: false, tail: null, signal: new AbortController().signal }
@@ -112,7 +112,7 @@ test('a command that waits for the first connection answers it, and runs as if i
   await runtime.closePod(run.key)
 })
 
-test('the next pod in its place goes on with the sockets, and another one gets their ports at once', async () => {
+test('a replacement pod inherits the sockets, and an unrelated pod can use their ports immediately', async () => {
   const run = await serverRun(1)
   const port = run.ports[0]!.host
   const follower = (pod: string, podName: string) => ({ ...run, key: { ...run.key, pod, podName } })
@@ -123,7 +123,7 @@ test('the next pod in its place goes on with the sockets, and another one gets t
   const held = ask(port)
   const next = follower('next', run.key.podName)
   await runtime.start(next)
-  assert.match(await held, /^true/, 'a client that came between the pods')
+  assert.match(await held, /^true/, 'a client that connected between the two pods is served')
   await runtime.stop(next.key, 10_000)
   await runtime.remove(next.key)
   await runtime.closePod(next.key)
@@ -134,7 +134,7 @@ test('the next pod in its place goes on with the sockets, and another one gets t
   await runtime.closePod(other.key)
 })
 
-test('a port that another program has is refused by its number', async () => {
+test('a port held by another process fails the start with its number', async () => {
   const run = await serverRun(1)
   const server = createServer()
   await new Promise<void>(resolve => server.listen(run.ports[1]!.host, '127.0.0.1', resolve))

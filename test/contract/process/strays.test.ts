@@ -6,7 +6,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { killOrphans } from '../../../cli/demo/orphans.ts'
 
-const story = suite<{ directory: string; children: ChildProcess[] }>('what the demo ends when it stops')
+const story = suite<{ directory: string; children: ChildProcess[] }>('orphan cleanup of the demo')
 
 story.before.each(context => {
   context.directory = mkdtempSync(join(tmpdir(), 'tutti-strays-'))
@@ -17,7 +17,7 @@ story.after.each(({ directory, children }) => {
   rmSync(directory, { recursive: true, force: true })
 })
 
-story('the pods of its nodes, and not the shell of a person who looks at their files', async context => {
+story('pod processes are killed, but not a user’s shell in the directory of a pod', async context => {
   const folder = join(context.directory, 'ash', 'pods', 'pod1', 'main', 'work')
   mkdirSync(folder, { recursive: true })
   const PATH = process.env.PATH ?? ''

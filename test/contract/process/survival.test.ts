@@ -26,20 +26,20 @@ const owner = { cluster: 'survival', node: 'ash' }
 type Context = {
   sandbox: ProcessSandbox
   directory: string
-  program: ChildProcess | null
+  daemon: ChildProcess | null
   runtimes: Runtime[]
 }
-const story = suite<Context>('a process outlives the node program')
+const story = suite<Context>('a process outlives the daemon')
 
 story.before.each(context => {
   context.sandbox = makeProcessSandbox()
   context.directory = context.sandbox.directory
-  context.program = null
+  context.daemon = null
   context.runtimes = []
 })
 
-story.after.each(async ({ sandbox, program, runtimes }) => {
-  program?.kill('SIGKILL')
+story.after.each(async ({ sandbox, daemon, runtimes }) => {
+  daemon?.kill('SIGKILL')
   for (const runtime of runtimes) await runtime.close()
   sandbox.close()
 })
@@ -53,25 +53,25 @@ const open = (directory: string): Runtime =>
     log: silentLog,
   })
 
-/** A second program starts the command; both are in a process group of their own, as in a terminal. */
+/** Starts the command from a separate daemon process, which has its own process group, as a job in a terminal does. */
 const startElsewhere = async (context: Context, command: readonly string[]) => {
-  const program = spawn(process.execPath, [OWNER_PROGRAM, context.directory, ...command], {
+  const daemon = spawn(process.execPath, [OWNER_PROGRAM, context.directory, ...command], {
     detached: true,
     stdio: ['ignore', 'pipe', 'inherit'],
   })
-  context.program = program
-  let said = ''
-  program.stdout.on('data', chunk => {
-    said += chunk
+  context.daemon = daemon
+  let output = ''
+  daemon.stdout.on('data', chunk => {
+    output += chunk
   })
-  await until('the program says what it started', () => said.endsWith('\n'))
-  return { pid: program.pid as number, ...(JSON.parse(said) as { key: ContainerKey; runtimeId: string }) }
+  await until('the daemon to report its container', () => output.endsWith('\n'))
+  return { pid: daemon.pid as number, ...(JSON.parse(output) as { key: ContainerKey; runtimeId: string }) }
 }
 
-const ended = (program: ChildProcess | null): Promise<boolean> =>
+const waitForExit = (daemon: ChildProcess | null): Promise<boolean> =>
   until(
-    'the program has ended',
-    () => program !== null && (program.exitCode !== null || program.signalCode !== null),
+    'the daemon to exit',
+    () => daemon !== null && (daemon.exitCode !== null || daemon.signalCode !== null),
   )
 
 const adopt = (context: Context) => {
@@ -85,24 +85,24 @@ const adopt = (context: Context) => {
 const COUNT = ['sh', '-c', "trap 'exit 7' USR1; n=0; while :; do n=$((n+1)); echo $n; sleep 0.05; done"]
 
 story(
-  'kill -9 of the node leaves it running; the next node adopts it and learns its exit code',
+  'a process survives kill -9 of the daemon, and the next daemon adopts it and gets its exit code',
   async context => {
     const { runtimeId } = await startElsewhere(context, COUNT)
-    context.program?.kill('SIGKILL')
-    await ended(context.program)
+    context.daemon?.kill('SIGKILL')
+    await waitForExit(context.daemon)
     const { runtime, events } = adopt(context)
     const [found] = await runtime.list()
     assert.is(found?.state, 'running')
     assert.is(found?.runtimeId, runtimeId)
-    const said = await runtime.exec(found!.key, ['sh', '-c', 'echo $TUTTI_NODE'], { timeoutMs: 5_000 })
-    assert.is(said.output.trim(), 'ash')
+    const output = await runtime.exec(found!.key, ['sh', '-c', 'echo $TUTTI_NODE'], { timeoutMs: 5_000 })
+    assert.is(output.output.trim(), 'ash')
     process.kill(oldest(commandsOf(runtimeId)), 'SIGUSR1')
-    const exit = await until('its end', () => events.find(event => event.type === 'exited'))
+    const exit = await until('the exit', () => events.find(event => event.type === 'exited'))
     assert.is(exit.type === 'exited' ? exit.exitCode : null, 7)
   },
 )
 
-story('an open input takes what callers type, also after a new start of the node', async context => {
+story('an open stdin accepts attached input, even after a daemon restart', async context => {
   const run = makeRun(owner, null, ['sh', '-c', 'while read -r line; do echo "got $line"; done'], {
     stdin: 'open',
   })
@@ -130,15 +130,15 @@ story('an open input takes what callers type, also after a new start of the node
   await type(first, 'two')
   await first.runtime.close()
   const second = adopt(context)
-  assert.is((await second.runtime.list())[0]?.state, 'running', 'its input has not ended')
+  assert.is((await second.runtime.list())[0]?.state, 'running', 'stdin is still open')
   await type(second, 'three')
   await second.runtime.remove(run.key)
 })
 
-story('its exit code is known though it ended while no node was there', async context => {
+story('the exit code is known even if the process exited while the daemon was down', async context => {
   await startElsewhere(context, ['sh', '-c', 'sleep 0.7; exit 6'])
-  context.program?.kill('SIGKILL')
-  await ended(context.program)
+  context.daemon?.kill('SIGKILL')
+  await waitForExit(context.daemon)
   await new Promise(resolve => setTimeout(resolve, 1_000))
   const { runtime } = adopt(context)
   const [found] = await runtime.list()
@@ -146,34 +146,31 @@ story('its exit code is known though it ended while no node was there', async co
   assert.is(found?.exitCode, 6)
 })
 
-story('Ctrl-C in the terminal does not reach it', async context => {
+story('Ctrl-C in the daemon’s terminal does not reach the process', async context => {
   const { pid, runtimeId } = await startElsewhere(context, COUNT)
   process.kill(-pid, 'SIGINT')
-  await ended(context.program)
+  await waitForExit(context.daemon)
   const { runtime } = adopt(context)
   const [found] = await runtime.list()
   assert.is(found?.state, 'running')
   assert.is(found?.runtimeId, runtimeId)
 })
 
-story(
-  'a supervisor that is killed takes nothing with it unseen: its command is ended and told',
-  async context => {
-    const { runtimeId } = await startElsewhere(context, COUNT)
-    context.program?.kill('SIGKILL')
-    await ended(context.program)
-    const { runtime, events } = adopt(context)
-    await runtime.list()
-    const commands = commandsOf(runtimeId)
-    assert.ok(commands.length > 0)
-    process.kill(Number(runtimeId.split('-')[0]), 'SIGKILL')
-    const exit = await until('its end', () => events.find(event => event.type === 'exited'))
-    assert.is(exit.type === 'exited' ? exit.exitCode : 0, null)
-    await until('its commands are gone', () => commandsOf(runtimeId).length === 0)
-  },
-)
+story('when the supervisor is killed, its command is stopped and the exit is reported', async context => {
+  const { runtimeId } = await startElsewhere(context, COUNT)
+  context.daemon?.kill('SIGKILL')
+  await waitForExit(context.daemon)
+  const { runtime, events } = adopt(context)
+  await runtime.list()
+  const commands = commandsOf(runtimeId)
+  assert.ok(commands.length > 0)
+  process.kill(Number(runtimeId.split('-')[0]), 'SIGKILL')
+  const exit = await until('the exit', () => events.find(event => event.type === 'exited'))
+  assert.is(exit.type === 'exited' ? exit.exitCode : 0, null)
+  await until('the commands to exit', () => commandsOf(runtimeId).length === 0)
+})
 
-story('a damaged or foreign record is no container and harms nobody', async context => {
+story('a corrupt record or a stray file is ignored in the listing', async context => {
   const { key, runtimeId } = await startElsewhere(context, COUNT)
   const folder = join(context.directory, 'pods', key.pod, key.container)
   const { runtime } = adopt(context)
@@ -185,7 +182,7 @@ story('a damaged or foreign record is no container and harms nobody', async cont
   process.kill(-Number(runtimeId.split('-')[0]), 'SIGKILL')
 })
 
-/** The pids of a group other than its leader. */
+/** The pids in a process group, without its leader. */
 const commandsOf = (runtimeId: string): number[] => {
   const leader = Number(runtimeId.split('-')[0])
   return readdirSync('/proc')
@@ -194,7 +191,7 @@ const commandsOf = (runtimeId: string): number[] => {
     .filter(pid => pid !== leader && groupIn(pid) === leader)
 }
 
-/** The command itself; what it starts in turn comes later, and may be gone before a signal reaches it. */
+/** The pid of the command itself. Its children start later, and may exit before a signal reaches them. */
 const oldest = (pids: readonly number[]): number => Math.min(...pids)
 
 const groupIn = (pid: number): number | null => {
@@ -210,23 +207,23 @@ const groupIn = (pid: number): number | null => {
   }
 }
 
-story('a process is killed even where its exit code cannot be written down', async context => {
+story('a process is killed even if its exit code cannot be written', async context => {
   const { key, pid } = await startElsewhere(context, ['sleep', '60'])
   process.kill(pid, 'SIGKILL')
-  await ended(context.program)
+  await waitForExit(context.daemon)
   const { runtime } = adopt(context)
   const [found] = await runtime.list()
   assert.is(found?.state, 'running')
-  // As on a full disk: nothing new can be made there.
+  // The exit file cannot be created, as on a full disk.
   mkdirSync(join(context.directory, 'pods', key.pod, key.container, 'exit'))
   await runtime.stop(key, 0)
   assert.is((await runtime.list())[0]?.state, 'exited')
 })
 
-story('a record that cannot be read for the moment is not taken for none', async context => {
+story('a temporarily unreadable record is an error, not a missing container', async context => {
   const { key, pid } = await startElsewhere(context, ['sleep', '60'])
   process.kill(pid, 'SIGKILL')
-  await ended(context.program)
+  await waitForExit(context.daemon)
   const { runtime } = adopt(context)
   const record = join(context.directory, 'pods', key.pod, key.container, 'run.json')
   renameSync(record, `${record}.away`)

@@ -8,7 +8,7 @@ import { createVolumeStore } from '../../../node/runtime/process/volumes.ts'
 import { needRoot } from '../../harness/prerequisites/prerequisite.ts'
 import { tarOf, volumeStories } from '../volume-suite.ts'
 
-// Some of these tests run commands as other users, or give files to them.
+// Some of these tests run commands as other users, or chown files to them.
 needRoot()
 
 const story = suite<{ directory: string; volumes: VolumeStore }>('volumes as directories')
@@ -19,7 +19,7 @@ story.before(context => {
 story.after(({ directory }) => rmSync(directory, { recursive: true, force: true }))
 volumeStories(story, ({ volumes }) => volumes)
 
-story('owner and mode of the volume itself come along', async ({ volumes, directory }) => {
+story('copying a volume preserves the owner and mode of its root', async ({ volumes, directory }) => {
   await volumes.write('data', tarOf([{ name: '.', type: 'directory', mode: 0o700, uid: 999, gid: 998 }]))
   await volumes.write('copy', volumes.read('data'))
   const { mode, uid, gid } = statSync(join(directory, 'volumes', 'copy'))
@@ -27,22 +27,19 @@ story('owner and mode of the volume itself come along', async ({ volumes, direct
   for (const name of ['data', 'copy']) await volumes.remove(name)
 })
 
-story(
-  'a crash between the old files and the new ones leaves the old ones',
-  async ({ volumes, directory }) => {
-    await volumes.write('data', tarOf([{ name: 'file', text: 'old' }]))
-    const top = join(directory, 'volumes')
-    renameSync(join(top, 'data'), join(top, '.old-data'))
-    mkdirSync(join(top, '.new-data'))
-    writeFileSync(join(top, '.new-data', 'file'), 'new')
-    assert.equal(
-      (await volumes.list()).map(({ name }) => name),
-      ['data'],
-    )
-    assert.ok(existsSync(join(top, 'data', 'file')), 'the file is there')
-    await volumes.remove('data')
-    assert.equal(existsSync(join(top, '.new-data')), false)
-  },
-)
+story('a crash while a volume is being replaced restores the old files', async ({ volumes, directory }) => {
+  await volumes.write('data', tarOf([{ name: 'file', text: 'old' }]))
+  const top = join(directory, 'volumes')
+  renameSync(join(top, 'data'), join(top, '.old-data'))
+  mkdirSync(join(top, '.new-data'))
+  writeFileSync(join(top, '.new-data', 'file'), 'new')
+  assert.equal(
+    (await volumes.list()).map(({ name }) => name),
+    ['data'],
+  )
+  assert.ok(existsSync(join(top, 'data', 'file')), 'the file exists')
+  await volumes.remove('data')
+  assert.equal(existsSync(join(top, '.new-data')), false)
+})
 
 story.run()

@@ -1,4 +1,4 @@
-/** What an engine's runtime takes from the configuration of an image. */
+/** What the Docker runtime reads from an image's configuration. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { withSandbox } from '../runtime-pods.ts'
 import { answers, eventually, freePort, portNamed } from '../runtime-ports.ts'
 import { prepared, type Story } from '../runtime-suite.ts'
 
-/** Builds an image from the test image and these lines of a Dockerfile. */
+/** Builds an image from the test image and the given Dockerfile lines. */
 export const buildImage = (engine: DockerEngine, name: string, ...lines: readonly string[]): string => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-image-'))
   try {
@@ -22,7 +22,7 @@ export const buildImage = (engine: DockerEngine, name: string, ...lines: readonl
 
 export const imageConfigStories = (story: Story, engine: () => DockerEngine): void => {
   story(
-    'a host port leads to the image’s only TCP port, and the image’s check is left to the node',
+    'a host port maps to the image’s only TCP port, and only the node runs the image’s health check',
     async ({ runtime, make }) => {
       const lines = [
         'EXPOSE 3000 53/udp',
@@ -40,11 +40,11 @@ export const imageConfigStories = (story: Story, engine: () => DockerEngine): vo
       const health = { command: ['/bin/ash', '-ec', 'test -e /'], ...times }
       assert.equal(state.image, { health, exposedPorts: [3000] })
       assert.equal(state.probe.ports, { http: 3000 })
-      await eventually('the published port answers', () => answers('127.0.0.1', host))
+      await eventually('the published port to respond', () => answers('127.0.0.1', host))
       const listed = (await runtime.list()).find(({ key }) => key.pod === run.key.pod)
-      assert.equal(listed?.image, state.image, 'a restarted node finds the same')
+      assert.equal(listed?.image, state.image, 'the listing has the same image configuration')
       const own = engine().docker('inspect', '--format', '{{json .State.Health}}', state.runtimeId)
-      assert.is(own.trim(), 'null', 'the engine does not run the check, too')
+      assert.is(own.trim(), 'null', 'the engine does not run the health check')
       await runtime.remove(run.key)
       await runtime.closePod(run.key)
     },

@@ -1,11 +1,11 @@
-/** What followers of output rely on when they are interrupted: part of the contract of node/runtime/runtime.ts. */
+/** What log followers rely on to resume after an interruption. Part of the contract of node/runtime/runtime.ts. */
 import * as assert from 'uvu/assert'
 import type { LogLine } from '../../../node/runtime/runtime.ts'
 import { eventually } from '../runtime-ports.ts'
 import { prepared, type Story } from '../runtime-suite.ts'
 
 export const logStories = (story: Story): void => {
-  story('a line has the same time at every reading, and a reader gets all that is newer', async context => {
+  story('a line has the same timestamp on every read, and sinceMs returns all newer lines', async context => {
     const { runtime, make } = context
     const run = await prepared(
       runtime,
@@ -26,7 +26,7 @@ export const logStories = (story: Story): void => {
     const all = await read()
     assert.equal(all[0], early)
     const lateMs = Math.min(...all.slice(1).map(({ atMs }) => atMs))
-    assert.ok(lateMs - (early?.atMs ?? 0) > 2_000, `${lateMs - (early?.atMs ?? 0)} ms lie between them`)
+    assert.ok(lateMs - (early?.atMs ?? 0) > 2_000, `the lines are ${lateMs - (early?.atMs ?? 0)} ms apart`)
     assert.equal(
       (await read(lateMs)).filter(({ atMs }) => atMs >= lateMs),
       all.slice(1),

@@ -1,4 +1,4 @@
-/** The site rules that decide who gets an answer, for every protocol and every spelling of a path. */
+/** The access control rules of sites, for every protocol and every spelling of a path. */
 import { createServer } from 'node:http'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -29,12 +29,12 @@ const world = new HttpWorld()
 let client: Client
 let authPort = 0
 /** The headers of each request to the authentication server. */
-const questions: Readonly<Record<string, unknown>>[] = []
+const authRequests: Readonly<Record<string, unknown>>[] = []
 
 test.before(async () => {
   await world.start({ secrets: name => secrets.get(name) ?? null })
   const auth = createServer(({ headers }, response) => {
-    questions.push(headers)
+    authRequests.push(headers)
     if (headers.cookie === 'session=ann')
       response.writeHead(200, { 'remote-user': 'ann', 'x-other': '1' }).end()
     else response.writeHead(401, { 'x-reason': 'no session' }).end('log in')
@@ -53,7 +53,7 @@ const protect = (rule: SiteRule, over: Partial<SiteView> = {}): Promise<void> =>
     openSite('grpc', { path: '/rpc.Orders', rules: [rule], ...over }),
   )
 
-/** By HTTP/1.1, HTTP/2, gRPC and a WebSocket handshake. */
+/** The statuses over HTTP/1.1, HTTP/2, gRPC and a WebSocket handshake. */
 const statusesOf = async (headers: Readonly<Record<string, string>> = {}): Promise<readonly number[]> => {
   const call = client.grpc('Echo', headers)
   call.stream.end()
@@ -68,14 +68,14 @@ const statusesOf = async (headers: Readonly<Record<string, string>> = {}): Promi
 const ADMITTED = [200, 200, 200, 101]
 const all = (status: number): readonly number[] => ADMITTED.map(() => status)
 
-test('the first request after a site gets a password is not served without it', async () => {
+test('basic auth applies to the first request after the rule is added', async () => {
   await world.serve(openSite('web'))
   assert.is(await statusOf('/'), 200)
   await protect(BASIC)
   assert.is(await statusOf('/'), 401)
 })
 
-test('a password holds for every protocol', async () => {
+test('basic auth applies to every protocol', async () => {
   await protect(BASIC)
   for (const headers of [{}, login('ann', 'wrong'), login('bob'), { authorization: 'Basic !' }])
     assert.equal(await statusesOf(headers), all(401))
@@ -98,7 +98,7 @@ test('bcrypt, apr1 and SHA-1 hashes are verified', async () => {
   assert.is((await client.http1('/')).headers['www-authenticate'], 'Basic realm="a \\"b\\""')
 })
 
-test('users come from a secret of the namespace, and a site without its secret is closed', async () => {
+test('users are read from a secret in the site’s namespace, and a missing secret fails closed', async () => {
   await protect({ type: 'basic-auth', users: [`ann:${HASHES.sha1}`], secret: { name: 'users', key: 'auth' } })
   putSecret('red/users', { auth: `ann:${HASHES.sha1}` })
   assert.equal(await statusesOf(login()), all(503))
@@ -121,12 +121,12 @@ test("a client can neither forge nor remove the user's name, also on an open sit
     openSite('web', { path: '/admin', rules: [{ ...BASIC, removesHeader: true }] }),
   )
   const forged = { 'x-user': 'root', x_user: 'root', ...login() }
-  const heard = async (path: string, more = {}) => {
+  const received = async (path: string, more = {}) => {
     const { headers } = parseEcho(await client.http1(path, { headers: { ...forged, ...more } }))
     return [headers['x-user'], headers.x_user, 'authorization' in headers]
   }
-  assert.equal(await heard('/admin', { connection: 'x-user' }), [['ann'], undefined, false])
-  assert.equal(await heard('/'), [undefined, undefined, true])
+  assert.equal(await received('/admin', { connection: 'x-user' }), [['ann'], undefined, false])
+  assert.equal(await received('/'), [undefined, undefined, true])
   const trailing = {
     method: 'POST',
     headers: { trailer: 'x-user' },
@@ -136,7 +136,7 @@ test("a client can neither forge nor remove the user's name, also on an open sit
   assert.equal(Object.keys(parseEcho(await client.http1('/', trailing)).trailers), [])
 })
 
-test('no spelling of a protected path gets around it through an open site', async () => {
+test('no spelling of a protected path bypasses its rules through an open site', async () => {
   await world.serve(
     openSite('web'),
     openSite('web', { path: '/admin', rules: [BASIC] }),
@@ -156,7 +156,7 @@ test('no spelling of a protected path gets around it through an open site', asyn
     assert.is(await statusOf(path), 200, path)
 })
 
-test('an open pattern does not open other paths, and a protection of another namespace does not apply', async () => {
+test('an open pattern does not expose other paths, and the rules of another namespace do not apply', async () => {
   await world.serve(
     openSite('web', { rules: [BASIC] }),
     openSite('web', { pathPattern: '\\.css$' }),
@@ -180,7 +180,7 @@ test('a site whose rule cannot be evaluated denies every spelling of its path', 
   }
 })
 
-test('an IP filter holds for every protocol, and believes only trusted proxies', async () => {
+test('an IP filter applies to every protocol, and accepts X-Forwarded-For only from trusted proxies', async () => {
   const filter: SiteRule = {
     type: 'ip-filter',
     allow: ['203.0.113.0/24', '2001:db8::/32'],
@@ -203,19 +203,19 @@ test('an IP filter holds for every protocol, and believes only trusted proxies',
     assert.is(await statusOf('/', from(chain)), 403, chain)
 })
 
-test('a trusted proxy decides the scheme, so that HTTPS in front is not redirected', async () => {
+test('a trusted proxy sets the scheme, so requests with TLS terminated upstream are not redirected', async () => {
   const headers = { 'x-forwarded-for': '198.51.100.1, 203.0.113.9', 'x-forwarded-proto': 'https' }
   const { https: _https, ...redirecting } = openSite('web')
   await world.serve(redirecting)
   assert.is(await statusOf('/', headers), 308)
   await world.serve({ ...redirecting, trustedProxies: ['127.0.0.0/8'] })
-  const heard = parseEcho(await client.http1('/', { headers })).headers
-  assert.equal([heard['x-forwarded-for'], heard['x-forwarded-proto']], [['203.0.113.9'], ['https']])
+  const received = parseEcho(await client.http1('/', { headers })).headers
+  assert.equal([received['x-forwarded-for'], received['x-forwarded-proto']], [['203.0.113.9'], ['https']])
   const plain = await client.http1('/a', { headers: { 'x-forwarded-proto': 'http' } })
   assert.is(plain.headers.location, `https://${HOST}/a`)
 })
 
-test('forward authentication asks a service by its name, for every protocol', async () => {
+test('forward authentication calls a service by its name, for every protocol', async () => {
   await protect({
     type: 'forward-auth',
     url: 'http://auth/verify',
@@ -241,7 +241,7 @@ test('forward authentication asks a service by its name, for every protocol', as
   )
   assert.equal(
     ['host', 'x-forwarded-method', 'x-forwarded-uri', 'x-original-url', 'content-length'].map(
-      name => questions.at(-1)?.[name],
+      name => authRequests.at(-1)?.[name],
     ),
     ['auth', 'POST', '/a?b', `http://${HOST}/a?b`, undefined],
   )
@@ -258,13 +258,13 @@ test('forward authentication sends only the listed headers, and redirects to the
   assert.equal([status, headers.location], [302, `/start?rd=${encodeURIComponent(`http://${HOST}/a?b=c`)}`])
 })
 
-test("forward authentication never asks the node's loopback, and denies requests without an answer", async () => {
-  const count = questions.length
+test("forward authentication never calls the node's loopback, and fails closed", async () => {
+  const count = authRequests.length
   for (const host of ['127.0.0.1', 'localhost', '0x7f000001', '[::ffff:127.0.0.1]', 'missing.default.svc']) {
     await protect({ type: 'forward-auth', url: `http://${host}:${authPort}` })
     assert.is(await statusOf('/', { cookie: 'session=ann' }), 503, host)
   }
-  assert.is(questions.length, count)
+  assert.is(authRequests.length, count)
 })
 
 test('a rate limit counts every protocol and spelling, for each client', async () => {
@@ -284,7 +284,7 @@ test('a rate limit counts every protocol and spelling, for each client', async (
   assert.equal([status, Number(headers['retry-after']) > 3_000], [429, true])
 })
 
-test('a body limit holds with and without a length, before 100 (Continue), and for gRPC', async () => {
+test('a body limit applies with and without Content-Length, before 100 Continue, and to gRPC', async () => {
   await protect({ type: 'body-limit', bytesMax: 10 })
   const post = (body: string, headers = {}) => ({ method: 'POST', body, headers })
   const large = 'x'.repeat(11)

@@ -22,27 +22,27 @@ for (const clause of CONTRACT)
     await waitFor('the pods to be released', () => openCounts().every(count => count === 0))
   })
 
-test('a response with too many headers says so', async () => {
+test('a response with oversized headers is replaced by an error that names the limit', async () => {
   assert.match((await world.client().http1('/too-many-cookies')).body, 'exceed 32 KiB')
 })
 
-test('the head of a response with a length arrives before its body', async () => {
+test('the headers of a response with Content-Length are sent before its body arrives', async () => {
   const { socket, heard } = world.client().raw(`GET /late-body HTTP/1.1\r\nhost: ${HOST}\r\n\r\n`)
-  await waitFor('the head', () => heard().endsWith('\r\n\r\n'))
+  await waitFor('the headers', () => heard().endsWith('\r\n\r\n'))
   socket.destroy()
 })
 
-test('a connection is usable after the application has answered before the end of an upload', async () => {
+test('a connection is reusable after the application responds before the end of an upload', async () => {
   const size = 2_000_000
   const { socket, heard } = world
     .client()
     .raw(`POST /refused HTTP/1.1\r\nhost: ${HOST}\r\ncontent-length: ${size + 1}\r\n\r\nx`)
-  await waitFor('the refusal', () => heard().endsWith('no'))
+  await waitFor('the early response', () => heard().endsWith('no'))
   socket.write(`${'x'.repeat(size)}GET /sized HTTP/1.1\r\nhost: ${HOST}\r\n\r\n`)
   await waitFor('the next response', () => heard().endsWith('12345'))
 })
 
-test('pipelined requests are answered in order, and hold no pod after their client has left', async () => {
+test('pipelined requests get responses in order, and release their pods when the client disconnects', async () => {
   const get = (path: string): string => `GET ${path} HTTP/1.1\r\nhost: ${HOST}\r\n\r\n`
   const { socket, heard } = world.client().raw(['/one', '/api/two', '/events', '/events'].map(get).join(''))
   await waitFor('three responses', () => /"\/one".*"\/api\/two".*event-stream/s.test(heard()))
@@ -57,7 +57,7 @@ test('a WebSocket handshake sets the cookie of a sticky site', async () => {
   assert.match(heard(), /^HTTP\/1\.1 101 .*set-cookie: tutti_pod=/s)
 })
 
-test("the cluster's own ACME challenge is answered over HTTP and HTTPS, also on a denied site", async () => {
+test("the cluster's own ACME challenge is served over HTTP and HTTPS, even on a denied site", async () => {
   await world.serve(openSite('web', { problem: 'it needs a password' }))
   for (const version of ['http1', 'http2'] as const)
     assert.is(

@@ -20,7 +20,7 @@ let client: Client
 
 test.before(async () => {
   await world.start()
-  // The query has the headers of the response.
+  // The query string sets the response headers.
   const files = createServer(({ url = '' }, response) => {
     const { pathname, searchParams } = new URL(url, 'http://files')
     response.writeHead(200, { 'content-type': 'text/html', etag: '"a"', ...Object.fromEntries(searchParams) })
@@ -40,7 +40,7 @@ const routeOf = async (path: string): Promise<string> => {
   return `${name} ${url}`
 }
 
-test('patterns and string prefixes route, the longest path first and then patterns in their order', async () => {
+test('the longest path prefix wins, and patterns then match in their order', async () => {
   await world.serve(
     openSite('web'),
     openSite('api', { pathPattern: '^/v\\d+/' }),
@@ -57,7 +57,7 @@ test('patterns and string prefixes route, the longest path first and then patter
   ])
 })
 
-test('a URL that would take a pattern too long is refused', async () => {
+test('a URL that is too expensive to match against a pattern gets 414', async () => {
   await world.serve(openSite('web', { pathPattern: '(a|b)*a[ab]{900}$|^/short' }))
   assert.equal(
     [(await client.http1('/short')).status, (await client.http1(`/${'a'.repeat(5_000)}`)).status],
@@ -65,7 +65,7 @@ test('a URL that would take a pattern too long is refused', async () => {
   )
 })
 
-test('a redirect replaces groups, keeps the method if asked to, and needs no service', async () => {
+test('a redirect substitutes capture groups, optionally keeps the method, and needs no service', async () => {
   const pattern = '^http://(?P<name>[^/]+)/old/(.*)'
   await serve({ type: 'redirect', pattern, to: 'https://www.$name/$$/$2', status: 301, keepsMethod: true })
   const moved = await client.http1('/old/a?b')
@@ -78,7 +78,7 @@ test('a redirect replaces groups, keeps the method if asked to, and needs no ser
   assert.is((await client.http2('/a')).headers.location, 'https://example.org/%C3%A9')
 })
 
-test('a rewrite replaces each match, keeps the query, and makes no dot segments', async () => {
+test('a rewrite replaces each match, keeps the query, and never produces dot segments', async () => {
   await serve(
     { type: 'rewrite', pattern: '-', to: '_' },
     { type: 'rewrite', pattern: '^/files(.*)', to: 'public/$1?from=files' },
@@ -132,7 +132,7 @@ test('HSTS is sent only over HTTPS, also with the responses of later rules', asy
   )
 })
 
-test('CORS answers preflight requests, and names only a listed origin', async () => {
+test('CORS handles preflight requests, and allows only listed origins', async () => {
   const origin = 'https://app.test'
   await serve({
     type: 'cors',
@@ -170,20 +170,20 @@ test('text is compressed with the coding that the client prefers', async () => {
     [brotli.headers['content-encoding'], brotli.headers.etag, brotli.headers.vary],
     ['br', 'W/"a"', 'Accept-Encoding'],
   )
-  assert.ok(brotliDecompressSync(bytesOf(brotli)).toString() === PAGE, 'Brotli has the page')
+  assert.ok(brotliDecompressSync(bytesOf(brotli)).toString() === PAGE, 'the Brotli body decodes to the page')
   assert.ok(
     gunzipSync(bytesOf(await client.http1('/', accepting('br;q=0.5, gzip')))).toString() === PAGE,
-    'gzip has the page',
+    'the gzip body decodes to the page',
   )
   assert.is((await client.http1('/', accepting('gzip;q=0, identity'))).headers['content-encoding'], undefined)
 })
 
-test('compression delays no stream, and leaves events, gRPC and other responses alone', async () => {
+test('compression does not buffer streams, and skips server-sent events, gRPC and other unsuitable responses', async () => {
   const rules = [{ type: 'compress' }] as const
   await world.serve(openSite('files', { rules }), openSite('grpc', { path: '/rpc.Orders', rules }))
   const { response } = client.stream('/open', { method: 'GET', ...accepting('gzip') })
   await waitFor(
-    'the first part',
+    'the first chunk',
     () => `${gunzipSync(bytesOf(response), { finishFlush: constants.Z_SYNC_FLUSH })}` === 'first',
   )
   const queries = [

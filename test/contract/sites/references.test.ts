@@ -1,4 +1,7 @@
-/** Where the host names in sites lead: aliases (ExternalName) and the URLs of forward authentication. The routes are only asked, never used. */
+/**
+ * How hostnames in sites resolve: aliases (ExternalName) and forward authentication URLs. The tests only inspect
+ * routes, and open no connections.
+ */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { InFlight } from '../../../node/async/in-flight.ts'
@@ -34,7 +37,7 @@ const routesOf = (...sites: Parameters<SiteRoutes['update']>[1]) => {
   return { routes, entries: routes.update(view, sites) }
 }
 
-/** Null: the node would connect to nothing. */
+/** The address that the route picks, or null if it has no backend. */
 const addressOf = (route: Balancer | null | undefined): string | null => route?.pick({}, 0)?.address ?? null
 
 const followAlias = (name: string, host: string): string | null => {
@@ -47,7 +50,7 @@ const followUrl = (service: string, url: string): string | null => {
   return addressOf(routesOf(guarded).routes.findAuthRoute(guarded, url))
 }
 
-test('an alias leads to a service by its name in the cluster, through other aliases, or to a host outside', () => {
+test('an alias resolves to a service by its cluster name, through other aliases, or to an external host', () => {
   for (const host of ['auth.red.svc.cluster.local', 'AUTH.red.svc.', 'auth.red', 'auth'])
     assert.is(followAlias('red/alias', host), AUTH, host)
   assert.is(followAlias('blue/alias', 'alias.red.svc'), AUTH)
@@ -56,7 +59,7 @@ test('an alias leads to a service by its name in the cluster, through other alia
     assert.is(followAlias('blue/alias', host), null, host)
 })
 
-test("an alias publishes no protected pod of another namespace, and borrows no namespace's loopback", () => {
+test("an alias exposes neither another namespace's protected pod nor its loopback alias", () => {
   assert.equal([followAlias('red/alias', 'db'), followAlias('blue/alias', 'db.red.svc')], [DB, null])
   putAlias('local', 'localhost')
   assert.is(followAlias('blue/alias', 'local.default.svc'), null)
@@ -72,7 +75,7 @@ test("forward authentication reaches another namespace's pod only if its policy 
     assert.is(followUrl('blue/other', `http://${host}`), null, host)
 })
 
-test('neither leads to a link-local address, in any namespace', () => {
+test('aliases and forward authentication never route to a link-local address, in any namespace', () => {
   assert.is(followAlias('alias', '0xa9fe0707'), null, 'a host name that HTTP clients read as 169.254.7.7')
   for (const host of ['169.254.7.7', '[fe80::7]', '[::ffff:169.254.7.7]', '[::1]', '0.0.0.0'])
     assert.is(followUrl('web', `http://${host}`), null, host)

@@ -1,14 +1,14 @@
-/** What every implementation of LogStore and SnapshotStore must do; run by storage.test.ts. */
+/** The contract for every implementation of LogStore and SnapshotStore. storage.test.ts runs it. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { LogStore, LogWrite, SnapshotStore } from '../../../node/consensus/storage.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { Entry, HardState, SnapshotMetadata } from '../../../raft/index.ts'
 
-/** One disk. `open` may be called again after `close` of the log: that is a restart of the process. */
+/** One disk. Calling `open` again after closing the log simulates a process restart. */
 export type Disk = {
   open(): { readonly log: LogStore; readonly snapshots: SnapshotStore }
-  /** Gives back whatever the disk took. */
+  /** Releases the disk's resources. */
   dispose(): Promise<void>
 }
 
@@ -38,7 +38,7 @@ const hardState = (term: number, vote: string | null, commit: number): HardState
 
 const indexes = (entries: readonly Entry[]): readonly number[] => entries.map(({ index }) => index)
 
-/** Plain copies, so that a Buffer equals the Uint8Array that it was made of. */
+/** Converts entry data to arrays, so that a Buffer and a Uint8Array with the same bytes compare equal. */
 const plain = (entries: readonly Entry[]): readonly unknown[] =>
   entries.map(one => (one.type === 'normal' ? { ...one, data: [...one.data] } : one))
 
@@ -56,7 +56,7 @@ export const storageContract = (name: string, make: () => Promise<Disk>): void =
     await log.close()
   })
 
-  test('what was written is there after a restart, all kinds of entries included', async ({ disk }) => {
+  test('entries of every type survive a restart', async ({ disk }) => {
     const first = disk.open().log
     await first.load()
     const { configuration } = metaAt(0)
@@ -76,7 +76,7 @@ export const storageContract = (name: string, make: () => Promise<Disk>): void =
     await second.close()
   })
 
-  test('many waiting writes are carried out in order', async ({ disk }) => {
+  test('queued writes complete in order', async ({ disk }) => {
     const first = disk.open().log
     await first.load()
     const order: number[] = []
@@ -124,7 +124,7 @@ export const storageContract = (name: string, make: () => Promise<Disk>): void =
     await second.close()
   })
 
-  test('an installed snapshot takes the place of every entry', async ({ disk }) => {
+  test('an installed snapshot replaces all entries', async ({ disk }) => {
     const first = disk.open().log
     await first.load()
     await first.write(write({ entries: [entry(1), entry(2), entry(3)] }))
@@ -139,7 +139,7 @@ export const storageContract = (name: string, make: () => Promise<Disk>): void =
     await second.close()
   })
 
-  test('load sees the writes that were still waiting', async ({ disk }) => {
+  test('load sees writes that are still queued', async ({ disk }) => {
     const { log } = disk.open()
     await log.load()
     const waiting = log.write(write({ entries: [entry(1)] }))
@@ -148,7 +148,7 @@ export const storageContract = (name: string, make: () => Promise<Disk>): void =
     await log.close()
   })
 
-  test('a closed log refuses calls, and closing again is nothing', async ({ disk }) => {
+  test('a closed log rejects writes, and close is idempotent', async ({ disk }) => {
     const { log } = disk.open()
     await log.load()
     await log.close()
@@ -160,7 +160,7 @@ export const storageContract = (name: string, make: () => Promise<Disk>): void =
     assert.ok(thrown instanceof Failure && thrown.code === 'E_DISK_FAILED')
   })
 
-  test('the newest two snapshots are kept, newest first', async ({ disk }) => {
+  test('the newest two snapshots are retained, and load newest first', async ({ disk }) => {
     const { log, snapshots } = disk.open()
     for (const index of [10, 30, 20])
       await snapshots.save({ meta: metaAt(index), data: new Uint8Array(700_000).fill(index) })
@@ -177,7 +177,9 @@ export const storageContract = (name: string, make: () => Promise<Disk>): void =
     await again.log.close()
   })
 
-  test('a snapshot of a recovered cluster outlives all that came before the recovery', async ({ disk }) => {
+  test('a snapshot of a recovered cluster ranks above all snapshots from before the recovery', async ({
+    disk,
+  }) => {
     const { log, snapshots } = disk.open()
     const epoch = { number: 1, mark: 'm' }
     const recovered = { ...metaAt(15), configuration: { ...metaAt(15).configuration, epoch } }
@@ -190,7 +192,9 @@ export const storageContract = (name: string, make: () => Promise<Disk>): void =
     await log.close()
   })
 
-  test('a snapshot is read piece by piece to its end, also when newer ones replace it', async ({ disk }) => {
+  test('an open snapshot can be read in chunks to its end, even after newer ones replace it', async ({
+    disk,
+  }) => {
     const { log, snapshots } = disk.open()
     const data = new Uint8Array(700_000).map((_, at) => at % 251)
     await snapshots.save({ meta: metaAt(5), data })
@@ -198,19 +202,19 @@ export const storageContract = (name: string, make: () => Promise<Disk>): void =
     const reader = await snapshots.open(metaAt(5))
     assert.ok(reader !== null)
     for (const index of [7, 8, 9]) await snapshots.save({ meta: metaAt(index), data: new Uint8Array(1) })
-    const pieces: Uint8Array[] = []
+    const chunks: Uint8Array[] = []
     for (let offset = 0, isLast = false; !isLast; ) {
-      const piece = await reader.read(offset, 100_000)
-      pieces.push(piece.data)
-      offset += piece.data.byteLength
-      isLast = piece.isLast
+      const chunk = await reader.read(offset, 100_000)
+      chunks.push(chunk.data)
+      offset += chunk.data.byteLength
+      isLast = chunk.isLast
     }
-    assert.ok(Buffer.concat(pieces).equals(data))
+    assert.ok(Buffer.concat(chunks).equals(data))
     await reader.close()
     await log.close()
   })
 
-  test('an empty snapshot is a snapshot', async ({ disk }) => {
+  test('an empty snapshot can be saved and loaded', async ({ disk }) => {
     const { log, snapshots } = disk.open()
     await snapshots.save({ meta: metaAt(1), data: new Uint8Array(0) })
     assert.is((await snapshots.load())[0]?.data.byteLength, 0)

@@ -1,6 +1,7 @@
 /**
- * One fault in the files of a node that was killed: whatever it is, the log comes up with everything that was
- * acknowledged or refuses as damaged. Never less, never something else.
+ * Injects a single fault into the files of a killed node. The log must either load with exactly the acknowledged
+ * writes, or fail as damaged. The witness is `raft.tail`, which records the sequence number of the last acknowledged
+ * write.
  */
 import {
   cpSync,
@@ -29,24 +30,24 @@ type File = (typeof FILES)[number]
 const WAL_HEADER_BYTES = 32
 const FRAME_BYTES = 24 + 4096
 
-/** The files as a kill leaves them, and what was acknowledged: after the last write, and after the one before it. */
+/** The files that a kill leaves, and the acknowledged state after the last write and after the one before it. */
 type Killed = {
   readonly directory: string
   readonly acknowledged: SavedState
   readonly before: SavedState
-  /** Where the last transaction begins in the write-ahead log. */
+  /** The offset of the last transaction in the write-ahead log. */
   readonly lastAt: number
 }
 
-/** In memory when that can be had: some two thousand openings, of which none has to outlast the power. */
+/** Uses tmpfs if available: the tests open the log about two thousand times, and need no durability. */
 const PARENT = existsSync('/dev/shm') ? '/dev/shm' : tmpdir()
 
 const temporary = (): string => mkdtempSync(join(PARENT, 'tutti-damage-'))
 
 const hardState = (commit: number) => ({ term: 3, vote: 'a', commit })
 
-/** Part of it checkpointed, part of it not; with a tail that was replaced and a beginning that was compacted. */
-const killed = (): Killed => {
+/** Builds a log that is only partly checkpointed, with a replaced tail and a compacted prefix. */
+const buildKilledLog = (): Killed => {
   const source = temporary()
   const log = openLogDatabase({ directory: source, bytesMax: null })
   log.load()
@@ -72,7 +73,7 @@ const killed = (): Killed => {
 
 type Found = LoadedLog | { readonly damage: string; readonly hint: string }
 
-const opened = (directory: string): Found => {
+const tryLoad = (directory: string): Found => {
   const log = openLogDatabase({ directory, bytesMax: null })
   try {
     return log.load()
@@ -91,43 +92,44 @@ const flip = (path: string, at: number, mask: number): void => {
   writeFileSync(path, bytes)
 }
 
-const test = suite<Killed & { dice: Prng }>('storage: one fault')
+const test = suite<Killed & { rng: Prng }>('storage: one fault')
 test.before(context => {
-  Object.assign(context, killed(), { dice: prng(29, 'damage') })
+  Object.assign(context, buildKilledLog(), { rng: prng(29, 'damage') })
 })
 test.after(({ directory }) => rmSync(directory, { recursive: true }))
 
-/** What a copy with this fault comes up with. */
-const withFault = ({ directory }: Killed, inflict: (copy: string) => void): Found => {
+/** Loads a copy of the files after injecting a fault. */
+const withFault = ({ directory }: Killed, inject: (copy: string) => void): Found => {
   const copy = temporary()
   cpSync(directory, copy, { recursive: true })
-  inflict(copy)
-  const found = opened(copy)
-  // What it says must not depend on how often it is asked.
-  if ('damage' in found) assert.ok('damage' in opened(copy), `${found.damage}: and then it started`)
+  inject(copy)
+  const found = tryLoad(copy)
+  // Damage must be reported again on the second open.
+  if ('damage' in found)
+    assert.ok('damage' in tryLoad(copy), `${found.damage}: but the second open succeeded`)
   rmSync(copy, { recursive: true })
   return found
 }
 
-/** Bytes that mean something by their place, and as many others again. */
-const places = (path: string, file: File, dice: Prng): readonly number[] => {
+/** The offsets to corrupt: header bytes, plus 1,000 random ones. */
+const pickOffsets = (path: string, file: File, rng: Prng): readonly number[] => {
   const { size } = statSync(path)
-  const random = Array.from({ length: 1_000 }, () => dice.between(0, size - 1))
+  const random = Array.from({ length: 1_000 }, () => rng.between(0, size - 1))
   if (file === 'raft.tail') return Array.from({ length: size }, (_, at) => at)
   if (file === 'raft.db') return [...Array.from({ length: 100 }, (_, at) => at), ...random]
   const heads: number[] = Array.from({ length: WAL_HEADER_BYTES }, (_, at) => at)
   for (let frame = WAL_HEADER_BYTES; frame < size; frame += FRAME_BYTES)
-    for (let at = 0; at < 24; at += 2) heads.push(frame + at + dice.between(0, 1))
+    for (let at = 0; at < 24; at += 2) heads.push(frame + at + rng.between(0, 1))
   return [...heads, ...random]
 }
 
 for (const file of FILES)
-  test(`any byte of ${file} that changes`, context => {
-    const { directory, acknowledged, dice } = context
+  test(`a corrupt byte in ${file} is either harmless or detected`, context => {
+    const { directory, acknowledged, rng } = context
     const path = join(directory, file)
     const counts = { refused: 0, whole: 0 }
-    for (const at of places(path, file, dice)) {
-      const mask = dice.chance(0.5) ? 1 << dice.between(0, 7) : dice.between(1, 255)
+    for (const at of pickOffsets(path, file, rng)) {
+      const mask = rng.chance(0.5) ? 1 << rng.between(0, 7) : rng.between(1, 255)
       const found = withFault(context, copy => flip(join(copy, file), at, mask))
       if ('damage' in found) counts.refused += 1
       else {
@@ -135,47 +137,47 @@ for (const file of FILES)
         assert.equal(found.saved, acknowledged, `${file}, byte ${at}, mask ${mask}`)
       }
     }
-    if (file === 'raft.tail') assert.is(counts.refused, 0, 'a witness that cannot be read proves nothing')
+    if (file === 'raft.tail') assert.is(counts.refused, 0, 'an unreadable witness is not reported as damage')
     else assert.ok(counts.refused > 20, `${file}: ${JSON.stringify(counts)}`)
   })
 
 for (const file of FILES)
-  test(`${file} cut anywhere`, context => {
-    const { directory, acknowledged, dice } = context
+  test(`truncation of ${file} is either harmless or detected`, context => {
+    const { directory, acknowledged, rng } = context
     const { size } = statSync(join(directory, file))
-    const cuts = [0, 1, size - 1, ...Array.from({ length: 60 }, () => dice.between(0, size - 1))]
+    const cuts = [0, 1, size - 1, ...Array.from({ length: 60 }, () => rng.between(0, size - 1))]
     for (const at of cuts) {
       const found = withFault(context, copy => truncateSync(join(copy, file), at))
       if (!('damage' in found)) assert.equal(found.saved, acknowledged, `${file} cut at ${at}`)
-      else if (file === 'raft.tail') assert.unreachable('a cut witness proves nothing')
+      else if (file === 'raft.tail') assert.unreachable('a truncated witness was reported as damage')
     }
   })
 
-test('the write that a kill interrupted is cut back, and said to be', context => {
-  const { before, lastAt, directory, dice } = context
+test('a torn write is discarded and reported', context => {
+  const { before, lastAt, directory, rng } = context
   const { size } = statSync(join(directory, 'raft.db-wal'))
   const earlier = Buffer.from(readFileSync(join(directory, 'raft.tail')))
   const sequenceBefore = sequenceIn(earlier) - 1
   for (let round = 0; round < 40; round++) {
     const found = withFault(context, copy => {
       writeFileSync(join(copy, 'raft.tail'), witnessOf(sequenceBefore))
-      truncateSync(join(copy, 'raft.db-wal'), dice.between(lastAt + 1, size - 1))
+      truncateSync(join(copy, 'raft.db-wal'), rng.between(lastAt + 1, size - 1))
     })
-    assert.ok('saved' in found, 'it never was acknowledged')
+    assert.ok('saved' in found, 'the torn write was never acknowledged')
     assert.equal(found.saved, before)
     assert.match(found.notes.join(), /interrupted write at byte \d+, which was cut off/)
   }
 })
 
-test('with no witness left, only the last write can go unnoticed', context => {
-  const { acknowledged, before, lastAt, directory, dice } = context
+test('without the witness, only the loss of the last write can go undetected', context => {
+  const { acknowledged, before, lastAt, directory, rng } = context
   const { size } = statSync(join(directory, 'raft.db-wal'))
   const counts = { named: 0, last: 0 }
   for (let round = 0; round < 200; round++) {
-    const at = dice.between(0, size - 1)
+    const at = rng.between(0, size - 1)
     const found = withFault(context, copy => {
       writeFileSync(join(copy, 'raft.tail'), '')
-      flip(join(copy, 'raft.db-wal'), at, 1 << dice.between(0, 7))
+      flip(join(copy, 'raft.db-wal'), at, 1 << rng.between(0, 7))
     })
     if ('damage' in found) {
       assert.match(found.damage, /raft\.db-wal is damaged: (its header|frame \d+ of \d+) is damaged/)
@@ -192,7 +194,7 @@ test('with no witness left, only the last write can go unnoticed', context => {
 
 const sequenceIn = (bytes: Buffer): number => bytes.readDoubleBE(1)
 
-/** The first format, which needs no more than a number and its CRC. */
+/** Encodes a witness in its first format: a sequence number and its CRC. */
 const witnessOf = (sequence: number): Buffer => {
   const bytes = Buffer.alloc(12)
   bytes.writeDoubleBE(sequence, 0)

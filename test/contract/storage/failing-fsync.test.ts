@@ -1,4 +1,7 @@
-/** A leader whose disk answers EIO to fsync: it says so and never tries again, its work runs on, the cluster goes on. */
+/**
+ * A leader's fsync fails with EIO. The node reports the failure and never retries, its pods keep running, and the
+ * cluster stays available.
+ */
 import { readdirSync, readFileSync } from 'node:fs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -42,16 +45,19 @@ const sleepers = (): readonly string[] => {
   const found: string[] = []
   for (const pid of readdirSync('/proc').filter(name => /^\d+$/.test(name))) {
     try {
-      const words = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')
-      if (words[0]?.endsWith('sleep') === true && words[1] === '7341') found.push(pid)
+      const argv = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')
+      if (argv[0]?.endsWith('sleep') === true && argv[1] === '7341') found.push(pid)
     } catch {
-      // Ended in the meantime.
+      // The process has exited meanwhile.
     }
   }
   return found.sort()
 }
 
-test('one failed fsync ends its part in the cluster, and nothing else', async ({ cluster, disk }) => {
+test('a failed fsync stops Raft on that node, but neither its pods nor the cluster', async ({
+  cluster,
+  disk,
+}) => {
   const run = ['run', '--name', 'sleeper', '--count', '3', '--timeout', '30s', '--', 'sleep', '7341']
   const started = await cluster.tutti(cluster.node(0), run)
   assert.is(started.code, 0, started.stderr)
@@ -70,12 +76,12 @@ test('one failed fsync ends its part in the cluster, and nothing else', async ({
     return acknowledged.length >= 3 ? true : null
   })
   assert.ok([second.name, third.name].includes(String(await leaderSeenBy(second))))
-  assert.is(disk.failures(directory), 1, 'a failed fsync is never tried again')
-  assert.not(first.hasEnded(), 'the node lives on for the sake of its containers')
-  assert.equal(sleepers(), before, 'the containers run on')
-  await says(cluster, first)
+  assert.is(disk.failures(directory), 1, 'a failed fsync is never retried')
+  assert.not(first.hasEnded(), 'the daemon keeps running for its containers')
+  assert.equal(sleepers(), before, 'the containers keep running')
+  await assertReported(cluster, first)
 
-  // That fsync works again proves nothing about what was written before: only a person may decide.
+  // A later successful fsync proves nothing about earlier writes, so only an operator may restart the node.
   disk.heal(directory)
   assert.not((await names(cluster, first)).some(name => acknowledged.includes(name)))
   await first.stop()
@@ -87,8 +93,8 @@ test('one failed fsync ends its part in the cluster, and nothing else', async ({
   })
 })
 
-/** In its log and to whoever asks it. */
-const says = async (cluster: LocalCluster, node: DemoNode): Promise<void> => {
+/** Asserts that the node reports the failure in its log and in `tutti doctor`. */
+const assertReported = async (cluster: LocalCluster, node: DemoNode): Promise<void> => {
   const log = readFileSync(`${node.directory}.log`, 'utf8')
   assert.match(log, /raft stopped after a disk error/)
   assert.match(log, /E_DISK_FAILED/)

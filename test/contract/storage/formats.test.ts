@@ -1,4 +1,7 @@
-/** What every version of Tutti wrote to disk or sent to a peer is read by this one: fixtures/record.ts made the files. */
+/**
+ * Backward compatibility: this version reads what every earlier version wrote to disk or sent to a peer.
+ * fixtures/record.ts recorded the files.
+ */
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -21,7 +24,7 @@ import { entryText, type Meaning } from './fixtures/record.ts'
 const FIXTURES = fileURLToPath(new URL('./fixtures/', import.meta.url))
 const formats = readdirSync(FIXTURES).filter(name => name.startsWith('format-'))
 
-/** Reading an old format is no reason to complain. */
+/** Reading an old format must log no warning or error. */
 const strictLog: Log = {
   ...silentLog,
   warn: message => assert.unreachable(message),
@@ -38,7 +41,7 @@ for (const format of formats) {
   })
   test.after(context => rmSync(context.directory, { recursive: true }))
 
-  test('the log and its hard state', async ({ directory, meaning }) => {
+  test('the log and its hard state are readable', async ({ directory, meaning }) => {
     const log = openSqliteLog({ directory, log: strictLog })
     const loaded = await log.load()
     assert.equal(loaded?.hardState, meaning.hardState)
@@ -50,7 +53,7 @@ for (const format of formats) {
     await log.close()
   })
 
-  test('the snapshots and the state in them', async ({ directory, meaning }) => {
+  test('the snapshots and their state are readable', async ({ directory, meaning }) => {
     const found = await openSnapshots({ directory: join(directory, 'snapshots'), log: strictLog }).load()
     assert.equal(
       found.map(({ meta }) => meta.index),
@@ -63,7 +66,7 @@ for (const format of formats) {
     assert.is(decodeState(found[0]!.data).cluster?.id, meaning.clusterId)
   })
 
-  test('who the node is, where it belongs and whom it knows', async ({ directory, meaning }) => {
+  test('the node record, identity and address book are readable', async ({ directory, meaning }) => {
     const record = readRecord(directory)
     assert.is(record?.name, meaning.nodeName)
     assert.is(record?.clusterId, meaning.clusterId)
@@ -74,14 +77,14 @@ for (const format of formats) {
     assert.equal(Object.fromEntries(book.peers()), meaning.peers)
   })
 
-  test('the processes that it runs', async ({ directory, meaning }) => {
+  test('process records are readable', async ({ directory, meaning }) => {
     const { pod, container, startedAtMs } = meaning.process
     const found = await readFound(join(directory, 'pods', pod, container), 'another boot')
     assert.is(found?.record.key.pod, pod)
     assert.is(found?.record.startedAtMs, startedAtMs)
   })
 
-  test('what peers say', () => {
+  test('Raft messages are decodable', () => {
     const messages = JSON.parse(readFileSync(join(FIXTURES, format, 'messages.json'), 'utf8'))
     assert.ok(Object.keys(messages).length >= 15)
     for (const [type, bytes] of Object.entries(messages)) {
@@ -94,5 +97,5 @@ for (const format of formats) {
 }
 
 const all = suite('formats')
-all('there is something to read', () => assert.ok(formats.includes('format-1')))
+all('the fixtures of format 1 exist', () => assert.ok(formats.includes('format-1')))
 all.run()

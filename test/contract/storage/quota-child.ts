@@ -1,4 +1,4 @@
-/** A child process that writes to a log under a full quota, and again once there is room; asked by quota.test.ts. */
+/** A child process that loads and writes a log on request. quota.test.ts drives it under a disk quota. */
 import { openSqliteLog } from '../../../node/consensus/disk/sqlite-log.ts'
 import { failureOf } from '../../../node/diagnostics/errors.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
@@ -9,7 +9,7 @@ if (directory === undefined) throw new Error('usage: quota-child.ts DIRECTORY')
 const log = openSqliteLog({ directory, log: silentLog })
 let written = 0
 
-/** The code of the failure, or how many entries are there. */
+/** Returns the number of entries, or the error code if `work` fails. */
 const attempt = async (work: () => Promise<unknown>): Promise<string | number> => {
   try {
     await work()
@@ -20,13 +20,13 @@ const attempt = async (work: () => Promise<unknown>): Promise<string | number> =
 }
 
 process.on('message', async (command: 'load' | 'write') => {
-  const answer = await attempt(async () => {
+  const result = await attempt(async () => {
     if (command === 'load') written = (await log.load())?.entries.length ?? 0
     else {
       await log.write(write({ entries: [entry(written + 1, 1, 'x'.repeat(10_000))] }))
       written += 1
     }
   })
-  process.send?.(answer)
+  process.send?.(result)
 })
 process.on('disconnect', () => void log.close())

@@ -1,4 +1,4 @@
-/** A full quota is a full disk: the write is refused as a whole, and the log goes on when there is room. */
+/** An exceeded quota is treated as a full disk: the write fails atomically, and the log resumes once there is space. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
@@ -11,25 +11,25 @@ import { buildFailingDisk } from '../../harness/failing-disk.ts'
 
 const CHILD = fileURLToPath(new URL('./quota-child.ts', import.meta.url))
 
-test('a full quota refuses writes until it is raised', async () => {
+test('writes fail while the quota is exceeded, and resume when it is raised', async () => {
   const disk = buildFailingDisk()
   const directory = mkdtempSync(join(tmpdir(), 'tutti-quota-'))
   const child = fork(CHILD, [directory], { env: { ...process.env, LD_PRELOAD: disk.library } })
-  const ask = async (command: 'load' | 'write'): Promise<unknown> => {
-    const answer = once(child, 'message')
+  const call = async (command: 'load' | 'write'): Promise<unknown> => {
+    const reply = once(child, 'message')
     child.send(command)
-    return (await answer)[0]
+    return (await reply)[0]
   }
   try {
-    assert.is(await ask('load'), 0)
-    assert.is(await ask('write'), 1)
+    assert.is(await call('load'), 0)
+    assert.is(await call('write'), 1)
     disk.fillQuota(directory)
-    assert.is(await ask('write'), 'E_DISK_FULL')
-    assert.is(await ask('load'), 1)
-    assert.is(await ask('write'), 'E_DISK_FULL')
+    assert.is(await call('write'), 'E_DISK_FULL')
+    assert.is(await call('load'), 1)
+    assert.is(await call('write'), 'E_DISK_FULL')
     disk.raiseQuota(directory)
-    assert.is(await ask('load'), 1)
-    assert.is(await ask('write'), 2)
+    assert.is(await call('load'), 1)
+    assert.is(await call('write'), 2)
     assert.equal(readdirSync(directory).sort(), ['raft.db', 'raft.db-wal', 'raft.tail'])
   } finally {
     const ended = once(child, 'exit')

@@ -1,7 +1,8 @@
 /**
- * Today's program opens what the first released version left: the data directory of a node that was killed, and a
- * backup. fixtures/released was made once, by that version, with work of every kind; meaning.json is the state that it
- * computed itself. Entries of its log must lead to that very state for ever, since old and new nodes apply them side by side.
+ * This version opens files of the first release: the data directory of a killed node, and a backup. That release
+ * recorded fixtures/released once, with workloads of every kind, and meaning.json is the state that it computed.
+ * Replaying its log must always produce exactly that state, because old and new nodes apply the same entries side by
+ * side.
  */
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -26,7 +27,7 @@ test.before(context => {
 })
 test.after(({ directory }) => rmSync(directory, { recursive: true }))
 
-test('its log leads to the state that it computed', async ({ directory }) => {
+test('replaying the log of the first release produces the state that it computed', async ({ directory }) => {
   const log = openSqliteLog({ directory, log: silentLog })
   const loaded = await log.load()
   await log.close()
@@ -39,7 +40,7 @@ test('its log leads to the state that it computed', async ({ directory }) => {
   assert.is(store.digest(), meaning.digest)
 })
 
-test('its backup restores whole', async () => {
+test('a backup of the first release restores completely', async () => {
   const file = readFileSync(join(RELEASED, 'backup.tutti'))
   const found = await verifyBackup('backup.tutti', file, {
     clock: systemClock(),

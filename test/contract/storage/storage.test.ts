@@ -1,4 +1,4 @@
-/** The sqlite log and the snapshot files: the common contract, then what only real files can suffer. */
+/** The SQLite log and the snapshot files: the storage contract, then the failures that only real files have. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
@@ -48,9 +48,9 @@ files.after.each(context => rmSync(context.directory, { recursive: true }))
 const openLog = (directory: string, bytesMax: number | null = null) =>
   openSqliteLog({ directory, bytesMax, log: silentLog })
 
-type Opening = { readonly saved: SavedState | null } | { readonly failure: unknown }
+type LoadResult = { readonly saved: SavedState | null } | { readonly failure: unknown }
 
-const opening = async (directory: string): Promise<Opening> => {
+const tryLoad = async (directory: string): Promise<LoadResult> => {
   const log = openLog(directory)
   try {
     return { saved: await log.load() }
@@ -63,7 +63,7 @@ const opening = async (directory: string): Promise<Opening> => {
 
 const codeOf = (thrown: unknown): string | null => (thrown instanceof Failure ? thrown.code : null)
 
-const filled = async (directory: string, count: number): Promise<void> => {
+const fillLog = async (directory: string, count: number): Promise<void> => {
   const log = openLog(directory)
   await log.load()
   for (let i = 1; i <= count; i++)
@@ -73,7 +73,7 @@ const filled = async (directory: string, count: number): Promise<void> => {
   await log.close()
 }
 
-/** Kills a writing child after it acknowledged some writes; returns the last index that it acknowledged. */
+/** Kills a writing child process after it has acknowledged some writes. Returns the last acknowledged index. */
 const writeAndKill = async (directory: string, afterMs: number): Promise<number> => {
   const script = fileURLToPath(new URL('./writer.ts', import.meta.url))
   const child = spawn(process.execPath, [script, directory], { stdio: ['ignore', 'pipe', 'inherit'] })
@@ -93,11 +93,15 @@ files('a process killed at any moment loses no acknowledged write', async ({ dir
   let acknowledged = 0
   for (let round = 0; round < 12; round++) {
     acknowledged = Math.max(acknowledged, await writeAndKill(directory, random() * 60))
-    const found = await opening(directory)
+    const found = await tryLoad(directory)
     assert.ok('saved' in found, `round ${round}`)
     const last = found.saved?.entries.at(-1)
     assert.ok((last?.index ?? 0) >= acknowledged, `round ${round}: ${last?.index} of ${acknowledged}`)
-    assert.is(found.saved?.hardState.commit, (last?.index ?? 0) - 1, 'entries and hard state are one write')
+    assert.is(
+      found.saved?.hardState.commit,
+      (last?.index ?? 0) - 1,
+      'entries and hard state are written atomically',
+    )
   }
 })
 
@@ -111,12 +115,12 @@ files('files are readable by their owner only', async ({ directory }) => {
   await log.close()
 })
 
-files('no flipped bit is ever taken for truth', async ({ directory }) => {
-  await filled(directory, 60)
-  const sound = await opening(directory)
+files('a flipped bit is either harmless or detected', async ({ directory }) => {
+  await fillLog(directory, 60)
+  const sound = await tryLoad(directory)
   assert.ok('saved' in sound)
   const { random } = prng(11)
-  let noticedCount = 0
+  let detectedCount = 0
   const bytes = readFileSync(join(directory, 'raft.db'))
   for (let round = 0; round < 40; round++) {
     const copy = temporary()
@@ -125,80 +129,80 @@ files('no flipped bit is ever taken for truth', async ({ directory }) => {
     const at = Math.floor(random() * flipped.length)
     flipped[at] = flipped[at]! ^ (1 << Math.floor(random() * 8))
     writeFileSync(join(copy, 'raft.db'), flipped)
-    const found = await opening(copy)
+    const found = await tryLoad(copy)
     if ('saved' in found) assert.equal(found.saved, sound.saved, `byte ${at}`)
     else assert.is(codeOf(found.failure), 'E_DISK_DAMAGED', `byte ${at}: ${String(found.failure)}`)
-    if ('failure' in found) noticedCount += 1
+    if ('failure' in found) detectedCount += 1
     rmSync(copy, { recursive: true })
   }
-  assert.ok(noticedCount > 20, `${noticedCount} of 40 flips hit something that matters`)
+  assert.ok(detectedCount > 20, `${detectedCount} of 40 flips were detected`)
 })
 
-files(
-  'a write-ahead log that lost acknowledged writes is noticed, wherever it is cut',
-  async ({ directory }) => {
-    const acknowledged = await writeAndKill(directory, 30)
-    const { random } = prng(13)
-    let noticedCount = 0
-    for (let round = 0; round < 12; round++) {
-      const cut = temporary()
-      cpSync(directory, cut, { recursive: true })
-      const wal = join(cut, 'raft.db-wal')
-      truncateSync(wal, Math.floor(random() * statSync(wal).size))
-      const found = await opening(cut)
-      if ('saved' in found)
-        assert.ok((found.saved?.entries.at(-1)?.index ?? 0) >= acknowledged, `round ${round}`)
-      else assert.is(codeOf(found.failure), 'E_DISK_DAMAGED', `round ${round}`)
-      if ('failure' in found) noticedCount += 1
-      rmSync(cut, { recursive: true })
-    }
-    assert.ok(noticedCount >= 8, `${noticedCount} of 12 cuts`)
-  },
-)
+files('a truncated write-ahead log that lost acknowledged writes is detected', async ({ directory }) => {
+  const acknowledged = await writeAndKill(directory, 30)
+  const { random } = prng(13)
+  let detectedCount = 0
+  for (let round = 0; round < 12; round++) {
+    const cut = temporary()
+    cpSync(directory, cut, { recursive: true })
+    const wal = join(cut, 'raft.db-wal')
+    truncateSync(wal, Math.floor(random() * statSync(wal).size))
+    const found = await tryLoad(cut)
+    if ('saved' in found)
+      assert.ok((found.saved?.entries.at(-1)?.index ?? 0) >= acknowledged, `round ${round}`)
+    else assert.is(codeOf(found.failure), 'E_DISK_DAMAGED', `round ${round}`)
+    if ('failure' in found) detectedCount += 1
+    rmSync(cut, { recursive: true })
+  }
+  assert.ok(detectedCount >= 8, `${detectedCount} of 12 truncations were detected`)
+})
 
-files('a database that vanished is noticed', async ({ directory }) => {
-  await filled(directory, 3)
+files('an emptied database file is detected', async ({ directory }) => {
+  await fillLog(directory, 3)
   truncateSync(join(directory, 'raft.db'), 0)
-  const found = await opening(directory)
+  const found = await tryLoad(directory)
   assert.ok('failure' in found && found.failure instanceof Failure)
   assert.is(found.failure.code, 'E_DISK_DAMAGED')
   assert.match(found.failure.hint ?? '', /tutti repair/)
 })
 
-files('a file that is no database is damage, not a crash', async ({ directory }) => {
+files('a file that is not a database is reported as damage, without a crash', async ({ directory }) => {
   writeFileSync(
     join(directory, 'raft.db'),
     'this is no database, but it is longer than nothing at all'.repeat(100),
   )
-  const found = await opening(directory)
+  const found = await tryLoad(directory)
   assert.is('failure' in found ? codeOf(found.failure) : null, 'E_DISK_DAMAGED')
 })
 
-files('a second process on the same directory is told so', async ({ directory }) => {
+files('opening a log that is already open fails with E_CONFLICT', async ({ directory }) => {
   const first = openLog(directory)
   await first.load()
-  const found = await opening(directory)
+  const found = await tryLoad(directory)
   assert.is('failure' in found ? codeOf(found.failure) : null, 'E_CONFLICT')
   await first.close()
 })
 
-files('a node of a version without the lock is noticed by its log, and nothing is touched', async context => {
-  const { directory } = context
-  const log = openLog(directory)
-  await log.load()
-  const before = readdirSync(directory).sort()
-  const refused = await lockDirectory(directory).catch((thrown: unknown) => thrown)
-  assert.is(codeOf(refused), 'E_CONFLICT')
-  assert.equal(readdirSync(directory).sort(), before)
-  await log.close()
-  const lock = await lockDirectory(directory)
-  assert.is(codeOf(await lockDirectory(directory).catch((thrown: unknown) => thrown)), 'E_CONFLICT')
-  lock.release()
-  const next = await lockDirectory(directory)
-  next.release()
-})
+files(
+  'an older daemon without the directory lock is detected by its open log, and no file is touched',
+  async context => {
+    const { directory } = context
+    const log = openLog(directory)
+    await log.load()
+    const before = readdirSync(directory).sort()
+    const refused = await lockDirectory(directory).catch((thrown: unknown) => thrown)
+    assert.is(codeOf(refused), 'E_CONFLICT')
+    assert.equal(readdirSync(directory).sort(), before)
+    await log.close()
+    const lock = await lockDirectory(directory)
+    assert.is(codeOf(await lockDirectory(directory).catch((thrown: unknown) => thrown)), 'E_CONFLICT')
+    lock.release()
+    const next = await lockDirectory(directory)
+    next.release()
+  },
+)
 
-files('nothing that the log does gives up the lock on its file', async ({ directory }) => {
+files('no log operation releases the file lock', async ({ directory }) => {
   const path = join(directory, 'raft.db')
   const copy = join(directory, 'copy')
   mkdirSync(copy)
@@ -207,7 +211,7 @@ files('nothing that the log does gives up the lock on its file', async ({ direct
     ['load', () => log.load()],
     ['write', () => log.write(write({ entries: [entry(1), entry(2)] }))],
     ['copy', () => log.copyTo(copy)],
-    ['another one that is refused', () => opening(directory)],
+    ['a rejected second open', () => tryLoad(directory)],
     ['load again', () => log.load()],
   ]
   for (const [what, step] of steps) {
@@ -218,7 +222,7 @@ files('nothing that the log does gives up the lock on its file', async ({ direct
   assert.is(findLockHolder(path), null)
 })
 
-files('a copy is a log of its own, with all that was written', async ({ directory }) => {
+files('a copy is an independent log with all writes', async ({ directory }) => {
   const copy = join(directory, 'copy')
   mkdirSync(copy)
   const log = openLog(directory)
@@ -230,12 +234,12 @@ files('a copy is a log of its own, with all that was written', async ({ director
   const saved = await log.load()
   await log.close()
   assert.equal(readdirSync(copy).sort(), ['raft.db', 'raft.tail'])
-  assert.equal(await opening(copy), { saved })
+  assert.equal(await tryLoad(copy), { saved })
   assert.is(saved?.entries.length, 3)
 })
 
 files(
-  'a full disk refuses the write as a whole, and goes on after load once there is space',
+  'a full disk fails the write atomically, and writes resume after a load once there is space',
   async ({ directory }) => {
     const log = openLog(directory, 200_000)
     await log.load()
@@ -253,14 +257,14 @@ files(
     const refused = await log
       .write(write({ entries: [entry(written + 1)] }))
       .catch((thrown: unknown) => thrown)
-    assert.is(codeOf(refused), 'E_DISK_FULL', 'nothing may follow a lost write')
+    assert.is(codeOf(refused), 'E_DISK_FULL', 'no write may follow a lost write')
     assert.is((await log.load())?.entries.length, written)
     await log.write(write({ truncateFrom: 2, entries: [entry(2)] }))
     await log.close()
   },
 )
 
-files('compaction gives the space of dropped entries back', async ({ directory }) => {
+files('compaction reclaims the disk space of dropped entries', async ({ directory }) => {
   const log = openLog(directory)
   await log.load()
   for (let i = 1; i <= 6_000; i += 500)
@@ -280,7 +284,7 @@ files('compaction gives the space of dropped entries back', async ({ directory }
 })
 
 files(
-  'a damaged snapshot is skipped for the one before it, and leftovers are cleared',
+  'a damaged snapshot falls back to the previous one, and temporary files are removed',
   async ({ directory }) => {
     const store = openSnapshots({ directory, log: silentLog })
     await store.save({ meta: metaAt(10), data: new Uint8Array(600_000).fill(1) })

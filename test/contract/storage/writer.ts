@@ -1,4 +1,4 @@
-/** A child process that writes to a log without end and says on standard output which index was acknowledged; killed by storage.test.ts. */
+/** A child process that writes to a log forever, and prints each acknowledged index. storage.test.ts kills it. */
 import { writeSync } from 'node:fs'
 import { openSqliteLog } from '../../../node/consensus/disk/sqlite-log.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'

@@ -1,15 +1,15 @@
-/** The part of the transport's contract that is about calls. */
+/** The transport contract for calls. */
 import * as assert from 'uvu/assert'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { FRAME_BYTES_MAX } from '../../../node/encoding/codec.ts'
 import { firstOf } from '../../../node/transport/transport.ts'
 import { all, CALL, failureOf, mesh, type Story, until } from './world.ts'
 
-/** The iteration stays where it is. */
-const firstKept = async (values: AsyncIterable<unknown>): Promise<unknown> =>
+/** Returns the first value, and leaves the iterator open. */
+const peekFirst = async (values: AsyncIterable<unknown>): Promise<unknown> =>
   (await values[Symbol.asyncIterator]().next()).value
 
-/** Adds the stories about calls. */
+/** Adds the tests for calls. */
 export const calls = (story: Story): void => {
   story('a call streams values in order and ends', async ({ open }) => {
     const [ash, oak] = [await open('ash'), await open('oak')]
@@ -59,7 +59,7 @@ export const calls = (story: Story): void => {
   )
 
   story(
-    'ending the iteration early aborts the responder, and so does the caller’s signal',
+    'ending the iteration early or aborting the caller’s signal aborts the responder',
     async ({ open }) => {
       const [ash, oak] = [await open('ash'), await open('oak')]
       const aborted: unknown[] = []
@@ -70,7 +70,7 @@ export const calls = (story: Story): void => {
       })
       await mesh(ash, oak)
       assert.is(await firstOf(ash.call(oak.self, 'api', 'early', CALL)), 'first')
-      await until('the responder hears of it', () => aborted.length === 1)
+      await until('the responder to be aborted', () => aborted.length === 1)
       const controller = new AbortController()
       const values = ash
         .call(oak.self, 'api', 'signal', { ...CALL, signal: controller.signal })
@@ -82,19 +82,19 @@ export const calls = (story: Story): void => {
       )
       controller.abort()
       assert.is(await pending, 'E_UNREACHABLE')
-      await until('the responder hears of it', () => aborted.length === 2)
+      await until('the responder to be aborted', () => aborted.length === 2)
       const unread = new AbortController()
       assert.is(
-        await firstKept(ash.call(oak.self, 'api', 'unread', { ...CALL, signal: unread.signal })),
+        await peekFirst(ash.call(oak.self, 'api', 'unread', { ...CALL, signal: unread.signal })),
         'first',
       )
       unread.abort()
-      await until('the responder hears of it, though nobody asks for more', () => aborted.length === 3)
+      await until('the responder to be aborted without a pending read', () => aborted.length === 3)
       assert.equal(aborted, ['early', 'signal', 'unread'])
     },
   )
 
-  story('the deadline holds until the first value and not after it', async ({ open }) => {
+  story('the deadline applies only until the first value', async ({ open }) => {
     const [ash, oak] = [await open('ash'), await open('oak')]
     oak.onCall('api', async function* ({ request }) {
       if (request === 'talk') yield 'soon'
@@ -123,7 +123,7 @@ export const calls = (story: Story): void => {
     },
   )
 
-  story('a responder that dies during its answer fails the call', async ({ open }) => {
+  story('a call fails when the responder dies in the middle of its response', async ({ open }) => {
     const [ash, oak] = [await open('ash'), await open('oak')]
     oak.onCall('api', async function* ({ signal }) {
       yield 'first'
@@ -144,21 +144,21 @@ export const calls = (story: Story): void => {
     assert.equal([seen, code], [['first'], 'E_UNREACHABLE'])
   })
 
-  story('a slow reader slows the responder in bounded memory and gets every value', async ({ open }) => {
+  story('a slow reader applies backpressure to the responder, and receives every value', async ({ open }) => {
     const [ash, oak] = [await open('ash'), await open('oak')]
     const chunk = new Uint8Array(64 * 1024)
-    let given = 0
+    let produced = 0
     oak.onCall('api', async function* () {
-      for (; given < 400; given += 1) yield chunk
+      for (; produced < 400; produced += 1) yield chunk
     })
     await mesh(ash, oak)
     const values = ash.call(oak.self, 'api', null, CALL)[Symbol.asyncIterator]()
     await values.next()
     await new Promise(resolve => setTimeout(resolve, 400))
-    const ahead = given
+    const ahead = produced
     let count = 1
     while (!(await values.next()).done) count += 1
     assert.is(count, 400)
-    assert.ok(ahead < 200, `${ahead} of 400 chunks were given to a reader that took one`)
+    assert.ok(ahead < 200, `${ahead} of 400 chunks were produced for a reader that read one`)
   })
 }

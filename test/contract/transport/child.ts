@@ -1,4 +1,4 @@
-/** A node's transport in a process of its own, to be killed. Reads its key and its peer from the environment. */
+/** A transport in a child process, which tests kill or freeze. Reads its key and its peer from the environment. */
 import { systemClock } from '../../../node/async/clock.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
 import { createLibp2pTransport } from '../../../node/transport/libp2p.ts'

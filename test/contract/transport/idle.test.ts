@@ -1,4 +1,4 @@
-/** Real connections at rest, on a clock on which minutes pass in seconds. */
+/** Idle timeouts of real connections, on an accelerated clock. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { silentLog } from '../../../node/diagnostics/log.ts'
@@ -7,7 +7,7 @@ import { IDLE_MS_MAX } from '../../../node/transport/idle.ts'
 import { createLibp2pTransport } from '../../../node/transport/libp2p.ts'
 import { fastClock, has, mesh, type Peer, until, withMemory } from './world.ts'
 
-const story = suite('connections at rest')
+const story = suite('idle connections')
 let closing: (() => Promise<void>)[] = []
 story.after.each(async () => {
   await Promise.all(closing.map(close => close()))
@@ -30,15 +30,15 @@ story('an idle connection closes on both sides, and opens again for the next mes
   const [ash, oak] = [await open(), await open()]
   await mesh(ash, oak)
   for (const peer of [ash, oak]) peer.setPersistentPeers(new Set())
-  await until('it is let go', () => ash.connected().size === 0 && oak.connected().size === 0)
+  await until('the idle connection to close', () => ash.connected().size === 0 && oak.connected().size === 0)
   assert.ok(has(ash, 'disconnected', oak, 'idle') && has(oak, 'disconnected', ash, 'idle'))
   await sleep(IDLE_MS_MAX)
-  assert.is(ash.connected().size, 0, 'it stays away')
+  assert.is(ash.connected().size, 0, 'the connection stays closed')
   assert.ok(ash.send(oak.self, 'raft', 'again'))
   await until('the message', () => oak.heard.length === 1)
 })
 
-story('a connection stays while it is used, or persistent for one side', async () => {
+story('a connection stays open while it is in use, or persistent for one side', async () => {
   const [ash, oak, elm] = [await open(), await open(), await open()]
   await mesh(ash, oak, elm)
   ash.setPersistentPeers(new Set([elm.self]))
@@ -49,15 +49,15 @@ story('a connection stays while it is used, or persistent for one side', async (
   })
   const session = ash.call(oak.self, 'api', null, { timeoutMs: 60_000 })[Symbol.asyncIterator]()
   assert.is((await session.next()).value, 'a long story')
-  for (let saidMs = 0; saidMs < 3 * IDLE_MS_MAX; saidMs += 5_000) {
-    ash.send(elm.self, 'raft', saidMs)
+  for (let elapsedMs = 0; elapsedMs < 3 * IDLE_MS_MAX; elapsedMs += 5_000) {
+    ash.send(elm.self, 'raft', elapsedMs)
     await sleep(5_000)
   }
-  assert.ok(ash.connected().has(oak.self), 'a call is under way')
-  assert.ok(ash.connected().has(elm.self), 'it is spoken to')
-  assert.not(oak.connected().has(elm.self), 'at rest')
+  assert.ok(ash.connected().has(oak.self), 'a call is in flight')
+  assert.ok(ash.connected().has(elm.self), 'messages are being sent')
+  assert.not(oak.connected().has(elm.self), 'the idle connection is closed')
   await session.return?.()
-  // Elm's end keeps nobody, and would rest as soon as oak's does.
+  // Elm has no persistent peers, so without messages its connection would time out together with oak's.
   while (ash.connected().has(oak.self)) {
     ash.send(elm.self, 'raft', 'still')
     await sleep(5_000)

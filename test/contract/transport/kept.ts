@@ -1,4 +1,7 @@
-/** Who is not kept in touch with: dialled when something is said, refused when it is a stranger, and a member like any other. */
+/**
+ * The transport contract for peers without a persistent connection: they are dialled on demand, and the same admission
+ * rules apply.
+ */
 import * as assert from 'uvu/assert'
 import { firstOf } from '../../../node/transport/transport.ts'
 import { CALL, failureOf, has, introduce, mesh, type Story, until } from './world.ts'
@@ -9,7 +12,10 @@ export const kept = (story: Story): void => {
     for (const peer of [ash, oak, elm])
       peer.setPersistentPeers(new Set(peer === elm ? [] : [ash.self, oak.self]))
     introduce(ash, oak, elm)
-    await until('those that are kept', () => ash.connected().has(oak.self) && oak.connected().has(ash.self))
+    await until(
+      'the persistent peers to connect',
+      () => ash.connected().has(oak.self) && oak.connected().has(ash.self),
+    )
     await new Promise(resolve => setTimeout(resolve, 300))
     assert.is(elm.connected().size, 0)
     assert.is(ash.missing().size + elm.missing().size, 0)
@@ -22,7 +28,7 @@ export const kept = (story: Story): void => {
     })
     assert.equal(await firstOf(oak.call(elm.self, 'api', 'who am I?', CALL)), ['you are', oak.self])
     assert.ok(elm.connected().has(ash.self) && elm.connected().has(oak.self))
-    assert.equal(elm.near(), new Set(), 'connected, and not for long')
+    assert.equal(elm.near(), new Set(), 'on-demand connections are not listed as near')
   })
 
   story('a peer that becomes persistent is connected without a message', async ({ open }) => {
@@ -41,12 +47,12 @@ export const kept = (story: Story): void => {
     await mesh(ash, oak)
     ash.setPersistentPeers(new Set())
     await oak.stop()
-    await until('the end', () => has(ash, 'disconnected', oak, 'closed'))
-    await until('the refusal', () => has(ash, 'disconnected', oak, 'refused'))
+    await until('the disconnect', () => has(ash, 'disconnected', oak, 'closed'))
+    await until('the refused dial', () => has(ash, 'disconnected', oak, 'refused'))
     assert.is((await failureOf(ash.call(oak.self, 'api', null, CALL))).code, 'E_UNREACHABLE')
   })
 
-  story('a non-member is refused, persistent or not', async ({ open }) => {
+  story('a non-member is rejected even without persistent peers', async ({ open }) => {
     const [ash, oak, thief] = [await open('ash'), await open('oak'), await open('thief')]
     for (const peer of [ash, oak]) peer.setPersistentPeers(new Set())
     introduce(ash, oak)

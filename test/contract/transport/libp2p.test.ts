@@ -1,4 +1,7 @@
-/** What only real sockets show: strangers, broken frames, deaf readers, killed processes, and twenty nodes on one address. */
+/**
+ * What only real sockets can test: non-members, malformed frames, stalled readers, killed processes, and twenty nodes
+ * on one address.
+ */
 import { type ChildProcess, fork } from 'node:child_process'
 import { connect } from 'node:net'
 import { setFlagsFromString } from 'node:v8'
@@ -44,7 +47,7 @@ const open = async (identity?: Identity, time: Clock = clock): Promise<Ours> => 
   return peer
 }
 
-/** libp2p without our rules: what a stranger or a broken member may run. */
+/** Opens a plain libp2p node without Tutti's rules, as a non-member or a faulty member might run. */
 const openRaw = async (identity: Identity): Promise<Node> => {
   const node = await createNode({
     privateKey: identity.privateKey,
@@ -64,7 +67,7 @@ const soon = (): AbortSignal => AbortSignal.timeout(PING_TIMEOUT_MS)
 
 const portOf = (peer: Ours): number => Number(peer.addresses()[0]?.split(':')[1])
 
-story('twenty nodes on one address hear each other’s rumours', async () => {
+story('twenty nodes on one address receive each other’s rumours', async () => {
   const peers = await Promise.all(Array.from({ length: 20 }, () => open()))
   const all = new Set(peers.map(peer => peer.self))
   const heard = new Set<string>()
@@ -72,7 +75,7 @@ story('twenty nodes on one address hear each other’s rumours', async () => {
     peer.onPublished('rumors', (from, rumor) => {
       if (rumor === 'all') heard.add(`${from} ${peer.self}`)
     })
-    // Only the lower id knows where to dial: twice as many handshakes in one process would only cost time.
+    // Only the lower id gets an address to dial. Twice as many handshakes in one process would only cost time.
     for (const other of peers) if (peer.self < other.self) peer.setAddresses(other.self, other.addresses())
     peer.admit(all)
   }
@@ -84,13 +87,13 @@ story('twenty nodes on one address hear each other’s rumours', async () => {
 })
 
 story('a non-member may only call join, and is disconnected', async () => {
-  const [ours, stranger] = [await open(undefined, fastClock), await openRaw(await generateIdentity())]
+  const [ours, nonMember] = [await open(undefined, fastClock), await openRaw(await generateIdentity())]
   const rumors: unknown[] = []
   ours.onPublished('rumors', (_, rumor) => rumors.push(rumor))
   ours.onCall('join', async function* () {
     yield 'who are you?'
   })
-  const connection = await dialRaw(stranger, ours)
+  const connection = await dialRaw(nonMember, ours)
   const isServed = async (protocol: string): Promise<boolean> => {
     try {
       const stream = await connection.newStream(protocol)
@@ -107,8 +110,8 @@ story('a non-member may only call join, and is disconnected', async () => {
     assert.not(await isServed(protocol), protocol)
   }
   assert.ok(await isServed('/tutti/join/1'))
-  await assertRejects(stranger.services.hello.greet(connection, soon()))
-  await until('the stranger is sent away', () => connection.status !== 'open')
+  await assertRejects(nonMember.services.hello.greet(connection, soon()))
+  await until('the non-member to be disconnected', () => connection.status !== 'open')
   assert.equal(ours.heard, [])
   assert.equal(rumors, [])
   assert.equal(ours.events, [])
@@ -122,7 +125,7 @@ const assertRejects = async (promise: Promise<unknown>): Promise<void> => {
   assert.is(outcome, 'rejected')
 }
 
-story('a non-member that sends too much is disconnected, and has few calls at once', async () => {
+story('a non-member is disconnected if it sends too much, and its concurrent calls are limited', async () => {
   const ours = await open()
   let served = 0
   ours.onCall('join', async function* ({ signal }) {
@@ -133,15 +136,17 @@ story('a non-member that sends too much is disconnected, and has few calls at on
   const loud = await dialRaw(await openRaw(await generateIdentity()), ours)
   const stream = await loud.newStream('/tutti/join/1')
   stream.send(frameOf(new Uint8Array(1024 * 1024)))
-  await until('the loud one is gone', () => loud.status !== 'open')
+  await until('the oversized sender to be disconnected', () => loud.status !== 'open')
   assert.is(served, 0)
   const greedy = await dialRaw(await openRaw(await generateIdentity()), ours)
-  const asking = await Promise.allSettled(Array.from({ length: 30 }, () => greedy.newStream('/tutti/join/1')))
-  for (const each of asking) {
+  const streams = await Promise.allSettled(
+    Array.from({ length: 30 }, () => greedy.newStream('/tutti/join/1')),
+  )
+  for (const each of streams) {
     if (each.status === 'fulfilled' && each.value.status === 'open') each.value.send(frameOf(encode('in')))
   }
-  await until('the first are served', () => served > 0)
-  await until('the others are refused', () => greedy.streams.length <= 4)
+  await until('the first calls to be served', () => served > 0)
+  await until('the other calls to be rejected', () => greedy.streams.length <= 4)
   assert.ok(served <= 4, `${served} at once`)
 })
 
@@ -165,7 +170,7 @@ story('bytes of other protocols leave the connections of members intact', async 
   assert.is(ash.connected().size, 1)
 })
 
-story('malformed frames of a member are counted and end only their stream', async () => {
+story('malformed frames of a member are counted and abort only their stream', async () => {
   const identity = await generateIdentity()
   const [ours, other, raw] = [await open(), await open(), await openRaw(identity)]
   introduce(ours, other)
@@ -175,7 +180,7 @@ story('malformed frames of a member are counted and end only their stream', asyn
   const send = async (bytes: Uint8Array): Promise<void> => {
     const stream = await connection.newStream('/tutti/raft/1')
     stream.send(bytes)
-    await until('the stream is aborted', () => stream.status !== 'open')
+    await until('the stream to be aborted', () => stream.status !== 'open')
   }
   await send(Buffer.from([0xff, 0xff, 0xff, 0xff, 1, 2, 3]))
   await send(frameOf(Buffer.from([0xc1, 0xc1, 0xc1])))
@@ -185,13 +190,13 @@ story('malformed frames of a member are counted and end only their stream', asyn
   const good = await connection.newStream('/tutti/raft/1')
   for (const byte of frameOf(encode('in single bytes'))) good.send(new Uint8Array([byte]))
   other.send(ours.self, 'raft', 'fine')
-  await until('the good ones', () => ours.heard.length === 2)
+  await until('the valid messages', () => ours.heard.length === 2)
 })
 
 setFlagsFromString('--expose-gc')
 const collectGarbage = runInNewContext('gc') as () => void
 
-/** What is really held, garbage aside. */
+/** Memory in use after a garbage collection. */
 const usedBytes = (): number => {
   collectGarbage()
   const { heapUsed, arrayBuffers } = process.memoryUsage()
@@ -199,10 +204,10 @@ const usedBytes = (): number => {
 }
 
 story('random bytes on every protocol leave the connections of members intact', async () => {
-  const dice = prng(20_261_123)
+  const rng = prng(20_261_123)
   const identity = await generateIdentity()
   const [ours, other] = [await open(), await open()]
-  const [stranger, member] = [await openRaw(await generateIdentity()), await openRaw(identity)]
+  const [nonMember, member] = [await openRaw(await generateIdentity()), await openRaw(identity)]
   ours.onCall('join', async function* () {})
   ours.onCall('api', async function* () {})
   introduce(ours, other)
@@ -211,10 +216,9 @@ story('random bytes on every protocol leave the connections of members intact', 
   other.admit(admitted)
   const names = ['raft', 'swim', 'join', 'api', 'propose'].map(name => `/tutti/${name}/1`)
   const protocols = [...names, HELLO, GOSSIPSUB]
-  const noise = (): Uint8Array =>
-    Uint8Array.from({ length: dice.between(1, 400) }, () => dice.between(0, 255))
+  const noise = (): Uint8Array => Uint8Array.from({ length: rng.between(1, 400) }, () => rng.between(0, 255))
   for (let round = 0; round < 12; round += 1) {
-    for (const raw of [stranger, member]) {
+    for (const raw of [nonMember, member]) {
       const connection = raw.getConnections()[0] ?? (await dialRaw(raw, ours))
       await Promise.allSettled(
         protocols.map(async protocol => {
@@ -232,14 +236,14 @@ story('random bytes on every protocol leave the connections of members intact', 
   assert.ok(ours.counters().malformed > 0)
 })
 
-story('the bytes of a message do not keep its packet in memory', async () => {
+story('a byte array in a message does not retain the buffer of its whole packet', async () => {
   const [from, to] = [await open(), await open()]
   const got: { readonly data: Uint8Array }[] = []
   to.onMessage('raft', (_, message) => void got.push(message as { readonly data: Uint8Array }))
   introduce(from, to)
-  await until('they are connected', () => from.connected().has(to.self) && to.connected().has(from.self))
+  await until('the connection', () => from.connected().has(to.self) && to.connected().has(from.self))
   for (const length of [50_000, 3]) from.send(to.self, 'raft', { data: new Uint8Array(length) })
-  await until('both came', () => got.length === 2)
+  await until('both messages', () => got.length === 2)
   assert.is(got[1]?.data.byteLength, 3)
   assert.ok((got[1]?.data.buffer.byteLength ?? 0) < 100)
 })
@@ -260,11 +264,11 @@ story('messages to a member that never reads are dropped above the limit', async
   }
   assert.ok(dropped > 3_000, `only ${dropped} of 4000 were dropped`)
   assert.ok(ours.counters().queuedBytes <= QUEUE_BYTES_MAX)
-  // The engine frees array buffers in the background, some time after the collection that found them unused.
-  await until('what was dropped to be freed', () => usedBytes() - before < 32 * 1024 * 1024)
+  // V8 frees array buffers in the background, some time after the collection that found them unused.
+  await until('the dropped messages to be freed', () => usedBytes() - before < 32 * 1024 * 1024)
 })
 
-/** A member in a process of its own, connected to `ours`. */
+/** Starts a member in a child process, connected to `ours`. */
 const withChild = async (ours: Peer): Promise<{ readonly id: string; readonly child: ChildProcess }> => {
   const identity = await generateIdentity()
   const child = fork(new URL('./child.ts', import.meta.url), {
@@ -288,12 +292,12 @@ const withChild = async (ours: Peer): Promise<{ readonly id: string; readonly ch
 const causesOf = (ours: Peer): readonly string[] =>
   ours.events.flatMap(event => (event.type === 'disconnected' ? [event.cause] : []))
 
-story('a killed process is noticed at once, and later dials are refused', async () => {
+story('a killed process is detected immediately, and later dials are refused', async () => {
   const ours = await open()
   const { child } = await withChild(ours)
   const killedAtMs = performance.now()
   child.kill('SIGKILL')
-  await until('the end', () => causesOf(ours).length === 2)
+  await until('the disconnect and the refused dial', () => causesOf(ours).length === 2)
   const tookMs = performance.now() - killedAtMs
   assert.equal(causesOf(ours), ['closed', 'refused'])
   assert.ok(tookMs < 3_000, `${tookMs} ms`)
@@ -306,7 +310,7 @@ story('a frozen process is disconnected only after an unanswered message', async
   await new Promise(resolve => setTimeout(resolve, SILENT_MS_MAX + PING_TIMEOUT_MS + 2_000))
   assert.equal(causesOf(ours), [])
   ours.send(id, 'raft', 'are you there?')
-  await until('the end', () => causesOf(ours).length > 0)
+  await until('the disconnect', () => causesOf(ours).length > 0)
   assert.equal(causesOf(ours).slice(0, 1), ['timeout'])
 })
 
@@ -340,7 +344,7 @@ story('a call by address succeeds while the node dials the same member', async (
       yield 'you have left'
     })
     ash.admit(new Set())
-    await until('the end', () => oak.connected().size === 0)
+    await until('the disconnect', () => oak.connected().size === 0)
     await new Promise(resolve => setTimeout(resolve, afterMs))
     const [address = ''] = ash.addresses()
     assert.is((await all(oak.callAddress(address, 'join', null, CALL)))[1], 'you have left')

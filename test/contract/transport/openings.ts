@@ -1,17 +1,17 @@
-/** The part of the transport's contract that is about two-way streams. */
+/** The transport contract for pipes, which are bidirectional streams. */
 import * as assert from 'uvu/assert'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { Pipe } from '../../../node/transport/transport.ts'
 import { CALL, mesh, type Story, until } from './world.ts'
 
-type End = { readonly heard: string[]; isClosed: boolean; drainCount: number }
+type End = { readonly received: string[]; isClosed: boolean; drainCount: number }
 
 const use = (pipe: Pipe, onText: (text: string) => void = () => {}): End => {
-  const end: End = { heard: [], isClosed: false, drainCount: 0 }
+  const end: End = { received: [], isClosed: false, drainCount: 0 }
   pipe.attach({
     onFrame(payload) {
       const text = Buffer.from(payload).toString()
-      end.heard.push(text)
+      end.received.push(text)
       onText(text)
     },
     onDrain: () => void end.drainCount++,
@@ -30,7 +30,7 @@ const codeOf = (opening: Promise<Pipe>): Promise<string> =>
     (thrown: Failure) => thrown.code,
   )
 
-/** Adds the stories about two-way streams. */
+/** Adds the tests for pipes. */
 export const openings = (story: Story): void => {
   story('an open pipe carries frames in both directions at the same time', async ({ open }) => {
     const [ash, oak] = [await open('ash'), await open('oak')]
@@ -42,12 +42,12 @@ export const openings = (story: Story): void => {
     const pipe = await ash.open(oak.self, 'hello', CALL)
     const end = use(pipe)
     for (const text of ['one', 'two']) pipe.send(bytes(text))
-    await until('the replies', () => end.heard.length === 3)
-    assert.equal(end.heard, ['true hello', 're one', 're two'])
+    await until('the replies', () => end.received.length === 3)
+    assert.equal(end.received, ['true hello', 're one', 're two'])
     assert.not.ok(end.isClosed, 'the pipe stays open')
   })
 
-  story('a refused opening has the acceptor’s code and text', async ({ open }) => {
+  story('a rejected open fails with the acceptor’s code and message', async ({ open }) => {
     const [ash, oak] = [await open('ash'), await open('oak')]
     oak.onOpen(async () => {
       throw new Failure('E_NOT_FOUND', { message: 'no such pod', try: 'tutti ps' })
@@ -60,7 +60,7 @@ export const openings = (story: Story): void => {
     assert.equal([failure?.code, failure?.message, failure?.hint], ['E_NOT_FOUND', 'no such pod', 'tutti ps'])
   })
 
-  story('an opening ends at its deadline, with its signal, and without an acceptor', async ({ open }) => {
+  story('an open fails at its deadline, when aborted, and without an acceptor', async ({ open }) => {
     const [ash, oak] = [await open('ash'), await open('oak')]
     await mesh(ash, oak)
     assert.is(await codeOf(ash.open(oak.self, null, CALL)), 'E_UNREACHABLE')
@@ -74,7 +74,7 @@ export const openings = (story: Story): void => {
     const opening = codeOf(ash.open(oak.self, 'cancelled', { ...CALL, signal: controller.signal }))
     controller.abort()
     assert.is(await opening, 'E_UNREACHABLE')
-    await until('the acceptor learns of the deadline', () => aborted.includes('late'))
+    await until('the acceptor to be aborted at the deadline', () => aborted.includes('late'))
   })
 
   story('closing one end of a pipe closes the other, and so does a dead node', async ({ open }) => {
@@ -88,16 +88,16 @@ export const openings = (story: Story): void => {
     await mesh(ash, oak)
     const [first, second, third] = await Promise.all([1, 2, 3].map(n => ash.open(oak.self, n, CALL)))
     const own = [first, second, third].map(pipe => use(pipe as Pipe))
-    await until('all are accepted', () => ends.length === 3)
+    await until('all pipes to be accepted', () => ends.length === 3)
     first?.abort()
-    await until('the acceptor’s end closes', () => ends.filter(({ isClosed }) => isClosed).length === 1)
+    await until('the acceptor’s end to close', () => ends.filter(({ isClosed }) => isClosed).length === 1)
     pipes[ends.findIndex(({ isClosed }) => !isClosed)]?.abort()
-    await until('the opener’s end closes', () => own.filter(({ isClosed }) => isClosed).length === 2)
+    await until('the opener’s end to close', () => own.filter(({ isClosed }) => isClosed).length === 2)
     await oak.stop()
-    await until('the last one closes with its node', () => own.every(({ isClosed }) => isClosed))
+    await until('the last pipe to close with its node', () => own.every(({ isClosed }) => isClosed))
   })
 
-  story('a paused reader stops the sender in bounded memory and gets every frame', async ({ open }) => {
+  story('a paused reader applies backpressure to the sender, and receives every frame', async ({ open }) => {
     const [ash, oak] = [await open('ash'), await open('oak')]
     const chunk = 'x'.repeat(64 * 1024)
     const count = 200
@@ -114,14 +114,14 @@ export const openings = (story: Story): void => {
     })
     await mesh(ash, oak)
     const pipe = await ash.open(oak.self, null, CALL)
-    // Nothing flows before somebody attaches.
+    // No frames flow until the reader attaches.
     await new Promise(resolve => setTimeout(resolve, 300))
     assert.ok(sent < count / 2, `${sent} of ${count} chunks were sent to a reader that reads none`)
     const end = use(pipe)
-    await until('all chunks', () => end.heard.length === count)
+    await until('all chunks', () => end.received.length === count)
     assert.ok(
-      end.heard.every(text => text === chunk),
-      'every chunk is whole',
+      end.received.every(text => text === chunk),
+      'every chunk is intact',
     )
   })
 }

@@ -1,4 +1,4 @@
-/** What every transport must do: the contract of node/transport/transport.ts, told once and run for each of them. */
+/** The contract of node/transport/transport.ts, defined once and run for each transport. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Failure } from '../../../node/diagnostics/errors.ts'
@@ -37,20 +37,26 @@ const messages = (story: Story): void => {
     assert.ok(has(ash, 'connected', oak) && has(oak, 'connected', ash))
   })
 
-  story('only a member that sends too much is disconnected for a while', async ({ open }) => {
-    const [ash, oak, elm] = [await open('ash'), await open('oak'), await open('elm')]
-    let heard = 0
-    for (const peer of [ash, oak, elm]) peer.onMessage('swim', () => (heard += 1))
-    await mesh(ash, oak, elm)
-    const { burst } = BUDGETS.swim.messages
-    for (let count = 0; count < 2 * burst; count += 1) ash.send(oak.self, 'swim', 0)
-    await until('it is cut off', () => has(oak, 'disconnected', ash))
-    assert.ok(heard < 1.5 * burst, `${heard} were heard`)
-    assert.ok(oak.connected().has(elm.self) && ash.connected().has(elm.self))
-    await until('it may come back', () => oak.connected().has(ash.self) && ash.connected().has(oak.self))
-  })
+  story(
+    'a member that exceeds its rate limit is disconnected temporarily, and others are not',
+    async ({ open }) => {
+      const [ash, oak, elm] = [await open('ash'), await open('oak'), await open('elm')]
+      let heard = 0
+      for (const peer of [ash, oak, elm]) peer.onMessage('swim', () => (heard += 1))
+      await mesh(ash, oak, elm)
+      const { burst } = BUDGETS.swim.messages
+      for (let count = 0; count < 2 * burst; count += 1) ash.send(oak.self, 'swim', 0)
+      await until('the sender to be disconnected', () => has(oak, 'disconnected', ash))
+      assert.ok(heard < 1.5 * burst, `${heard} messages were received`)
+      assert.ok(oak.connected().has(elm.self) && ash.connected().has(elm.self))
+      await until(
+        'the sender to reconnect',
+        () => oak.connected().has(ash.self) && ash.connected().has(oak.self),
+      )
+    },
+  )
 
-  story('a message is a copy, so later changes of the sender do not arrive', async ({ open }) => {
+  story('a message is copied, so later mutations by the sender do not arrive', async ({ open }) => {
     const [ash, oak] = [await open('ash'), await open('oak')]
     await mesh(ash, oak)
     const message = { deep: { value: 1 }, bytes: new Uint8Array([1, 2, 3]) }
@@ -100,7 +106,7 @@ const messages = (story: Story): void => {
     await until('the connection', () => peers.every(peer => peer.connected().size === 1))
   })
 
-  story('a rumour reaches every other member under its author’s name', async ({ open }) => {
+  story('a rumour reaches every other member with its author’s id', async ({ open }) => {
     const peers = await Promise.all(['ash', 'oak', 'elm', 'fir'].map(who => open(who)))
     const got: [number, PeerId, unknown][] = []
     for (const [index, peer] of peers.entries())
@@ -143,7 +149,7 @@ const admission = (story: Story): void => {
   )
 
   story(
-    'a node that is admitted during its join call gets the answer and becomes a member',
+    'a node that is admitted during its join call gets the response and becomes a member',
     async ({ open }) => {
       const [seed, joiner] = [await open('seed'), await open('joiner')]
       seed.onCall('join', async function* ({ from }) {
@@ -165,7 +171,7 @@ const admission = (story: Story): void => {
     },
   )
 
-  story('a call to an address without a node names the address', async ({ open }) => {
+  story('a call to an address without a node fails with that address in the error', async ({ open }) => {
     const [ash, oak] = [await open('ash'), await open('oak')]
     const [address] = oak.addresses()
     await oak.stop()
@@ -187,7 +193,10 @@ const admission = (story: Story): void => {
     })
     ash.admit(new Set([ash.self, elm.self]))
     assert.not(ash.send(oak.self, 'raft', 'after'))
-    await until('both see it', () => has(ash, 'disconnected', oak) && has(oak, 'disconnected', ash))
+    await until(
+      'the disconnect on both sides',
+      () => has(ash, 'disconnected', oak) && has(oak, 'disconnected', ash),
+    )
     const [address] = ash.addresses()
     assert.is((await all(oak.callAddress(address as string, 'join', null, CALL)))[1], 'you have left')
     const { code } = await failureOf(oak.call(ash.self, 'api', null, { timeoutMs: 500 }))
@@ -200,24 +209,27 @@ const admission = (story: Story): void => {
   })
 }
 
-const life = (story: Story): void => {
-  story('the stop of a member is noticed at once, and so is the refusal of later dials', async ({ open }) => {
-    const [ash, oak] = [await open('ash'), await open('oak')]
-    await mesh(ash, oak)
-    await oak.stop()
-    await until('the end', () => has(ash, 'disconnected', oak, 'closed'))
-    await until('the refusal', () => has(ash, 'disconnected', oak, 'refused'))
-    assert.is(ash.connected().size, 0)
-    const refusals = ash.events.filter(event => event.type === 'disconnected' && event.cause === 'refused')
-    assert.is(refusals.length, 1)
-  })
+const lifecycle = (story: Story): void => {
+  story(
+    'a stopped member is detected immediately, and a refused redial is reported once',
+    async ({ open }) => {
+      const [ash, oak] = [await open('ash'), await open('oak')]
+      await mesh(ash, oak)
+      await oak.stop()
+      await until('the disconnect', () => has(ash, 'disconnected', oak, 'closed'))
+      await until('the refused dial', () => has(ash, 'disconnected', oak, 'refused'))
+      assert.is(ash.connected().size, 0)
+      const refusals = ash.events.filter(event => event.type === 'disconnected' && event.cause === 'refused')
+      assert.is(refusals.length, 1)
+    },
+  )
 
-  story('a member that returns at its address is connected again', async ({ open }) => {
+  story('a member that restarts at the same address is reconnected', async ({ open }) => {
     const [ash, oak] = [await open('ash'), await open('oak')]
     await mesh(ash, oak)
     const [address] = oak.addresses()
     await oak.stop()
-    await until('the end', () => ash.connected().size === 0)
+    await until('the disconnect', () => ash.connected().size === 0)
     const again = await open('oak', address)
     again.admit(new Set([ash.self, again.self]))
     assert.is(again.self, oak.self)
@@ -226,11 +238,11 @@ const life = (story: Story): void => {
     await until('the message', () => again.heard.length === 1)
   })
 
-  story('a member that returns at another address is connected there', async ({ open }) => {
+  story('a member that restarts at another address is reconnected there', async ({ open }) => {
     const [ash, oak] = [await open('ash'), await open('oak')]
     await mesh(ash, oak)
     await oak.stop()
-    await until('the end', () => ash.connected().size === 0)
+    await until('the disconnect', () => ash.connected().size === 0)
     const again = await open('oak')
     again.admit(new Set([ash.self, again.self]))
     ash.setAddresses(again.self, [...oak.addresses(), ...again.addresses()])
@@ -265,7 +277,7 @@ const life = (story: Story): void => {
   })
 }
 
-/** The stories of the whole contract under this name. */
+/** Builds a suite with the whole contract. */
 export const transportStories = (name: string, makeFixture: () => TransportFixture): Story => {
   const story = suite<Context>(name)
   let running: Transport[] = []
@@ -287,7 +299,7 @@ export const transportStories = (name: string, makeFixture: () => TransportFixtu
   calls(story)
   openings(story)
   admission(story)
-  life(story)
+  lifecycle(story)
   kept(story)
   return story
 }

@@ -1,13 +1,13 @@
-/** Nodes for the transport's stories: making them, introducing them, and waiting for what they see. */
+/** Fixtures for the transport tests: creating nodes, connecting them, and waiting for their events. */
 import type { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Clock, systemClock } from '../../../node/async/clock.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { PeerEvent, PeerId, Transport } from '../../../node/transport/transport.ts'
 
-/** Makes nodes of one network. */
+/** Creates nodes on one network. */
 export type TransportFixture = {
-  /** Not started. The same `who` is the same identity; `listen` defaults to a free port. */
+  /** Returns an unstarted transport. The same `who` gets the same identity. `listen` defaults to a free port. */
   make(who: string, listen?: string): Promise<Transport>
   close(): Promise<void>
 }
@@ -18,7 +18,7 @@ export type Context = { fixture: TransportFixture; open(who: string, listen?: st
 
 export const CALL = { timeoutMs: 5_000 }
 
-/** How many times as fast the time of `fastClock` goes: limits of minutes pass in seconds. */
+/** The speed-up of `fastClock`, so that timeouts of minutes pass in seconds. */
 const FAST = 20
 const clock = systemClock()
 export const fastClock: Clock = {
@@ -28,15 +28,15 @@ export const fastClock: Clock = {
 }
 const WAIT_MS_MAX = 30_000
 
-export const until = async (what: string, look: () => boolean): Promise<void> => {
+export const until = async (what: string, isDone: () => boolean): Promise<void> => {
   const startedAtMs = performance.now()
-  while (!look()) {
-    if (performance.now() - startedAtMs > WAIT_MS_MAX) assert.unreachable(`never happened: ${what}`)
+  while (!isDone()) {
+    if (performance.now() - startedAtMs > WAIT_MS_MAX) assert.unreachable(`timed out waiting for: ${what}`)
     await new Promise(resolve => setTimeout(resolve, 5))
   }
 }
 
-/** Remembers what a node heard and what happened to its peers. */
+/** Records the Raft messages and peer events that a node receives. */
 export const withMemory = (transport: Transport): Peer => {
   const events: PeerEvent[] = []
   const heard: [PeerId, unknown][] = []
