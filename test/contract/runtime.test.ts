@@ -12,10 +12,10 @@ import { createRetainedLogs } from '../../node/runtime/logs/retained-logs.ts'
 import { createProcessRuntime } from '../../node/runtime/process/process.ts'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
 import { makeProcessSandbox } from '../harness/process-sandbox.ts'
-import { debugging } from './runtime/debug.ts'
+import { debugStories } from './runtime/debug.ts'
 import { imageConfigStories } from './runtime/image-config.ts'
-import { keptFileStories, keptStories } from './runtime/kept.ts'
 import { logStories } from './runtime/logs.ts'
+import { retainedFileStories, retainedStories } from './runtime/retained.ts'
 import { mountStories } from './runtime-mounts.ts'
 import { podStories } from './runtime-pods.ts'
 import { answers, eventually, freePort, portNamed, publishing } from './runtime-ports.ts'
@@ -124,18 +124,18 @@ const docker = runtimeContract('docker with host commands', async () => {
 
 for (const story of [fake, processes, docker]) {
   sessionStories(story)
-  keptStories(story)
+  retainedStories(story)
 }
 for (const story of [processes, docker]) {
   realSessionStories(story)
   logStories(story)
-  keptFileStories(story)
+  retainedFileStories(story)
 }
 
 publishing(processes)
 publishing(docker)
 podStories(docker, getEngine)
-debugging(docker)
+debugStories(docker)
 mountStories(docker, getEngine)
 imageConfigStories(docker, getEngine)
 

@@ -15,7 +15,7 @@ import type { NodeId, PodId } from '../../scheduler/index.ts'
 import { apiWorld, spec } from '../harness/api/world.ts'
 import { failureFrom } from './runtime-suite.ts'
 import { execRequest, listen } from './session-suite.ts'
-import { mesh, withMemory } from './transport/world.ts'
+import { mesh, withRecording } from './transport/world.ts'
 
 const clock = systemClock()
 const { signal: never } = new AbortController()
@@ -34,7 +34,7 @@ const twoNodes = async (make: MakeTransport, play: Script) => {
   const asked: SessionRequest[] = []
   const peers = new Map<string, Transport>()
   const join = async (self: NodeId) => {
-    const transport = withMemory(await make())
+    const transport = withRecording(await make())
     peers.set(self, transport)
     const openLocal: OpenSession = async (request, { signal }) => {
       asked.push(request)

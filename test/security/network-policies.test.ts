@@ -9,7 +9,7 @@ import * as assert from 'uvu/assert'
 import { policyOfDocument } from '../../node/dialects/kubernetes/kinds/networking/network-policy.ts'
 import type { PodIp } from '../../node/runtime/pod-network.ts'
 import { podPoliciesOf } from '../../scheduler/index.ts'
-import { Hosts, type NodeProgram } from '../contract/network/hosts.ts'
+import { type DaemonProcess, Hosts } from '../contract/network/hosts.ts'
 import { viewOf } from '../contract/network/views.ts'
 import { NetworkWorld } from '../harness/network-world.ts'
 import { until } from '../harness/run-command.ts'
@@ -21,7 +21,7 @@ const folder = mkdtempSync(join(tmpdir(), 'tutti-nft-'))
 const BROKEN = join(folder, 'broken')
 const world = new NetworkWorld().found('ash')
 /** The node on the second machine. The first machine has only the pod `tk-far`. */
-let node: NodeProgram
+let node: DaemonProcess
 const addresses = new Map<string, string>()
 
 const update = async (): Promise<void> => {
@@ -31,7 +31,7 @@ const update = async (): Promise<void> => {
   await node.call({ type: 'settled' })
 }
 
-const connect = async (program: NodeProgram, pod: string, namespace: string): Promise<void> => {
+const connect = async (program: DaemonProcess, pod: string, namespace: string): Promise<void> => {
   const path = existsSync(`/run/netns/${namespace}`) ? `/run/netns/${namespace}` : await hosts.pod(namespace)
   const place = await program.call<PodIp>({ type: 'open', pod })
   addresses.set(namespace, place.address)

@@ -8,7 +8,7 @@ import { generateIdentity, type Identity } from '../../../node/transport/identit
 import { createLibp2pTransport, type Libp2pTransport } from '../../../node/transport/libp2p.ts'
 import type { NodeId } from '../../../scheduler/index.ts'
 import { until } from '../../harness/run-command.ts'
-import { clock, factsOf, foundOn } from './join-world.ts'
+import { clock, foundCluster, registrationOf } from './join-world.ts'
 
 const SOON_MS = 20_000
 
@@ -43,12 +43,12 @@ for (const isMemberLower of [true, false])
       const member = await open(isMemberLower ? low : high)
       const identity = isMemberLower ? high : low
       const first = await open(identity)
-      const { ledger, token } = foundOn(member)
+      const { ledger, token } = foundCluster(member)
       const { id } = token()
       ledger.commit({
         type: 'node/Join',
         atMs: clock.wallMs(),
-        node: factsOf(first, 'twin'),
+        node: registrationOf(first, 'twin'),
         tokenId: id,
         secretHash: ledger.state.tokens.get(id)?.secretHash ?? '',
       })

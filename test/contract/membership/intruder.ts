@@ -6,7 +6,7 @@ import { createLibp2pTransport, type Libp2pTransport } from '../../../node/trans
 import type { LocalCluster } from '../../harness/local-cluster.ts'
 
 /** Returns the transport unstarted, so that the caller can set handlers first. */
-export const intruder = async (options: {
+export const createIntruder = async (options: {
   /** `HOST:PORT` */
   readonly listen: string
   /** The data directory of the stopped node whose key is used. Null generates a non-member key. */

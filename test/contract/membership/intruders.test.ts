@@ -20,7 +20,7 @@ import { generateIdentity, loadIdentity } from '../../../node/transport/identity
 import { createNode, multiaddr, type Node } from '../../../node/transport/libp2p-node.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
 import { until } from '../../harness/run-command.ts'
-import { introduceTo, intruder } from './intruder.ts'
+import { createIntruder, introduceTo } from './intruder.ts'
 
 const SOON_MS = 30_000
 const FREE_ADDRESS = '127.0.77.20:7701'
@@ -168,7 +168,7 @@ story(
   async ({ cluster }) => {
     const ash = cluster.node(0)
     const { token } = await clientOf(ash).createToken({ kind: 'join', uses: 1 })
-    const seed = await intruder({ listen: '127.0.77.21:7701', stolenFrom: null })
+    const seed = await createIntruder({ listen: '127.0.77.21:7701', stolenFrom: null })
     closing.push(() => seed.stop())
     const requests: unknown[] = []
     seed.onCall('join', async function* ({ request }) {
@@ -192,7 +192,7 @@ story(
   async ({ cluster, compromised }) => {
     await compromised.stop()
     const others = cluster.nodes.filter(node => node !== compromised)
-    const thief = await intruder({ listen: compromised.peerAddress, stolenFrom: compromised.directory })
+    const thief = await createIntruder({ listen: compromised.peerAddress, stolenFrom: compromised.directory })
     closing.push(() => thief.stop())
     await thief.start()
     await introduceTo(thief, cluster)
@@ -234,7 +234,7 @@ story(
 story('S6: repeated accusations by one member never mark a node dead', async ({ cluster, compromised }) => {
   const others = cluster.nodes.filter(node => node !== compromised)
   const [witness, victim] = [others[0], others[1]] as [DemoNode, DemoNode]
-  const thief = await intruder({ listen: compromised.peerAddress, stolenFrom: compromised.directory })
+  const thief = await createIntruder({ listen: compromised.peerAddress, stolenFrom: compromised.directory })
   closing.push(() => thief.stop())
   // Acknowledge pings, so that the intruder looks healthy.
   thief.onMessage('swim', (from, message) => {

@@ -9,12 +9,12 @@ import { checkRemoval } from '../../../node/membership/removal-check.ts'
 import { createToken } from '../../../node/membership/token.ts'
 import type { Transport } from '../../../node/transport/transport.ts'
 import type { NodeId } from '../../../scheduler/index.ts'
-import { clock, failureOf, foundOn, tellOfJoining } from './join-world.ts'
+import { clock, failureOf, foundCluster, joinSuites } from './join-world.ts'
 
-const stories = tellOfJoining('tokens', (story, { open, joinAs }) => {
+const stories = joinSuites('tokens', (story, { open, joinAs }) => {
   story('S2: a member that cannot prove the pinned cluster key never sees the secret', async () => {
     const [seed, liar, joiner] = [await open('seed'), await open('liar'), await open('joiner')]
-    const { cluster, token } = foundOn(seed)
+    const { cluster, token } = foundCluster(seed)
     const { text } = token()
     const secret = text.split('_')[3] as string
     const seen: Uint8Array[] = []
@@ -41,7 +41,7 @@ const stories = tellOfJoining('tokens', (story, { open, joinAs }) => {
 
   story('S2: a proof relayed by a man in the middle is rejected', async () => {
     const [seed, middle, joiner] = [await open('seed'), await open('middle'), await open('joiner')]
-    const { token } = foundOn(seed)
+    const { token } = foundCluster(seed)
     const requests: unknown[] = []
     // The man in the middle relays the challenge to a real member and returns its response.
     middle.onCall('join', async function* ({ request }) {
@@ -66,7 +66,7 @@ const stories = tellOfJoining('tokens', (story, { open, joinAs }) => {
         requests.push(call.request)
         return responder(call)
       })
-    const { token, ledger } = foundOn({
+    const { token, ledger } = foundCluster({
       ...seed,
       self: seed.self,
       onCall,
@@ -87,7 +87,7 @@ const stories = tellOfJoining('tokens', (story, { open, joinAs }) => {
 
   story('after too many wrong proofs a peer is rate-limited, even with a valid token', async () => {
     const [seed, joiner] = [await open('seed'), await open('joiner')]
-    const { cluster, ledger, token } = foundOn(seed)
+    const { cluster, ledger, token } = foundCluster(seed)
     for (let count = 0; count < WRONG_PROOFS_PER_MINUTE; count += 1) {
       const { code } = await failureOf(joinAs(joiner, [seed], createToken(cluster.publicKey).text))
       assert.is(code, 'E_JOIN_TOKEN_UNKNOWN')
@@ -100,7 +100,7 @@ const stories = tellOfJoining('tokens', (story, { open, joinAs }) => {
     'only a node that has left gets a removal notice, which is verified with the cluster key',
     async () => {
       const [seed, joiner, thief] = [await open('seed'), await open('joiner'), await open('thief')]
-      const { cluster, ledger, token } = foundOn(seed)
+      const { cluster, ledger, token } = foundCluster(seed)
       await joinAs(joiner, [seed], token().text)
       const address = seed.addresses()[0] as string
       const statusOf = (who: Transport) => checkRemoval(who, address, cluster.publicKey)
@@ -122,7 +122,7 @@ const stories = tellOfJoining('tokens', (story, { open, joinAs }) => {
       void lines.push(`${message} ${JSON.stringify(fields)}`)
     const log: Log = { error: note, warn: note, info: note, debug: note, child: () => log }
     const [seed, joiner] = [await open('seed'), await open('joiner')]
-    const { token } = foundOn(seed, log)
+    const { token } = foundCluster(seed, log)
     const [good, late] = [token(), token(-1)]
     await joinAs(joiner, [seed], good.text)
     await failureOf(joinAs(await open('second'), [seed], late.text, 'second'))

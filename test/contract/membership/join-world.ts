@@ -20,7 +20,7 @@ type Make = (who: string) => Promise<Transport>
 export const clock = systemClock()
 export const HOUR_MS = 3_600_000
 
-export const factsOf = (transport: Transport, name: string): NodeRegistration => ({
+export const registrationOf = (transport: Transport, name: string): NodeRegistration => ({
   id: transport.self as NodeId,
   name,
   address: '127.0.0.1',
@@ -37,10 +37,10 @@ export const factsOf = (transport: Transport, name: string): NodeRegistration =>
  * Founds a one-node cluster on `seed`, with a token factory. The first `lostResponses` writes commit, but are reported
  * as failed.
  */
-export const foundOn = (seed: Transport, log: Log = silentLog, lostResponses = 0) => {
+export const foundCluster = (seed: Transport, log: Log = silentLog, lostResponses = 0) => {
   const cluster = generateCluster(clock.wallMs())
   const ledger: FakeLog = fakeLog()
-  ledger.commit({ type: 'cluster/Init', atMs: clock.wallMs(), cluster, node: factsOf(seed, 'seed') })
+  ledger.commit({ type: 'cluster/Init', atMs: clock.wallMs(), cluster, node: registrationOf(seed, 'seed') })
   const consensus = ledger.consensus(seed.self)
   let lostLeft = lostResponses
   const submit: typeof consensus.submit = async (command, options) => {
@@ -117,14 +117,14 @@ const withWorld = (
       clock,
       seeds: seeds.map(seed => seed.addresses()[0] ?? 'gone:1'),
       token,
-      facts: factsOf(joiner, nodeName),
+      facts: registrationOf(joiner, nodeName),
     })
   define(story, { open, joinAs })
   return story
 }
 
 /** Defines the tests once for each transport. `run` runs both suites. */
-export const tellOfJoining = (
+export const joinSuites = (
   name: string,
   define: (story: Test, world: JoinWorld) => void,
 ): { run(): void } => {

@@ -7,12 +7,12 @@ import { checkMember, joinCluster, type ProvenCaller } from '../../../node/membe
 import { proofOf } from '../../../node/membership/join-proof.ts'
 import { createToken, parseToken } from '../../../node/membership/token.ts'
 import { NETWORK_DEFAULT, type NodeId } from '../../../scheduler/index.ts'
-import { clock, factsOf, failureOf, foundOn, tellOfJoining } from './join-world.ts'
+import { clock, failureOf, foundCluster, joinSuites, registrationOf } from './join-world.ts'
 
-const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
+const stories = joinSuites('joining', (story, { open, joinAs }) => {
   story('a joiner is admitted by the log and learns the members', async () => {
     const [seed, joiner] = [await open('seed'), await open('joiner')]
-    const { cluster, ledger, token } = foundOn(seed)
+    const { cluster, ledger, token } = foundCluster(seed)
     const joined = await joinAs(joiner, [seed], token().text)
     assert.equal(joined, {
       clusterId: cluster.id,
@@ -28,7 +28,7 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
     'S3: expired, spent, revoked, unknown and malformed tokens are rejected, each with its own error code',
     async () => {
       const [seed, joiner] = [await open('seed'), await open('joiner')]
-      const { cluster, ledger, token } = foundOn(seed)
+      const { cluster, ledger, token } = foundCluster(seed)
       const spent = token()
       await joinAs(joiner, [seed], spent.text)
       const revoked = token()
@@ -55,7 +55,7 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
 
   story('a joiner two protocol versions ahead is rejected without spending its token', async () => {
     const [seed, joiner] = [await open('seed'), await open('joiner')]
-    const { ledger, token } = foundOn(seed)
+    const { ledger, token } = foundCluster(seed)
     const { id, text } = token()
     const join = (protocol: number) =>
       joinCluster({
@@ -63,7 +63,7 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
         clock,
         seeds: [seed.addresses()[0] as string],
         token: text,
-        facts: { ...factsOf(joiner, 'joiner'), protocol },
+        facts: { ...registrationOf(joiner, 'joiner'), protocol },
       })
     const failure = await failureOf(join(3))
     assert.is(failure.code, 'E_VERSION')
@@ -78,7 +78,7 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
     'a joiner whose host uses the CIDR ranges of the cluster fails without spending its token',
     async () => {
       const [seed, joiner] = [await open('seed'), await open('joiner')]
-      const { ledger, token } = foundOn(seed)
+      const { ledger, token } = foundCluster(seed)
       ledger.commit({ type: 'cluster/SetNetwork', atMs: clock.wallMs(), network: NETWORK_DEFAULT })
       const { id, text } = token()
       const join = joinCluster({
@@ -86,7 +86,7 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
         clock,
         seeds: [seed.addresses()[0] as string],
         token: text,
-        facts: factsOf(joiner, 'joiner'),
+        facts: registrationOf(joiner, 'joiner'),
         async checkRanges({ pods }) {
           throw new Failure('E_CONFLICT', `${pods} is in use`)
         },
@@ -98,7 +98,7 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
 
   story('a join without a valid secret writes nothing to the log', async () => {
     const [seed, stranger] = [await open('seed'), await open('stranger')]
-    const { cluster, ledger, token } = foundOn(seed)
+    const { cluster, ledger, token } = foundCluster(seed)
     const { text } = token(-1)
     const before = ledger.state.index
     await failureOf(joinAs(stranger, [seed], text))
@@ -108,7 +108,7 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
 
   story('a reused request id does not bypass the log, and an overlong one is rejected', async () => {
     const [seed, joiner, thief] = [await open('seed'), await open('joiner'), await open('thief')]
-    const { ledger, token } = foundOn(seed)
+    const { ledger, token } = foundCluster(seed)
     const { id: tokenId, secret } = parseToken(token().text)
     ledger.submit({ type: 'token/Revoke', atMs: clock.wallMs(), id: token().id }, 'used')
     await joinAs(joiner, [seed], token().text)
@@ -118,7 +118,7 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
       parseToken(token().text),
     )
     const proof = proofOf(secret, { ...checked, member, tokenId, joiner: thief.self })
-    const admit = { type: 'admit', tokenId, proof, requestId: 'used', facts: factsOf(thief, 'thief') }
+    const admit = { type: 'admit', tokenId, proof, requestId: 'used', facts: registrationOf(thief, 'thief') }
     const values: unknown[] = []
     for await (const value of thief.callAddress(seed.addresses()[0] as string, 'join', admit, {
       timeoutMs: 5_000,
@@ -137,7 +137,7 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
 
   story('an existing member rejoins without spending a token use', async () => {
     const [seed, joiner] = [await open('seed'), await open('joiner')]
-    const { ledger, token } = foundOn(seed)
+    const { ledger, token } = foundCluster(seed)
     await joinAs(joiner, [seed], token().text)
     const next = token()
     await joinAs(joiner, [seed], next.text)
@@ -146,9 +146,9 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
 
   story('a member that lost its log but kept its key is rejected with a repair hint', async () => {
     const [seed, joiner] = [await open('seed'), await open('joiner')]
-    const { ledger, token } = foundOn(seed)
+    const { ledger, token } = foundCluster(seed)
     await joinAs(joiner, [seed], token().text)
-    ledger.commit({ type: 'node/Update', atMs: 1, node: factsOf(joiner, 'joiner') })
+    ledger.commit({ type: 'node/Update', atMs: 1, node: registrationOf(joiner, 'joiner') })
     const next = token()
     const failure = await failureOf(joinAs(joiner, [seed, seed], next.text))
     assert.is(failure.code, 'E_LOG_LOST')
@@ -159,14 +159,14 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
 
   story('a seed that already treats the joiner as a member still serves its join', async () => {
     const [seed, joiner] = [await open('seed'), await open('joiner')]
-    const { token } = foundOn(seed)
+    const { token } = foundCluster(seed)
     seed.admit(new Set([seed.self, joiner.self]))
     assert.is((await joinAs(joiner, [seed], token().text)).members.length, 1)
   })
 
   story('a join is retried during an election, and spends the token once', async () => {
     const [seed, joiner] = [await open('seed'), await open('joiner')]
-    const { ledger, token } = foundOn(seed, silentLog, 2)
+    const { ledger, token } = foundCluster(seed, silentLog, 2)
     // The token is single-use, so spending it twice would fail.
     await joinAs(joiner, [seed], token().text)
     assert.ok(ledger.state.nodes.has(joiner.self as NodeId))
@@ -174,7 +174,7 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
 
   story('a join is retried when the seed disconnects once', async () => {
     const [seed, joiner] = [await open('seed'), await open('joiner')]
-    const { token } = foundOn(seed)
+    const { token } = foundCluster(seed)
     let callCount = 0
     const transport: ProvenCaller = {
       self: joiner.self,
@@ -184,18 +184,18 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
       },
     }
     const seeds = [seed.addresses()[0] as string]
-    const facts = factsOf(joiner, 'joiner')
+    const facts = registrationOf(joiner, 'joiner')
     assert.is((await joinCluster({ transport, clock, seeds, token: token().text, facts })).members.length, 1)
     assert.is(callCount, 4, 'two attempts of hello and admit')
   })
 
   story('seeds are tried in order, and the error lists them all if none responds', async () => {
     const [dead, seed, joiner] = [await open('dead'), await open('seed'), await open('joiner')]
-    const { token } = foundOn(seed)
+    const { token } = foundCluster(seed)
     const [address] = dead.addresses()
     await dead.stop()
     const seeds = [address as string, seed.addresses()[0] as string]
-    const facts = factsOf(joiner, 'joiner')
+    const facts = registrationOf(joiner, 'joiner')
     await joinCluster({ transport: joiner, clock, seeds, token: token().text, facts })
     const gone = [address as string, '127.0.0.1:1']
     const failure = await failureOf(
@@ -207,8 +207,8 @@ const stories = tellOfJoining('joining', (story, { open, joinAs }) => {
 
   story('join requests for another identity, and malformed ones, are rejected', async () => {
     const [seed, joiner, thief] = [await open('seed'), await open('joiner'), await open('thief')]
-    const { ledger } = foundOn(seed)
-    const facts = factsOf(joiner, 'joiner')
+    const { ledger } = foundCluster(seed)
+    const facts = registrationOf(joiner, 'joiner')
     const admit = { type: 'admit', tokenId: 'x', proof: 'x', requestId: 'r', facts }
     for (const request of [
       admit,

@@ -9,7 +9,7 @@ import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../../cli/demo/demo-node.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
 import { until } from '../../harness/run-command.ts'
-import { introduceTo, intruder } from './intruder.ts'
+import { createIntruder, introduceTo } from './intruder.ts'
 
 const CUT_OFF_WITHIN_MS = 2_000
 /** Longer than the backoff of any redial loop. */
@@ -68,7 +68,7 @@ story(
   async ({ cluster }) => {
     const doug = cluster.node(3)
     await doug.stop()
-    const thief = await intruder({ listen: doug.peerAddress, stolenFrom: doug.directory })
+    const thief = await createIntruder({ listen: doug.peerAddress, stolenFrom: doug.directory })
     await thief.start()
     try {
       await introduceTo(thief, cluster)

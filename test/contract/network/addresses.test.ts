@@ -11,7 +11,7 @@ import { besides, withSandbox } from '../runtime-pods.ts'
 import { portNamed } from '../runtime-ports.ts'
 import { COMMANDS, makeRun } from '../runtime-suite.ts'
 import { Hosts } from './hosts.ts'
-import { isOpen, OWNER, opens, podOf, type RuntimeNode, startRuntime } from './runtime-node.ts'
+import { isOpen, OWNER, podOf, type RuntimeNode, startRuntime, waitUntilOpen } from './runtime-node.ts'
 
 const HOST = '10.99.1.1'
 const WEB = ['httpd', '-f', '-p', '80', '-h', '/etc']
@@ -55,7 +55,7 @@ test('a pod has an address that its node and probes can reach, and uses the DNS 
   address = state.address ?? ''
   assert.match(address, /^10\.80\.1\.\d+$/)
   assert.equal(state.probe, { address, ports: { http: 80, local: 80 } })
-  await opens(hosts, 1, address, 80)
+  await waitUntilOpen(hosts, 1, address, 80)
   assert.match(
     await read(web, 'cat /etc/resolv.conf'),
     /^nameserver 10\.80\.1\.1\nnameserver 10\.84\.0\.53\n/m,
@@ -134,7 +134,7 @@ test('a restarted daemon adopts pods with their addresses, even after an engine 
   await node.end()
   engine.kill()
   await engine.revive()
-  await opens(hosts, 1, address, 80)
+  await waitUntilOpen(hosts, 1, address, 80)
   await startNode()
   const listed = await node.call<readonly ContainerState[]>('list')
   assert.equal(listed.map(state => [state.key.container, state.state, state.address]).sort(), [
@@ -149,13 +149,13 @@ test('a restarted daemon adopts pods with their addresses, even after an engine 
   assert.is.not((await node.start(other)).address, address)
   await node.call('remove', other.key)
   await node.call('closePod', podOf(other))
-  await opens(hosts, 1, address, 80)
+  await waitUntilOpen(hosts, 1, address, 80)
 })
 
 test('a killed sandbox is recreated', async () => {
   engine.docker('kill', engine.docker('ps', '-q', '--filter', `name=${web.key.pod.slice(0, 8)}.pod`).trim())
   const state = await node.start(web)
-  await opens(hosts, 1, state.address ?? '', 80)
+  await waitUntilOpen(hosts, 1, state.address ?? '', 80)
 })
 
 test('a pod in the host network has no address of its own', async () => {

@@ -122,7 +122,7 @@ export class Hosts {
   async node(
     number: number,
     { without, first }: { readonly without?: string; readonly first?: string } = {},
-  ): Promise<NodeProgram> {
+  ): Promise<DaemonProcess> {
     const hide = `mount --bind /dev/null "$(command -v ${without})" && exec "$@"`
     const hidden =
       without === undefined ? [] : ['unshare', '--mount', '--propagation', 'private', 'sh', '-c', hide, 'sh']
@@ -135,7 +135,7 @@ export class Hosts {
       },
     )
     this.#children.push(child)
-    const node = new NodeProgram(child)
+    const node = new DaemonProcess(child)
     await node.call({ type: 'abilities' })
     return node
   }
@@ -147,7 +147,7 @@ export class Hosts {
   }
 }
 
-export class NodeProgram<Call extends object = KernelCall> {
+export class DaemonProcess<Call extends object = KernelCall> {
   readonly #child: ChildProcess
 
   constructor(child: ChildProcess) {

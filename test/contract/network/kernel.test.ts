@@ -13,12 +13,12 @@ import type {
   ServiceView,
 } from '../../../scheduler/index.ts'
 import { attempt, until } from '../../harness/run-command.ts'
-import { Hosts, type NodeProgram } from './hosts.ts'
+import { type DaemonProcess, Hosts } from './hosts.ts'
 import { network, nodeOf, viewOf } from './views.ts'
 
 const hosts = new Hosts(3)
 const hasConntrack = attempt('conntrack', ['--version'])
-const daemons: NodeProgram[] = []
+const daemons: DaemonProcess[] = []
 const podIps: PodIp[] = []
 
 /** Dumps the whole network configuration of a host. */

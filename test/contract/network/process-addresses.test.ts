@@ -9,7 +9,7 @@ import { besides, withSandbox } from '../runtime-pods.ts'
 import { portNamed } from '../runtime-ports.ts'
 import { makeRun } from '../runtime-suite.ts'
 import { Hosts } from './hosts.ts'
-import { isOpen, OWNER, opens, podOf, type RuntimeNode, startRuntime } from './runtime-node.ts'
+import { isOpen, OWNER, podOf, type RuntimeNode, startRuntime, waitUntilOpen } from './runtime-node.ts'
 
 const HOST = '10.99.1.1'
 const WEB = ['sh', '-c', 'exec busybox httpd -f -p $HOST:$PORT -h /etc']
@@ -50,9 +50,9 @@ test('the processes of a pod share an address, and listen on their container por
   assert.match(address, /^10\.80\.1\.\d+$/)
   assert.equal(state.probe, { address, ports: { http: 80 } })
   assert.equal((await node.start(admin)).probe, { address, ports: { admin: 81 } })
-  await opens(hosts, 1, address, 80)
-  await opens(hosts, 1, address, 81)
-  await opens(hosts, 1, HOST, 20_001)
+  await waitUntilOpen(hosts, 1, address, 80)
+  await waitUntilOpen(hosts, 1, address, 81)
+  await waitUntilOpen(hosts, 1, HOST, 20_001)
   assert.not.ok(isOpen(hosts, 1, HOST, 81))
   assert.is(await node.call('connections', podOf(web), web.ports), 0)
 })
@@ -77,10 +77,10 @@ test('a restarted daemon adopts the pod, and a restarted process keeps its addre
       ['running', address],
     ],
   )
-  await opens(hosts, 1, HOST, 20_001)
+  await waitUntilOpen(hosts, 1, HOST, 20_001)
   await node.call('stop', web.key, 1_000)
   assert.is((await node.start(web)).address, address)
-  await opens(hosts, 1, address, 80)
+  await waitUntilOpen(hosts, 1, address, 80)
 })
 
 test('closing a pod removes its link, route and network namespace', async () => {

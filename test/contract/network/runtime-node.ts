@@ -6,7 +6,7 @@ import type { NetworkView } from '../../../node/network/view.ts'
 import type { ContainerRun, ContainerState, PodKey } from '../../../node/runtime/runtime.ts'
 import type { NodeId, NodeNetwork } from '../../../scheduler/index.ts'
 import { until } from '../../harness/run-command.ts'
-import { type Hosts, NodeProgram } from './hosts.ts'
+import { DaemonProcess, type Hosts } from './hosts.ts'
 import type { RuntimeCall } from './runtime-program.ts'
 
 const PROGRAM = fileURLToPath(new URL('runtime-program.ts', import.meta.url))
@@ -52,7 +52,7 @@ export const startRuntime = async (
   const child = spawn('nsenter', [...nsenterArgs, JSON.stringify(OWNER), `10.99.1.${number}`, place], {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   })
-  const program = new NodeProgram<RuntimeCall>(child)
+  const program = new DaemonProcess<RuntimeCall>(child)
   const first = await new Promise(resolve => child.once('message', resolve))
   const abilities = (first as { readonly value: NodeNetwork }).value
   if (abilities.pods !== 'addresses') child.disconnect()
@@ -81,5 +81,5 @@ export const isOpen = (hosts: Hosts, number: number, address: string, port: numb
   return /^HTTP/.test(hosts.inside(`tk-h${number}`, `timeout 2 bash -c '${script}' 2>&1 || true`))
 }
 
-export const opens = (hosts: Hosts, number: number, address: string, port: number): Promise<true> =>
+export const waitUntilOpen = (hosts: Hosts, number: number, address: string, port: number): Promise<true> =>
   until(`${address}:${port} to respond`, 10_000, () => isOpen(hosts, number, address, port) || null)

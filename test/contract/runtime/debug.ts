@@ -6,7 +6,7 @@ import { eventually } from '../runtime-ports.ts'
 import { COMMANDS, failureFrom, prepared, type Story } from '../runtime-suite.ts'
 import { listen, UNUSED } from '../session-suite.ts'
 
-export const debugging = (story: Story): void => {
+export const debugStories = (story: Story): void => {
   story('a debug container sees the network, processes and files of its target', async context => {
     const { runtime, make, fixture } = context
     for (const run of [make(COMMANDS.sleep), withSandbox(make(COMMANDS.sleep))]) {

@@ -5,7 +5,7 @@ import { silentLog } from '../../../node/diagnostics/log.ts'
 import { generateIdentity } from '../../../node/transport/identity.ts'
 import { IDLE_MS_MAX } from '../../../node/transport/idle.ts'
 import { createLibp2pTransport } from '../../../node/transport/libp2p.ts'
-import { fastClock, has, mesh, type Peer, until, withMemory } from './world.ts'
+import { fastClock, hasEvent, mesh, type Peer, until, withRecording } from './world.ts'
 
 const story = suite('idle connections')
 let closing: (() => Promise<void>)[] = []
@@ -16,7 +16,7 @@ story.after.each(async () => {
 
 const open = async (): Promise<Peer> => {
   const { privateKey } = await generateIdentity()
-  const peer = withMemory(
+  const peer = withRecording(
     await createLibp2pTransport({ privateKey, listen: '127.0.0.1:0', clock: fastClock, log: silentLog }),
   )
   await peer.start()
@@ -31,7 +31,7 @@ story('an idle connection closes on both sides, and opens again for the next mes
   await mesh(ash, oak)
   for (const peer of [ash, oak]) peer.setPersistentPeers(new Set())
   await until('the idle connection to close', () => ash.connected().size === 0 && oak.connected().size === 0)
-  assert.ok(has(ash, 'disconnected', oak, 'idle') && has(oak, 'disconnected', ash, 'idle'))
+  assert.ok(hasEvent(ash, 'disconnected', oak, 'idle') && hasEvent(oak, 'disconnected', ash, 'idle'))
   await sleep(IDLE_MS_MAX)
   assert.is(ash.connected().size, 0, 'the connection stays closed')
   assert.ok(ash.send(oak.self, 'raft', 'again'))

@@ -20,7 +20,7 @@ import { createNode, multiaddr, type Node } from '../../../node/transport/libp2p
 import { QUEUE_BYTES_MAX } from '../../../node/transport/outbox.ts'
 import { GOSSIPSUB } from '../../../node/transport/pubsub.ts'
 import { prng } from '../../harness/prng.ts'
-import { all, CALL, fastClock, introduce, mesh, type Peer, until, withMemory } from './world.ts'
+import { all, CALL, fastClock, introduce, mesh, type Peer, until, withRecording } from './world.ts'
 
 type Ours = Peer & Libp2pTransport
 
@@ -41,7 +41,7 @@ const open = async (identity?: Identity, time: Clock = clock): Promise<Ours> => 
     clock: time,
     log: silentLog,
   })
-  const peer = withMemory(transport) as Ours
+  const peer = withRecording(transport) as Ours
   await peer.start()
   closing.push(() => peer.stop())
   return peer

@@ -6,20 +6,20 @@ import { FRAME_BYTES_MAX } from '../../../node/encoding/codec.ts'
 import { BUDGETS } from '../../../node/transport/rate-limits.ts'
 import type { PeerId, Transport } from '../../../node/transport/transport.ts'
 import { calls } from './calls.ts'
-import { kept } from './kept.ts'
+import { onDemandPeers } from './on-demand.ts'
 import { openings } from './openings.ts'
 import {
   all,
   CALL,
   type Context,
   failureOf,
-  has,
+  hasEvent,
   mesh,
   type Peer,
   type Story,
   type TransportFixture,
   until,
-  withMemory,
+  withRecording,
 } from './world.ts'
 
 const messages = (story: Story): void => {
@@ -34,7 +34,7 @@ const messages = (story: Story): void => {
       [...Array(1_000).keys()],
     )
     assert.ok(oak.heard.every(([from]) => from === ash.self))
-    assert.ok(has(ash, 'connected', oak) && has(oak, 'connected', ash))
+    assert.ok(hasEvent(ash, 'connected', oak) && hasEvent(oak, 'connected', ash))
   })
 
   story(
@@ -46,7 +46,7 @@ const messages = (story: Story): void => {
       await mesh(ash, oak, elm)
       const { burst } = BUDGETS.swim.messages
       for (let count = 0; count < 2 * burst; count += 1) ash.send(oak.self, 'swim', 0)
-      await until('the sender to be disconnected', () => has(oak, 'disconnected', ash))
+      await until('the sender to be disconnected', () => hasEvent(oak, 'disconnected', ash))
       assert.ok(heard < 1.5 * burst, `${heard} messages were received`)
       assert.ok(oak.connected().has(elm.self) && ash.connected().has(elm.self))
       await until(
@@ -195,7 +195,7 @@ const admission = (story: Story): void => {
     assert.not(ash.send(oak.self, 'raft', 'after'))
     await until(
       'the disconnect on both sides',
-      () => has(ash, 'disconnected', oak) && has(oak, 'disconnected', ash),
+      () => hasEvent(ash, 'disconnected', oak) && hasEvent(oak, 'disconnected', ash),
     )
     const [address] = ash.addresses()
     assert.is((await all(oak.callAddress(address as string, 'join', null, CALL)))[1], 'you have left')
@@ -216,8 +216,8 @@ const lifecycle = (story: Story): void => {
       const [ash, oak] = [await open('ash'), await open('oak')]
       await mesh(ash, oak)
       await oak.stop()
-      await until('the disconnect', () => has(ash, 'disconnected', oak, 'closed'))
-      await until('the refused dial', () => has(ash, 'disconnected', oak, 'refused'))
+      await until('the disconnect', () => hasEvent(ash, 'disconnected', oak, 'closed'))
+      await until('the refused dial', () => hasEvent(ash, 'disconnected', oak, 'refused'))
       assert.is(ash.connected().size, 0)
       const refusals = ash.events.filter(event => event.type === 'disconnected' && event.cause === 'refused')
       assert.is(refusals.length, 1)
@@ -284,7 +284,7 @@ export const transportStories = (name: string, makeFixture: () => TransportFixtu
   story.before.each(context => {
     context.fixture = makeFixture()
     context.open = async (who, listen) => {
-      const peer = withMemory(await context.fixture.make(who, listen))
+      const peer = withRecording(await context.fixture.make(who, listen))
       await peer.start()
       running.push(peer)
       return peer
@@ -300,6 +300,6 @@ export const transportStories = (name: string, makeFixture: () => TransportFixtu
   openings(story)
   admission(story)
   lifecycle(story)
-  kept(story)
+  onDemandPeers(story)
   return story
 }

@@ -37,7 +37,7 @@ export const until = async (what: string, isDone: () => boolean): Promise<void> 
 }
 
 /** Records the Raft messages and peer events that a node receives. */
-export const withMemory = (transport: Transport): Peer => {
+export const withRecording = (transport: Transport): Peer => {
   const events: PeerEvent[] = []
   const heard: [PeerId, unknown][] = []
   transport.onPeer(event => events.push(event))
@@ -74,7 +74,7 @@ export const all = async (values: AsyncIterable<unknown>): Promise<unknown[]> =>
   return list
 }
 
-export const has = (peer: Peer, type: PeerEvent['type'], other: Transport, cause?: string): boolean =>
+export const hasEvent = (peer: Peer, type: PeerEvent['type'], other: Transport, cause?: string): boolean =>
   peer.events.some(
     event =>
       event.type === type &&

@@ -52,7 +52,7 @@ export const TIER_PATHS: Readonly<Record<Tier, readonly string[]>> = {
     'test/contract/docker/rootless.test.ts',
     'test/contract/docker/volume-store.test.ts',
     'test/contract/network/addresses.test.ts',
-    'test/contract/network/busy-sites.test.ts',
+    'test/contract/network/haproxy-sites.test.ts',
     'test/contract/network/dns.test.ts',
     'test/contract/network/kernel.test.ts',
     'test/contract/network/process-addresses.test.ts',

@@ -18,7 +18,7 @@ const listed = async (runtime: Runtime, { key }: ContainerRun) =>
 const isOpen = async (runtime: Runtime, { key }: ContainerRun): Promise<boolean> =>
   (await runtime.openPods()).some(({ pod }) => pod === key.pod)
 
-export const keptStories = (story: Story): void => {
+export const retainedStories = (story: Story): void => {
   story('a retained container outlives its pod, and restarts with the next one', async context => {
     const { runtime, make, fixture } = context
     const run = await prepared(runtime, retained(make(COMMANDS.sleep)))
@@ -47,7 +47,7 @@ export const keptStories = (story: Story): void => {
 }
 
 /** Tests for runtimes whose containers have real files and logs. */
-export const keptFileStories = (story: Story): void => {
+export const retainedFileStories = (story: Story): void => {
   story('a retained container keeps its files and logs across runs', async ({ runtime, make }) => {
     const script = 'echo run >> count; wc -l < count; exec sleep 1000'
     const run = await prepared(runtime, retained(make(['sh', '-c', script])))

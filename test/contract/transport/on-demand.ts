@@ -4,9 +4,9 @@
  */
 import * as assert from 'uvu/assert'
 import { firstOf } from '../../../node/transport/transport.ts'
-import { CALL, failureOf, has, introduce, mesh, type Story, until } from './world.ts'
+import { CALL, failureOf, hasEvent, introduce, mesh, type Story, until } from './world.ts'
 
-export const kept = (story: Story): void => {
+export const onDemandPeers = (story: Story): void => {
   story('a peer that is not persistent is dialled for a message', async ({ open }) => {
     const [ash, oak, elm] = [await open('ash'), await open('oak'), await open('elm')]
     for (const peer of [ash, oak, elm])
@@ -47,8 +47,8 @@ export const kept = (story: Story): void => {
     await mesh(ash, oak)
     ash.setPersistentPeers(new Set())
     await oak.stop()
-    await until('the disconnect', () => has(ash, 'disconnected', oak, 'closed'))
-    await until('the refused dial', () => has(ash, 'disconnected', oak, 'refused'))
+    await until('the disconnect', () => hasEvent(ash, 'disconnected', oak, 'closed'))
+    await until('the refused dial', () => hasEvent(ash, 'disconnected', oak, 'refused'))
     assert.is((await failureOf(ash.call(oak.self, 'api', null, CALL))).code, 'E_UNREACHABLE')
   })
 
