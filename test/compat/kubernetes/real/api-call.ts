@@ -25,7 +25,7 @@ export const callApi = (
       authorization: `Bearer ${token}`,
       'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
     }
-    const options = { host: '127.0.0.1', port, path, method, headers, ca: ca, agent }
+    const options = { host: '127.0.0.1', port, path, method, headers, ca, agent }
     const outgoing = request(options, resolve)
     outgoing.on('error', reject)
     outgoing.end(text)
