@@ -33,14 +33,11 @@ test('applying a file preserves only the stored fields that files cannot express
     },
   )
   const spec = specOf(file)
-  const applied = specOf(web())
-  assert.is(withOtherFields(spec, applied), applied)
-  assert.is(withOtherFields(specOf(web({ health: { exec: ['check'] } })), applied), applied)
+  const next = specOf(web())
+  assert.is(withOtherFields(spec, next), next)
+  assert.is(withOtherFields(specOf(web({ health: { exec: ['check'] } })), next), next)
   const ofLaterVersion = { ...spec, place: { ...spec.place, orbit: 'low' } }
-  assert.equal(withOtherFields(ofLaterVersion, applied), {
-    ...applied,
-    place: { ...applied.place, orbit: 'low' },
-  })
+  assert.equal(withOtherFields(ofLaterVersion, next), { ...next, place: { ...next.place, orbit: 'low' } })
 })
 
 test('a minimal file gets every default', () => {
@@ -161,7 +158,7 @@ test('mounts, devices and limits have a short form', () => {
 
 test('a field with its default value is omitted, because storing it would replace all pods', () => {
   const plain = specOf(web({ ports: [80], health: { tcp: true } }))
-  const explicit = web(
+  const full = web(
     {
       ports: [{ container: 80, internal: false }],
       health: { tcp: true, initialDelay: 0, successThreshold: 1, onFailure: 'restart' },
@@ -177,10 +174,7 @@ test('a field with its default value is omitted, because storing it would replac
     },
     { labels: {}, dependsOn: [] },
   ) as { readonly pod: object }
-  assert.equal(
-    specOf({ ...explicit, pod: { ...explicit.pod, hostAliases: {}, dns: {}, sysctls: {} } }),
-    plain,
-  )
+  assert.equal(specOf({ ...full, pod: { ...full.pod, hostAliases: {}, dns: {}, sysctls: {} } }), plain)
 })
 
 test('a command without an image gets one default port', () => {
@@ -333,7 +327,7 @@ test('any input yields validation errors, or a spec that the scheduler accepts',
   )
 })
 
-const parseService = (service: object, container: object = {}, more: object = {}): unknown => {
+const exposed = (service: object, container: object = {}, more: object = {}): unknown => {
   const { service: made, sleepAfterMs, count, pod } = specOf(web(container, { service, ...more }))
   return { ...made, sleepAfterMs, count, pod: pod.containers[0]?.ports.map(port => port.container) }
 }
@@ -341,18 +335,18 @@ const parseService = (service: object, container: object = {}, more: object = {}
 test('service ports use Compose syntax, and add the container ports', () => {
   const common = { sleepAfterMs: undefined, count: 1 }
   const http = { name: 'http', port: 80, targetPort: 80, protocol: 'tcp' }
-  assert.equal(parseService({ ports: ['8080:80'] }), {
+  assert.equal(exposed({ ports: ['8080:80'] }), {
     ...common,
     ports: [{ ...http, nodePort: 8080 }],
     pod: [80],
   })
-  assert.equal(parseService({ ports: [80] }, { ports: [80] }), { ...common, ports: [http], pod: [80] })
+  assert.equal(exposed({ ports: [80] }, { ports: [80] }), { ...common, ports: [http], pod: [80] })
   const long = { name: 'dns', port: 53, target: 5353, published: true, protocol: 'udp' }
   const dns = { name: 'dns', port: 53, targetPort: 5353, protocol: 'udp', nodePort: null }
-  assert.equal(parseService({ ports: [long] }), { ...common, ports: [dns], pod: [5353] })
+  assert.equal(exposed({ ports: [long] }), { ...common, ports: [dns], pod: [5353] })
   const command = { image: undefined, command: './serve' }
   const named = { ...http, targetPort: 'http', nodePort: 8080 }
-  assert.equal(parseService({ ports: ['8080:80'] }, command), { ...common, ports: [named], pod: [0] })
+  assert.equal(exposed({ ports: ['8080:80'] }, command), { ...common, ports: [named], pod: [0] })
 })
 
 test('a service spec that the API returns round-trips as a workload file', () => {
@@ -371,8 +365,8 @@ test('a service spec that the API returns round-trips as a workload file', () =>
 
 test('a count range from 0 enables scale to zero, which requires a service with a port', () => {
   const awake = { ports: [{ name: 'http', port: 80, targetPort: 80, protocol: 'tcp' }], count: 3, pod: [80] }
-  assert.equal(parseService({}, { ports: [80] }, { count: '0..3' }), { ...awake, sleepAfterMs: 600_000 })
-  assert.equal(parseService({}, { ports: [80] }, { count: 3, sleepAfter: '5m' }), {
+  assert.equal(exposed({}, { ports: [80] }, { count: '0..3' }), { ...awake, sleepAfterMs: 600_000 })
+  assert.equal(exposed({}, { ports: [80] }, { count: 3, sleepAfter: '5m' }), {
     ...awake,
     sleepAfterMs: 300_000,
   })
@@ -385,16 +379,16 @@ test('a count range from 0 enables scale to zero, which requires a service with 
 })
 
 test('an invalid service is rejected with a hint', () => {
-  const errorFor = (port: unknown): string =>
+  const errorOf = (port: unknown): string =>
     errorsOf(web({ ports: [80] }, { service: { ports: [port] } }))[0] ?? ''
   assert.match(
-    errorFor('127.0.0.1:8080:80'),
+    errorOf('127.0.0.1:8080:80'),
     'all addresses of every node; for 127.0.0.1 alone, write it in the ports of',
   )
-  assert.match(errorFor({ published: 8080 }), 'service.ports[0]: needs a port')
-  assert.match(errorFor({ port: 80, target: 'admin' }), 'targets port "admin", which no container declares')
+  assert.match(errorOf({ published: 8080 }), 'service.ports[0]: needs a port')
+  assert.match(errorOf({ port: 80, target: 'admin' }), 'targets port "admin", which no container declares')
   assert.match(
-    errorFor({ port: 80, publish: 8080 }),
+    errorOf({ port: 80, publish: 8080 }),
     'service.ports[0].publish: is not a known field — did you mean "published"?',
   )
   assert.match(

@@ -58,7 +58,7 @@ const RESPONSES: readonly (readonly [path: RegExp, document: unknown])[] = [
 
 export type DockerHouse = ApiCluster & {
   /** The requests that the engine received. */
-  readonly asked: readonly EngineRequest[]
+  readonly engineRequests: readonly EngineRequest[]
   /** `path` includes the API version prefix, if any. */
   call(path: string, sent?: RequestOptions): Promise<ApiResponse>
   get<Value = JsonMap>(path: string): Promise<Value>
@@ -78,8 +78,8 @@ export const engineWithImage = (requests: EngineRequest[] = []): EngineProxy => 
 })
 
 export const dockerHouse = async (): Promise<DockerHouse> => {
-  const asked: EngineRequest[] = []
-  const engine = engineWithImage(asked)
+  const engineRequests: EngineRequest[] = []
+  const engine = engineWithImage(engineRequests)
   const cluster = await startApiCluster(['ash'], {
     engine,
     // Commits each audit event immediately, without batching.
@@ -99,7 +99,7 @@ export const dockerHouse = async (): Promise<DockerHouse> => {
   const call = (path: string, sent?: RequestOptions): Promise<ApiResponse> => ask(cluster.local, path, sent)
   return {
     ...cluster,
-    asked,
+    engineRequests,
     call,
     async get<Value>(path: string) {
       const response = await call(path)

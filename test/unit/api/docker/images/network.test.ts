@@ -11,7 +11,9 @@ test.after.each(closeAll)
 const buildIn = async (cluster: DockerHouse, network: string): Promise<URLSearchParams> => {
   const response = await cluster.call(`/v1.44/build?networkmode=${network}`, { method: 'POST', body: '' })
   assert.is(response.status, 200, response.text)
-  return new URLSearchParams(cluster.asked.find(({ path }) => path.startsWith('/build'))?.path.split('?')[1])
+  return new URLSearchParams(
+    cluster.engineRequests.find(({ path }) => path.startsWith('/build'))?.path.split('?')[1],
+  )
 }
 
 test('a build resolves the containers of its network by name and alias', async () => {
