@@ -6,7 +6,7 @@ import { type Labels, newPartOf, type State } from '../../../scheduler/index.ts'
 import { closeAll } from '../../harness/api/api-cluster.ts'
 import { clientOf, tenantOf, WORKLOADS, workloadOf } from '../../harness/api/tenants/tenant.ts'
 import { spec } from '../../harness/api/world.ts'
-import { dockerHouse } from '../../unit/api/docker/house.ts'
+import { startDockerCluster } from '../../unit/dialects/docker/cluster.ts'
 
 test.after.each(closeAll)
 
@@ -34,7 +34,7 @@ const ingressOf = (annotations: Labels, path = '/', name = 'front'): object => {
 }
 
 test('a pattern or range that nodes could not compile is rejected, wherever it is written', async () => {
-  const admin = clientOf((await dockerHouse()).local)
+  const admin = clientOf((await startDockerCluster()).local)
   const labels = middleware({ 'redirectregex.regex': '(?=a)', 'redirectregex.replacement': 'b' })
   for (const [path, body] of [
     [WORKLOADS, withSite({ pathPattern: '(a' })],
@@ -51,7 +51,7 @@ test('a pattern or range that nodes could not compile is rejected, wherever it i
 })
 
 test('the list of sites names rules and what keeps them from working, and has no hash', async () => {
-  const made = await dockerHouse()
+  const made = await startDockerCluster()
   const admin = clientOf(made.local)
   const sites = [
     { host: 'a.org', basicAuth: USER, requestHeaders: { Authorization: 'Bearer hunter2' } },
@@ -75,7 +75,7 @@ test('the list of sites names rules and what keeps them from working, and has no
 })
 
 test("a tenant's rules name neither the cluster's own secrets nor those of another namespace", async () => {
-  const tenant = await tenantOf(await dockerHouse(), 'default')
+  const tenant = await tenantOf(await startDockerCluster(), 'default')
   await tenant.isRefused('POST', WORKLOADS, withSite({ basicAuth: { secret: 'site-account' } }))
   await tenant.isRefused(
     'POST',
@@ -91,7 +91,7 @@ test("a tenant's rules name neither the cluster's own secrets nor those of anoth
 })
 
 test('while a node of protocol 4 is a member, stored rules and new protective labels are rejected', async () => {
-  const { consensus, world } = await dockerHouse()
+  const { consensus, world } = await startDockerCluster()
   const labels = middleware({ 'basicauth.users': USER })
   world.apply(spec('old', { labels }))
   const current = consensus.state()

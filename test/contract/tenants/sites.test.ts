@@ -9,7 +9,7 @@ import { type Labels, sitesOf, type WorkloadSpec } from '../../../scheduler/inde
 import { closeAll } from '../../harness/api/api-cluster.ts'
 import { type Client, clientOf, tenantOf, WORKLOADS, workloadOf } from '../../harness/api/tenants/tenant.ts'
 import { AT_MS, apiWorld, spec } from '../../harness/api/world.ts'
-import { dockerHouse } from '../../unit/api/docker/house.ts'
+import { startDockerCluster } from '../../unit/dialects/docker/cluster.ts'
 
 test.after.each(closeAll)
 
@@ -20,7 +20,7 @@ const RETRY = { ...ROUTER, 'traefik.http.middlewares.m.retry.attempts': '3' }
 const ALLOW_LIST = { 'haproxy.org/whitelist-source-range': '192.0.2.0/24' }
 
 const start = async () => {
-  const made = await dockerHouse()
+  const made = await startDockerCluster()
   const { world, consensus } = made
   return {
     world,

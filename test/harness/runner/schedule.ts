@@ -74,7 +74,7 @@ const LONGEST: readonly string[] = [
   'test/contract/api/leaving.test.ts',
   'test/cluster/failover.test.ts',
   'test/simulation/first-seeds.test.ts',
-  'test/unit/api/kubernetes/pods/translation.test.ts',
+  'test/unit/dialects/kubernetes/pods/translation.test.ts',
   'test/simulation/mutants.test.ts',
   'test/simulation/simulation.test.ts',
   'test/compat/kubernetes/commands.test.ts',

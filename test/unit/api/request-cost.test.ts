@@ -5,10 +5,10 @@ import * as assert from 'uvu/assert'
 import { podsOfWorkload } from '../../../scheduler/index.ts'
 import { closeAll, webFile } from '../../harness/api/api-cluster.ts'
 import { ask } from '../../harness/api/client.ts'
-import { dockerHouse } from './docker/house.ts'
-import { APPS, deployment } from './kubernetes/controllers/cluster.ts'
+import { startDockerCluster } from '../dialects/docker/cluster.ts'
+import { APPS, deployment } from '../dialects/kubernetes/controllers/cluster.ts'
 
-const cluster = await dockerHouse()
+const cluster = await startDockerCluster()
 test.after(closeAll)
 
 /** Returns how often a function was called. `file` is a suffix of its path. */

@@ -8,7 +8,7 @@ import type { ExplainView } from '../../../../node/dialects/native/schema/api.ts
 import { classifyUnknown } from '../../../../scheduler/index.ts'
 import { closeAll } from '../../../harness/api/api-cluster.ts'
 import { ask } from '../../../harness/api/client.ts'
-import { APPS, deployment, KubernetesCluster } from '../kubernetes/controllers/cluster.ts'
+import { APPS, deployment, KubernetesCluster } from '../../dialects/kubernetes/controllers/cluster.ts'
 
 const cluster = await KubernetesCluster.start(['ash'])
 test.after(closeAll)
