@@ -30,13 +30,19 @@ export const viewApp = (state: State, workload: Workload, embed: ReadonlySet<str
   const running = pods.filter(pod => pod.state === 'running')
   const deployments = openDeployments(state).filter(({ names }) => names.includes(workload.spec.name))
   const failure = embed.has('lastTaskFailure') ? lastFailureOf(state, workload) : null
+  const counts = {
+    staged: pods.length - running.length,
+    running: running.length,
+    healthy: running.filter(pod => pod.health === 'healthy').length,
+    unhealthy: running.filter(pod => pod.health === 'unhealthy').length,
+  }
   return {
     ...appOf(workload),
     ...(workload.stopped ? { instances: 0 } : {}),
-    tasksStaged: pods.length - running.length,
-    tasksRunning: running.length,
-    tasksHealthy: running.filter(pod => pod.health === 'healthy').length,
-    tasksUnhealthy: running.filter(pod => pod.health === 'unhealthy').length,
+    tasksStaged: counts.staged,
+    tasksRunning: counts.running,
+    tasksHealthy: counts.healthy,
+    tasksUnhealthy: counts.unhealthy,
     deployments: deployments.map(({ id }) => ({ id })),
     ...(embed.has('tasks') ? { tasks: tasksOf(state, workload) as unknown as JsonMap[] } : {}),
     ...(failure === null ? {} : { lastTaskFailure: failure }),
@@ -49,11 +55,7 @@ export const viewApp = (state: State, workload: Workload, embed: ReadonlySet<str
           })),
         }
       : {}),
-    ...(embed.has('taskStats') ? { taskStats: statsOf(pods.length, running.length) } : {}),
+    ...(embed.has('taskStats') ? { taskStats: { totalSummary: { stats: { counts } } } } : {}),
   }
 }
 
-const statsOf = (staged: number, running: number): JsonMap => {
-  const counts = { staged: staged - running, running, healthy: running, unhealthy: 0 }
-  return { totalSummary: { stats: { counts } } }
-}

@@ -101,6 +101,17 @@ test('DELETE on the status or the versions of a pod does not delete the pod', as
   assert.equal(names(), ['pair'])
 })
 
+test('task statistics count a task as healthy only if its health check passes', async () => {
+  const { put, admin, world } = await startMarathon()
+  await put('/v2/apps/web', app('/web', { instances: 2 }))
+  world.settle()
+  const { app: shown } = (await admin('GET', '/v2/apps/web?embed=app.taskStats')).json<{
+    app: { taskStats: object }
+  }>()
+  const counts = { staged: 0, running: 2, healthy: 0, unhealthy: 0 }
+  assert.equal(shown.taskStats, { totalSummary: { stats: { counts } } })
+})
+
 test('a bound token updates and deletes its job by the name that it gave', async () => {
   const { operator, names } = await startMarathon()
   const blue = await operator({ namespace: 'blue' })
