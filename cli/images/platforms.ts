@@ -40,7 +40,10 @@ export type Step = {
   readonly what: string
   readonly platform: string | null
   readonly names: readonly string[]
-  /** The variants from earlier steps. This step's names refer to them as well as to its own image. */
+  /**
+   * In the last step of a multi-platform build: the single-platform images that the earlier steps built. The final
+   * image names cover these and the image of the last step, like a manifest list. Empty in all other steps.
+   */
   readonly variants: readonly string[]
   /**
    * The nodes that may run the build. Null means any node; its engine may then have to cross-build for a platform that

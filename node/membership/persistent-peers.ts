@@ -13,16 +13,16 @@ export type PeerSelection = {
   readonly membership: Pick<GossipView, 'members' | 'neighbours'> | null
   readonly voters: readonly string[]
   /**
-   * Whether the peer is in the replicated state. Gossip will learn of such a new member shortly, and only then assigns
-   * its neighbours.
+   * Whether the peer is a member in the replicated state. A member that gossip does not know yet has just joined. It
+   * gets no persistent connection until gossip makes it a neighbour.
    */
   readonly isInLog?: (peer: string) => boolean
 }
 
 /**
  * Returns the persistent peers, or null for all. A voter connects to all, because it may become the leader: if it had
- * to dial everyone first, another election would start meanwhile. Connections to peers that gossip does not know are
- * kept too, because the local member list may be stale.
+ * to dial everyone first, another election would start meanwhile. Connections to peers that neither gossip nor the
+ * replicated state knows are kept too, because both local views may be stale.
  */
 export const persistentPeersOf = ({
   self,

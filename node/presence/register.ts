@@ -71,7 +71,7 @@ export const registerNode = async (deps: RegistrationDeps): Promise<Registration
       if (refusal !== null) return refusal
       log.debug('node not registered yet', { code: thrown.code })
       if (!isAnnounced && isDiskFailure(thrown)) {
-        log.warn('this node waits for its disk; its pods run on as they are', {
+        log.warn('this node waits for its disk; its pods keep running', {
           code: thrown.code,
           reason: thrown.message,
         })
@@ -81,7 +81,7 @@ export const registerNode = async (deps: RegistrationDeps): Promise<Registration
       }
       if (!hasWarned && clock.monotonicMs() - sinceMs >= WARN_AFTER_MS) {
         hasWarned = true
-        log.warn('no leader has answered since this node started; its pods run on as they are', {
+        log.warn('no leader has responded since this node started; its pods keep running', {
           code: thrown.code,
           why: 'a majority of the voters cannot be reached, or this node was removed while it was away',
         })

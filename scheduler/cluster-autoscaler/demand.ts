@@ -54,7 +54,10 @@ export const withoutSpareWork = (state: State): State => {
 
 export const isElastic = ({ labels }: Pick<Node, 'labels'>): boolean => ELASTIC in labels
 
-/** Lists the pod starts that a new machine might help, which include those that fit on no node. */
+/**
+ * Lists the pending pod starts that could run on a new machine: those that are not pinned to a node, are no rebalancing
+ * move, and wait for nothing but capacity.
+ */
 const waitingStarts = (state: State, nowMs: number): readonly StartAction[] => {
   const starts = [...state.workloads.values()].flatMap(workload => {
     const { kind, priority = 0 } = workload.spec

@@ -106,8 +106,8 @@ export const autoscaleSentences = ({ spec, autoscaled }: Workload, nowMs: number
 }
 
 /**
- * Returns why a slot needs no pod, or null if it needs one. The slots of a global workload are tied to nodes, which the
- * caller must check.
+ * Returns why a slot (a replica number) needs no pod, or null if it needs one. For a global workload, call this only if
+ * no matching node owns the slot: the function does not check that.
  */
 export const explainUndesired = (
   workload: Workload | undefined,

@@ -125,7 +125,7 @@ test('write commands are applied, and rejected ones give the reason', async () =
   assert.match(await ok('zone-loss', 'never'), /waits until it is back/)
   assert.match((await cli('zone-loss', 'soon')).err, /"soon" is not a valid duration/)
   assert.match((await cli('zone-loss', '2d')).err, /up to a day/)
-  assert.match(await ok('region-loss', '1m'), /work of a region that is lost as a whole moves after 60 s/)
+  assert.match(await ok('region-loss', '1m'), /pods of a lost region are rescheduled after 60 s/)
   assert.match((await cli('region-loss', '2d')).err, /up to a day/)
   const missing = await cli('scale', 'wbe=3')
   assert.is(missing.code, 3)

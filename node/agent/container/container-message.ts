@@ -27,8 +27,8 @@ export type ContainerDeps = {
     /** Returns the current settings for the image's health check, which may also change. */
     readonly imagePolicy: () => ImageCheckPolicy
     /**
-     * The container is retained unchanged beyond its pod (`keepContainers`). After a failed start, only a client
-     * retries it.
+     * True if the container and its writable layer are not deleted when the pod terminates (`keepContainers`). A failed
+     * start of such a container is not retried automatically: an API client must start it again.
      */
     readonly isKept: boolean
   } | null

@@ -76,8 +76,8 @@ export class ContainerRecord {
 
   take(run: ContainerState): void {
     this.run = run
-    // Keep the recorded start time of an adopted run, because a listing may report it less precisely than the start
-    // did.
+    // If the container was already running before the daemon restarted, keep its recorded start time. The runtime's
+    // container list may report that time with less precision.
     if (this.#startedAtMs === null || run.runtimeId !== this.#before.runtimeId)
       this.#startedAtMs = run.startedAtMs
   }

@@ -24,8 +24,8 @@ export type Credentials = {
 }
 
 /**
- * Authenticates a token that a dialect has issued. Returns null if the token is not one of that dialect's. Throws
- * E_AUTH.
+ * Authenticates a token that a dialect (a compatibility API, such as that of Kubernetes) has issued. Returns null if
+ * the token is not one of that dialect's. Throws E_AUTH.
  */
 export type Authenticate = (proof: {
   readonly token: string

@@ -43,8 +43,8 @@ export const splitWords = (text: string): Words => {
 
 const QUOTED = /\\[\s\S]|'[^']*'|"(?:\\[\s\S]|[^"\\])*"/g
 /**
- * Matches shell operators such as `&&`, `|`, `>`, `2>&1` and `>/dev/null`. Other shell syntax is also common in
- * ordinary arguments.
+ * Matches shell operators such as `&&`, `|`, `>`, `2>&1` and `>/dev/null`. Globs and braces are deliberately not
+ * matched, because ordinary arguments often contain them.
  */
 const OPERATOR = /^(?:&&|\|\|?|&|<|[\d&]?>>?(?:&\d|\/\S+)?)$/
 /** Matches references to the environment variables that Tutti sets, and command substitution. */

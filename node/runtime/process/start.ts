@@ -93,8 +93,8 @@ export const discardRun = async (
 }
 
 /**
- * Waits until a restarted daemon would find the command, and the shell has executed it. The shell's own handlers would swallow a stop
- * signal that came earlier.
+ * Waits until the supervisor shell has written its start marker (by which a restarted daemon finds the process) and has
+ * called exec for the command. Before exec, the shell's own signal handlers would swallow a stop signal.
  */
 const waitForExec = async (clock: Clock, folder: string, identity: ProcessIdentity): Promise<void> => {
   const untilMs = clock.monotonicMs() + STARTED_DEADLINE_MS

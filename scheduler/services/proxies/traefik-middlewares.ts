@@ -228,8 +228,9 @@ export const translateMiddleware = (
 ): Translated => {
   const types = new Set([...options.keys()].map(option => option.split('.', 1)[0]!))
   const translators = [...types].flatMap(type => TRANSLATORS.get(type) ?? [])
-  // Older nodes can strip a route's own path, so `stripprefix` is not rejected here. It is checked for each router
-  // instead.
+  // While the cluster has nodes of an older Tutti version, middlewares that those nodes cannot enforce are rejected.
+  // `stripprefix` is exempt here, because older nodes support it if the prefix equals the router's path.
+  // traefik-labels.ts checks that for each router.
   const isOnlyStrip = types.size === 1 && types.has('stripprefix')
   const { rules, settings } = translate(options, translators, isOnlyStrip ? null : unenforced)
   const [first = ''] = options.keys()

@@ -18,8 +18,8 @@ import { readTimer, writeTimer } from './triggers/timers.ts'
 import { listWarnings } from './warnings.ts'
 
 /**
- * systemd restarts after a constant delay. Tutti backs off up to this delay, so that a crash-looping service does not
- * keep its node busy.
+ * The cap of the restart backoff. systemd restarts after a constant delay (`RestartSec`). Tutti starts with that delay
+ * and increases it up to this cap, so that a crash-looping service does not keep its node busy.
  */
 const RESTART_MS_MAX = 1_000
 

@@ -58,4 +58,3 @@ export const viewApp = (state: State, workload: Workload, embed: ReadonlySet<str
     ...(embed.has('taskStats') ? { taskStats: { totalSummary: { stats: { counts } } } } : {}),
   }
 }
-

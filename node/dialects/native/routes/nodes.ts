@@ -59,8 +59,8 @@ export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly R
       const { waitMs, changed } = result
       const what =
         waitMs === null
-          ? `the work of a ${domain} that is lost as a whole waits until it is back`
-          : `the work of a ${domain} that is lost as a whole moves after ${waitMs / 1_000} s`
+          ? `the pods of a lost ${domain} are not rescheduled`
+          : `the pods of a lost ${domain} are rescheduled after ${waitMs / 1_000} s`
       return written({ ...result, message: changed ? what : `${what}, as before` })
     }
 
