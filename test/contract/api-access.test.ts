@@ -13,7 +13,7 @@ const access = suite('api access')
 access.after.each(closeAll)
 
 access(
-  'S1: without a token every request on TCP but the open ones is refused, also for unknown paths',
+  'S1: without a token, TCP requests to non-public paths are rejected, including unknown paths',
   async () => {
     const { remote } = await startApiCluster()
     const paths = [
@@ -26,23 +26,27 @@ access(
       ['OPTIONS', '*'],
     ]
     for (const [method, path] of paths as [string, string][]) {
-      const answer = await ask(remote, path, { method })
-      assert.is(answer.status, 401, `${method} ${path}`)
+      const response = await ask(remote, path, { method })
+      assert.is(response.status, 401, `${method} ${path}`)
       if (path.endsWith('/containers/json'))
         assert.match(
-          answer.json<{ message: string }>().message,
+          response.json<{ message: string }>().message,
           'with a token',
-          'the form of an error is Docker’s',
+          'the error has Docker’s format',
         )
-      else assert.is(answer.error().code, 'E_AUTH')
-      assert.match(answer.headers['www-authenticate'] ?? '', /^Bearer/)
-      assert.is(answer.headers['tutti-node'], undefined, 'a stranger learns nothing about the cluster')
-      assert.is(answer.headers['tutti-index'], undefined)
+      else assert.is(response.error().code, 'E_AUTH')
+      assert.match(response.headers['www-authenticate'] ?? '', /^Bearer/)
+      assert.is(
+        response.headers['tutti-node'],
+        undefined,
+        'an unauthenticated client learns nothing about the cluster',
+      )
+      assert.is(response.headers['tutti-index'], undefined)
     }
   },
 )
 
-access('a wrong, malformed, foreign or join token is refused', async () => {
+access('a wrong, malformed, foreign or join token is rejected', async () => {
   const { local, remote, tokenFor } = await startApiCluster()
   const good = await tokenFor('admin')
   const join = (
@@ -67,21 +71,21 @@ access('a wrong, malformed, foreign or join token is refused', async () => {
   assert.is((await ask(remote, '/tutti/v1/status', bearer(good))).status, 200)
 })
 
-access('S3: a revoked token is refused at once, and an expired one from that millisecond on', async () => {
+access('S3: a token is rejected as soon as it is revoked or expires', async () => {
   let nowMs = AT_MS
   const base = apiWorld(['ash']).deps('ash').clock
   const { local, remote } = await startApiCluster(['ash'], { clock: { ...base, wallMs: () => nowMs } })
-  const make = async (): Promise<TokenCreated> =>
+  const createApiToken = async (): Promise<TokenCreated> =>
     (
       await ask(local, '/tutti/v1/tokens', {
         method: 'POST',
         body: { kind: 'api', role: 'viewer', ttlMs: 5_000 },
       })
     ).json()
-  const [revoked, expiring] = [await make(), await make()]
+  const [revoked, expiring] = [await createApiToken(), await createApiToken()]
   assert.is((await ask(remote, '/tutti/v1/status', bearer(revoked.token))).status, 200)
-  const answer = await ask(local, `/tutti/v1/tokens/${revoked.id}`, { method: 'DELETE' })
-  assert.is(answer.json<WriteResult>().changed, true)
+  const response = await ask(local, `/tutti/v1/tokens/${revoked.id}`, { method: 'DELETE' })
+  assert.is(response.json<WriteResult>().changed, true)
   assert.is((await ask(remote, '/tutti/v1/status', bearer(revoked.token))).status, 401)
   nowMs = AT_MS + 4_999
   assert.is((await ask(remote, '/tutti/v1/status', bearer(expiring.token))).status, 200)
@@ -91,7 +95,7 @@ access('S3: a revoked token is refused at once, and an expired one from that mil
   assert.equal(states.sort(), ['expired', 'revoked'])
 })
 
-access('a request for a token with contradictory fields is refused', async () => {
+access('a token request with contradictory fields is rejected', async () => {
   const { local, world } = await startApiCluster()
   const before = world.log.state.tokens.size
   for (const body of [
@@ -114,13 +118,13 @@ access('a request for a token with contradictory fields is refused', async () =>
 
 access('whoami returns the name, role and namespace of the caller', async () => {
   const { local, remote, tokenFor } = await startApiCluster()
-  const who = async (door: Endpoint, options = {}) =>
-    (await ask(door, '/tutti/v1/whoami', options)).items<WhoamiView>()[0]
+  const who = async (endpoint: Endpoint, options = {}) =>
+    (await ask(endpoint, '/tutti/v1/whoami', options)).items<WhoamiView>()[0]
   assert.is((await who(local))?.name, 'local')
   const more = { namespace: 'prod', grants: ['exec'] } as const
   const token = await tokenFor('operator', more)
-  const told = await who(remote, bearer(token))
-  assert.equal(told, {
+  const identity = await who(remote, bearer(token))
+  assert.equal(identity, {
     name: `token/${token.split('_')[1]}`,
     role: 'operator',
     namespace: 'prod',
@@ -131,55 +135,58 @@ access('whoami returns the name, role and namespace of the caller', async () => 
   })
 })
 
-access('after ten failed logins an address must wait, and other addresses need not', async () => {
-  let passedMs = 0
-  const base = apiWorld(['ash']).deps('ash').clock
-  const seen: AuditEvent[] = []
-  const { remote, tokenFor } = await startApiCluster(['ash'], {
-    clock: { ...base, monotonicMs: () => passedMs },
-    note: sighting => seen.push(sighting),
-  })
-  const [good, other] = [await tokenFor('viewer'), await tokenFor('viewer')]
-  const guess = good.replace(/_[^_]+$/, `_${'a'.repeat(32)}`)
-  const status = async (token: string) => (await ask(remote, '/tutti/v1/status', bearer(token))).status
-  for (let count = 0; count < 10; count++) assert.is(await status(guess), 401)
-  assert.is(await status(guess), 429)
-  assert.is(await status(good), 429, 'the guessed token itself: right guesses are not told from wrong ones')
-  assert.is(await status(other), 200, 'nobody else is locked out')
-  for (let count = 0; count < 12; count++) await status('nonsense')
-  assert.is(await status('nonsense'), 429)
-  assert.is(await status(other), 200)
-  passedMs = 60_000
-  assert.is(await status(good), 200)
-  const id = good.split('_')[1]
-  assert.is(seen.length, 20)
-  assert.equal([seen[0]?.who, seen[0]?.from, seen[0]?.action], [`token/${id}`, '127.0.0.1', 'login'])
-  assert.is(seen.at(-1)?.who, 'unknown')
-})
+access(
+  'ten failed logins rate-limit further attempts with that token, and other valid tokens still work',
+  async () => {
+    let passedMs = 0
+    const base = apiWorld(['ash']).deps('ash').clock
+    const seen: AuditEvent[] = []
+    const { remote, tokenFor } = await startApiCluster(['ash'], {
+      clock: { ...base, monotonicMs: () => passedMs },
+      note: event => seen.push(event),
+    })
+    const [good, other] = [await tokenFor('viewer'), await tokenFor('viewer')]
+    const guess = good.replace(/_[^_]+$/, `_${'a'.repeat(32)}`)
+    const status = async (token: string) => (await ask(remote, '/tutti/v1/status', bearer(token))).status
+    for (let count = 0; count < 10; count++) assert.is(await status(guess), 401)
+    assert.is(await status(guess), 429)
+    assert.is(await status(good), 429, 'a correct guess is indistinguishable from a wrong one')
+    assert.is(await status(other), 200, 'other tokens are not locked out')
+    for (let count = 0; count < 12; count++) await status('nonsense')
+    assert.is(await status('nonsense'), 429)
+    assert.is(await status(other), 200)
+    passedMs = 60_000
+    assert.is(await status(good), 200)
+    const id = good.split('_')[1]
+    assert.is(seen.length, 20)
+    assert.equal([seen[0]?.who, seen[0]?.from, seen[0]?.action], [`token/${id}`, '127.0.0.1', 'login'])
+    assert.is(seen.at(-1)?.who, 'unknown')
+  },
+)
 
 access(
-  'only the local admin of a node may recover a cluster, and only a member itself is readmitted',
+  'only the local admin may recover a cluster, and only a member may request its own readmission',
   async () => {
     const { local, remote, tokenFor, consensus } = await startApiCluster(['ash', 'birch', 'cedar'])
     consensus.pretend({ leader: null, hasQuorum: false, voters: ['peer-ash', 'peer-x', 'peer-y'] })
     const admin = bearer(await tokenFor('admin'))
     const body = { method: 'POST', body: {} }
-    const afar = await ask(remote, '/tutti/v1/recovery', { ...admin, ...body })
-    assert.is(afar.status, 403)
-    assert.match(afar.error().message, /only the local admin/)
+    const overTcp = await ask(remote, '/tutti/v1/recovery', { ...admin, ...body })
+    assert.is(overTcp.status, 403)
+    assert.match(overTcp.error().message, /only the local admin/)
     const claimed = { method: 'POST', body: { node: 'peer-birch' } }
-    for (const [door, options] of [
+    for (const [endpoint, options] of [
       [remote, { ...admin, ...claimed }],
       [local, claimed],
     ] as const) {
-      const answer = await ask(door, '/tutti/v1/readmission', options)
-      assert.is(answer.status, 403)
-      assert.match(answer.error().message, /only a member itself/)
+      const response = await ask(endpoint, '/tutti/v1/readmission', options)
+      assert.is(response.status, 403)
+      assert.match(response.error().message, /only a member itself/)
     }
   },
 )
 
-access('S13: a foreign Host or Origin is refused, with and without a token', async () => {
+access('S13: a foreign Host or Origin is rejected, with or without a token', async () => {
   const { remote, tokenFor } = await startApiCluster()
   const token = await tokenFor('admin')
   const status = async (
@@ -198,14 +205,18 @@ access('S13: a foreign Host or Origin is refused, with and without a token', asy
   for (const origin of ['http://evil.example', 'null', 'http://127.0.0.1:1', `https://${host}`]) {
     assert.is(await status({ host, origin }), 403)
     assert.is(await status({ host, origin }, 'POST', '/tutti/v1/workloads'), 403)
-    assert.is(await status({ host, origin }, 'GET', '/tutti/v1/events?follow=1'), 403, 'streams too')
-    assert.is(await status({ host, origin, ...socket }), 403, 'a web socket too')
+    assert.is(
+      await status({ host, origin }, 'GET', '/tutti/v1/events?follow=1'),
+      403,
+      'streams are rejected too',
+    )
+    assert.is(await status({ host, origin, ...socket }), 403, 'WebSocket upgrades are rejected too')
   }
   const bare = await raw(remote, 'GET /tutti/v1/status HTTP/1.0\r\n\r\n')
   assert.match(bare, /^HTTP\/1\.1 403 /)
 })
 
-access('the unix socket is open to its owner only, and needs no token', async () => {
+access('the unix socket is accessible only to its owner, and requires no token', async () => {
   const { directory, local } = await startApiCluster()
   assert.is(statSync(join(directory, 'ash.sock')).mode & 0o777, 0o600)
   assert.is((await ask(local, '/tutti/v1/status')).status, 200)

@@ -5,10 +5,10 @@ import { bearer, closeAll, post, startApiCluster, webFile } from '../harness/api
 import { ask, follow } from '../harness/api/client.ts'
 import { spec } from '../harness/api/world.ts'
 
-const proxying = suite('api between nodes')
+const proxying = suite('api request forwarding')
 proxying.after.each(closeAll)
 
-proxying('a request with ?node= is answered by that node', async () => {
+proxying('a request with ?node= is served by that node', async () => {
   const { world, local } = await startApiCluster(['ash', 'birch'])
   const version = await ask(local, '/tutti/v1/version?node=birch')
   assert.equal(
@@ -51,7 +51,7 @@ proxying('a large list is forwarded completely', async () => {
   assert.equal(there.items(), here.items())
 })
 
-proxying('a stream from another node ends with the client', async () => {
+proxying('a forwarded stream delivers events until the client closes it', async () => {
   const { world, local } = await startApiCluster(['ash', 'birch'])
   const stream = await follow(local, `/tutti/v1/events?follow=1&node=birch&from=${world.log.state.index + 1}`)
   world.apply(spec('web'))
@@ -59,7 +59,7 @@ proxying('a stream from another node ends with the client', async () => {
   stream.close()
 })
 
-proxying('a stream breaks when its node is lost, and does not end normally', async () => {
+proxying('a forwarded stream fails with an error when its node becomes unreachable', async () => {
   const { world, local } = await startApiCluster(['ash', 'birch'])
   const stream = await follow(local, `/tutti/v1/events?follow=1&node=birch&from=${world.log.state.index + 1}`)
   world.unreachable.add('peer-birch')

@@ -1,4 +1,4 @@
-/** Who may call which route and what a namespace holds: the table of access against real servers. */
+/** RBAC and namespace isolation: checks the access table against real API servers. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { AuditEvent } from '../../node/api/audit-writer.ts'
@@ -27,10 +27,10 @@ import { AT_MS, apiWorld, spec } from '../harness/api/world.ts'
 const roles = suite('api roles')
 roles.after.each(closeAll)
 
-/** A house in which every sample request makes sense, whatever the ones before it did. */
-const busyHouse = async (note: (seen: AuditEvent) => void = () => undefined) => {
-  const made = await startApiCluster(['ash', 'birch', 'cedar'], { note })
-  const { world } = made
+/** A cluster with setup functions that keep each sample request valid, whatever earlier requests changed. */
+const startPopulatedCluster = async (note: (seen: AuditEvent) => void = () => undefined) => {
+  const cluster = await startApiCluster(['ash', 'birch', 'cedar'], { note })
+  const { world } = cluster
   const cedar = world.members.get('peer-cedar')
   assert.ok(cedar)
   world.members.set('peer-cedar', { ...cedar, state: 'dead' })
@@ -45,10 +45,10 @@ const busyHouse = async (note: (seen: AuditEvent) => void = () => undefined) => 
     if (world.log.state.objects.has(`config/${spec.name}`)) return
     world.log.commit({ type: 'object/Put', spec, checkIndex: null, atMs: AT_MS })
   }
-  return { ...made, prepare, prepareConfig }
+  return { ...cluster, prepare, prepareConfig }
 }
 
-/** The tokens of the matrix, with what each lacks for a row of the table. */
+/** The tokens of the access matrix. `mayCall` says whether the token satisfies a row of the access table. */
 const BEARERS: readonly {
   readonly role: Role
   readonly more?: Partial<TokenRequest>
@@ -74,10 +74,10 @@ const BEARERS: readonly {
   },
 ]
 
-roles('S8: each route accepts exactly the roles, permissions and namespaces that it needs', async () => {
+roles('S8: each route admits exactly the roles, permissions and namespaces that it requires', async () => {
   for (const { role, more = {}, mayCall } of BEARERS) {
     const tried: string[] = []
-    const { remote, tokenFor, prepare, prepareConfig } = await busyHouse(({ trail, action }) => {
+    const { remote, tokenFor, prepare, prepareConfig } = await startPopulatedCluster(({ trail, action }) => {
       if (trail === 'tried') tried.push(action)
     })
     const { headers } = bearer(await tokenFor(role, more))
@@ -90,23 +90,23 @@ roles('S8: each route accepts exactly the roles, permissions and namespaces that
         prepareConfig({ type: 'config', name: `${namespace}db`, data: {}, secret: true })
       }
       const isAllowed = mayCall(needed)
-      // A refusal comes before the body is read.
+      // Access is checked before the body is parsed.
       const sent = isAllowed ? body : '{ this is no JSON'
-      const answer = await ask(remote, `/tutti/v1${path}`, {
+      const response = await ask(remote, `/tutti/v1${path}`, {
         method,
         headers,
         ...(sent === undefined || method === 'GET' ? {} : { body: sent }),
       })
       const expected = isAllowed && !LOCAL_ONLY_ROUTES.has(route) ? status : 403
-      assert.is(answer.status, expected, `${role} ${JSON.stringify(more)}: ${route}: ${answer.text}`)
-      if (expected === 403) assert.is(answer.error().code, 'E_FORBIDDEN')
-      if (!isAllowed) assert.is(tried.length, ++refusedCount, `${route} is on record`)
+      assert.is(response.status, expected, `${role} ${JSON.stringify(more)}: ${route}: ${response.text}`)
+      if (expected === 403) assert.is(response.error().code, 'E_FORBIDDEN')
+      if (!isAllowed) assert.is(tried.length, ++refusedCount, `${route} is in the audit trail`)
     }
     await closeAll()
   }
 })
 
-roles('each route declares the role that is promised to users', () => {
+roles('each route declares its documented role', () => {
   const mounted = new Map<string, Access>()
   const record: DialectFactory = deps => {
     const dialect = nativeDialect(deps)
@@ -119,7 +119,7 @@ roles('each route declares the role that is promised to users', () => {
   assert.equal(Object.fromEntries([...mounted].sort()), Object.fromEntries(Object.entries(ACCESS).sort()))
   for (const [route, { role, scope }] of mounted) {
     const isChange = !route.startsWith('GET') && route !== 'POST /login-links'
-    if (isChange) assert.is.not(role, 'viewer', `${route}: a viewer changes nothing`)
+    if (isChange) assert.is.not(role, 'viewer', `${route}: a viewer cannot write`)
     if (/\/(nodes|tokens)/.test(route)) assert.is(scope, 'cluster', route)
   }
 })
@@ -141,7 +141,7 @@ roles('a permission must be granted by name, except to admins', () => {
   }
 })
 
-roles('a token of a namespace sees only that namespace, by every name and on every route', async () => {
+roles('a namespace-scoped token sees only its namespace, by any name and on every route', async () => {
   const { world, remote, tokenFor } = await startApiCluster(['ash', 'birch'])
   for (const name of ['web', 'prod/web', 'test/canary', 'canary']) world.apply(spec(name, { count: 2 }))
   world.settle()
@@ -160,7 +160,7 @@ roles('a token of a namespace sees only that namespace, by every name and on eve
   assert.equal(await names(prod, '/workloads/web'), ['prod/web'])
   assert.equal(await names(prod, '/workloads/prod%2Fweb'), ['prod/web'])
   assert.equal(await names(home, '/workloads/default%2Fweb'), ['web'])
-  const strange = [
+  const foreignTargets = [
     ...podIds,
     'test/canary',
     'test/canary.1',
@@ -170,11 +170,11 @@ roles('a token of a namespace sees only that namespace, by every name and on eve
     'canary@ash',
     'node/ash',
   ]
-  for (const target of strange)
+  for (const target of foreignTargets)
     for (const path of ['/workloads/', '/explain/', '/logs/']) {
-      const answer = await get(prod, path + encodeURIComponent(target))
-      assert.ok([403, 404].includes(answer.status), `${path}${target}: ${answer.status}`)
-      assert.not.match(answer.text.replaceAll(target, ''), /canary/, `${path}${target}`)
+      const response = await get(prod, path + encodeURIComponent(target))
+      assert.ok([403, 404].includes(response.status), `${path}${target}: ${response.status}`)
+      assert.not.match(response.text.replaceAll(target, ''), /canary/, `${path}${target}`)
     }
   for (const { id, workload } of world.log.state.pods.values())
     for (const path of ['/explain/', '/logs/']) {
@@ -182,7 +182,7 @@ roles('a token of a namespace sees only that namespace, by every name and on eve
       if (workload.includes('/')) assert.is(status, 404, 'a pod of another namespace by its id')
       else if (path === '/explain/') assert.is(status, 200)
     }
-  assert.is((await get(home, '/explain/ash')).status, 404, 'a node is in no namespace')
+  assert.is((await get(home, '/explain/ash')).status, 404, 'nodes are not namespaced')
   const events = (await get(prod, '/events')).text
     .trim()
     .split('\n')
@@ -191,7 +191,7 @@ roles('a token of a namespace sees only that namespace, by every name and on eve
   for (const { subject } of events) assert.match(subject, /^(workload|pod)\/prod\/web/)
 })
 
-roles('a token of a namespace changes only that namespace', async () => {
+roles('a namespace-scoped token changes only its namespace', async () => {
   const { world, remote, tokenFor } = await startApiCluster(['ash', 'birch'])
   world.apply(spec('web'))
   const { headers } = bearer(await tokenFor('operator', { namespace: 'prod' }))
@@ -215,7 +215,7 @@ roles('a token of a namespace changes only that namespace', async () => {
   assert.is(world.log.state.workloads.get('web')?.spec.count, 1)
 })
 
-roles('guesses come only from the namespace of the mistyped name', async () => {
+roles('suggestions come only from the namespace of the mistyped name', async () => {
   const { world, local } = await startApiCluster()
   world.apply(spec('prod/secret-shop'))
   const path = (name: string): string => `/tutti/v1/workloads/${encodeURIComponent(name)}`

@@ -19,10 +19,10 @@ const failureOf = async (work: Promise<unknown>): Promise<Failure> => {
     assert.instance(thrown, Failure)
     return thrown as Failure
   }
-  return assert.unreachable('it should fail') as never
+  return assert.unreachable('expected a failure') as never
 }
 
-start('a second node in the same directory is refused, and the first one keeps running', async () => {
+start('a second node in the same directory fails to start, and the first keeps running', async () => {
   const { world, directory, local } = await startApiCluster()
   const second = createApi(optionsFor(directory, 'ash', false), world.deps('ash'))
   const failure = await failureOf(second.start())
@@ -31,10 +31,10 @@ start('a second node in the same directory is refused, and the first one keeps r
   assert.is((await ask(local, '/tutti/v1/status')).status, 200)
 })
 
-start('the socket of a dead node is replaced, and any other file is kept', async () => {
+start('a stale socket file is replaced, and any other file is left alone', async () => {
   const { world, directory } = await startApiCluster()
   const dead = join(directory, 'dead.sock')
-  // A listening socket whose file is left behind, as a kill leaves it.
+  // SIGKILL leaves the socket file behind.
   const { spawnSync } = await import('node:child_process')
   spawnSync(process.execPath, [
     '-e',
@@ -55,7 +55,7 @@ start('the socket of a dead node is replaced, and any other file is kept', async
   assert.ok(statSync(file).isFile())
 })
 
-start('the error for a port in use has the address and a hint, and nothing stays open', async () => {
+start('a port conflict reports the address and a hint, and leaves no listener open', async () => {
   const { world, directory } = await startApiCluster()
   const squatter = createServer()
   await new Promise<void>(resolve => squatter.listen(0, '127.0.0.1', resolve))
@@ -69,7 +69,7 @@ start('the error for a port in use has the address and a hint, and nothing stays
   assert.not.ok(await ask({ socketPath: options.socketPath }, '/tutti/v1/status').catch(() => null))
 })
 
-start('an invalid listen address is refused', async () => {
+start('an invalid listen address is rejected', async () => {
   const { world, directory } = await startApiCluster()
   for (const listen of ['nonsense', '127.0.0.1', '127.0.0.1:99999', ':7700', '203.0.113.1:7700']) {
     const api = createApi({ ...optionsFor(directory, 'x', false), listen }, world.deps('ash'))
@@ -77,7 +77,7 @@ start('an invalid listen address is refused', async () => {
   }
 })
 
-start('stopping ends open streams, lets a request finish, and removes the socket', async () => {
+start('shutdown closes open streams, lets requests in flight finish, and removes the socket', async () => {
   let finish = (): void => undefined
   const called = Promise.withResolvers<void>()
   const { apis, local, directory } = await startApiCluster(['ash'], {

@@ -9,7 +9,7 @@ import { AT_MS, spec } from '../harness/api/world.ts'
 const streams = suite('api streams')
 streams.after.each(closeAll)
 
-streams('followed events arrive at once, and the client may disconnect', async () => {
+streams('a followed stream delivers events immediately, and the client may disconnect', async () => {
   const { world, local } = await startApiCluster()
   const stream = await follow(local, `/tutti/v1/events?follow=1&from=${world.log.state.index + 1}`)
   assert.is(stream.headers['content-type'], 'application/x-ndjson')
@@ -22,7 +22,7 @@ streams('followed events arrive at once, and the client may disconnect', async (
   stream.close()
 })
 
-streams('the work for a request ends when the client disconnects', async () => {
+streams('a request handler is aborted when the client disconnects', async () => {
   const ended = Promise.withResolvers<void>()
   const { world, local } = await startApiCluster(['ash'], {
     localLogs: async function* (_pod, _container, { signal }) {
@@ -39,13 +39,13 @@ streams('the work for a request ends when the client disconnects', async () => {
   await ended.promise
 })
 
-streams('a reader that stops reading causes no growth beyond the socket’s buffer', async () => {
-  let givenCount = 0
+streams('backpressure: a stalled reader buffers no more than the socket does', async () => {
+  let producedCount = 0
   const { world, local } = await startApiCluster(['ash'], {
     localLogs: async function* (_pod, _container, { signal }) {
       while (!signal.aborted) {
-        givenCount++
-        yield { container: 'main', atMs: AT_MS + givenCount, stream: 'stdout', line: 'x'.repeat(10_000) }
+        producedCount++
+        yield { container: 'main', atMs: AT_MS + producedCount, stream: 'stdout', line: 'x'.repeat(10_000) }
       }
     },
   })
@@ -54,16 +54,16 @@ streams('a reader that stops reading causes no growth beyond the socket’s buff
   const stream = await follow(local, '/tutti/v1/logs/web?follow=1')
   await stream.next()
   let before = -1
-  // Until a whole round trip passes without one more line being asked for.
-  while (before !== givenCount) {
-    before = givenCount
+  // Wait until several round trips pass without the server pulling another line.
+  while (before !== producedCount) {
+    before = producedCount
     for (let round = 0; round < 5; round++) await ask(local, '/tutti/v1/version')
   }
-  assert.ok(givenCount < 1_000, `${givenCount} lines of 10 kB were made for a reader that sleeps`)
+  assert.ok(producedCount < 1_000, `${producedCount} lines of 10 kB were produced for a stalled reader`)
   stream.close()
 })
 
-streams('the logs of a workload come from the nodes of its pods, ordered by time', async () => {
+streams('workload logs are collected from the nodes of its pods and ordered by time', async () => {
   const { world, local } = await startApiCluster(['ash', 'birch', 'cedar'])
   world.apply(spec('web', { count: 3 }))
   world.settle()
@@ -100,7 +100,7 @@ streams('the logs of a workload come from the nodes of its pods, ordered by time
   )
 })
 
-streams('streams above the limit are refused until another one ends', async () => {
+streams('streams above the limit are rejected until another stream closes', async () => {
   const { local } = await startApiCluster()
   const open = []
   for (let count = 0; count < STREAMS_MAX; count++)
@@ -109,14 +109,14 @@ streams('streams above the limit are refused until another one ends', async () =
   assert.equal([refused.status, refused.error().code], [429, 'E_BUSY'])
   assert.is((await ask(local, '/tutti/v1/status')).status, 200)
   open[0]?.close()
-  // The server learns of the hang-up by the socket: asked until it has.
+  // The server notices the closed socket asynchronously, so poll.
   let next = await follow(local, '/tutti/v1/events?follow=1')
   while (next.status === 429) next = await follow(local, '/tutti/v1/events?follow=1')
   assert.is(next.status, 200)
   for (const stream of [...open, next]) stream.close()
 })
 
-streams('one address cannot use up all streams', async () => {
+streams('one IP address cannot exhaust the stream limit', async () => {
   const { remote, tokenFor } = await startApiCluster()
   const sent = bearer(await tokenFor('viewer'))
   const open = []
@@ -128,7 +128,7 @@ streams('one address cannot use up all streams', async () => {
   for (const stream of [...open, other]) stream.close()
 })
 
-streams('invalid parameters of streams are refused before the stream opens', async () => {
+streams('invalid stream parameters are rejected before the stream opens', async () => {
   const { world, local } = await startApiCluster()
   world.apply(spec('web'))
   world.settle()

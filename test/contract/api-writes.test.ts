@@ -12,7 +12,7 @@ import { AT_MS, spec } from '../harness/api/world.ts'
 const writes = suite('api writes')
 writes.after.each(closeAll)
 
-writes('applying a file twice changes nothing, and an outdated checkIndex is a conflict', async () => {
+writes('applying a file is idempotent, and a stale checkIndex is a conflict', async () => {
   const { local, world } = await startApiCluster()
   const first = (await post(local, '/workloads', { spec: webFile(2) })).json<WriteResult>()
   assert.equal(
@@ -28,7 +28,7 @@ writes('applying a file twice changes nothing, and an outdated checkIndex is a c
   assert.is(world.log.state.workloads.get('web')?.spec.count, 3)
 })
 
-writes('applying a file keeps the fields that no file has, such as those of a later version', async () => {
+writes('applying a file preserves unknown stored fields, such as those of a later version', async () => {
   const { local, world } = await startApiCluster()
   const place = { ...spec('web').place, shelf: 'top' }
   world.apply(spec('web', { count: 1, place }))
@@ -58,7 +58,7 @@ writes('a dry run shows the plan and writes nothing', async () => {
   assert.match(changed.message, /stop web\.1 on|no changes/)
 })
 
-writes('a change and its dry run show the replaced pods, but no values of variables', async () => {
+writes('a change and its dry run report replaced pods, and hide environment variable values', async () => {
   const { local, world } = await startApiCluster(['ash', 'birch'])
   const file = (image: string, more: object): object => ({
     name: 'web',
@@ -94,7 +94,7 @@ writes('a change and its dry run show the replaced pods, but no values of variab
   ])
 })
 
-writes('a constraint on a label that no node has gets a guess', async () => {
+writes('a constraint on a label that no node has gets a suggestion', async () => {
   const { local } = await startApiCluster()
   const file = {
     name: 'web',
@@ -108,15 +108,15 @@ writes('a constraint on a label that no node has gets a guess', async () => {
   assert.is(written.message, `web created: 1 pod wanted\n${guess}`)
 })
 
-writes('a spec with several mistakes is refused with all of them', async () => {
+writes('a spec with several errors is rejected with all of them', async () => {
   const { local, world } = await startApiCluster()
   const before = world.log.state.index
-  const answer = await post(local, '/workloads', {
+  const response = await post(local, '/workloads', {
     spec: { name: 'web', cuont: 3, pod: { containers: [{ imagee: 'nginx' }] } },
   })
-  assert.equal([answer.status, answer.error().code], [400, 'E_INVALID'])
-  assert.match(answer.error().message, 'imagee')
-  assert.match(answer.error().message, 'did you mean "count"')
+  assert.equal([response.status, response.error().code], [400, 'E_INVALID'])
+  assert.match(response.error().message, 'imagee')
+  assert.match(response.error().message, 'did you mean "count"')
   assert.is(world.log.state.index, before)
 })
 
@@ -154,21 +154,21 @@ writes('a retry with the same request id is applied once', async () => {
   assert.is(
     (await ask(local, '/tutti/v1/workloads/web', removal)).status,
     200,
-    'gone, and it is the same removal',
+    'a retried delete succeeds although the workload is gone',
   )
   for (const id of ['', 'a b', 'x'.repeat(200)])
     assert.is((await post(local, '/workloads/web/stop', {}, { 'tutti-request-id': id })).status, 400)
 })
 
-writes('without a quorum a write is refused, and the error says what still works', async () => {
+writes('without a quorum a write is rejected, and the error says what still works', async () => {
   const { local, consensus } = await startApiCluster()
   consensus.fail(new Failure('E_NO_LEADER', 'no leader'))
-  const answer = await post(local, '/workloads', { spec: webFile(1) })
-  assert.equal([answer.status, answer.error().code], [503, 'E_NO_LEADER'])
-  assert.match(answer.error().why ?? '', 'containers keep running')
+  const response = await post(local, '/workloads', { spec: webFile(1) })
+  assert.equal([response.status, response.error().code], [503, 'E_NO_LEADER'])
+  assert.match(response.error().why ?? '', 'containers keep running')
 })
 
-writes('the secret of a token is shown once, and a retry does not repeat it', async () => {
+writes('a token secret is returned only once, even to a retry', async () => {
   const { local, world } = await startApiCluster()
   const headers = { 'tutti-request-id': 'token-1' }
   const created = (
@@ -199,7 +199,7 @@ writes('the secret of a token is shown once, and a retry does not repeat it', as
     assert.is((await post(local, '/tokens', body)).status, 400, JSON.stringify(body))
 })
 
-writes('nodes are drained and activated by name or id, and a mistyped name gets a guess', async () => {
+writes('nodes are drained and activated by name or id, and a mistyped name gets a suggestion', async () => {
   const { local, world } = await startApiCluster(['ash', 'birch'])
   const drained = (await post(local, '/nodes/birch/drain', {})).json<WriteResult>()
   assert.is(drained.changed, true)
@@ -210,7 +210,7 @@ writes('nodes are drained and activated by name or id, and a mistyped name gets 
   assert.equal([unknown.status, unknown.error().facts.guess], [404, 'birch'])
 })
 
-writes('a dead node is removed, but no running one, and none that the quorum needs', async () => {
+writes('a node can be removed only if it is dead and the quorum survives', async () => {
   const { local, world } = await startApiCluster(['ash', 'birch', 'cedar'])
   const remove = (name: string): Promise<ApiResponse> =>
     ask(local, `/tutti/v1/nodes/${name}`, { method: 'DELETE' })

@@ -18,7 +18,7 @@ import { PRIVATE_KEY, spec } from '../harness/api/world.ts'
 const reads = suite('api reads')
 reads.after.each(closeAll)
 
-reads('every reply has the name of the node and the age of its state', async () => {
+reads('every response has the node name and the age of its state', async () => {
   const { world, local, consensus } = await startApiCluster()
   consensus.pretend({ ageMs: 12.4, term: 7 })
   for (const path of [
@@ -37,7 +37,7 @@ reads('every reply has the name of the node and the age of its state', async () 
   assert.equal(meta, { node: 'ash', index: world.log.state.index, term: 7, ageMs: 12 })
 })
 
-reads('lists have the promised fields', async () => {
+reads('lists have their documented fields', async () => {
   const { world, local } = await startApiCluster(['ash', 'birch', 'cedar'])
   world.apply(spec('web', { count: 3 }))
   world.settle()
@@ -67,55 +67,66 @@ reads('lists have the promised fields', async () => {
     assert.is((await ask(local, `/tutti/v1/${path}`)).json<{ apiVersion: string }>().apiVersion, 'tutti/v1')
 })
 
-reads('the doctor runs all checks and compares clocks with the peers', async () => {
+reads('doctor runs all checks and compares clocks with peers', async () => {
   const { local, directory } = await startApiCluster(['ash', 'birch'])
   chmodSync(join(directory, 'ash'), 0o777)
   const checks = (await ask(local, '/tutti/v1/doctor')).items<DoctorView>()
   assert.is(checks.find(({ check }) => check === 'runtime')?.text, 'the fake runtime answers')
   assert.match(checks.find(({ check }) => check === 'clock')?.text ?? '', 'agrees with one other node')
   assert.is(checks.find(({ check }) => check === 'replica')?.text, 'the same state as one other node')
-  assert.is(checks.find(({ check }) => check === 'data directory')?.state, 'failure', 'it is open to all')
+  assert.is(
+    checks.find(({ check }) => check === 'data directory')?.state,
+    'failure',
+    'the directory is world-writable',
+  )
 })
 
-reads('a linear read needs a quorum, and a local one does not', async () => {
+reads('a linearizable read requires a quorum, and a local read does not', async () => {
   const { local, consensus } = await startApiCluster()
   consensus.fail(new Failure('E_NO_QUORUM', 'no quorum'))
   assert.is((await ask(local, '/tutti/v1/pods')).status, 200)
-  const answer = await ask(local, '/tutti/v1/pods?consistency=linear')
-  assert.equal([answer.status, answer.error().code], [503, 'E_NO_QUORUM'])
+  const response = await ask(local, '/tutti/v1/pods?consistency=linear')
+  assert.equal([response.status, response.error().code], [503, 'E_NO_QUORUM'])
   consensus.fail(null)
   assert.is((await ask(local, '/tutti/v1/pods?consistency=linear')).status, 200)
 })
 
-reads('every read takes a consistency, and the error for a wrong one lists the three forms', async () => {
-  const { world, local, consensus } = await startApiCluster(['ash', 'birch'])
-  world.apply(spec('web'))
-  world.settle()
-  for (const [kind, name] of [
-    ['configs', 'app'],
-    ['secrets', 'db'],
-  ] as const)
-    assert.is((await post(local, `/${kind}`, { name, create: true, data: { a: 'MQ==' } })).status, 200)
-  const gets = ROUTES.filter(({ method }) => method === 'GET').map(({ path, status = 200 }) => ({
-    path: `/tutti/v1${path}${path.includes('?') ? '&' : '?'}consistency=`,
-    status,
-  }))
-  for (const { path, status } of gets) {
-    const wrong = await ask(local, `${path}eventual`)
-    assert.equal([wrong.status, wrong.error().code], [400, 'E_INVALID'], path)
-    assert.match(wrong.error().message, 'local, linear or bounded:DURATION')
-    assert.is((await ask(local, `${path}bounded:1m`)).status, status, path)
-  }
-  consensus.fail(new Failure('E_NO_QUORUM', 'no quorum'))
-  for (const { path, status } of gets) {
-    const linear = await ask(local, `${path}linear&timeout=100`)
-    assert.equal([linear.status, linear.error().code], [503, 'E_NO_QUORUM'], path)
-    assert.is((await ask(local, `${path}bounded:1m`)).status, status, 'it was asked just now')
-    assert.is((await ask(local, `${path}bounded:0ms`)).status, 503, path)
-  }
-})
+reads(
+  'every read accepts a consistency level, and an invalid level lists the three valid forms',
+  async () => {
+    const { world, local, consensus } = await startApiCluster(['ash', 'birch'])
+    world.apply(spec('web'))
+    world.settle()
+    for (const [kind, name] of [
+      ['configs', 'app'],
+      ['secrets', 'db'],
+    ] as const)
+      assert.is((await post(local, `/${kind}`, { name, create: true, data: { a: 'MQ==' } })).status, 200)
+    const gets = ROUTES.filter(({ method }) => method === 'GET').map(({ path, status = 200 }) => ({
+      path: `/tutti/v1${path}${path.includes('?') ? '&' : '?'}consistency=`,
+      status,
+    }))
+    for (const { path, status } of gets) {
+      const wrong = await ask(local, `${path}eventual`)
+      assert.equal([wrong.status, wrong.error().code], [400, 'E_INVALID'], path)
+      assert.match(wrong.error().message, 'local, linear or bounded:DURATION')
+      assert.is((await ask(local, `${path}bounded:1m`)).status, status, path)
+    }
+    consensus.fail(new Failure('E_NO_QUORUM', 'no quorum'))
+    for (const { path, status } of gets) {
+      const linear = await ask(local, `${path}linear&timeout=100`)
+      assert.equal([linear.status, linear.error().code], [503, 'E_NO_QUORUM'], path)
+      assert.is(
+        (await ask(local, `${path}bounded:1m`)).status,
+        status,
+        'the state is within the staleness bound',
+      )
+      assert.is((await ask(local, `${path}bounded:0ms`)).status, 503, path)
+    }
+  },
+)
 
-reads('a read at another node has the consistency and the age of that node', async () => {
+reads('a forwarded read has the consistency and state age of the target node', async () => {
   const { world, local, consensus } = await startApiCluster(['ash', 'birch'])
   const birch = world.deps('birch').consensus
   consensus.pretend({ ageMs: 4, term: 7 })
@@ -133,7 +144,7 @@ reads('a read at another node has the consistency and the age of that node', asy
   assert.is((await ask(local, '/tutti/v1/nodes?consistency=linear')).status, 200)
 })
 
-reads('writes that depend on the state read it linearly', async () => {
+reads('writes that depend on the state use a linearizable read', async () => {
   const { world, local, consensus } = await startApiCluster(['ash', 'birch', 'cedar'])
   world.apply(spec('web'))
   const before = world.log.state.index
@@ -144,28 +155,32 @@ reads('writes that depend on the state read it linearly', async () => {
     ['POST', '/nodes/birch/activate', {}],
     ['DELETE', '/nodes/cedar', undefined],
   ] as const) {
-    const answer = await ask(local, `/tutti/v1${path}`, { method, body })
-    assert.equal([answer.status, answer.error().code], [503, 'E_NO_QUORUM'], path)
+    const response = await ask(local, `/tutti/v1${path}`, { method, body })
+    assert.equal([response.status, response.error().code], [503, 'E_NO_QUORUM'], path)
   }
   const dry = await ask(local, '/tutti/v1/workloads?consistency=local', {
     method: 'POST',
     body: { spec: webFile(2), dryRun: true },
   })
-  assert.is(dry.status, 200, 'unless less is asked for')
+  assert.is(dry.status, 200, 'the client can request weaker consistency')
   assert.is(world.log.state.index, before)
 })
 
-reads('docker acts on what another node has just written', async () => {
+reads('the Docker API sees what another node has just written', async () => {
   const { world, local, consensus } = await startApiCluster()
   consensus.barrier = async () => {
     world.apply(spec('web'))
     world.settle()
     return world.log.state.index
   }
-  assert.is((await ask(local, '/containers/web.1/start', { method: 'POST' })).status, 304, 'it runs')
+  assert.is(
+    (await ask(local, '/containers/web.1/start', { method: 'POST' })).status,
+    304,
+    'the container is already running',
+  )
 })
 
-reads('no read returns a secret of the cluster', async () => {
+reads('no read returns a cluster secret', async () => {
   const { world, local } = await startApiCluster(['ash', 'birch', 'cedar'])
   world.apply(spec('web'))
   world.settle()
@@ -179,10 +194,10 @@ reads('no read returns a secret of the cluster', async () => {
 
 reads.run()
 
-const bad = suite('api and bad input')
+const bad = suite('api with invalid input')
 bad.after.each(closeAll)
 
-bad('an invalid body is an error of the caller, and changes nothing', async () => {
+bad('an invalid body is a client error, and changes nothing', async () => {
   const { local, world } = await startApiCluster()
   const before = world.log.state.index
   const bodies = [
@@ -203,47 +218,47 @@ bad('an invalid body is an error of the caller, and changes nothing', async () =
     '{"spec":{},"checkIndex":-1}',
   ]
   for (const body of bodies) {
-    const answer = await ask(local, '/tutti/v1/workloads', { method: 'POST', body })
-    assert.is(answer.status, 400, body.slice(0, 40))
-    assert.is(answer.error().code, 'E_INVALID', body.slice(0, 40))
+    const response = await ask(local, '/tutti/v1/workloads', { method: 'POST', body })
+    assert.is(response.status, 400, body.slice(0, 40))
+    assert.is(response.error().code, 'E_INVALID', body.slice(0, 40))
   }
   assert.is(world.log.state.index, before)
 })
 
-bad('a body that is not UTF-8 is refused', async () => {
+bad('a body that is not UTF-8 is rejected', async () => {
   const { local } = await startApiCluster()
-  const answer = await raw(
+  const response = await raw(
     local,
     'POST /tutti/v1/workloads HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-length: 2\r\n\r\n\xc3\x28'.replace(
       '\xc3\x28',
       '"\ud800',
     ),
   )
-  assert.match(answer, /^HTTP\/1\.1 400 /)
+  assert.match(response, /^HTTP\/1\.1 400 /)
 })
 
-bad('a body above the limit is refused, with and without a length', async () => {
+bad('an oversized body is rejected, with or without Content-Length', async () => {
   const { local } = await startApiCluster()
   const large = JSON.stringify({ spec: 'x'.repeat(1024 * 1024) })
   for (const headers of [
     { 'content-length': String(Buffer.byteLength(large)) },
     { 'transfer-encoding': 'chunked' },
   ]) {
-    const answer = await ask(local, '/tutti/v1/workloads', { method: 'POST', body: large, headers })
-    assert.equal([answer.status, answer.error().code], [413, 'E_TOO_LARGE'])
+    const response = await ask(local, '/tutti/v1/workloads', { method: 'POST', body: large, headers })
+    assert.equal([response.status, response.error().code], [413, 'E_TOO_LARGE'])
   }
 })
 
-bad('the error for a wrong method lists the allowed ones', async () => {
+bad('an unsupported method gets 405 with the allowed methods', async () => {
   const { local } = await startApiCluster()
   for (const method of ['PUT', 'PATCH']) {
-    const answer = await ask(local, '/tutti/v1/pods', { method })
-    assert.is(answer.status, 405)
-    assert.is(answer.headers.allow, 'GET')
+    const response = await ask(local, '/tutti/v1/pods', { method })
+    assert.is(response.status, 405)
+    assert.is(response.headers.allow, 'GET')
   }
 })
 
-bad('malformed HTTP is refused, and the node keeps running', async () => {
+bad('malformed HTTP is rejected, and the node keeps running', async () => {
   const { local } = await startApiCluster()
   for (const bytes of [
     '\x16\x03\x01\x02\x00\x01\x00',
@@ -258,7 +273,7 @@ bad('malformed HTTP is refused, and the node keeps running', async () => {
   assert.is((await ask(local, '/tutti/v1/status')).status, 200)
 })
 
-bad('malformed targets are not found', async () => {
+bad('malformed targets get 404', async () => {
   const { local } = await startApiCluster()
   for (const target of [
     '..',

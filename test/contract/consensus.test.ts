@@ -1,4 +1,4 @@
-/** Agreement on real time and a real disk: one node, its log in sqlite, its snapshots in files. */
+/** Consensus with real time and a real disk: one node, with its log in SQLite and its snapshots in files. */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -50,7 +50,7 @@ test.before.each(context => {
 })
 test.after.each(context => rmSync(context.directory, { recursive: true }))
 
-test('a thousand writes share fsyncs, and all are there after a restart', async ({ directory }) => {
+test('a thousand writes share fsyncs, and all survive a restart', async ({ directory }) => {
   const first = await open(directory)
   const outcomes = await Promise.all(
     Array.from({ length: 1_000 }, (_, i) =>
@@ -59,7 +59,7 @@ test('a thousand writes share fsyncs, and all are there after a restart', async 
   )
   assert.ok(outcomes.every(outcome => outcome.ok))
   const { index } = first.consensus.state()
-  // Taken beside the writes, so not before them for certain.
+  // Snapshots are taken in the background, so the writes may finish first.
   await until('a snapshot', 10_000, () => (first.consensus.status().snapshotIndex > 0 ? true : null))
   await first.close()
   assert.ok(readdirSync(join(directory, 'snapshots')).length > 0)
@@ -68,12 +68,12 @@ test('a thousand writes share fsyncs, and all are there after a restart', async 
   await second.consensus.barrier({ timeoutMs: 10_000 })
   assert.is(second.consensus.state().tokens.size, 1_000)
   const outcome = await second.consensus.submit(tokenCommand('t5'), { requestId: 'new', timeoutMs: 10_000 })
-  assert.not(outcome.ok, 'the token is known')
+  assert.not(outcome.ok, 'the token already exists')
   assert.ok(outcome.index > index)
   await second.close()
 })
 
-test('a founder that is started again founds nothing anew', async ({ directory }) => {
+test('a restarted founder does not bootstrap the cluster again', async ({ directory }) => {
   const first = await open(directory)
   await first.consensus.submit(tokenCommand('only'), { timeoutMs: 10_000 })
   const { term } = first.consensus.status()

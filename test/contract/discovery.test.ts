@@ -1,4 +1,6 @@
-/** Discovery on real sockets: nodes on loopback addresses of one machine find each other, and malformed packets have no effect. */
+/**
+ * Peer discovery on real sockets: nodes on loopback addresses find each other, and malformed packets have no effect.
+ */
 import { createSocket } from 'node:dgram'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -8,14 +10,14 @@ import { type Discovery, startDiscovery } from '../../node/membership/discovery.
 import { multicast } from '../../node/membership/multicast.ts'
 import { until } from './transport/world.ts'
 
-const story = suite('discovery')
+const test = suite('discovery')
 let running: Discovery[] = []
-story.after.each(() => {
+test.after.each(() => {
   for (const discovery of running) discovery.stop()
   running = []
 })
 
-type Told = [peer: string, addresses: readonly string[]]
+type AddressUpdate = [peer: string, addresses: readonly string[]]
 
 const open = (
   self: string,
@@ -27,8 +29,8 @@ const open = (
     known?: readonly string[]
     addresses?: readonly string[]
   } = {},
-): Told[] => {
-  const told: Told[] = []
+): AddressUpdate[] => {
+  const updates: AddressUpdate[] = []
   running.push(
     startDiscovery({
       clusterId: over.clusterId ?? `cluster-${process.pid}`,
@@ -38,53 +40,55 @@ const open = (
       isMember: id => (over.members ?? ['ash', 'oak', 'elm']).includes(id),
       known: () => over.known ?? [],
       transport: {
-        setAddresses: (peer, addresses) => told.push([peer, addresses]),
+        setAddresses: (peer, addresses) => updates.push([peer, addresses]),
         connected: () => new Set(over.connected ?? []),
       },
       clock: systemClock(),
       log: silentLog,
     }),
   )
-  return told
+  return updates
 }
 
-const peersIn = (told: readonly Told[]): Set<string> => new Set(told.map(([peer]) => peer))
+const peersIn = (updates: readonly AddressUpdate[]): Set<string> => new Set(updates.map(([peer]) => peer))
 
-story('nodes on different loopback addresses find each other', async () => {
+test('nodes on different loopback addresses find each other', async () => {
   const [ash, oak, elm] = [open('ash', '127.0.0.1'), open('oak', '127.0.0.2'), open('elm', '127.0.0.3')]
-  await until('all have found each other', () => [ash, oak, elm].every(told => peersIn(told).size === 2))
+  await until('all have found each other', () =>
+    [ash, oak, elm].every(updates => peersIn(updates).size === 2),
+  )
   assert.equal(
     oak.find(([peer]) => peer === 'ash'),
     ['ash', ['127.0.0.1:7701']],
   )
 })
 
-story('announced addresses come before the known ones', async () => {
+test('announced addresses are listed before known addresses', async () => {
   const ash = open('ash', '127.0.0.1', { known: ['10.0.0.9:7701', '127.0.0.2:7701'] })
   open('oak', '127.0.0.2')
-  await until('ash hears', () => ash.length > 0)
+  await until('ash receives an announcement', () => ash.length > 0)
   assert.equal(ash[0], ['oak', ['127.0.0.2:7701', '10.0.0.9:7701']])
 })
 
-story('known addresses are kept after any announcement', async () => {
+test('an announcement never displaces known addresses', async () => {
   const known = ['10.0.0.9:7701', '10.0.0.10:7701']
   const ash = open('ash', '127.0.0.1', { known })
   open('oak', '127.0.0.2', { addresses: Array.from({ length: 8 }, (_, n) => `127.9.9.${n}:1`) })
-  await until('ash hears', () => ash.length > 0)
+  await until('ash receives an announcement', () => ash.length > 0)
   assert.ok(known.every(address => ash[0]?.[1].includes(address)))
 })
 
-story('announcements of non-members, other clusters and connected members have no effect', async () => {
+test('announcements of non-members, other clusters and connected members have no effect', async () => {
   const ash = open('ash', '127.0.0.1', { members: ['oak', 'elm', 'fir'], connected: ['elm'] })
   open('yew', '127.0.0.2')
   open('fir', '127.0.0.3', { clusterId: 'another' })
   open('elm', '127.0.0.4')
   open('oak', '127.0.0.5')
-  await until('ash hears oak twice', () => ash.length >= 2)
+  await until('ash receives two announcements of oak', () => ash.length >= 2)
   assert.equal(peersIn(ash), new Set(['oak']))
 })
 
-story('garbage on the port is ignored', async () => {
+test('malformed packets are ignored', async () => {
   const ash = open('ash', '127.0.0.1')
   const socket = createSocket('udp4')
   const garbage = [
@@ -102,8 +106,8 @@ story('garbage on the port is ignored', async () => {
   }
   socket.close()
   open('oak', '127.0.0.2')
-  await until('ash still hears', () => peersIn(ash).has('oak'))
+  await until('ash still receives announcements', () => peersIn(ash).has('oak'))
   assert.ok(ash.every(([, addresses]) => addresses.every(address => address === '127.0.0.2:7701')))
 })
 
-story.run()
+test.run()

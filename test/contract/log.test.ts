@@ -1,4 +1,4 @@
-/** The log file of a node, on a disk that may be full. */
+/** The log file of a node: its permissions, and behaviour on a full disk. */
 import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,7 +6,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createLog } from '../../node/diagnostics/log.ts'
 
-test('a full disk under the log file ends nothing', async () => {
+test('logging to a full disk throws no uncaught exception', async () => {
   const uncaught: unknown[] = []
   const note = (thrown: unknown): void => void uncaught.push(thrown)
   process.on('uncaughtException', note)
@@ -20,7 +20,7 @@ test('a full disk under the log file ends nothing', async () => {
   assert.equal(uncaught, [])
 })
 
-test('a log file is private', () => {
+test('the log file has mode 600 and contains no token', () => {
   const directory = mkdtempSync(join(tmpdir(), 'tutti-log-'))
   try {
     const file = join(directory, 'logs', 'node.log')

@@ -1,4 +1,4 @@
-/** Health checks by gRPC, against the server of the official library. */
+/** gRPC health checks, against the server of the official library. */
 import { createServer, type Http2Server } from 'node:http2'
 import { createRequire } from 'node:module'
 import type { AddressInfo } from 'node:net'
@@ -7,12 +7,12 @@ import * as assert from 'uvu/assert'
 import { createProber } from '../../node/agent/prober/prober.ts'
 import type { HealthCheck } from '../../scheduler/index.ts'
 
-type Answer = (failure: { readonly code: number } | null, message?: Buffer) => void
+type Respond = (failure: { readonly code: number } | null, message?: Buffer) => void
 
 type GrpcServer = {
   addService(
     methods: Readonly<Record<string, object>>,
-    handlers: Readonly<Record<string, (call: { readonly request: Buffer }, answer: Answer) => void>>,
+    handlers: Readonly<Record<string, (call: { readonly request: Buffer }, respond: Respond) => void>>,
   ): void
   bindAsync(address: string, credentials: unknown, done: (failure: Error | null, port: number) => void): void
   forceShutdown(): void
@@ -23,7 +23,7 @@ type Grpc = {
   readonly ServerCredentials: { createInsecure(): unknown }
 }
 
-/** The library comes with dockerode, which talks to BuildKit by it. */
+/** The library is a dependency of dockerode, which uses it for BuildKit. */
 const grpc = createRequire(import.meta.resolve('dockerode'))('@grpc/grpc-js') as Grpc
 
 const NOT_FOUND = 5
@@ -35,16 +35,16 @@ const METHOD = {
   responseSerialize: asIs,
 }
 
-const story = suite<{ close: (() => void)[] }>('health checks by gRPC')
+const test = suite<{ close: (() => void)[] }>('gRPC health checks')
 
-story.before.each(context => {
+test.before.each(context => {
   context.close = []
 })
-story.after.each(({ close }) => {
+test.after.each(({ close }) => {
   for (const end of close) end()
 })
 
-/** Serves the statuses of health.proto, by name of the service. */
+/** Starts a health.proto server with a status for each service name, and returns its port. */
 const serve = async (
   close: (() => void)[],
   statuses: Readonly<Record<string, number>>,
@@ -55,12 +55,13 @@ const serve = async (
   server.addService(
     { Check: { ...METHOD, path } },
     {
-      Check({ request }, answer) {
-        // Field 1, its length, then the name: shorter than 128 bytes here, or with a length of two bytes.
+      Check({ request }, respond) {
+        // The request is the tag of field 1, the length, then the name. The length takes two bytes for names of 128
+        // bytes or more.
         const name = request.subarray(request.length > 130 ? 3 : 2).toString()
         const status = statuses[name]
-        if (status === undefined) answer({ code: NOT_FOUND })
-        else answer(null, status === 0 ? Buffer.alloc(0) : Buffer.from([0x08, status]))
+        if (status === undefined) respond({ code: NOT_FOUND })
+        else respond(null, status === 0 ? Buffer.alloc(0) : Buffer.from([0x08, status]))
       },
     },
   )
@@ -73,7 +74,7 @@ const serve = async (
 
 const prober = createProber({ exec: async () => ({ exitCode: 0, output: '' }) })
 
-const ask = (port: number, service = '', timeoutMs = 2_000) => {
+const probe = (port: number, service = '', timeoutMs = 2_000) => {
   const check: HealthCheck = {
     type: 'grpc',
     port: 'rpc',
@@ -87,38 +88,38 @@ const ask = (port: number, service = '', timeoutMs = 2_000) => {
   return prober.probe(check, { key, address: '127.0.0.1', ports: { rpc: port } })
 }
 
-story('only SERVING is well, for the whole program or for one service', async ({ close }) => {
+test('only SERVING passes, for the whole server or for one service', async ({ close }) => {
   const longName = `shop.${'x'.repeat(200)}`
   const port = await serve(close, { '': 1, 'shop.Orders': 2, 'shop.New': 0, [longName]: 1 })
-  assert.equal(await ask(port), { ok: true, text: `gRPC health on port ${port}: SERVING` })
-  assert.equal(await ask(port, 'shop.Orders'), {
+  assert.equal(await probe(port), { ok: true, text: `gRPC health on port ${port}: SERVING` })
+  assert.equal(await probe(port, 'shop.Orders'), {
     ok: false,
     text: `gRPC health of shop.Orders on port ${port}: NOT_SERVING`,
   })
-  assert.match((await ask(port, 'shop.New')).text, /UNKNOWN$/)
-  assert.is((await ask(port, longName)).ok, true)
-  assert.match((await ask(port, 'shop.Nothing')).text, /gRPC code 5$/)
+  assert.match((await probe(port, 'shop.New')).text, /UNKNOWN$/)
+  assert.is((await probe(port, longName)).ok, true)
+  assert.match((await probe(port, 'shop.Nothing')).text, /gRPC code 5$/)
 })
 
-story('a program without a health service is told apart', async ({ close }) => {
+test('a server without a health service gets its own error message', async ({ close }) => {
   const port = await serve(close, {}, '/shop.Orders/Check')
-  assert.match((await ask(port)).text, /the server has no gRPC health service$/)
+  assert.match((await probe(port)).text, /the server has no gRPC health service$/)
 })
 
-story('no answer, another protocol and a closed port are no success', async ({ close }) => {
-  const silent: Http2Server = createServer()
-  silent.on('stream', () => {})
-  await new Promise<void>(resolve => silent.listen(0, '127.0.0.1', resolve))
-  const { port } = silent.address() as AddressInfo
-  assert.match((await ask(port, '', 300)).text, /no response within 300 ms$/)
-  silent.close()
-  assert.match((await ask(port)).text, /ECONNREFUSED/)
+test('a timeout, another protocol and a closed port all fail the check', async ({ close }) => {
+  const unresponsive: Http2Server = createServer()
+  unresponsive.on('stream', () => {})
+  await new Promise<void>(resolve => unresponsive.listen(0, '127.0.0.1', resolve))
+  const { port } = unresponsive.address() as AddressInfo
+  assert.match((await probe(port, '', 300)).text, /no response within 300 ms$/)
+  unresponsive.close()
+  assert.match((await probe(port)).text, /ECONNREFUSED/)
   const other = createServer((_, response) => response.end('hello'))
   close.push(() => other.close())
   await new Promise<void>(resolve => other.listen(0, '127.0.0.1', resolve))
-  const { ok, text } = await ask((other.address() as AddressInfo).port)
+  const { ok, text } = await probe((other.address() as AddressInfo).port)
   assert.is(ok, false)
   assert.match(text, /gRPC code missing$/)
 })
 
-story.run()
+test.run()

@@ -9,12 +9,12 @@ import { Failure } from '../../node/diagnostics/errors.ts'
 import { generateCluster } from '../../node/membership/generate-cluster.ts'
 import type { HealthCheck } from '../../scheduler/index.ts'
 
-const story = suite<{ servers: Server[] }>('health checks over sockets')
+const test = suite<{ servers: Server[] }>('health checks over sockets')
 
-story.before.each(context => {
+test.before.each(context => {
   context.servers = []
 })
-story.after.each(async ({ servers }) => {
+test.after.each(async ({ servers }) => {
   for (const server of servers) {
     server.closeAllConnections()
     await new Promise(resolve => server.close(resolve))
@@ -46,7 +46,7 @@ const prober = createProber({
   },
 })
 
-story('2xx and 3xx are well, everything else is not', async ({ servers }) => {
+test('only 2xx and 3xx pass an HTTP check', async ({ servers }) => {
   const port = await serve(servers, (request, response) => {
     response.statusCode = Number(request.url?.slice(1))
     response.end('body')
@@ -63,10 +63,10 @@ story('2xx and 3xx are well, everything else is not', async ({ servers }) => {
   assert.match((await prober.probe(http('/500'), target(port))).text, /GET \/500 on port \d+: status 500/)
 })
 
-story('a redirect is an answer and is never followed', async ({ servers }) => {
-  let asked = 0
+test('a redirect passes, and is never followed', async ({ servers }) => {
+  let requestCount = 0
   const elsewhere = await serve(servers, (_, response) => {
-    asked++
+    requestCount++
     response.end()
   })
   const port = await serve(servers, (_, response) => {
@@ -74,13 +74,13 @@ story('a redirect is an answer and is never followed', async ({ servers }) => {
     response.end()
   })
   assert.is((await prober.probe(http('/'), target(port))).ok, true)
-  assert.is(asked, 0)
+  assert.is(requestCount, 0)
 })
 
-story('a path cannot lead to another host', async ({ servers }) => {
-  let asked = 0
+test('a path cannot direct the check to another host', async ({ servers }) => {
+  let requestCount = 0
   const elsewhere = await serve(servers, (_, response) => {
-    asked++
+    requestCount++
     response.end()
   })
   const seen: string[] = []
@@ -95,27 +95,27 @@ story('a path cannot lead to another host', async ({ servers }) => {
     '/../../x',
   ]
   for (const path of paths) await prober.probe(http(path), target(port))
-  assert.is(asked, 0)
+  assert.is(requestCount, 0)
   assert.is(seen.length, paths.length)
   assert.ok(seen.every(path => path.startsWith('/')))
 })
 
-story('a path with control characters is refused before anything is sent', async ({ servers }) => {
-  let asked = 0
+test('a path with control characters is rejected before anything is sent', async ({ servers }) => {
+  let requestCount = 0
   const port = await serve(servers, (_, response) => {
-    asked++
+    requestCount++
     response.end()
   })
   assert.is((await prober.probe(http('/ HTTP/1.1\r\nHost: evil\r\n\r\nGET /'), target(port))).ok, false)
-  assert.is(asked, 0)
+  assert.is(requestCount, 0)
 })
 
-story('names are not resolved: an address is an address', async () => {
+test('a hostname as the target address is never resolved', async () => {
   const result = await prober.probe(tcp, target(80, 'localhost'))
   assert.equal(result, { ok: false, text: 'the container has no address yet' })
 })
 
-story('an endless body does not hold the check up', async ({ servers }) => {
+test('an endless body does not delay the check', async ({ servers }) => {
   const port = await serve(servers, (_, response) => {
     response.writeHead(200)
     const more = () => {
@@ -127,24 +127,21 @@ story('an endless body does not hold the check up', async ({ servers }) => {
   const beganMs = performance.now()
   const check = { ...http('/'), timeoutMs: 60_000 }
   assert.is((await prober.probe(check, target(port))).ok, true)
-  assert.ok(performance.now() - beganMs < check.timeoutMs / 2, 'it does not read until its timeout')
+  assert.ok(performance.now() - beganMs < check.timeoutMs / 2, 'the check does not read until its timeout')
 })
 
-story(
-  'silence ends at the timeout, whether before the answer or in the middle of it',
-  async ({ servers }) => {
-    const port = await serve(servers, (request, response) => {
-      if (request.url === '/half') response.writeHead(200).write('half')
-    })
-    for (const path of ['/none', '/half']) {
-      const result = await prober.probe(http(path), target(port))
-      assert.is(result.ok, false)
-      assert.match(result.text, /no response within 500 ms/)
-    }
-  },
-)
+test('a stalled server times out, before or during the response', async ({ servers }) => {
+  const port = await serve(servers, (request, response) => {
+    if (request.url === '/half') response.writeHead(200).write('half')
+  })
+  for (const path of ['/none', '/half']) {
+    const result = await prober.probe(http(path), target(port))
+    assert.is(result.ok, false)
+    assert.match(result.text, /no response within 500 ms/)
+  }
+})
 
-story('a closed port and an unknown one say so', async ({ servers }) => {
+test('a closed port and an unknown port name are reported', async ({ servers }) => {
   const port = await serve(servers, (_, response) => void response.end())
   assert.is((await prober.probe(tcp, target(port))).ok, true)
   const server = servers.pop() as Server
@@ -153,7 +150,7 @@ story('a closed port and an unknown one say so', async ({ servers }) => {
   assert.match((await prober.probe(http('/', 'admin'), target(port))).text, /no port named admin/)
 })
 
-story('a command is judged by its exit code, and its words are quoted', async () => {
+test('an exec check passes on exit code 0, and a failure quotes the output', async () => {
   const exec = (command: string[]): HealthCheck => ({ type: 'exec', command, ...timing })
   assert.is((await prober.probe(exec(['true']), target(1))).ok, true)
   assert.equal(await prober.probe(exec(['false', 'x']), target(1)), {
@@ -166,7 +163,9 @@ story('a command is judged by its exit code, and its words are quoted', async ()
   assert.is((await prober.probe(exec(['away']), target(1))).isSkipped, true)
 })
 
-story('behind a proxy, a connection counts when it lasts or brings something', async ({ servers }) => {
+test('behind a proxy, a TCP check passes only if the connection is not closed immediately', async ({
+  servers,
+}) => {
   const open = async (isListening: boolean): Promise<number> => {
     const proxy = createServer()
     servers.push(proxy)
@@ -180,7 +179,7 @@ story('behind a proxy, a connection counts when it lasts or brings something', a
   assert.match((await probe(false)).text, /is not listening/)
 })
 
-story('headers are sent as asked, the host included', async ({ servers }) => {
+test('configured headers are sent, including Host', async ({ servers }) => {
   const port = await serve(servers, (request, response) => {
     response.statusCode =
       request.headers.host === 'shop.test' && request.headers['x-check'] === '1' ? 200 : 400
@@ -191,7 +190,7 @@ story('headers are sent as asked, the host included', async ({ servers }) => {
   assert.is((await prober.probe(http('/'), target(port))).ok, false)
 })
 
-story('a check by TLS takes any certificate, because it asks an address', async ({ servers }) => {
+test('a TLS check accepts any certificate, because it connects to an IP address', async ({ servers }) => {
   const cluster = generateCluster(Date.now())
   const { key, cert } = issue(cluster, { name: 'elsewhere', hosts: ['shop.test'], nowMs: Date.now() })
   const server = createTlsServer({ key, cert }, (_, response) => void response.end())
@@ -202,19 +201,19 @@ story('a check by TLS takes any certificate, because it asks an address', async 
   assert.is((await prober.probe(http('/'), target(port))).ok, false)
 })
 
-story('a hook by HTTP needs any answer, and one by command the exit code 0', async ({ servers }) => {
-  const asked: (string | undefined)[] = []
+test('an HTTP hook succeeds on any response, and a command hook on exit code 0', async ({ servers }) => {
+  const urls: (string | undefined)[] = []
   const port = await serve(servers, (request, response) => {
-    asked.push(request.url)
+    urls.push(request.url)
     response.statusCode = 404
     response.end()
   })
   const options = { timeoutMs: 500 }
   assert.is((await prober.runHook({ port: 'http', path: '/drain' }, target(port), options)).ok, true)
-  assert.equal(asked, ['/drain'])
+  assert.equal(urls, ['/drain'])
   assert.is((await prober.runHook({ port: 'http', path: '/' }, target(port, 'nowhere'), options)).ok, false)
   assert.is((await prober.runHook({ command: ['true'] }, target(port), options)).ok, true)
   assert.is((await prober.runHook({ command: ['false'] }, target(port), options)).ok, false)
 })
 
-story.run()
+test.run()

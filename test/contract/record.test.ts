@@ -1,4 +1,4 @@
-/** The files of a member in its data directory, on a real disk. */
+/** A member's record (`node.json`) and the other files in its data directory, on a real disk. */
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -26,20 +26,20 @@ const RECORD = {
   hasLog: true,
 } as const
 
-test('changes of the record are written in order, and an unchanged record is not written', async () => {
+test('record updates are written in order, and an unchanged record is not written', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tutti-record-'))
   const fileId = (): number => statSync(join(directory, 'node.json')).ino
   try {
     await writeRecord(directory, RECORD)
-    const keep = keepRecord(directory, RECORD)
+    const update = keepRecord(directory, RECORD)
     const before = fileId()
-    await keep({ hasLog: true })
-    await keep({ founded: null, admission: null })
+    await update({ hasLog: true })
+    await update({ founded: null, admission: null })
     assert.is(fileId(), before)
-    await Promise.all([keep({ name: 'birch' }), keep({ name: 'cedar' })])
+    await Promise.all([update({ name: 'birch' }), update({ name: 'cedar' })])
     assert.equal(readRecord(directory), { ...RECORD, name: 'cedar' })
     rmSync(directory, { recursive: true })
-    await keep({ name: 'doug' }).then(
+    await update({ name: 'doug' }).then(
       () => assert.unreachable('there is no directory to write to'),
       thrown => assert.is(thrown.code, 'E_DISK_FAILED'),
     )

@@ -1,4 +1,7 @@
-/** What the containers of a pod share on an engine: told once, with a sandbox that the runtime makes. */
+/**
+ * Runtime contract for container engines: what the containers of a pod share through the sandbox that the runtime
+ * creates.
+ */
 import * as assert from 'uvu/assert'
 import type { PodSandbox } from '../../node/runtime/pod-sandbox.ts'
 import type { ContainerRun, Runtime, RuntimeEvent } from '../../node/runtime/runtime.ts'
@@ -9,12 +12,13 @@ import { COMMANDS, failureFrom, prepared, type Story, until } from './runtime-su
 
 const SANDBOX: PodSandbox = { hostname: 'story-1' }
 
-/** The run of a pod with a sandbox, and that of a second container in it. */
+/** Adds a pod sandbox to a run. */
 export const withSandbox = (run: ContainerRun, sandbox: Partial<PodSandbox> = {}): ContainerRun => ({
   ...run,
   pod: { ...run.pod, sandbox: { ...SANDBOX, ...sandbox } },
 })
 
+/** The run of another container in the same pod. */
 export const besides = (
   run: ContainerRun,
   name: string,
@@ -26,23 +30,26 @@ export const besides = (
   ports: [],
 })
 
-/** By one stream: the engine doesn't keep the order of two. */
+/**
+ * Runs a script in the container and returns its output. Merges stderr into stdout, because the engine does not
+ * preserve their order.
+ */
 export const outputIn = async (runtime: Runtime, { key }: ContainerRun, script: string): Promise<string> =>
   (await runtime.exec(key, ['sh', '-c', `exec 2>&1; ${script}`], { timeoutMs: 10_000 })).output.trim()
 
 const exitOf = (events: readonly RuntimeEvent[], { key }: ContainerRun, runtimeId: string) =>
-  until(`the end of ${key.podName} ${key.container}`, () =>
+  until(`the exit of ${key.podName} ${key.container}`, () =>
     events.find(event => event.type === 'exited' && event.runtimeId === runtimeId),
   )
 
-export const podStories = (story: Story, engine: () => DockerEngine): void => {
+export const podStories = (contract: Story, engine: () => DockerEngine): void => {
   const containersOf = ({ key }: ContainerRun): readonly string[] =>
     engine()
       .docker('ps', '-aq', '--filter', `label=tutti.pod=${key.pod}`)
       .split('\n')
       .filter(id => id !== '')
 
-  story('a container of a pod starts anew, and the others keep their network', async context => {
+  contract('restarting one container of a pod does not disturb the network of the others', async context => {
     const { runtime, make } = context
     const host = await freePort()
     const main = withSandbox(make(COMMANDS.sleep, {}, [portNamed(host, 9090)]))
@@ -50,12 +57,12 @@ export const podStories = (story: Story, engine: () => DockerEngine): void => {
     const side = { ...besides(main, 'side', { command: web }), ports: main.ports }
     const first = await runtime.start(await prepared(runtime, main))
     const second = await runtime.start(await prepared(runtime, side))
-    await eventually('the published port answers', () => answers('127.0.0.1', host))
-    await eventually('the probe’s address answers', () => answers(second.probe.address, 9090))
+    await eventually('the published port responds', () => answers('127.0.0.1', host))
+    await eventually('the probe address responds', () => answers(second.probe.address, 9090))
     await runtime.stop(main.key, 100)
     assert.ok(await answers('127.0.0.1', host), 'while the first container is down')
     assert.is.not((await runtime.start(main)).runtimeId, first.runtimeId)
-    assert.ok(await answers('127.0.0.1', host), 'after it started anew')
+    assert.ok(await answers('127.0.0.1', host), 'after the first container restarted')
     const listed = (await runtime.list()).filter(({ key }) => key.pod === main.key.pod)
     assert.equal(listed.map(({ key }) => key.container).sort(), ['main', 'side'], 'the sandbox is not listed')
     assert.ok(listed.some(({ runtimeId }) => runtimeId === second.runtimeId))
@@ -67,7 +74,7 @@ export const podStories = (story: Story, engine: () => DockerEngine): void => {
     assert.equal([await runtime.openPods?.(), containersOf(main)], [[], []])
   })
 
-  story('a pod has its host name, names and kernel settings', async ({ runtime, make }) => {
+  contract('a pod gets its hostname, host aliases, DNS settings and sysctls', async ({ runtime, make }) => {
     const run = withSandbox(make(COMMANDS.sleep), {
       hostname: 'db-0',
       hostAliases: { 'old.example': '10.1.2.3' },
@@ -94,28 +101,31 @@ export const podStories = (story: Story, engine: () => DockerEngine): void => {
     assert.equal(containersOf(run), [])
   })
 
-  story('when a sandbox ends, its containers do, and the next start makes all anew', async context => {
-    const { runtime, make, events } = context
-    const run = withSandbox(make(COMMANDS.sleep))
-    const side = besides(run, 'side')
-    await until('the first connection', () => events.find(event => event.type === 'available'))
-    const states = []
-    for (const one of [run, side]) states.push(await runtime.start(await prepared(runtime, one)))
-    const running = states.map(({ runtimeId }) => runtimeId)
-    const sandbox = containersOf(run).find(id => !running.some(other => other.startsWith(id))) ?? ''
-    engine().docker('stop', '--time', '10', sandbox)
-    for (const id of running) await exitOf(events, run, id)
-    const again = await runtime.start(run)
-    assert.is(again.state, 'running')
-    await runtime.start(side)
-    assert.is(await outputIn(runtime, side, 'hostname'), SANDBOX.hostname)
-    assert.is(containersOf(run).length, 3)
-    for (const { key } of [run, side]) await runtime.remove(key)
-    await runtime.closePod?.(run.key)
-  })
+  contract(
+    'when a sandbox exits its containers exit too, and the next start recreates the sandbox',
+    async context => {
+      const { runtime, make, events } = context
+      const run = withSandbox(make(COMMANDS.sleep))
+      const side = besides(run, 'side')
+      await until('the first connection', () => events.find(event => event.type === 'available'))
+      const states = []
+      for (const one of [run, side]) states.push(await runtime.start(await prepared(runtime, one)))
+      const running = states.map(({ runtimeId }) => runtimeId)
+      const sandbox = containersOf(run).find(id => !running.some(other => other.startsWith(id))) ?? ''
+      engine().docker('stop', '--time', '10', sandbox)
+      for (const id of running) await exitOf(events, run, id)
+      const again = await runtime.start(run)
+      assert.is(again.state, 'running')
+      await runtime.start(side)
+      assert.is(await outputIn(runtime, side, 'hostname'), SANDBOX.hostname)
+      assert.is(containersOf(run).length, 3)
+      for (const { key } of [run, side]) await runtime.remove(key)
+      await runtime.closePod?.(run.key)
+    },
+  )
 
-  story(
-    'a pod from before pods had a sandbox runs on, and others join its first container',
+  contract(
+    'a legacy pod without a sandbox keeps running, and new containers join its first container',
     async context => {
       const { runtime, make } = context
       const old = make(COMMANDS.sleep)
@@ -133,26 +143,29 @@ export const podStories = (story: Story, engine: () => DockerEngine): void => {
     },
   )
 
-  story('pods of a network find each other by name, as long as it has pods', async ({ runtime, make }) => {
-    const networkOf = (alias: string) => ({ networks: [{ name: 'shop/default', aliases: [alias] }] })
-    const web = withSandbox(make(COMMANDS.sleep), networkOf('web'))
-    const db = withSandbox(make(COMMANDS.sleep), networkOf('db'))
-    for (const run of [web, db]) await runtime.start(await prepared(runtime, run))
-    // Without the right NET_RAW, ping answers nothing.
-    const lookFor = (name: string) =>
-      `timeout 4 nslookup ${name} 2>&1 | grep -q "^Name:.*${name}" && echo found || echo missing`
-    assert.is(await outputIn(runtime, web, lookFor('db')), 'found')
-    assert.is(await outputIn(runtime, db, lookFor('web')), 'found')
-    const networks = () => engine().docker('network', 'ls', '--format', '{{.Name}}')
-    assert.match(networks(), /^tutti-.*-shop-default$/m)
-    for (const { key } of [web, db]) {
-      await runtime.remove(key)
-      await runtime.closePod?.(key)
-    }
-    assert.not.match(networks(), /shop-default/)
-  })
+  contract(
+    'pods of a network resolve each other by name, and the network is removed with its last pod',
+    async ({ runtime, make }) => {
+      const networkOf = (alias: string) => ({ networks: [{ name: 'shop/default', aliases: [alias] }] })
+      const web = withSandbox(make(COMMANDS.sleep), networkOf('web'))
+      const db = withSandbox(make(COMMANDS.sleep), networkOf('db'))
+      for (const run of [web, db]) await runtime.start(await prepared(runtime, run))
+      // Uses nslookup, because ping requires the NET_RAW capability.
+      const lookupScript = (name: string) =>
+        `timeout 4 nslookup ${name} 2>&1 | grep -q "^Name:.*${name}" && echo found || echo missing`
+      assert.is(await outputIn(runtime, web, lookupScript('db')), 'found')
+      assert.is(await outputIn(runtime, db, lookupScript('web')), 'found')
+      const networks = () => engine().docker('network', 'ls', '--format', '{{.Name}}')
+      assert.match(networks(), /^tutti-.*-shop-default$/m)
+      for (const { key } of [web, db]) {
+        await runtime.remove(key)
+        await runtime.closePod?.(key)
+      }
+      assert.not.match(networks(), /shop-default/)
+    },
+  )
 
-  story('a pod that is to have no network has none', async ({ runtime, make }) => {
+  contract('a pod with an empty network list has no address', async ({ runtime, make }) => {
     const run = withSandbox(make(COMMANDS.sleep), { networks: [] })
     await runtime.start(await prepared(runtime, run))
     assert.is(await outputIn(runtime, run, 'ip -o addr show scope global | wc -l'), '0')
@@ -160,15 +173,18 @@ export const podStories = (story: Story, engine: () => DockerEngine): void => {
     await runtime.closePod?.(run.key)
   })
 
-  story('a taken port of a pod is a clear failure, and leaves nothing', async ({ runtime, make }) => {
-    const host = await freePort()
-    const one = withSandbox(make(COMMANDS.sleep, {}, [portNamed(host, 80)]))
-    await runtime.start(await prepared(runtime, one))
-    const other = withSandbox(make(COMMANDS.sleep, {}, [portNamed(host, 80)]))
-    const failure = await failureFrom(runtime.start(other))
-    assert.equal([failure.code, failure.facts.port], ['E_PORT_IN_USE', host])
-    assert.equal(containersOf(other), [])
-    await runtime.remove(one.key)
-    await runtime.closePod?.(one.key)
-  })
+  contract(
+    'a port conflict fails with E_PORT_IN_USE, and leaves no container or sandbox',
+    async ({ runtime, make }) => {
+      const host = await freePort()
+      const one = withSandbox(make(COMMANDS.sleep, {}, [portNamed(host, 80)]))
+      await runtime.start(await prepared(runtime, one))
+      const other = withSandbox(make(COMMANDS.sleep, {}, [portNamed(host, 80)]))
+      const failure = await failureFrom(runtime.start(other))
+      assert.equal([failure.code, failure.facts.port], ['E_PORT_IN_USE', host])
+      assert.equal(containersOf(other), [])
+      await runtime.remove(one.key)
+      await runtime.closePod?.(one.key)
+    },
+  )
 }

@@ -1,4 +1,4 @@
-/** What only runtimes with real sockets can show: published ports, and connections to them. */
+/** Runtime contract for runtimes with real sockets: published ports and port forwarding. */
 import { connect, createServer } from 'node:net'
 import * as assert from 'uvu/assert'
 import type { PodPort } from '../../scheduler/index.ts'
@@ -18,19 +18,19 @@ export const answers = (host: string, port: number): Promise<boolean> =>
   new Promise(resolve => {
     const socket = connect({ host, port })
     socket.once('connect', () => socket.write('GET / HTTP/1.0\r\n\r\n'))
-    let isAnswered = false
+    let hasResponded = false
     socket.once('data', () => {
-      isAnswered = true
+      hasResponded = true
       socket.destroy()
     })
     socket.once('error', () => resolve(false))
-    socket.once('close', () => resolve(isAnswered))
+    socket.once('close', () => resolve(hasResponded))
   })
 
-export const eventually = async (what: string, look: () => Promise<boolean>): Promise<void> => {
+export const eventually = async (what: string, check: () => Promise<boolean>): Promise<void> => {
   const deadlineMs = performance.now() + 10_000
-  while (!(await look())) {
-    if (performance.now() > deadlineMs) throw new Error(`waited in vain: ${what}`)
+  while (!(await check())) {
+    if (performance.now() > deadlineMs) throw new Error(`timed out waiting until ${what}`)
     await new Promise(resolve => setTimeout(resolve, 50))
   }
 }
@@ -43,22 +43,21 @@ export const portNamed = (host: number, container: number): PodPort => ({
   protocol: 'tcp',
 })
 
-/** What only a runtime with real sockets can show. */
-export const publishing = (story: Story): void => {
-  story('a port is published on the node’s address, and told by PORT', async ({ runtime, make }) => {
+export const publishing = (contract: Story): void => {
+  contract('a port is published on the node’s address, and passed in PORT', async ({ runtime, make }) => {
     const host = await freePort()
     const run = make(['sh', '-c', 'exec busybox httpd -f -p $PORT -h /'], {}, [portNamed(host, 0)])
     const state = await runtime.start(await prepared(runtime, run))
-    await eventually('the published port answers', () => answers('127.0.0.1', host))
+    await eventually('the published port responds', () => answers('127.0.0.1', host))
     const { address, ports } = state.probe
-    await eventually('the probe’s address answers', () => answers(address, ports.http ?? 0))
+    await eventually('the probe address responds', () => answers(address, ports.http ?? 0))
   })
 
-  story('a session carries a connection to a port of the container', async ({ runtime, make }) => {
+  contract('a session forwards a connection to a port of the container', async ({ runtime, make }) => {
     const host = await freePort()
     const run = make(['sh', '-c', 'exec busybox httpd -f -p $PORT -h /'], {}, [portNamed(host, 0)])
     await runtime.start(await prepared(runtime, run))
-    await eventually('the published port answers', () => answers('127.0.0.1', host))
+    await eventually('the published port responds', () => answers('127.0.0.1', host))
     const { signal } = new AbortController()
     const forward = (port: number) =>
       runtime.open(run.key, { ...UNUSED, type: 'port-forward', port }, { signal })
@@ -69,10 +68,10 @@ export const publishing = (story: Story): void => {
     const { stdout, frames } = await listen(session)
     assert.match(stdout, /^HTTP\/1\.\d 404/)
     assert.equal(frames.at(-1), { type: 'exit', code: null })
-    assert.is((await failureFrom(forward(1))).code, 'E_NOT_FOUND', 'nothing else of the machine is reached')
+    assert.is((await failureFrom(forward(1))).code, 'E_NOT_FOUND', 'other ports of the host are unreachable')
   })
 
-  story('a port that is taken is a clear failure and leaves nothing', async ({ runtime, make }) => {
+  contract('a port conflict fails with E_PORT_IN_USE, and leaves no container', async ({ runtime, make }) => {
     const server = createServer()
     const host = await freePort()
     await new Promise<void>(resolve => server.listen(host, '127.0.0.1', resolve))
@@ -90,22 +89,22 @@ export const publishing = (story: Story): void => {
     }
   })
 
-  story(
-    'the workload’s variables win over the node’s, and those over the port’s',
+  contract(
+    'workload variables override node variables, which override port variables',
     async ({ runtime, make }) => {
       const host = await freePort()
       const run = make(COMMANDS.sleep, { env: { TUTTI_NODE: 'mine', GREETING: 'a "b" $c' } }, [
         portNamed(host, 0),
       ])
       await runtime.start(await prepared(runtime, run))
-      const said = await runtime.exec(
+      const result = await runtime.exec(
         run.key,
         ['sh', '-c', 'echo "$TUTTI_NODE|$GREETING|$PORT|$PORT_HTTP"'],
         {
           timeoutMs: 5_000,
         },
       )
-      assert.is(said.output.trim(), `mine|a "b" $c|${host}|${host}`)
+      assert.is(result.output.trim(), `mine|a "b" $c|${host}|${host}`)
     },
   )
 }

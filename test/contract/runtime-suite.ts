@@ -1,4 +1,4 @@
-/** What every runtime must do: the contract of node/runtime/runtime.ts, told once and run for each of them. */
+/** The contract of node/runtime/runtime.ts, as one suite that runs against every runtime. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Failure } from '../../node/diagnostics/errors.ts'
@@ -11,10 +11,10 @@ import type {
 } from '../../node/runtime/runtime.ts'
 import type { ContainerSpec, PodPort } from '../../scheduler/index.ts'
 
-/** One machine with one runtime. A door is what one life of one node program has of it. */
+/** One machine with one runtime. Each `open` returns the handle that one run of a daemon would have. */
 export type RuntimeFixture = {
   open(owner: { readonly cluster: string; readonly node: string }): Promise<Runtime>
-  /** Null where commands run without an image. */
+  /** Null if commands run without an image. */
   readonly image: string | null
   close(): Promise<void>
 }
@@ -23,7 +23,7 @@ const CLUSTER = 'contract'
 const GRACE_MS = 5_000
 const EVENT_DEADLINE_MS = 15_000
 
-/** Commands that every implementation knows: real ones run them, the fake host plays them. */
+/** Commands that every implementation supports: real runtimes run them, and the fake host simulates them. */
 export const COMMANDS = {
   sleep: ['sleep', '1000'],
   exitThree: ['sh', '-c', 'exit 3'],
@@ -42,16 +42,16 @@ export type StoryContext = {
   fixture: RuntimeFixture
   runtime: Runtime
   events: RuntimeEvent[]
-  /** A run of a fresh pod. */
+  /** Builds the run of a new pod. */
   make(command: readonly string[], over?: Partial<ContainerSpec>, ports?: readonly PodPort[]): ContainerRun
 }
 
 let podCount = 0
 
-export const until = async <T>(what: string, look: () => T | undefined | null | false): Promise<T> => {
+export const until = async <T>(what: string, check: () => T | undefined | null | false): Promise<T> => {
   const deadlineMs = performance.now() + EVENT_DEADLINE_MS
   for (;;) {
-    const seen = look()
+    const seen = check()
     if (seen) return seen
     if (performance.now() > deadlineMs) throw new Error(`waited ${EVENT_DEADLINE_MS} ms for ${what}`)
     await new Promise(resolve => setTimeout(resolve, 10))
@@ -70,7 +70,7 @@ export const failureFrom = async (work: Promise<unknown>): Promise<Failure> => {
     assert.instance(thrown, Failure)
     return thrown as Failure
   }
-  throw new Error('it should have failed')
+  throw new Error('expected a failure')
 }
 
 const collect = async (lines: AsyncIterable<LogLine>): Promise<LogLine[]> => {
@@ -108,44 +108,44 @@ export const makeRun = (
   }
 }
 
-/** Registers the contract; the caller adds what only its runtime can do, and runs it. */
+/** Registers the contract tests. The caller adds runtime-specific tests and runs the suite. */
 export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixture>): Story => {
-  const story = suite<StoryContext>(`runtime contract: ${name}`)
+  const contract = suite<StoryContext>(`runtime contract: ${name}`)
   const owner = { cluster: CLUSTER, node: 'ash' }
   const own = async (runtime: Runtime, run: ContainerRun) =>
     (await runtime.list()).filter(({ key }) => key.pod === run.key.pod)
 
-  story.before(async context => {
+  contract.before(async context => {
     context.fixture = await setUp()
     context.make = (command, over, ports) => makeRun(owner, context.fixture.image, command, over, ports)
   })
 
-  story.before.each(async context => {
+  contract.before.each(async context => {
     context.runtime = await context.fixture.open(owner)
     const events: RuntimeEvent[] = []
     context.events = events
     context.runtime.subscribe(event => events.push(event))
   })
 
-  story.after.each(async ({ runtime }) => {
+  contract.after.each(async ({ runtime }) => {
     for (const { key } of await runtime.list()) await runtime.remove(key)
     await runtime.close()
   })
 
-  story.after(async ({ fixture }) => fixture?.close())
+  contract.after(async ({ fixture }) => fixture?.close())
 
   const exitOf = (events: readonly RuntimeEvent[], run: ContainerRun) =>
-    until(`the end of ${run.key.podName}`, () =>
+    until(`the exit of ${run.key.podName}`, () =>
       events.find(event => event.type === 'exited' && event.key.pod === run.key.pod),
     ) as Promise<RuntimeEvent & { type: 'exited' }>
 
-  story('offers cores and memory', async ({ runtime }) => {
+  contract('capacity reports CPU and memory', async ({ runtime }) => {
     const { cpuMillis, memoryBytes } = await runtime.capacity()
     assert.ok(cpuMillis >= 1_000)
     assert.ok(memoryBytes > 0)
   })
 
-  story('a started container runs and is listed with its key', async ({ runtime, make }) => {
+  contract('a started container runs and is listed with its key', async ({ runtime, make }) => {
     const run = await prepared(runtime, make(COMMANDS.sleep))
     const state = await runtime.start(run)
     assert.is(state.state, 'running')
@@ -155,7 +155,7 @@ export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixtur
     ])
   })
 
-  story('starting what runs already returns that very run', async ({ runtime, make }) => {
+  contract('start is idempotent for a running container', async ({ runtime, make }) => {
     const run = await prepared(runtime, make(COMMANDS.sleep))
     const [first, second] = await Promise.all([runtime.start(run), runtime.start(run)])
     const third = await runtime.start(run)
@@ -164,7 +164,7 @@ export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixtur
     assert.is((await own(runtime, run)).length, 1)
   })
 
-  story('an end is told once with its exit code, and stays listed', async ({ runtime, make, events }) => {
+  contract('an exit code is reported once, and stays listed', async ({ runtime, make, events }) => {
     const run = await prepared(runtime, make(COMMANDS.exitThree))
     const { runtimeId } = await runtime.start(run)
     const exit = await exitOf(events, run)
@@ -176,8 +176,8 @@ export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixtur
     assert.is(events.filter(event => event.type === 'exited' && event.key.pod === run.key.pod).length, 1)
   })
 
-  story(
-    'starting after an end is a new run and forgets the former one',
+  contract(
+    'starting an exited container creates a new run that replaces the previous one',
     async ({ runtime, make, events }) => {
       const run = await prepared(runtime, make(COMMANDS.exitThree))
       const first = await runtime.start(run)
@@ -193,7 +193,7 @@ export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixtur
     },
   )
 
-  story('stopping asks first: a container that obeys ends at once', async ({ runtime, make, events }) => {
+  contract('stop sends SIGTERM, and returns on exit', async ({ runtime, make, events }) => {
     const run = await prepared(runtime, make(COMMANDS.sleep))
     await runtime.start(run)
     const beganMs = performance.now()
@@ -203,7 +203,7 @@ export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixtur
     assert.is((await exitOf(events, run)).exitCode, 143)
   })
 
-  story('a container that does not obey is killed after the grace', async ({ runtime, make, events }) => {
+  contract('stop sends SIGKILL after the grace period', async ({ runtime, make, events }) => {
     const run = await prepared(runtime, make(COMMANDS.stubborn))
     await runtime.start(run)
     await new Promise(resolve => setTimeout(resolve, 300))
@@ -214,14 +214,14 @@ export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixtur
     assert.is((await exitOf(events, run)).exitCode, 137)
   })
 
-  story('stopping and removing what never was is fine', async ({ runtime, make }) => {
+  contract('stopping or removing an unknown container succeeds', async ({ runtime, make }) => {
     const run = make(COMMANDS.sleep)
     await runtime.stop(run.key, 100)
     await runtime.remove(run.key)
     await runtime.remove(run.key)
   })
 
-  story('removing ends a running container and forgets it', async ({ runtime, make, events }) => {
+  contract('remove kills a running container and unlists it', async ({ runtime, make, events }) => {
     const run = await prepared(runtime, make(COMMANDS.sleep))
     await runtime.start(run)
     await runtime.remove(run.key)
@@ -229,22 +229,22 @@ export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixtur
     assert.is((await exitOf(events, run)).exitCode, 137)
   })
 
-  story(
-    'a restarted node finds what runs, and hears of its end',
+  contract(
+    'a restarted node finds running containers, and receives their exit events',
     async ({ runtime, make, fixture, events }) => {
       const run = await prepared(runtime, make(COMMANDS.sleep))
       const state = await runtime.start(run)
-      const heard: RuntimeEvent[] = []
+      const laterEvents: RuntimeEvent[] = []
       const later = await fixture.open(owner)
       try {
-        later.subscribe(event => heard.push(event))
+        later.subscribe(event => laterEvents.push(event))
         const [found] = await own(later, run)
         assert.is(found?.runtimeId, state.runtimeId)
         assert.equal(found?.probe, state.probe)
         assert.is((await later.start(run)).runtimeId, state.runtimeId)
-        // Whoever ends it: the first door here plays the crash of the container.
+        // Stopping through the first handle simulates a container crash for the second.
         await runtime.stop(run.key, GRACE_MS)
-        assert.is((await exitOf(heard, run)).runtimeId, state.runtimeId)
+        assert.is((await exitOf(laterEvents, run)).runtimeId, state.runtimeId)
         assert.is((await exitOf(events, run)).runtimeId, state.runtimeId)
       } finally {
         await later.close()
@@ -252,7 +252,7 @@ export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixtur
     },
   )
 
-  story('an end while nobody watched is found with its exit code', async ({ runtime, make, fixture }) => {
+  contract('an unobserved exit is listed with its exit code', async ({ runtime, make, fixture }) => {
     const run = await prepared(runtime, make(['sh', '-c', 'sleep 0.5; exit 4']))
     const early = await fixture.open(owner)
     await early.start(run)
@@ -263,7 +263,7 @@ export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixtur
     assert.is(found?.exitCode, 4)
   })
 
-  story('containers of other nodes and clusters are not seen', async ({ runtime, make, fixture }) => {
+  contract('containers of other nodes and clusters are not listed', async ({ runtime, make, fixture }) => {
     const run = await prepared(runtime, make(COMMANDS.sleep))
     await runtime.start(run)
     for (const other of [
@@ -276,7 +276,7 @@ export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixtur
     }
   })
 
-  story('a command that does not exist is a clear failure and leaves nothing', async ({ runtime, make }) => {
+  contract('a missing command fails to start, and leaves no container', async ({ runtime, make }) => {
     const run = make(COMMANDS.missing)
     const failure = await failureFrom(prepared(runtime, run).then(() => runtime.start(run)))
     assert.is(failure.code, 'E_COMMAND_INVALID')
@@ -284,25 +284,25 @@ export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixtur
     assert.equal(await own(runtime, run), [])
   })
 
-  story('an image that is not there is a clear failure', async ({ runtime, make }) => {
+  contract('a missing image fails with E_IMAGE_MISSING', async ({ runtime, make }) => {
     const run = make(COMMANDS.sleep, { image: 'registry.invalid/nothing:1' })
     const failure = await failureFrom(prepared(runtime, run))
     assert.is(failure.code, 'E_IMAGE_MISSING')
     assert.match(failure.message, /registry\.invalid\/nothing:1/)
   })
 
-  story('a command inside gives its exit code and output, cut at 4 KiB', async ({ runtime, make }) => {
+  contract('exec returns the exit code and the output, truncated to 4 KiB', async ({ runtime, make }) => {
     const run = await prepared(runtime, make(COMMANDS.sleep))
     await runtime.start(run)
-    const said = await runtime.exec(run.key, COMMANDS.echoOut, { timeoutMs: 5_000 })
-    assert.is(said.exitCode, 5)
-    assert.is(said.output.trim(), 'out')
+    const result = await runtime.exec(run.key, COMMANDS.echoOut, { timeoutMs: 5_000 })
+    assert.is(result.exitCode, 5)
+    assert.is(result.output.trim(), 'out')
     const flood = await runtime.exec(run.key, COMMANDS.flood, { timeoutMs: 5_000 })
     assert.is(flood.exitCode, 0)
     assert.is(flood.output.length, 4_096)
   })
 
-  story('a command inside that hangs is given up at its deadline', async ({ runtime, make }) => {
+  contract('an exec that hangs times out', async ({ runtime, make }) => {
     const run = await prepared(runtime, make(COMMANDS.sleep))
     await runtime.start(run)
     const beganMs = performance.now()
@@ -311,22 +311,22 @@ export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixtur
     assert.ok(performance.now() - beganMs < 3_000)
   })
 
-  story('a command inside that leaves something in the background ends with its own code', async context => {
+  contract('an exec that leaves a background process returns its own exit code', async context => {
     const { runtime, make } = context
     const run = await prepared(runtime, make(COMMANDS.sleep))
     await runtime.start(run)
-    const said = await runtime.exec(run.key, COMMANDS.leaveBehind, { timeoutMs: 5_000 })
-    assert.equal([said.exitCode, said.output.trim()], [0, 'checked'])
+    const result = await runtime.exec(run.key, COMMANDS.leaveBehind, { timeoutMs: 5_000 })
+    assert.equal([result.exitCode, result.output.trim()], [0, 'checked'])
   })
 
-  story('a command inside a container that does not run is refused', async ({ runtime, make }) => {
+  contract('exec fails in a container that is not running', async ({ runtime, make }) => {
     const failure = await failureFrom(
       runtime.exec(make(COMMANDS.sleep).key, COMMANDS.echoOut, { timeoutMs: 500 }),
     )
     assert.is(failure.code, 'E_NOT_FOUND')
   })
 
-  story('output is read from the start or from the end', async ({ runtime, make, events }) => {
+  contract('logs are read in full or by tail', async ({ runtime, make, events }) => {
     const run = await prepared(runtime, make(COMMANDS.talkAndEnd))
     const beganMs = Date.now()
     await runtime.start(run)
@@ -345,7 +345,7 @@ export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixtur
     )
   })
 
-  story('following output ends when the container does', async ({ runtime, make }) => {
+  contract('following logs stops when the container exits', async ({ runtime, make }) => {
     const run = await prepared(runtime, make(COMMANDS.talkAndEnd))
     await runtime.start(run)
     const signal = new AbortController().signal
@@ -356,7 +356,7 @@ export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixtur
     )
   })
 
-  story('following output ends when it is given up', async ({ runtime, make }) => {
+  contract('following logs stops when it is aborted', async ({ runtime, make }) => {
     const run = await prepared(runtime, make(COMMANDS.talk))
     await runtime.start(run)
     const abort = new AbortController()
@@ -372,7 +372,7 @@ export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixtur
     assert.equal(seen, ['stdout one', 'stderr two', 'stdout three'])
   })
 
-  story('the output of earlier runs outlives them, each by itself', async ({ runtime, make, events }) => {
+  contract('logs of previous runs are retained until removal', async ({ runtime, make, events }) => {
     const run = await prepared(runtime, make(COMMANDS.talkAndEnd))
     const first = await runtime.start(run)
     await exitOf(events, run)
@@ -387,10 +387,10 @@ export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixtur
     assert.equal(await linesOf(first.runtimeId), [])
   })
 
-  story('output of what never was is empty', async ({ runtime, make }) => {
+  contract('logs of an unknown container are empty', async ({ runtime, make }) => {
     const signal = new AbortController().signal
     assert.equal(await collect(runtime.logs(make([]).key, { follow: true, tail: 5, signal })), [])
   })
 
-  return story
+  return contract
 }

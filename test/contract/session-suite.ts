@@ -1,4 +1,4 @@
-/** What every runtime must do in sessions: part of the contract of node/runtime/runtime.ts. */
+/** The session part of the contract of node/runtime/runtime.ts: exec, attach, copy, signals and terminals. */
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,10 +10,12 @@ import { COMMANDS, failureFrom, prepared, type Story, type StoryContext, until }
 
 export type Heard = { readonly stdout: string; readonly stderr: string; readonly frames: readonly Frame[] }
 
-/** The pod of a request. A runtime goes by the key. */
+/** Placeholder for the pod fields of a request. A runtime ignores them and uses the container key. */
 export const UNUSED = { pod: 'unused' as PodId, container: null } as const
 
-type Steering = { readonly type: 'signal'; readonly signal: string } | { readonly type: 'pause' | 'unpause' }
+type ControlRequest =
+  | { readonly type: 'signal'; readonly signal: string }
+  | { readonly type: 'pause' | 'unpause' }
 
 export const execRequest = (
   command: readonly string[],
@@ -33,7 +35,7 @@ const attachRequest = (fromStart: boolean): SessionRequest => ({
   fromStart,
 })
 
-/** Everything until the end of the session. */
+/** Reads all frames until the session closes. */
 export const listen = async (session: Session): Promise<Heard> => {
   const frames: Frame[] = []
   const bytes = { stdin: [], stdout: [], stderr: [] } as Record<string, Uint8Array[]>
@@ -48,61 +50,65 @@ export const listen = async (session: Session): Promise<Heard> => {
 const data = (text: string): Frame => ({ type: 'data', stream: 'stdin', bytes: Buffer.from(text, 'latin1') })
 const END: Frame = { type: 'end', stream: 'stdin' }
 
-/** A container that runs, and how to open a session with it. */
+/** Starts a container, and returns a function that opens sessions in it. */
 export const opener = async ({ runtime, make }: StoryContext, signal = new AbortController().signal) => {
   const run = await prepared(runtime, make(COMMANDS.sleep))
   await runtime.start(run)
   return (request: SessionRequest) => runtime.open(run.key, request, { signal })
 }
 
-export const sessionStories = (story: Story): void => {
-  story('a command returns its input, and ends when the input does', async context => {
+export const sessionStories = (contract: Story): void => {
+  contract('cat echoes its input, and exits when stdin closes', async context => {
     const session = await (await opener(context))(execRequest(['cat']))
-    const heard = listen(session)
+    const received = listen(session)
     const binary = String.fromCharCode(...Array(256).keys())
     await session.write(data(binary))
     await session.write(data('bye'))
     await session.write(END)
-    const { stdout, frames } = await heard
-    assert.is(stdout, `${binary}bye`, 'each byte comes back as it was')
+    const { stdout, frames } = await received
+    assert.is(stdout, `${binary}bye`, 'every byte is echoed unchanged')
     assert.equal(frames.at(-1), { type: 'exit', code: 0 })
     assert.equal(
       frames.flatMap(frame => (frame.type === 'end' ? [frame.stream] : [])).sort(),
       ['stderr', 'stdout'],
-      'both streams end before the session does',
+      'both streams close before the session does',
     )
   })
 
-  story('who attaches gets the output as it comes, the earlier one too, and the exit code', async context => {
+  contract('attach delivers earlier output, live output and the exit code', async context => {
     const { runtime, make } = context
     const run = await prepared(runtime, make(COMMANDS.talkAndEnd))
     await runtime.start(run)
     const { signal } = new AbortController()
     const attach = (fromStart: boolean) => runtime.open(run.key, attachRequest(fromStart), { signal })
-    for (const moment of ['while it runs', 'after its end']) {
+    for (const moment of ['while it runs', 'after it exited']) {
       const { stdout, frames } = await listen(await attach(true))
       assert.is(stdout, 'one\ntwo\n', moment)
-      assert.equal(frames[0], { type: 'end', stream: 'stdin' }, 'it takes no input, and says so')
+      assert.equal(frames[0], { type: 'end', stream: 'stdin' }, 'the first frame closes stdin')
       assert.equal(frames.at(-1), { type: 'exit', code: 0 }, moment)
     }
-    assert.is((await failureFrom(attach(false))).code, 'E_NOT_FOUND', 'nothing more will come')
+    assert.is(
+      (await failureFrom(attach(false))).code,
+      'E_NOT_FOUND',
+      'an exited container has no live output',
+    )
   })
 
-  story('a session with a container that does not run is refused', async ({ runtime, make }) => {
+  contract('opening a session fails for a container that is not running', async ({ runtime, make }) => {
     const { signal } = new AbortController()
     const opening = runtime.open(make(COMMANDS.sleep).key, execRequest(['cat']), { signal })
     assert.is((await failureFrom(opening)).code, 'E_NOT_FOUND')
   })
 
-  story('a session that is closed gives no exit code', async context => {
+  contract('a closed session reports no exit code', async context => {
     const controller = new AbortController()
     const open = await opener(context, controller.signal)
     const [byCall, bySignal] = [await open(execRequest(['cat'])), await open(execRequest(['cat']))]
-    const heard = Promise.all([listen(byCall), listen(bySignal)])
+    const received = Promise.all([listen(byCall), listen(bySignal)])
     byCall.close()
     byCall.close()
     controller.abort()
-    for (const { frames } of await heard)
+    for (const { frames } of await received)
       assert.not.ok(
         frames.some(({ type }) => type === 'exit'),
         'no exit code',
@@ -111,30 +117,30 @@ export const sessionStories = (story: Story): void => {
   })
 }
 
-/** For runtimes that run real commands. */
-export const realSessionStories = (story: Story): void => {
-  story('exit codes arrive as they are, after all output', async context => {
+/** Tests for runtimes that run real commands. */
+export const realSessionStories = (contract: Story): void => {
+  contract('exit codes arrive unchanged, after all output', async context => {
     const open = await opener(context)
     for (const [command, code, stdout] of [
       [['sh', '-c', 'echo out; echo err >&2'], 0, 'out\n'],
       [['sh', '-c', 'echo out; exit 3'], 3, 'out\n'],
       [['sh', '-c', 'kill -9 $$'], 137, ''],
     ] as const) {
-      const heard = await listen(await open(execRequest(command)))
-      assert.is(heard.stdout, stdout)
-      assert.equal(heard.frames.at(-1), { type: 'exit', code }, command.join(' '))
+      const received = await listen(await open(execRequest(command)))
+      assert.is(received.stdout, stdout)
+      assert.equal(received.frames.at(-1), { type: 'exit', code }, command.join(' '))
     }
     const missing = await listen(await open(execRequest(['no-such-command'])))
     assert.match(missing.stdout + missing.stderr, /no-such-command.* not found/)
     const code = missing.frames.at(-1)
     assert.ok(
       code?.type === 'exit' && (code.code === 126 || code.code === 127),
-      'as shells and Docker say it',
+      'a missing command exits with 126 or 127, as in shells and Docker',
     )
   })
 
-  story(
-    'a command goes on when its caller has gone: its input ends, and its output is dropped',
+  contract(
+    'a command continues after its client disconnects: stdin closes, and output is discarded',
     async context => {
       const open = await opener(context)
       const talk = 'i=0; while [ $i -lt 3000 ]; do echo "a line of thirty characters ..."; i=$((i + 1)); done'
@@ -149,24 +155,27 @@ export const realSessionStories = (story: Story): void => {
     },
   )
 
-  story('a command gets the container’s variables and folder, and those of the request', async context => {
-    const open = await opener(context)
-    const request = execRequest(['sh', '-c', 'echo "$TUTTI_NODE $GREETING"; pwd'], {
-      env: { GREETING: 'a "b" $c' },
-      workingDir: '/tmp',
-    })
-    assert.is((await listen(await open(request))).stdout, 'ash a "b" $c\n/tmp\n')
-  })
+  contract(
+    'a command gets the container’s environment, and the variables and directory of the request',
+    async context => {
+      const open = await opener(context)
+      const request = execRequest(['sh', '-c', 'echo "$TUTTI_NODE $GREETING"; pwd'], {
+        env: { GREETING: 'a "b" $c' },
+        workingDir: '/tmp',
+      })
+      assert.is((await listen(await open(request))).stdout, 'ash a "b" $c\n/tmp\n')
+    },
+  )
 
-  story('files are copied into a container and out of it', async context => {
+  contract('files are copied into a container and out of it', async context => {
     const open = await opener(context)
     const copy = (type: 'archive' | 'extract', path: string) => open({ ...UNUSED, type, path })
     const into = async (path: string, archive: Uint8Array): Promise<Heard> => {
       const session = await copy('extract', path)
-      const heard = listen(session)
+      const received = listen(session)
       await session.write({ type: 'data', stream: 'stdin', bytes: archive })
       await session.write(END)
-      return heard
+      return received
     }
     const text = String.fromCharCode(...Array(256).keys())
     const archive = await packed([
@@ -186,7 +195,7 @@ export const realSessionStories = (story: Story): void => {
     assert.is((await failureFrom(into('/nowhere', archive))).code, 'E_NOT_FOUND')
   })
 
-  story('megabytes pass through a command, and a slow reader slows it', async context => {
+  contract('megabytes pass through a command, and a slow reader applies backpressure', async context => {
     const open = await opener(context)
     const session = await open(execRequest(['cat']))
     const chunk = new Uint8Array(50_000).fill(7)
@@ -197,7 +206,7 @@ export const realSessionStories = (story: Story): void => {
       await session.write(END)
     })()
     await new Promise(done => setTimeout(done, 500))
-    assert.ok(writtenBytes < 5 * MEGABYTE, `${writtenBytes} bytes were taken while nobody read`)
+    assert.ok(writtenBytes < 5 * MEGABYTE, `${writtenBytes} bytes were accepted without a reader`)
     let bytes = 0
     let last: Frame | null = null
     for await (const frame of session.frames) {
@@ -209,7 +218,7 @@ export const realSessionStories = (story: Story): void => {
     assert.equal(last, { type: 'exit', code: 0 })
   })
 
-  story('a link in a container leads no copy to the machine’s own files', async context => {
+  contract('a copy cannot follow a symlink in the container to host files', async context => {
     const { runtime, make } = context
     const outside = mkdtempSync(join(tmpdir(), 'tutti-outside-'))
     try {
@@ -230,10 +239,10 @@ export const realSessionStories = (story: Story): void => {
         const writing = runtime.open(run.key, { ...UNUSED, type: 'extract', path: `/${path}/` }, { signal })
         await failureFrom(
           writing.then(async session => {
-            const heard = listen(session)
+            const received = listen(session)
             await session.write({ type: 'data', stream: 'stdin', bytes: archive })
             await session.write(END)
-            await heard
+            await received
           }),
         )
       }
@@ -243,13 +252,13 @@ export const realSessionStories = (story: Story): void => {
     }
   })
 
-  story('a signal reaches the command, and a pause holds all that it has started', async context => {
+  contract('a signal reaches the command, and a pause freezes all its child processes', async context => {
     const { runtime, make, events } = context
     const script = `trap 'echo hup' HUP; (while :; do echo tick; sleep 0.05; done) & while :; do sleep 0.05; done`
     const run = await prepared(runtime, make(['sh', '-c', script]))
     await runtime.start(run)
     const { signal } = new AbortController()
-    const steer = async (request: Steering) =>
+    const control = async (request: ControlRequest) =>
       (await listen(await runtime.open(run.key, { ...UNUSED, ...request }, { signal }))).frames
     const output = await runtime.open(run.key, attachRequest(true), { signal })
     let text = ''
@@ -259,33 +268,41 @@ export const realSessionStories = (story: Story): void => {
     })()
     const isPaused = async () => (await runtime.list()).find(({ key }) => key.pod === run.key.pod)?.isPaused
     await until('the first output', () => text.includes('tick'))
-    assert.equal(await steer({ type: 'signal', signal: 'HUP' }), [{ type: 'exit', code: 0 }])
-    await until('the answer to the signal', () => text.includes('hup'))
-    assert.is((await failureFrom(steer({ type: 'signal', signal: 'NONE' }))).code, 'E_INVALID')
-    assert.is((await failureFrom(steer({ type: 'unpause' }))).code, 'E_CONFLICT', 'it is not paused')
+    assert.equal(await control({ type: 'signal', signal: 'HUP' }), [{ type: 'exit', code: 0 }])
+    await until('the output of the signal handler', () => text.includes('hup'))
+    assert.is((await failureFrom(control({ type: 'signal', signal: 'NONE' }))).code, 'E_INVALID')
+    assert.is(
+      (await failureFrom(control({ type: 'unpause' }))).code,
+      'E_CONFLICT',
+      'the container is not paused',
+    )
 
-    await steer({ type: 'pause' })
-    await until('the event', () => events.some(event => event.type === 'paused' && event.isPaused))
-    assert.is(await isPaused(), true, 'the listing tells it')
-    assert.is((await failureFrom(steer({ type: 'pause' }))).code, 'E_CONFLICT', 'it is paused already')
+    await control({ type: 'pause' })
+    await until('the pause event', () => events.some(event => event.type === 'paused' && event.isPaused))
+    assert.is(await isPaused(), true, 'the container is listed as paused')
+    assert.is(
+      (await failureFrom(control({ type: 'pause' }))).code,
+      'E_CONFLICT',
+      'the container is already paused',
+    )
     await new Promise(done => setTimeout(done, 200))
     const before = text
     await new Promise(done => setTimeout(done, 300))
-    assert.is(text, before, 'nothing of it runs')
-    await steer({ type: 'unpause' })
+    assert.is(text, before, 'a paused container produces no output')
+    await control({ type: 'unpause' })
     await until('more output', () => text.length > before.length)
     assert.is(await isPaused(), undefined)
 
-    await steer({ type: 'pause' })
+    await control({ type: 'pause' })
     const end = await runtime.stop(run.key, 5_000)
-    assert.is(end?.exitCode, 143, 'a paused one can still end by itself')
+    assert.is(end?.exitCode, 143, 'a paused container still stops gracefully')
     await reading
   })
 
-  story('a terminal follows the window, passes Ctrl-C on, and ends with the shell’s code', async context => {
+  contract('a terminal is resized, forwards Ctrl-C, and returns the shell’s exit code', async context => {
     const open = await opener(context)
     const session = await open(execRequest(['sh'], { tty: true }))
-    const { shows, over } = screenOf(session)
+    const { shows, exitCode } = screenOf(session)
     const type = (text: string) => session.write(data(text))
     await session.write({ type: 'resize', columns: 132, rows: 43 })
     await type('stty size; tty\r')
@@ -299,26 +316,26 @@ export const realSessionStories = (story: Story): void => {
     await type('echo $((6 * 7))\r')
     await shows('42')
     await type('exit 3\r')
-    assert.is(await over, 3)
+    assert.is(await exitCode, 3)
   })
 
-  story('the end of the input ends a command in a terminal', async context => {
+  contract('closing stdin makes a command in a terminal exit', async context => {
     const open = await opener(context)
     const session = await open(execRequest(['cat'], { tty: true }))
-    const { shows, over } = screenOf(session)
+    const { shows, exitCode } = screenOf(session)
     await session.write(data('line\r'))
     await shows('line\r\nline\r\n')
     await session.write(END)
-    assert.is(await over, 0)
+    assert.is(await exitCode, 0)
   })
 }
 
 const MEGABYTE = 1_000_000
 
-/** Waits for a text on the screen of a terminal. */
+/** Collects the output of a terminal session, so that a test can wait for a string. */
 const screenOf = (session: Session) => {
   let text = ''
-  const over = (async () => {
+  const exitCode = (async () => {
     for await (const frame of session.frames) {
       if (frame.type === 'data') text += Buffer.from(frame.bytes).toString()
       if (frame.type === 'exit') return frame.code
@@ -326,11 +343,11 @@ const screenOf = (session: Session) => {
     return null
   })()
   return {
-    over,
-    /** Returns what stands there up to the text, and forgets it. */
-    shows: async (wanted: string): Promise<string> => {
-      await until(`"${wanted}" on the screen`, () => text.includes(wanted))
-      const end = text.indexOf(wanted) + wanted.length
+    exitCode,
+    /** Waits for the string, then consumes and returns the output up to and including it. */
+    shows: async (expected: string): Promise<string> => {
+      await until(`"${expected}" on the screen`, () => text.includes(expected))
+      const end = text.indexOf(expected) + expected.length
       const seen = text.slice(0, end)
       text = text.slice(end)
       return seen

@@ -1,4 +1,4 @@
-/** Sessions with a container of another node: two nodes, and a pod that one of them runs. */
+/** Sessions with a container on another node: two nodes, one of which runs the pod. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../node/async/clock.ts'
@@ -23,23 +23,23 @@ let running: Transport[] = []
 
 type MakeTransport = () => Promise<Transport>
 
-/** `near` runs the pod, `far` does not. */
-const twoNodes = async (make: MakeTransport, play: Script) => {
+/** Starts two nodes: `near` runs the pod, and `far` does not. */
+const twoNodes = async (make: MakeTransport, script: Script) => {
   const world = apiWorld(['ash', 'birch'])
   world.apply(spec('web'))
   world.settle()
   const { log } = world
   const [pod] = [...log.state.pods.values()]
   if (pod === undefined) throw new Error('no pod was placed')
-  const asked: SessionRequest[] = []
+  const opened: SessionRequest[] = []
   const peers = new Map<string, Transport>()
   const join = async (self: NodeId) => {
     const transport = withRecording(await make())
     peers.set(self, transport)
     const openLocal: OpenSession = async (request, { signal }) => {
-      asked.push(request)
+      opened.push(request)
       if (request.container === 'none') throw new Failure('E_NOT_FOUND', 'no such container')
-      return scriptedSession(play, signal)
+      return scriptedSession(script, signal)
     }
     const open = createOpenSession({
       self,
@@ -60,7 +60,7 @@ const twoNodes = async (make: MakeTransport, play: Script) => {
   await mesh(near.transport, far.transport)
   const request = (changes: Partial<SessionRequest> = {}) =>
     ({ ...execRequest(['cat'], { user: 'app' }), pod: pod.id, ...changes }) as SessionRequest
-  return { near, far, log, pod, asked, request }
+  return { near, far, log, pod, opened, request }
 }
 
 const echo: Script = async function* (input) {
@@ -71,34 +71,34 @@ const echo: Script = async function* (input) {
   yield { type: 'exit', code: 3 }
 }
 
-/** The same over every transport. */
-const sessionStories = (name: string, make: MakeTransport) => {
-  const story = suite(`sessions with containers of other nodes, ${name}`)
-  story.after.each(async () => {
+/** Builds the same suite for each transport. */
+const defineSuite = (name: string, make: MakeTransport) => {
+  const test = suite(`remote sessions, ${name}`)
+  test.after.each(async () => {
     for (const transport of running) await transport.stop()
   })
 
-  story('frames of every type pass in both directions, and the request arrives whole', async () => {
-    const { far, asked, request } = await twoNodes(make, echo)
+  test('frames of every type pass in both directions, and the request arrives unchanged', async () => {
+    const { far, opened, request } = await twoNodes(make, echo)
     const session = await far.open(request(), { signal: never })
-    const heard = listen(session)
+    const received = listen(session)
     const frames: Frame[] = [
       { type: 'resize', columns: 80, rows: 24 },
       { type: 'data', stream: 'stdin', bytes: Uint8Array.of(0, 255, 10) },
       { type: 'end', stream: 'stdin' },
     ]
     for (const frame of frames) await session.write(frame)
-    assert.equal(JSON.parse(JSON.stringify((await heard).frames)), [
+    assert.equal(JSON.parse(JSON.stringify((await received).frames)), [
       frames[0],
       { type: 'data', stream: 'stdout', bytes: { type: 'Buffer', data: [0, 255, 10] } },
       frames[2],
       { type: 'exit', code: 3 },
     ])
-    assert.equal(asked, [request()])
+    assert.equal(opened, [request()])
   })
 
-  story('signals and pauses reach the node of the container', async () => {
-    const { far, pod, asked } = await twoNodes(make, doneScript)
+  test('signals and pauses reach the node of the container', async () => {
+    const { far, pod, opened } = await twoNodes(make, doneScript)
     const target = { pod: pod.id, container: 'main' }
     const requests: readonly SessionRequest[] = [
       { ...target, type: 'signal', signal: 'HUP' },
@@ -109,10 +109,10 @@ const sessionStories = (name: string, make: MakeTransport) => {
       const { frames } = await listen(await far.open(request, { signal: never }))
       assert.equal(frames, [{ type: 'exit', code: 0 }], request.type)
     }
-    assert.equal(asked, requests)
+    assert.equal(opened, requests)
   })
 
-  story('what the other node refuses with arrives as it is', async () => {
+  test('an error of the remote node arrives unchanged', async () => {
     const { far, request } = await twoNodes(make, echo)
     const failure = await failureFrom(far.open(request({ container: 'none' }), { signal: never }))
     assert.equal([failure.code, failure.message], ['E_NOT_FOUND', 'no such container'])
@@ -120,14 +120,14 @@ const sessionStories = (name: string, make: MakeTransport) => {
     assert.is(unknown.code, 'E_NOT_FOUND')
   })
 
-  story('a session whose node dies ends with an error and without an exit code', async () => {
+  test('a session whose node dies fails without an exit code', async () => {
     const { near, far, request } = await twoNodes(make, echo)
     const session = await far.open(request(), { signal: never })
-    const heard: Frame[] = []
+    const received: Frame[] = []
     const reading = failureFrom(
       (async () => {
         for await (const frame of session.frames) {
-          heard.push(frame)
+          received.push(frame)
           void near.transport.stop()
         }
       })(),
@@ -135,52 +135,52 @@ const sessionStories = (name: string, make: MakeTransport) => {
     await session.write({ type: 'data', stream: 'stdin', bytes: Uint8Array.of(1) })
     assert.is((await reading).code, 'E_UNREACHABLE')
     assert.equal(
-      heard.map(({ type }) => type),
+      received.map(({ type }) => type),
       ['data'],
     )
     await session.write({ type: 'end', stream: 'stdin' })
   })
 
-  story('a slow reader on another node slows the container, and gets everything', async () => {
+  test('a slow remote reader applies backpressure to the container, and loses no output', async () => {
     const count = 160
-    let given = 0
+    let produced = 0
     const { far, request } = await twoNodes(make, async function* () {
-      for (; given < count; given++)
+      for (; produced < count; produced++)
         yield { type: 'data', stream: 'stdout', bytes: new Uint8Array(FRAME_BYTES_MAX) }
       yield { type: 'exit', code: 0 }
     })
     const session = await far.open(request(), { signal: never })
     await new Promise(done => setTimeout(done, 200))
-    assert.ok(given < count / 4, `${given} of ${count} frames were taken from the container`)
+    assert.ok(produced < count / 4, `${produced} of ${count} frames were read from the container`)
     const { stdout, frames } = await listen(session)
     assert.is(stdout.length, count * FRAME_BYTES_MAX)
     assert.equal(frames.at(-1), { type: 'exit', code: 0 })
   })
 
-  story('closing a session ends it on the node of the container, also one that is silent', async () => {
+  test('closing a session aborts it on the node of the container, even while it is idle', async () => {
     const closed = Promise.withResolvers<void>()
     const { far, request } = await twoNodes(make, async function* (_, signal) {
       signal.addEventListener('abort', () => closed.resolve())
       await closed.promise
     })
     const session = await far.open(request(), { signal: never })
-    const heard = listen(session)
+    const received = listen(session)
     await session.write({ type: 'end', stream: 'stdin' })
     await new Promise(done => setTimeout(done, 100))
     session.close()
-    assert.equal((await heard).frames, [])
+    assert.equal((await received).frames, [])
     await closed.promise
   })
 
-  return story
+  return test
 }
 
 const network = memoryNetwork({ clock, random: Math.random })
 let nodeCount = 0
-const inMemory = sessionStories('in memory', async () =>
+const inMemory = defineSuite('in memory', async () =>
   network.transport({ self: `node-${nodeCount++}`, listen: '127.0.0.1:0', log: silentLog }),
 )
-const overLibp2p = sessionStories('over libp2p', async () => {
+const overLibp2p = defineSuite('over libp2p', async () => {
   const { privateKey } = await generateIdentity()
   return createLibp2pTransport({ privateKey, listen: '127.0.0.1:0', clock, log: silentLog })
 })

@@ -1,4 +1,7 @@
-/** Starts that come to nothing: on a data directory in use, under a name that is taken, from a copy, interrupted. They change nothing. */
+/**
+ * Daemon restarts, and starts that must fail without side effects: a data directory in use, a duplicate name, a copied
+ * directory, an interrupt.
+ */
 import { spawn } from 'node:child_process'
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
@@ -13,7 +16,7 @@ import { LAUNCHER } from '../harness/program/launcher.ts'
 import { run, until } from '../harness/run-command.ts'
 
 const soon = () => AbortSignal.timeout(20_000)
-/** A program may take long to start on a busy machine. That is waited for by itself, and no part of what follows. */
+/** A daemon can be slow to start on a busy machine, so startup has its own timeout. */
 const START_MS_MAX = 60_000
 const started = (node: DemoNode) => node.ready(AbortSignal.timeout(START_MS_MAX))
 
@@ -25,14 +28,14 @@ test.after(() => cluster.stop())
 
 const recordOf = (node: DemoNode): string => readFileSync(path.join(node.directory, 'node.json'), 'utf8')
 
-/** `tutti start` in the node's directory until it ends by itself. */
+/** Runs `tutti start` in the node's data directory until it exits. */
 const startIn = (node: DemoNode, flags: readonly string[]) =>
   run(process.execPath, [LAUNCHER, 'start', '--data', node.directory, '--api', 'off', ...flags], {
     timeoutMs: START_MS_MAX,
     env: { ...process.env, NO_COLOR: '1' },
   })
 
-test('a second program in one data directory is refused before it touches anything', async () => {
+test('a second daemon in the same data directory fails before it changes anything', async () => {
   const birch = cluster.node(1)
   const before = recordOf(birch)
   const { code, stderr } = await startIn(birch, ['--name', 'impostor', '--listen', '127.0.77.9:7701'])
@@ -42,7 +45,7 @@ test('a second program in one data directory is refused before it touches anythi
   assert.is((await birch.client(soon()).status()).node, 'birch')
 })
 
-test('a node that starts again under a name that is taken says so and ends; without it, it is itself again', async () => {
+test('a restart under a duplicate name fails, and a plain restart keeps the original name', async () => {
   const birch = cluster.node(1)
   await birch.stop()
   const before = recordOf(birch)
@@ -54,7 +57,7 @@ test('a node that starts again under a name that is taken says so and ends; with
   assert.is((await started(birch)).node, 'birch')
 })
 
-test('a node that is stopped and started again adopts its pods: a batch runs once', async () => {
+test('a restarted node adopts its pods, so a batch runs only once', async () => {
   const [ash, birch] = [cluster.node(0), cluster.node(1)]
   const runs = path.join(cluster.directory, 'runs')
   const spec = `name: once
@@ -72,7 +75,7 @@ restart: { policy: never }
   await pause(1_000)
   birch.start({ runtime: 'process', join: null, token: null })
   await started(birch)
-  await until('both pods to end', 20_000, async () => ((await podsIn('succeeded')) === 2 ? true : null))
+  await until('both pods to succeed', 20_000, async () => ((await podsIn('succeeded')) === 2 ? true : null))
   assert.is(readFileSync(runs, 'utf8'), 'run\nrun\n')
 })
 
@@ -82,7 +85,10 @@ const copyFiles = (from: DemoNode, to: DemoNode): void => {
   cpSync(from.directory, to.directory, { recursive: true, filter: isFile })
 }
 
-/** Like a snapshot of its disk. A node that checkpoints its log between the copies of two files would leave a damaged copy. */
+/**
+ * Copies the files while the daemon is frozen, like a disk snapshot. A log checkpoint between the copies of two files
+ * would corrupt the copy.
+ */
 const copyFilesOfRunning = async (from: DemoNode, to: DemoNode): Promise<void> => {
   const pid = from.pid as number
   const isStopped = (task: string) => /\) T /.test(readFileSync(`/proc/${pid}/task/${task}/stat`, 'utf8'))
@@ -101,22 +107,22 @@ const copyFilesOfRunning = async (from: DemoNode, to: DemoNode): Promise<void> =
   }
 }
 
-test('a copy of a data directory is refused while the node runs, whichever of the two that is', async () => {
+test('a data directory and its copy cannot run at the same time, whichever starts first', async () => {
   const birch = cluster.node(1)
   const far = path.join(cluster.directory, 'far')
   mkdirSync(far)
   const copy = new DemoNode('birch', '127.0.77.8', far)
   cluster.nodes.push(copy)
   await copyFilesOfRunning(birch, copy)
-  const refused = await startIn(copy, ['--listen', copy.peerAddress])
-  assert.match(refused.stderr, `node birch already runs at ${birch.peerAddress}`, refused.stderr)
-  assert.match(refused.stderr, `start --data NEW-DIRECTORY --join ${birch.peerAddress}`)
-  assert.is(refused.code, 4)
+  const rejected = await startIn(copy, ['--listen', copy.peerAddress])
+  assert.match(rejected.stderr, `node birch already runs at ${birch.peerAddress}`, rejected.stderr)
+  assert.match(rejected.stderr, `start --data NEW-DIRECTORY --join ${birch.peerAddress}`)
+  assert.is(rejected.code, 4)
   await birch.stop()
   copyFiles(birch, copy)
   copy.start({ runtime: 'process', join: null, token: null })
   await started(copy)
-  await until('the others to know its new address', 20_000, async () => {
+  await until('the other nodes to learn the new address', 20_000, async () => {
     const nodes = await cluster.node(0).client(soon()).nodes()
     return nodes.some(({ peerAddress }) => peerAddress === copy.peerAddress) ? true : null
   })
@@ -124,7 +130,7 @@ test('a copy of a data directory is refused while the node runs, whichever of th
   assert.match(stderr, `node birch already runs at ${copy.peerAddress}`, stderr)
 })
 
-test('a member whose log is gone does not vote again as if it had promised nothing', async () => {
+test('a member whose Raft log is lost fails to start, so that it cannot vote twice', async () => {
   const birch = cluster.node(1)
   await birch.stop()
   for (const name of ['raft.db', 'raft.db-wal', 'raft.tail', 'snapshots'])
@@ -134,14 +140,14 @@ test('a member whose log is gone does not vote again as if it had promised nothi
   assert.is(code, 1)
 })
 
-test('a start that waits for others ends at once when it is asked to', async () => {
-  const asked = Promise.withResolvers<void>()
-  const silent = createServer(socket => {
+test('a daemon that is waiting to join exits promptly on SIGTERM', async () => {
+  const connected = Promise.withResolvers<void>()
+  const unresponsive = createServer(socket => {
     socket.on('error', () => undefined)
-    asked.resolve()
+    connected.resolve()
   })
-  await new Promise<void>(resolve => silent.listen(0, '127.0.77.9', resolve))
-  const join = `127.0.77.9:${(silent.address() as AddressInfo).port}`
+  await new Promise<void>(resolve => unresponsive.listen(0, '127.0.77.9', resolve))
+  const join = `127.0.77.9:${(unresponsive.address() as AddressInfo).port}`
   const { text } = createToken(generateCluster(0).publicKey)
   const data = path.join(cluster.directory, 'late')
   const flags = ['--join', join, '--data', data, '--api', 'off', '--listen', '127.0.77.9:0']
@@ -149,16 +155,16 @@ test('a start that waits for others ends at once when it is asked to', async () 
     stdio: 'ignore',
     env: { ...process.env, TUTTI_TOKEN: text },
   })
-  const ended = new Promise<number | null>(resolve => child.once('exit', resolve))
+  const exited = new Promise<number | null>(resolve => child.once('exit', resolve))
   try {
-    await asked.promise
+    await connected.promise
     const sinceMs = performance.now()
     child.kill('SIGTERM')
-    assert.is(await ended, 143)
-    assert.ok(performance.now() - sinceMs < 2_000, 'at once')
+    assert.is(await exited, 143)
+    assert.ok(performance.now() - sinceMs < 2_000, 'the daemon exits within two seconds')
   } finally {
     child.kill('SIGKILL')
-    silent.close()
+    unresponsive.close()
   }
 })
 

@@ -1,4 +1,4 @@
-/** What every store of volumes must do: the contract of VolumeStore in node/runtime/pod-sandbox.ts. */
+/** The contract of `VolumeStore` in node/runtime/pod-sandbox.ts, as tests that run against every implementation. */
 
 import { type Header, pack } from 'tar-stream'
 import type { suite } from 'uvu'
@@ -8,7 +8,7 @@ import { failureFrom } from './runtime-suite.ts'
 
 type Entry = Partial<Header> & { readonly name: string; readonly text?: string }
 
-/** A tar of these entries. Without an end it breaks off. */
+/** Yields a tar of these entries. If `hasEnd` is false, the stream is truncated and throws. */
 export async function* tarOf(entries: readonly Entry[], hasEnd = true): AsyncGenerator<Uint8Array> {
   const tar = pack()
   for (const { text = '', ...header } of entries) tar.entry(header as Header, text)
@@ -27,25 +27,25 @@ const bytesOf = async (store: VolumeStore, name: string): Promise<Buffer> => {
 }
 
 export const volumeStories = <T>(
-  story: ReturnType<typeof suite<T>>,
+  test: ReturnType<typeof suite<T>>,
   storeOf: (context: T) => VolumeStore | undefined,
 ): void => {
-  const tell = (rule: string, act: (volumes: VolumeStore) => Promise<void>) =>
-    story(rule, async context => {
+  const volumeTest = (rule: string, act: (volumes: VolumeStore) => Promise<void>) =>
+    test(rule, async context => {
       const volumes = storeOf(context)
-      assert.ok(volumes, 'there are volumes')
+      assert.ok(volumes, 'the runtime has a volume store')
       if (volumes !== undefined) await act(volumes)
     })
   const names = async (store: VolumeStore) => (await store.list()).map(({ name }) => name).sort()
 
-  tell('volumes are made, listed and removed, each as often as asked', async volumes => {
+  volumeTest('volumes are listed, and create and remove are idempotent', async volumes => {
     for (const name of ['data', 'data', 'data-web.1']) await volumes.create(name)
     assert.equal(await names(volumes), ['data', 'data-web.1'])
     for (const name of ['data', 'data', 'data-web.1', 'never']) await volumes.remove(name)
     assert.equal(await names(volumes), [])
   })
 
-  tell('the files of a volume come and go as a tar', async volumes => {
+  volumeTest('the files of a volume are exported and imported as tar', async volumes => {
     await volumes.create('first')
     const entries = [
       { name: 'folder', type: 'directory', mode: 0o750 },
@@ -54,12 +54,12 @@ export const volumeStories = <T>(
     ] as const
     await volumes.write('first', tarOf(entries))
     await volumes.write('second', volumes.read('first'))
-    assert.ok((await bytesOf(volumes, 'second')).includes('kept'), 'the text has arrived')
-    assert.ok((await bytesOf(volumes, 'second')).includes('/usr/share/elsewhere'), 'the link has arrived')
+    assert.ok((await bytesOf(volumes, 'second')).includes('kept'), 'the file is copied')
+    assert.ok((await bytesOf(volumes, 'second')).includes('/usr/share/elsewhere'), 'the symlink is copied')
     for (const name of ['first', 'second']) await volumes.remove(name)
   })
 
-  tell('a tar that breaks off, or leaves the volume, changes nothing', async volumes => {
+  volumeTest('a tar that is truncated or escapes the volume changes nothing', async volumes => {
     await volumes.write('data', tarOf([{ name: 'file', text: 'of before' }]))
     for (const tar of [
       tarOf([{ name: 'file', text: 'new'.repeat(1_000) }], false),
@@ -70,12 +70,12 @@ export const volumeStories = <T>(
       ]),
     ]) {
       await failureFrom(volumes.write('data', tar))
-      assert.ok((await bytesOf(volumes, 'data')).includes('of before'), 'the former file is there')
+      assert.ok((await bytesOf(volumes, 'data')).includes('of before'), 'the old file remains')
     }
     await volumes.remove('data')
   })
 
-  tell('a volume that is not there cannot be read', async volumes => {
+  volumeTest('reading a missing volume fails with E_NOT_FOUND', async volumes => {
     assert.is((await failureFrom(bytesOf(volumes, 'never'))).code, 'E_NOT_FOUND')
   })
 }

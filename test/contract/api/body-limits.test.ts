@@ -1,4 +1,4 @@
-/** Bodies above the limits are refused by every API, with the limit in the error. Large real documents are accepted. */
+/** Every API rejects oversized bodies, with the limit in the error. Large realistic documents are accepted. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { KubernetesObject } from '../../../node/dialects/kubernetes/core/object.ts'
@@ -9,23 +9,23 @@ import { spec } from '../../harness/api/world.ts'
 const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps'
 const PODS = '/api/v1/namespaces/default/pods'
 
-let site: ApiCluster
+let cluster: ApiCluster
 test.before(async () => {
-  site = await startApiCluster()
+  cluster = await startApiCluster()
 })
 test.after(closeAll)
 
 const send = (method: string, path: string, body: unknown, type = 'json'): Promise<ApiResponse> =>
-  ask(site.local, path, { method, body, headers: { 'content-type': `application/${type}` } })
+  ask(cluster.local, path, { method, body, headers: { 'content-type': `application/${type}` } })
 
-const assertRefused = ({ status, text }: ApiResponse, pattern: RegExp): void => {
+const assertRejected = ({ status, text }: ApiResponse, pattern: RegExp): void => {
   assert.ok(status >= 400 && status < 500, `${status} ${text.slice(0, 200)}`)
   assert.match(text, pattern)
 }
 
 const list = <Item>(length: number, item: (number: number) => Item): Item[] =>
   Array.from({ length }, (_, number) => item(number))
-const texts = (length: number, prefix = 'V'): Record<string, string> =>
+const stringMap = (length: number, prefix = 'V'): Record<string, string> =>
   Object.fromEntries(list(length, number => [`${prefix}${number}`, '1']))
 const pod = (name: string, variables: number): object => ({
   metadata: { name },
@@ -36,13 +36,13 @@ const pod = (name: string, variables: number): object => ({
   },
 })
 
-test('every API refuses too many values, too long lists and too long field names', async () => {
+test('every API rejects too many values, overlong lists and overlong field names', async () => {
   const bodies = [
     [{ a: list(6, () => list(9_000, () => 0)) }, /more than 30000 values/],
-    [{ env: texts(10_001) }, /env has 10001 entries/],
+    [{ env: stringMap(10_001) }, /env has 10001 entries/],
     [{ ports: list(2_001, () => ({})) }, /ports has 2001 entries/],
     [{ ['x'.repeat(9_000)]: 1 }, /field names at x+… are too long/],
-    [{ ['x'.repeat(8_000)]: texts(3_000) }, /field names at x+… are too long/],
+    [{ ['x'.repeat(8_000)]: stringMap(3_000) }, /field names at x+… are too long/],
     [JSON.parse(`${'['.repeat(201)}${']'.repeat(201)}`), /nests more than/],
   ] as const
   for (const path of [
@@ -52,37 +52,40 @@ test('every API refuses too many values, too long lists and too long field names
     '/v2/apps',
     CONFIG_MAPS,
   ])
-    for (const [body, pattern] of bodies) assertRefused(await send('POST', path, body), pattern)
+    for (const [body, pattern] of bodies) assertRejected(await send('POST', path, body), pattern)
 })
 
-test('brackets and commas in texts are no values', async () => {
+test('brackets and commas inside strings do not count as values', async () => {
   const data = { 'dashboard.json': '[{"a":"\\"},'.repeat(60_000) }
   assert.is((await send('POST', CONFIG_MAPS, { metadata: { name: 'large' }, data })).status, 201)
 })
 
-test('a container has up to 1000 variables in every API', async () => {
+test('every API limits a container to 1000 environment variables', async () => {
   assert.is((await send('POST', PODS, pod('many', 1_000))).status, 201)
-  assertRefused(await send('POST', PODS, pod('more', 1_001)), /env has 1001 entries/)
+  assertRejected(await send('POST', PODS, pod('more', 1_001)), /env has 1001 entries/)
   const Env = list(1_001, number => `V${number}=1`)
   const service = { Name: 'more', TaskTemplate: { ContainerSpec: { Image: 'nginx', Env } } }
-  assertRefused(await send('POST', '/services/create', service), /env has 1001 entries/)
+  assertRejected(await send('POST', '/services/create', service), /env has 1001 entries/)
   for (const count of [1_001, 30_000])
-    assert.is((await send('POST', '/v2/apps', { id: '/more', cmd: 'true', env: texts(count) })).status, 422)
+    assert.is(
+      (await send('POST', '/v2/apps', { id: '/more', cmd: 'true', env: stringMap(count) })).status,
+      422,
+    )
 })
 
-test('a huge pod spec is refused before it is translated', async () => {
+test('a huge pod spec is rejected before it is translated', async () => {
   const containers = list(2_000, number => ({ name: `c${number}`, image: 'nginx', args: ['a', 'b'] }))
-  assertRefused(
+  assertRejected(
     await send('POST', PODS, { metadata: { name: 'crowd' }, spec: { containers } }),
     /pod spec has 12002 values/,
   )
 })
 
-test('a larger workload that an earlier version stored can still be scaled and deleted', async () => {
+test('an oversized workload stored by an earlier version can still be scaled and deleted', async () => {
   const { pod: template, ...rest } = spec('old')
-  site.world.apply({
+  cluster.world.apply({
     ...rest,
-    pod: { ...template, containers: [{ ...template.containers[0]!, env: texts(4_000) }] },
+    pod: { ...template, containers: [{ ...template.containers[0]!, env: stringMap(4_000) }] },
   })
   const path = '/apis/apps/v1/namespaces/default/deployments/old'
   const scaled = await send('PATCH', path, { spec: { replicas: 2 } }, 'merge-patch+json')
@@ -111,18 +114,18 @@ test('YAML may have anchors and merge keys, but no duplicate keys, cycles or exc
     [`a: "${'x'.repeat(300_000)}"`, /in double quotes/],
     ['#\n'.repeat(30_000), /20000 tokens/],
   ] as const)
-    assertRefused(await send('POST', CONFIG_MAPS, text, 'yaml'), pattern)
+    assertRejected(await send('POST', CONFIG_MAPS, text, 'yaml'), pattern)
 })
 
-test('patches cannot grow an object beyond what one body may hold', async () => {
-  await send('POST', CONFIG_MAPS, { metadata: { name: 'grown' }, data: texts(200) })
+test('patches cannot grow an object beyond the body limit', async () => {
+  await send('POST', CONFIG_MAPS, { metadata: { name: 'grown' }, data: stringMap(200) })
   const path = `${CONFIG_MAPS}/grown`
-  assertRefused(await send('PATCH', path, { data: texts(9_900, 'W') }, 'merge-patch+json'), /too large/)
+  assertRejected(await send('PATCH', path, { data: stringMap(9_900, 'W') }, 'merge-patch+json'), /too large/)
   const copies = list(300, number => ({ op: 'copy', from: '/data', path: `/copy${number}` }))
   assert.is((await send('PATCH', path, copies, 'json-patch+json')).status, 422)
 })
 
-test('a JSON patch tests values without regard to the order of keys', async () => {
+test('the test operation of a JSON patch ignores key order', async () => {
   await send('POST', CONFIG_MAPS, { metadata: { name: 'tested' }, data: { a: '1', b: '2' } })
   const statusOf = async (value: object): Promise<number> =>
     (await send('PATCH', `${CONFIG_MAPS}/tested`, [{ op: 'test', path: '/data', value }], 'json-patch+json'))
@@ -130,10 +133,10 @@ test('a JSON patch tests values without regard to the order of keys', async () =
   assert.equal([await statusOf({ b: '2', a: '1' }), await statusOf({ a: '1' })], [200, 422])
 })
 
-test('a strategic merge patch repeats a merge key at most eight times', async () => {
+test('a strategic merge patch may repeat a merge key at most eight times', async () => {
   await send('POST', PODS, pod('repeated', 1))
   const patch = { spec: { containers: list(9, () => ({ name: 'main' })) } }
-  assertRefused(
+  assertRejected(
     await send('PATCH', `${PODS}/repeated`, patch, 'strategic-merge-patch+json'),
     /more than 8 items/,
   )
@@ -141,26 +144,26 @@ test('a strategic merge patch repeats a merge key at most eight times', async ()
 
 test('managed fields do not repeat a long key for each field of its item', async () => {
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name: 'many', uid: 'x'.repeat(600) }]
-  const answer = await send('POST', `${CONFIG_MAPS}?dryRun=All`, {
+  const response = await send('POST', `${CONFIG_MAPS}?dryRun=All`, {
     metadata: { name: 'owned', ownerReferences },
   })
-  assert.not.match(JSON.stringify(answer.json<KubernetesObject>().metadata.managedFields), 'f:kind')
+  assert.not.match(JSON.stringify(response.json<KubernetesObject>().metadata.managedFields), 'f:kind')
 })
 
-test('warnings about thousands of fields fit the header that clients accept', async () => {
-  const answer = await send('POST', CONFIG_MAPS, {
+test('warnings about thousands of fields are truncated to a header size that clients accept', async () => {
+  const response = await send('POST', CONFIG_MAPS, {
     metadata: { name: 'warned' },
-    ...texts(5_000, 'x'.repeat(200)),
+    ...stringMap(5_000, 'x'.repeat(200)),
   })
-  assert.is(answer.status, 201)
-  assert.match(String(answer.headers.warning), /more warnings are left out/)
+  assert.is(response.status, 201)
+  assert.match(String(response.headers.warning), /more warnings are left out/)
 })
 
-test('the patterns of a Docker filter have a limited number of repeats and alternatives', async () => {
+test('Docker filter patterns have a limit on repetitions and alternatives', async () => {
   const listed = (name: readonly string[]) =>
-    ask(site.local, `/containers/json?filters=${encodeURIComponent(JSON.stringify({ name }))}`)
+    ask(cluster.local, `/containers/json?filters=${encodeURIComponent(JSON.stringify({ name }))}`)
   assert.is((await listed(['^/(web|db)-[0-9a-f]{12}$', ...list(300, number => `web-${number}`)])).status, 200)
-  assertRefused(await listed(['((.?){40}){20}x']), /at most 300 repeats/)
+  assertRejected(await listed(['((.?){40}){20}x']), /at most 300 repeats/)
 })
 
 test.run()

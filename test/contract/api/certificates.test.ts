@@ -1,4 +1,7 @@
-/** Uploaded key pairs and the settings of DNS-01 through the API, and what `tutti sites`, `tutti doctor` and the metrics say of certificates. */
+/**
+ * Uploading key pairs and DNS-01 settings through the API, and how `tutti sites`, `tutti doctor` and the metrics report
+ * certificates.
+ */
 import { createPrivateKey } from 'node:crypto'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -56,16 +59,16 @@ const encode = (values: Values): Values =>
   )
 
 const start = async () => {
-  const made = await startApiCluster()
-  const deps = made.world.deps('ash')
-  const admin = clientOf(made.local)
+  const apiCluster = await startApiCluster()
+  const deps = apiCluster.world.deps('ash')
+  const admin = clientOf(apiCluster.local)
   return {
-    made,
+    apiCluster,
     deps,
     admin,
     write: (name: string, values: Values, create = false, client = admin) =>
       client.send('POST', SECRETS, { name, data: encode(values), create }),
-    /** As an earlier version has accepted it. */
+    /** Stores a secret without validation, as an earlier version did. */
     async plant(name: string, values: Values): Promise<void> {
       const bytes = Object.entries(values).map(([key, value]) => [key, Buffer.from(value)])
       const spec = {
@@ -74,7 +77,7 @@ const start = async () => {
         secret: true,
         data: await deps.vault.seal(name, Object.fromEntries(bytes)),
       } as const
-      made.world.log.commit({ type: 'object/Put', atMs: AT_MS, spec, checkIndex: null })
+      apiCluster.world.log.commit({ type: 'object/Put', atMs: AT_MS, spec, checkIndex: null })
     },
     addSite: (name: string, site: object) =>
       admin.must('POST', WORKLOADS, workloadOf(name, { ports: [80] }, { sites: [site] })),
@@ -91,12 +94,12 @@ test('an invalid key pair is rejected with its reason, whether or not a site use
   assert.is((await write('tls', GOOD, true)).status, 200)
   await addSite('shop', { host: HOST, certificate: 'tls' })
   for (const [values, reason] of INVALID) {
-    const answers = [
+    const responses = [
       await write('unused', values, true),
       await write('tls', values),
       await admin.send('PATCH', `${K8S_SECRETS}/tls`, { data: encode(values) }),
     ]
-    for (const { status, text } of answers) {
+    for (const { status, text } of responses) {
       assert.ok(status === 400 || status === 422, `${reason}: ${status} ${text}`)
       assert.match(text, reason)
     }
@@ -110,7 +113,7 @@ test('an invalid key pair is rejected with its reason, whether or not a site use
   assert.is((await write('tls', pairFor(['*.example.org']))).status, 200)
 })
 
-test('what released clients wrote can be written again, and so can placeholders of Kubernetes', async () => {
+test('secrets written by released clients can be rewritten, and Kubernetes placeholders are accepted', async () => {
   const { admin, write, plant, addSite } = await start()
   const junk = { 'tls.crt': 'a', 'tls.key': 'b' }
   await admin.must('POST', K8S_SECRETS, {
@@ -123,10 +126,14 @@ test('what released clients wrote can be written again, and so can placeholders 
   await addSite('typo', { host: 'shop.example.net', certificate: 'tls' })
   assert.is((await write('tls', { ...junk, note: 'new' })).status, 200)
   for (const pair of [GOOD, pairFor([HOST])])
-    assert.is((await write('tls', pair)).status, 200, 'a site that was never covered blocks no renewal')
+    assert.is(
+      (await write('tls', pair)).status,
+      200,
+      'a site that the certificate never covered does not block renewal',
+    )
 })
 
-test('after an unusable write of an earlier version, nodes serve the last usable pair, and say why', async () => {
+test('after an earlier version stores an unusable key pair, nodes serve the last usable one and report why', async () => {
   const { deps, plant, addSite, certificates, doctor } = await start()
   await plant('tls', GOOD)
   await addSite('shop', { host: HOST, certificate: 'tls' })
@@ -139,7 +146,7 @@ test('after an unusable write of an earlier version, nodes serve the last usable
   }
 })
 
-test('a site that names a secret for another hostname, or an unusable one, says so', async () => {
+test('a site reports a certificate that is unusable or for another hostname', async () => {
   const { plant, addSite, certificates } = await start()
   await plant('other', pairFor(['other.org']))
   await plant('locked', { ...GOOD, 'tls.key': encrypt('pkcs8') })
@@ -151,7 +158,7 @@ test('a site that names a secret for another hostname, or an unusable one, says 
   assert.is(locked?.endsAt, null)
 })
 
-test('a failing renewal of a valid certificate shows in the sites, the doctor and the metrics', async () => {
+test('a failing renewal of a valid certificate is reported by sites, doctor and metrics', async () => {
   const { deps, admin, addSite, certificates, doctor } = await start()
   const store = createStore(deps)
   await addSite('shop', { host: HOST })
@@ -175,13 +182,13 @@ test('a failing renewal of a valid certificate shows in the sites, the doctor an
 
 const HOOK = { zones: 'example.org', hook: '/usr/local/bin/dns-hook', API_TOKEN: 'secret' }
 
-test('only an admin configures a DNS provider, and one that an earlier version has stored does not count', async () => {
-  const { made, deps, admin, write, plant } = await start()
+test('only an admin can configure a DNS provider, and one stored by an earlier version is ignored', async () => {
+  const { apiCluster, deps, admin, write, plant } = await start()
   const countProviders = async () => (await readDnsProviders(deps.consensus.state(), deps.vault)).length
-  const token = await made.tokenFor('operator', { grants: ['secrets'] })
+  const token = await apiCluster.tokenFor('operator', { grants: ['secrets'] })
   const others = [
-    clientOf(made.remote, { authorization: `Bearer ${token}` }),
-    await tenantOf(made, 'default', ['secrets']),
+    clientOf(apiCluster.remote, { authorization: `Bearer ${token}` }),
+    await tenantOf(apiCluster, 'default', ['secrets']),
   ]
   for (const client of others) {
     assert.is((await write('site.dns', HOOK, true, client)).status, 403)
@@ -201,7 +208,7 @@ test('only an admin configures a DNS provider, and one that an earlier version h
   assert.is(await countProviders(), 1)
 })
 
-test('invalid settings of a DNS provider or an external account are rejected', async () => {
+test('invalid DNS provider or external account binding settings are rejected', async () => {
   const { admin, write } = await start()
   const update = { zones: 'example.org', server: 'ns.example.org:53', 'tsig-key': 'k', 'tsig-secret': 'AAAA' }
   const cases: readonly (readonly [string, Values, RegExp])[] = [
@@ -223,7 +230,7 @@ test('invalid settings of a DNS provider or an external account are rejected', a
   assert.match(asConfig.text, /must be a secret/)
 })
 
-test('a DNS provider serves only its zones and its namespaces, and a wildcard without one says what it needs', async () => {
+test('a DNS provider serves only its zones and namespaces, and a wildcard site reports a missing one', async () => {
   const { deps, write, addSite, certificates } = await start()
   await write('site.dns', HOOK, true)
   await write('site.dns-lan', { ...HOOK, zones: 'lan.example.org', names: 'all', namespaces: '*' }, true)

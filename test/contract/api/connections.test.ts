@@ -1,4 +1,4 @@
-/** Connections without a request are closed, and no address can use up all of them. */
+/** Connections that send no request are closed, and no IP address can exhaust the connection limit. */
 import { createServer, type Server } from 'node:http'
 import { type AddressInfo, connect, type Socket } from 'node:net'
 import { suite } from 'uvu'
@@ -20,7 +20,7 @@ import { ask } from '../../harness/api/client.ts'
 const test = suite('api connections')
 test.after.each(closeAll)
 
-/** Never ends its own side. */
+/** Opens a socket that stays half-open when the server closes its side. */
 const open = (port: number, localAddress: string): Promise<Socket> =>
   new Promise((resolve, reject) => {
     const socket = connect({ host: '127.0.0.1', port, localAddress, allowHalfOpen: true })
@@ -28,12 +28,12 @@ const open = (port: number, localAddress: string): Promise<Socket> =>
     socket.once('error', reject)
   })
 
-/** The limits of the node's server, with less time for headers. */
-const impatientServer = (): Server =>
+/** A server with the daemon's limits, but a shorter header timeout. */
+const createShortTimeoutServer = (): Server =>
   createServer({ ...SERVER_LIMITS, headersTimeout: 100, connectionsCheckingInterval: 50 })
 
-test('only the headers of a request have a time limit of the server', async () => {
-  const server = impatientServer()
+test('the server timeout applies to request headers, not to the body', async () => {
+  const server = createShortTimeoutServer()
   server.on('request', async (request, response) => {
     let bytes = 0
     for await (const chunk of request) bytes += (chunk as Buffer).byteLength
@@ -50,16 +50,16 @@ test('only the headers of a request have a time limit of the server', async () =
     for await (const chunk of slowHeaders) refusal += String(chunk)
     assert.match(refusal, /^HTTP\/1\.1 408 /)
     slowBody.end('b')
-    let answer = ''
-    for await (const chunk of slowBody) answer += String(chunk)
-    assert.match(answer, /^HTTP\/1\.1 200 [\s\S]*2$/, 'its body took longer than headers may')
+    let reply = ''
+    for await (const chunk of slowBody) reply += String(chunk)
+    assert.match(reply, /^HTTP\/1\.1 200 [\s\S]*2$/, 'a body may take longer than the header timeout')
   } finally {
     server.close()
   }
 })
 
 test('a connection without a request is closed with status 408', async () => {
-  const server = impatientServer()
+  const server = createShortTimeoutServer()
   limitConnections(server, {
     clock: systemClock(),
     incidents: new ThrottledWarnings(silentLog),
@@ -68,12 +68,12 @@ test('a connection without a request is closed with status 408', async () => {
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   try {
     const socket = await open((server.address() as AddressInfo).port, '127.0.0.1')
-    let answer = ''
-    for await (const chunk of socket) answer += String(chunk)
-    assert.match(answer, /^HTTP\/1\.1 408 /)
+    let reply = ''
+    for await (const chunk of socket) reply += String(chunk)
+    assert.match(reply, /^HTTP\/1\.1 408 /)
     const sinceMs = performance.now()
     while (await new Promise(resolve => server.getConnections((_, count) => resolve(count > 0)))) {
-      assert.ok(performance.now() - sinceMs < 5_000, 'the place is free again')
+      assert.ok(performance.now() - sinceMs < 5_000, 'the server releases the connection')
       await new Promise(resolve => setTimeout(resolve, 20))
     }
     socket.destroy()
@@ -82,27 +82,27 @@ test('a connection without a request is closed with status 408', async () => {
   }
 })
 
-test('one address cannot use up all connections, and may connect again when some are closed', async () => {
+test('one IP address cannot exhaust the connection limit, and may reconnect after closing some', async () => {
   const { remote } = await startApiCluster()
-  const silent: Socket[] = []
+  const idle: Socket[] = []
   const status = (localAddress: string) =>
     ask({ ...remote, localAddress }, '/tutti/v1/status').then(
-      answer => answer.status,
+      reply => reply.status,
       () => null,
     )
   try {
-    for (let count = 0; count < 512; count++) silent.push(await open(remote.port, '127.0.0.1'))
-    assert.is(await status('127.0.0.1'), null, 'it has as many as it may have')
-    assert.is(await status('127.0.0.2'), 401, 'another address is heard')
-    for (const socket of silent.splice(0, silent.length - CONNECTIONS_PER_IP_MAX / 2)) socket.destroy()
+    for (let count = 0; count < 512; count++) idle.push(await open(remote.port, '127.0.0.1'))
+    assert.is(await status('127.0.0.1'), null, 'the address is at its limit')
+    assert.is(await status('127.0.0.2'), 401, 'another address is served')
+    for (const socket of idle.splice(0, idle.length - CONNECTIONS_PER_IP_MAX / 2)) socket.destroy()
     const sinceMs = performance.now()
     while ((await status('127.0.0.1')) === null) assert.ok(performance.now() - sinceMs < 5_000)
   } finally {
-    for (const socket of silent) socket.destroy()
+    for (const socket of idle) socket.destroy()
   }
 })
 
-test('a reply tells how long its idle connection stays open', async () => {
+test('the Keep-Alive header of a response sets the idle timeout of its connection', async () => {
   const dialect: DialectFactory = () => ({
     name: 'brief',
     owns: ({ path }) => path === '/brief',
@@ -115,21 +115,21 @@ test('a reply tells how long its idle connection stays open', async () => {
   const { local } = await startApiCluster(['ash'], {}, [...DIALECTS, dialect])
   const socket = connect((local as { readonly socketPath: string }).socketPath)
   socket.write('GET /brief HTTP/1.1\r\nhost: localhost\r\n\r\n')
-  let answeredMs = 0
-  let answer = ''
+  let repliedMs = 0
+  let reply = ''
   for await (const chunk of socket) {
-    answeredMs ||= performance.now()
-    answer += String(chunk)
+    repliedMs ||= performance.now()
+    reply += String(chunk)
   }
-  assert.match(answer, /^HTTP\/1\.1 200 /)
-  const idleMs = performance.now() - answeredMs
+  assert.match(reply, /^HTTP\/1\.1 200 /)
+  const idleMs = performance.now() - repliedMs
   assert.ok(idleMs > 900 && idleMs < SERVER_LIMITS.keepAliveTimeout!, `closed after ${idleMs} ms`)
 })
 
-test('the limit counts IPv4 addresses, and networks of 64 bits in IPv6', () => {
-  const places = ['10.0.0.1', '::ffff:10.0.0.1', '2001:db8::1', '2001:db8:0:0:9:8:7:6', '2001:db8:0:1::1']
+test('the limit applies per IPv4 address and per IPv6 /64', () => {
+  const addresses = ['10.0.0.1', '::ffff:10.0.0.1', '2001:db8::1', '2001:db8:0:0:9:8:7:6', '2001:db8:0:1::1']
   assert.equal(
-    places.map(remoteAddress => clientKeyOf({ remoteAddress } as Socket)),
+    addresses.map(remoteAddress => clientKeyOf({ remoteAddress } as Socket)),
     ['10.0.0.1', '10.0.0.1', '2001:db8:0:0::/64', '2001:db8:0:0::/64', '2001:db8:0:1::/64'],
   )
   assert.is(clientKeyOf({} as Socket), null, 'the unix socket')

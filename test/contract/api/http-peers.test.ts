@@ -1,4 +1,4 @@
-/** A request that another node answers carries the same bytes, headers and parameters, and its connection works in both directions. */
+/** A request forwarded to another node keeps its bytes, headers and parameters, and its connection is bidirectional. */
 import { request as httpRequest, type IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { suite } from 'uvu'
@@ -8,7 +8,7 @@ import { type ApiCluster, closeAll, startApiCluster } from '../../harness/api/ap
 import { ask, upload } from '../../harness/api/client.ts'
 import { echoDialect } from '../../harness/api/echo-dialect.ts'
 
-const test = suite('http between nodes')
+const test = suite('http forwarding')
 test.after.each(closeAll)
 
 const start = (): Promise<ApiCluster> => startApiCluster(['ash', 'birch'], {}, [...DIALECTS, echoDialect])
@@ -23,21 +23,21 @@ test('a forwarded request keeps its headers, parameters and path', async () => {
   assert.is(there.headers['tutti-node'], 'birch')
 })
 
-test('forwarded bodies are unchanged, small or large, with a length or in chunks', async () => {
+test('forwarded bodies are unchanged, small or large, with Content-Length or chunked', async () => {
   const { local } = await start()
-  const piece = Uint8Array.from({ length: 300_000 }, (_, index) => index % 251)
-  for (const pieces of [[], [piece.subarray(0, 500)], Array.from({ length: 10 }, () => piece)]) {
-    const sent = Buffer.concat(pieces)
+  const chunk = Uint8Array.from({ length: 300_000 }, (_, index) => index % 251)
+  for (const chunks of [[], [chunk.subarray(0, 500)], Array.from({ length: 10 }, () => chunk)]) {
+    const sent = Buffer.concat(chunks)
     for (const headers of [{}, { 'content-length': String(sent.byteLength) }]) {
-      const back = await upload(local, '/echo/bytes?node=birch', pieces, headers)
-      assert.ok(back.equals(sent), `${sent.byteLength} bytes come back`)
+      const back = await upload(local, '/echo/bytes?node=birch', chunks, headers)
+      assert.ok(back.equals(sent), `${sent.byteLength} bytes are echoed`)
     }
   }
   const json = await ask(local, '/echo/json?node=birch', { method: 'POST', body: { env: { A: 1 } } })
   assert.equal(json.json(), { env: { A: 1 } })
 })
 
-test('HEAD and errors are answered by the other node', async () => {
+test('HEAD responses and errors come from the target node', async () => {
   const { local } = await start()
   const head = await ask(local, '/echo/binary?node=birch', { method: 'HEAD' })
   assert.equal([head.status, head.text, head.headers['content-length']], [200, '', '4'])
@@ -45,7 +45,7 @@ test('HEAD and errors are answered by the other node', async () => {
   assert.equal([missing.status, missing.headers['tutti-node']], [404, 'birch'])
 })
 
-test('a takeover connects the client to the other node, and each side can end on its own', async () => {
+test('a hijacked connection is forwarded to the target node, and supports half-close', async () => {
   const { local } = await start()
   const body = '{"Tty":true}'
   const { promise, resolve, reject } = Promise.withResolvers<readonly [IncomingMessage, Duplex]>()

@@ -1,4 +1,7 @@
-/** What the HTTP server offers to every dialect: bytes in both directions, parameters, headers, HEAD, errors and takeovers. */
+/**
+ * What the HTTP server offers to every dialect (compatible API): binary bodies, parameters, headers, HEAD, errors and
+ * connection hijacking.
+ */
 import { once } from 'node:events'
 import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { connect as connectTo } from 'node:net'
@@ -36,26 +39,26 @@ test('routes get all values of a parameter, long names with slashes, and headers
   const name = `team/${'x'.repeat(1_000)}`
   const token = await tokenFor('viewer')
   const { headers } = bearer(token)
-  const answer = await ask(remote, `/echo/request/${encodeURIComponent(name)}?command=ls&command=-l&empty=`, {
+  const reply = await ask(remote, `/echo/request/${encodeURIComponent(name)}?command=ls&command=-l&empty=`, {
     headers: { ...headers, 'X-Registry-Auth': 'abc', cookie: 'a=b' },
   })
-  const seen = answer.json<Seen>()
+  const seen = reply.json<Seen>()
   assert.is(seen.name, name)
   assert.equal(seen.parameters, { command: ['ls', '-l'], empty: [''] })
   assert.equal(seen.query, { command: '-l', empty: '' })
   assert.is(seen.headers['x-registry-auth'], 'abc')
-  assert.not.ok(answer.text.includes(token.slice(-8)), 'the token ends at the server')
+  assert.not.ok(reply.text.includes(token.slice(-8)), 'the token is not passed to the route')
   assert.is(seen.headers.cookie, undefined)
 })
 
-test('bodies of any bytes are unchanged in both directions', async () => {
+test('binary bodies are unchanged in both directions', async () => {
   const { local } = await start()
   const all = Uint8Array.from({ length: 256 }, (_, byte) => byte)
   assert.equal([...(await upload(local, '/echo/bytes', [all]))], [...all])
   assert.equal([...(await upload(local, '/echo/bytes', []))], [])
 })
 
-test('HEAD returns the head of GET, unless it has its own route', async () => {
+test('HEAD returns the headers of GET, unless it has its own route', async () => {
   const { local } = await start()
   const get = await ask(local, '/echo/binary')
   const head = await ask(local, '/echo/binary', { method: 'HEAD' })
@@ -63,23 +66,23 @@ test('HEAD returns the head of GET, unless it has its own route', async () => {
   assert.is(get.headers['content-length'], '4')
   assert.is((await ask(local, '/echo/bytes', { method: 'HEAD' })).status, 204)
   const stream = await ask(local, '/tutti/v1/events?follow=1', { method: 'HEAD' })
-  assert.equal([stream.status, stream.text], [200, ''], 'a stream ends with its head')
+  assert.equal([stream.status, stream.text], [200, ''], 'HEAD of a stream returns only the headers')
 })
 
-test('errors have the form of their API, also for unknown paths and callers', async () => {
+test('errors have the format of their API, also for unknown paths and unauthenticated callers', async () => {
   const { local, remote } = await start()
-  for (const [door, method, path, status, text] of [
+  for (const [endpoint, method, path, status, text] of [
     [local, 'GET', '/echo/none', 404, '/echo/none: E_NOT_FOUND there is no GET /echo/none'],
     [local, 'PUT', '/echo/json', 405, '/echo/json: E_USAGE /echo/json does not allow PUT'],
     [remote, 'GET', '/echo/binary', 401, '/echo/binary: E_AUTH this address requires a token'],
   ] as const) {
-    const answer = await ask(door, path, { method })
-    assert.equal([answer.status, answer.text], [status, text])
+    const reply = await ask(endpoint, path, { method })
+    assert.equal([reply.status, reply.text], [status, text])
   }
   assert.is(
     (await ask(local, '/unknown')).error().code,
     'E_NOT_FOUND',
-    'no API owns the path: the native form',
+    'a path of no API gets the native error format',
   )
 })
 
@@ -92,7 +95,7 @@ const textUntil = async (connection: Duplex, end: string): Promise<string> => {
   return text
 }
 
-test('the JSON body of an upgrade is kept apart from the input after it', async () => {
+test('the JSON body of an upgrade request is separated from the input that follows', async () => {
   const { local } = await start()
   const body = '{"Tty":true}'
   const { promise, resolve, reject } = Promise.withResolvers<readonly [IncomingMessage, Duplex, Buffer]>()
@@ -116,21 +119,21 @@ test('the JSON body of an upgrade is kept apart from the input after it', async 
   assert.is(await textUntil(socket, 'end'), `${body}\ninputend`)
 })
 
-test('input that arrives with the body of an upgrade is kept', async () => {
+test('input that arrives together with the body of an upgrade request is not lost', async () => {
   const { local } = await start()
-  const answer = await raw(
+  const reply = await raw(
     local,
     'POST /echo/connection HTTP/1.1\r\nhost: x\r\nconnection: Upgrade\r\nupgrade: tcp\r\ncontent-length: 2\r\n\r\n{}input',
     { isEnded: true },
   )
-  assert.match(answer, /^HTTP\/1\.1 101 /)
-  assert.ok(answer.endsWith('\r\n\r\n{}\ninputend'), answer)
+  assert.match(reply, /^HTTP\/1\.1 101 /)
+  assert.ok(reply.endsWith('\r\n\r\n{}\ninputend'), reply)
 })
 
-test('over TLS, too, a client may end its input and read the rest of the output', async () => {
+test('a TLS client may half-close and read the remaining output', async () => {
   const { world, directory, tokenFor } = await start()
   const token = await tokenFor('viewer')
-  // Only loopback addresses have no TLS.
+  // Only a non-loopback address requires TLS.
   const options = { ...optionsFor(directory, 'tls', false), listen: '0.0.0.0:0' }
   const api = createApi(options, world.deps('ash'), [echoDialect])
   await api.start()
@@ -151,7 +154,7 @@ test('over TLS, too, a client may end its input and read the rest of the output'
   }
 })
 
-test('a loopback address takes TLS, too, and plain requests byte by byte', async () => {
+test('a loopback address accepts TLS, and plaintext that arrives byte by byte', async () => {
   const { remote, tokenFor } = await start()
   const token = await tokenFor('viewer')
   const head = `POST /echo/connection HTTP/1.1\r\nhost: 127.0.0.1\r\nauthorization: Bearer ${token}`
@@ -168,17 +171,17 @@ test('a loopback address takes TLS, too, and plain requests byte by byte', async
   }
 })
 
-test('a node stops although clients keep connections open on which they have sent nothing', async () => {
+test('shutdown does not wait for connections that have sent nothing', async () => {
   const { remote, local, apis } = await start()
-  const silent = [connectTo(remote), connectTo({ path: (local as { socketPath: string }).socketPath })]
-  await Promise.all(silent.map(socket => once(socket, 'connect')))
+  const idle = [connectTo(remote), connectTo({ path: (local as { socketPath: string }).socketPath })]
+  await Promise.all(idle.map(socket => once(socket, 'connect')))
   const sinceMs = performance.now()
   await apis[0]?.stop()
-  assert.ok(performance.now() - sinceMs < 5_000, 'it closes them itself')
-  for (const socket of silent) socket.destroy()
+  assert.ok(performance.now() - sinceMs < 5_000, 'the server closes the connections')
+  for (const socket of idle) socket.destroy()
 })
 
-test('a node stops although a client keeps a connection open whose reply has ended', async () => {
+test('shutdown does not wait for a half-open connection whose response is complete', async () => {
   const { local, apis } = await start()
   const socket = connectTo({ path: (local as { socketPath: string }).socketPath, allowHalfOpen: true })
   const head = 'POST /echo/connection HTTP/1.1\r\nhost: x\r\nconnection: Upgrade\r\nupgrade: tcp'
@@ -186,26 +189,26 @@ test('a node stops although a client keeps a connection open whose reply has end
   await textUntil(socket, '"end"\n')
   const sinceMs = performance.now()
   await apis[0]?.stop()
-  assert.ok(performance.now() - sinceMs < 5_000, 'it closes the connection itself')
+  assert.ok(performance.now() - sinceMs < 5_000, 'the server closes the connection')
   socket.destroy()
 })
 
-test('requests for an upgrade can be refused, and those for HTTP/2 are answered in HTTP/1', async () => {
+test('an upgrade request can be rejected, and an h2c upgrade gets an HTTP/1 response', async () => {
   const { local, remote } = await start()
-  const asked = { connection: 'Upgrade', upgrade: 'tcp' }
-  assert.is((await ask(remote, '/echo/connection', { method: 'POST', headers: asked })).status, 401)
-  assert.is((await ask(local, '/echo/none', { method: 'POST', headers: asked })).status, 404)
-  assert.is((await ask(local, '/echo/binary', { headers: asked })).headers['content-length'], '4')
+  const upgrade = { connection: 'Upgrade', upgrade: 'tcp' }
+  assert.is((await ask(remote, '/echo/connection', { method: 'POST', headers: upgrade })).status, 401)
+  assert.is((await ask(local, '/echo/none', { method: 'POST', headers: upgrade })).status, 404)
+  assert.is((await ask(local, '/echo/binary', { headers: upgrade })).headers['content-length'], '4')
   const h2c = { connection: 'Upgrade, HTTP2-Settings', upgrade: 'h2c', 'http2-settings': 'AAMAAABk' }
-  const answer = await ask(local, '/echo/json', { method: 'POST', headers: h2c, body: { a: 1 } })
-  assert.equal([answer.status, answer.json()], [200, { a: 1 }])
+  const reply = await ask(local, '/echo/json', { method: 'POST', headers: h2c, body: { a: 1 } })
+  assert.equal([reply.status, reply.json()], [200, { a: 1 }])
 })
 
-test('without an upgrade a takeover answers with status 200', async () => {
+test('a connection hijacked without an Upgrade header gets status 200', async () => {
   const { local } = await start()
-  const answer = await ask(local, '/echo/connection', { method: 'POST', body: { a: 1 } })
-  assert.equal([answer.status, answer.text], [200, '{"a":1}\nend'])
-  assert.is(answer.headers['transfer-encoding'], undefined)
+  const reply = await ask(local, '/echo/connection', { method: 'POST', body: { a: 1 } })
+  assert.equal([reply.status, reply.text], [200, '{"a":1}\nend'])
+  assert.is(reply.headers['transfer-encoding'], undefined)
 })
 
 test.run()

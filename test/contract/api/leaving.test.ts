@@ -1,6 +1,6 @@
 /**
- * Clients that leave in the middle of a request end it, with all that was opened for it, and nothing else. Every route in the routing tables is
- * tried. `SEED=7 node test/contract/api/leaving.test.ts` tries other moments.
+ * A client that disconnects during a request releases everything that was opened for the request, and affects nothing
+ * else. Covers every route in the routing tables. Set `SEED=7` in the environment to try other timings.
  */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -18,15 +18,15 @@ import { requestFor, UPGRADE_HEADERS } from '../../harness/api/disconnects/reque
 import type { TrackedRoute } from '../../harness/api/disconnects/routes.ts'
 import { prng } from '../../harness/prng.ts'
 
-const AT_ONCE = 32
-const STAY_MS_MAX = 3
-/** A node misses a silent client after a second. */
-const ENDED_WITHIN_MS = 15_000
-/** On a busy machine, too. */
-const CONVERSATION_WITHIN_MS = 10_000
+const CONCURRENCY = 32
+const LINGER_MS_MAX = 3
+/** A node detects a disconnected idle client within a second. */
+const RELEASED_WITHIN_MS = 15_000
+/** Long enough for a busy machine. */
+const HIJACK_WITHIN_MS = 10_000
 
-/** The ends of paths whose routes take a connection over. */
-const CONVERSATIONS = [
+/** Path suffixes of the routes that hijack the connection. */
+const HIJACKING_ROUTES = [
   '/exec/:target',
   '/containers/:name/attach',
   '/exec/:id/start',
@@ -34,101 +34,107 @@ const CONVERSATIONS = [
   '/portforward',
 ]
 
-const dice = prng(Number(process.env.SEED ?? 1))
+const random = prng(Number(process.env.SEED ?? 1))
 const thrown: unknown[] = []
-const keep = (error: unknown): void => void thrown.push(error)
-let site: LeakFixture
+const recordError = (error: unknown): void => void thrown.push(error)
+let fixture: LeakFixture
 
 test.before(async () => {
-  process.on('uncaughtException', keep).on('unhandledRejection', keep)
-  site = await buildLeakFixture(dice)
+  process.on('uncaughtException', recordError).on('unhandledRejection', recordError)
+  fixture = await buildLeakFixture(random)
 })
 
 test.after(async () => {
   await closeAll()
-  process.off('uncaughtException', keep).off('unhandledRejection', keep)
+  process.off('uncaughtException', recordError).off('unhandledRejection', recordError)
 })
 
-type Departure = {
+type Disconnection = {
   readonly route: TrackedRoute
   readonly form: (typeof UPGRADE_HEADERS)[number]
   readonly moment: Moment
   readonly way: CloseMode
 }
 
-const depart = async ({ route, form, moment, way }: Departure, replyWithinMs?: number): Promise<void> => {
-  const { cluster, headers } = site
-  await site.populate()
-  const request = await requestFor(cluster, route, { form, dice })
-  const door = way === 'reset' ? cluster.remote : cluster.local
+const runDisconnection = async (
+  { route, form, moment, way }: Disconnection,
+  replyWithinMs?: number,
+): Promise<void> => {
+  const { cluster, headers } = fixture
+  await fixture.populate()
+  const request = await requestFor(cluster, route, { form, dice: random })
+  const endpoint = way === 'reset' ? cluster.remote : cluster.local
   await disconnect(
-    door,
+    endpoint,
     { ...request, headers: { ...request.headers, ...headers } },
-    { moment, way, restMs: dice.between(0, STAY_MS_MAX), replyWithinMs },
+    { moment, way, restMs: random.between(0, LINGER_MS_MAX), replyWithinMs },
   )
 }
 
-const departAll = async (departures: readonly Departure[]): Promise<void> => {
-  const waiting = departures.values()
+const runDisconnections = async (disconnections: readonly Disconnection[]): Promise<void> => {
+  const waiting = disconnections.values()
   await Promise.all(
-    Array.from({ length: AT_ONCE }, async () => {
-      for (const departure of waiting) await depart(departure)
+    Array.from({ length: CONCURRENCY }, async () => {
+      for (const disconnection of waiting) await runDisconnection(disconnection)
     }),
   )
 }
 
-const untilAllHasEnded = async (): Promise<void> => {
-  // Clients leave faster than a busy node accepts them. It accepts in order, so these answers show that it has seen all of them.
-  const { cluster, headers } = site
-  for (const door of [cluster.local, cluster.remote]) await ask(door, '/tutti/v1/version', { headers })
+const untilAllReleased = async (): Promise<void> => {
+  // Clients disconnect faster than a busy node accepts them. The node accepts in order, so these responses prove that
+  // it has seen every client.
+  const { cluster, headers } = fixture
+  for (const endpoint of [cluster.local, cluster.remote])
+    await ask(endpoint, '/tutti/v1/version', { headers })
   const startedMs = performance.now()
-  while (Object.keys(site.open()).length > 0) {
-    if (performance.now() - startedMs > ENDED_WITHIN_MS)
-      assert.unreachable(`left open by clients that have gone: ${JSON.stringify(site.open())}`)
+  while (Object.keys(fixture.open()).length > 0) {
+    if (performance.now() - startedMs > RELEASED_WITHIN_MS)
+      assert.unreachable(`leaked by disconnected clients: ${JSON.stringify(fixture.open())}`)
     await new Promise(done => setTimeout(done, 20))
   }
-  assert.is((await ask(site.cluster.local, '/tutti/v1/version')).status, 200, 'the node runs on')
-  assert.equal(thrown, [], 'nothing is thrown that would end the node')
+  assert.is((await ask(fixture.cluster.local, '/tutti/v1/version')).status, 200, 'the node keeps running')
+  assert.equal(thrown, [], 'no uncaught exception or unhandled rejection occurs')
 }
 
-test('a client may leave each route of each API at any moment', async () => {
-  const departures = site.routes.flatMap(route =>
-    [UPGRADE_HEADERS[0]!, dice.pick(UPGRADE_HEADERS)].map(form => ({
+test('a client that disconnects from any route at any moment leaks nothing', async () => {
+  const disconnections = fixture.routes.flatMap(route =>
+    [UPGRADE_HEADERS[0]!, random.pick(UPGRADE_HEADERS)].map(form => ({
       route,
       form,
-      moment: dice.pick(MOMENTS),
-      way: dice.pick(CLOSE_MODES),
+      moment: random.pick(MOMENTS),
+      way: random.pick(CLOSE_MODES),
     })),
   )
-  await departAll(departures)
-  await untilAllHasEnded()
+  await runDisconnections(disconnections)
+  await untilAllReleased()
 })
 
-test('a client may leave a conversation with a container at any moment', async () => {
-  const isConversation = ({ access }: TrackedRoute): boolean =>
+test('a client that disconnects from an exec, attach or copy stream at any moment leaks nothing', async () => {
+  const isSessionRoute = ({ access }: TrackedRoute): boolean =>
     access.grant === 'exec' || access.grant === 'copy'
-  const departures = site.routes
-    .filter(isConversation)
+  const disconnections = fixture.routes
+    .filter(isSessionRoute)
     .flatMap(route =>
       UPGRADE_HEADERS.flatMap(form =>
-        MOMENTS.map(moment => ({ route, form, moment, way: dice.pick(CLOSE_MODES) })),
+        MOMENTS.map(moment => ({ route, form, moment, way: random.pick(CLOSE_MODES) })),
       ),
     )
-  await departAll(dice.shuffle(departures))
-  await untilAllHasEnded()
-  // Beside the others, a client may have left before its container was there. Alone and with patience, each has a conversation.
-  const isLeft = (end: string) =>
-    !site.routes.some(({ hasTakenOver, path }) => hasTakenOver && path.endsWith(end))
-  for (const end of CONVERSATIONS.filter(isLeft))
-    for (const departure of departures)
-      if (departure.moment === 'in the reply' && departure.route.path.endsWith(end))
-        await depart(departure, CONVERSATION_WITHIN_MS)
-  await untilAllHasEnded()
-  const taken = site.routes.filter(({ hasTakenOver }) => hasTakenOver).map(({ path }) => path)
-  for (const end of CONVERSATIONS)
+  await runDisconnections(random.shuffle(disconnections))
+  await untilAllReleased()
+  // Under concurrency, a client may disconnect before its container exists. Repeat those routes one at a time, with a
+  // long timeout.
+  const isUncovered = (suffix: string) =>
+    !fixture.routes.some(({ hasTakenOver, path }) => hasTakenOver && path.endsWith(suffix))
+  for (const suffix of HIJACKING_ROUTES.filter(isUncovered))
+    for (const disconnection of disconnections)
+      if (disconnection.moment === 'in the reply' && disconnection.route.path.endsWith(suffix))
+        await runDisconnection(disconnection, HIJACK_WITHIN_MS)
+  await untilAllReleased()
+  const hijacked = fixture.routes.filter(({ hasTakenOver }) => hasTakenOver).map(({ path }) => path)
+  for (const suffix of HIJACKING_ROUTES)
     assert.ok(
-      taken.some(path => path.endsWith(end)),
-      `a route that ends with ${end} has taken a connection over`,
+      hijacked.some(path => path.endsWith(suffix)),
+      `a route that ends with ${suffix} has hijacked a connection`,
     )
 })
 

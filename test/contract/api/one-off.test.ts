@@ -1,4 +1,4 @@
-/** One-off commands through the command line, the API and the scheduler. Containers are fake. */
+/** One-off commands (`tutti run --rm`, `--like`) through the CLI, the API and the scheduler. Containers are fake. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ApiDeps } from '../../../node/api/deps.ts'
@@ -60,7 +60,7 @@ const WEB = {
   },
 }
 
-/** Every command copies its input to its output, and ends with 3. */
+/** Every command echoes its input and exits with code 3. */
 const openSession: ApiDeps['openSession'] = async (_, { signal }) =>
   scriptedSession(async function* (input) {
     for await (const frame of input) {
@@ -72,37 +72,37 @@ const openSession: ApiDeps['openSession'] = async (_, { signal }) =>
   }, signal)
 
 const start = async () => {
-  const made = await startApiCluster(['ash', 'birch'], { openSession })
-  const { world, local } = made
+  const cluster = await startApiCluster(['ash', 'birch'], { openSession })
+  const { world, local } = cluster
   const admin = clientOf(local)
   await admin.must('POST', WORKLOADS, { spec: WEB })
   const findSpec = (): WorkloadSpec | null =>
     [...world.log.state.workloads.values()].find(({ spec }) => isOneOff(spec.pod))?.spec ?? null
   const run = (args: readonly string[], options: TuttiOptions = {}): Promise<CliResult> =>
     tutti('socketPath' in local ? local.socketPath : '', ['run', ...args], options)
-  /** Until its pod is placed. */
+  /** Starts `tutti run` and waits until its pod is placed. */
   const begin = async (args: readonly string[], options: TuttiOptions = {}) => {
     let early: CliResult | undefined
-    const told = run(args, options).then(result => (early = result))
+    const outcome = run(args, options).then(result => (early = result))
     const spec = await until('the workload', WITHIN_MS, findSpec, () => JSON.stringify(early), 2)
     world.settle()
     const pod = podsOfWorkload(world.log.state, spec.name)[0] as Pod
     const finish = (): Promise<CliResult> => {
       world.report({ id: pod.id, containers: [RUNNING] })
-      return told
+      return outcome
     }
-    return { spec, pod, told, finish }
+    return { spec, pod, outcome, finish }
   }
   const asTenant = async (namespace: string, grants: readonly 'exec'[] = []): Promise<TuttiOptions> => ({
     environment: {
-      TUTTI_CONNECT: made.apis[0]?.url() ?? '',
-      TUTTI_TOKEN: await made.tokenFor('operator', { namespace, grants }),
+      TUTTI_CONNECT: cluster.apis[0]?.url() ?? '',
+      TUTTI_TOKEN: await cluster.tokenFor('operator', { namespace, grants }),
     },
   })
-  return { ...made, made, admin, findSpec, run, begin, asTenant }
+  return { ...cluster, cluster, admin, findSpec, run, begin, asTenant }
 }
 
-test('a command runs with the template of its model, without what brings traffic, and is removed', async () => {
+test('a --like command uses the template of its workload, gets no traffic, and is removed afterwards', async () => {
   const { world, begin, findSpec } = await start()
   const sites = sitesOf(world.log.state).length
   const { spec, finish } = await begin(['--like', 'shop/web.2', '-e', 'MODE=once', 'migrate', '-v'], {
@@ -128,7 +128,7 @@ test('a command runs with the template of its model, without what brings traffic
   assert.is(findSpec(), null)
 })
 
-test('a command prefers the node of its model, which has the image, and needs no such node', async () => {
+test('a --like command prefers the node of its workload, but does not require it', async () => {
   const { world, admin, begin } = await start()
   await admin.must('POST', WORKLOADS, workloadOf('shop/db'))
   world.settle()
@@ -142,7 +142,7 @@ test('a command prefers the node of its model, which has the image, and needs no
   await far.finish()
 })
 
-test('a policy that admits the model admits its one-off command', async () => {
+test('a network policy that admits a workload also admits its one-off commands', async () => {
   const { world, admin, begin } = await start()
   await admin.must('POST', WORKLOADS, workloadOf('shop/db', {}, { allowFrom: ['web'] }))
   const { pod, finish } = await begin(['--like', 'shop/web'])
@@ -152,10 +152,10 @@ test('a policy that admits the model admits its one-off command', async () => {
   await finish()
 })
 
-test('a command gets no second pod after a failure, an eviction, a restart or the death of its node', async () => {
+test('a command is never rerun after a failure, an eviction, a restart or the death of its node', async () => {
   for (const fate of ['failure', 'eviction', 'restart', 'death']) {
     const { world, admin } = await start()
-    // Without a client, as when the node that served it has died.
+    // No client is attached, as when the node that served the client has died.
     const pod = { labels: { 'tutti.one-off': '' }, containers: [{ image: 'nginx' }] }
     await admin.must('POST', WORKLOADS, { spec: { name: 'once', kind: 'batch', restart: 'never', pod } })
     world.settle()
@@ -178,26 +178,28 @@ test('a command gets no second pod after a failure, an eviction, a restart or th
   }
 })
 
-test('a client is told when the node dies, and one that leaves before the start leaves nothing', async () => {
+test('a client gets an error when the node dies, and aborting before the start leaves no workload', async () => {
   const { world, begin, findSpec } = await start()
   const leaving = new AbortController()
   const left = await begin(['--rm', 'nginx'], { signal: leaving.signal })
   leaving.abort()
-  assert.is((await left.told).code, 130)
-  await until('its removal', WITHIN_MS, () => findSpec() === null || null)
-  const { pod, told } = await begin(['--rm', 'nginx'])
+  assert.is((await left.outcome).code, 130)
+  await until('the workload to be removed', WITHIN_MS, () => findSpec() === null || null)
+  const { pod, outcome } = await begin(['--rm', 'nginx'])
   world.log.commit({ type: 'node/Verdict', id: pod.node, state: 'dead', reason: 'test', atMs: AT_MS })
-  assert.match((await told).err, /is dead[\s\S]*not run again/)
+  assert.match((await outcome).err, /is dead[\s\S]*not run again/)
   assert.is(findSpec(), null)
 })
 
-test('a token for one namespace runs commands there, and gains no permission', async () => {
-  const { made, admin, run, begin, asTenant } = await start()
+test('a namespace-scoped token runs commands in its namespace, and gains no permission', async () => {
+  const { cluster, admin, run, begin, asTenant } = await start()
   await admin.must('POST', WORKLOADS, workloadOf('shop/agent', { security: { privileged: true } }))
   const [plain, withExec] = [await asTenant('shop'), await asTenant('shop', ['exec'])]
-  const unfed = await (await begin(['--like', 'web', '--', 'true'], { ...plain, input: 'sql' })).finish()
-  assert.equal([unfed.code, unfed.out], [3, ''])
-  assert.match(unfed.err, /standard input is not passed on/)
+  const withoutStdin = await (
+    await begin(['--like', 'web', '--', 'true'], { ...plain, input: 'sql' })
+  ).finish()
+  assert.equal([withoutStdin.code, withoutStdin.out], [3, ''])
+  assert.match(withoutStdin.err, /standard input is not passed on/)
   const own = await begin(['--rm', '-i', 'nginx', 'cat'], { ...withExec, input: 'sql' })
   assert.match(own.spec.name, /^shop\/run-/)
   assert.is((await own.finish()).out, 'sql')
@@ -208,19 +210,19 @@ test('a token for one namespace runs commands there, and gains no permission', a
     [['--like', 'shop/web'], await asTenant('blue', ['exec']), /another namespace/],
   ] as const)
     assert.match((await run(args, token)).err, why)
-  await (await tenantOf(made, 'blue')).isRefused('POST', '/tutti/v1/signal/shop%2Fweb', { signal: 'INT' })
+  await (await tenantOf(cluster, 'blue')).isRefused('POST', '/tutti/v1/signal/shop%2Fweb', { signal: 'INT' })
 })
 
-test('an admin’s command like a tenant’s host command stays off nodes with an engine', async () => {
-  const { made, begin } = await start()
-  const tenant = await tenantOf(made, 'shop')
+test('an admin’s --like copy of a tenant’s host command gets no host access', async () => {
+  const { cluster, begin } = await start()
+  const tenant = await tenantOf(cluster, 'shop')
   await tenant.must('POST', WORKLOADS, workloadOf('job', { image: undefined, command: ['bash'] }))
   const { spec, finish } = await begin(['--like', 'shop/job'])
   assert.is(spec.pod.mayReachNode, undefined)
   await finish()
 })
 
-test('a one-off command replaces no workload, and refuses flags that it would ignore', async () => {
+test('a one-off command never replaces a workload, and rejects flags that it would ignore', async () => {
   const { local, run } = await start()
   for (const [args, why] of [
     [['--rm', '--name', 'shop/web', 'nginx'], /there is a workload shop\/web already/],

@@ -1,4 +1,4 @@
-/** Commands for a whole project, the logs of its previous version and its explanations, through the command line and the API. */
+/** Project-wide commands, `logs --previous` and `explain`, through the CLI and the API. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
@@ -26,8 +26,8 @@ const RUNNING: ContainerStatus = {
 }
 
 const start = async () => {
-  const made = await startApiCluster(['ash', 'birch'])
-  const { world, local } = made
+  const cluster = await startApiCluster(['ash', 'birch'])
+  const { world, local } = cluster
   const { state } = world.log
   const admin = clientOf(local)
   const socket = 'socketPath' in local ? local.socketPath : ''
@@ -38,14 +38,14 @@ const start = async () => {
   await add('shop/db', COMPOSED)
   await add('shop/web', { ...COMPOSED, dependsOn: ['db'] })
   await add('shopping/web')
-  const token = await made.tokenFor('operator', { namespace: 'shop' })
+  const token = await cluster.tokenFor('operator', { namespace: 'shop' })
   const livePod = (name: string): Pod => podsOfWorkload(state, name).find(pod => !isEnded(pod.state)) as Pod
   return {
-    ...made,
+    ...cluster,
     admin,
     add,
     livePod,
-    tenant: { environment: { TUTTI_CONNECT: made.apis[0]?.url() ?? '', TUTTI_TOKEN: token } },
+    tenant: { environment: { TUTTI_CONNECT: cluster.apis[0]?.url() ?? '', TUTTI_TOKEN: token } },
     run: (line: string, options: TuttiOptions = {}): Promise<CliResult> =>
       tutti(socket, line.split(' '), options),
     names: (): readonly string[] => [...state.workloads.keys()].sort(),
@@ -58,7 +58,7 @@ const start = async () => {
   }
 }
 
-test('ps, logs and completion take a project in each spelling, also with a token for its namespace', async () => {
+test('ps, logs and completion accept every spelling of a project, also with a namespace-scoped token', async () => {
   const { run, print, tenant } = await start()
   for (const name of ['shop/db', 'shop/web', 'shopping/web']) print(name, name)
   for (const options of [{}, tenant])
@@ -77,7 +77,7 @@ test('ps, logs and completion take a project in each spelling, also with a token
   )
 })
 
-test('a bare name is a workload where there is one, and removes a project only after a confirmation', async () => {
+test('a bare name prefers a workload to a project, and removes a project only after confirmation', async () => {
   const { run, add, names, tenant } = await start()
   await add('shop')
   await add('shop/shop')
@@ -88,7 +88,7 @@ test('a bare name is a workload where there is one, and removes a project only a
   assert.is(
     (await run('rm shop')).code,
     (await run('rm nothing')).code,
-    'a script gets the error that it got before',
+    'without a terminal, a bare project name is not found',
   )
   await run('rm shop', { isTTY: true, input: 'no' })
   assert.equal(names(), all)
@@ -96,7 +96,7 @@ test('a bare name is a workload where there is one, and removes a project only a
   assert.equal(names(), ['shopping/web'])
 })
 
-test('a project stops from its dependents on, starts from its dependencies on, and repeats no batch', async () => {
+test('a project stops dependents first, starts dependencies first, and reruns no batch', async () => {
   const { world, run, add, livePod, tenant } = await start()
   await add('shop/job', { kind: 'batch' })
   world.report({ id: livePod('shop/job').id, state: 'succeeded' })
@@ -104,7 +104,7 @@ test('a project stops from its dependents on, starts from its dependencies on, a
   const rowOf = (name: string) => world.log.state.workloads.get(`shop/${name}`)
   const stopping = run('stop shop', tenant)
   await until('web to be stopped', 20_000, () => rowOf('web')?.stopped || null)
-  assert.is(rowOf('db')?.stopped, false, 'db runs while a pod of web does')
+  assert.is(rowOf('db')?.stopped, false, 'db keeps running until the pods of web have stopped')
   world.settle()
   await until('db to be stopped', 20_000, () => rowOf('db')?.stopped || null)
   world.settle()
@@ -113,7 +113,7 @@ test('a project stops from its dependents on, starts from its dependencies on, a
   assert.equal([rowOf('db')?.stopped, rowOf('web')?.stopped], [false, false])
 })
 
-test('down removes the services and configs of the Compose file, and names what stays', async () => {
+test('down removes the services and configs of the Compose file, and lists what remains', async () => {
   const { admin, directory, run, add, names, tenant } = await start()
   await add('shop/backup')
   await admin.must('POST', '/tutti/v1/configs', configOf('shop/made', 'a', { create: true, ...COMPOSED }))
@@ -129,10 +129,10 @@ test('down removes the services and configs of the Compose file, and names what 
   assert.equal(names(), ['shop/backup', 'shopping/web'])
   assert.is((await run('config ls -q')).out, 'shop/own\n')
   assert.match(err, /rm shop\/backup\n.*volume rm shop\/data\n.*secret rm shop\/key\n/)
-  assert.is((await run('down shop')).code, 0, 'it can be repeated')
+  assert.is((await run('down shop')).code, 0, 'down is idempotent')
 })
 
-test('--previous shows the pod that a deploy replaced, and never one of an earlier workload of that name', async () => {
+test('--previous shows the replaced pod, never a pod of a deleted workload with the same name', async () => {
   const { world, run, add, print } = await start()
   print('shopping/web', 'first')
   await run('restart -d shopping/web')
@@ -142,7 +142,7 @@ test('--previous shows the pod that a deploy replaced, and never one of an earli
     [(await run('logs -q -p shopping/web')).out, (await run('logs -q shopping/web')).out],
     ['first\n', 'second\n'],
   )
-  // Its pod is still stopping when the name is taken again, so its row stays.
+  // The old pod is still stopping when the name is reused, so its row remains.
   await run('rm shopping/web')
   await add('shopping/web')
   print('shopping/web', 'third')

@@ -1,4 +1,4 @@
-/** Sessions over the native API: what the server does when a client goes away. */
+/** Exec sessions over the native API: what the server does when a client disconnects. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { connect } from '../../../cli/client/http.ts'
@@ -7,10 +7,10 @@ import { scriptedSession } from '../../../node/runtime/sessions/scripted-session
 import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { spec } from '../../harness/api/world.ts'
 
-const story = suite('sessions over the native API')
-story.after(closeAll)
+const test = suite('sessions over the native API')
+test.after(closeAll)
 
-story('a client that goes away closes its session, also while the command is silent', async () => {
+test('a client that disconnects closes its session, even while the command prints nothing', async () => {
   const closed = Promise.withResolvers<void>()
   const { world, local } = await startApiCluster(['ash'], {
     openSession: async (_, { signal }) =>
@@ -38,4 +38,4 @@ story('a client that goes away closes its session, also while the command is sil
   assert.is(await Promise.race([closed.promise.then(() => 'closed'), late]), 'closed')
 })
 
-story.run()
+test.run()

@@ -1,4 +1,4 @@
-/** `tutti apply` of Compose projects against the real API, typed on a node or on another machine. */
+/** Fixture: `tutti apply` of Compose projects against the real API, run on a node or on another machine. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import * as assert from 'uvu/assert'
@@ -12,40 +12,42 @@ import { startApiCluster } from '../../harness/api/api-cluster.ts'
 import { clientOf } from '../../harness/api/tenants/tenant.ts'
 import { AT_MS, nodeFacts } from '../../harness/api/world.ts'
 
-/** A laptop, the machine of a node, or a token for the namespace `shop` with these permissions. */
+/**
+ * Where the command runs: on a laptop, on a node, or with a token for the namespace `shop` that has these permissions.
+ */
 export type Place = 'laptop' | 'ash' | 'birch' | readonly Grant[]
 
 const NAMES = ['ash', 'birch']
 const WITH_ADDRESSES: NodeNetwork = { pods: 'addresses', services: 'kernel' }
 
 export const startShop = async (network: NodeNetwork | null = WITH_ADDRESSES) => {
-  const made = await startApiCluster(NAMES)
-  const { world } = made
+  const cluster = await startApiCluster(NAMES)
+  const { world } = cluster
   const { state } = world.log
   for (const [at, name] of NAMES.entries()) {
     const node = { ...nodeFacts(name, `127.0.0.${at + 1}`), ...(network === null ? {} : { network }) }
     world.log.commit({ type: 'node/Update', atMs: AT_MS, node })
   }
-  const directory = join(made.directory, 'shop')
+  const directory = join(cluster.directory, 'shop')
   const signal = new AbortController().signal
 
-  const sessionAt = async (place: Place, note: (text: string) => void): Promise<CommandContext> => {
+  const sessionAt = async (origin: Place, note: (text: string) => void): Promise<CommandContext> => {
     const target =
-      typeof place === 'string'
+      typeof origin === 'string'
         ? {
-            addresses: [`unix:${join(made.directory, place === 'birch' ? 'birch.sock' : 'ash.sock')}`],
+            addresses: [`unix:${join(cluster.directory, origin === 'birch' ? 'birch.sock' : 'ash.sock')}`],
             token: null,
           }
         : {
-            addresses: [`http://127.0.0.1:${made.remote.port}`],
-            token: await made.tokenFor('operator', { namespace: 'shop', grants: place }),
+            addresses: [`http://127.0.0.1:${cluster.remote.port}`],
+            token: await cluster.tokenFor('operator', { namespace: 'shop', grants: origin }),
           }
     const style = makeStyle({ isAscii: true, hasColour: false })
     return {
       client: new Client({ target: { ...target, authority: null }, node: null, signal }),
-      // The command only reads this address, to learn whether the cluster is on this machine.
+      // The command never connects to this address. It only checks whether the cluster is on this machine.
       settings: {
-        connect: place === 'laptop' ? ['https://cluster.invalid:7700'] : target.addresses,
+        connect: origin === 'laptop' ? ['https://cluster.invalid:7700'] : target.addresses,
         environment: {},
       },
       terminal: { note, write: async (text: string) => note(text), columns: () => undefined },
@@ -63,15 +65,18 @@ export const startShop = async (network: NodeNetwork | null = WITH_ADDRESSES) =>
     }
   }
 
-  /** `services`: the lines below `services:`, and after `---` other sections. Returns what the command printed. */
-  const apply = async (services: string, place: Place = 'laptop', folder = '.'): Promise<string> => {
+  /**
+   * `services` holds the YAML below `services:`, optionally followed by `---` and other sections. Returns the command's
+   * output.
+   */
+  const apply = async (services: string, origin: Place = 'laptop', folder = '.'): Promise<string> => {
     const [own = '', rest = ''] = services.split('\n---\n')
     write({ [`${folder}/compose.yaml`]: `name: shop\nservices:\n${own.replace(/^/gm, '  ')}\n${rest}\n` })
-    let said = ''
+    let output = ''
     const flags = new Flags({ file: [join(directory, folder, 'compose.yaml')], detach: true })
-    await command.run({ args: [], rest: null, flags }, await sessionAt(place, text => (said += text)))
+    await command.run({ args: [], rest: null, flags }, await sessionAt(origin, text => (output += text)))
     world.settle()
-    return said
+    return output
   }
 
   const specOf = (service: string) => state.workloads.get(`shop/${service}`)!.spec
@@ -80,20 +85,20 @@ export const startShop = async (network: NodeNetwork | null = WITH_ADDRESSES) =>
 
   return {
     world,
-    docker: clientOf(made.local),
+    docker: clientOf(cluster.local),
     directory,
     write,
     apply,
     specOf,
     client: (await sessionAt('ash', () => undefined)).client,
-    refusalOf: (services: string, place: Place = 'laptop'): Promise<string> =>
-      apply(services, place).then(
-        said => assert.unreachable(`it was applied: ${said}`) as never,
+    refusalOf: (services: string, origin: Place = 'laptop'): Promise<string> =>
+      apply(services, origin).then(
+        output => assert.unreachable(`expected a rejection, got: ${output}`) as never,
         thrown => (thrown instanceof Failure ? `${thrown.message} ${thrown.hint}` : Promise.reject(thrown)),
       ),
     podIdsOf: (service: string) => podsOf(service).map(({ id }) => id),
     nodesOf: (service: string) => podsOf(service).map(({ node }) => state.nodes.get(node)?.name),
-    /** What the first container finds at each path: `644 text`, `secret 600`, `volume NAME` or `host PATH`. */
+    /** Describes each mount of the first container by path: `644 text`, `secret 600`, `volume NAME` or `host PATH`. */
     mountsOf(service: string): Readonly<Record<string, string>> {
       const entries = (specOf(service).pod.containers[0]?.mounts ?? []).flatMap(
         ({ path, source, subPath }) => {
@@ -116,6 +121,6 @@ export const startShop = async (network: NodeNetwork | null = WITH_ADDRESSES) =>
   }
 }
 
-/** The service `web` with these entries of `volumes`. */
+/** The YAML of a service `web` with these `volumes`. */
 export const webWith = (...volumes: readonly string[]): string =>
   `web: { image: nginx, volumes: ${JSON.stringify(volumes)} }`

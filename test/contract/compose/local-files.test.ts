@@ -1,4 +1,4 @@
-/** Bind mounts of a project's own files reach a cluster on other machines. */
+/** Bind mounts of a Compose project's own files are uploaded to a remote cluster. */
 import { mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
@@ -8,7 +8,7 @@ import { startShop, webWith } from './deploys.ts'
 
 test.after.each(closeAll)
 
-test('files and folders arrive with their bytes, modes and subfolders, and pin nothing', async () => {
+test('files and folders are uploaded with their bytes, modes and subfolders, and pin no service to a node', async () => {
   const shop = await startShop()
   shop.write({
     'site.conf': 'a',
@@ -21,7 +21,7 @@ test('files and folders arrive with their bytes, modes and subfolders, and pin n
   symlinkSync('run.sh', join(shop.directory, 'www/link'))
   symlinkSync('../site.conf', join(shop.directory, 'www/outside'))
   symlinkSync('.', join(shop.directory, 'www/cycle'))
-  const said = await shop.apply(
+  const output = await shop.apply(
     webWith('./site.conf:/etc/site.conf', './www:/www:ro', '../common.conf:/www/c', '/www/cache'),
   )
   assert.equal(shop.mountsOf('web'), {
@@ -35,12 +35,12 @@ test('files and folders arrive with their bytes, modes and subfolders, and pin n
     '/www/cache/.keep': '644 ',
     '/www/cache': 'volume web.www-cache',
   })
-  assert.match(said, 'writes to /etc/site.conf fail')
-  assert.match(said, './www is sent without cycle, outside')
+  assert.match(output, 'writes to /etc/site.conf fail')
+  assert.match(output, './www is sent without cycle, outside')
   assert.equal(shop.specOf('web').place.constraints, [])
 })
 
-test('a changed file replaces the pods, a rollback brings it back, and unused copies are removed', async () => {
+test('a changed file replaces the pods, a rollback restores it, and unused copies are removed', async () => {
   const shop = await startShop()
   const file = webWith('./site.conf:/etc/site.conf:ro')
   shop.write({ 'site.conf': 'one' })
@@ -82,7 +82,7 @@ test('files with credentials become secrets, and a private key is never stored a
   assert.not.equal(shop.podIdsOf('web'), before)
 })
 
-test('a writable folder becomes a volume for data, a copy for configuration, and else both', async () => {
+test('a writable folder becomes a volume for data, a copy for configuration, and otherwise both', async () => {
   const shop = await startShop()
   shop.write({
     'uploads/local': 'a',
@@ -121,11 +121,11 @@ test('a writable folder becomes a volume for data, a copy for configuration, and
   assert.equal(
     shop.mountsOf('web'),
     expected,
-    'neither local files nor the place of the command hide the data',
+    'the mounts depend neither on local files nor on where the command runs',
   )
 })
 
-test('what cannot be sent is refused before anything is written, and a large folder takes several configs', async () => {
+test('files that cannot be uploaded fail before any write, and a large folder is split into configs', async () => {
   const shop = await startShop()
   const part = (byte: number) => Buffer.alloc(400 * 1024, byte)
   shop.write({ big: Buffer.alloc(701 * 1024), 'www/a': part(1), 'www/b': part(2) })
@@ -146,7 +146,7 @@ test('on a node, writable paths stay bind mounts, also when the next deploy come
   assert.equal(shop.mountsOf('web'), { '/a.conf': '644 a', '/data': 'host ./data', '/b': 'host ./data/b' })
   const before = shop.podIdsOf('web')
   shop.write({ 'clone/a.conf': 'a' })
-  for (const place of ['laptop', 'ash'] as const) await shop.apply(file, place, 'clone')
+  for (const origin of ['laptop', 'ash'] as const) await shop.apply(file, origin, 'clone')
   assert.equal([shop.podIdsOf('web'), shop.nodesOf('web')], [before, ['birch']])
 })
 

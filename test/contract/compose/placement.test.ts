@@ -1,4 +1,6 @@
-/** Services stay with their host folders, and a token for one namespace deploys its project. */
+/**
+ * Compose services are pinned to the node of their host folders, and a namespace-scoped token can deploy its project.
+ */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { NodeId } from '../../../scheduler/index.ts'
@@ -11,12 +13,14 @@ test.after.each(closeAll)
 const NOTES = webWith('/srv/notes:/data')
 const TWO = 'web: { image: a }\ndb: { image: b }'
 
-test('a writable host folder pins its service through drains, deaths, removals and deploys from anywhere', async () => {
+test('a writable host folder pins its service across drains, node deaths, removals and redeploys', async () => {
   const shop = await startShop()
-  const said = await shop.apply(`${NOTES}\nbackup: { image: a, volumes: ["/srv:/srv:ro"] }`, ['host-mounts'])
+  const output = await shop.apply(`${NOTES}\nbackup: { image: a, volumes: ["/srv:/srv:ro"] }`, [
+    'host-mounts',
+  ])
   const [node = ''] = shop.nodesOf('web')
   const other = node === 'ash' ? 'birch' : 'ash'
-  assert.match(said, `shop/web runs on node ${node}: it mounts /srv/notes there`)
+  assert.match(output, `shop/web runs on node ${node}: it mounts /srv/notes there`)
   assert.equal(shop.nodesOf('backup'), [node])
   const before = shop.podIdsOf('web')
   for (const place of ['laptop', other] as const) await shop.apply(NOTES, place)
@@ -24,7 +28,7 @@ test('a writable host folder pins its service through drains, deaths, removals a
   const id = `peer-${node}` as NodeId
   shop.world.log.commit({ type: 'node/Drain', id, atMs: AT_MS })
   await shop.apply(NOTES)
-  assert.not.ok(shop.nodesOf('web').includes(other), 'it does not begin anew on the other node')
+  assert.not.ok(shop.nodesOf('web').includes(other), 'the service does not move to the other node')
   shop.world.log.commit({ type: 'node/Verdict', id, state: 'dead', reason: 'silent', atMs: AT_MS })
   await shop.client.remove('shop/web')
   await shop.client.remove('shop/backup')
@@ -32,7 +36,7 @@ test('a writable host folder pins its service through drains, deaths, removals a
   assert.equal(shop.nodesOf('web'), [])
 })
 
-test('a service with one replica is never rebalanced, and an earlier version of it keeps its pod', async () => {
+test('a single-replica service is never rebalanced, and one from an earlier version keeps its pod', async () => {
   const shop = await startShop()
   const services = 'web: { image: a }\napi: { image: b, deploy: { replicas: 2 } }'
   await shop.apply(services)
@@ -56,7 +60,7 @@ test('a service that an earlier version left unpinned is pinned where it runs', 
   assert.equal([shop.podIdsOf('web'), shop.specOf('web').place.constraints[0]?.values], [before, ['birch']])
 })
 
-test('constraints of the file choose the node of a host folder, and naming a node moves the service', async () => {
+test('placement constraints choose the node of a host folder, and naming a node moves the service', async () => {
   const shop = await startShop()
   const placed = (constraint: string) =>
     NOTES.replace(/ }$/, `, deploy: { placement: { constraints: [${constraint}] } } }`)
@@ -67,13 +71,13 @@ test('constraints of the file choose the node of a host folder, and naming a nod
   assert.equal(shop.nodesOf('web'), ['ash'])
 })
 
-test('read-only and system paths pin nothing from a laptop', async () => {
+test('read-only and system paths do not pin a service deployed from a laptop', async () => {
   const shop = await startShop()
   await shop.apply(webWith('/etc/ssl:/etc/ssl:ro', '/etc/localtime:/etc/localtime', '/run/docker.sock:/sock'))
   assert.equal(shop.specOf('web').place.constraints, [])
 })
 
-test('a token for one namespace deploys several services, on one node only where names need that', async () => {
+test('a namespace-scoped token deploys several services, colocated only if name resolution requires it', async () => {
   const shop = await startShop()
   await shop.apply(TWO, [])
   assert.equal(shop.specOf('web').place.constraints, [])
@@ -82,7 +86,7 @@ test('a token for one namespace deploys several services, on one node only where
   assert.equal(plain.nodesOf('web'), plain.nodesOf('db'))
 })
 
-test('an internal network is refused where no node enforces it, and its pods start nowhere else', async () => {
+test('an internal network is rejected, or its pods stay pending, if no node can enforce it', async () => {
   const shop = await startShop({ pods: 'addresses', services: 'proxy' })
   const file = 'db: { image: a, networks: [back] }'
   const networks = 'networks: { back: { internal: true } }'
@@ -97,7 +101,7 @@ test('an internal network is refused where no node enforces it, and its pods sta
   )
 })
 
-test('a network that a Docker client made internal is so for every workload in it', async () => {
+test('a network that a Docker client created as internal is internal for every workload in it', async () => {
   const shop = await startShop()
   await shop.docker.must('POST', '/networks/create', { Name: 'inside', Internal: true })
   const TaskTemplate = { ContainerSpec: { Image: 'a' }, Networks: [{ Target: 'inside' }] }
@@ -111,7 +115,7 @@ test('a network that a Docker client made internal is so for every workload in i
     ])
 })
 
-test('a service that the cluster rejects leaves the others and their configs unwritten', async () => {
+test('if the cluster rejects one service, no other service or config is written', async () => {
   const shop = await startShop()
   shop.write({ 'a.conf': 'a' })
   const file = `${webWith('./a.conf:/a.conf')}\nagent: { image: a, privileged: true, depends_on: [web] }`
@@ -121,7 +125,7 @@ test('a service that the cluster rejects leaves the others and their configs unw
   await shop.apply('web: { image: a }\ndb: { image: b, depends_on: [web] }')
 })
 
-test('a GPU takes the permission host-mounts, and a node with the label gpu', async () => {
+test('a GPU requires the host-mounts permission and a node with the label gpu', async () => {
   const shop = await startShop()
   const file = 'web: { image: a, gpus: all }'
   assert.match(await shop.refusalOf(file, []), 'DeviceRequests')

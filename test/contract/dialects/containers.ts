@@ -1,4 +1,7 @@
-/** A small dialect with flat documents about one container without a name, as Docker has them. It passes the suite of all dialects. */
+/**
+ * A sample dialect with flat, Docker-style documents that describe one unnamed container. It passes the dialect
+ * contract suite.
+ */
 import { DocumentReader } from '../../../node/api/manifests/document-reader.ts'
 import { fieldTable } from '../../../node/api/manifests/fields.ts'
 import type { Json } from '../../../node/api/manifests/json.ts'

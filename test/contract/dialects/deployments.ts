@@ -1,4 +1,4 @@
-/** A small dialect with nested documents, as Kubernetes has them. It passes the suite of all dialects. */
+/** A sample dialect with nested, Kubernetes-style documents. It passes the dialect contract suite. */
 import { DocumentReader } from '../../../node/api/manifests/document-reader.ts'
 import { fieldTable } from '../../../node/api/manifests/fields.ts'
 import type { Json } from '../../../node/api/manifests/json.ts'

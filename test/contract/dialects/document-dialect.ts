@@ -1,4 +1,4 @@
-/** An API of two routes for the documents of a translation. `node/docs/dialects.md` explains it. */
+/** A minimal API with GET and PUT routes for the documents of a translation. See `node/docs/dialects.md`. */
 import type { DialectFactory } from '../../../node/api/dialect.ts'
 import type { Json } from '../../../node/api/manifests/json.ts'
 import { renderDocument, type Translation } from '../../../node/api/manifests/shared-workload.ts'

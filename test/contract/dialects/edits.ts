@@ -1,8 +1,8 @@
-/** What clients change in a workload, one thing at a time: for the suite that every dialect runs. */
+/** Generators of single-field workload edits, for the dialect contract suite. */
 import fc from 'fast-check'
 import type { ContainerSpec, HealthCheck, WorkloadSpec } from '../../../scheduler/index.ts'
 
-/** One thing that a client may change, and its value; undefined: it is absent. */
+/** Sets one field of a workload to `value`. A value of undefined removes the field. */
 export type Edit = {
   readonly what: string
   readonly value: unknown
@@ -21,7 +21,7 @@ const inPod = (spec: WorkloadSpec, change: Partial<WorkloadSpec['pod']>): Worklo
   pod: { ...spec.pod, ...change },
 })
 
-/** Of the first container. Others may be unknown to a dialect. */
+/** Changes the first container, because a dialect may not know the others. */
 const inContainer = (spec: WorkloadSpec, change: Partial<ContainerSpec>): WorkloadSpec => {
   const [first, ...others] = spec.pod.containers
   return inPod(spec, { containers: [{ ...first!, ...change }, ...others] })
@@ -142,7 +142,10 @@ const editsOf = (what: string, { values, get, set }: Aspect): fc.Arbitrary<Edit>
 
 export const edits = fc.oneof(...Object.entries(aspects).map(([what, aspect]) => editsOf(what, aspect)))
 
-/** Only for clients of another API: where containers have names, another name is another container. */
+/**
+ * Container renames. Use them only as edits through another API: in a dialect with named containers, a new name means a
+ * new container.
+ */
 export const renames = editsOf('name of the container', {
   values: fc.constantFrom('app', 'server'),
   get: spec => firstOf(spec).name,

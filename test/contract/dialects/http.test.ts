@@ -47,22 +47,22 @@ http('each client sees and keeps the changes of the others', async () => {
   ])
 })
 
-http('a client with an outdated version is refused, and its document changes nothing', async () => {
+http('a write with a stale version is rejected, and changes nothing', async () => {
   const { get, put, local } = await start()
   await put('deployments', deployment('nginx:1'))
   const { version } = await get('deployments')
   await post(local, '/workloads', { spec: webFile(4) })
-  const refused = await put('deployments', deployment('nginx:3'), `?version=${version}`)
-  assert.is(refused.status, 409)
-  assert.match(refused.json<{ error: string }>().error, 'workload web was changed')
+  const rejected = await put('deployments', deployment('nginx:3'), `?version=${version}`)
+  assert.is(rejected.status, 409)
+  assert.match(rejected.json<{ error: string }>().error, 'workload web was changed')
 })
 
 http('errors and warnings name the fields of the document', async () => {
   const { put } = await start()
   const { metadata, spec } = deployment('nginx:1')
-  const refused = await put('deployments', { metadata, spec: { ...spec, schedulerName: 'mine' } })
+  const rejected = await put('deployments', { metadata, spec: { ...spec, schedulerName: 'mine' } })
   assert.equal(
-    [refused.status, refused.json()],
+    [rejected.status, rejected.json()],
     [
       400,
       { error: 'spec.schedulerName is not supported: leave it out, because the cluster has one scheduler' },

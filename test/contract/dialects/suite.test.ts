@@ -25,69 +25,69 @@ const changedSpec = (spec: WorkloadSpec, change: Partial<WorkloadSpec>): Workloa
   ...change,
 })
 
-/** Mistakes that the author of a dialect may make, and the property that finds each. */
+/** Mutants: mistakes that a dialect author might make, each with the property that detects it. */
 const FAULTS: readonly { readonly mistake: string; readonly subject: Subject; readonly finds: string }[] = [
   {
-    mistake: 'read names the container itself instead of taking the name from the current spec',
+    mistake: 'read invents a container name instead of reusing the name in the current spec',
     subject: withTranslation(flat, { read: document => containers.read(document, null) }),
-    finds: 'edits through several APIs add up as if one client had made them',
+    finds: 'edits through several APIs compose as if one client had made them',
   },
   {
-    mistake: 'read takes over more of the current spec than names',
+    mistake: 'read copies more than names from the current spec',
     subject: withTranslation(flat, {
       read: (document, current) =>
         changedSpec(containers.read(document, current), current === null ? {} : { count: current.count }),
     }),
-    finds: 'a document asks for the same, whatever the workload was before',
+    finds: 'a document yields the same spec, whatever the previous workload was',
   },
   {
-    mistake: 'write has a default in it',
+    mistake: 'write emits a default value',
     subject: withTranslation(flat, {
       write: spec => ({ Restart: spec.restart.policy, ...(containers.write(spec) as Document) }),
     }),
     finds: 'without a manifest, the document is the shortest that describes the spec',
   },
   {
-    mistake: 'write has output in it',
+    mistake: 'write emits an output-only field',
     subject: withTranslation(flat, {
       write: spec => ({ ...(containers.write(spec) as Document), Id: 'c0ffee' }),
     }),
-    finds: 'sending back the shown document changes nothing',
+    finds: 'sending back the rendered document changes nothing',
   },
   {
-    mistake: 'a list is merged as one value though its items have fields that the spec lacks',
+    mistake: 'a list is merged atomically although its items have fields that the spec lacks',
     subject: withTranslation(nested, { rules: mergeRules({ 'spec.containers': 'atomic' }) }),
     finds: 'a change by another client alters only its own fields of the document',
   },
   {
-    mistake: 'write forgets a field',
+    mistake: 'write omits a field',
     subject: withTranslation(flat, {
       write(spec) {
         const { Env: _, ...others } = containers.write(spec) as Document
         return others
       },
     }),
-    finds: 'write describes all that read understands',
+    finds: 'write round-trips everything that read understands',
   },
   {
-    mistake: 'read trusts the types of a document',
+    mistake: 'read does not validate types',
     subject: withTranslation(flat, {
       read(document, current) {
         const { Name } = document as { readonly Name: string }
         return containers.read({ ...(document as Document), Name: Name.trim() }, current)
       },
     }),
-    finds: 'a value of the wrong type is refused',
+    finds: 'a value of the wrong type is rejected',
   },
   {
-    mistake: 'write changes the spec',
+    mistake: 'write mutates the spec',
     subject: withTranslation(nested, {
       write(spec) {
         ;(spec.pod.containers as unknown[]).reverse()
         return deployments.write(spec)
       },
     }),
-    finds: 'read and write leave their arguments alone',
+    finds: 'read and write do not mutate their arguments',
   },
   {
     mistake: 'read ignores a field that the table says it translates',
@@ -105,7 +105,7 @@ const FAULTS: readonly { readonly mistake: string; readonly subject: Subject; re
     finds: 'each field of the API and of the examples has a row in the table',
   },
   {
-    mistake: 'an output field is in the examples',
+    mistake: 'an example contains an output-only field',
     subject: { ...flat, examples: [...containerExamples, { ...containerExamples[0]!, Id: 'c0ffee' }] },
     finds: 'a client reads back what it wrote',
   },
@@ -121,12 +121,12 @@ const fails = ({ check }: Property, subject: Subject): boolean => {
 }
 
 for (const { mistake, subject, finds } of FAULTS)
-  test(`the suite finds this mistake: ${mistake}`, () => {
+  test(`the suite detects this mistake: ${mistake}`, () => {
     const property = PROPERTIES.find(({ name }) => name === finds)!
-    assert.ok(fails(property, subject), `"${finds}" holds all the same`)
+    assert.ok(fails(property, subject), `"${finds}" passes despite the mistake`)
   })
 
-test('each property finds a mistake', () => {
+test('each property detects at least one mistake', () => {
   const useful = new Set(FAULTS.map(({ finds }) => finds))
   assert.equal(
     PROPERTIES.map(({ name }) => name).filter(name => !useful.has(name)),

@@ -1,4 +1,7 @@
-/** What holds for the documents of every dialect: reads return what was written, and no client undoes the work of another. */
+/**
+ * Property tests for the documents of every dialect (compatible API): reads return what was written, and no client
+ * undoes another client's changes.
+ */
 import fc from 'fast-check'
 import * as assert from 'uvu/assert'
 import type { Field, Fields } from '../../../node/api/manifests/fields.ts'
@@ -18,8 +21,8 @@ import { type Edit, edits, renames } from './edits.ts'
 export type Subject = {
   readonly translation: Translation
   /**
-   * Complete documents of one workload, as the original server stores them: with its defaults, without output. Together they have
-   * every field that `read` translates.
+   * Complete documents of one workload, as the original server stores them: with defaults, without output-only fields.
+   * Together they cover every field that `read` translates.
    */
   readonly examples: readonly Json[]
   /** Every field of the original API, if a list of them is known. */
@@ -30,13 +33,13 @@ export type Subject = {
 
 const RUNS = { numRuns: 150 }
 
-/** What a client's PUT leaves. */
+/** The workload row after a client's PUT. */
 const afterPut = (translation: Translation, row: Row | null, document: Json): Row => {
   const { spec, manifest } = acceptDocument(translation, row, document).change
   return { spec, manifests: { ...row?.manifests, [manifest.dialect]: manifest.text } }
 }
 
-/** A client reads the workload, changes one thing in the document, and sends it back. */
+/** Simulates a read-modify-write: a client changes one field of the document and sends it back. */
 const afterEdit = (translation: Translation, row: Row, edit: Edit): Row => {
   const { write } = translation
   const edited = merge(
@@ -48,11 +51,14 @@ const afterEdit = (translation: Translation, row: Row, edit: Edit): Row => {
   return afterPut(translation, row, edited)
 }
 
-/** Whether a dialect has a word for the old and the new value. */
+/** Whether the dialect can express both the old and the new value. */
 const canDescribe = ({ read, write }: Translation, spec: WorkloadSpec, edit: Edit): boolean =>
   [spec, edit.apply(spec)].every(each => isSame(edit.get(read(write(each), spec)), edit.get(each)))
 
-/** A workload that other clients have changed, and perhaps created too: then it has no manifest of this dialect. */
+/**
+ * Generates workloads that other clients have changed. A workload that another client created has no manifest of this
+ * dialect.
+ */
 const rows = ({ translation, examples }: Subject): fc.Arbitrary<Row> =>
   fc
     .tuple(fc.constantFrom(...examples), fc.array(fc.oneof(edits, renames), { maxLength: 6 }), fc.boolean())
@@ -62,36 +68,36 @@ const rows = ({ translation, examples }: Subject): fc.Arbitrary<Row> =>
       return hasManifest ? { ...changed, ...(manifests && { manifests }) } : changed
     })
 
-const frozen = <Value>(value: Value): Value => {
-  if (typeof value === 'object' && value !== null) Object.values(Object.freeze(value)).forEach(frozen)
+const deepFreeze = <Value>(value: Value): Value => {
+  if (typeof value === 'object' && value !== null) Object.values(Object.freeze(value)).forEach(deepFreeze)
   return value
 }
 
-/** The document without one of its fields or items, for each of them. */
-function* shortened(value: Json, path = ''): Generator<readonly [path: string, document: Json]> {
+/** Yields every variant of the document that lacks one field or list item. */
+function* withOneOmission(value: Json, path = ''): Generator<readonly [path: string, document: Json]> {
   if (typeof value !== 'object' || value === null) return
   const isList = Array.isArray(value)
   const entries = Object.entries(value as JsonMap)
   const rebuilt = (kept: readonly (readonly [string, Json])[]): Json =>
     isList ? kept.map(([, item]) => item) : Object.fromEntries(kept)
   for (const [at, [name, inner]] of entries.entries()) {
-    const place = isList ? `${path}[]` : path === '' ? name : `${path}.${name}`
-    yield [place, rebuilt(entries.toSpliced(at, 1))]
-    for (const [below, rest] of shortened(inner, place))
+    const innerPath = isList ? `${path}[]` : path === '' ? name : `${path}.${name}`
+    yield [innerPath, rebuilt(entries.toSpliced(at, 1))]
+    for (const [below, rest] of withOneOmission(inner, innerPath))
       yield [below, rebuilt(entries.with(at, [name, rest]))]
   }
 }
 
-/** The document with a value of each other type in one place, for each place. */
-function* misshapen(value: Json): Generator<Json> {
+/** Yields every variant of the document in which one value is replaced by a value of another type. */
+function* withWrongTypes(value: Json): Generator<Json> {
   yield* [7, 'text', true, null, [], {}, [7], [null], { text: 7 }]
   if (typeof value !== 'object' || value === null) return
   for (const [name, inner] of Object.entries(value as JsonMap))
-    for (const wrong of misshapen(inner))
+    for (const wrong of withWrongTypes(inner))
       yield Array.isArray(value) ? value.with(Number(name), wrong) : { ...(value as JsonMap), [name]: wrong }
 }
 
-/** Places whose values differ between two documents, whatever the position in a list. */
+/** The paths whose values differ between two documents. Paths omit list indexes. */
 const pathsChanged = (before: Json, after: Json): readonly string[] => {
   const [left, right] = [valuesByPath(before), valuesByPath(after)]
   return [...new Set([...left.keys(), ...right.keys()])].filter(
@@ -111,7 +117,7 @@ const valuesByPath = (document: Json): ReadonlyMap<string, readonly Json[]> => {
   return values
 }
 
-/** The row of the table that covers a path. */
+/** The row of the field table that covers a path. */
 const fieldAt = (fields: Fields, path: string): Field | undefined => {
   let node: Fields | undefined = fields
   let field: Field | undefined
@@ -125,7 +131,7 @@ const fieldAt = (fields: Fields, path: string): Field | undefined => {
 const isTranslated = (field: Field | undefined): boolean =>
   Array.isArray(field) || (typeof field === 'string' && field !== 'stored' && field !== 'output')
 
-/** The spec, or null when the document is not one that `read` takes. */
+/** Returns null if `read` rejects the document. */
 const specOrNull = ({ read }: Translation, document: Json): WorkloadSpec | null => {
   try {
     return read(document, null)
@@ -150,7 +156,7 @@ export const PROPERTIES: readonly Property[] = [
     },
   },
   {
-    name: 'a document asks for the same, whatever the workload was before',
+    name: 'a document yields the same spec, whatever the previous workload was',
     check(subject) {
       const { translation, examples } = subject
       const described = (spec: WorkloadSpec): Json => renderDocument(translation, { spec })
@@ -164,7 +170,7 @@ export const PROPERTIES: readonly Property[] = [
     },
   },
   {
-    name: 'sending back the shown document changes nothing',
+    name: 'sending back the rendered document changes nothing',
     check(subject) {
       const { translation } = subject
       fc.assert(
@@ -179,7 +185,7 @@ export const PROPERTIES: readonly Property[] = [
     },
   },
   {
-    name: 'edits through several APIs add up as if one client had made them',
+    name: 'edits through several APIs compose as if one client had made them',
     check(subject) {
       const apis = [subject.translation, ...(subject.others ?? [])]
       const steps = fc.array(fc.tuple(edits, fc.nat(apis.length - 1)), { minLength: 1, maxLength: 12 })
@@ -226,15 +232,15 @@ export const PROPERTIES: readonly Property[] = [
         fc.property(rows(subject), ({ spec }) => {
           const written = translation.write(spec)
           const described = translation.read(written, null)
-          for (const [path, shorter] of shortened(written))
-            assert.not.equal(specOrNull(translation, shorter), described, `${path} could be left out`)
+          for (const [path, shorter] of withOneOmission(written))
+            assert.not.equal(specOrNull(translation, shorter), described, `${path} could be omitted`)
         }),
         RUNS,
       )
     },
   },
   {
-    name: 'write describes all that read understands',
+    name: 'write round-trips everything that read understands',
     check({ translation, examples }) {
       for (const example of examples) {
         const spec = translation.read(example, null)
@@ -243,9 +249,9 @@ export const PROPERTIES: readonly Property[] = [
     },
   },
   {
-    name: 'a value of the wrong type is refused',
+    name: 'a value of the wrong type is rejected',
     check({ translation, examples }) {
-      for (const document of examples.flatMap(example => [...misshapen(example)]))
+      for (const document of examples.flatMap(example => [...withWrongTypes(example)]))
         try {
           translation.read(document, null)
         } catch (thrown) {
@@ -257,10 +263,10 @@ export const PROPERTIES: readonly Property[] = [
     },
   },
   {
-    name: 'read and write leave their arguments alone',
+    name: 'read and write do not mutate their arguments',
     check({ translation, examples }) {
       for (const example of examples) {
-        const spec = frozen(translation.read(frozen(example), null))
+        const spec = deepFreeze(translation.read(deepFreeze(example), null))
         translation.write(spec)
         translation.read(example, spec)
       }
@@ -275,7 +281,7 @@ export const PROPERTIES: readonly Property[] = [
       ]
       const paths = new Set([
         ...schema,
-        ...known.flatMap(document => [...shortened(document)].map(([path]) => path)),
+        ...known.flatMap(document => [...withOneOmission(document)].map(([path]) => path)),
       ])
       const isRow = (path: string): boolean =>
         fieldAt(translation.fields, path) !== undefined ||
@@ -292,7 +298,7 @@ export const PROPERTIES: readonly Property[] = [
       const effective = new Set<string>()
       for (const example of examples) {
         const spec = translation.read(example, null)
-        for (const [path, shorter] of shortened(example)) {
+        for (const [path, shorter] of withOneOmission(example)) {
           const hasEffect = !isSame(specOrNull(translation, shorter), spec)
           const field = fieldAt(translation.fields, path)
           if (hasEffect) effective.add(path)

@@ -1,4 +1,4 @@
-/** Server-side apply and the managers of fields, with answers as the original server gives them. */
+/** Server-side apply and field managers. The expected responses are those of kube-apiserver. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { KubernetesObject } from '../../../node/dialects/kubernetes/core/object.ts'
@@ -11,12 +11,12 @@ apply.after.each(closeAll)
 const PATH = '/apis/networking.k8s.io/v1/namespaces/default/ingresses/web'
 
 const send = (
-  door: Endpoint,
+  endpoint: Endpoint,
   query: string,
   fields: object,
   type = 'apply-patch+yaml',
 ): Promise<ApiResponse> =>
-  ask(door, `${PATH}?${query}`, {
+  ask(endpoint, `${PATH}?${query}`, {
     method: 'PATCH',
     body: fields,
     headers: { 'content-type': `application/${type}` },
@@ -32,30 +32,37 @@ const web = (fields: object, metadata: object = {}): object => ({
 const managersOf = ({ metadata }: KubernetesObject): readonly unknown[] =>
   (metadata.managedFields ?? []).map(({ manager, operation, fieldsV1 }) => [manager, operation, fieldsV1])
 
-apply('an object belongs to the manager that applies it, and loses what is no longer applied', async () => {
-  const { local } = await startApiCluster()
-  const labels = { a: '1', b: '2' }
-  const created = await send(local, 'fieldManager=one', web({ spec: { ingressClassName: 'x' } }, { labels }))
-  assert.is(created.status, 201)
-  const object = created.json<KubernetesObject>()
-  assert.equal(managersOf(object), [
-    [
-      'one',
-      'Apply',
-      { 'f:metadata': { 'f:labels': { 'f:a': {}, 'f:b': {} } }, 'f:spec': { 'f:ingressClassName': {} } },
-    ],
-  ])
-  await send(local, 'fieldManager=two', web({}, { labels: { b: '2', c: '3' } }))
-  const second = await send(local, 'fieldManager=one', web({ spec: { ingressClassName: 'x' } }))
-  assert.is(second.status, 200)
-  assert.equal(
-    second.json<KubernetesObject>().metadata.labels,
-    { b: '2', c: '3' },
-    'b belongs to two as well',
-  )
-})
+apply(
+  'a manager owns the fields that it applies, and fields that it stops applying are removed',
+  async () => {
+    const { local } = await startApiCluster()
+    const labels = { a: '1', b: '2' }
+    const created = await send(
+      local,
+      'fieldManager=one',
+      web({ spec: { ingressClassName: 'x' } }, { labels }),
+    )
+    assert.is(created.status, 201)
+    const object = created.json<KubernetesObject>()
+    assert.equal(managersOf(object), [
+      [
+        'one',
+        'Apply',
+        { 'f:metadata': { 'f:labels': { 'f:a': {}, 'f:b': {} } }, 'f:spec': { 'f:ingressClassName': {} } },
+      ],
+    ])
+    await send(local, 'fieldManager=two', web({}, { labels: { b: '2', c: '3' } }))
+    const second = await send(local, 'fieldManager=one', web({ spec: { ingressClassName: 'x' } }))
+    assert.is(second.status, 200)
+    assert.equal(
+      second.json<KubernetesObject>().metadata.labels,
+      { b: '2', c: '3' },
+      'manager two also owns b',
+    )
+  },
+)
 
-apply('applying the same again writes nothing', async () => {
+apply('an identical apply writes nothing', async () => {
   const { local, world } = await startApiCluster()
   const fields = web({ spec: { ingressClassName: 'x' } })
   const first = await send(local, 'fieldManager=one', fields)
@@ -64,14 +71,14 @@ apply('applying the same again writes nothing', async () => {
   assert.equal([again.json(), world.log.state.index], [first.json(), index])
 })
 
-apply('a field of another manager is a conflict, unless the client takes it by force', async () => {
+apply('changing a field of another manager is a conflict, unless forced', async () => {
   const { local } = await startApiCluster()
   await send(local, 'fieldManager=one', web({ spec: { ingressClassName: 'x' } }))
   await send(local, 'fieldManager=editor', { spec: { ingressClassName: 'y' } }, 'merge-patch+json')
-  const refused = await send(local, 'fieldManager=one', web({ spec: { ingressClassName: 'x' } }))
-  const { message, reason, details } = refused.json<{ message: string; reason: string; details: object }>()
+  const rejected = await send(local, 'fieldManager=one', web({ spec: { ingressClassName: 'x' } }))
+  const { message, reason, details } = rejected.json<{ message: string; reason: string; details: object }>()
   assert.equal(
-    [refused.status, reason, message],
+    [rejected.status, reason, message],
     [
       409,
       'Conflict',
@@ -90,10 +97,10 @@ apply('a field of another manager is a conflict, unless the client takes it by f
   const forced = await send(local, 'fieldManager=one&force=true', web({ spec: { ingressClassName: 'x' } }))
   const object = forced.json<KubernetesObject>()
   assert.equal(object.spec, { ingressClassName: 'x' })
-  assert.equal(managersOf(object).length, 1, 'nothing is left to the editor')
+  assert.equal(managersOf(object).length, 1, 'the editor owns no field any more')
 })
 
-apply('what kubectl has applied without the server moves to its new manager', async () => {
+apply('fields from client-side apply migrate to the server-side manager', async () => {
   const { local } = await startApiCluster()
   const last = web({ spec: { ingressClassName: 'x' } })
   const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify(last) }
@@ -111,7 +118,7 @@ apply('what kubectl has applied without the server moves to its new manager', as
   )
 })
 
-apply('an apply needs a manager, known fields, and no managers of its own', async () => {
+apply('an apply requires a field manager, known fields, and no managedFields', async () => {
   const { local, world } = await startApiCluster()
   const { index } = world.log.state
   const messageOf = async (query: string, body: object, type?: string): Promise<string> =>

@@ -1,4 +1,4 @@
-/** HorizontalPodAutoscalers: what they say is what scales the workload, whichever client has said it. */
+/** HorizontalPodAutoscalers (HPAs) mirror the autoscale settings of their workload, whichever client changes them. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Autoscale, WorkloadSpec } from '../../../scheduler/index.ts'
@@ -12,7 +12,7 @@ const APPS = '/apis/apps/v1/namespaces/default'
 const V2 = '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers'
 const V1 = V2.replace('v2', 'v1')
 
-type Shown = {
+type Hpa = {
   readonly spec: Readonly<Record<string, unknown>>
   readonly metadata: { readonly resourceVersion: string }
   readonly status: {
@@ -29,16 +29,16 @@ type Shown = {
 }
 
 const send = async (
-  door: Endpoint,
+  endpoint: Endpoint,
   method: string,
   path: string,
   body?: unknown,
   type = 'json',
 ): Promise<ApiResponse> => {
   const headers = { 'content-type': `application/${type}` }
-  const answer = await ask(door, path, { method, headers, ...(body === undefined ? {} : { body }) })
-  assert.ok(answer.status < 300, `${method} ${path} answers ${answer.text}`)
-  return answer
+  const response = await ask(endpoint, path, { method, headers, ...(body === undefined ? {} : { body }) })
+  assert.ok(response.status < 300, `${method} ${path} returned ${response.text}`)
+  return response
 }
 
 const controller = (kind: string, more: object = {}, resources: object = {}) => ({
@@ -71,48 +71,51 @@ const autoscaler = (spec: object = {}, kind = 'Deployment', name = 'web') => ({
   },
 })
 
-const specIn = async (door: Endpoint): Promise<WorkloadSpec> => {
-  const [workload] = (await send(door, 'GET', '/tutti/v1/workloads/web')).items<{ spec: WorkloadSpec }>()
+const fetchSpec = async (endpoint: Endpoint): Promise<WorkloadSpec> => {
+  const [workload] = (await send(endpoint, 'GET', '/tutti/v1/workloads/web')).items<{ spec: WorkloadSpec }>()
   return workload!.spec
 }
 
-const scalingOf = async (door: Endpoint): Promise<Autoscale | undefined> => (await specIn(door)).autoscale
+const scalingOf = async (endpoint: Endpoint): Promise<Autoscale | undefined> =>
+  (await fetchSpec(endpoint)).autoscale
 
-const shownIn = async (door: Endpoint, path = `${V2}/web`): Promise<Shown> =>
-  (await send(door, 'GET', path)).json<Shown>()
+const fetchHpa = async (endpoint: Endpoint, path = `${V2}/web`): Promise<Hpa> =>
+  (await send(endpoint, 'GET', path)).json<Hpa>()
 
-const reasonsIn = async (door: Endpoint): Promise<readonly string[]> =>
-  (await shownIn(door)).status.conditions.map(({ type, status, reason }) => `${type} ${status} ${reason}`)
+const fetchReasons = async (endpoint: Endpoint): Promise<readonly string[]> =>
+  (await fetchHpa(endpoint)).status.conditions.map(
+    ({ type, status, reason }) => `${type} ${status} ${reason}`,
+  )
 
 for (const [kind, plural] of [
   ['Deployment', 'deployments'],
   ['StatefulSet', 'statefulsets'],
   ['ReplicaSet', 'replicasets'],
 ] as const)
-  scaling(`one for a ${kind} sets how it scales itself, until it is deleted`, async () => {
+  scaling(`an HPA configures autoscaling of a ${kind} until the HPA is deleted`, async () => {
     const { local } = await startApiCluster()
     await send(local, 'POST', `${APPS}/${plural}`, controller(kind))
     const behavior = { scaleDown: { stabilizationWindowSeconds: 60 } }
-    const made = await send(local, 'POST', V2, autoscaler({ behavior }, kind))
-    assert.is(made.headers.warning, undefined, 'all of it has its effect')
+    const created = await send(local, 'POST', V2, autoscaler({ behavior }, kind))
+    assert.is(created.headers.warning, undefined, 'every field is supported')
     assert.equal(await scalingOf(local), { min: 2, max: 10, cpuPercent: 70, downAfterMs: 60_000 })
-    const { status } = await shownIn(local)
+    const { status } = await fetchHpa(local)
     assert.equal([status.currentReplicas, status.desiredReplicas], [2, 2])
-    assert.equal(await reasonsIn(local), [
+    assert.equal(await fetchReasons(local), [
       'AbleToScale True SucceededGetScale',
       'ScalingActive False FailedGetResourceMetric',
     ])
     await send(local, 'PATCH', `${V2}/web`, { spec: { maxReplicas: 4 } }, 'merge-patch+json')
     assert.is((await scalingOf(local))?.max, 4)
     await send(local, 'DELETE', `${V2}/web`)
-    const after = await specIn(local)
-    assert.equal([after.autoscale, after.count], [undefined, 2], 'the number of pods stays')
+    const after = await fetchSpec(local)
+    assert.equal([after.autoscale, after.count], [undefined, 2], 'the replica count is unchanged')
   })
 
-scaling('one that is there first waits for its target, also when that is made anew', async () => {
+scaling('an HPA created before its target applies once the target is created or recreated', async () => {
   const { local } = await startApiCluster()
   await send(local, 'POST', V2, autoscaler())
-  const [condition] = (await shownIn(local)).status.conditions
+  const [condition] = (await fetchHpa(local)).status.conditions
   assert.equal(
     [condition?.type, condition?.status, condition?.reason, condition?.message],
     [
@@ -124,13 +127,13 @@ scaling('one that is there first waits for its target, also when that is made an
   )
   for (const round of ['first', 'second']) {
     await send(local, 'POST', `${APPS}/deployments`, controller('Deployment'))
-    assert.is((await scalingOf(local))?.cpuPercent, 70, `the ${round} target follows it`)
-    assert.is((await specIn(local)).count, 2)
+    assert.is((await scalingOf(local))?.cpuPercent, 70, `the HPA applies to the ${round} target`)
+    assert.is((await fetchSpec(local)).count, 2)
     await send(local, 'DELETE', `${APPS}/deployments/web`)
   }
 })
 
-scaling('v1 has one target, and leaves alone what it cannot say', async () => {
+scaling('autoscaling/v1 sets the CPU target, and preserves metrics that it cannot express', async () => {
   const { local } = await startApiCluster()
   await send(
     local,
@@ -152,10 +155,10 @@ scaling('v1 has one target, and leaves alone what it cannot say', async () => {
     'merge-patch+json',
   )
   assert.equal(await scalingOf(local), { min: 2, max: 10, cpuPercent: 90, memoryPercent: 60 })
-  assert.is((await shownIn(local, `${V1}/web`)).spec.targetCPUUtilizationPercentage, 90)
+  assert.is((await fetchHpa(local, `${V1}/web`)).spec.targetCPUUtilizationPercentage, 90)
 })
 
-scaling('an average value is compared with what pods request, also when that changes', async () => {
+scaling('an AverageValue target is converted using pod requests, also when they change', async () => {
   const { local } = await startApiCluster()
   const requests = (amount: string) => ({ requests: { cpu: amount } })
   await send(local, 'POST', `${APPS}/deployments`, controller('Deployment', {}, requests('500m')))
@@ -164,10 +167,10 @@ scaling('an average value is compared with what pods request, also when that cha
   assert.is((await scalingOf(local))?.cpuPercent, 50)
   await send(local, 'PUT', `${APPS}/deployments/web`, controller('Deployment', {}, requests('1')))
   assert.is((await scalingOf(local))?.cpuPercent, 25)
-  assert.equal((await shownIn(local)).spec.metrics, metrics)
+  assert.equal((await fetchHpa(local)).spec.metrics, metrics)
 })
 
-scaling('what has no effect is told at once, and stays in the status', async () => {
+scaling('unsupported settings produce a warning and a status condition', async () => {
   const { local } = await startApiCluster()
   await send(local, 'POST', `${APPS}/deployments`, controller('Deployment'))
   const pods = {
@@ -175,18 +178,18 @@ scaling('what has no effect is told at once, and stays in the status', async () 
     pods: { metric: { name: 'requests' }, target: { type: 'AverageValue', averageValue: '10' } },
   }
   const policies = [{ type: 'Pods', value: 1, periodSeconds: 60 }]
-  const made = await send(
+  const created = await send(
     local,
     'POST',
     V2,
     autoscaler({ metrics: [pods], behavior: { scaleUp: { policies } } }),
   )
   assert.match(
-    String(made.headers.warning),
+    String(created.headers.warning),
     /metrics of the type Pods are not supported.*policies of scaleUp are not supported/,
   )
   assert.is(await scalingOf(local), undefined)
-  assert.equal((await reasonsIn(local)).slice(1), [
+  assert.equal((await fetchReasons(local)).slice(1), [
     'ScalingActive False InvalidMetricSourceType',
     'FullyEffective False NotSupported',
   ])
@@ -199,28 +202,36 @@ scaling('what has no effect is told at once, and stays in the status', async () 
   assert.equal(await scalingOf(local), { min: 2, max: 10, cpuPercent: 70 })
 })
 
-scaling('it shows what tutti autoscale has changed, and keeps what only that can say', async () => {
-  const { local } = await startApiCluster()
-  await send(local, 'POST', `${APPS}/deployments`, controller('Deployment'))
-  await send(local, 'POST', V2, autoscaler())
-  const { resourceVersion } = (await shownIn(local)).metadata
-  const apply = async (autoscale: object | undefined): Promise<void> => {
-    const { autoscale: _, ...spec } = await specIn(local)
-    await send(local, 'POST', '/tutti/v1/workloads', { spec: { ...spec, ...(autoscale && { autoscale }) } })
-  }
-  await apply({ min: 3, max: 20, cpu: '40%', connections: 50 })
-  const { spec, metadata } = await shownIn(local)
-  assert.equal([spec.minReplicas, spec.maxReplicas, spec.metrics], [3, 20, [cpu(40)]])
-  assert.ok(Number(metadata.resourceVersion) > Number(resourceVersion), 'clients see that it has changed')
-  await send(local, 'PATCH', `${V2}/web`, { spec: { maxReplicas: 9 } }, 'merge-patch+json')
-  assert.equal(await scalingOf(local), { min: 3, max: 9, cpuPercent: 40, connections: 50 })
-  await apply(undefined)
-  assert.is((await reasonsIn(local))[1], 'ScalingActive False ScalingDisabled')
-  await send(local, 'PUT', `${APPS}/deployments/web`, controller('Deployment', {}, { limits: { cpu: '1' } }))
-  assert.is(await scalingOf(local), undefined, 'an update does not turn it on again')
-})
+scaling(
+  'an HPA reflects changes by tutti autoscale, and preserves settings that it cannot express',
+  async () => {
+    const { local } = await startApiCluster()
+    await send(local, 'POST', `${APPS}/deployments`, controller('Deployment'))
+    await send(local, 'POST', V2, autoscaler())
+    const { resourceVersion } = (await fetchHpa(local)).metadata
+    const apply = async (autoscale: object | undefined): Promise<void> => {
+      const { autoscale: _, ...spec } = await fetchSpec(local)
+      await send(local, 'POST', '/tutti/v1/workloads', { spec: { ...spec, ...(autoscale && { autoscale }) } })
+    }
+    await apply({ min: 3, max: 20, cpu: '40%', connections: 50 })
+    const { spec, metadata } = await fetchHpa(local)
+    assert.equal([spec.minReplicas, spec.maxReplicas, spec.metrics], [3, 20, [cpu(40)]])
+    assert.ok(Number(metadata.resourceVersion) > Number(resourceVersion), 'the resourceVersion increases')
+    await send(local, 'PATCH', `${V2}/web`, { spec: { maxReplicas: 9 } }, 'merge-patch+json')
+    assert.equal(await scalingOf(local), { min: 3, max: 9, cpuPercent: 40, connections: 50 })
+    await apply(undefined)
+    assert.is((await fetchReasons(local))[1], 'ScalingActive False ScalingDisabled')
+    await send(
+      local,
+      'PUT',
+      `${APPS}/deployments/web`,
+      controller('Deployment', {}, { limits: { cpu: '1' } }),
+    )
+    assert.is(await scalingOf(local), undefined, 'an update does not re-enable autoscaling')
+  },
+)
 
-scaling('a Deployment keeps the number that its load needs, with or without replicas', async () => {
+scaling('updating a Deployment keeps its autoscaled count, with or without spec.replicas', async () => {
   const { local, consensus } = await startApiCluster()
   await send(local, 'POST', `${APPS}/deployments`, controller('Deployment', { replicas: 3 }))
   await send(local, 'POST', V2, autoscaler())
@@ -246,7 +257,7 @@ scaling('a Deployment keeps the number that its load needs, with or without repl
       controller('Deployment', replicas),
       'merge-patch+json',
     )
-    assert.is((await specIn(local)).count, 7)
+    assert.is((await fetchSpec(local)).count, 7)
   }
   const scale = {
     apiVersion: 'autoscaling/v1',
@@ -255,14 +266,14 @@ scaling('a Deployment keeps the number that its load needs, with or without repl
     spec: { replicas: 5 },
   }
   await send(local, 'PUT', `${APPS}/deployments/web/scale`, scale)
-  assert.is((await specIn(local)).count, 5, 'kubectl scale chooses where it goes on')
+  assert.is((await fetchSpec(local)).count, 5, 'kubectl scale sets the current count')
   await send(local, 'PUT', `${APPS}/deployments/web/scale`, { ...scale, spec: { replicas: 0 } })
-  assert.is((await reasonsIn(local))[1], 'ScalingActive False ScalingDisabled')
+  assert.is((await fetchReasons(local))[1], 'ScalingActive False ScalingDisabled')
   await send(local, 'PATCH', `${V2}/web`, { spec: { maxReplicas: 9 } }, 'merge-patch+json')
-  assert.is((await specIn(local)).count, 0, 'a workload without pods stays so')
+  assert.is((await fetchSpec(local)).count, 0, 'a workload scaled to zero stays at zero')
 })
 
-scaling('tables and documents tell what pods use now', async () => {
+scaling('tables and status report current pod usage', async () => {
   const { local, world, consensus } = await startApiCluster()
   await send(
     local,
@@ -274,9 +285,9 @@ scaling('tables and documents tell what pods use now', async () => {
   world.settle()
   const running = { name: 'main', image: 'nginx', runtimeId: 'c1', state: 'running', exitCode: null } as const
   for (const { id } of consensus.state().pods.values()) world.report({ id, containers: [running] })
-  assert.is((await reasonsIn(local))[1], 'ScalingActive True ValidMetricFound')
+  assert.is((await fetchReasons(local))[1], 'ScalingActive True ValidMetricFound')
   const current = { averageUtilization: 50, averageValue: '100m' }
-  assert.equal((await shownIn(local)).status.currentMetrics, [
+  assert.equal((await fetchHpa(local)).status.currentMetrics, [
     { type: 'Resource', resource: { name: 'cpu', current } },
   ])
   const accept = 'application/json;as=Table;v=v1;g=meta.k8s.io'
@@ -287,21 +298,24 @@ scaling('tables and documents tell what pods use now', async () => {
   }
 })
 
-scaling('of two for one workload, the last one written holds, and then the other', async () => {
-  const { local } = await startApiCluster()
-  await send(local, 'POST', `${APPS}/deployments`, controller('Deployment'))
-  await send(local, 'POST', V2, autoscaler())
-  const second = await send(local, 'POST', V2, autoscaler({ maxReplicas: 5 }, 'Deployment', 'second'))
-  assert.match(String(second.headers.warning), /web scales the same pods/)
-  assert.is((await scalingOf(local))?.max, 5)
-  await send(local, 'DELETE', `${V2}/second`)
-  assert.is((await scalingOf(local))?.max, 10)
-  const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'other' }
-  await send(local, 'PATCH', `${V2}/web`, { spec: { scaleTargetRef } }, 'merge-patch+json')
-  assert.is(await scalingOf(local), undefined, 'it means another workload')
-})
+scaling(
+  'of two HPAs for one workload the last written wins, and deleting it restores the other',
+  async () => {
+    const { local } = await startApiCluster()
+    await send(local, 'POST', `${APPS}/deployments`, controller('Deployment'))
+    await send(local, 'POST', V2, autoscaler())
+    const second = await send(local, 'POST', V2, autoscaler({ maxReplicas: 5 }, 'Deployment', 'second'))
+    assert.match(String(second.headers.warning), /web scales the same pods/)
+    assert.is((await scalingOf(local))?.max, 5)
+    await send(local, 'DELETE', `${V2}/second`)
+    assert.is((await scalingOf(local))?.max, 10)
+    const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'other' }
+    await send(local, 'PATCH', `${V2}/web`, { spec: { scaleTargetRef } }, 'merge-patch+json')
+    assert.is(await scalingOf(local), undefined, 'the HPA targets another workload')
+  },
+)
 
-scaling('one that changes its target leaves the former one to the other object', async () => {
+scaling('when an HPA changes its target, the other HPA of the previous target takes over', async () => {
   const { local } = await startApiCluster()
   const other = { ...controller('Deployment'), metadata: { name: 'other' } }
   for (const document of [controller('Deployment'), other])
@@ -313,7 +327,7 @@ scaling('one that changes its target leaves the former one to the other object',
   assert.is((await scalingOf(local))?.max, 10)
 })
 
-scaling('a change by v1 adds no target to one that v1 cannot say', async () => {
+scaling('an autoscaling/v1 update adds no CPU target to a memory-only HPA', async () => {
   const { local } = await startApiCluster()
   await send(
     local,
@@ -327,26 +341,26 @@ scaling('a change by v1 adds no target to one that v1 cannot say', async () => {
   assert.equal(await scalingOf(local), { min: 2, max: 4, memoryPercent: 60 })
 })
 
-scaling('impossible limits are refused', async () => {
+scaling('minReplicas above maxReplicas is rejected', async () => {
   const { local } = await startApiCluster()
-  const answer = await ask(local, V2, { method: 'POST', body: autoscaler({ minReplicas: 11 }) })
-  assert.is(answer.status, 422)
+  const response = await ask(local, V2, { method: 'POST', body: autoscaler({ minReplicas: 11 }) })
+  assert.is(response.status, 422)
   assert.match(
-    answer.text,
+    response.text,
     'spec.maxReplicas: Invalid value: 10: must be greater than or equal to `minReplicas`',
   )
 })
 
-scaling('a metric without a target is refused', async () => {
+scaling('a metric without a target is rejected', async () => {
   const { local } = await startApiCluster()
   for (const [metric, why] of [
     [{ type: 'Resource' }, /metrics\[0\].resource: Required value/],
     [{ type: 'Resource', resource: { name: 'cpu' } }, /must set either a target raw value or a target/],
     [{ type: 'Pods', resource: { name: 'cpu' } }, /must populate the given metric source only/],
   ] as const) {
-    const answer = await ask(local, V2, { method: 'POST', body: autoscaler({ metrics: [metric] }) })
-    assert.is(answer.status, 422, answer.text)
-    assert.match(answer.text, why)
+    const response = await ask(local, V2, { method: 'POST', body: autoscaler({ metrics: [metric] }) })
+    assert.is(response.status, 422, response.text)
+    assert.match(response.text, why)
   }
 })
 

@@ -1,4 +1,4 @@
-/** `kubectl debug`: a container that a client adds to a pod, and that runs while it is attached. */
+/** `kubectl debug`: ephemeral containers, which run while a client is attached. */
 import { once } from 'node:events'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -21,8 +21,8 @@ type Pod = {
   }
 }
 
-const add = (door: Endpoint, pod: string, container: object): Promise<ApiResponse> =>
-  ask(door, `${PODS}/${pod}/ephemeralcontainers`, {
+const add = (endpoint: Endpoint, pod: string, container: object): Promise<ApiResponse> =>
+  ask(endpoint, `${PODS}/${pod}/ephemeralcontainers`, {
     method: 'PATCH',
     headers: { 'content-type': 'application/strategic-merge-patch+json' },
     body: { spec: { ephemeralContainers: [container] } },
@@ -30,19 +30,19 @@ const add = (door: Endpoint, pod: string, container: object): Promise<ApiRespons
 
 const TOOLS = { name: 'tools', image: 'busybox', command: ['ls'], stdin: true, targetContainerName: 'main' }
 
-/** With a pod that runs, and the sessions that are asked for. Each ends with the code 3. */
+/** Starts a cluster with one running pod. `requests` records the opened sessions, each of which exits with code 3. */
 const withPod = async () => {
   const name = 'web'
-  const asked: SessionRequest[] = []
+  const requests: SessionRequest[] = []
   const openSession: ApiDeps['openSession'] = async (request, { signal }) => {
-    asked.push(request)
+    requests.push(request)
     return scriptedSession(async function* () {
       yield { type: 'data', stream: 'stdout', bytes: Buffer.from('files') }
       yield { type: 'exit', code: 3 }
     }, signal)
   }
-  const made = await startApiCluster(['ash'], { openSession })
-  const { local, world } = made
+  const cluster = await startApiCluster(['ash'], { openSession })
+  const { local, world } = cluster
   const body = { metadata: { name }, spec: { containers: [{ name: 'main', image: 'nginx' }] } }
   await ask(local, PODS, { method: 'POST', body, headers: { 'content-type': 'application/json' } })
   world.settle()
@@ -50,10 +50,10 @@ const withPod = async () => {
   const main = { name: 'main', image: 'nginx', runtimeId: 'a1', state: 'running', exitCode: null } as const
   world.report({ id: pod!.id, containers: [main] })
   const read = async (): Promise<Pod> => (await ask(local, `${PODS}/${name}`)).json()
-  return { ...made, name, asked, read }
+  return { ...cluster, name, requests, read }
 }
 
-/** What the client has heard when the connection ends. */
+/** Returns the stdout received until the connection closes. */
 const attach = async ({ remote, tokenFor }: ApiCluster, pod: string, container: string): Promise<string> => {
   const token = await tokenFor('operator', { grants: ['exec'] })
   const query = `container=${container}&stdin=true&stdout=true`
@@ -62,18 +62,18 @@ const attach = async ({ remote, tokenFor }: ApiCluster, pod: string, container: 
     headers: { authorization: `Bearer ${token}` },
   } as never)
   socket.binaryType = 'arraybuffer'
-  const heard: string[] = []
+  const stdout: string[] = []
   socket.addEventListener('message', ({ data }) => {
     const [channel, ...bytes] = new Uint8Array(data as ArrayBuffer)
-    if (channel === 1) heard.push(Buffer.from(bytes).toString())
+    if (channel === 1) stdout.push(Buffer.from(bytes).toString())
   })
   await once(socket as never, 'close')
-  return heard.join('')
+  return stdout.join('')
 }
 
-debug('a container is added to a pod, and runs when a client attaches', async () => {
-  const made = await withPod()
-  const { local, name, asked, read } = made
+debug('an ephemeral container is added to a pod, and starts when a client attaches', async () => {
+  const cluster = await withPod()
+  const { local, name, requests, read } = cluster
   const added = await add(local, name, TOOLS)
   assert.is(added.status, 200, added.text)
   const shown = await read()
@@ -87,23 +87,23 @@ debug('a container is added to a pod, and runs when a client attaches', async ()
     },
   ])
   assert.equal(Object.keys(shown.status.ephemeralContainerStatuses![0]!.state), ['running'])
-  assert.equal(asked, [], 'it does not run yet')
+  assert.equal(requests, [], 'the container has not started yet')
 
-  assert.is(await attach(made, name, 'tools'), 'files')
+  assert.is(await attach(cluster, name, 'tools'), 'files')
   assert.equal(
-    asked.map(({ type, container }) => [type, container]),
+    requests.map(({ type, container }) => [type, container]),
     [['debug', 'main']],
   )
   const { state } = (await read()).status.ephemeralContainerStatuses![0]!
   assert.is((state as { terminated: { exitCode: number } }).terminated.exitCode, 3)
 
-  const isKept = (): boolean => made.world.log.state.objects.has('ephemeralcontainers/web')
-  assert.ok(isKept(), 'all nodes know the container')
+  const isStored = (): boolean => cluster.world.log.state.objects.has('ephemeralcontainers/web')
+  assert.ok(isStored(), 'the container is in the replicated state')
   await ask(local, `${PODS}/${name}?gracePeriodSeconds=0`, { method: 'DELETE' })
-  await until('the row to go with the pod', 10_000, () => (isKept() ? null : true))
+  await until('the row to be removed with the pod', 10_000, () => (isStored() ? null : true))
 })
 
-debug('a pod takes several containers, one after the other', async () => {
+debug('a pod accepts several ephemeral containers, in order', async () => {
   const { local, name, read } = await withPod()
   for (const own of ['tools', 'a', 'z']) {
     const added = await add(local, name, { ...TOOLS, name: own })
@@ -113,7 +113,7 @@ debug('a pod takes several containers, one after the other', async () => {
   assert.equal(names, ['tools', 'a', 'z'])
 })
 
-debug('added containers stay as they are, and need a client', async () => {
+debug('ephemeral containers are immutable, and require a unique name and stdin', async () => {
   const { local, name } = await withPod()
   const messageOf = async (container: object): Promise<string> =>
     (await add(local, name, container)).json<{ message: string }>().message

@@ -7,7 +7,7 @@ import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { ask, type Endpoint } from '../../harness/api/client.ts'
 import { AT_MS, spec } from '../../harness/api/world.ts'
 
-const events = suite('events of kubernetes')
+const events = suite('Kubernetes events')
 events.after.each(closeAll)
 
 type Event = {
@@ -18,22 +18,22 @@ type Event = {
   readonly message: string
 }
 
-/** Names that are made: of pods, sets and their hashes. */
-const plain = (text: string): string =>
+/** Replaces the generated parts of names: ReplicaSet hashes and pod ids. */
+const normalize = (text: string): string =>
   text.replaceAll(/-[a-z0-9]{7,10}\b/g, '-HASH').replaceAll(/-p\d+\b/g, '-ID')
 
-const eventsOf = async (door: Endpoint, kind: string): Promise<readonly string[]> => {
-  const answer = await ask(
-    door,
+const eventsOf = async (endpoint: Endpoint, kind: string): Promise<readonly string[]> => {
+  const response = await ask(
+    endpoint,
     `/api/v1/namespaces/default/events?fieldSelector=involvedObject.kind=${kind}`,
   )
-  const { items } = answer.json<{ items: readonly Event[] }>()
+  const { items } = response.json<{ items: readonly Event[] }>()
   assert.is(
     new Set(items.map(({ metadata }) => metadata.uid)).size,
     items.length,
     'each event has its own id',
   )
-  return items.map(({ reason, message }) => plain(`${reason}: ${message}`))
+  return items.map(({ reason, message }) => normalize(`${reason}: ${message}`))
 }
 
 const image = (name: string): WorkloadSpec['pod'] => {
@@ -50,7 +50,7 @@ const status = (changes: Partial<ContainerStatus>): ContainerStatus => ({
   ...changes,
 })
 
-events('a Deployment tells how its sets are scaled', async () => {
+events('a Deployment emits events when its ReplicaSets are scaled', async () => {
   const { local, world } = await startApiCluster()
   world.apply(spec('web', { count: 1 }))
   world.apply(spec('web', { count: 3 }))
@@ -66,7 +66,11 @@ events('a Deployment tells how its sets are scaled', async () => {
   } as const
   const change = { table: 'workload', index: 9, atMs: AT_MS, ...rows } as const
   const [ended] = logEventsOf(state, { index: 9, command: null as never, changes: [change] })
-  assert.is(plain(String(ended?.message)), 'Scaled down replica set web-HASH from 2 to 0', 'an update ends')
+  assert.is(
+    normalize(String(ended?.message)),
+    'Scaled down replica set web-HASH from 2 to 0',
+    'a rollout completes',
+  )
   assert.equal(await eventsOf(local, 'Deployment'), [
     'ScalingReplicaSet: Scaled up replica set web-HASH from 0 to 1',
     'ScalingReplicaSet: Scaled up replica set web-HASH from 1 to 3',
@@ -75,7 +79,7 @@ events('a Deployment tells how its sets are scaled', async () => {
   ])
 })
 
-events('a pod tells where it runs, and what its containers do', async () => {
+events('a pod emits scheduling and container lifecycle events', async () => {
   const { local, world } = await startApiCluster()
   world.apply(spec('web'))
   world.settle()
@@ -86,14 +90,14 @@ events('a pod tells where it runs, and what its containers do', async () => {
   report({ state: 'running', runtimeId: 'b', startedAtMs: AT_MS + 1, restarts: 1 })
   world.log.commit({ type: 'workload/Stop', name: 'web', atMs: AT_MS })
   world.settle()
-  const told = await eventsOf(local, 'Pod')
+  const lines = await eventsOf(local, 'Pod')
   assert.equal(
-    told.map(line => line.split(':')[0]),
+    lines.map(line => line.split(':')[0]),
     ['Scheduled', 'Pulled', 'Created', 'Started', 'BackOff', 'Killing'],
-    'a restart counts in the events of the first start',
+    'a restart is aggregated into the events of the first start',
   )
-  assert.match(told[0]!, /^Scheduled: Successfully assigned default\/web-1-\w+ to ash$/)
-  assert.equal(told.slice(1, 4), [
+  assert.match(lines[0]!, /^Scheduled: Successfully assigned default\/web-1-\w+ to ash$/)
+  assert.equal(lines.slice(1, 4), [
     'Pulled: Container image "nginx" already present on machine',
     'Created: Created container: main',
     'Started: Started container main',
@@ -104,7 +108,7 @@ events('a pod tells where it runs, and what its containers do', async () => {
   )
 })
 
-events('a pod that cannot start, or fails its checks, tells why', async () => {
+events('a pod that cannot start or fails its probes emits the reason', async () => {
   const { local, world } = await startApiCluster()
   world.apply(spec('web'))
   world.settle()
@@ -141,25 +145,28 @@ events('a pod that cannot start, or fails its checks, tells why', async () => {
   ])
 })
 
-events('a pod without a node tells why', async () => {
+events('an unschedulable pod emits FailedScheduling with the reason', async () => {
   const { local, world } = await startApiCluster()
   const { place } = spec('web')
   const constraint = { attribute: 'zone', operator: '==', values: ['moon'], hard: true, weight: 50 } as const
   world.apply(spec('web', { place: { ...place, constraints: [constraint] } }))
   world.settle()
-  const [told] = await eventsOf(local, 'Pod')
-  assert.match(told!, /^FailedScheduling: .*zone/)
+  const [line] = await eventsOf(local, 'Pod')
+  assert.match(line!, /^FailedScheduling: .*zone/)
 })
 
-events('a node tells when it takes no pods', async () => {
+events('a cordoned node emits NodeNotSchedulable', async () => {
   const { local, world } = await startApiCluster()
   const id = 'peer-ash' as never
   world.log.commit({ type: 'node/Set', id, cordoned: true, atMs: AT_MS } as never)
-  const told = await eventsOf(local, 'Node')
-  assert.ok(told.includes('NodeNotSchedulable: Node ash status is now: NodeNotSchedulable'), told.join('\n'))
+  const lines = await eventsOf(local, 'Node')
+  assert.ok(
+    lines.includes('NodeNotSchedulable: Node ash status is now: NodeNotSchedulable'),
+    lines.join('\n'),
+  )
 })
 
-events('a client that deletes an event of the cluster does not wait for its end', async () => {
+events('deleting a generated event returns a Status without a uid to wait for', async () => {
   const { local } = await startApiCluster()
   const path = '/api/v1/namespaces/default/events'
   const [event] = (await ask(local, path)).json<{ items: readonly Event[] }>().items

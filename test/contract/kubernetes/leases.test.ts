@@ -1,4 +1,4 @@
-/** Leases: each node has one, by which clients read when it was last there. */
+/** Leases. Each node has one, whose `renewTime` says when the node was last alive. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { KubernetesObject } from '../../../node/dialects/kubernetes/core/object.ts'
@@ -11,7 +11,7 @@ leases.after.each(closeAll)
 
 const API = '/apis/coordination.k8s.io/v1'
 
-leases('each node has a lease, beside those of clients', async () => {
+leases('each node has a lease, listed with the leases of clients', async () => {
   const { local } = await startApiCluster(['ash', 'birch'])
   const headers = { 'content-type': 'application/json' }
   const own = { metadata: { name: 'controller' }, spec: { holderIdentity: 'a' } }
@@ -27,12 +27,12 @@ leases('each node has a lease, beside those of clients', async () => {
   const path = `${API}/namespaces/kube-node-lease/leases/ash`
   const { spec } = (await ask(local, path)).json<{ spec: { renewTime: string; holderIdentity: string } }>()
   assert.is(spec.holderIdentity, 'ash')
-  // Clients take only times with microseconds.
+  // Clients require microsecond precision.
   assert.match(spec.renewTime, /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z$/)
-  assert.is((await ask(local, path, { method: 'DELETE' })).status, 403, 'it stays for as long as the node')
+  assert.is((await ask(local, path, { method: 'DELETE' })).status, 403, 'a node lease cannot be deleted')
 })
 
-leases('a node that was stopped is not ready, and its lease ends there', async () => {
+leases('a stopped node is not ready, and its lease is no longer renewed', async () => {
   const { local, world } = await startApiCluster()
   world.log.commit({ type: 'node/Stop', id: 'peer-ash', keepPodsMs: 60_000, atMs: AT_MS } as never)
   const lease = await ask(local, `${API}/namespaces/kube-node-lease/leases/ash`)

@@ -1,11 +1,13 @@
-/** ResourceQuotas and LimitRanges: written by clients of Kubernetes, they hold for the workloads of every client. */
+/**
+ * ResourceQuotas and LimitRanges. They are written through the Kubernetes API, and apply to the workloads of every API.
+ */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { KubernetesObject } from '../../../node/dialects/kubernetes/core/object.ts'
 import { closeAll, startApiCluster, webFile } from '../../harness/api/api-cluster.ts'
 import { type ApiResponse, ask, type Endpoint } from '../../harness/api/client.ts'
 
-const limits = suite('limits of namespaces')
+const limits = suite('namespace limits')
 limits.after.each(closeAll)
 
 const CORE = '/api/v1/namespaces/default'
@@ -13,8 +15,8 @@ const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments'
 
 type Resources = { readonly requests?: object; readonly limits?: object }
 
-const post = (door: Endpoint, path: string, body: unknown): Promise<ApiResponse> =>
-  ask(door, path, { method: 'POST', body, headers: { 'content-type': 'application/json' } })
+const post = (endpoint: Endpoint, path: string, body: unknown): Promise<ApiResponse> =>
+  ask(endpoint, path, { method: 'POST', body, headers: { 'content-type': 'application/json' } })
 
 const quota = (hard: object, name = 'small', more: object = {}) => ({
   apiVersion: 'v1',
@@ -44,16 +46,16 @@ const deployment = (name: string, replicas: number, resources: Resources = {}) =
   },
 })
 
-const messageIn = (answer: ApiResponse): string => answer.json<{ message: string }>().message
+const messageIn = (response: ApiResponse): string => response.json<{ message: string }>().message
 
-const usedOf = async (door: Endpoint, name = 'small'): Promise<unknown> => {
-  const answer = await ask(door, `${CORE}/resourcequotas/${name}`)
-  return answer.json<{ status: { used: unknown } }>().status.used
+const usedOf = async (endpoint: Endpoint, name = 'small'): Promise<unknown> => {
+  const response = await ask(endpoint, `${CORE}/resourcequotas/${name}`)
+  return response.json<{ status: { used: unknown } }>().status.used
 }
 
 const QUARTER: Resources = { requests: { cpu: '250m' }, limits: { cpu: '500m', memory: '64Mi' } }
 
-limits('a quota counts what all workloads of its namespace want', async () => {
+limits('a quota counts the desired pods and resources of all workloads in its namespace', async () => {
   const { local } = await startApiCluster()
   const hard = { pods: '4', 'requests.cpu': '1', 'limits.memory': '1Gi', 'count/deployments.apps': '2' }
   assert.is((await post(local, `${CORE}/resourcequotas`, quota(hard))).status, 201)
@@ -65,9 +67,9 @@ limits('a quota counts what all workloads of its namespace want', async () => {
     'count/deployments.apps': '1',
   })
 
-  const refused = await post(local, DEPLOYMENTS, deployment('api', 3, QUARTER))
+  const rejected = await post(local, DEPLOYMENTS, deployment('api', 3, QUARTER))
   assert.equal(
-    [refused.status, messageIn(refused)],
+    [rejected.status, messageIn(rejected)],
     [
       403,
       'deployments.apps "api" is forbidden: exceeded quota: small, requested: pods=3,requests.cpu=750m, used: pods=2,requests.cpu=500m, limited: pods=4,requests.cpu=1',
@@ -91,30 +93,30 @@ limits('a quota counts what all workloads of its namespace want', async () => {
   assert.is(fewer.status, 200, 'scaling down is always allowed')
 })
 
-limits('a quota holds for clients of other APIs', async () => {
+limits('a quota applies to clients of other APIs', async () => {
   const { local } = await startApiCluster()
   await post(local, `${CORE}/resourcequotas`, quota({ pods: '2' }))
   const apply = (count: number) => post(local, '/tutti/v1/workloads', { spec: webFile(count) })
   assert.is((await apply(2)).status, 200)
-  const refused = await apply(3)
-  assert.is(refused.status, 403)
-  assert.match(refused.text, /exceeded quota: small, requested: pods=1, used: pods=2, limited: pods=2/)
+  const rejected = await apply(3)
+  assert.is(rejected.status, 403)
+  assert.match(rejected.text, /exceeded quota: small, requested: pods=1, used: pods=2, limited: pods=2/)
   assert.equal(await usedOf(local), { pods: '2' })
 })
 
-limits('a stopped workload takes nothing, and starts only while there is room', async () => {
+limits('a stopped workload uses no quota, and starts only if quota is available', async () => {
   const { local } = await startApiCluster()
   await post(local, `${CORE}/resourcequotas`, quota({ pods: '2' }))
   await post(local, '/tutti/v1/workloads', { spec: webFile(2) })
   const act = (path: string) => post(local, `/tutti/v1/workloads/${path}`, {})
-  assert.is((await act('web/restart')).status, 200, 'a restart takes no more than before')
+  assert.is((await act('web/restart')).status, 200, 'a restart uses no extra quota')
   assert.is((await act('web/stop')).status, 200)
   assert.equal(await usedOf(local), { pods: '0' })
   await post(local, DEPLOYMENTS, deployment('other', 1))
   assert.match((await act('web/restart')).text, /exceeded quota: small, requested: pods=2, used: pods=1/)
 })
 
-limits('where a quota adds up cpu or memory, each container says what it needs', async () => {
+limits('a CPU or memory quota requires each container to specify that resource', async () => {
   const { local } = await startApiCluster()
   await post(local, DEPLOYMENTS, deployment('old', 1))
   await post(local, `${CORE}/resourcequotas`, quota({ 'limits.cpu': '2', memory: '1Gi' }))
@@ -125,7 +127,7 @@ limits('where a quota adds up cpu or memory, each container says what it needs',
   const labels = { metadata: { labels: { team: 'a' } } }
   const headers = { 'content-type': 'application/merge-patch+json' }
   const labelled = await ask(local, `${DEPLOYMENTS}/old`, { method: 'PATCH', body: labels, headers })
-  assert.is(labelled.status, 200, 'a workload from before the quota may change otherwise')
+  assert.is(labelled.status, 200, 'a workload older than the quota accepts unrelated changes')
 })
 
 limits('a quota limits the number of objects', async () => {
@@ -143,7 +145,7 @@ limits('a quota limits the number of objects', async () => {
   assert.match(messageIn(await post(local, `${CORE}/services`, { ...service, spec })), /services.nodeports=1/)
 })
 
-limits('a quota with scopes counts only their pods', async () => {
+limits('a scoped quota counts only matching pods', async () => {
   const { local } = await startApiCluster()
   await post(local, `${CORE}/resourcequotas`, quota({ pods: '1' }, 'small', { scopes: ['BestEffort'] }))
   assert.is((await post(local, DEPLOYMENTS, deployment('sized', 2, QUARTER))).status, 201)
@@ -151,25 +153,25 @@ limits('a quota with scopes counts only their pods', async () => {
   assert.equal(await usedOf(local), { pods: '0' })
 })
 
-limits('a quota with an unknown resource is refused', async () => {
+limits('a quota with an unknown resource is rejected', async () => {
   const { local } = await startApiCluster()
-  const refused = await post(local, `${CORE}/resourcequotas`, quota({ apples: '1' }))
+  const rejected = await post(local, `${CORE}/resourcequotas`, quota({ apples: '1' }))
   assert.is(
-    messageIn(refused),
+    messageIn(rejected),
     'ResourceQuota "small" is invalid: spec.hard[apples]: Invalid value: "apples": must be a standard resource for quota',
   )
 })
 
-limits('a LimitRange fills in what containers leave open', async () => {
+limits('a LimitRange supplies default requests and limits', async () => {
   const { local } = await startApiCluster()
   const item = {
     type: 'Container',
     default: { cpu: '500m', memory: '128Mi' },
     defaultRequest: { cpu: '100m' },
   }
-  const made = await post(local, `${CORE}/limitranges`, range(item))
-  const [kept] = made.json<{ spec: { limits: readonly object[] } }>().spec.limits
-  assert.equal(kept, { ...item, defaultRequest: { cpu: '100m', memory: '128Mi' } })
+  const created = await post(local, `${CORE}/limitranges`, range(item))
+  const [stored] = created.json<{ spec: { limits: readonly object[] } }>().spec.limits
+  assert.equal(stored, { ...item, defaultRequest: { cpu: '100m', memory: '128Mi' } })
 
   await post(local, DEPLOYMENTS, deployment('web', 1, { limits: { memory: '64Mi' } }))
   const { spec } = (await ask(local, `${DEPLOYMENTS}/web`)).json<KubernetesObject>() as never as {
@@ -180,7 +182,7 @@ limits('a LimitRange fills in what containers leave open', async () => {
   assert.equal(requests, { cpu: '100m' })
 })
 
-limits('a LimitRange refuses containers and pods outside its bounds', async () => {
+limits('a LimitRange rejects containers and pods outside its bounds', async () => {
   const { local } = await startApiCluster()
   const container = { type: 'Container', min: { memory: '32Mi' }, max: { cpu: '1' } }
   await post(local, `${CORE}/limitranges`, range(container, { type: 'Pod', max: { memory: '1Gi' } }))
@@ -196,7 +198,7 @@ limits('a LimitRange refuses containers and pods outside its bounds', async () =
   )
 })
 
-limits('a LimitRange refuses claims that are too large', async () => {
+limits('a LimitRange rejects oversized claims', async () => {
   const { local } = await startApiCluster()
   await post(local, `${CORE}/limitranges`, range({ type: 'PersistentVolumeClaim', max: { storage: '2Gi' } }))
   const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '3Gi' } } }
@@ -208,10 +210,14 @@ limits('a LimitRange refuses claims that are too large', async () => {
   const sized = (storage: string) => ({ ...claim, spec: { ...spec, resources: { requests: { storage } } } })
   assert.is((await post(local, `${CORE}/persistentvolumeclaims`, sized('1Gi'))).status, 201)
   const larger = { method: 'PUT', body: sized('3Gi') }
-  assert.is((await ask(local, `${CORE}/persistentvolumeclaims/data`, larger)).status, 403, 'nor can one grow')
+  assert.is(
+    (await ask(local, `${CORE}/persistentvolumeclaims/data`, larger)).status,
+    403,
+    'a claim cannot grow beyond the limit',
+  )
 })
 
-limits('a LimitRange that contradicts itself is refused', async () => {
+limits('a LimitRange with min above max is rejected', async () => {
   const { local } = await startApiCluster()
   const item = { type: 'Container', min: { cpu: '2' }, max: { cpu: '1' } }
   assert.match(
@@ -220,7 +226,7 @@ limits('a LimitRange that contradicts itself is refused', async () => {
   )
 })
 
-limits('a LimitRange that would have no effect is refused', async () => {
+limits('a LimitRange that would have no effect is rejected', async () => {
   const { local } = await startApiCluster()
   const refusalOf = async (item: object) => messageIn(await post(local, `${CORE}/limitranges`, range(item)))
   assert.match(await refusalOf({ type: 'container', max: { cpu: '1' } }), /must be a standard limit type/)

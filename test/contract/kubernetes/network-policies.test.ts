@@ -1,4 +1,4 @@
-/** NetworkPolicies at the API: what it refuses, and how it shows policies and reloads that have no effect. */
+/** NetworkPolicies in the API: validation, and how ineffective policies and failed reloads are reported. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Diagnosis } from '../../../node/api/operations/doctor/diagnosis.ts'
@@ -10,7 +10,7 @@ import { ask, type Endpoint } from '../../harness/api/client.ts'
 import { AT_MS, spec } from '../../harness/api/world.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 
-const policies = suite('network policies of kubernetes clients')
+const policies = suite('Kubernetes network policies')
 policies.after.each(closeAll)
 
 const GROUP = '/apis/networking.k8s.io/v1/namespaces/default'
@@ -22,14 +22,14 @@ const document = (fields: object, kind = 'NetworkPolicy') => ({
   metadata: { name: 'old', namespace: 'default' },
   spec: fields,
 })
-const create = (door: Endpoint, fields: object) =>
-  ask(door, `${POLICIES}?dryRun=All`, { method: 'POST', body: document({ podSelector: {}, ...fields }) })
+const create = (endpoint: Endpoint, fields: object) =>
+  ask(endpoint, `${POLICIES}?dryRun=All`, { method: 'POST', body: document({ podSelector: {}, ...fields }) })
 const peer = (one: object) => ({ ingress: [{ from: [one] }] })
 const block = (cidr: string, ...except: readonly string[]) => peer({ ipBlock: { cidr, except } })
 const port = (one: object) => ({ egress: [{ ports: [one] }] })
 
-const diagnose = async (door: Endpoint, name: string): Promise<Diagnosis> =>
-  (await ask(door, '/tutti/v1/doctor')).items<Diagnosis>().find(({ check }) => check === name)!
+const diagnose = async (endpoint: Endpoint, name: string): Promise<Diagnosis> =>
+  (await ask(endpoint, '/tutti/v1/doctor')).items<Diagnosis>().find(({ check }) => check === name)!
 
 const [PEER, PORT] = ['spec.ingress[0].from[0]', 'spec.egress[0].ports[0]']
 const INVALID: readonly (readonly [fields: object, path: string])[] = [
@@ -61,12 +61,12 @@ const INVALID: readonly (readonly [fields: object, path: string])[] = [
   [{ ingress: Array.from({ length: 251 }, () => ({})) }, 'spec.ingress'],
 ]
 
-policies('an invalid policy is refused with the path of its field, and a valid one is not', async () => {
+policies('an invalid policy is rejected with its field path, and a valid one is accepted', async () => {
   const { local } = await startApiCluster()
   for (const [fields, path] of INVALID) {
-    const answer = await create(local, fields)
-    assert.is(answer.status, 422, `${path}: ${answer.text}`)
-    const { causes } = answer.json<{ details: { causes: readonly { field: string }[] } }>().details
+    const response = await create(local, fields)
+    assert.is(response.status, 422, `${path}: ${response.text}`)
+    const { causes } = response.json<{ details: { causes: readonly { field: string }[] } }>().details
     assert.equal(
       causes.map(({ field }) => field),
       [path],
@@ -89,42 +89,39 @@ const storeDocument = ({ world }: ApiCluster, kind: string, stored: object): voi
     atMs: AT_MS,
   })
 
-const annotate = async (door: Endpoint, path: string): Promise<void> => {
+const annotate = async (endpoint: Endpoint, path: string): Promise<void> => {
   const body = { metadata: { annotations: { 'tutti/rewritten': 'true' } } }
-  const answer = await ask(door, path, {
+  const response = await ask(endpoint, path, {
     method: 'PATCH',
     headers: { 'content-type': 'application/merge-patch+json' },
     body,
   })
-  assert.is(answer.status, 200, answer.text)
+  assert.is(response.status, 200, response.text)
 }
 
-policies(
-  'a policy or an Ingress that was stored as a mere document has a warning until it is written again',
-  async () => {
-    const made = await startApiCluster()
-    const { local } = made
-    storeDocument(made, 'networkpolicies', document({ podSelector: {}, ...block('nonsense') }))
-    storeDocument(
-      made,
-      'ingresses',
-      document({ defaultBackend: { service: { name: 'web', port: { number: 80 } } } }, 'Ingress'),
-    )
-    assert.match((await ask(local, `${POLICIES}/old`)).text, /"type":"Effective","status":"False"/)
-    const { state, text } = await diagnose(local, 'policies')
-    assert.is(state, 'warning')
-    assert.match(text, /without effect until written again: networkpolicies\/old; ingresses\/old/)
-    await annotate(local, `${POLICIES}/old`)
-    await annotate(local, `${GROUP}/ingresses/old`)
-    assert.not.match((await ask(local, `${POLICIES}/old`)).text, /Effective/)
-    assert.is(
-      (await diagnose(local, 'policies')).text,
-      'invalid peers or ports allow nothing: networkpolicies/old',
-    )
-  },
-)
+policies('a policy or Ingress stored only as a document has a warning until it is rewritten', async () => {
+  const cluster = await startApiCluster()
+  const { local } = cluster
+  storeDocument(cluster, 'networkpolicies', document({ podSelector: {}, ...block('nonsense') }))
+  storeDocument(
+    cluster,
+    'ingresses',
+    document({ defaultBackend: { service: { name: 'web', port: { number: 80 } } } }, 'Ingress'),
+  )
+  assert.match((await ask(local, `${POLICIES}/old`)).text, /"type":"Effective","status":"False"/)
+  const { state, text } = await diagnose(local, 'policies')
+  assert.is(state, 'warning')
+  assert.match(text, /without effect until written again: networkpolicies\/old; ingresses\/old/)
+  await annotate(local, `${POLICIES}/old`)
+  await annotate(local, `${GROUP}/ingresses/old`)
+  assert.not.match((await ask(local, `${POLICIES}/old`)).text, /Effective/)
+  assert.is(
+    (await diagnose(local, 'policies')).text,
+    'invalid peers or ports allow nothing: networkpolicies/old',
+  )
+})
 
-policies('a pod whose node cannot enforce its policy is a warning and a metric', async () => {
+policies('a pod whose node cannot enforce its policy is reported by doctor and metrics', async () => {
   const { local, world } = await startApiCluster()
   world.apply(spec('open'))
   world.settle()
@@ -139,7 +136,7 @@ policies('a pod whose node cannot enforce its policy is a warning and a metric',
 })
 
 policies(
-  "a failed reload on one node is an event, and another node's metric and doctor failure",
+  'a failed reload emits an event, and appears in the metrics and doctor of another node',
   async () => {
     const { local, world } = await startApiCluster(['ash', 'birch'])
     const { consensus } = world.deps('birch')
@@ -169,8 +166,8 @@ policies(
     assert.match(metrics, /^tutti_reload_failed\{member="ash",program="nftables"\} 0$/m)
     assert.is((await change({})).state, 'ok')
     stop()
-    const told = (await ask(local, '/tutti/v1/events')).text
-    assert.match(told, /"reload-failed","text":"nftables: out of order"[\s\S]*"reloaded","text":"nftables/)
+    const events = (await ask(local, '/tutti/v1/events')).text
+    assert.match(events, /"reload-failed","text":"nftables: out of order"[\s\S]*"reloaded","text":"nftables/)
   },
 )
 

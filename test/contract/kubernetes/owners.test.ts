@@ -1,4 +1,4 @@
-/** Objects that belong to others, by their `ownerReferences`. */
+/** Garbage collection by `ownerReferences`. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { KubernetesObject } from '../../../node/dialects/kubernetes/core/object.ts'
@@ -6,7 +6,7 @@ import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { type ApiResponse, ask } from '../../harness/api/client.ts'
 import { until } from '../../harness/run-command.ts'
 
-const owners = suite('owners of objects')
+const owners = suite('owner references')
 owners.after.each(closeAll)
 
 const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments'
@@ -21,7 +21,7 @@ const DEPLOYMENT = {
   },
 }
 
-/** With two Deployments, and a function that makes a ConfigMap which belongs to some. */
+/** Starts a cluster with two Deployments. `own` creates a ConfigMap with the given owners. */
 const withOwners = async () => {
   const { local } = await startApiCluster()
   const send = (path: string, method: string, body?: object): Promise<ApiResponse> =>
@@ -33,26 +33,28 @@ const withOwners = async () => {
   }
   const [web, api] = [await create('web'), await create('api')]
   const own = async (name: string, ownerReferences: readonly object[]): Promise<void> => {
-    const answer = await send(CONFIG_MAPS, 'POST', { metadata: { name, ownerReferences } })
-    assert.is(answer.status, 201, answer.text)
+    const response = await send(CONFIG_MAPS, 'POST', { metadata: { name, ownerReferences } })
+    assert.is(response.status, 201, response.text)
   }
   const statusOf = async (name: string): Promise<number> =>
     (await send(`${CONFIG_MAPS}/${name}`, 'GET')).status
   return { send, web, api, own, statusOf }
 }
 
-owners('objects go with the last of their owners, whichever client removes it', async () => {
+owners('an object is garbage-collected with its last owner, whichever API deletes the owner', async () => {
   const { send, web, api, own, statusOf } = await withOwners()
   await own('one', [web])
   await own('both', [web, api])
   await own('other', [{ ...web, apiVersion: 'example.org/v1', kind: 'Website' }])
   assert.is((await send('/tutti/v1/workloads/web', 'DELETE')).status, 200)
-  await until('the ConfigMap to go', 10_000, async () => ((await statusOf('one')) === 404 ? true : null))
-  assert.is(await statusOf('both'), 200, 'it has another owner')
-  assert.is(await statusOf('other'), 200, 'a controller of the user may know its owner')
+  await until('the ConfigMap to be deleted', 10_000, async () =>
+    (await statusOf('one')) === 404 ? true : null,
+  )
+  assert.is(await statusOf('both'), 200, 'another owner remains')
+  assert.is(await statusOf('other'), 200, 'an owner of an unknown kind may belong to a custom controller')
 })
 
-owners('objects that are orphaned stay', async () => {
+owners('the Orphan propagation policy keeps dependents', async () => {
   const { send, own } = await withOwners()
   await own('parent', [])
   const { metadata } = (await send(`${CONFIG_MAPS}/parent`, 'GET')).json<KubernetesObject>()

@@ -6,7 +6,7 @@ import { type Client, clientOf, tenantOf } from '../../harness/api/tenants/tenan
 
 const RBAC = 'rbac.authorization.k8s.io'
 const ROLES = ['view', 'edit', 'admin'] as const
-let made: ApiCluster
+let cluster: ApiCluster
 
 const binding = (name: string, role: string): object => ({
   metadata: { name },
@@ -16,24 +16,31 @@ const binding = (name: string, role: string): object => ({
 
 const BINDINGS = `/apis/${RBAC}/v1/namespaces/shop/rolebindings`
 
-const accountWith = async (role: string, isWide: boolean, purpose: string): Promise<Client> => {
-  const admin = clientOf(made.local)
-  const name = `${purpose}-${role}-${isWide}`
+const accountWith = async (role: string, isClusterWide: boolean, purpose: string): Promise<Client> => {
+  const admin = clientOf(cluster.local)
+  const name = `${purpose}-${role}-${isClusterWide}`
   await admin.must('POST', '/api/v1/namespaces/shop/serviceaccounts', { metadata: { name } })
-  await admin.must('POST', isWide ? `/apis/${RBAC}/v1/clusterrolebindings` : BINDINGS, binding(name, role))
-  const answer = await admin.must('POST', `/api/v1/namespaces/shop/serviceaccounts/${name}/token`, {
+  await admin.must(
+    'POST',
+    isClusterWide ? `/apis/${RBAC}/v1/clusterrolebindings` : BINDINGS,
+    binding(name, role),
+  )
+  const response = await admin.must('POST', `/api/v1/namespaces/shop/serviceaccounts/${name}/token`, {
     spec: {},
   })
-  return clientOf(made.remote, bearer(answer.json<{ status: { token: string } }>().status.token).headers)
+  return clientOf(cluster.remote, bearer(response.json<{ status: { token: string } }>().status.token).headers)
 }
 
 test.before(async () => {
-  made = await startApiCluster()
-  await clientOf(made.local).must('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } })
+  cluster = await startApiCluster()
+  await clientOf(cluster.local).must('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } })
 })
 test.after(closeAll)
 
-/** With the least role that reads and that writes it. Null: none of the three. */
+/**
+ * Each resource with the lowest role that may read it and write it. Null if none of the three roles may. A leading
+ * slash marks a cluster-scoped resource.
+ */
 const CASES: readonly (readonly [
   group: string,
   resource: string,
@@ -56,25 +63,25 @@ const CASES: readonly (readonly [
   ['scheduling.k8s.io', '/priorityclasses', null, null],
 ]
 
-test('each role reads and writes the resources that it does in Kubernetes', async () => {
+test('each role can read and write the same resources as in Kubernetes', async () => {
   for (const [rank, role] of ROLES.entries())
-    for (const isWide of [false, true]) {
-      const account = await accountWith(role, isWide, 'each')
+    for (const isClusterWide of [false, true]) {
+      const account = await accountWith(role, isClusterWide, 'each')
       for (const [group, text, read, write] of CASES)
         for (const [verb, least] of [
           ['get', read],
           ['delete', write],
         ] as const) {
           const resource = text.replace('/', '')
-          // The kind has no such route.
+          // This kind has no delete route.
           if (resource === 'persistentvolumes' && verb === 'delete') continue
-          const place = resource === text ? { namespace: 'shop' } : {}
+          const scope = resource === text ? { namespace: 'shop' } : {}
           const base = `${group === '' ? '/api' : `/apis/${group}`}/v1${resource === text ? '/namespaces/shop' : ''}`
           const { status } = await account.send(verb.toUpperCase(), `${base}/${resource}/none`)
           const isAllowed = least !== null && ROLES.indexOf(least as never) <= rank
-          const what = `${role}${isWide ? ' of the cluster' : ''}: ${verb} ${resource}`
+          const what = `${role}${isClusterWide ? ' of the cluster' : ''}: ${verb} ${resource}`
           assert.is(status !== 403, isAllowed, `${what}: ${status}`)
-          const spec = { resourceAttributes: { verb, group, resource, ...place } }
+          const spec = { resourceAttributes: { verb, group, resource, ...scope } }
           const review = await account.must(
             'POST',
             '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
@@ -88,13 +95,13 @@ test('each role reads and writes the resources that it does in Kubernetes', asyn
         }
       await account.must('GET', '/api/v1/namespaces/shop')
       for (const path of ['/api/v1/namespaces', '/api/v1/namespaces/default', '/api/v1/pods'])
-        assert.is((await account.send('GET', path)).status, isWide ? 200 : 403, `${role}: ${path}`)
+        assert.is((await account.send('GET', path)).status, isClusterWide ? 200 : 403, `${role}: ${path}`)
       await account.isRefused('DELETE', '/api/v1/namespaces/shop')
       await account.isRefused('PATCH', '/apis/networking.k8s.io/v1/namespaces/shop/ingresses/none/status', {})
     }
 })
 
-test('a ClusterRoleBinding to admin gives nothing about the cluster in the other APIs', async () => {
+test('a ClusterRoleBinding to admin grants no cluster-scoped access in the other APIs', async () => {
   const account = await accountWith('admin', true, 'other')
   await account.must('GET', '/tutti/v1/workloads')
   await account.isRefused('POST', '/tutti/v1/nodes/ash/drain', {})
@@ -103,14 +110,14 @@ test('a ClusterRoleBinding to admin gives nothing about the cluster in the other
   await account.isRefused('POST', '/api/v1', { type: 'GET_AGENTS' })
 })
 
-test('the admin of a namespace binds its own role, and no higher one', async () => {
+test('a namespace admin can bind its own role, but no higher one', async () => {
   const account = await accountWith('admin', false, 'binds')
   await account.must('POST', BINDINGS, binding('peer', 'admin'))
   await account.isRefused('POST', BINDINGS, binding('higher', 'cluster-admin'))
 })
 
-test('a token of a namespace reads its quotas and limit ranges, and cannot lift them', async () => {
-  const tenant = await tenantOf(made, 'shop')
+test('a namespace-scoped token can read its quotas and limit ranges, but not delete them', async () => {
+  const tenant = await tenantOf(cluster, 'shop')
   for (const plural of ['resourcequotas', 'limitranges']) {
     await tenant.must('GET', `/api/v1/namespaces/shop/${plural}`)
     await tenant.isRefused('DELETE', `/api/v1/namespaces/shop/${plural}`)

@@ -1,11 +1,11 @@
-/** Writes as Kubernetes' clients send them, with answers as the original server gives them. */
+/** Writes through the Kubernetes API. The expected responses are those of kube-apiserver. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { KubernetesObject } from '../../../node/dialects/kubernetes/core/object.ts'
 import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { type ApiResponse, ask, type Endpoint } from '../../harness/api/client.ts'
 
-const writes = suite('writes of kubernetes clients')
+const writes = suite('Kubernetes writes')
 writes.after.each(closeAll)
 
 const INGRESSES = '/apis/networking.k8s.io/v1/namespaces/default/ingresses'
@@ -18,22 +18,22 @@ const ingress = (name: string, metadata: object = {}, spec: object = { ingressCl
 })
 
 const send = (
-  door: Endpoint,
+  endpoint: Endpoint,
   method: string,
   path: string,
   body?: unknown,
   type = 'application/json',
-): Promise<ApiResponse> => ask(door, path, { method, body, headers: { 'content-type': type } })
+): Promise<ApiResponse> => ask(endpoint, path, { method, body, headers: { 'content-type': type } })
 
-const objectIn = (answer: ApiResponse): KubernetesObject => answer.json()
+const objectIn = (response: ApiResponse): KubernetesObject => response.json()
 
-/** What a client prints of a refusal. */
-const refusal = (answer: ApiResponse): readonly [number, string, string] => {
-  const { reason, message } = answer.json<{ reason: string; message: string }>()
-  return [answer.status, reason, message]
+/** The status, reason and message of an error response. */
+const refusal = (response: ApiResponse): readonly [number, string, string] => {
+  const { reason, message } = response.json<{ reason: string; message: string }>()
+  return [response.status, reason, message]
 }
 
-writes('an object is created, changed, and removed', async () => {
+writes('an object is created, updated and deleted', async () => {
   const { local } = await startApiCluster()
   const created = await send(local, 'POST', INGRESSES, ingress('web', { labels: { a: '1' } }))
   assert.is(created.status, 201)
@@ -61,7 +61,7 @@ writes('an object is created, changed, and removed', async () => {
   assert.is((await send(local, 'GET', `${INGRESSES}/web`)).status, 404)
 })
 
-writes('a write of nothing new is no write', async () => {
+writes('an update without changes writes nothing', async () => {
   const { local, world } = await startApiCluster()
   const first = objectIn(await send(local, 'POST', INGRESSES, ingress('web')))
   const { index } = world.log.state
@@ -69,7 +69,7 @@ writes('a write of nothing new is no write', async () => {
   assert.equal([second, world.log.state.index], [first, index])
 })
 
-writes('a write with an outdated version or another uid is a conflict', async () => {
+writes('a write with a stale resourceVersion or another uid is a conflict', async () => {
   const { local } = await startApiCluster()
   const old = objectIn(await send(local, 'POST', INGRESSES, ingress('web')))
   await send(local, 'PUT', `${INGRESSES}/web`, ingress('web', { labels: { a: '1' } }))
@@ -81,61 +81,46 @@ writes('a write with an outdated version or another uid is a conflict', async ()
   assert.is((await send(local, 'PUT', `${INGRESSES}/web`, ingress('web', { uid: 'x' }))).status, 409)
 })
 
-writes(
-  'every write with a version that is not the present one is a conflict, also with a newer one',
-  async () => {
-    const { local } = await startApiCluster()
-    const { metadata } = objectIn(await send(local, 'POST', INGRESSES, ingress('web')))
-    const present = Number(metadata.resourceVersion)
-    const path = `${INGRESSES}/web`
-    const labels = { a: '1' }
-    const statusesWith = async (resourceVersion: string): Promise<readonly number[]> => {
-      const body = ingress('web', { resourceVersion, labels })
-      const steps = [
-        { op: 'replace', path: '/metadata/resourceVersion', value: resourceVersion },
-        { op: 'add', path: '/metadata/labels', value: labels },
-      ]
-      const answers = [
-        await send(local, 'PUT', path, body),
-        await send(local, 'PUT', `${path}/status`, body),
-        await send(local, 'PATCH', path, { metadata: body.metadata }, 'application/merge-patch+json'),
-        await send(
-          local,
-          'PATCH',
-          path,
-          { metadata: body.metadata },
-          'application/strategic-merge-patch+json',
-        ),
-        await send(local, 'PATCH', path, steps, 'application/json-patch+json'),
-        await send(
-          local,
-          'PATCH',
-          `${path}?fieldManager=me&force=true`,
-          body,
-          'application/apply-patch+yaml',
-        ),
-        await send(local, 'DELETE', path, { preconditions: { resourceVersion } }),
-      ]
-      return answers.map(({ status }) => status)
-    }
-    const conflicts = Array.from({ length: 7 }, () => 409)
-    assert.equal(await statusesWith(String(present - 1)), conflicts)
-    assert.equal(await statusesWith(String(present + 1_000)), conflicts)
-    const { metadata: after } = objectIn(await send(local, 'GET', path))
-    assert.equal([after.resourceVersion, after.labels], [metadata.resourceVersion, undefined])
-    assert.is(
-      (await send(local, 'PUT', path, ingress('web', { resourceVersion: '0', labels }))).status,
-      200,
-      'any',
-    )
-    const { resourceVersion } = objectIn(await send(local, 'GET', path)).metadata
-    // As a watch shows it when the same entry has changed more objects.
-    const shown = String(10 ** 15 + Number(resourceVersion))
-    assert.is((await send(local, 'DELETE', path, { preconditions: { resourceVersion: shown } })).status, 200)
-  },
-)
+writes('every kind of write conflicts unless its resourceVersion is the current one', async () => {
+  const { local } = await startApiCluster()
+  const { metadata } = objectIn(await send(local, 'POST', INGRESSES, ingress('web')))
+  const current = Number(metadata.resourceVersion)
+  const path = `${INGRESSES}/web`
+  const labels = { a: '1' }
+  const statusesWith = async (resourceVersion: string): Promise<readonly number[]> => {
+    const body = ingress('web', { resourceVersion, labels })
+    const steps = [
+      { op: 'replace', path: '/metadata/resourceVersion', value: resourceVersion },
+      { op: 'add', path: '/metadata/labels', value: labels },
+    ]
+    const responses = [
+      await send(local, 'PUT', path, body),
+      await send(local, 'PUT', `${path}/status`, body),
+      await send(local, 'PATCH', path, { metadata: body.metadata }, 'application/merge-patch+json'),
+      await send(local, 'PATCH', path, { metadata: body.metadata }, 'application/strategic-merge-patch+json'),
+      await send(local, 'PATCH', path, steps, 'application/json-patch+json'),
+      await send(local, 'PATCH', `${path}?fieldManager=me&force=true`, body, 'application/apply-patch+yaml'),
+      await send(local, 'DELETE', path, { preconditions: { resourceVersion } }),
+    ]
+    return responses.map(({ status }) => status)
+  }
+  const conflicts = Array.from({ length: 7 }, () => 409)
+  assert.equal(await statusesWith(String(current - 1)), conflicts)
+  assert.equal(await statusesWith(String(current + 1_000)), conflicts)
+  const { metadata: after } = objectIn(await send(local, 'GET', path))
+  assert.equal([after.resourceVersion, after.labels], [metadata.resourceVersion, undefined])
+  assert.is(
+    (await send(local, 'PUT', path, ingress('web', { resourceVersion: '0', labels }))).status,
+    200,
+    'any',
+  )
+  const { resourceVersion } = objectIn(await send(local, 'GET', path)).metadata
+  // The form of resourceVersion that a watch reports when one log entry changed several objects.
+  const shown = String(10 ** 15 + Number(resourceVersion))
+  assert.is((await send(local, 'DELETE', path, { preconditions: { resourceVersion: shown } })).status, 200)
+})
 
-writes('bad requests get the words of the original server', async () => {
+writes('invalid requests get the error messages of kube-apiserver', async () => {
   const { local, world } = await startApiCluster()
   const { index } = world.log.state
   const refused = async (body: unknown, type?: string, method = 'POST', path = INGRESSES) =>
@@ -180,44 +165,41 @@ writes('bad requests get the words of the original server', async () => {
   assert.is(world.log.state.index, index)
 })
 
-writes(
-  'fields that a kind does not have, or of another type, are reported as clients ask for it',
-  async () => {
-    const { local } = await startApiCluster()
-    const body = ingress('web', {}, { ingressClassName: 'a', foo: 1, rules: [{ hots: 'a.b' }] })
-    const strict = await send(local, 'POST', `${INGRESSES}?fieldValidation=Strict`, body)
-    assert.equal(refusal(strict), [
-      400,
-      'BadRequest',
-      'Ingress in version "v1" cannot be handled as a Ingress: strict decoding error: unknown field "spec.foo", unknown field "spec.rules[0].hots"',
-    ])
-    const warned = await send(local, 'POST', INGRESSES, body)
-    assert.match(String(warned.headers.warning), '299 - "unknown field \\"spec.foo\\""')
-    assert.equal(objectIn(warned).spec, { ingressClassName: 'a', rules: [{}] })
+writes('unknown fields are reported according to fieldValidation, and wrong types are rejected', async () => {
+  const { local } = await startApiCluster()
+  const body = ingress('web', {}, { ingressClassName: 'a', foo: 1, rules: [{ hots: 'a.b' }] })
+  const strict = await send(local, 'POST', `${INGRESSES}?fieldValidation=Strict`, body)
+  assert.equal(refusal(strict), [
+    400,
+    'BadRequest',
+    'Ingress in version "v1" cannot be handled as a Ingress: strict decoding error: unknown field "spec.foo", unknown field "spec.rules[0].hots"',
+  ])
+  const warned = await send(local, 'POST', INGRESSES, body)
+  assert.match(String(warned.headers.warning), '299 - "unknown field \\"spec.foo\\""')
+  assert.equal(objectIn(warned).spec, { ingressClassName: 'a', rules: [{}] })
 
-    const twice = '{"metadata":{"name":"a","name":"api"}}'
-    assert.match(String((await send(local, 'POST', INGRESSES, twice)).headers.warning), 'duplicate field')
-    assert.equal(refusal(await send(local, 'POST', INGRESSES, ingress('b', { labels: { a: 1 } }))), [
-      400,
-      'BadRequest',
-      'Ingress in version "v1" cannot be handled as a Ingress: metadata.labels.a must be a string, got 1',
-    ])
-    const patch = await send(
-      local,
-      'PATCH',
-      `${INGRESSES}/web?fieldValidation=Strict`,
-      { spec: { bar: 1 } },
-      'application/strategic-merge-patch+json',
-    )
-    assert.equal(refusal(patch), [
-      422,
-      'Invalid',
-      ' "" is invalid: patch: Invalid value: strict decoding error: unknown field "spec.bar"',
-    ])
-  },
-)
+  const twice = '{"metadata":{"name":"a","name":"api"}}'
+  assert.match(String((await send(local, 'POST', INGRESSES, twice)).headers.warning), 'duplicate field')
+  assert.equal(refusal(await send(local, 'POST', INGRESSES, ingress('b', { labels: { a: 1 } }))), [
+    400,
+    'BadRequest',
+    'Ingress in version "v1" cannot be handled as a Ingress: metadata.labels.a must be a string, got 1',
+  ])
+  const patch = await send(
+    local,
+    'PATCH',
+    `${INGRESSES}/web?fieldValidation=Strict`,
+    { spec: { bar: 1 } },
+    'application/strategic-merge-patch+json',
+  )
+  assert.equal(refusal(patch), [
+    422,
+    'Invalid',
+    ' "" is invalid: patch: Invalid value: strict decoding error: unknown field "spec.bar"',
+  ])
+})
 
-writes('an object with a generated name gets another one each time', async () => {
+writes('generateName yields a different name each time', async () => {
   const { local } = await startApiCluster()
   const body = { ...ingress(''), metadata: { generateName: 'web-' } }
   const names = await Promise.all(
@@ -227,7 +209,7 @@ writes('an object with a generated name gets another one each time', async () =>
   assert.is.not(names[0], names[1])
 })
 
-writes('all kinds of patches change the object that clients read', async () => {
+writes('merge, JSON and strategic merge patches all update the object', async () => {
   const { local } = await startApiCluster()
   await send(local, 'POST', INGRESSES, ingress('web', { labels: { a: '1', b: '2' } }))
   const patch = async (kind: string, body: unknown) =>
@@ -254,11 +236,11 @@ writes('all kinds of patches change the object that clients read', async () => {
   ])
 })
 
-writes('patches that come at the same time are all applied', async () => {
+writes('concurrent patches are all applied', async () => {
   const { local } = await startApiCluster()
   await send(local, 'POST', INGRESSES, ingress('web'))
   const names = ['a', 'b', 'c', 'd', 'e']
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     names.map(name =>
       send(
         local,
@@ -269,12 +251,12 @@ writes('patches that come at the same time are all applied', async () => {
       ),
     ),
   )
-  assert.ok(answers.every(({ status }) => status === 200))
+  assert.ok(responses.every(({ status }) => status === 200))
   const { metadata } = objectIn(await send(local, 'GET', `${INGRESSES}/web`))
   assert.equal(Object.keys(metadata.labels!).sort(), names)
 })
 
-writes('an object with finalizers goes when the last of them is taken away', async () => {
+writes('an object with finalizers is deleted when its last finalizer is removed', async () => {
   const { local } = await startApiCluster()
   await send(local, 'POST', INGRESSES, ingress('web', { finalizers: ['example.com/a'] }))
   const retired = objectIn(await send(local, 'DELETE', `${INGRESSES}/web`))
@@ -287,7 +269,7 @@ writes('an object with finalizers goes when the last of them is taken away', asy
   assert.is((await send(local, 'GET', path)).status, 404)
 })
 
-writes('objects go with the last of their owners, unless the client lets them stay', async () => {
+writes('an object is garbage-collected with its last owner, unless it is orphaned', async () => {
   const { local } = await startApiCluster()
   const create = async (name: string, owners: readonly KubernetesObject[] = []) => {
     const ownerReferences = owners.map(({ apiVersion, kind, metadata: { name, uid } }) => ({
@@ -313,7 +295,7 @@ writes('objects go with the last of their owners, unless the client lets them st
   assert.equal(metadata.ownerReferences ?? [], [])
 })
 
-writes('all objects with a label are removed at once', async () => {
+writes('deletecollection removes the objects that match a label selector', async () => {
   const { local } = await startApiCluster()
   for (const [name, tier] of [
     ['a', 'x'],
@@ -327,7 +309,7 @@ writes('all objects with a label are removed at once', async () => {
   assert.is((await send(local, 'GET', `${INGRESSES}/c`)).status, 404)
 })
 
-writes('a new object needs a namespace that exists', async () => {
+writes('a new object requires an existing namespace', async () => {
   const { local } = await startApiCluster()
   const path = INGRESSES.replace('default', 'shop')
   assert.equal(refusal(await send(local, 'POST', path, ingress('web'))), [
@@ -339,7 +321,7 @@ writes('a new object needs a namespace that exists', async () => {
   assert.is((await send(local, 'POST', path, ingress('web'))).status, 201)
 })
 
-writes('a dry run answers as a write would, and writes nothing', async () => {
+writes('a dry run responds like a real write, and writes nothing', async () => {
   const { local, world } = await startApiCluster()
   await send(local, 'POST', INGRESSES, ingress('web'))
   const { index } = world.log.state
@@ -354,20 +336,20 @@ writes('a dry run answers as a write would, and writes nothing', async () => {
   assert.is((await send(local, 'POST', `${INGRESSES}?dryRun=Some`, ingress('api'))).status, 422)
 })
 
-writes('an object that says nearly nothing breaks no list', async () => {
+writes('a nearly empty object does not break table lists', async () => {
   const { local } = await startApiCluster()
   const headers = { 'content-type': 'application/json' }
-  const answersOf = async (path: string, fields: object): Promise<readonly number[]> => {
+  const fetchStatuses = async (path: string, fields: object): Promise<readonly number[]> => {
     const body = { metadata: { name: 'bare' }, ...fields }
     const created = await ask(local, path, { method: 'POST', headers, body })
     const accept = 'application/json;as=Table;v=v1;g=meta.k8s.io'
     return [created.status, (await ask(local, path, { headers: { accept } })).status]
   }
   const core = '/api/v1/namespaces/default'
-  assert.equal(await answersOf(`${core}/pods`, {}), [422, 200])
-  assert.equal(await answersOf(`${core}/services`, { spec: { ports: [{}] } }), [422, 200])
-  assert.equal(await answersOf(`${core}/events`, {}), [201, 200])
-  assert.equal(await answersOf('/apis/policy/v1/namespaces/default/poddisruptionbudgets', {}), [201, 200])
+  assert.equal(await fetchStatuses(`${core}/pods`, {}), [422, 200])
+  assert.equal(await fetchStatuses(`${core}/services`, { spec: { ports: [{}] } }), [422, 200])
+  assert.equal(await fetchStatuses(`${core}/events`, {}), [201, 200])
+  assert.equal(await fetchStatuses('/apis/policy/v1/namespaces/default/poddisruptionbudgets', {}), [201, 200])
 })
 
 writes.run()

@@ -1,4 +1,6 @@
-/** A new API is one folder and one line: the files beside this one, and the list of dialects in `start`. Nothing else knows it. */
+/**
+ * Adding an API takes one folder and one line: the file beside this one, and its entry in the dialect list in `start`.
+ */
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { Readable } from 'node:stream'
@@ -19,7 +21,7 @@ test.after.each(closeAll)
 
 const start = (): Promise<ApiCluster> => startApiCluster(['ash', 'birch'], {}, [...DIALECTS, smallApi])
 
-test('it lists and scales the workloads that other APIs show', async () => {
+test('a new API lists and scales the same workloads as the other APIs', async () => {
   const { world, local } = await start()
   world.apply(spec('web', { count: 2 }))
   assert.equal((await ask(local, '/small/apps')).json(), [{ app: 'web', size: 2 }])
@@ -29,7 +31,7 @@ test('it lists and scales the workloads that other APIs show', async () => {
   assert.is((await ask(local, '/tutti/v1/workloads')).items<{ wanted: number }>()[0]?.wanted, 5)
 })
 
-test('it creates and removes namespaces that other APIs show', async () => {
+test('a new API creates and removes the same namespaces as the other APIs', async () => {
   const { world, local } = await start()
   const seen = async () => {
     const { items } = (await ask(local, '/api/v1/namespaces')).json<{
@@ -42,18 +44,18 @@ test('it creates and removes namespaces that other APIs show', async () => {
   assert.is((await ask(local, '/small/teams/a%2Fb', { method: 'PUT' })).status, 400)
   world.apply(spec('blue/web'))
   assert.is((await ask(local, '/small/teams/blue', { method: 'DELETE' })).status, 200)
-  assert.not(world.log.state.workloads.has('blue/web'), 'what was in it is gone')
+  assert.not(world.log.state.workloads.has('blue/web'), 'the workloads of the namespace are removed')
   assert.is(await seen(), undefined)
   assert.is((await ask(local, '/small/teams/blue', { method: 'DELETE' })).status, 404)
   assert.is((await ask(local, '/small/teams/default', { method: 'DELETE' })).status, 400)
 })
 
-test('who may not remove the secrets of a namespace removes nothing of it', async () => {
+test('removing a namespace changes nothing if the caller may not remove its secrets', async () => {
   const { world, local, remote, tokenFor } = await start()
   world.apply(spec('blue/web'))
   const body = { name: 'blue/db', data: { password: 'aHVudGVyMg==' }, create: true }
-  const made = await ask(local, '/tutti/v1/secrets', { method: 'POST', body })
-  assert.is(made.status, 200, made.text)
+  const created = await ask(local, '/tutti/v1/secrets', { method: 'POST', body })
+  assert.is(created.status, 200, created.text)
   const remove = (caller: object) => ask(remote, '/small/teams/blue', { method: 'DELETE', ...caller })
   assert.is((await remove(bearer(await tokenFor('operator')))).status, 403)
   assert.ok(world.log.state.workloads.has('blue/web'), 'nothing has changed')
@@ -61,7 +63,7 @@ test('who may not remove the secrets of a namespace removes nothing of it', asyn
   assert.equal([...world.log.state.workloads.keys(), ...allObjects(world.log.state).keys()], [])
 })
 
-test('it lists the images of all nodes, each once', async () => {
+test('a new API lists the images of all nodes without duplicates', async () => {
   const image = { Id: 'sha256:1', RepoTags: ['web:1'], Created: 1, Size: 700 }
   const engine: EngineProxy = {
     ask: async () => ({
@@ -78,7 +80,7 @@ test('it lists the images of all nodes, each once', async () => {
   assert.equal((await ask(local, '/small/images')).json(), [{ names: ['web:1'], bytes: 700 }])
 })
 
-test('it shows what new pods may reserve on each node', async () => {
+test('a new API reports the free capacity of each node', async () => {
   const { world, local } = await start()
   const resources = { cpuMillis: 1_500, memoryBytes: 0 }
   const { pod, ...web } = spec('web')
@@ -92,9 +94,9 @@ test('it shows what new pods may reserve on each node', async () => {
   ])
 })
 
-test('its errors have its own form, wherever they come from', async () => {
+test('a new API formats all errors itself, whichever layer raises them', async () => {
   const { local, remote } = await start()
-  for (const [door, method, path, body, status, oops] of [
+  for (const [endpoint, method, path, body, status, oops] of [
     [local, 'GET', '/small/apps/none', undefined, 404, 'there is no workload none'],
     [local, 'GET', '/small/none', undefined, 404, 'there is no GET /small/none'],
     [local, 'DELETE', '/small/apps', undefined, 405, '/small/apps does not allow DELETE'],
@@ -102,19 +104,19 @@ test('its errors have its own form, wherever they come from', async () => {
     [local, 'PUT', '/small/apps/web/size', { size: -1 }, 400, 'count must be a non-negative integer'],
     [remote, 'GET', '/small/apps', undefined, 401, 'this address requires a token'],
   ] as const) {
-    const answer = await ask(door, path, { method, body })
-    assert.equal([answer.status, answer.json()], [status, { oops }], `${method} ${path}`)
+    const response = await ask(endpoint, path, { method, body })
+    assert.equal([response.status, response.json()], [status, { oops }], `${method} ${path}`)
   }
 })
 
-test('roles, namespaces and the audit trail hold for it without a line of its own', async () => {
+test('roles, namespaces and the audit trail apply to a new API automatically', async () => {
   const refusals: string[] = []
   const note = ({ action, outcome }: AuditEvent): void => void refusals.push(`${action}: ${outcome}`)
   const { world, remote, tokenFor } = await startApiCluster(['ash'], { note }, [...DIALECTS, smallApi])
   for (const name of ['web', 'prod/web']) world.apply(spec(name))
   const viewer = bearer(await tokenFor('viewer'))
-  const refused = await ask(remote, '/small/apps/web/size', { method: 'PUT', body: '{', ...viewer })
-  assert.is(refused.status, 403, 'the role is checked before the body')
+  const denied = await ask(remote, '/small/apps/web/size', { method: 'PUT', body: '{', ...viewer })
+  assert.is(denied.status, 403, 'the role is checked before the body')
   assert.equal(refusals, ['PUT /small/apps/web/size: E_FORBIDDEN'])
   const bound = bearer(await tokenFor('operator', { namespace: 'prod' }))
   assert.equal((await ask(remote, '/small/apps', bound)).json(), [{ app: 'prod/web', size: 1 }])
@@ -133,21 +135,21 @@ test('roles, namespaces and the audit trail hold for it without a line of its ow
   ])
 })
 
-test('without a quorum it shows what its node has', async () => {
+test('without a quorum, a new API serves the local state', async () => {
   const { world, local, consensus } = await start()
   world.apply(spec('web'))
   consensus.fail(new Failure('E_NO_QUORUM', 'no quorum'))
   assert.is((await ask(local, '/small/apps')).status, 200)
 })
 
-test('it is one folder', () => {
+test('a new API is one self-contained folder', () => {
   const folder = new URL('.', import.meta.url)
   assert.equal(readdirSync(folder).sort(), ['small-api.test.ts', 'small-api.ts'])
   const imports = readFileSync(new URL('small-api.ts', folder), 'utf8').match(/from '.*'/g) ?? []
   assert.equal(
     imports.map(line => line.replace(/.*node\/api\/|'/g, '')),
     ['dialect.ts', 'requests/reply.ts', 'requests/request.ts'],
-    'it knows the contract of dialects, and no part behind it',
+    'the API imports only the dialect interface',
   )
 })
 

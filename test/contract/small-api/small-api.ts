@@ -1,4 +1,4 @@
-/** An API of a few routes, as an example of how little a new one needs. */
+/** An example API with a few routes, which shows how little code a new API needs. */
 import type { DialectFactory } from '../../../node/api/dialect.ts'
 import { json } from '../../../node/api/requests/reply.ts'
 import { readFields } from '../../../node/api/requests/request.ts'

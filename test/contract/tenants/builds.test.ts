@@ -1,4 +1,7 @@
-/** What a token for one namespace may ask of an engine's builder and images. test/clients/builds/ has the same on real engines. */
+/**
+ * What a namespace-scoped token may do with an engine's builder and images. test/clients/builds/ tests the same on real
+ * engines.
+ */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { BuildFiles, EngineRequest } from '../../../node/runtime/engine-proxy.ts'
@@ -8,7 +11,7 @@ import { type Client, clientOf, tenantOf, WORKLOADS, workloadOf } from '../../ha
 import { AT_MS, nodeFacts } from '../../harness/api/world.ts'
 import { packed } from '../../harness/tar.ts'
 
-const test = suite('builds of tenants')
+const test = suite('tenant builds')
 const OWN = 'tutti.internal/blue/web:1'
 const FOREIGN = 'tutti.internal/red/web:1'
 const IMAGES = [OWN, FOREIGN, 'nginx:latest'].map((name, at) => ({
@@ -16,16 +19,16 @@ const IMAGES = [OWN, FOREIGN, 'nginx:latest'].map((name, at) => ({
   RepoTags: [name],
 }))
 
-const asked: EngineRequest[] = []
+const engineRequests: EngineRequest[] = []
 const served: BuildFiles[] = []
-let made: ApiCluster
+let apiCluster: ApiCluster
 let blue: Client
 
 test.before(async () => {
-  made = await startApiCluster(['ash'], {
+  apiCluster = await startApiCluster(['ash'], {
     engine: {
       async ask(request) {
-        asked.push(request)
+        engineRequests.push(request)
         const { method, path } = request
         const image = IMAGES.find(({ Id, RepoTags }) =>
           [Id, ...RepoTags].includes(path.slice('/images/'.length, -'/json'.length)),
@@ -37,24 +40,30 @@ test.before(async () => {
       openBuildSession: async () => ({ id: 'one', serve: files => void served.push(files), close() {} }),
     },
   })
-  made.world.log.commit({
+  apiCluster.world.log.commit({
     type: 'node/Update',
     node: { ...nodeFacts('ash'), runtime: 'docker' },
     atMs: AT_MS,
   })
-  blue = await tenantOf(made, 'blue')
+  blue = await tenantOf(apiCluster, 'blue')
 })
-test.before.each(() => void asked.splice(0))
+test.before.each(() => void engineRequests.splice(0))
 test.after(closeAll)
 
 const build = async (query: string, entries: Parameters<typeof packed>[0], { headers } = blue) =>
-  ask(made.remote, `/build?${query}`, { method: 'POST', headers, body: (await packed(entries)).toString() })
+  ask(apiCluster.remote, `/build?${query}`, {
+    method: 'POST',
+    headers,
+    body: (await packed(entries)).toString(),
+  })
 
 const dockerfile = (text = 'FROM scratch') => [{ name: 'Dockerfile', text }]
 const engineBuilds = (): readonly URLSearchParams[] =>
-  asked.filter(({ path }) => path.startsWith('/build')).map(({ path }) => new URLSearchParams(path.slice(7)))
+  engineRequests
+    .filter(({ path }) => path.startsWith('/build'))
+    .map(({ path }) => new URLSearchParams(path.slice(7)))
 
-test('names, networks and settings that reach beyond the namespace are refused', async () => {
+test('tags, networks and settings that reach outside the namespace are rejected', async () => {
   const names = ['nginx', 'ghcr.io/team/app:1', FOREIGN, 'tutti.internal/blue-2/a', 'tutti.internal/blue:1']
   for (const query of [
     ...names.flatMap(name => [`t=${name}&t=${OWN}`, `variant=${name}`]),
@@ -67,7 +76,7 @@ test('names, networks and settings that reach beyond the namespace are refused',
   assert.equal(engineBuilds(), [])
 })
 
-test('a Dockerfile with a download, another frontend or an image of another namespace is refused', async () => {
+test('a Dockerfile with a download, a custom frontend or an image of another namespace is rejected', async () => {
   for (const text of [
     'FROM scratch\nADD http://files.example/a /a',
     'FROM scratch\nad\\\nd --chown=1 ["https://files.example/a", "/a"]',
@@ -84,18 +93,18 @@ test('a Dockerfile with a download, another frontend or an image of another name
   assert.equal(engineBuilds(), [])
 })
 
-test('the engine gets the Dockerfile and the parameters that were checked', async () => {
+test('the engine gets exactly the Dockerfile and parameters that were validated', async () => {
   const text = '# syntax=docker/dockerfile:1\nFROM scratch\nADD a.tar $HOME'
   const entries = [
     ...dockerfile('FROM scratch\nADD http://files.example/a /a'),
     { name: '../../real/file', text },
     { name: './Dockerfile', type: 'symlink', linkname: 'real/file' } as const,
   ]
-  const answer = await build(
+  const response = await build(
     `version=1&version=2&t=${OWN}&omit=Dockerfile&labels={"build.namespace":"red"}`,
     entries,
   )
-  assert.is(answer.status, 200, answer.text)
+  assert.is(response.status, 200, response.text)
   const files = served.at(-1)!
   assert.equal(
     [files.dockerfile.toString(), files.context.map(({ path }) => path)],
@@ -119,21 +128,21 @@ test('a tenant lists, inspects, runs and removes only its own built images', asy
   for (const name of [FOREIGN, 'nginx', IMAGES[1]!.Id, `${OWN}@${IMAGES[1]!.Id}`])
     await blue.isRefused('DELETE', `/images/${name}?force=1`)
   assert.not(
-    asked.some(({ method }) => method === 'DELETE'),
+    engineRequests.some(({ method }) => method === 'DELETE'),
     'the engine removes nothing',
   )
   await blue.must('DELETE', `/images/${OWN}`)
 })
 
-test('a namespace with a limit on CPU or memory cannot escape it by a build', async () => {
-  const admin = clientOf(made.local)
+test('a namespace cannot bypass its CPU or memory limit with a build', async () => {
+  const admin = clientOf(apiCluster.local)
   await admin.must('POST', '/api/v1/namespaces', { metadata: { name: 'small' } })
   const quota = { metadata: { name: 'all' }, spec: { hard: { 'limits.memory': '1Gi' } } }
   await admin.must('POST', '/api/v1/namespaces/small/resourcequotas', quota)
   await admin.must('POST', '/tutti/v1/shares', { tenant: 'slow', limit: { cpuMillis: 1000 } })
   for (const namespace of ['small', 'slow'])
     assert.match(
-      (await build('version=2', dockerfile(), await tenantOf(made, namespace))).text,
+      (await build('version=2', dockerfile(), await tenantOf(apiCluster, namespace))).text,
       'has a limit',
     )
 })

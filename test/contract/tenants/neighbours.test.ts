@@ -1,4 +1,7 @@
-/** Settings that act on other namespaces: a tenant gets those that an admin allows, and keeps those that a workload has. */
+/**
+ * Settings that affect other namespaces. A tenant may use those that an admin allows, and keep those that a workload
+ * already has.
+ */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
@@ -7,11 +10,11 @@ import { clientOf, tenantOf, WORKLOADS, workloadOf } from '../../harness/api/ten
 test.after.each(closeAll)
 
 const start = async () => {
-  const made = await startApiCluster()
-  return { made, admin: clientOf(made.local), tenant: await tenantOf(made, 'blue') }
+  const cluster = await startApiCluster()
+  return { cluster, admin: clientOf(cluster.local), tenant: await tenantOf(cluster, 'blue') }
 }
 
-test('a priority goes as high as a PriorityClass, or as the workload has it', async () => {
+test('a tenant’s priority is capped by the highest PriorityClass or the workload’s current priority', async () => {
   const { admin, tenant } = await start()
   const ranked = (priority: number) => workloadOf('blue/web', {}, { priority })
   await tenant.must('POST', WORKLOADS, ranked(-5))
@@ -26,7 +29,7 @@ test('a priority goes as high as a PriorityClass, or as the workload has it', as
   await tenant.must('POST', WORKLOADS, ranked(99))
 })
 
-test('hard anti-affinity selects pods of the own namespace only', async () => {
+test('required anti-affinity may select only pods of the tenant’s own namespace', async () => {
   const { admin, tenant } = await start()
   await admin.must('POST', '/api/v1/namespaces', { metadata: { name: 'blue' } })
   const statusWith = async (term: object): Promise<number> => {
@@ -41,17 +44,17 @@ test('hard anti-affinity selects pods of the own namespace only', async () => {
   assert.equal(await Promise.all(terms.map(statusWith)), [201, 201, 403, 403])
 })
 
-test('the ports of sites can be published until another namespace has a site', async () => {
-  const { made, admin, tenant } = await start()
+test('a tenant can publish ports 80 and 443 only until another namespace has a site', async () => {
+  const { cluster, admin, tenant } = await start()
   await tenant.must('POST', WORKLOADS, workloadOf('early', { ports: ['80:80'] }))
   await admin.must('POST', WORKLOADS, workloadOf('red/web', { ports: [80] }, { sites: ['red.test'] }))
   await tenant.must('POST', WORKLOADS, workloadOf('early', { ports: ['80:80'], image: 'nginx:2' }))
   const late = workloadOf('late', { ports: ['443:443'] })
   await tenant.isRefused('POST', WORKLOADS, late)
-  await (await tenantOf(made, 'blue', ['host-mounts'])).must('POST', WORKLOADS, late)
+  await (await tenantOf(cluster, 'blue', ['host-mounts'])).must('POST', WORKLOADS, late)
 })
 
-test('a port is not published on an address that other nodes would take for their own', async () => {
+test('a tenant cannot publish a port on an address that other nodes treat as local', async () => {
   const { tenant } = await start()
   const on = (hostAddress: string) =>
     workloadOf('web', { ports: [{ container: 80, host: 5050, hostAddress }] })
@@ -61,7 +64,7 @@ test('a port is not published on an address that other nodes would take for thei
     await tenant.must('POST', WORKLOADS, on(address))
 })
 
-test("a rollback does not bring back an admin's command of the host", async () => {
+test("a tenant cannot roll back to an admin's host command", async () => {
   const { admin, tenant } = await start()
   await admin.must('POST', WORKLOADS, workloadOf('blue/agent', { image: undefined, command: ['sleep', '9'] }))
   await tenant.must('POST', WORKLOADS, workloadOf('agent'))

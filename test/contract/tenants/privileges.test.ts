@@ -1,4 +1,7 @@
-/** A tenant gains nothing through what an admin has put into its namespace: privileged workloads, and the cluster's own secrets. */
+/**
+ * A tenant cannot escalate privileges through what an admin put in its namespace: privileged workloads and the
+ * cluster's own secrets.
+ */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { resolveRun } from '../../../node/agent/assignments/resolve.ts'
@@ -14,12 +17,17 @@ const COMMAND = { image: undefined, command: ['bash', '-c', 'sleep 9'] }
 const CREATE = { create: true }
 
 const start = async (namespace: string, grants: readonly Grant[] = ['secrets', 'exec']) => {
-  const made = await startApiCluster()
-  return { ...made, admin: clientOf(made.local), tenant: await tenantOf(made, namespace, grants), made }
+  const apiCluster = await startApiCluster()
+  return {
+    ...apiCluster,
+    admin: clientOf(apiCluster.local),
+    tenant: await tenantOf(apiCluster, namespace, grants),
+    apiCluster,
+  }
 }
 
-test('a config of a command of the host changes only with host-mounts, through every API', async () => {
-  const { made, admin, tenant } = await start('blue')
+test('changing a config that a host command uses requires host-mounts, in every API', async () => {
+  const { apiCluster, admin, tenant } = await start('blue')
   await admin.must('POST', CONFIGS, configOf('blue/env', 'a', CREATE))
   await admin.must('POST', WORKLOADS, workloadOf('blue/agent', { ...COMMAND, envFrom: ['env'] }))
   assert.match(await tenant.isRefused('POST', CONFIGS, configOf('env', 'b')), /blue\/agent.*host-mounts/)
@@ -30,7 +38,7 @@ test('a config of a command of the host changes only with host-mounts, through e
   await tenant.isRefused('DELETE', '/configs/blue%2Fenv')
   await tenant.must('POST', CONFIGS, configOf('env', 'a', { labels: { same: 'values' } }))
   await tenant.must('POST', CONFIGS, configOf('other', 'b', CREATE))
-  await (await tenantOf(made, 'blue', ['host-mounts'])).must('POST', CONFIGS, configOf('env', 'b'))
+  await (await tenantOf(apiCluster, 'blue', ['host-mounts'])).must('POST', CONFIGS, configOf('env', 'b'))
 })
 
 test('a tenant cannot supply a missing, removed or shadowing config of a privileged pod', async () => {
@@ -55,7 +63,7 @@ test('a tenant cannot supply a missing, removed or shadowing config of a privile
   await tenant.must('POST', SECRETS, configOf('missing', 'of another kind', CREATE))
 })
 
-test('a config stays protected while a privileged version of its workload can return', async () => {
+test('a config stays protected while its workload can be rolled back to a privileged version', async () => {
   const { admin, tenant } = await start('blue')
   await admin.must('POST', CONFIGS, configOf('blue/env', 'a', CREATE))
   await admin.must('POST', WORKLOADS, workloadOf('blue/agent', { ...COMMAND, envFrom: ['env'] }))
@@ -65,7 +73,7 @@ test('a config stays protected while a privileged version of its workload can re
   await tenant.must('POST', CONFIGS, configOf('env', 'b'))
 })
 
-test('new parameters of a privileged template need its permissions', async () => {
+test('changing the parameters of a privileged template requires its permissions', async () => {
   const { world, admin, tenant } = await start('blue')
   const job = (container: object, parameters: object) =>
     workloadOf('blue/job', container, { kind: 'batch', parameters })
@@ -77,18 +85,18 @@ test('new parameters of a privileged template need its permissions', async () =>
   assert.is(world.log.state.workloads.get('blue/job')?.spec.pod.mayReachNode, undefined)
 })
 
-test('a session in a privileged pod needs host-mounts', async () => {
-  const { made, world, admin, tenant } = await start('blue')
+test('a session in a privileged pod requires host-mounts', async () => {
+  const { apiCluster, world, admin, tenant } = await start('blue')
   await admin.must('POST', WORKLOADS, workloadOf('blue/agent', { security: { privileged: true } }))
   await admin.must('POST', WORKLOADS, workloadOf('blue/web'))
   world.settle()
-  const copier = await tenantOf(made, 'blue', ['copy'])
+  const copier = await tenantOf(apiCluster, 'blue', ['copy'])
   assert.match(await copier.isRefused('GET', '/tutti/v1/files/agent?path=/'), /host-mounts/)
   await copier.must('GET', '/tutti/v1/files/web?path=/')
   await tenant.must('POST', `${WORKLOADS}/agent/scale`, { count: 2 })
 })
 
-test('downloads reach the loopback of the node only if their author has host-mounts', async () => {
+test('downloads can reach the node’s loopback address only if their author has host-mounts', async () => {
   const { world, admin, tenant } = await start('blue')
   const isConfined = async (): Promise<boolean> => {
     world.settle()
@@ -113,19 +121,19 @@ test('downloads reach the loopback of the node only if their author has host-mou
   const peek = (file: string, more = {}) =>
     workloadOf('blue/peek', { downloads: [`http://files.invalid/${file}`] }, more)
   await tenant.must('POST', WORKLOADS, peek('a'))
-  assert.ok(await isConfined(), "a tenant's")
+  assert.ok(await isConfined(), "a tenant's download is confined")
   const restarted = { spec: { template: { metadata: { annotations: { restarted: 'now' } } } } }
   await admin.must('PATCH', '/apis/apps/v1/namespaces/blue/deployments/peek', restarted)
   assert.ok(await isConfined(), 'after an admin has changed something else')
   await admin.must('POST', WORKLOADS, peek('b'))
-  assert.not(await isConfined(), "an admin's")
+  assert.not(await isConfined(), "an admin's download is not confined")
   await tenant.must('POST', `${WORKLOADS}/peek/scale`, { count: 2 })
   assert.not(await isConfined(), 'after a tenant has scaled it')
   await tenant.must('POST', WORKLOADS, peek('c'))
   assert.ok(await isConfined(), 'after a tenant has changed the URL')
 })
 
-test('a query for autoscaling names the loopback of the node only with host-mounts', async () => {
+test('an autoscaling query to the node’s loopback address requires host-mounts', async () => {
   const { admin, tenant } = await start('blue')
   const scaled = (url: string) =>
     workloadOf('blue/web', {}, { autoscale: { min: 1, max: 2, query: { url, query: 'up', value: 1 } } })
@@ -135,14 +143,14 @@ test('a query for autoscaling names the loopback of the node only with host-moun
   await tenant.must('POST', WORKLOADS, scaled('http://localhost:9090'))
 })
 
-test('a volume of the type tmpfs that binds a directory of the node needs host-mounts', async () => {
+test('a tmpfs volume with a bind option requires host-mounts', async () => {
   const { tenant } = await start('blue')
   const volume = (o: string) => ({ Name: 'data', DriverOpts: { type: 'tmpfs', device: '/srv', o } })
   for (const o of ['bind', 'size=1m,rbind']) await tenant.isRefused('POST', '/volumes/create', volume(o))
   await tenant.must('POST', '/volumes/create', volume('size=10%,uid=1000,noexec'))
 })
 
-const OF_THE_CLUSTER = [
+const CLUSTER_OWNED = [
   ['secret', 'site.red.test'],
   ['secret', 'site-account'],
   ['config', 'site-authority'],
@@ -150,7 +158,7 @@ const OF_THE_CLUSTER = [
 
 test("a tenant of the namespace default can neither read nor change the cluster's own secrets", async () => {
   const { admin, tenant } = await start('default')
-  for (const [kind, name] of OF_THE_CLUSTER) {
+  for (const [kind, name] of CLUSTER_OWNED) {
     const [native, plural] = [`/tutti/v1/${kind}s`, kind === 'secret' ? 'secrets' : 'configmaps']
     const all = `/api/v1/namespaces/default/${plural}`
     await tenant.isRefused('POST', native, configOf(name, 'planted', CREATE))
@@ -175,7 +183,7 @@ test("a tenant of the namespace default can neither read nor change the cluster'
 })
 
 test("a tenant's pods and sites cannot use the cluster's own secrets", async () => {
-  const { made, world, admin, tenant } = await start('default')
+  const { apiCluster, world, admin, tenant } = await start('default')
   await admin.must('POST', SECRETS, configOf('site.red.test', 'key', CREATE))
   const mounts = [{ path: '/key', config: 'site.red.test' }]
   for (const container of [
@@ -197,8 +205,8 @@ test("a tenant's pods and sites cannot use the cluster's own secrets", async () 
   await admin.must('POST', WORKLOADS, workloadOf('mail', { mounts }))
   world.settle()
   await tenant.isRefused('POST', WORKLOADS, workloadOf('mail', { mounts, command: ['cat', '/key/value'] }))
-  await (await tenantOf(made, 'default', ['copy'])).isRefused('GET', '/tutti/v1/files/mail?path=/key')
-  await (await tenantOf(made, 'blue')).must('POST', WORKLOADS, workloadOf('web', { mounts }))
+  await (await tenantOf(apiCluster, 'default', ['copy'])).isRefused('GET', '/tutti/v1/files/mail?path=/key')
+  await (await tenantOf(apiCluster, 'blue')).must('POST', WORKLOADS, workloadOf('web', { mounts }))
 })
 
 test.run()

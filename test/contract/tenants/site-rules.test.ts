@@ -1,4 +1,5 @@
-/** Admission of site rules through the APIs, and what `tutti sites` shows of them. */
+/** Admission of site rules through the APIs, and how `tutti sites` reports them. */
+
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { checkWorkloadSites } from '../../../node/api/operations/services/site-admission.ts'
@@ -33,7 +34,7 @@ const ingressOf = (annotations: Labels, path = '/', name = 'front'): object => {
   }
 }
 
-test('a pattern or range that nodes could not compile is rejected, wherever it is written', async () => {
+test('an invalid pattern or CIDR is rejected in every API', async () => {
   const admin = clientOf((await startDockerCluster()).local)
   const labels = middleware({ 'redirectregex.regex': '(?=a)', 'redirectregex.replacement': 'b' })
   for (const [path, body] of [
@@ -50,9 +51,9 @@ test('a pattern or range that nodes could not compile is rejected, wherever it i
   }
 })
 
-test('the list of sites names rules and what keeps them from working, and has no hash', async () => {
-  const made = await startDockerCluster()
-  const admin = clientOf(made.local)
+test('the site list reports rules and their problems, but no credentials', async () => {
+  const cluster = await startDockerCluster()
+  const admin = clientOf(cluster.local)
   const sites = [
     { host: 'a.org', basicAuth: USER, requestHeaders: { Authorization: 'Bearer hunter2' } },
     { host: 'www.a.org', redirect: 'a.org' },
@@ -62,7 +63,7 @@ test('the list of sites names rules and what keeps them from working, and has no
   await admin.must('POST', INGRESSES, ingressOf({}, '/v1/(.*)', 'literal'))
   await admin.must('POST', INGRESSES, ingressOf({ 'rewrite-target': '/$1' }, '/v2/?(.*)', 'pattern'))
   const labels = middleware({ 'replacepathregex.regex': '(a' })
-  made.world.apply(spec('old', { labels }))
+  cluster.world.apply(spec('old', { labels }))
   await admin.must('POST', WORKLOADS, workloadOf('old', {}, { labels, count: 2 }))
   const { text } = await admin.must('GET', SITES)
   assert.not.match(text, /qUqP5|hunter2/)
@@ -74,7 +75,7 @@ test('the list of sites names rules and what keeps them from working, and has no
   assert.match(old.problem, '(a')
 })
 
-test("a tenant's rules name neither the cluster's own secrets nor those of another namespace", async () => {
+test("a tenant's rules cannot use the cluster's own secrets or those of another namespace", async () => {
   const tenant = await tenantOf(await startDockerCluster(), 'default')
   await tenant.isRefused('POST', WORKLOADS, withSite({ basicAuth: { secret: 'site-account' } }))
   await tenant.isRefused(

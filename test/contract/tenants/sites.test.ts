@@ -1,4 +1,7 @@
-/** Admission of sites through the APIs: protections that Tutti cannot enforce, and the hostnames of other namespaces. */
+/**
+ * Admission of sites through the APIs: security settings that Tutti cannot enforce, and hostnames of other namespaces.
+ */
+
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createGateway } from '../../../node/api/gateway/gateway.ts'
@@ -20,13 +23,13 @@ const RETRY = { ...ROUTER, 'traefik.http.middlewares.m.retry.attempts': '3' }
 const ALLOW_LIST = { 'haproxy.org/whitelist-source-range': '192.0.2.0/24' }
 
 const start = async () => {
-  const made = await startDockerCluster()
-  const { world, consensus } = made
+  const cluster = await startDockerCluster()
+  const { world, consensus } = cluster
   return {
     world,
-    admin: clientOf(made.local),
-    red: await tenantOf(made, 'red'),
-    blue: await tenantOf(made, 'blue'),
+    admin: clientOf(cluster.local),
+    red: await tenantOf(cluster, 'red'),
+    blue: await tenantOf(cluster, 'blue'),
     sites: () => sitesOf(consensus.state()),
     diagnose: async () => (await findSiteProblems(consensus.state(), world.deps('ash')))?.join('\n') ?? '',
   }
@@ -49,7 +52,7 @@ const assertInvalid = async (client: Client, path: string, body: object, reason:
   assert.match(text, reason)
 }
 
-test('every API rejects a protective label, and warns of a harmless one', async () => {
+test('every API rejects an unsupported security label, and warns about a harmless label', async () => {
   const { admin, sites } = await start()
   const writes = (labels: Labels): readonly (readonly [string, object])[] => [
     [WORKLOADS, workloadOf('native', {}, { labels })],
@@ -70,7 +73,7 @@ test('every API rejects a protective label, and warns of a harmless one', async 
   }
 })
 
-test('a stored protective label denies its route, and its workload can still be changed', async () => {
+test('a stored unsupported security label blocks its route, and its workload can still be changed', async () => {
   const { world, admin, diagnose } = await start()
   world.apply(spec('web', { labels: PASSWORD }))
   assert.match(await diagnose(), /a\.org is not served: .*basicauth/)
@@ -81,7 +84,7 @@ test('a stored protective label denies its route, and its workload can still be 
   await admin.must('DELETE', `${WORKLOADS}/web`)
 })
 
-test('a protective annotation is rejected, unless the class has its own controller', async () => {
+test('an unsupported security annotation is rejected, unless the class has its own controller', async () => {
   const { admin, sites } = await start()
   const path = ingresses('default')
   for (const query of ['', '?dryRun=All'])
@@ -102,7 +105,7 @@ test('a protective annotation is rejected, unless the class has its own controll
   await admin.must('PATCH', `${path}/inner`, { metadata: { labels: { still: 'editable' } } })
 })
 
-test('the manifest of a stored Ingress closes every path of its pattern, and forces HTTPS', async () => {
+test('a stored Ingress with an unsupported annotation blocks every path of its pattern, and forces HTTPS', async () => {
   const { world, sites } = await start()
   const annotations = { ...ALLOW_LIST, 'nginx.ingress.kubernetes.io/force-ssl-redirect': 'true' }
   const site = { host: 'a.org', path: '/admin/v[12]', service: 'web', port: '80', https: 'off' } as const
@@ -117,7 +120,7 @@ test('the manifest of a stored Ingress closes every path of its pattern, and for
   assert.equal([path, https, problem !== undefined], ['/admin/v', undefined, true])
 })
 
-test('a hostname belongs to its first namespace, for as long as that has a site for it', async () => {
+test('a hostname belongs to the first namespace that uses it, until its last site there is removed', async () => {
   const { red, blue } = await start()
   await red.must('POST', WORKLOADS, withSites('shop', 'red.org', '*.apps.org', 'a.wild.org'))
   for (const site of ['red.org/login', { host: 'red.org', certificate: 'junk' }, 'x.apps.org', '*.wild.org'])
@@ -137,7 +140,7 @@ test('a hostname belongs to its first namespace, for as long as that has a site 
   await red.isRefused('POST', WORKLOADS, withSites('shop', 'red.org'))
 })
 
-test('only an admin shares a hostname, and can withdraw the share', async () => {
+test('only an admin can share a hostname or revoke the share', async () => {
   const { admin, red, blue, sites, diagnose } = await start()
   await red.must('POST', WORKLOADS, withSites('shop', 'red.org', '*.apps.org'))
   await blue.isRefused('POST', SHARES, { host: 'red.org', namespaces: ['blue'] })

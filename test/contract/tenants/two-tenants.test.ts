@@ -1,6 +1,7 @@
 /**
- * One tenant can neither read, redirect, break nor run code in the namespace of another. It has every permission but `host-mounts`, and tries
- * every route in the routing tables. Names in `default` have no prefix, so that namespace takes part as the attacker and as the victim.
+ * Tenant isolation: a tenant cannot read, redirect, break or run code in another namespace. The attacker has every
+ * permission except `host-mounts`, and tries every route in the routing tables. Names in `default` have no prefix, so
+ * `default` is tested as both attacker and victim.
  */
 import { Agent } from 'node:http'
 import { suite, type Test } from 'uvu'
@@ -46,7 +47,10 @@ const defineSuite = (
     await closeAll()
   })
 
-  /** Returns the statuses. `hidesNames`: an answer has no name of the victim either, but those in its request. */
+  /**
+   * Sends each attempt and returns the statuses. With `hidesNames`, a response may contain only those of the victim's
+   * names that are in its request.
+   */
   const tryAll = async (
     attempts: readonly Attempt[],
     { hidesNames = false } = {},
@@ -69,7 +73,7 @@ const defineSuite = (
         assert.equal(
           text.match(NAMES)?.filter(name => !what.includes(name)) ?? [],
           [],
-          `${what} names nothing`,
+          `${what} leaks no name`,
         )
       assert.equal(
         reached.splice(0).filter(each => marks.some(mark => each.includes(mark))),
@@ -91,17 +95,17 @@ const defineSuite = (
       .flatMap(route => attemptsFor(route, target))
   }
 
-  test('no read shows anything of the other namespace', async () => {
+  test('no read leaks data of the other namespace', async () => {
     assert.match(
       (await victim.owner.must('GET', '/tutti/v1/logs/crimson-web')).text,
       CONTENT,
-      'its owner sees it',
+      'the owner can read the data',
     )
     const statuses = await tryAll(await routeAttempts(true), { hidesNames: true })
     assert.ok(statuses.includes(200) && !statuses.includes(401), 'the token is valid')
   })
 
-  test('no stream tells of changes in the other namespace', async () => {
+  test('no stream reports changes in the other namespace', async () => {
     const watches = ['pods', 'events'].map(plural => `/api/v1/namespaces/${attacker}/${plural}?watch=1`)
     const paths = [
       '/tutti/v1/events?follow=1',
@@ -121,19 +125,19 @@ const defineSuite = (
     for (const name of ['web', 'app', 'swarm'])
       await owner.must('POST', `${WORKLOADS}/crimson-${name}/restart`, {})
     cluster.world.settle()
-    // Changes arrive in order, so each stream has passed those of the victim when it tells of this one.
+    // Changes arrive in order, so a stream that reports this change has already passed the victim's changes.
     await tenant.must('POST', WORKLOADS, workloadOf('own'))
     cluster.world.settle()
     for (const [at, stream] of streams.entries()) {
       let text = ''
       while (!/\bown\b/.test(text))
-        text += (await stream.nextLine()) ?? assert.unreachable(`${paths[at]} ends: ${text}`)
+        text += (await stream.nextLine()) ?? assert.unreachable(`${paths[at]} closed: ${text}`)
       stream.close()
       assert.is(/.{0,80}crimson/.exec(text)?.[0] ?? CONTENT.exec(text)?.[0], undefined, paths[at])
     }
   })
 
-  test('no document gets at the things that it refers to', async () => {
+  test('no document gains access to the other namespace by referring to its objects', async () => {
     const { state } = victim.cluster.world.log
     const ownPod = [...state.pods.values()].find(({ workload }) => namespaceOf(workload) === attacker)!
     await tryAll(await documentsFor(victim, attacker, ownPod.id))
@@ -178,7 +182,7 @@ const defineSuite = (
     await tryAll(await routeAttempts(false))
   })
 
-  test('afterwards, the other namespace can still start pods and remove its things', async () => {
+  test('afterwards, the other namespace can still start pods and delete its workloads', async () => {
     const { owner, cluster } = victim
     await owner.must('DELETE', `/apis/apps/v1/namespaces/${namespace}/deployments/crimson-deploy`)
     await owner.must('POST', WORKLOADS, workloadOf('crimson-late'))
@@ -190,7 +194,7 @@ const defineSuite = (
 }
 
 const fromDefault = defineSuite('red', 'default', () => true)
-// Only routes that resolve a bare name can tell this case from the one above.
+// Only routes that resolve a bare name behave differently from the suite above.
 const intoDefault = defineSuite(
   'default',
   'blue',

@@ -7,7 +7,7 @@ import { closeAll } from '../../../harness/api/api-cluster.ts'
 import { AT_MS, spec } from '../../../harness/api/world.ts'
 import { expectStatus, startMarathon } from './marathon-api.ts'
 
-const test = suite('what requests to Marathon and Chronos change')
+const test = suite('scope of Marathon and Chronos writes')
 test.after.each(closeAll)
 
 const app = (id: string, fields: object = {}) => ({ id, cmd: 'sleep 99', ...fields })
@@ -45,7 +45,7 @@ test('a group update never removes the workloads of other clients', async () => 
   assert.equal(names(), ['native', 'shop/native'])
 })
 
-test('the id in the body of a group update selects the group, and may not leave the path', async () => {
+test('the id in a group update selects the group, and must be within the request path', async () => {
   const { put, names, admin } = await startMarathon()
   await put('/v2/apps/top', app('top'))
   await put('/v2/groups', { id: '/shop', apps: [app('web')] })
@@ -55,7 +55,7 @@ test('the id in the body of a group update selects the group, and may not leave 
   assert.equal(names(), ['shop/web', 'top'])
 })
 
-test('a group update of a bound token keeps the apps that it names without the namespace', async () => {
+test('a group update by a namespace-scoped token keeps the apps that it lists by relative id', async () => {
   const { operator, names } = await startMarathon()
   const blue = await operator({ namespace: 'blue' })
   for (const mem of [8, 9])
@@ -63,7 +63,7 @@ test('a group update of a bound token keeps the apps that it names without the n
   assert.equal(names(), ['blue/web'])
 })
 
-test('an id never reaches another app, pod or job that has the same workload name', async () => {
+test('an id never resolves to another app, pod or job with the same workload name', async () => {
   const { put, admin, state } = await startMarathon()
   const pod = (id: string) => ({ id, containers: [{ name: 'one', image: { id: 'one:1' } }] })
   await put('/v2/apps/zz/b/c', app('/zz/b/c'))
@@ -112,7 +112,7 @@ test('task statistics count a task as healthy only if its health check passes', 
   assert.equal(shown.taskStats, { totalSummary: { stats: { counts } } })
 })
 
-test('a bound token updates and deletes its job by the name that it gave', async () => {
+test('a namespace-scoped token updates and deletes its job by the original job name', async () => {
   const { operator, names } = await startMarathon()
   const blue = await operator({ namespace: 'blue' })
   for (const mem of [8, 9])
@@ -121,7 +121,7 @@ test('a bound token updates and deletes its job by the name that it gave', async
   assert.equal(names(), [])
 })
 
-test('force succeeds when the deployment that it overrides ends at the same moment', async () => {
+test('force succeeds when the overridden deployment finishes concurrently', async () => {
   const { put, admin, names, state, world, consensus } = await startMarathon()
   await put('/v2/apps/web', app('web'))
   const { submit } = consensus
@@ -135,7 +135,7 @@ test('force succeeds when the deployment that it overrides ends at the same mome
   assert.equal(names(), [])
 })
 
-test('force overrides a deployment whoever started it, and leaves other namespaces locked', async () => {
+test('force overrides a deployment of any caller, and leaves other namespaces locked', async () => {
   const { put, admin, operator, names } = await startMarathon()
   const blue = await operator({ namespace: 'blue' })
   expectStatus(await blue('POST', '/v2/apps', app('/blue/one')), 201)
@@ -154,7 +154,7 @@ test('force resumes the apps that waited for their step of the overridden deploy
     await put('/v2/groups/shop', { apps: [app('db', { mem }), app('web', { mem, dependencies: ['db'] })] })
   assert.ok(state.workloads.get('shop/web')?.isPaused, 'web waits for db')
   await put('/v2/apps/shop/db', { mem: 10 })
-  assert.not.ok(state.workloads.get('shop/web')?.isPaused, 'nothing else would resume web')
+  assert.not.ok(state.workloads.get('shop/web')?.isPaused, 'web is resumed')
 })
 
 test.run()

@@ -1,4 +1,4 @@
-/** What apps, pods and jobs get for their documents, and what clients read back. */
+/** How Marathon apps and pods and Chronos jobs are translated to workloads, and what clients read back. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
@@ -8,7 +8,7 @@ import { closeAll } from '../../../harness/api/api-cluster.ts'
 import { AT_MS } from '../../../harness/api/world.ts'
 import { type Call, expectStatus, startMarathon } from './marathon-api.ts'
 
-const test = suite('documents of Marathon and Chronos')
+const test = suite('Marathon and Chronos documents')
 test.after.each(closeAll)
 
 const JOBS = '/v1/scheduler/iso8601'
@@ -20,7 +20,7 @@ const ONE = { name: 'one', image: { id: 'one:1' } }
 const readApp = async (call: Call, id: string): Promise<JsonMap> =>
   (await call('GET', `/v2/apps/${id}`)).json<{ app: JsonMap }>().app
 
-test('an app comes back with the defaults of Marathon, and sending it back changes nothing', async () => {
+test('an app is returned with Marathon defaults, and sending it back changes nothing', async () => {
   const { admin, put, specOf } = await startMarathon()
   const times = {
     gracePeriodSeconds: 300,
@@ -55,7 +55,7 @@ test('an app comes back with the defaults of Marathon, and sending it back chang
   assert.equal(specOf('web'), before)
 })
 
-test('a pod comes back with the defaults of Marathon, and sending it back changes nothing', async () => {
+test('a pod is returned with Marathon defaults, and sending it back changes nothing', async () => {
   const { admin, put, specOf } = await startMarathon()
   const containers = [{ name: 'one', image: { kind: 'docker', id: 'one:1' } }]
   const pod = expectStatus(await admin('POST', '/v2/pods', { id: '/pair', containers }), 201).json<JsonMap>()
@@ -67,7 +67,7 @@ test('a pod comes back with the defaults of Marathon, and sending it back change
   assert.equal(specOf('pair'), before)
 })
 
-test("an image that asks for host networking gets the node's network, if its author may reach the node", async () => {
+test('a container that requests host networking gets it only if its author has host access', async () => {
   const { admin, operator, put, specOf } = await startMarathon()
   const plain = await operator()
   const networks = [{ mode: 'host' }]
@@ -80,9 +80,9 @@ test("an image that asks for host networking gets the node's network, if its aut
     ['sums', JOBS, { ...JOB, container: { image: 'job:1', network: 'HOST' } }],
   ] as const) {
     expectStatus(await plain('POST', path, body), 403)
-    const answer = expectStatus(await admin('POST', path, body), path === JOBS ? 204 : 201)
-    assert.equal([specOf(name).pod.hostNamespaces, answer.headers.warning], [['network'], undefined], name)
-    assert.not.match(answer.text, 'hostNetwork')
+    const response = expectStatus(await admin('POST', path, body), path === JOBS ? 204 : 201)
+    assert.equal([specOf(name).pod.hostNamespaces, response.headers.warning], [['network'], undefined], name)
+    assert.not.match(response.text, 'hostNetwork')
   }
   await put('/v2/apps/new', await readApp(admin, 'new'))
   await put('/v2/apps/new', { mem: 9 })
@@ -101,7 +101,7 @@ test('the default network mode keeps an image isolated with a warning, also when
   assert.equal(specOf('web').pod.hostNamespaces, ['network'])
 })
 
-test('a file of the node is fetched only for an author who may reach the node', async () => {
+test('fetching a file from the node requires the host-mounts permission', async () => {
   const { operator, put, specOf } = await startMarathon()
   const plain = await operator()
   for (const uri of ['file:///srv/a b.tgz', '/srv/a b.tgz', 'FILE://localhost/srv/a%20b.tgz']) {
@@ -115,11 +115,11 @@ test('a file of the node is fetched only for an author who may reach the node', 
   }
 })
 
-test('a protective setting that Tutti cannot enforce is rejected', async () => {
+test('a security setting that Tutti cannot enforce is rejected', async () => {
   const { admin, names } = await startMarathon()
   const volume = (fields: JsonMap) => image({}, { volumes: [{ containerPath: '/a', ...fields }] })
   const labels = { 'tutti.sites': 'shop.example.com', HAPROXY_0_AUTH: 'ann:hash' }
-  const apps: readonly (readonly [fields: JsonMap, told: string])[] = [
+  const apps: readonly (readonly [fields: JsonMap, message: string])[] = [
     [image({ network: 'NONE' }), 'NONE'],
     [{ ...image(), networks: [{ mode: 'none' }] }, 'none'],
     [image({ parameters: [{ key: 'network', value: 'none' }] }), 'host or bridge'],
@@ -130,19 +130,19 @@ test('a protective setting that Tutti cannot enforce is rejected', async () => {
     [{ ...image(), labels }, 'HAPROXY_0_AUTH'],
     [{ ...image(), constraints: 'rack:IS:safe' }, 'constraints'],
   ]
-  for (const [fields, told] of apps)
-    assert.match(expectStatus(await admin('POST', '/v2/apps', { id: 'web', ...fields }), 422).text, told)
+  for (const [fields, message] of apps)
+    assert.match(expectStatus(await admin('POST', '/v2/apps', { id: 'web', ...fields }), 422).text, message)
   const command = { name: 'two', exec: { command: { shell: 'true' } } }
-  for (const [fields, told] of [
+  for (const [fields, message] of [
     [{ containers: [ONE], linuxInfo: { ipcInfo: { mode: 'PRIVATE' } } }, 'linuxInfo'],
     [{ containers: [ONE, command] }, 'every container'],
   ] as const)
-    assert.match(expectStatus(await admin('POST', '/v2/pods', { id: 'pair', ...fields }), 422).text, told)
+    assert.match(expectStatus(await admin('POST', '/v2/pods', { id: 'pair', ...fields }), 422).text, message)
   expectStatus(await admin('POST', JOBS, { ...JOB, container: { image: 'a', network: 'NONE' } }), 400)
   assert.equal(names(), [])
 })
 
-test('an app that an earlier version stored is shown as it was, and can be scaled', async () => {
+test('an app stored by an earlier version is returned unchanged, and can be scaled', async () => {
   const { admin, put, world, specOf } = await startMarathon()
   const portDefinitions = [{ port: 10_005, name: 'default', protocol: 'tcp' }]
   for (const network of ['HOST', 'NONE']) {
@@ -156,7 +156,7 @@ test('an app that an earlier version stored is shown as it was, and can be scale
   }
 })
 
-test('the containers of a pod learn all its endpoints, and an app the ports that are not on the node', async () => {
+test('environment variables list all endpoints of a pod, and the unpublished ports of an app', async () => {
   const { admin, put, world, state, specOf } = await startMarathon()
   const containers = [
     { ...ONE, endpoints: [{ name: 'web-1', hostPort: 20_500 }] },

@@ -1,4 +1,4 @@
-/** When the jobs of Chronos run, and how kubectl shows their schedules. */
+/** When Chronos jobs run, and how kubectl shows their schedules. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { nextTime } from '../../../../node/schedules/calendar.ts'
@@ -6,14 +6,14 @@ import { closeAll } from '../../../harness/api/api-cluster.ts'
 import { AT_MS } from '../../../harness/api/world.ts'
 import { expectStatus, startMarathon } from './marathon-api.ts'
 
-const test = suite('schedules of Chronos jobs')
+const test = suite('Chronos job schedules')
 test.after.each(closeAll)
 
 const JOBS = '/v1/scheduler/iso8601'
-/** The clock of the test's node stands still. */
+/** The test node's clock is frozen at this time. */
 const NOW_MS = AT_MS + 60_000
 
-test('a job whose start is empty, or has passed within epsilon, runs at once and then keeps its count', async () => {
+test('a job whose start is empty or passed within epsilon runs immediately, and keeps its run count', async () => {
   const { admin, state } = await startMarathon()
   const cases: readonly (readonly [fields: object, runsNow: number, laterSeconds: readonly number[]])[] = [
     [{ schedule: 'R1//PT1H' }, 1, []],
@@ -28,12 +28,15 @@ test('a job whose start is empty, or has passed within epsilon, runs at once and
   ]
   for (const [at, [fields, runsNow, laterSeconds]] of cases.entries()) {
     expectStatus(await admin('POST', JOBS, { name: `job${at}`, command: 'true', ...fields }), 204)
-    // Sending the job back as it is shown starts no further run.
+    // Sending the returned job back starts no extra run.
     const shown = (await admin('GET', `/v1/scheduler/job/job${at}`)).json<{ epsilon: string }>()
     expectStatus(await admin('PUT', JOBS, shown), 204)
     const { spec, runs } = state.workloads.get(`job${at}`)!
     const { schedule } = spec
-    assert.ok(schedule !== undefined && 'interval' in schedule && runs?.decidedMs !== undefined, 'has times')
+    assert.ok(
+      schedule !== undefined && 'interval' in schedule && runs?.decidedMs !== undefined,
+      'has an interval',
+    )
     const later: number[] = []
     for (let ms = nextTime(schedule, runs.decidedMs); ms !== null; ms = nextTime(schedule, ms))
       later.push((ms - NOW_MS) / 1_000)
@@ -41,7 +44,7 @@ test('a job whose start is empty, or has passed within epsilon, runs at once and
   }
 })
 
-test('kubectl shows when a job runs, and an edit of another field keeps the interval', async () => {
+test('kubectl shows the schedule of a job, and editing another field keeps the interval', async () => {
   const { admin, specOf } = await startMarathon()
   const cases: readonly (readonly [schedule: string, shown: string, scheduleTimeZone?: string])[] = [
     ['R/2099-03-02T18:05:00Z/P1D', '5 18 * * *'],

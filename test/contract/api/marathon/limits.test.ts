@@ -6,7 +6,7 @@ import { closeAll } from '../../../harness/api/api-cluster.ts'
 import { AT_MS } from '../../../harness/api/world.ts'
 import { expectStatus, startMarathon } from './marathon-api.ts'
 
-const test = suite('limits of Marathon and Chronos')
+const test = suite('Marathon and Chronos limits')
 test.after.each(closeAll)
 
 const many = <Item>(length: number, item: (at: number) => Item): Item[] =>
@@ -25,7 +25,7 @@ test('a request beyond a limit is rejected quickly, with the limit in the error'
   const container = { name: 'one', image: { id: 'one:1' } }
   const groups = [{ id: 'db', apps: apps(101) }]
   const jobs = '/v1/scheduler/iso8601'
-  for (const [method, path, body, told] of [
+  for (const [method, path, body, message] of [
     ['POST', '/v2/apps', app({ env: variables(257) }), 'env has 257 entries; the limit is 256'],
     ['PUT', '/v2/apps/first', { env: variables(5_000) }, 'the limit is 256'],
     ['POST', '/v2/apps', app({ labels: variables(1_001) }), 'the limit is 1000'],
@@ -51,16 +51,16 @@ test('a request beyond a limit is rejected quickly, with the limit in the error'
     ['POST', jobs, { ...JOB, environmentVariables: many(257, at => ({ name: `A${at}` })) }, '256'],
   ] as const) {
     const before = process.cpuUsage()
-    const answer = await admin(method, path, body)
+    const response = await admin(method, path, body)
     const { user, system } = process.cpuUsage(before)
-    assert.match(expectStatus(answer, path === jobs ? 400 : 422).text, told)
-    assert.ok(answer.text.length < 2_000, 'the error does not repeat the input')
-    assert.ok((user + system) / 1_000 < CPU_MS_MAX, `CPU time of the request that gets "${told}"`)
+    assert.match(expectStatus(response, path === jobs ? 400 : 422).text, message)
+    assert.ok(response.text.length < 2_000, 'the error does not repeat the input')
+    assert.ok((user + system) / 1_000 < CPU_MS_MAX, `CPU time of the request that gets "${message}"`)
   }
   assert.equal(names(), ['first'])
 })
 
-test('an app that an earlier version stored beyond a limit can be scaled, changed and deleted', async () => {
+test('an oversized app stored by an earlier version can be scaled, changed and deleted', async () => {
   const { admin, put, world, specOf } = await startMarathon()
   const document = app({ env: variables(300) })
   const manifest = { dialect: APPS.name, text: JSON.stringify(document) }

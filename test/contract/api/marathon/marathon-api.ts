@@ -1,4 +1,4 @@
-/** A node in this process, and a short way to call its Marathon and Chronos routes. */
+/** Starts an in-process node, with shorthands for calling its Marathon and Chronos routes. */
 import * as assert from 'uvu/assert'
 import type { ApiDeps } from '../../../../node/api/deps.ts'
 import type { TokenRequest } from '../../../../node/dialects/native/schema/access.ts'
@@ -8,9 +8,9 @@ import { type ApiResponse, ask } from '../../../harness/api/client.ts'
 
 export type Call = (method: string, path: string, body?: unknown) => Promise<ApiResponse>
 
-export const expectStatus = (answer: ApiResponse, status: number): ApiResponse => {
-  assert.is(answer.status, status, answer.text.slice(0, 500))
-  return answer
+export const expectStatus = (response: ApiResponse, status: number): ApiResponse => {
+  assert.is(response.status, status, response.text.slice(0, 500))
+  return response
 }
 
 export const startMarathon = async (changes: Partial<ApiDeps> = {}) => {
@@ -22,17 +22,17 @@ export const startMarathon = async (changes: Partial<ApiDeps> = {}) => {
     state,
     consensus,
     admin,
-    /** An operator without further permissions. */
+    /** Returns a client with the operator role, by default without extra permissions. */
     async operator(token: Partial<TokenRequest> = {}): Promise<Call> {
       const { headers } = bearer(await tokenFor('operator', token))
       const json = { ...headers, 'content-type': 'application/json' }
       return (method, path, body) => ask(remote, path, { method, body, headers: json })
     },
-    /** With `force`, because no leader ends the deployments here. */
+    /** Sends `force`, because no leader runs here to finish deployments. */
     put: async (path: string, body: unknown): Promise<ApiResponse> => {
-      const answer = await admin('PUT', `${path}?force=true`, body)
-      assert.ok(answer.status < 300, answer.text)
-      return answer
+      const response = await admin('PUT', `${path}?force=true`, body)
+      assert.ok(response.status < 300, response.text)
+      return response
     },
     names: (): readonly string[] => [...state.workloads.keys()].sort(),
     specOf: (name: string): WorkloadSpec => state.workloads.get(name)!.spec,
