@@ -9,9 +9,9 @@ import type { ContainerRun, Runtime } from '../../node/runtime/runtime.ts'
 import type { ContainerSpec } from '../../scheduler/index.ts'
 import { type DockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
 import { packed, unpacked } from '../harness/tar.ts'
-import { besides, outputIn, withSandbox } from './runtime-pods.ts'
-import { COMMANDS, failureFrom, prepared, type Story } from './runtime-suite.ts'
-import { execRequest, listen } from './session-suite.ts'
+import { outputIn, siblingRun, withSandbox } from './runtime-pods.ts'
+import { COMMANDS, failureFrom, prepared, type RuntimeSuite } from './runtime-suite.ts'
+import { drain, execRequest } from './session-suite.ts'
 
 const files = (...entries: readonly (readonly [name: string, text: string, mode: number])[]) => ({
   type: 'files' as const,
@@ -28,7 +28,7 @@ const removePods = async (runtime: Runtime, ...runs: readonly ContainerRun[]): P
   for (const { key } of runs) await runtime.closePod?.(key)
 }
 
-export const mountStories = (contract: Story, engine: () => DockerEngine): void => {
+export const addMountTests = (contract: RuntimeSuite, engine: () => DockerEngine): void => {
   const inspect = (id: string) => JSON.parse(engine().docker('inspect', id))[0]
 
   contract('a new volume is populated from the image, and outlives the pod', async ({ runtime, make }) => {
@@ -93,7 +93,7 @@ export const mountStories = (contract: Story, engine: () => DockerEngine): void 
     ]
     const writes = 'echo disk > /disk/a; echo memory > /memory/a'
     const init = withSandbox({ ...make(['sh', '-c', writes], { user: '1234' }), mounts })
-    const main = { ...besides(init, 'app', { command: COMMANDS.sleep, user: '4321' }), mounts }
+    const main = { ...siblingRun(init, 'app', { command: COMMANDS.sleep, user: '4321' }), mounts }
     await startRun(runtime, init)
     while ((await runtime.list()).some(({ key, state }) => key.pod === init.key.pod && state === 'running'))
       await new Promise(resolve => setTimeout(resolve, 20))
@@ -253,7 +253,7 @@ export const mountStories = (contract: Story, engine: () => DockerEngine): void 
       const signal = AbortSignal.timeout(10_000)
       const runExec = async (env: Readonly<Record<string, string>>) => {
         const request = execRequest(['sh', '-c', 'echo "$PASSWORD $GREETING"'], { env, user: '4321' })
-        return (await listen(await runtime.open(run.key, request, { signal }))).stdout
+        return (await drain(await runtime.open(run.key, request, { signal }))).stdout
       }
       assert.is(await runExec({}), 'hunter2 = "x" hello\n')
       assert.is(await runExec({ GREETING: 'hi' }), 'hunter2 = "x" hi\n', 'the variables of an exec are added')

@@ -7,8 +7,8 @@ import type { PodSandbox } from '../../node/runtime/pod-sandbox.ts'
 import type { ContainerRun, Runtime, RuntimeEvent } from '../../node/runtime/runtime.ts'
 import type { ContainerSpec } from '../../scheduler/index.ts'
 import type { DockerEngine } from '../harness/docker-engine.ts'
-import { answers, eventually, freePort, portNamed } from './runtime-ports.ts'
-import { COMMANDS, failureFrom, prepared, type Story, until } from './runtime-suite.ts'
+import { eventually, freePort, portNamed, responds } from './runtime-ports.ts'
+import { COMMANDS, failureFrom, prepared, type RuntimeSuite, until } from './runtime-suite.ts'
 
 const SANDBOX: PodSandbox = { hostname: 'story-1' }
 
@@ -19,7 +19,7 @@ export const withSandbox = (run: ContainerRun, sandbox: Partial<PodSandbox> = {}
 })
 
 /** The run of another container in the same pod. */
-export const besides = (
+export const siblingRun = (
   run: ContainerRun,
   name: string,
   over: Partial<ContainerSpec> = {},
@@ -42,7 +42,7 @@ const exitOf = (events: readonly RuntimeEvent[], { key }: ContainerRun, runtimeI
     events.find(event => event.type === 'exited' && event.runtimeId === runtimeId),
   )
 
-export const podStories = (contract: Story, engine: () => DockerEngine): void => {
+export const addPodTests = (contract: RuntimeSuite, engine: () => DockerEngine): void => {
   const containersOf = ({ key }: ContainerRun): readonly string[] =>
     engine()
       .docker('ps', '-aq', '--filter', `label=tutti.pod=${key.pod}`)
@@ -54,15 +54,15 @@ export const podStories = (contract: Story, engine: () => DockerEngine): void =>
     const host = await freePort()
     const main = withSandbox(make(COMMANDS.sleep, {}, [portNamed(host, 9090)]))
     const web = ['httpd', '-f', '-p', '9090', '-h', '/etc']
-    const side = { ...besides(main, 'side', { command: web }), ports: main.ports }
+    const side = { ...siblingRun(main, 'side', { command: web }), ports: main.ports }
     const first = await runtime.start(await prepared(runtime, main))
     const second = await runtime.start(await prepared(runtime, side))
-    await eventually('the published port responds', () => answers('127.0.0.1', host))
-    await eventually('the probe address responds', () => answers(second.probe.address, 9090))
+    await eventually('the published port responds', () => responds('127.0.0.1', host))
+    await eventually('the probe address responds', () => responds(second.probe.address, 9090))
     await runtime.stop(main.key, 100)
-    assert.ok(await answers('127.0.0.1', host), 'while the first container is down')
+    assert.ok(await responds('127.0.0.1', host), 'while the first container is down')
     assert.is.not((await runtime.start(main)).runtimeId, first.runtimeId)
-    assert.ok(await answers('127.0.0.1', host), 'after the first container restarted')
+    assert.ok(await responds('127.0.0.1', host), 'after the first container restarted')
     const listed = (await runtime.list()).filter(({ key }) => key.pod === main.key.pod)
     assert.equal(listed.map(({ key }) => key.container).sort(), ['main', 'side'], 'the sandbox is not listed')
     assert.ok(listed.some(({ runtimeId }) => runtimeId === second.runtimeId))
@@ -82,7 +82,7 @@ export const podStories = (contract: Story, engine: () => DockerEngine): void =>
       sysctls: { 'net.core.somaxconn': '321', 'kernel.msgmax': '4321' },
       sharedPidNamespace: true,
     })
-    const side = besides(run, 'side', { command: ['sleep', '2000'] })
+    const side = siblingRun(run, 'side', { command: ['sleep', '2000'] })
     await runtime.start(await prepared(runtime, run))
     await runtime.start(await prepared(runtime, side))
     for (const one of [run, side]) {
@@ -106,7 +106,7 @@ export const podStories = (contract: Story, engine: () => DockerEngine): void =>
     async context => {
       const { runtime, make, events } = context
       const run = withSandbox(make(COMMANDS.sleep))
-      const side = besides(run, 'side')
+      const side = siblingRun(run, 'side')
       await until('the first connection', () => events.find(event => event.type === 'available'))
       const states = []
       for (const one of [run, side]) states.push(await runtime.start(await prepared(runtime, one)))
@@ -132,7 +132,7 @@ export const podStories = (contract: Story, engine: () => DockerEngine): void =>
       const state = await runtime.start(await prepared(runtime, old))
       assert.is(state.ownsNetwork, true)
       assert.is((await runtime.start(withSandbox(old))).runtimeId, state.runtimeId)
-      const side = withSandbox(besides(old, 'side'))
+      const side = withSandbox(siblingRun(old, 'side'))
       assert.not.ok((await runtime.start(side)).ownsNetwork)
       assert.is(containersOf(old).length, 2)
       await runtime.remove(side.key)

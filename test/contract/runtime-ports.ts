@@ -2,8 +2,8 @@
 import { connect, createServer } from 'node:net'
 import * as assert from 'uvu/assert'
 import type { PodPort } from '../../scheduler/index.ts'
-import { COMMANDS, failureFrom, prepared, type Story } from './runtime-suite.ts'
-import { listen, UNUSED } from './session-suite.ts'
+import { COMMANDS, failureFrom, prepared, type RuntimeSuite } from './runtime-suite.ts'
+import { drain, UNUSED } from './session-suite.ts'
 
 export const freePort = (): Promise<number> =>
   new Promise(resolve => {
@@ -14,7 +14,7 @@ export const freePort = (): Promise<number> =>
     })
   })
 
-export const answers = (host: string, port: number): Promise<boolean> =>
+export const responds = (host: string, port: number): Promise<boolean> =>
   new Promise(resolve => {
     const socket = connect({ host, port })
     socket.once('connect', () => socket.write('GET / HTTP/1.0\r\n\r\n'))
@@ -43,21 +43,21 @@ export const portNamed = (host: number, container: number): PodPort => ({
   protocol: 'tcp',
 })
 
-export const publishing = (contract: Story): void => {
+export const addPortTests = (contract: RuntimeSuite): void => {
   contract('a port is published on the node’s address, and passed in PORT', async ({ runtime, make }) => {
     const host = await freePort()
     const run = make(['sh', '-c', 'exec busybox httpd -f -p $PORT -h /'], {}, [portNamed(host, 0)])
     const state = await runtime.start(await prepared(runtime, run))
-    await eventually('the published port responds', () => answers('127.0.0.1', host))
+    await eventually('the published port responds', () => responds('127.0.0.1', host))
     const { address, ports } = state.probe
-    await eventually('the probe address responds', () => answers(address, ports.http ?? 0))
+    await eventually('the probe address responds', () => responds(address, ports.http ?? 0))
   })
 
   contract('a session forwards a connection to a port of the container', async ({ runtime, make }) => {
     const host = await freePort()
     const run = make(['sh', '-c', 'exec busybox httpd -f -p $PORT -h /'], {}, [portNamed(host, 0)])
     await runtime.start(await prepared(runtime, run))
-    await eventually('the published port responds', () => answers('127.0.0.1', host))
+    await eventually('the published port responds', () => responds('127.0.0.1', host))
     const { signal } = new AbortController()
     const forward = (port: number) =>
       runtime.open(run.key, { ...UNUSED, type: 'port-forward', port }, { signal })
@@ -65,7 +65,7 @@ export const publishing = (contract: Story): void => {
     const request = Buffer.from('GET /no-such-page HTTP/1.0\r\n\r\n')
     await session.write({ type: 'data', stream: 'stdin', bytes: request })
     await session.write({ type: 'end', stream: 'stdin' })
-    const { stdout, frames } = await listen(session)
+    const { stdout, frames } = await drain(session)
     assert.match(stdout, /^HTTP\/1\.\d 404/)
     assert.equal(frames.at(-1), { type: 'exit', code: null })
     assert.is((await failureFrom(forward(1))).code, 'E_NOT_FOUND', 'other ports of the host are unreachable')

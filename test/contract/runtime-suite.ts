@@ -36,9 +36,9 @@ export const COMMANDS = {
   flood: ['sh', '-c', 'head -c 100000 /dev/zero | tr "\\0" x'],
 } as const
 
-export type Story = ReturnType<typeof suite<StoryContext>>
+export type RuntimeSuite = ReturnType<typeof suite<RuntimeContext>>
 
-export type StoryContext = {
+export type RuntimeContext = {
   fixture: RuntimeFixture
   runtime: Runtime
   events: RuntimeEvent[]
@@ -109,8 +109,8 @@ export const makeRun = (
 }
 
 /** Registers the contract tests. The caller adds runtime-specific tests and runs the suite. */
-export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixture>): Story => {
-  const contract = suite<StoryContext>(`runtime contract: ${name}`)
+export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixture>): RuntimeSuite => {
+  const contract = suite<RuntimeContext>(`runtime contract: ${name}`)
   const owner = { cluster: CLUSTER, node: 'ash' }
   const own = async (runtime: Runtime, run: ContainerRun) =>
     (await runtime.list()).filter(({ key }) => key.pod === run.key.pod)

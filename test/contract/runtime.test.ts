@@ -16,11 +16,11 @@ import { debugStories } from './runtime/debug.ts'
 import { imageConfigStories } from './runtime/image-config.ts'
 import { logStories } from './runtime/logs.ts'
 import { retainedFileStories, retainedStories } from './runtime/retained.ts'
-import { mountStories } from './runtime-mounts.ts'
-import { podStories } from './runtime-pods.ts'
-import { answers, eventually, freePort, portNamed, publishing } from './runtime-ports.ts'
+import { addMountTests } from './runtime-mounts.ts'
+import { addPodTests } from './runtime-pods.ts'
+import { addPortTests, eventually, freePort, portNamed, responds } from './runtime-ports.ts'
 import { COMMANDS, failureFrom, makeRun, prepared, runtimeContract, until } from './runtime-suite.ts'
-import { realSessionStories, sessionStories } from './session-suite.ts'
+import { addRealSessionTests, addSessionTests } from './session-suite.ts'
 
 const isCommand = (command: readonly string[], other: readonly string[]): boolean =>
   JSON.stringify(command) === JSON.stringify(other)
@@ -123,20 +123,20 @@ const docker = runtimeContract('docker with host commands', async () => {
 })
 
 for (const story of [fake, processes, docker]) {
-  sessionStories(story)
+  addSessionTests(story)
   retainedStories(story)
 }
 for (const story of [processes, docker]) {
-  realSessionStories(story)
+  addRealSessionTests(story)
   logStories(story)
   retainedFileStories(story)
 }
 
-publishing(processes)
-publishing(docker)
-podStories(docker, getEngine)
+addPortTests(processes)
+addPortTests(docker)
+addPodTests(docker, getEngine)
 debugStories(docker)
-mountStories(docker, getEngine)
+addMountTests(docker, getEngine)
 imageConfigStories(docker, getEngine)
 
 processes('the daemon’s environment does not leak into a process', async ({ runtime, make }) => {
@@ -156,7 +156,7 @@ processes('client connections are counted', async ({ runtime, make }) => {
   const run = make(['sh', '-c', 'exec busybox httpd -f -p $PORT -h /'], {}, [portNamed(await freePort(), 0)])
   await runtime.start(await prepared(runtime, run))
   const port = run.ports[0]?.host ?? 0
-  await eventually('the port to respond', () => answers('127.0.0.1', port))
+  await eventually('the port to respond', () => responds('127.0.0.1', port))
   const has = (count: number) => async () => (await runtime.connections?.(run.key, run.ports)) === count
   await eventually('no connection', has(0))
   const client = connect({ host: '127.0.0.1', port })
@@ -293,8 +293,8 @@ docker('the containers of a pod share the first one’s network', async ({ runti
   }
   const state = await runtime.start(await prepared(runtime, side))
   assert.equal(state.probe.ports, { http: 9090 })
-  await eventually('the probe address to respond', () => answers(state.probe.address, 9090))
-  await eventually('the port published by the first container to respond', () => answers('127.0.0.1', host))
+  await eventually('the probe address to respond', () => responds(state.probe.address, 9090))
+  await eventually('the port published by the first container to respond', () => responds('127.0.0.1', host))
   assert.is(
     getEngine().docker('port', runtimeId).trim(),
     `9090/tcp -> 127.0.0.1:${host}`,

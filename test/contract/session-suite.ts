@@ -6,9 +6,20 @@ import * as assert from 'uvu/assert'
 import type { Frame, Session, SessionRequest } from '../../node/runtime/session.ts'
 import type { PodId } from '../../scheduler/index.ts'
 import { packed, unpacked } from '../harness/tar.ts'
-import { COMMANDS, failureFrom, prepared, type Story, type StoryContext, until } from './runtime-suite.ts'
+import {
+  COMMANDS,
+  failureFrom,
+  prepared,
+  type RuntimeContext,
+  type RuntimeSuite,
+  until,
+} from './runtime-suite.ts'
 
-export type Heard = { readonly stdout: string; readonly stderr: string; readonly frames: readonly Frame[] }
+export type SessionOutput = {
+  readonly stdout: string
+  readonly stderr: string
+  readonly frames: readonly Frame[]
+}
 
 /** Placeholder for the pod fields of a request. A runtime ignores them and uses the container key. */
 export const UNUSED = { pod: 'unused' as PodId, container: null } as const
@@ -36,7 +47,7 @@ const attachRequest = (fromStart: boolean): SessionRequest => ({
 })
 
 /** Reads all frames until the session closes. */
-export const listen = async (session: Session): Promise<Heard> => {
+export const drain = async (session: Session): Promise<SessionOutput> => {
   const frames: Frame[] = []
   const bytes = { stdin: [], stdout: [], stderr: [] } as Record<string, Uint8Array[]>
   for await (const frame of session.frames) {
@@ -51,16 +62,16 @@ const data = (text: string): Frame => ({ type: 'data', stream: 'stdin', bytes: B
 const END: Frame = { type: 'end', stream: 'stdin' }
 
 /** Starts a container, and returns a function that opens sessions in it. */
-export const opener = async ({ runtime, make }: StoryContext, signal = new AbortController().signal) => {
+export const opener = async ({ runtime, make }: RuntimeContext, signal = new AbortController().signal) => {
   const run = await prepared(runtime, make(COMMANDS.sleep))
   await runtime.start(run)
   return (request: SessionRequest) => runtime.open(run.key, request, { signal })
 }
 
-export const sessionStories = (contract: Story): void => {
+export const addSessionTests = (contract: RuntimeSuite): void => {
   contract('cat echoes its input, and exits when stdin closes', async context => {
     const session = await (await opener(context))(execRequest(['cat']))
-    const received = listen(session)
+    const received = drain(session)
     const binary = String.fromCharCode(...Array(256).keys())
     await session.write(data(binary))
     await session.write(data('bye'))
@@ -82,7 +93,7 @@ export const sessionStories = (contract: Story): void => {
     const { signal } = new AbortController()
     const attach = (fromStart: boolean) => runtime.open(run.key, attachRequest(fromStart), { signal })
     for (const moment of ['while it runs', 'after it exited']) {
-      const { stdout, frames } = await listen(await attach(true))
+      const { stdout, frames } = await drain(await attach(true))
       assert.is(stdout, 'one\ntwo\n', moment)
       assert.equal(frames[0], { type: 'end', stream: 'stdin' }, 'the first frame closes stdin')
       assert.equal(frames.at(-1), { type: 'exit', code: 0 }, moment)
@@ -104,7 +115,7 @@ export const sessionStories = (contract: Story): void => {
     const controller = new AbortController()
     const open = await opener(context, controller.signal)
     const [byCall, bySignal] = [await open(execRequest(['cat'])), await open(execRequest(['cat']))]
-    const received = Promise.all([listen(byCall), listen(bySignal)])
+    const received = Promise.all([drain(byCall), drain(bySignal)])
     byCall.close()
     byCall.close()
     controller.abort()
@@ -118,7 +129,7 @@ export const sessionStories = (contract: Story): void => {
 }
 
 /** Tests for runtimes that run real commands. */
-export const realSessionStories = (contract: Story): void => {
+export const addRealSessionTests = (contract: RuntimeSuite): void => {
   contract('exit codes arrive unchanged, after all output', async context => {
     const open = await opener(context)
     for (const [command, code, stdout] of [
@@ -126,11 +137,11 @@ export const realSessionStories = (contract: Story): void => {
       [['sh', '-c', 'echo out; exit 3'], 3, 'out\n'],
       [['sh', '-c', 'kill -9 $$'], 137, ''],
     ] as const) {
-      const received = await listen(await open(execRequest(command)))
+      const received = await drain(await open(execRequest(command)))
       assert.is(received.stdout, stdout)
       assert.equal(received.frames.at(-1), { type: 'exit', code }, command.join(' '))
     }
-    const missing = await listen(await open(execRequest(['no-such-command'])))
+    const missing = await drain(await open(execRequest(['no-such-command'])))
     assert.match(missing.stdout + missing.stderr, /no-such-command.* not found/)
     const code = missing.frames.at(-1)
     assert.ok(
@@ -150,7 +161,7 @@ export const realSessionStories = (contract: Story): void => {
       silent.close()
       for (const file of ['silent', 'read']) {
         const wait = `until [ -s ${file} ]; do sleep 0.1; done; cat ${file}`
-        assert.is((await listen(await open(execRequest(['sh', '-c', wait])))).stdout, 'went on\n')
+        assert.is((await drain(await open(execRequest(['sh', '-c', wait])))).stdout, 'went on\n')
       }
     },
   )
@@ -163,16 +174,16 @@ export const realSessionStories = (contract: Story): void => {
         env: { GREETING: 'a "b" $c' },
         workingDir: '/tmp',
       })
-      assert.is((await listen(await open(request))).stdout, 'ash a "b" $c\n/tmp\n')
+      assert.is((await drain(await open(request))).stdout, 'ash a "b" $c\n/tmp\n')
     },
   )
 
   contract('files are copied into a container and out of it', async context => {
     const open = await opener(context)
     const copy = (type: 'archive' | 'extract', path: string) => open({ ...UNUSED, type, path })
-    const into = async (path: string, archive: Uint8Array): Promise<Heard> => {
+    const into = async (path: string, archive: Uint8Array): Promise<SessionOutput> => {
       const session = await copy('extract', path)
-      const received = listen(session)
+      const received = drain(session)
       await session.write({ type: 'data', stream: 'stdin', bytes: archive })
       await session.write(END)
       return received
@@ -184,7 +195,7 @@ export const realSessionStories = (contract: Story): void => {
       { name: 'box/link', type: 'symlink', linkname: 'binary' },
     ])
     assert.equal((await into('/', archive)).frames, [{ type: 'exit', code: 0 }])
-    const { stdout, frames } = await listen(await copy('archive', '/box'))
+    const { stdout, frames } = await drain(await copy('archive', '/box'))
     assert.equal(frames.at(-1), { type: 'exit', code: 0 })
     assert.equal(await unpacked(Buffer.from(stdout, 'latin1')), {
       box: { type: 'directory', text: '', link: null },
@@ -235,11 +246,11 @@ export const realSessionStories = (contract: Story): void => {
           { ...UNUSED, type: 'archive', path: `/${path}/secret` },
           { signal },
         )
-        await failureFrom(reading.then(listen))
+        await failureFrom(reading.then(drain))
         const writing = runtime.open(run.key, { ...UNUSED, type: 'extract', path: `/${path}/` }, { signal })
         await failureFrom(
           writing.then(async session => {
-            const received = listen(session)
+            const received = drain(session)
             await session.write({ type: 'data', stream: 'stdin', bytes: archive })
             await session.write(END)
             await received
@@ -259,7 +270,7 @@ export const realSessionStories = (contract: Story): void => {
     await runtime.start(run)
     const { signal } = new AbortController()
     const control = async (request: ControlRequest) =>
-      (await listen(await runtime.open(run.key, { ...UNUSED, ...request }, { signal }))).frames
+      (await drain(await runtime.open(run.key, { ...UNUSED, ...request }, { signal }))).frames
     const output = await runtime.open(run.key, attachRequest(true), { signal })
     let text = ''
     const reading = (async () => {

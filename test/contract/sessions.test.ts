@@ -14,7 +14,7 @@ import type { Transport } from '../../node/transport/transport.ts'
 import type { NodeId, PodId } from '../../scheduler/index.ts'
 import { apiWorld, spec } from '../harness/api/world.ts'
 import { failureFrom } from './runtime-suite.ts'
-import { execRequest, listen } from './session-suite.ts'
+import { drain, execRequest } from './session-suite.ts'
 import { mesh, withRecording } from './transport/world.ts'
 
 const clock = systemClock()
@@ -81,7 +81,7 @@ const defineSuite = (name: string, make: MakeTransport) => {
   test('frames of every type pass in both directions, and the request arrives unchanged', async () => {
     const { far, opened, request } = await twoNodes(make, echo)
     const session = await far.open(request(), { signal: never })
-    const received = listen(session)
+    const received = drain(session)
     const frames: Frame[] = [
       { type: 'resize', columns: 80, rows: 24 },
       { type: 'data', stream: 'stdin', bytes: Uint8Array.of(0, 255, 10) },
@@ -106,7 +106,7 @@ const defineSuite = (name: string, make: MakeTransport) => {
       { ...target, type: 'unpause' },
     ]
     for (const request of requests) {
-      const { frames } = await listen(await far.open(request, { signal: never }))
+      const { frames } = await drain(await far.open(request, { signal: never }))
       assert.equal(frames, [{ type: 'exit', code: 0 }], request.type)
     }
     assert.equal(opened, requests)
@@ -152,7 +152,7 @@ const defineSuite = (name: string, make: MakeTransport) => {
     const session = await far.open(request(), { signal: never })
     await new Promise(done => setTimeout(done, 200))
     assert.ok(produced < count / 4, `${produced} of ${count} frames were read from the container`)
-    const { stdout, frames } = await listen(session)
+    const { stdout, frames } = await drain(session)
     assert.is(stdout.length, count * FRAME_BYTES_MAX)
     assert.equal(frames.at(-1), { type: 'exit', code: 0 })
   })
@@ -164,7 +164,7 @@ const defineSuite = (name: string, make: MakeTransport) => {
       await closed.promise
     })
     const session = await far.open(request(), { signal: never })
-    const received = listen(session)
+    const received = drain(session)
     await session.write({ type: 'end', stream: 'stdin' })
     await new Promise(done => setTimeout(done, 100))
     session.close()

@@ -26,7 +26,7 @@ const bytesOf = async (store: VolumeStore, name: string): Promise<Buffer> => {
   return Buffer.concat(chunks)
 }
 
-export const volumeStories = <T>(
+export const addVolumeTests = <T>(
   test: ReturnType<typeof suite<T>>,
   storeOf: (context: T) => VolumeStore | undefined,
 ): void => {

@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert'
 import { systemClock } from '../../node/async/clock.ts'
 import { silentLog } from '../../node/diagnostics/log.ts'
 import { startHaproxy } from '../../node/network/sites/haproxy/haproxy.ts'
-import { answers, freePort } from '../contract/runtime-ports.ts'
+import { freePort, responds } from '../contract/runtime-ports.ts'
 import { HAPROXY } from '../harness/prerequisites/catalog.ts'
 import { need } from '../harness/prerequisites/prerequisite.ts'
 import { until } from '../harness/run-command.ts'
@@ -28,7 +28,7 @@ test('a failed reload reports a reason and releases the ports, until a valid con
     until(
       `the port to be ${isOpen ? 'open' : 'closed'}`,
       30_000,
-      async () => (await answers('127.0.0.1', http)) === isOpen || null,
+      async () => (await responds('127.0.0.1', http)) === isOpen || null,
     )
   const update = (...pems: readonly string[]): void =>
     haproxy.update({ sites: [], certificates: new Map(pems.map(pem => ['example.com', pem])) })

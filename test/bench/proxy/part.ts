@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { createServer, type Socket } from 'node:net'
 import { createSecureContext } from 'node:tls'
-import { answers } from '../../contract/runtime-ports.ts'
+import { responds } from '../../contract/runtime-ports.ts'
 import { endpoint, startProxy, viewOf, waitForListener } from '../../harness/network/proxy-world.ts'
 import { site } from '../../harness/network/site-world.ts'
 import { until } from '../../harness/run-command.ts'
@@ -65,7 +65,7 @@ const serveSites = async (
     ...viewOf([{ endpoints: [endpoint('one', target)] }], { address: '127.0.0.1' }),
     sites: [site(SITE, 'web', { https: 'optional' })],
   })
-  await until('the site', 10_000, async () => (await answers('127.0.0.1', ports.http)) || null)
+  await until('the site', 10_000, async () => (await responds('127.0.0.1', ports.http)) || null)
   process.send?.([ports.http, ports.https])
 }
 

@@ -15,7 +15,7 @@ import { AT_MS, nodeFacts } from '../../harness/api/world.ts'
 /**
  * Where the command runs: on a laptop, on a node, or with a token for the namespace `shop` that has these permissions.
  */
-export type Place = 'laptop' | 'ash' | 'birch' | readonly Grant[]
+export type Origin = 'laptop' | 'ash' | 'birch' | readonly Grant[]
 
 const NAMES = ['ash', 'birch']
 const WITH_ADDRESSES: NodeNetwork = { pods: 'addresses', services: 'kernel' }
@@ -31,7 +31,7 @@ export const startShop = async (network: NodeNetwork | null = WITH_ADDRESSES) =>
   const directory = join(cluster.directory, 'shop')
   const signal = new AbortController().signal
 
-  const sessionAt = async (origin: Place, note: (text: string) => void): Promise<CommandContext> => {
+  const sessionAt = async (origin: Origin, note: (text: string) => void): Promise<CommandContext> => {
     const target =
       typeof origin === 'string'
         ? {
@@ -69,7 +69,7 @@ export const startShop = async (network: NodeNetwork | null = WITH_ADDRESSES) =>
    * `services` holds the YAML below `services:`, optionally followed by `---` and other sections. Returns the command's
    * output.
    */
-  const apply = async (services: string, origin: Place = 'laptop', folder = '.'): Promise<string> => {
+  const apply = async (services: string, origin: Origin = 'laptop', folder = '.'): Promise<string> => {
     const [own = '', rest = ''] = services.split('\n---\n')
     write({ [`${folder}/compose.yaml`]: `name: shop\nservices:\n${own.replace(/^/gm, '  ')}\n${rest}\n` })
     let output = ''
@@ -91,7 +91,7 @@ export const startShop = async (network: NodeNetwork | null = WITH_ADDRESSES) =>
     apply,
     specOf,
     client: (await sessionAt('ash', () => undefined)).client,
-    refusalOf: (services: string, origin: Place = 'laptop'): Promise<string> =>
+    refusalOf: (services: string, origin: Origin = 'laptop'): Promise<string> =>
       apply(services, origin).then(
         output => assert.unreachable(`expected a rejection, got: ${output}`) as never,
         thrown => (thrown instanceof Failure ? `${thrown.message} ${thrown.hint}` : Promise.reject(thrown)),

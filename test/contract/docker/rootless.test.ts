@@ -18,8 +18,8 @@ import {
   startRootlessEngine,
 } from '../../harness/engine/rootless-engine.ts'
 import { must } from '../../harness/run-command.ts'
-import { besides, outputIn, withSandbox } from '../runtime-pods.ts'
-import { answers, eventually } from '../runtime-ports.ts'
+import { outputIn, siblingRun, withSandbox } from '../runtime-pods.ts'
+import { eventually, responds } from '../runtime-ports.ts'
 import { failureFrom, makeRun, prepared, until } from '../runtime-suite.ts'
 
 const OWNER = { cluster: 'c', node: 'n' }
@@ -90,11 +90,11 @@ const rootless = (kind: RootlessKind) => {
     const main = withSandbox(makeRun(OWNER, engine.image, ['sleep', '1000'], {}, [port]), {
       hostname: 'db-0',
     })
-    const side = { ...besides(main, 'side', { command: WEB }), ports: [port] }
+    const side = { ...siblingRun(main, 'side', { command: WEB }), ports: [port] }
     for (const run of [main, side]) await runtime.start(run)
     await runtime.stop(main.key, 100)
     await runtime.start(main)
-    await eventually('the published port to respond', () => answers('127.0.0.1', port.host))
+    await eventually('the published port to respond', () => responds('127.0.0.1', port.host))
     assert.is(await outputIn(runtime, main, 'hostname'), 'db-0')
     for (const { key } of [main, side]) await runtime.remove(key)
     await runtime.closePod?.(main.key)

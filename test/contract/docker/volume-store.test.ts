@@ -11,7 +11,7 @@ import { createRetainedLogs } from '../../../node/runtime/logs/retained-logs.ts'
 import type { ContainerRun, Runtime } from '../../../node/runtime/runtime.ts'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../../harness/docker-engine.ts'
 import { COMMANDS, failureFrom, makeRun, prepared } from '../runtime-suite.ts'
-import { tarOf, volumeStories } from '../volume-suite.ts'
+import { addVolumeTests, tarOf } from '../volume-suite.ts'
 
 const story = suite<{ engine: DockerEngine; runtime: Runtime; directory: string }>('engine volumes')
 story.before(async context => {
@@ -57,5 +57,5 @@ story('a volume of a stopped, retained container cannot be overwritten or remove
   await store.remove('data')
   assert.equal(await store.list(), [])
 })
-volumeStories(story, ({ runtime }) => runtime.volumes)
+addVolumeTests(story, ({ runtime }) => runtime.volumes)
 story.run()

@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert'
 import type { ContainerRun, ContainerState, ContainerStats } from '../../../node/runtime/runtime.ts'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../../harness/docker-engine.ts'
 import { until } from '../../harness/run-command.ts'
-import { besides, withSandbox } from '../runtime-pods.ts'
+import { siblingRun, withSandbox } from '../runtime-pods.ts'
 import { portNamed } from '../runtime-ports.ts'
 import { COMMANDS, makeRun } from '../runtime-suite.ts'
 import { Hosts } from './hosts.ts'
@@ -34,7 +34,7 @@ const web = withSandbox(
   { ...plain, pod, address: HOST },
   { hostname: 'web.2', hostAliases: { old: '10.1.2.3', node: 'host-gateway' } },
 )
-const side = besides(web, 'side', { command: ['sleep', '1000'], user: '1000' })
+const side = siblingRun(web, 'side', { command: ['sleep', '1000'], user: '1000' })
 let address = ''
 /** The host path of one of the pod's DNS files. */
 let dnsFile = ''
@@ -82,7 +82,7 @@ test('the containers of a pod share a hostname and an /etc/hosts that root can e
     assert.ok(hosts.split('\n').includes(line), `${line} in ${hosts}`)
   assert.match(hosts, /^10\.1\.2\.4 new$/m)
   const other = {
-    ...besides(web, 'other', { command: ['sleep', '1000'], security: { readOnlyRootFilesystem: true } }),
+    ...siblingRun(web, 'other', { command: ['sleep', '1000'], security: { readOnlyRootFilesystem: true } }),
     mounts: [{ path: '/etc/hosts', source: { type: 'host', path: '/etc/hostname' } } as const],
   }
   await node.start(other)

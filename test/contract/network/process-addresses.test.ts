@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ContainerRun, ContainerState } from '../../../node/runtime/runtime.ts'
-import { besides, withSandbox } from '../runtime-pods.ts'
+import { siblingRun, withSandbox } from '../runtime-pods.ts'
 import { portNamed } from '../runtime-ports.ts'
 import { makeRun } from '../runtime-suite.ts'
 import { Hosts } from './hosts.ts'
@@ -26,7 +26,7 @@ const withOwnNetwork = (run: ContainerRun): ContainerRun =>
 
 const internal = { name: 'admin', container: 81, host: null, protocol: 'tcp', internal: true } as const
 const web = withOwnNetwork(makeRun(OWNER, null, WEB, {}, [portNamed(20_001, 80)]))
-const admin = besides(web, 'admin', { ports: [internal] })
+const admin = siblingRun(web, 'admin', { ports: [internal] })
 let address = ''
 
 test.before(async () => {

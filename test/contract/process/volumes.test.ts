@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert'
 import type { VolumeStore } from '../../../node/runtime/pod-sandbox.ts'
 import { createVolumeStore } from '../../../node/runtime/process/volumes.ts'
 import { needRoot } from '../../harness/prerequisites/prerequisite.ts'
-import { tarOf, volumeStories } from '../volume-suite.ts'
+import { addVolumeTests, tarOf } from '../volume-suite.ts'
 
 // Some of these tests run commands as other users, or chown files to them.
 needRoot()
@@ -17,7 +17,7 @@ story.before(context => {
   context.volumes = createVolumeStore(context.directory)
 })
 story.after(({ directory }) => rmSync(directory, { recursive: true, force: true }))
-volumeStories(story, ({ volumes }) => volumes)
+addVolumeTests(story, ({ volumes }) => volumes)
 
 story('copying a volume preserves the owner and mode of its root', async ({ volumes, directory }) => {
   await volumes.write('data', tarOf([{ name: '.', type: 'directory', mode: 0o700, uid: 999, gid: 998 }]))

@@ -3,10 +3,10 @@ import * as assert from 'uvu/assert'
 import type { SessionRequest } from '../../../node/runtime/session.ts'
 import { withSandbox } from '../runtime-pods.ts'
 import { eventually } from '../runtime-ports.ts'
-import { COMMANDS, failureFrom, prepared, type Story } from '../runtime-suite.ts'
-import { listen, UNUSED } from '../session-suite.ts'
+import { COMMANDS, failureFrom, prepared, type RuntimeSuite } from '../runtime-suite.ts'
+import { drain, UNUSED } from '../session-suite.ts'
 
-export const debugStories = (story: Story): void => {
+export const debugStories = (story: RuntimeSuite): void => {
   story('a debug container sees the network, processes and files of its target', async context => {
     const { runtime, make, fixture } = context
     for (const run of [make(COMMANDS.sleep), withSandbox(make(COMMANDS.sleep))]) {
@@ -31,7 +31,7 @@ export const debugStories = (story: Story): void => {
       const session = await debug(['sh', '-c', script])
       await session.write({ type: 'data', stream: 'stdin', bytes: Buffer.from('input') })
       await session.write({ type: 'end', stream: 'stdin' })
-      const { stdout, frames } = await listen(session)
+      const { stdout, frames } = await drain(session)
       assert.match(stdout, new RegExp(`^${inside.output}from the pod\n[^]*sleep[^]*hello\ninput$`))
       assert.equal(frames.at(-1), { type: 'exit', code: 3 })
       const left = await debug(['sleep', '2000'])
@@ -40,7 +40,7 @@ export const debugStories = (story: Story): void => {
       const missing = { image: 'localhost:1/none' } as Partial<SessionRequest>
       assert.is((await failureFrom(debug(['sh'], missing))).code, 'E_IMAGE_MISSING')
       await eventually('the disconnected debug container to stop', async () => {
-        const { stdout: processes } = await listen(await debug(['ps']))
+        const { stdout: processes } = await drain(await debug(['ps']))
         return !processes.includes('sleep 2000')
       })
       assert.is((await runtime.list()).filter(({ key }) => key.pod === run.key.pod).length, 1)

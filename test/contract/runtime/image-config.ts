@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { type DockerEngine, TEST_IMAGE } from '../../harness/docker-engine.ts'
 import { withSandbox } from '../runtime-pods.ts'
-import { answers, eventually, freePort, portNamed } from '../runtime-ports.ts'
-import { prepared, type Story } from '../runtime-suite.ts'
+import { eventually, freePort, portNamed, responds } from '../runtime-ports.ts'
+import { prepared, type RuntimeSuite } from '../runtime-suite.ts'
 
 /** Builds an image from the test image and the given Dockerfile lines. */
 export const buildImage = (engine: DockerEngine, name: string, ...lines: readonly string[]): string => {
@@ -20,7 +20,7 @@ export const buildImage = (engine: DockerEngine, name: string, ...lines: readonl
   }
 }
 
-export const imageConfigStories = (story: Story, engine: () => DockerEngine): void => {
+export const imageConfigStories = (story: RuntimeSuite, engine: () => DockerEngine): void => {
   story(
     'a host port maps to the image’s only TCP port, and only the node runs the image’s health check',
     async ({ runtime, make }) => {
@@ -40,7 +40,7 @@ export const imageConfigStories = (story: Story, engine: () => DockerEngine): vo
       const health = { command: ['/bin/ash', '-ec', 'test -e /'], ...times }
       assert.equal(state.image, { health, exposedPorts: [3000] })
       assert.equal(state.probe.ports, { http: 3000 })
-      await eventually('the published port to respond', () => answers('127.0.0.1', host))
+      await eventually('the published port to respond', () => responds('127.0.0.1', host))
       const listed = (await runtime.list()).find(({ key }) => key.pod === run.key.pod)
       assert.equal(listed?.image, state.image, 'the listing has the same image configuration')
       const own = engine().docker('inspect', '--format', '{{json .State.Health}}', state.runtimeId)

@@ -2,9 +2,9 @@
 import * as assert from 'uvu/assert'
 import type { LogLine } from '../../../node/runtime/runtime.ts'
 import { eventually } from '../runtime-ports.ts'
-import { prepared, type Story } from '../runtime-suite.ts'
+import { prepared, type RuntimeSuite } from '../runtime-suite.ts'
 
-export const logStories = (story: Story): void => {
+export const logStories = (story: RuntimeSuite): void => {
   story('a line has the same timestamp on every read, and sinceMs returns all newer lines', async context => {
     const { runtime, make } = context
     const run = await prepared(

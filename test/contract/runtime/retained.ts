@@ -1,7 +1,7 @@
 /** Retained containers, which outlive their pods and keep their files and exit codes. */
 import * as assert from 'uvu/assert'
 import type { ContainerRun, Runtime } from '../../../node/runtime/runtime.ts'
-import { COMMANDS, prepared, type Story } from '../runtime-suite.ts'
+import { COMMANDS, prepared, type RuntimeSuite } from '../runtime-suite.ts'
 
 const GRACE_MS = 5_000
 
@@ -18,7 +18,7 @@ const listed = async (runtime: Runtime, { key }: ContainerRun) =>
 const isOpen = async (runtime: Runtime, { key }: ContainerRun): Promise<boolean> =>
   (await runtime.openPods()).some(({ pod }) => pod === key.pod)
 
-export const retainedStories = (story: Story): void => {
+export const retainedStories = (story: RuntimeSuite): void => {
   story('a retained container outlives its pod, and restarts with the next one', async context => {
     const { runtime, make, fixture } = context
     const run = await prepared(runtime, retained(make(COMMANDS.sleep)))
@@ -47,7 +47,7 @@ export const retainedStories = (story: Story): void => {
 }
 
 /** Tests for runtimes whose containers have real files and logs. */
-export const retainedFileStories = (story: Story): void => {
+export const retainedFileStories = (story: RuntimeSuite): void => {
   story('a retained container keeps its files and logs across runs', async ({ runtime, make }) => {
     const script = 'echo run >> count; wc -l < count; exec sleep 1000'
     const run = await prepared(runtime, retained(make(['sh', '-c', script])))

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { issue } from '../../../node/ca/cluster-ca.ts'
 import { generateCluster } from '../../../node/membership/generate-cluster.ts'
-import { answers } from '../../contract/runtime-ports.ts'
+import { responds } from '../../contract/runtime-ports.ts'
 import { NETWORK_TOOLS, PEBBLE } from '../prerequisites/catalog.ts'
 import { need, needRoot } from '../prerequisites/prerequisite.ts'
 import { attempt, must, until } from '../run-command.ts'
@@ -105,7 +105,7 @@ export const startAcmeServer = async (validSeconds: number, address = '127.0.78.
     `${address}:8055`,
     ...off,
   ])
-  await until('the name server', 20_000, async () => (await answers(address, 8055)) || null)
+  await until('the name server', 20_000, async () => (await responds(address, 8055)) || null)
   return {
     ...pebble,
     command: [

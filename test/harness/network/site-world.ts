@@ -16,7 +16,7 @@ import type { Proxy as ServiceProxy } from '../../../node/network/proxy/proxy.ts
 import type { Certificates } from '../../../node/network/sites/certificates.ts'
 import type { SitePorts } from '../../../node/network/sites/site-server.ts'
 import type { SiteView } from '../../../scheduler/index.ts'
-import { answers, freePort } from '../../contract/runtime-ports.ts'
+import { freePort, responds } from '../../contract/runtime-ports.ts'
 import { until } from '../run-command.ts'
 import { endpoint, ProxyWorld, type Served, viewOf, waitForListener } from './proxy-world.ts'
 
@@ -126,7 +126,7 @@ export class SiteWorld {
     this.proxy.update({ ...viewOf(served), sites })
     if (this.#isBusy)
       return void (await until('HAProxy', 10_000, () =>
-        answers('127.0.0.1', this.ports.http).then(is => is || null),
+        responds('127.0.0.1', this.ports.http).then(is => is || null),
       ))
     await waitForListener(this.proxy, this.ports.http)
     await waitForListener(this.proxy, this.ports.https)

@@ -71,7 +71,7 @@ const CPU_SECONDS: PathTable<number> = {
 /** The slowest files start first, so that none of them is still running when all others have finished. */
 const LONGEST: readonly string[] = [
   'test/contract/membership/join-secret.test.ts',
-  'test/contract/api/leaving.test.ts',
+  'test/contract/api/disconnects.test.ts',
   'test/cluster/failover.test.ts',
   'test/simulation/first-seeds.test.ts',
   'test/unit/dialects/kubernetes/pods/translation.test.ts',
@@ -87,7 +87,7 @@ const LONGEST: readonly string[] = [
   'test/chaos/smoke.test.ts',
   'test/contract/membership/removed.test.ts',
   'test/contract/membership/intruders.test.ts',
-  'test/contract/start-again.test.ts',
+  'test/contract/restart.test.ts',
   'test/contract/docker/rootless.test.ts',
   'test/compat/docker/libraries.test.ts',
   'test/contract/runtime.test.ts',

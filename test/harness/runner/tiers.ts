@@ -71,7 +71,7 @@ export const TIER_PATHS: Readonly<Record<Tier, readonly string[]>> = {
     'test/contract/membership/intruders.test.ts',
     'test/contract/membership/removed.test.ts',
     'test/contract/process/lease.test.ts',
-    'test/contract/start-again.test.ts',
+    'test/contract/restart.test.ts',
     // It measures time, so it needs an idle machine.
     'test/contract/transport/idle.test.ts',
   ],
