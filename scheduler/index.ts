@@ -83,7 +83,7 @@ export {
   parseTarget,
 } from './names/namespace.ts'
 export { filledName } from './names/pod-names.ts'
-export { BY_NAMESPACE, defineFilter, defineKind, type ObjectKind, type ObjectRow } from './objects/kind.ts'
+export { BY_NAMESPACE, defineKind, type ObjectKind, type ObjectRow } from './objects/kind.ts'
 export * from './objects/kinds.ts'
 export { memoized } from './objects/memoized.ts'
 export { OfferBook } from './offers/book.ts'
@@ -221,7 +221,6 @@ export { reviewSiteLabels, sitesInLabels } from './services/sites/label-sites.ts
 export { hasOwnController, portOfSite, type SiteView, sitesOf, sitesOfSpec } from './services/sites/sites.ts'
 export { type Part, partsOf } from './share/entitlements.ts'
 export {
-  reservationKey,
   reservationsOf,
   unusedOn,
   unusedParts,

@@ -137,8 +137,8 @@ export const loadKeyPair = (row: ClusterObject, vault: Pick<Vault, 'open'>): Pro
 }
 
 /**
- * Falls back to earlier versions of the secret if the current one is unusable. The API rejects unusable pairs, but
- * earlier Tutti versions did not, and a site may reference a secret only after it was written.
+ * Falls back to earlier versions of the secret if the current one is unusable. The API validates the secrets that sites
+ * use, but an unusable one can still be stored: by an earlier Tutti version, or before any site referenced the secret.
  */
 const findUsableVersion = async (
   { spec, versions = [] }: ClusterObject,

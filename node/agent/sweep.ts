@@ -84,8 +84,9 @@ export const keepsOutput = (state: State, { workload }: Pod): boolean => {
 }
 
 /**
- * Returns why a container without a pod actor is retained, or null if it is to be removed. `live`: its pod has not
- * terminated. `reuse`: the next pod of its slot takes it over. `logs`: its logs stay readable.
+ * Returns why a container that the agent does not currently supervise is retained, or null if it is to be removed.
+ * `live`: its pod has not terminated. `reuse`: the pod's replacement takes the container over. `logs`: its logs stay
+ * readable.
  */
 export const findRetention = (
   state: State,

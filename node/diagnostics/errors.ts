@@ -51,8 +51,8 @@ export type ErrorText = { readonly message: string; readonly why?: string; reado
 type ErrorDetails = { readonly facts?: ErrorFacts; readonly cause?: unknown }
 
 /**
- * An expected error from outside the process, such as a disk, socket or container engine, as opposed to a bug. The code
- * that retries catches it.
+ * An error with a stable code and a message for the user, such as invalid input, a conflict, or a failing disk, socket
+ * or container engine. `failureOf` wraps any other exception as E_INTERNAL.
  */
 export class Failure extends Error {
   readonly code: ErrorCode

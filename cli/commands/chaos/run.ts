@@ -73,7 +73,7 @@ const waitForRecovery = async (nodes: readonly NodeClient[], signal: AbortSignal
 
 const injectAll = async (
   planned: readonly Planned[],
-  { nodes, random: random, startedMs, session }: Running,
+  { nodes, random, startedMs, session }: Running,
 ): Promise<Pick<ChaosReport, 'faults' | 'missedCount'>> => {
   const faults: ChaosReport['faults'][number][] = []
   let missedCount = 0
@@ -169,9 +169,9 @@ export const command: Command = {
     const [startedMs, startedAt] = [performance.now(), new Date().toISOString()]
     const checker = new Checker(startedMs)
     const over = new AbortController()
-    const watching = watchAll({ nodes, checker: checker, assertions, load, signal: over.signal })
+    const watching = watchAll({ nodes, checker, assertions, load, signal: over.signal })
     const planned = buildSchedule({ forMs, everyMs, faults }, random)
-    const injected = await injectAll(planned, { nodes, random: random, startedMs, session })
+    const injected = await injectAll(planned, { nodes, random, startedMs, session })
     await pause(startedMs + forMs - performance.now(), session.signal)
     const isRecovered = await waitForRecovery(nodes, session.signal)
     over.abort()

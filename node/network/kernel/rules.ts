@@ -225,7 +225,7 @@ const forwardRule = (
 
 const NO_ELEMENTS: ReadonlyMap<string, string> = new Map()
 
-/** A ruleset that uses every feature, to test whether the kernel supports them. */
+/** A sample ruleset that is loaded to test whether the kernel supports the nftables features that Tutti needs. */
 export const SAMPLE: Rules = {
   pods: '10.80.0.0/14',
   services: '10.84.0.0/16',

@@ -31,8 +31,8 @@ import {
 
 export type Tunnel = {
   /**
-   * Resolves with true if it ran the full setup instead of an incremental update. Throws Failure, after which the next
-   * call runs the full setup.
+   * Resolves with true if it ran the full setup instead of an incremental update. Throws Failure. If a command for
+   * links or routes failed, the next call runs the full setup.
    */
   update(view: NetworkView, options: { readonly hasDrift: boolean }): Promise<boolean>
   /** The objects that the tunnel has created, named as in `inventory.ts`, for the drift check. */

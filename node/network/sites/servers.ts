@@ -112,7 +112,8 @@ export const createServers = (
       }
     }
     events.on('request', onRequest)
-    // Without this listener, Node would send 100 (Continue) before the rules and the pod have seen the request.
+    // Without this listener, Node.js would send 100 (Continue) before the site's access rules and the backend pod have
+    // seen the request.
     events.on('checkContinue', onRequest)
     events.on('upgrade', (request: WebRequest, socket: Socket, head: Buffer) => {
       try {

@@ -37,7 +37,10 @@ export type StartDeps = Pick<PodDeps, 'engine' | 'abilities' | 'teardown' | 'lau
   readonly states: ContainerStates
   readonly early: EarlyOutput
   readonly held: HeldSessions
-  /** The `idOf` of each container that this daemon is starting. A listing must not remove these as abandoned. */
+  /**
+   * The `idOf` of each container that this daemon is starting. The runtime removes containers that were created but
+   * never started when it lists them, and must skip these.
+   */
   readonly starting: Set<string>
 }
 
@@ -71,13 +74,13 @@ export const startContainer = async (deps: StartDeps, requested: ContainerRun): 
       const complete = await pods.complete(run, { ...options, Image })
       const created = kept?.Id ?? (await launcher.create(nameOf(run), complete))
       const isKept = run.pod.keepsContainers === true
-      // The command check and `handOver` run in sequence, because the engine mounts all of the pod's files to look up a
-      // command.
       if (isKept) await recordLastExit(engine, created, kept === undefined)
       const checked = isKept ? Promise.resolve() : commands.assertRunnable(created)
       const isInteractive = isKept && (run.spec.tty === true || run.spec.stdin !== undefined)
       const ready = Promise.all([
         host?.started,
+        // `handOver` changes the owner of mounted files. It waits for the command check, during which the engine has
+        // those files mounted.
         checked.then(() => pods.handOver(run, created)),
         isInteractive ? early.hold(created) : undefined,
         run.awaitsClient ? held.hold(run, created) : undefined,

@@ -1,6 +1,7 @@
 /**
- * Parses a stored network policy into typed values. Earlier versions stored CIDRs and ports without validation, and
- * `apply` must still accept them. An invalid peer or port allows nothing, and the rest of its policy still applies.
+ * Parses a stored network policy into typed values. Earlier versions stored CIDRs and ports without validation, and the
+ * replicated state machine must still accept such log entries. An invalid peer or port allows nothing, and the rest of
+ * its policy still applies.
  */
 import type { Labels } from '../../model/meta.ts'
 import type { Constraint } from '../../model/placement.ts'

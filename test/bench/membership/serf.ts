@@ -21,7 +21,7 @@ export const serfProgram = (): Program => {
     create: agent => launch(agent, []),
     join: async (agent, seed) => launch(agent, [`-join=${seed.address}`]),
     resume: (agent, seed) => launch(agent, [`-join=${seed.address}`]),
-    parseEvent: parseEvent,
+    parseEvent,
     appliedDeath: null,
   }
 }

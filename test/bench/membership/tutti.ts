@@ -26,7 +26,7 @@ export const tuttiProgram = (): Program => {
       return launch(agent, ['--join', `${seed.address}:${PEER_PORT}`], { TUTTI_TOKEN: token })
     },
     resume: agent => launch(agent, []),
-    parseEvent: parseEvent,
+    parseEvent,
     appliedDeath,
   }
 }

@@ -1,4 +1,7 @@
-/** Routes for tokens. The routes check types and fill in defaults, and the operation validates the values. */
+/**
+ * Routes for tokens. They parse the request, validate the token's scope and fill in defaults. The operation validates
+ * the remaining values.
+ */
 import { isNamespace } from '../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import type { Operations } from '../../../api/operations/operations.ts'

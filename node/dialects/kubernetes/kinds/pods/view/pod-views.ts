@@ -86,7 +86,10 @@ const isVisible = (state: State, workload: Workload | null, pod: Pod): boolean =
 const workloadOf = (workload: Workload | null | undefined, pod: Pod): Workload | null =>
   workload != null && pod.createdIndex > workload.createdIndex ? workload : null
 
-/** `row` is the workload at the time of this version of the pod. Null if the pod is not visible to clients. */
+/**
+ * Returns the pod's view, or null if a client has deleted the pod. `row` is the pod's workload as it was when this
+ * version of the pod was written.
+ */
 export const podViewOf = (state: State, row: Workload | null | undefined, pod: Pod): PodView | null =>
   isRemovedPod(state, pod) ? null : viewBeforeRemoval(state, row, pod)
 

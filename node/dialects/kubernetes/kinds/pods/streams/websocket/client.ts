@@ -52,7 +52,7 @@ export const channelClient = (
 
 async function* readFrames(
   parts: AsyncIterable<ChannelPart>,
-  { hasStdin: hasStdin, hasClose }: { readonly hasStdin: boolean; readonly hasClose: boolean },
+  { hasStdin, hasClose }: { readonly hasStdin: boolean; readonly hasClose: boolean },
 ): AsyncGenerator<Frame> {
   for await (const { channel, bytes } of parts) {
     if (channel === STDIN && hasStdin) yield { type: 'data', stream: 'stdin', bytes }
