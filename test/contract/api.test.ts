@@ -91,40 +91,37 @@ reads('a linearizable read requires a quorum, and a local read does not', async 
   assert.is((await ask(local, '/tutti/v1/pods?consistency=linear')).status, 200)
 })
 
-reads(
-  'every read accepts a consistency level, and an invalid level lists the three valid forms',
-  async () => {
-    const { world, local, consensus } = await startApiCluster(['ash', 'birch'])
-    world.apply(spec('web'))
-    world.settle()
-    for (const [kind, name] of [
-      ['configs', 'app'],
-      ['secrets', 'db'],
-    ] as const)
-      assert.is((await post(local, `/${kind}`, { name, create: true, data: { a: 'MQ==' } })).status, 200)
-    const gets = ROUTES.filter(({ method }) => method === 'GET').map(({ path, status = 200 }) => ({
-      path: `/tutti/v1${path}${path.includes('?') ? '&' : '?'}consistency=`,
+reads('every read accepts a consistency level, and rejects an invalid one', async () => {
+  const { world, local, consensus } = await startApiCluster(['ash', 'birch'])
+  world.apply(spec('web'))
+  world.settle()
+  for (const [kind, name] of [
+    ['configs', 'app'],
+    ['secrets', 'db'],
+  ] as const)
+    assert.is((await post(local, `/${kind}`, { name, create: true, data: { a: 'MQ==' } })).status, 200)
+  const gets = ROUTES.filter(({ method }) => method === 'GET').map(({ path, status = 200 }) => ({
+    path: `/tutti/v1${path}${path.includes('?') ? '&' : '?'}consistency=`,
+    status,
+  }))
+  for (const { path, status } of gets) {
+    const wrong = await ask(local, `${path}eventual`)
+    assert.equal([wrong.status, wrong.error().code], [400, 'E_INVALID'], path)
+    assert.match(wrong.error().message, 'local, linear or bounded:DURATION')
+    assert.is((await ask(local, `${path}bounded:1m`)).status, status, path)
+  }
+  consensus.fail(new Failure('E_NO_QUORUM', 'no quorum'))
+  for (const { path, status } of gets) {
+    const linear = await ask(local, `${path}linear&timeout=100`)
+    assert.equal([linear.status, linear.error().code], [503, 'E_NO_QUORUM'], path)
+    assert.is(
+      (await ask(local, `${path}bounded:1m`)).status,
       status,
-    }))
-    for (const { path, status } of gets) {
-      const wrong = await ask(local, `${path}eventual`)
-      assert.equal([wrong.status, wrong.error().code], [400, 'E_INVALID'], path)
-      assert.match(wrong.error().message, 'local, linear or bounded:DURATION')
-      assert.is((await ask(local, `${path}bounded:1m`)).status, status, path)
-    }
-    consensus.fail(new Failure('E_NO_QUORUM', 'no quorum'))
-    for (const { path, status } of gets) {
-      const linear = await ask(local, `${path}linear&timeout=100`)
-      assert.equal([linear.status, linear.error().code], [503, 'E_NO_QUORUM'], path)
-      assert.is(
-        (await ask(local, `${path}bounded:1m`)).status,
-        status,
-        'the state is within the staleness bound',
-      )
-      assert.is((await ask(local, `${path}bounded:0ms`)).status, 503, path)
-    }
-  },
-)
+      'the state is within the staleness bound',
+    )
+    assert.is((await ask(local, `${path}bounded:0ms`)).status, 503, path)
+  }
+})
 
 reads('a forwarded read has the consistency and state age of the target node', async () => {
   const { world, local, consensus } = await startApiCluster(['ash', 'birch'])
