@@ -79,7 +79,7 @@ export const prepareCompose = async (
       }
       const put = async (config: ComposeConfig): Promise<Written> => {
         const { name, isSecret, data } = config
-        const owner = config.outlivesProject ? {} : { PROJECT_LABEL: project.name }
+        const owner = config.outlivesProject ? {} : { [PROJECT_LABEL]: project.name }
         const labels = { ...stored.find(other => other.name === name)?.labels, ...config.labels, ...owner }
         const mode = existing.has(name) ? { replace: true as const } : { create: true as const }
         return {

@@ -40,6 +40,13 @@ test('files and folders are uploaded with their bytes, modes and subfolders, and
   assert.equal(shop.specOf('web').place.constraints, [])
 })
 
+test('configs carry the label of their project, by which `tutti down` finds them', async () => {
+  const shop = await startShop()
+  await shop.apply('web: { image: nginx, configs: [motd] }\n---\nconfigs: { motd: { content: hello } }')
+  const [{ labels } = {}] = await shop.client.configs()
+  assert.equal(labels, { 'com.docker.compose.project': 'shop' })
+})
+
 test('a changed file replaces the pods, a rollback restores it, and unused copies are removed', async () => {
   const shop = await startShop()
   const file = webWith('./site.conf:/etc/site.conf:ro')
