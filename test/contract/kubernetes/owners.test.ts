@@ -24,8 +24,10 @@ const DEPLOYMENT = {
 /** Starts a cluster with two Deployments. `own` creates a ConfigMap with the given owners. */
 const withOwners = async () => {
   const { local } = await startApiCluster()
-  const send = (path: string, method: string, body?: object): Promise<ApiResponse> =>
-    ask(local, path, { method, body, headers: { 'content-type': 'application/json' } })
+  const send = (path: string, method: string, body?: object): Promise<ApiResponse> => {
+    const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
+    return ask(local, path, { method, body, headers: { 'content-type': type } })
+  }
   const create = async (name: string) => {
     const body = { ...DEPLOYMENT, metadata: { name } }
     const { metadata } = (await send(DEPLOYMENTS, 'POST', body)).json<KubernetesObject>()
@@ -52,6 +54,15 @@ owners('an object is garbage-collected with its last owner, whichever API delete
   )
   assert.is(await statusOf('both'), 200, 'another owner remains')
   assert.is(await statusOf('other'), 200, 'an owner of an unknown kind may belong to a custom controller')
+})
+
+owners('a dependent is deleted with its owner after a patch has removed its kind', async () => {
+  const { send, web, own, statusOf } = await withOwners()
+  await own('one', [web])
+  const patched = await send(`${CONFIG_MAPS}/one`, 'PATCH', { kind: null, data: { a: 'b' } })
+  assert.is(patched.status, 200, patched.text)
+  assert.is((await send(`${DEPLOYMENTS}/web`, 'DELETE')).status, 200)
+  assert.is(await statusOf('one'), 404)
 })
 
 owners('the Orphan propagation policy keeps dependents', async () => {

@@ -79,7 +79,9 @@ export const writeHandlers = (
       const applyTo = await readPatch(request, { kind, options, time: timeOf(deps.clock.wallMs()) })
       const name = params.name!
       const revise = async (before: KubernetesObject | null): Promise<ReadDocument> => {
-        const checked = await checkPatched(applyTo(before), kind, options.fieldValidation)
+        // A patch may remove `kind`, which the garbage collector needs in the stored document.
+        const patched = { kind: kind.kind, ...applyTo(before) }
+        const checked = await checkPatched(patched, kind, options.fieldValidation)
         return { ...checked, object: named(inNamespace(checked.object, kind, namespace), name) }
       }
       const mode = isWhole ? 'either' : 'update'
