@@ -86,12 +86,11 @@ export const executorLauncher = (deps: DialectDeps): TaskBackend['launch'] => {
     const secret = inNamespace(namespace, bare)
     const resources = resourcesOf([info, ...tasks])
     const spec = executorSpec({ name, info, framework, agentId, endpoint, secret: bare, resources })
-    const key = frameworkKey(namespace)
     await operations.workloads.apply.run(request, {
       spec,
       keepsCount: false,
       checkIndex: 0,
-      ...(gateway.state().objects.has(key) ? { owner: key } : {}),
+      owner: frameworkKey(namespace),
     })
     const owner = `workload/${name}`
     const data = await vault.seal(secret, { [TOKEN_VARIABLE]: Buffer.from(token) })

@@ -2,6 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { executorTasks } from '../../../../../node/dialects/mesos/executor/tasks.ts'
+import { FRAMEWORK_KIND, frameworkName } from '../../../../../node/dialects/mesos/model/frameworks.ts'
 import { closeWorlds, FRAMEWORK, scalar, start, taskNamed } from './world.ts'
 
 const test = suite('launches in executors')
@@ -13,6 +14,14 @@ test('a task launches in an existing executor whose node is briefly unreachable'
   const peers = { ...deps.peers, forward: () => Promise.reject(new Error('unreachable')) }
   await executorTasks({ ...deps, peers }).launch(request(), FRAMEWORK, [taskNamed('two', 'peer-birch')])
   assert.equal(task('two').statuses, [])
+})
+
+test('no executor starts for a framework that was removed while its launch waited', async () => {
+  const { world, deps, launch, request } = await start()
+  const launched = Promise.allSettled([launch(taskNamed('one'))])
+  await deps.operations.store(FRAMEWORK_KIND).remove(request(), frameworkName('fw-1'))
+  await launched
+  assert.equal([...world.log.state.workloads.keys()], [])
 })
 
 test('the tasks of one call share one request to their agent', async () => {

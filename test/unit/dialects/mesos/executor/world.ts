@@ -9,6 +9,7 @@ import type { ApiRequest } from '../../../../../node/api/requests/request.ts'
 import { DIALECTS } from '../../../../../node/dialects/dialects.ts'
 import { executorMessages } from '../../../../../node/dialects/mesos/executor/messages.ts'
 import { executorTasks } from '../../../../../node/dialects/mesos/executor/tasks.ts'
+import { FRAMEWORK_KIND, rowOf } from '../../../../../node/dialects/mesos/model/frameworks.ts'
 import type { Task } from '../../../../../node/dialects/mesos/model/task.ts'
 import { closeAll, startApiCluster } from '../../../../harness/api/api-cluster.ts'
 
@@ -61,6 +62,7 @@ export const start = async (names: readonly string[] = ['ash']) => {
       signal: new AbortController().signal,
     }) as never
   const [deps] = seen as [DialectDeps]
+  await deps.operations.store(FRAMEWORK_KIND).put(request(), rowOf('fw-1', FRAMEWORK))
   const backend = executorTasks(deps)
   const messages = executorMessages(deps)
   const launch = (...tasks: readonly JsonMap[]) => backend.launch(request(), FRAMEWORK, tasks)

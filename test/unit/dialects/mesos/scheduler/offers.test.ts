@@ -3,6 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
 import { executorTasks } from '../../../../../node/dialects/mesos/executor/tasks.ts'
+import { FRAMEWORK_KIND, rowOf } from '../../../../../node/dialects/mesos/model/frameworks.ts'
 import { viewOffer } from '../../../../../node/dialects/mesos/views/offers.ts'
 import type { NodeId, Offer } from '../../../../../scheduler/index.ts'
 import { operatorWorld } from '../operator/world.ts'
@@ -46,6 +47,7 @@ test("an offer lists the framework's executors on its agent", async () => {
   const executor = { executor_id: { value: 'mine' }, command: { value: 'run-tasks' } }
   const backend = executorTasks({ ...deps, processAddress: async () => '127.0.0.1:1' } as never)
   const framework = { id: { value: 'f1' }, user: 'root', name: 'test' }
+  await deps.operations.store(FRAMEWORK_KIND).put(request(), rowOf('f1', framework))
   await backend.launch(request(), framework, [{ ...command('t1'), executor }])
   assert.equal(executorsOn('peer-ash'), [{ value: 'mine' }])
   assert.equal(executorsOn('peer-birch'), [])
