@@ -12,7 +12,7 @@ export const nextRunText = ({ name, template, spec }: WorkloadView): string | nu
   if (!template) return null
   const { nextRunAt, state } = template
   if (nextRunAt !== null) return `runs next at ${day(nextRunAt, hasSeconds(nextRunAt))}`
-  if (state === 'suspended') return 'is stopped: no runs are scheduled'
+  if (state === 'suspended') return 'is stopped: no run starts automatically'
   if (state === 'manual') return `runs on demand: tutti dispatch ${name}`
   const { schedule } = spec
   if (schedule && 'after' in schedule) return `runs after ${schedule.after.join(' and ')}`

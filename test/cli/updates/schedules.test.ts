@@ -37,7 +37,7 @@ test('commands about pods of a schedule point to its runs', async ({ cluster }) 
   for (const line of ['ps backup', 'logs backup', 'history backup'])
     assert.match((await on(cluster, line)).stderr, /backup has runs instead of pods: .*runs backup/, line)
   const stopped = await on(cluster, 'stop backup')
-  assert.match(stopped.stderr, /no runs are scheduled/)
+  assert.match(stopped.stderr, /no run starts automatically/)
   assert.match((await on(cluster, 'workloads backup')).stdout, /○ stopped/)
 })
 
