@@ -14,9 +14,8 @@ import { removeUnusedFiles } from './binds/unused-files.ts'
 import { buildImages, withBuilt } from './builds.ts'
 import { fetchClusterFacts } from './cluster-facts.ts'
 import { checkInternalNetworks, placeProject } from './place.ts'
+import { PROJECT_LABEL } from './project-label.ts'
 import { type ComposeConfig, readCompose } from './read-compose.ts'
-
-const PROJECT_LABEL = 'com.docker.compose.project'
 
 export type ComposeApply = {
   readonly workloads: readonly FileWorkload[]

@@ -4,12 +4,11 @@ import { hasCode } from '../../../node/diagnostics/errors.ts'
 import type { WorkloadView } from '../../../node/dialects/native/schema/api.ts'
 import { isNamespace, isOneOff, namespaceOf } from '../../../scheduler/index.ts'
 import { argument, type Call, type Command, type CommandContext, option, usage } from '../../command.ts'
+import { PROJECT_LABEL } from '../../compose/project-label.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { DEPLOY_TIMEOUT_MS, DETACH_OPTION, report, type Written } from '../../output/report.ts'
 import { parseProject, workloadsOfProject } from '../../target.ts'
 import { changeProject } from './project-changes.ts'
-
-const PROJECT_LABEL = 'com.docker.compose.project'
 
 const readProjectName = async ({ args, flags }: Call, { settings }: CommandContext): Promise<string> => {
   const [given = flags.text('projectName')] = args

@@ -1,5 +1,6 @@
 /** Translates one Compose service into a workload in workload file format. */
 import { SEPARATE_NETWORKS_LABEL } from '../../../scheduler/index.ts'
+import { PROJECT_LABEL } from '../project-label.ts'
 import type { FormContainer, FormWorkload } from '../workload-form.ts'
 import { builtName } from './build.ts'
 import { readDeploy } from './deploy.ts'
@@ -70,7 +71,7 @@ export const toWorkload = (name: string, tree: Tree, context: ServiceContext, no
       ...deployment.labels,
       ...(isSeparated ? { [SEPARATE_NETWORKS_LABEL]: 'separate' } : {}),
       // Docker clients identify a project's containers by these labels.
-      'com.docker.compose.project': context.project,
+      [PROJECT_LABEL]: context.project,
       'com.docker.compose.service': name,
     },
     ...(isSeparated ? { networks: networks.separate } : {}),
