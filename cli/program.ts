@@ -14,7 +14,7 @@ import {
 import { NOUNS, VERBS, verbNamed } from './commands/verbs.ts'
 import { adviceForFlag, commandForForeign } from './foreign-commands.ts'
 import { GLOBAL_OPTIONS } from './global-options.ts'
-import { topicNames, topics } from './help-topics.ts'
+import { pageOf, topics } from './help-topics.ts'
 
 const VALUE_FLAGS = new Set(['-o', '--output', '--connect', '--context', '--consistency', '--timeout'])
 
@@ -42,7 +42,7 @@ export const readRequest = (argv: readonly string[]): Request => {
       .join(' ')
     // A topic takes precedence over a command of the same name (`images`), whose help is still available with
     // `--help`.
-    if (topicNames().includes(subject)) return { type: 'topic', verb: null, topic: subject }
+    if (pageOf(subject) !== null) return { type: 'topic', verb: null, topic: subject }
     return { type: 'help', verb: subject === '' ? null : find(subject) }
   }
   const verb = verbNamed(first)

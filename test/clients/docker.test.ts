@@ -265,7 +265,7 @@ test('the client verifies a node’s TLS certificate against the cluster CA', as
   const secret = await tutti('token', 'create', '--role', 'viewer', '--quiet')
   const client = new DockerClient(newest.program, { authorization: `Bearer ${secret}` })
   try {
-    // The command that cli/docs/docker-clients.md gives.
+    // The command that cli/docs/reference/docker-clients.md gives.
     const script = `openssl s_client -showcerts -connect localhost:${TLS_PORT} </dev/null 2>/dev/null |
       awk '/BEGIN/ {pem = ""} {pem = pem $0 "\\n"} /END/ {last = pem} END {printf "%s", last}'`
     writeFileSync(file, must('sh', ['-c', script]))

@@ -1,6 +1,6 @@
 /**
  * Limits on the structure of request bodies, the same for all APIs and encodings. Handlers run on the thread that also
- * sends heartbeats, and their work grows with the number of values rather than bytes. `cli/docs/limits.md` documents
+ * sends heartbeats, and their work grows with the number of values rather than bytes. `cli/docs/reference/limits.md` documents
  * the limits. Pure.
  */
 import { isMap } from '../manifests/json.ts'

@@ -221,8 +221,8 @@ test('an empty file and an oversized file are rejected', () => {
 test('the manual documents every field, and its examples are valid', () => {
   const read = (page: string) =>
     readFileSync(new URL(`../../../cli/docs/${page}.md`, import.meta.url), 'utf8')
-  const manual = read('workload-file')
-  const withRules = manual + read('site-rules')
+  const manual = read('reference/workload-file')
+  const withRules = manual + read('guides/site-rules')
   const names = Object.values(FIELDS).flat()
   assert.equal(
     names.filter(name => !new RegExp(`[\`.]${name}[\`.]`).test(withRules)),

@@ -41,7 +41,7 @@ export const JOB_FIELDS = fieldTable({
   executor: { refused: 'get the program by fetch, and start it as the command' },
   executorFlags: { refused: 'use arguments' },
   taskInfoData: { refused: 'use environmentVariables' },
-  owner: { warned: 'Tutti sends no mail; alert on its metrics (tutti help metrics)' },
+  owner: { warned: 'Tutti sends no mail; alert on its metrics (tutti help observability)' },
   ownerName: 'stored',
   description: 'stored',
   softError: { warned: 'jobs with this parent wait until it succeeds' },

@@ -1,6 +1,6 @@
 /**
  * Mesos-specific request limits, in addition to those of all APIs. They are checked before a call has any effect, and
- * documented in `cli/docs/mesos.md`. Pure.
+ * documented in `cli/docs/reference/mesos.md`. Pure.
  */
 
 import { isMap, type Json } from '../../../api/manifests/json.ts'

@@ -1,6 +1,6 @@
 /**
  * Isolates the builds of tenants (namespace-scoped tokens). An engine has one set of image names, one build cache, and
- * access to the node's network, so each of these is blocked or partitioned here. cli/docs/images.md lists the rules for
+ * access to the node's network, so each of these is blocked or partitioned here. cli/docs/guides/images.md lists the rules for
  * users.
  */
 import { SHARE_KIND, type State, shareObjectOf } from '../../../../../scheduler/index.ts'
