@@ -1,10 +1,10 @@
 /** Lists the runs of a scheduled or parameterized batch workload, which has runs instead of pods. */
-import type { RunView } from '../../../node/dialects/native/schema/schedules.ts'
-import { day } from '../../output/time.ts'
-import { Problem, State } from '../parts/inline.tsx'
-import { useList } from '../parts/polling.ts'
-import { Table } from '../parts/table.tsx'
-import { linkTo } from '../route.ts'
+import type { RunView } from '../../../../node/dialects/native/schema/schedules.ts'
+import { day } from '../../../output/time.ts'
+import { Problem, State } from '../../parts/inline.tsx'
+import { useList } from '../../parts/polling.ts'
+import { Table } from '../../parts/table.tsx'
+import { linkTo } from '../../route.ts'
 
 const REFRESH_MS = 3_000
 

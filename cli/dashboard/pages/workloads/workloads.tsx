@@ -1,13 +1,13 @@
 /** The Workloads page: all workloads with their health. */
 import { useState } from 'preact/hooks'
-import type { WorkloadView } from '../../../node/dialects/native/schema/api.ts'
-import { updateText } from '../../output/update-text.ts'
-import { workloads } from '../api/cluster.ts'
-import { workloadCondition } from '../parts/condition.ts'
-import { HealthStrip } from '../parts/health-strip.tsx'
-import { State } from '../parts/inline.tsx'
-import { type Column, Filter, matches, Table } from '../parts/table.tsx'
-import { linkTo } from '../route.ts'
+import type { WorkloadView } from '../../../../node/dialects/native/schema/api.ts'
+import { updateText } from '../../../output/update-text.ts'
+import { workloads } from '../../api/cluster.ts'
+import { workloadCondition } from '../../parts/condition.ts'
+import { HealthStrip } from '../../parts/health-strip.tsx'
+import { State } from '../../parts/inline.tsx'
+import { type Column, Filter, matches, Table } from '../../parts/table.tsx'
+import { linkTo } from '../../route.ts'
 
 export const imagesOf = ({ spec }: WorkloadView): string =>
   spec.pod.containers.map(({ image, command }) => image ?? command?.join(' ') ?? '').join(', ')

@@ -1,6 +1,6 @@
 /** Draws the latest entries of each voter's Raft log as one lane per voter. */
-import type { RaftView } from '../../../node/dialects/native/schema/api.ts'
-import { NodeLink } from '../parts/inline.tsx'
+import type { RaftView } from '../../../../node/dialects/native/schema/api.ts'
+import { NodeLink } from '../../parts/inline.tsx'
 
 const ENTRIES_MAX = 30
 

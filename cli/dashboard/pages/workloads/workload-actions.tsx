@@ -1,7 +1,7 @@
 /** The action buttons on a workload's page. */
-import type { WorkloadView } from '../../../node/dialects/native/schema/api.ts'
-import { dispatch, remove, restart, rollBack, scale, steer, stop } from '../api/changes.tsx'
-import { ChangeButton } from '../parts/confirm.tsx'
+import type { WorkloadView } from '../../../../node/dialects/native/schema/api.ts'
+import { dispatch, remove, restart, rollBack, scale, steer, stop } from '../../api/changes.tsx'
+import { ChangeButton } from '../../parts/confirm.tsx'
 
 export const Actions = ({ workload }: { readonly workload: WorkloadView }) => {
   const { kind, stopped, template, previous, update, name, isPaused } = workload

@@ -1,6 +1,6 @@
 /** Draws the cluster members in a circle, with lines from the Raft leader to its followers and learners. */
-import type { MemberView } from '../../../node/dialects/native/schema/api.ts'
-import { toneOf } from '../../output/state-tone.ts'
+import type { MemberView } from '../../../../node/dialects/native/schema/api.ts'
+import { toneOf } from '../../../output/state-tone.ts'
 
 const [SIZE, CENTRE, RADIUS] = [270, 135, 100]
 /** With more members than this, the names do not fit and are omitted. */

@@ -3,10 +3,10 @@
  * runs after.
  */
 import { computed } from '@preact/signals'
-import { type Job, jobState, jobsOf } from '../../output/job-graph.ts'
-import { GLYPHS, toneOf } from '../../output/state-tone.ts'
-import { workloads } from '../api/cluster.ts'
-import { linkTo } from '../route.ts'
+import { type Job, jobState, jobsOf } from '../../../output/job-graph.ts'
+import { GLYPHS, toneOf } from '../../../output/state-tone.ts'
+import { workloads } from '../../api/cluster.ts'
+import { linkTo } from '../../route.ts'
 
 const [WIDTH, HEIGHT, GAP_X, GAP_Y] = [176, 40, 64, 12]
 

@@ -1,7 +1,7 @@
 /** An interactive terminal in a container, over a WebSocket. The terminal emulator is loaded on first use. */
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { TERMINAL_PROTOCOL, type TerminalEnd } from '../../../node/dialects/native/schema/sessions.ts'
-import { openSocket } from '../api/request.ts'
+import { TERMINAL_PROTOCOL, type TerminalEnd } from '../../../../node/dialects/native/schema/sessions.ts'
+import { openSocket } from '../../api/request.ts'
 
 const COLOURS = { background: '#10141b', foreground: '#e6eaf1', cursor: '#8fb0ff' }
 

@@ -1,16 +1,16 @@
 /** The page of one node: its resource usage, its pods, and the actors of its daemon. */
-import type { ActorView, NodeView } from '../../../node/dialects/native/schema/api.ts'
-import { bytes, cores } from '../../output/time.ts'
-import { activate, drain } from '../api/changes.tsx'
-import { nodes, podsByNode } from '../api/cluster.ts'
-import { Chart } from '../parts/chart.tsx'
-import { ChangeButton } from '../parts/confirm.tsx'
-import { Facts, Meter, Missing, Problem, State } from '../parts/inline.tsx'
-import { nodeCondition } from '../parts/machine.tsx'
-import { usageByNode, useNodeUsage } from '../parts/node-usage.tsx'
-import { PodTable } from '../parts/pod-table.tsx'
-import { useList } from '../parts/polling.ts'
-import { Table } from '../parts/table.tsx'
+import type { ActorView, NodeView } from '../../../../node/dialects/native/schema/api.ts'
+import { bytes, cores } from '../../../output/time.ts'
+import { activate, drain } from '../../api/changes.tsx'
+import { nodes, podsByNode } from '../../api/cluster.ts'
+import { Chart } from '../../parts/chart.tsx'
+import { ChangeButton } from '../../parts/confirm.tsx'
+import { Facts, Meter, Missing, Problem, State } from '../../parts/inline.tsx'
+import { nodeCondition } from '../../parts/machine.tsx'
+import { usageByNode, useNodeUsage } from '../../parts/node-usage.tsx'
+import { PodTable } from '../../parts/pod-table.tsx'
+import { useList } from '../../parts/polling.ts'
+import { Table } from '../../parts/table.tsx'
 
 const REFRESH_MS = 2_000
 

@@ -4,7 +4,7 @@
  */
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import { pods } from '../api/cluster.ts'
+import { pods } from '../../api/cluster.ts'
 
 const MOVE_MS = 700
 

@@ -1,12 +1,12 @@
 /** The version history of a workload, with a rollback button for each earlier version. */
-import type { WorkloadView } from '../../../node/dialects/native/schema/api.ts'
-import type { HistoryView } from '../../../node/dialects/native/schema/updates.ts'
-import { day } from '../../output/time.ts'
-import { rollBack } from '../api/changes.tsx'
-import { ChangeButton } from '../parts/confirm.tsx'
-import { Problem, State } from '../parts/inline.tsx'
-import { useList } from '../parts/polling.ts'
-import { Table } from '../parts/table.tsx'
+import type { WorkloadView } from '../../../../node/dialects/native/schema/api.ts'
+import type { HistoryView } from '../../../../node/dialects/native/schema/updates.ts'
+import { day } from '../../../output/time.ts'
+import { rollBack } from '../../api/changes.tsx'
+import { ChangeButton } from '../../parts/confirm.tsx'
+import { Problem, State } from '../../parts/inline.tsx'
+import { useList } from '../../parts/polling.ts'
+import { Table } from '../../parts/table.tsx'
 
 const REFRESH_MS = 2_000
 

@@ -1,10 +1,10 @@
 /** The Chaos page: injects temporary faults into nodes, and shows how the cluster reacts. */
 
-import type { NodeView } from '../../../node/dialects/native/schema/api.ts'
-import type { FaultName } from '../../../node/dialects/native/schema/chaos.ts'
-import { breakNode } from '../api/changes.tsx'
-import { ChangeButton } from '../parts/confirm.tsx'
-import { EventTable } from '../parts/events.tsx'
+import type { NodeView } from '../../../../node/dialects/native/schema/api.ts'
+import type { FaultName } from '../../../../node/dialects/native/schema/chaos.ts'
+import { breakNode } from '../../api/changes.tsx'
+import { ChangeButton } from '../../parts/confirm.tsx'
+import { EventTable } from '../../parts/events.tsx'
 import { Machines } from './stage.tsx'
 
 const BUTTONS: readonly (readonly [FaultName, string])[] = [

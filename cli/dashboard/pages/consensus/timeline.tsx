@@ -1,10 +1,10 @@
 /** A timeline of leader elections and node state changes (such as suspect or dead) since the page was opened. */
 import { effect, signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
-import { toneOf } from '../../output/state-tone.ts'
-import { clock } from '../../output/time.ts'
-import { nodes, status } from '../api/cluster.ts'
-import { NodeLink, State } from '../parts/inline.tsx'
+import { toneOf } from '../../../output/state-tone.ts'
+import { clock } from '../../../output/time.ts'
+import { nodes, status } from '../../api/cluster.ts'
+import { NodeLink, State } from '../../parts/inline.tsx'
 
 const SHOWN_MAX = 12
 

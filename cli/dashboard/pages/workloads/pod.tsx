@@ -1,13 +1,13 @@
 /** The page of one pod: its containers, its logs, a terminal, and the reasons for its placement. */
 import type { ComponentChildren } from 'preact'
-import type { PodView } from '../../../node/dialects/native/schema/api.ts'
-import { pods } from '../api/cluster.ts'
-import { podCondition } from '../parts/condition.ts'
-import { Facts, Missing, State } from '../parts/inline.tsx'
-import { LogLines } from '../parts/log-lines.tsx'
-import { Reasons } from '../parts/reasons.tsx'
-import { Table } from '../parts/table.tsx'
-import { linkTo, route } from '../route.ts'
+import type { PodView } from '../../../../node/dialects/native/schema/api.ts'
+import { pods } from '../../api/cluster.ts'
+import { podCondition } from '../../parts/condition.ts'
+import { Facts, Missing, State } from '../../parts/inline.tsx'
+import { LogLines } from '../../parts/log-lines.tsx'
+import { Reasons } from '../../parts/reasons.tsx'
+import { Table } from '../../parts/table.tsx'
+import { linkTo, route } from '../../route.ts'
 import { Terminal } from './terminal.tsx'
 
 const TABS = ['state', 'logs', 'terminal', 'why'] as const
