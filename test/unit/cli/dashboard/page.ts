@@ -176,7 +176,7 @@ const bundle = async (): Promise<string> => {
     jsx: 'automatic',
     jsxImportSource: 'preact',
     // This module needs a real browser, and is loaded only for a terminal.
-    external: ['./cli/dashboard/pages/screen.ts'],
+    external: ['./cli/dashboard/pages/workloads/screen.ts'],
     logLevel: 'warning',
   })
   return outputFiles[0]?.text ?? ''
