@@ -109,6 +109,11 @@ export const MESOS_GO_FRAMEWORK = mesosGoFramework()
 // Root file systems
 
 export const FRESH_DEBIAN = rootFileSystem('a fresh Debian', ['apt'])
+/** A rented server after `apt install docker.io`. */
+export const SERVER_ROOT = rootFileSystem('a Debian server with systemd and Docker', [
+  ...['apt', 'systemd-sysv', 'sudo', 'openssh-server', 'ca-certificates', 'curl', 'openssl', 'procps'],
+  ...['docker.io', 'iproute2', 'iptables', 'nftables', 'ufw'],
+])
 export const POSTGRESQL_ROOT = rootFileSystem('Debian with PostgreSQL', ['postgresql-15'])
 export const PYTHON_ROOT = rootFileSystem('Debian with Flask, Django, gRPC, Redis and nginx', [
   ...['gunicorn', 'python3-flask', 'python3-psycopg2', 'python3-django-rq', 'python3-websockets'],
