@@ -1,5 +1,5 @@
-// Computes how many of the next ticks only advance counters, so that an idle process can sleep through them. A node of
-// an idle five-node cluster uses 0.7 % of a CPU core, against 1.7 % if it wakes for each tick (README.md).
+// Computes how many of the next ticks only advance counters, so that an idle process can sleep through them.
+// cli/docs/reference/performance.md has the CPU time that this saves.
 import type { Core } from './core.ts'
 import { isJoint, isMember } from './membership.ts'
 import { graceTicks, overdueTicks, silentTicks } from './quiesce.ts'

@@ -1,5 +1,6 @@
 // Quiescing: an idle Raft leader sends fewer heartbeats, which halves the CPU time and traffic of an idle node
-// (README.md). Learners neither vote nor campaign, so they always receive heartbeats at the idle rate.
+// (cli/docs/reference/performance.md). Learners neither vote nor campaign, so they always receive heartbeats at the
+// idle rate.
 import type { Core } from './core.ts'
 import { isJoint } from './membership.ts'
 import type { Options } from './options.ts'

@@ -1,7 +1,7 @@
 /**
  * Schedules the ticks of the Raft core. Waking the process costs more than a tick. So an idle node sleeps through ticks
  * that only advance counters, and delivers them with the next tick that has an effect, or before any other input.
- * Without this, a node of an idle five-node cluster uses 1.7 % of a CPU core instead of 0.7 % (raft/README.md).
+ * cli/docs/reference/performance.md has the CPU time that this saves.
  */
 
 /** Timers have a resolution of 1 ms and may fire this much early. */

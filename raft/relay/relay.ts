@@ -1,6 +1,6 @@
 // The state for log relaying, in which learners pull the committed log from another node (their upstream) instead of
-// the leader. Without relays, each commit in a cluster of 500 nodes costs the leader 207 kB of traffic instead of 5 kB
-// (README.md).
+// the leader. Without relays, the leader's traffic for each commit grows with the number of nodes
+// (cli/docs/reference/performance.md).
 import type { AssignUpstreams, Pull } from '../message.ts'
 import type { NodeId } from '../saved.ts'
 
