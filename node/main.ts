@@ -14,13 +14,13 @@ import { followPodLimits, followPodNetworks } from './agent/assignments/running-
 import { auditFailedJoin, createAuditWriter } from './api/audit-writer.ts'
 import { assembleNode } from './assemble.ts'
 import { coalescingClock, systemClock } from './async/clock.ts'
-import { resolveConfig, type StartOptions } from './config.ts'
+import type { NodeConfig } from './config.ts'
 import { archivingLogs } from './data-directory/archived-logs.ts'
 import { lockDirectory } from './data-directory/lock.ts'
 import { createDataDirectory, forgetMembership } from './data-directory/node-record.ts'
 import { untilWritable } from './data-directory/read-only.ts'
 import { messageOf } from './diagnostics/errors.ts'
-import { createLog } from './diagnostics/log.ts'
+import type { Log } from './diagnostics/log.ts'
 import { socketPath } from './files/paths.ts'
 import { connectImages } from './images/connect.ts'
 import { createNodeApi } from './lifecycle/api-deps.ts'
@@ -38,6 +38,9 @@ import { connectStats } from './stats/connect.ts'
 import { reachableUrl } from './transport/host-port.ts'
 import { connectVolumes } from './volumes/connect.ts'
 
+export { systemClock } from './async/clock.ts'
+export { resolveConfig } from './config.ts'
+export { createLog, openLogWriter } from './diagnostics/log.ts'
 export { keepCompiled } from './measures/memory-use.ts'
 export { unitThatEndsPods } from './presence/service-unit.ts'
 
@@ -81,11 +84,12 @@ const clock = coalescingClock(lag.clock)
  * Throws Failure, in which case nothing is left running, and at most an unused data directory remains. `detect` finds
  * the container runtime.
  */
-export const startNode = async (options: StartOptions, detect = detectRuntime): Promise<RunningNode> => {
-  const config = await resolveConfig(options)
+export const startNode = async (
+  config: NodeConfig,
+  log: Log,
+  detect = detectRuntime,
+): Promise<RunningNode> => {
   createDataDirectory(config.dataDirectory)
-  const file = config.logFile === null ? {} : { file: config.logFile }
-  const log = createLog({ level: config.logLevel, ...file })
   await untilWritable({ directory: config.dataDirectory, clock, log })
   // The lock is taken before any other file is opened, and released last.
   const lock = await lockDirectory(config.dataDirectory)

@@ -272,7 +272,13 @@ export const RULES: readonly Rule[] = [
     npm: ['protons-runtime'],
     why: 'only this file uses protons-runtime',
   },
-  { from: 'node/diagnostics/log.ts', may: [], node: 'all', npm: ['pino'], why: 'it wraps pino' },
+  {
+    from: 'node/diagnostics/log.ts',
+    may: ['node/diagnostics/errors.ts'],
+    node: 'all',
+    npm: ['pino'],
+    why: 'it wraps pino',
+  },
   {
     from: 'node/',
     may: ['node/', ...CORES],
@@ -366,6 +372,13 @@ export const RULES: readonly Rule[] = [
     node: 'all',
     npm: ['commander'],
     why: 'only `tutti start` runs the daemon',
+  },
+  {
+    from: 'cli/start/',
+    may: ['cli/', 'node/main.ts'],
+    node: 'all',
+    npm: [],
+    why: 'the output of `tutti start` describes the running node',
   },
   {
     from: 'cli/commands/recovery/',

@@ -1,24 +1,21 @@
 /**
  * `tutti start`: runs the node daemon in the foreground until Ctrl-C. Containers keep running when the daemon stops.
  */
-import { setTimeout as pause } from 'node:timers/promises'
 import type { StartOptions } from '../../node/config.ts'
-import { Failure } from '../../node/diagnostics/errors.ts'
-import type { RunningNode } from '../../node/main.ts'
-import type { Client } from '../client/client.ts'
+import { Failure, failureOf } from '../../node/diagnostics/errors.ts'
 import { clientFor } from '../client/client-for.ts'
 import { type Call, type Command, type CommandContext, option, usage } from '../command.ts'
 import { readJoinToken } from '../join-token.ts'
-import { writeBanner } from '../output/banner.ts'
-import { escapeLine } from '../output/escape.ts'
-import type { Style } from '../output/style.ts'
+import { meaningOf } from '../output/codes.ts'
+import { exitCodeOf } from '../output/error.ts'
+import { makeStyle } from '../output/style.ts'
+import { logStart, type Report, writeBanner } from '../start/announce.ts'
+import { isJournal, LEVELS, type LogFormat, type LogRecord } from '../start/log-format.ts'
+import { LogOutput } from '../start/log-output.ts'
 
-const FIRST_TOKEN_USES = 2
-const ADVICE_MS = 5000
-const SETTLE_POLL_MS = 100
-const LEADERLESS = ' ! there is no leader yet; running pods keep running. For details:'
-/** The smallest number of voters that tolerates a failure. */
-const VOTERS_MIN = 3
+/** How long the report of the start waits for quorum. */
+const QUORUM_WITHIN_MS = 5000
+const STANDARD_ERROR = 2
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
 
 const parseOptions = async (call: Call, session: CommandContext): Promise<StartOptions> => {
@@ -61,65 +58,88 @@ const parseOptions = async (call: Call, session: CommandContext): Promise<StartO
   }
 }
 
-const ORIGINS = { created: 'new cluster', joined: 'joined', resumed: 'back in' } as const
-
-/** The banner lines that identify the node. */
-const introduction = (node: RunningNode, style: Style): readonly string[] => {
-  const api = node.apiUrl === null ? '' : ` · api ${node.apiUrl}`
-  const name = style.paint('bold', escapeLine(node.name))
-  return [
-    ` ${style.done} ${ORIGINS[node.origin]} "${escapeLine(node.clusterName)}" · node ${name}${api} · peer ${node.peerAddress}`,
-    `   identity ${escapeLine(node.id)} · runtime ${node.runtime} · data ${escapeLine(node.dataDirectory)}`,
-    ...(node.runtime === 'process'
-      ? ['   the process runtime is not a sandbox: commands run on this machine as this user']
-      : []),
-  ]
-}
-
-/** Warns that `systemctl restart` kills this node's pods, which the user would not otherwise learn. */
-const unitWarning = ({ name, isUsers }: { readonly name: string; readonly isUsers: boolean }): string => {
-  const unit = escapeLine(name)
-  return ` ! systemd kills this node's pods whenever ${unit} stops or restarts. To keep them, add KillMode=process
-   below [Service]: systemctl ${isUsers ? '--user ' : ''}edit ${unit}`
-}
-
-/** Waits until the node has quorum, and returns its status. An earlier status would give false warnings. */
-const waitForQuorum = async (client: Client): ReturnType<Client['status']> => {
-  for (;;) {
-    const status = await client.status()
-    if (status.hasQuorum) return status
-    await pause(SETTLE_POLL_MS)
+const chooseLogFormat = ({ flags }: Call, { terminal, errorStyle }: CommandContext): LogFormat => {
+  const isFile = flags.text('logFile') !== null
+  const isTerminal = !isFile && terminal.isErrorTTY
+  const isToJournal = !isFile && isJournal(STANDARD_ERROR, process.env.JOURNAL_STREAM)
+  const chosen = flags.text('logFormat') ?? 'auto'
+  return {
+    encoding: chosen === 'text' || (chosen === 'auto' && isTerminal) ? 'text' : 'json',
+    destination: isTerminal ? 'terminal' : isToJournal ? 'journal' : 'file',
+    style: isTerminal ? errorStyle : makeStyle({ isAscii: errorStyle.isAscii, hasColour: false }),
   }
 }
 
-/**
- * The next steps for the banner: a join command for a new cluster, or a warning if the cluster tolerates no failure.
- */
-const fetchAdvice = async (node: RunningNode, client: Client, name: string): Promise<readonly string[]> => {
-  if (node.origin === 'created') {
-    const { clusterKey } = await client.whoami()
-    const { joinAddress, token } = await client.createToken({ kind: 'join', uses: FIRST_TOKEN_USES })
-    return [
-      '',
-      ` Add a node (valid for 1 hour, ${FIRST_TOKEN_USES} uses):`,
-      `   TUTTI_TOKEN=${escapeLine(token)} ${name} start --join ${escapeLine(joinAddress)}`,
-      ` More: ${name} token create --uses 5 --ttl 24h`,
-      ...(node.apiUrl?.startsWith('https:') === true
-        ? [
-            '',
-            ` From elsewhere, with a token of ${name} token create --role operator (cluster key ${escapeLine(clusterKey)}):`,
-            `   ${name} login ${node.apiUrl}`,
-          ]
-        : []),
-    ]
+/** Runs the node until it is interrupted, leaves its cluster or fails. Returns the exit code. */
+const runNode = async (
+  options: StartOptions,
+  format: LogFormat,
+  session: CommandContext,
+): Promise<number> => {
+  const daemon = await import('../../node/main.ts')
+  const interrupted = new Promise<'interrupted'>(resolve => {
+    if (session.signal.aborted) resolve('interrupted')
+    session.signal.addEventListener('abort', () => resolve('interrupted'), { once: true })
+  })
+  const config = await Promise.race([interrupted, daemon.resolveConfig(options)])
+  if (config === 'interrupted') throw session.signal.reason
+  const level = config.logLevel
+  const hasBanner = session.terminal.isOutputTTY
+  /** Whether the banner and the log share a terminal. The log then does not repeat the banner. */
+  const isShared = hasBanner && format.destination === 'terminal'
+  const output = new LogOutput({
+    format,
+    write: daemon.openLogWriter(config.logFile),
+    after: daemon.systemClock().after,
+    summarizes: level !== 'debug',
+    awaitsBanner: isShared,
+  })
+  // The start and the stop are logged at every level except `silent`.
+  const report: Report = (severity, msg, fields) => {
+    if (level !== 'silent' && !isShared)
+      output.add({ level: LEVELS[severity], time: Date.now(), ...fields, msg })
   }
-  const { voters, toleratesCount, failureTolerance = toleratesCount, nodes } = await waitForQuorum(client)
-  const voting = voters.length === 1 ? '1 voter' : `${voters.length} voters`
-  const size = `${nodes.alive} of ${nodes.total} nodes alive, ${voting}`
-  if (failureTolerance > 0) return [`   ${size}`]
-  // The leader adds voters one by one, within seconds.
-  if (voters.length < VOTERS_MIN && nodes.alive >= VOTERS_MIN) return [`   ${size}, and more in a moment`]
-  return [` ! ${size}: none may fail; add a node`]
+  try {
+    const log = daemon.createLog({ level, write: line => output.add(JSON.parse(line) as LogRecord) })
+    const node = await Promise.race([interrupted, daemon.startNode(config, log)])
+    // Startup may wait a long time for other nodes. Exiting during startup is as safe as a crash: the node can start
+    // again.
+    if (node === 'interrupted') throw session.signal.reason
+    const unit = node.runtime === 'process' ? await daemon.unitThatEndsPods() : null
+    const settings = { ...session.settings, connect: [`unix:${node.socketPath}`] }
+    const signal = AbortSignal.any([session.signal, AbortSignal.timeout(QUORUM_WITHIN_MS)])
+    const started = { node, unit, client: clientFor(settings, { node: null, signal }) }
+    await Promise.all([
+      hasBanner && output.withBanner(() => writeBanner(started, session)),
+      // A request that the signal has aborted says nothing about the cluster.
+      !isShared && logStart(started, (...record) => session.signal.aborted || report(...record)),
+    ])
+    // Saves the compile cache, now that all modules for normal operation are loaded.
+    daemon.keepCompiled()
+    const end = await Promise.race([interrupted, node.ended])
+    await node.stop()
+    if (end !== null && end !== 'interrupted') {
+      throw new Failure('E_INTERNAL', {
+        message: `the node stopped: ${end}`,
+        try: 'read its log, then start it again',
+      })
+    }
+    output.flush()
+    const outcome = end === null ? 'left the cluster' : `stopped${unit === null ? '; containers run on' : ''}`
+    report('info', `node ${outcome}`)
+    if (hasBanner && session.terminal.isErrorTTY) session.terminal.note(`${outcome}\n`)
+    return 0
+  } catch (thrown) {
+    output.flush()
+    if (session.signal.aborted || level === 'silent' || format.destination === 'terminal') throw thrown
+    const failure = failureOf(thrown)
+    const { code, message, why, hint = meaningOf(code).try ?? undefined } = failure
+    const stack = session.settings.isDebug && thrown instanceof Error ? thrown.stack : undefined
+    report('error', message, { code, why, try: hint, stack })
+    // If the log goes to standard error, the usual error text would be a second format in it.
+    if (config.logFile !== null) throw thrown
+    return exitCodeOf(failure)
+  }
 }
 
 export const command: Command = {
@@ -149,7 +169,10 @@ export const command: Command = {
     option('--trusted-proxies <ranges>', 'CIDR,… of proxies whose forwarding headers are trusted', {
       isRepeatable: true,
     }),
-    option('--log-level <level>', 'log level', { choices: LOG_LEVELS }),
+    option('--log-level <level>', 'log level; default: warn', { choices: LOG_LEVELS }),
+    option('--log-format <format>', 'log format; default: text on a terminal, otherwise json', {
+      choices: ['auto', 'json', 'text'],
+    }),
     option('--log-file <path>', 'log file; default: standard error', { completes: 'file' }),
   ],
   examples: [
@@ -158,39 +181,6 @@ export const command: Command = {
     'TUTTI_TOKEN=file:/run/token tutti start --join 10.0.0.11:7701',
   ],
   isEndless: () => true,
-  async run(call, session) {
-    const options = await parseOptions(call, session)
-    const { keepCompiled, startNode, unitThatEndsPods } = await import('../../node/main.ts')
-    const interrupted = new Promise<'interrupted'>(resolve => {
-      if (session.signal.aborted) resolve('interrupted')
-      session.signal.addEventListener('abort', () => resolve('interrupted'), { once: true })
-    })
-    const node = await Promise.race([interrupted, startNode(options)])
-    // Startup may wait a long time for other nodes. Exiting during startup is as safe as a crash: the node can start
-    // again.
-    if (node === 'interrupted') throw session.signal.reason
-    const settings = { ...session.settings, connect: [`unix:${node.socketPath}`] }
-    const signal = AbortSignal.any([session.signal, AbortSignal.timeout(ADVICE_MS)])
-    const client = clientFor(settings, { node: null, signal })
-    const name = session.ownName
-    const unit = node.runtime === 'process' ? await unitThatEndsPods() : null
-    const last = unit === null ? ' Ctrl-C stops the node; its containers run on' : unitWarning(unit)
-    await writeBanner(session.terminal, introduction(node, session.style), async () => [
-      // The node is running. A cluster that has no quorum yet is no reason to stop it.
-      ...(await fetchAdvice(node, client, name).catch(() => [`${LEADERLESS} ${name} doctor`])),
-      last,
-    ])
-    // Saves the compile cache, now that all modules for normal operation are loaded.
-    keepCompiled()
-    const end = await Promise.race([interrupted, node.ended])
-    await node.stop()
-    if (end !== null && end !== 'interrupted') {
-      throw new Failure('E_INTERNAL', {
-        message: `the node stopped: ${end}`,
-        try: 'read its log, then start it again',
-      })
-    }
-    const rest = unit === null ? '; containers run on' : ''
-    session.terminal.note(end === null ? 'left the cluster\n' : `stopped${rest}\n`)
-  },
+  run: async (call, session) =>
+    runNode(await parseOptions(call, session), chooseLogFormat(call, session), session),
 }

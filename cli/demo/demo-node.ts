@@ -74,6 +74,8 @@ export class DemoNode {
     const pairs = ['chaos=allowed', ...(options.labels ?? [])]
     const labels = [...pairs.flatMap(pair => ['--label', pair]), '--runtime', options.runtime]
     const join = options.join === null ? [] : ['--join', options.join]
+    // People read the demo's logs. Another version may not know the flag.
+    if (options.launcher === undefined) flags.push('--log-format', 'text')
     const log = openSync(this.#log, 'a', 0o600)
     this.#child = spawn(
       process.execPath,

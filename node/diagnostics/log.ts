@@ -5,6 +5,7 @@
 import { mkdirSync, openSync, writeSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { pino } from 'pino'
+import { Failure, messageOf } from './errors.ts'
 
 export type Fields = Readonly<Record<string, unknown>>
 
@@ -28,32 +29,44 @@ const REDACTED_PATHS = [
   '*.privateKey',
 ]
 
-/** Creates a logger that writes JSON lines to `file`, or by default to stderr. */
-export const createLog = (options: { readonly level: LogLevel; readonly file?: string }): Log => {
-  const target = sink(options.file === undefined ? STANDARD_ERROR : openFile(options.file))
-  return wrap(pino({ level: options.level, redact: REDACTED_PATHS, base: null }, target))
+type LogWriter = (line: string) => void
+
+/** Creates a logger that passes one JSON line for each record to `write`. By default it writes to stderr. */
+export const createLog = (options: { readonly level: LogLevel; readonly write?: LogWriter }): Log => {
+  const { level, write = openLogWriter(null) } = options
+  return wrap(pino({ level, redact: REDACTED_PATHS, base: null }, { write }))
 }
 
 const STANDARD_ERROR = 2
 
 const openFile = (path: string): number => {
-  mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
-  return openSync(path, 'a', 0o600)
+  try {
+    mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
+    return openSync(path, 'a', 0o600)
+  } catch (thrown) {
+    throw new Failure('E_DISK_FAILED', {
+      message: `the log file ${path} cannot be opened`,
+      why: messageOf(thrown),
+      try: 'tutti start --log-file PATH in a writable directory',
+    })
+  }
 }
 
 /**
- * Writes each line synchronously, and drops it on an error. So a full disk or a closed pipe neither crashes nor blocks
- * the node. Pino's own destination throws on a full disk, and waits for a slow reader.
+ * Opens the file at `path`, or stderr if it is null. Writes each line synchronously, and drops it on an error. So a
+ * full disk or a closed pipe neither crashes nor blocks the node. Pino's own destination throws on a full disk, and
+ * waits for a slow reader.
  */
-const sink = (file: number): { write(line: string): void } => ({
-  write(line) {
+export const openLogWriter = (path: string | null): LogWriter => {
+  const file = path === null ? STANDARD_ERROR : openFile(path)
+  return line => {
     try {
       writeSync(file, line)
     } catch {
       // The next line may succeed.
     }
-  },
-})
+  }
+}
 
 type Target = {
   [Level in 'error' | 'warn' | 'info' | 'debug']: (fields: object, message: string) => void

@@ -277,8 +277,12 @@ const logFact = (ctx: ActorContext<SwimMessage>, fact: Fact): void => {
   switch (type) {
     case 'member-dead':
     case 'self-expelled':
-    case 'stalled':
       return ctx.log.warn(type, fields)
+    case 'stalled':
+      return ctx.log.warn(type, {
+        ...fields,
+        why: 'a timer fired late, so the node is overloaded or was paused',
+      })
     case 'probe-failed':
     case 'awareness-changed':
     case 'suspicion-confirmed':

@@ -39,7 +39,7 @@ test('a second daemon in the same data directory fails before it changes anythin
   const birch = cluster.node(1)
   const before = recordOf(birch)
   const { code, stderr } = await startIn(birch, ['--name', 'impostor', '--listen', '127.0.77.9:7701'])
-  assert.match(stderr, 'E_CONFLICT')
+  assert.is(JSON.parse(stderr).code, 'E_CONFLICT', 'in a pipe, the error is a log record')
   assert.is(code, 4)
   assert.is(recordOf(birch), before)
   assert.is((await birch.client(soon()).status()).node, 'birch')
@@ -128,6 +128,19 @@ test('a data directory and its copy cannot run at the same time, whichever start
   })
   const { stderr } = await startIn(birch, ['--listen', birch.peerAddress])
   assert.match(stderr, `node birch already runs at ${copy.peerAddress}`, stderr)
+})
+
+test('a log file has only JSON lines and no token, through all starts and stops', async () => {
+  const fetchRecords = (node: DemoNode) => {
+    const text = readFileSync(`${node.directory}.log`, 'utf8')
+    assert.not.match(text, /tutti1_|Ctrl-C/)
+    return text.split('\n').slice(0, -1).map(line => JSON.parse(line) as { msg: string; origin?: string })
+  }
+  const first = await until('the start of ash to be logged', START_MS_MAX, () =>
+    fetchRecords(cluster.node(0)).find(({ msg }) => msg === 'node started') ?? null,
+  )
+  assert.is(first.origin, 'created')
+  assert.ok(fetchRecords(cluster.node(1)).length > 0, 'birch has logged its restarts')
 })
 
 test('a member whose Raft log is lost fails to start, so that it cannot vote twice', async () => {

@@ -2,7 +2,8 @@
  * A child process that hosts many real nodes, so that their code is loaded only once. The container runtime is a fake.
  */
 import { systemClock } from '../../../node/async/clock.ts'
-import type { StartOptions } from '../../../node/config.ts'
+import { resolveConfig, type StartOptions } from '../../../node/config.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { startNode } from '../../../node/main.ts'
 import type { DetectedRuntime } from '../../../node/runtime/detect.ts'
 import { createFakeRuntime } from '../../../node/runtime/fake/fake.ts'
@@ -71,7 +72,7 @@ process.once('message', async ({ nodes, join }: HostOrder) => {
       sitePorts: 'off',
       siteProxy: 'own',
     }
-    await withRetries(() => startNode(options, fakeRuntime))
+    await withRetries(async () => startNode(await resolveConfig(options), silentLog, fakeRuntime))
   }
   process.send!('ready')
 })

@@ -12,7 +12,6 @@ const TOKEN_USES = 100
 const REQUEST_TIMEOUT_MS = 5_000
 const CREATED_WITHIN_MS = 30_000
 
-const IDENTITY = /^\s*identity (\S+)/
 const VIEWS = { 'member-alive': 'alive', 'member-dead': 'dead' } as const
 
 export const tuttiProgram = (): Program => {
@@ -49,10 +48,9 @@ const launch = (
 const dataOf = (agent: Agent): string => join(agent.directory, 'data')
 
 export const parseEvent = (line: string): MemberEvent | null => {
-  const identity = IDENTITY.exec(line)?.[1]
-  if (identity !== undefined) return { type: 'self', id: identity }
   if (!line.startsWith('{')) return null
-  const { msg, member } = JSON.parse(line) as { msg?: string; member?: string }
+  const { msg, member, identity } = JSON.parse(line) as { msg?: string; member?: string; identity?: string }
+  if (msg === 'node started' && identity !== undefined) return { type: 'self', id: identity }
   if (member === undefined || !isView(msg)) return null
   return { type: 'view', about: member, state: VIEWS[msg] }
 }

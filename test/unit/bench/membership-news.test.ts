@@ -22,12 +22,12 @@ test('Serf logs yield join and failure events, and a failed probe yields none', 
 
 test("Tutti logs yield the node's identity and the alive and dead events of gossip", () => {
   const lines = [
-    '   identity 12D3KooWA · runtime process · data /var/lib/tutti',
+    '{"level":30,"time":0,"identity":"12D3KooWA","runtime":"process","msg":"node started"}',
     '{"level":30,"time":1,"actor":"swim","member":"12D3KooWB","before":null,"incarnation":0,"msg":"member-alive"}',
     '{"level":30,"time":2,"actor":"swim","member":"12D3KooWB","incarnation":1,"msg":"member-suspect"}',
     '{"level":40,"time":3,"actor":"swim","member":"12D3KooWB","incarnation":1,"msg":"member-dead"}',
     '{"level":40,"time":4,"actor":"swim","lateMs":153.9,"msg":"stalled"}',
-    ' Ctrl-C stops the node; its containers run on',
+    'error: --listen x is not an address',
   ]
   assert.equal(lines.map(newsOfTutti), [
     { type: 'self', id: '12D3KooWA' },
