@@ -1,6 +1,9 @@
 /** The help topics: `tutti help TOPIC` shows a page of the manual. Each section of the manual is a folder of `cli/docs/`. */
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { basename, relative } from 'node:path'
+import { fileURLToPath } from 'node:url'
 
+const ROOT = new URL('../', import.meta.url)
 const MANUAL = new URL('./docs/', import.meta.url)
 
 /** In reading order. */
@@ -16,24 +19,49 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
   ['spikes', 'cluster-autoscaling'],
 ])
 
-export type Topic = { readonly name: string; readonly title: string }
+export type Topic = { readonly name: string; readonly title: string; readonly section: string }
 
-const listPages = (): ReadonlyMap<string, URL> =>
+type Page = { readonly section: string; readonly file: URL }
+
+/** By section, then by name. */
+const listPages = (): ReadonlyMap<string, Page> =>
   new Map(
     SECTIONS.flatMap(section =>
       readdirSync(new URL(`${section}/`, MANUAL))
         .filter(file => file.endsWith('.md'))
-        .map(file => [file.slice(0, -'.md'.length), new URL(`${section}/${file}`, MANUAL)] as const),
+        .map(file => basename(file, '.md'))
+        .sort()
+        .map(name => [name, { section, file: new URL(`${section}/${name}.md`, MANUAL) }] as const),
     ),
   )
 
+const findPage = (topic: string): Page | undefined => listPages().get(ALIASES.get(topic) ?? topic)
+
 /** Returns the Markdown of a topic, or null if there is no such topic. */
 export const pageOf = (topic: string): string | null => {
-  const page = listPages().get(ALIASES.get(topic) ?? topic)
-  return page === undefined ? null : readFileSync(page, 'utf8')
+  const page = findPage(topic)
+  return page === undefined ? null : readFileSync(page.file, 'utf8')
 }
 
 export const topicNames = (): readonly string[] => [...listPages().keys()].sort()
 
 export const topics = (): readonly Topic[] =>
-  topicNames().map(name => ({ name, title: (pageOf(name) ?? '').split('\n')[0]?.replace(/^# /, '') ?? '' }))
+  [...listPages()].map(([name, { section, file }]) => ({
+    name,
+    section,
+    title: /^# (.*)/m.exec(readFileSync(file, 'utf8'))?.[1]?.replaceAll('`', '') ?? '',
+  }))
+
+/**
+ * Says how to follow a link of a topic's page from a terminal: a `tutti help` command, a URL or a path. An empty
+ * `target` stands for the file of the page itself.
+ */
+export const describeLink = (topic: string, target: string): string => {
+  if (URL.canParse(target)) return target
+  const path = fileURLToPath(new URL(target, findPage(topic)?.file ?? MANUAL))
+  const inManual = relative(fileURLToPath(MANUAL), path)
+  if (inManual === 'README.md') return 'tutti help --all'
+  if (target !== '' && /^[\w-]+\/[\w-]+\.md$/.test(inManual)) return `tutti help ${basename(path, '.md')}`
+  // An installed package has only some of the repository's files.
+  return existsSync(path) ? path : `${relative(fileURLToPath(ROOT), path)} in the repository`
+}

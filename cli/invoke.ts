@@ -6,18 +6,16 @@
  */
 import { Failure, failureOf } from '../node/diagnostics/errors.ts'
 import { clientFor } from './client/client-for.ts'
-import { type Command, type CommandContext, type Flags, usage } from './command.ts'
+import { type Command, type CommandContext, type Flags, usage, type Verb } from './command.ts'
 import { VERBS } from './commands/verbs.ts'
-import { pageOf } from './help-topics.ts'
 import { errorText, exitCodeOf } from './output/error.ts'
 import type { Format } from './output/format.ts'
-import { renderPage } from './output/markdown.ts'
 import { staleNotice } from './output/staleness.ts'
 import { makeStyle, wantsColour } from './output/style.ts'
 import type { Terminal } from './output/terminal.ts'
 import { elapsed } from './output/time.ts'
 import { asTyped, ownName } from './own-name.ts'
-import { HelpRequested, helpText, overviewText, type Request, readCall, readRequest } from './program.ts'
+import { HelpRequested, helpText, type Request, readCall, readRequest } from './program.ts'
 import { type Environment, readSettings } from './settings.ts'
 
 export type Host = {
@@ -39,7 +37,10 @@ export const invoke = async (argv: readonly string[], host: Host, signal: AbortS
   const deadline = new AbortController()
   const any = AbortSignal.any([signal, deadline.signal])
   try {
-    return await invokeRequest(readRequest(argv), host, any, deadline)
+    const request = readRequest(argv)
+    if (request.verb !== null) return await invokeCommand(request, request.verb, host, any, deadline)
+    await host.terminal.write(await renderHelpScreen(request, argv, host))
+    return 0
   } catch (thrown) {
     if (signal.aborted) return EXIT_INTERRUPTED
     const failure = failureOf(any.aborted && !(thrown instanceof Failure) ? any.reason : thrown)
@@ -56,29 +57,34 @@ export const invoke = async (argv: readonly string[], host: Host, signal: AbortS
   }
 }
 
-const invokeRequest = async (
+const renderHelpScreen = async (request: Request, argv: readonly string[], host: Host): Promise<string> => {
+  const screens = await import('./help-screens.ts')
+  const style = styleFor(
+    argv.includes('--no-color'),
+    argv.includes('--ascii'),
+    host.terminal.isOutputTTY,
+    host,
+  )
+  // A terminal of unknown size reports 0 columns.
+  if (request.type === 'topic')
+    return screens.topicText(request.topic, style, host.terminal.columns() || PAGE_COLUMNS)
+  if (request.type === 'subcommands') return screens.subcommandsText(request.noun, style)
+  return request.type === 'all' ? screens.fullHelpText(style) : screens.overviewText(style)
+}
+
+const invokeCommand = async (
   request: Request,
+  verb: Verb,
   host: Host,
   signal: AbortSignal,
   deadline: AbortController,
 ): Promise<number> => {
-  if (request.type === 'topic') {
-    const { terminal } = host
-    const style = styleFor(false, false, terminal.isOutputTTY, host)
-    await terminal.write(renderPage(pageOf(request.topic) ?? '', style, terminal.columns() ?? PAGE_COLUMNS))
-    return 0
-  }
-  const { verb } = request
-  if (verb === null) {
-    await host.terminal.write(overviewText())
-    return 0
-  }
   const { command } = await verb.load()
   const help = async (): Promise<number> => {
     await host.terminal.write(helpText(verb, command, host.terminal.columns()))
     return 0
   }
-  if (request.type === 'help') return help()
+  if (request.type !== 'call') return help()
   let call: ReturnType<typeof readCall>
   try {
     call = readCall(verb, command, request.words)

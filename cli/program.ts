@@ -14,14 +14,16 @@ import {
 import { NOUNS, VERBS, verbNamed } from './commands/verbs.ts'
 import { adviceForFlag, commandForForeign } from './foreign-commands.ts'
 import { GLOBAL_OPTIONS } from './global-options.ts'
-import { pageOf, topics } from './help-topics.ts'
+import { pageOf, topicNames } from './help-topics.ts'
 
 const VALUE_FLAGS = new Set(['-o', '--output', '--connect', '--context', '--consistency', '--timeout'])
 
-/** The meaning of a command line: a command with its arguments, command help, or a help topic. */
+/** The meaning of a command line: a command with its arguments, or one of the help screens. */
 export type Request =
   | { readonly type: 'call'; readonly verb: Verb; readonly words: readonly string[] }
   | { readonly type: 'help'; readonly verb: Verb | null }
+  | { readonly type: 'all'; readonly verb: null }
+  | { readonly type: 'subcommands'; readonly verb: null; readonly noun: string }
   | { readonly type: 'topic'; readonly verb: null; readonly topic: string }
 
 /** Finds the command, skipping global flags. Throws E_USAGE with a suggestion if the command is unknown. */
@@ -33,18 +35,9 @@ export const readRequest = (argv: readonly string[]): Request => {
     if (flagsBefore.some(flag => ['--version', '-V', '-v'].includes(flag))) {
       return { type: 'call', verb: verbNamed('version') as Verb, words: [] }
     }
-    return { type: 'help', verb: null }
+    return readHelpRequest(argv)
   }
-  if (first === 'help') {
-    const subject = argv
-      .slice(at + 1)
-      .filter(word => !word.startsWith('-'))
-      .join(' ')
-    // A topic takes precedence over a command of the same name (`images`), whose help is still available with
-    // `--help`.
-    if (pageOf(subject) !== null) return { type: 'topic', verb: null, topic: subject }
-    return { type: 'help', verb: subject === '' ? null : find(subject) }
-  }
+  if (first === 'help') return readHelpRequest(argv.toSpliced(at, 1))
   const verb = verbNamed(first)
   const secondAt = verbPosition(argv, at + 1)
   const both = `${first} ${argv[secondAt] ?? ''}`.trim()
@@ -52,8 +45,31 @@ export const readRequest = (argv: readonly string[]): Request => {
   if (verb !== undefined && (both === first || !NOUNS.has(first) || verbNamed(both) === undefined))
     return { type: 'call', verb, words: [...flagsBefore, ...argv.slice(at + 1)] }
   if (!NOUNS.has(first)) return { type: 'help', verb: find(first, argv[at + 1]) }
+  if (both === first && argv.some(isHelp)) return { type: 'subcommands', verb: null, noun: first }
   const words = [...flagsBefore, ...argv.slice(at + 1, secondAt), ...argv.slice(secondAt + 1)]
   return { type: 'call', verb: find(both), words }
+}
+
+const isHelp = (word: string | undefined): boolean => word === '--help' || word === '-h'
+
+/** `words` are the arguments of `tutti help`. */
+const readHelpRequest = (words: readonly string[]): Request => {
+  const subject = words
+    .filter((word, at) => !word.startsWith('-') && !VALUE_FLAGS.has(words[at - 1] ?? ''))
+    .join(' ')
+  if (subject === '' || subject === 'help')
+    return { type: words.includes('--all') || words.includes('-a') ? 'all' : 'help', verb: null }
+  // A topic takes precedence over a command of the same name (`images`). Its page ends with a pointer to `--help`.
+  if (pageOf(subject) !== null) return { type: 'topic', verb: null, topic: subject }
+  if (verbNamed(subject) === undefined && NOUNS.has(subject))
+    return { type: 'subcommands', verb: null, noun: subject }
+  const isCommand = verbNamed(subject) !== undefined || commandForForeign(subject) !== null
+  if (isCommand || NOUNS.has(subject.split(' ')[0] ?? '')) return { type: 'help', verb: find(subject) }
+  const guess = nearest(subject, [...topicNames(), ...VERBS.map(each => each.name), ...NOUNS])
+  throw usage(`there is no command or topic "${subject}"`, {
+    ...(guess === null ? {} : { why: `did you mean "${guess}"?` }),
+    try: `tutti help ${guess ?? '--all'}`,
+  })
 }
 
 const verbPosition = (argv: readonly string[], from: number): number => {
@@ -80,6 +96,11 @@ const find = (name: string, next = ''): Verb => {
     })
   }
   const guess = nearest(name, [...VERBS.map(each => each.name), ...NOUNS])
+  if (guess === null && pageOf(name) !== null)
+    throw usage(`there is no command "${name}"`, {
+      why: 'it is a topic of the manual',
+      try: `tutti help ${name}`,
+    })
   throw usage(`there is no command "${name}"`, {
     ...(guess === null ? {} : { why: `did you mean "${guess}"?` }),
     try: guess === null ? 'tutti help' : `tutti ${guess} --help`,
@@ -91,7 +112,6 @@ export const readCall = (verb: Verb, command: Command, words: readonly string[])
   const cut = words.indexOf('--')
   const own = cut === -1 ? words : words.slice(0, cut)
   const rest = cut === -1 ? null : words.slice(cut + 1)
-  const isHelp = (word: string | undefined): boolean => word === '--help' || word === '-h'
   // In `exec web.2 ls --help`, the flag belongs to the container command.
   const { passesFlags = false } = command
   const isPassing = typeof passesFlags === 'boolean' ? passesFlags : passesFlags(words)
@@ -153,33 +173,6 @@ const toUsageError = (error: CommanderError, verb: Verb, parser: Parser): Failur
 }
 
 const HELP_WIDTH_MAX = 100
-const GROUPS = { workloads: 'Workloads', cluster: 'Cluster', access: 'Access' } as const
-
-/** The top-level help. */
-export const overviewText = (): string => {
-  const width = Math.max(...VERBS.map(verb => verb.name.length)) + 2
-  const lines = [
-    'Tutti runs containers on a cluster without a control plane.',
-    '',
-    'Usage: tutti COMMAND [TARGET…] [flags]',
-  ]
-  for (const [group, title] of Object.entries(GROUPS)) {
-    lines.push('', `${title}:`)
-    for (const verb of VERBS.filter(each => each.group === group)) {
-      lines.push(`  ${verb.name.padEnd(width)}${verb.summary}`)
-    }
-  }
-  lines.push('', 'Global options:')
-  for (const option of GLOBAL_OPTIONS) lines.push(`  ${option.flags.padEnd(24)}${option.description}`)
-  lines.push('', 'Topics (tutti help TOPIC):')
-  for (const { name, title } of topics()) lines.push(`  ${name.padEnd(width)}${title}`)
-  lines.push(
-    '',
-    'tutti COMMAND --help shows flags and examples. To get started: tutti demo, or tutti start.',
-    '',
-  )
-  return lines.join('\n')
-}
 
 /** The help of one command. */
 export const helpText = (verb: Verb, command: Command, width = HELP_WIDTH_MAX): string => {

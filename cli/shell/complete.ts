@@ -54,18 +54,31 @@ const candidates = async (
   )
   const [first, second] = plain
   const isNoun = verbs.some(verb => verb.name.startsWith(`${first} `))
-  if (first === undefined || first === 'help') {
-    if (current.startsWith('-')) return GLOBAL_OPTIONS.flatMap(flagsOf)
-    const pages =
-      first === 'help' ? topics().map(({ name, title }) => ({ value: name, description: title })) : []
-    return [...firstWords(verbs), ...pages]
-  }
+  if (first === undefined)
+    return current.startsWith('-') ? GLOBAL_OPTIONS.flatMap(flagsOf) : firstWords(verbs)
+  if (first === 'help') return helpWords(plain.slice(1), current, verbs)
   if (isNoun && second === undefined) return secondWords(first, verbs)
   const name = isNoun ? `${first} ${second}` : first
   const verb = verbs.find(each => each.name === name || each.aliases.includes(name))
   if (verb === undefined) return []
   const { command } = await verb.load()
   return completeCommand(command, words, plain.length - (isNoun ? 2 : 1), current, live)
+}
+
+const helpWords = (
+  subject: readonly string[],
+  current: string,
+  verbs: readonly Verb[],
+): readonly Completion[] => {
+  if (current.startsWith('-'))
+    return [
+      { value: '--all', description: 'list all commands and topics' },
+      ...GLOBAL_OPTIONS.flatMap(flagsOf),
+    ]
+  if (subject.length > 0) return secondWords(subject.join(' '), verbs)
+  const pages = topics().map(({ name, title }) => ({ value: name, description: title }))
+  // A topic hides a command of the same name.
+  return [...firstWords(verbs).filter(word => !pages.some(page => page.value === word.value)), ...pages]
 }
 
 const firstWords = (verbs: readonly Verb[]): readonly Completion[] => {
@@ -81,7 +94,7 @@ const firstWords = (verbs: readonly Verb[]): readonly Completion[] => {
   const single = verbs
     .filter(verb => !verb.name.includes(' '))
     .map(verb => ({ value: verb.name, description: verb.summary }))
-  return [...single, ...groups, { value: 'help', description: 'list the commands' }]
+  return [...single, ...groups, { value: 'help', description: 'show the commands, or a topic of the manual' }]
 }
 
 const secondWords = (noun: string, verbs: readonly Verb[]): readonly Completion[] =>

@@ -31,7 +31,13 @@ export type Report = (level: keyof typeof LEVELS, message: string, fields?: Reco
 /** Waits until the node has quorum. An earlier status would give false warnings. */
 const fetchClusterSize = async (client: Started['client']) => {
   for (;;) {
-    const { hasQuorum, nodes, voters, toleratesCount, failureTolerance = toleratesCount } = await client.status()
+    const {
+      hasQuorum,
+      nodes,
+      voters,
+      toleratesCount,
+      failureTolerance = toleratesCount,
+    } = await client.status()
     if (hasQuorum) return { nodes: nodes.total, alive: nodes.alive, voters: voters.length, failureTolerance }
     await pause(QUORUM_POLL_MS)
   }

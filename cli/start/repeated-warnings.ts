@@ -43,7 +43,9 @@ export class RepeatedWarnings {
 
   add(record: LogRecord): void {
     if (record.level === LEVELS.warn) {
-      const key = JSON.stringify(Object.entries(record).filter(field => field[0] !== 'time' && !isDuration(field)))
+      const key = JSON.stringify(
+        Object.entries(record).filter(field => field[0] !== 'time' && !isDuration(field)),
+      )
       const tally = this.#tallies.get(key)
       if (tally !== undefined) {
         tally.summary = addRepeat(tally.summary, record)

@@ -134,10 +134,15 @@ test('a log file has only JSON lines and no token, through all starts and stops'
   const fetchRecords = (node: DemoNode) => {
     const text = readFileSync(`${node.directory}.log`, 'utf8')
     assert.not.match(text, /tutti1_|Ctrl-C/)
-    return text.split('\n').slice(0, -1).map(line => JSON.parse(line) as { msg: string; origin?: string })
+    return text
+      .split('\n')
+      .slice(0, -1)
+      .map(line => JSON.parse(line) as { msg: string; origin?: string })
   }
-  const first = await until('the start of ash to be logged', START_MS_MAX, () =>
-    fetchRecords(cluster.node(0)).find(({ msg }) => msg === 'node started') ?? null,
+  const first = await until(
+    'the start of ash to be logged',
+    START_MS_MAX,
+    () => fetchRecords(cluster.node(0)).find(({ msg }) => msg === 'node started') ?? null,
   )
   assert.is(first.origin, 'created')
   assert.ok(fetchRecords(cluster.node(1)).length > 0, 'birch has logged its restarts')

@@ -106,6 +106,12 @@ test('a packed Tutti installs globally, and its cluster survives kill -9', async
     'no sources are installed',
   )
   const tutti = join(prefix, 'bin', 'tutti')
+  const page = await run(tutti, ['help', 'systemd'], { timeoutMs: HEALTHY_WITHIN_MS, env: SHELL })
+  assert.match(
+    page.stdout,
+    /tutti\s+help\s+installing/,
+    'the package finds its manual, and links between its sections',
+  )
   const engine = [
     '--runtime',
     'docker',

@@ -19,7 +19,14 @@ test('commands and subcommands are completed', async () => {
   assert.equal(await valuesOf([], 'tok'), ['token'])
   assert.ok((await valuesOf([], '')).includes('ps'))
   assert.equal(await valuesOf(['token'], ''), ['create', 'ls', 'revoke'])
-  assert.equal(await valuesOf(['help'], 'lo'), ['logs', 'login'])
+})
+
+test('help completes commands, subcommands, topics and --all', async () => {
+  assert.equal(await valuesOf(['help'], 'lo'), ['logs', 'login', 'logging'])
+  assert.equal(await valuesOf(['help'], 'imag'), ['images'])
+  assert.equal(await valuesOf(['help', 'token'], ''), ['create', 'ls', 'revoke'])
+  assert.equal(await valuesOf(['help', 'volumes'], ''), [])
+  assert.equal(await valuesOf(['help'], '--al'), ['--all'])
 })
 
 test('earlier flags and their values are skipped', async () => {

@@ -3,7 +3,9 @@ import * as assert from 'uvu/assert'
 import { VERBS, verbNamed } from '../../../cli/commands/verbs.ts'
 import { COMMANDS } from '../../../cli/foreign-commands.ts'
 import { GLOBAL_OPTIONS } from '../../../cli/global-options.ts'
-import { HelpRequested, helpText, overviewText, readCall, readRequest } from '../../../cli/program.ts'
+import { fullHelpText } from '../../../cli/help-screens.ts'
+import { makeStyle } from '../../../cli/output/style.ts'
+import { HelpRequested, helpText, readCall, readRequest } from '../../../cli/program.ts'
 import type { Failure } from '../../../node/diagnostics/errors.ts'
 
 const wordsOf = (argv: readonly string[]): readonly [string | undefined, readonly string[]] => {
@@ -138,7 +140,10 @@ test('every command loads, has help with examples, and clashes with no global fl
       () => readCall(verb, command, ['--help']),
       (thrown: Error) => thrown instanceof HelpRequested,
     )
-    assert.match(overviewText(), new RegExp(`^ {2}${verb.name} +${verb.summary.slice(0, 10)}`, 'm'))
+    assert.match(
+      fullHelpText(makeStyle({ isAscii: false, hasColour: false })),
+      new RegExp(`^ {2}${verb.name} +${verb.summary.slice(0, 10)}`, 'm'),
+    )
     assert.ok(
       helpText(verb, command, 80)
         .split('Examples:')[0]

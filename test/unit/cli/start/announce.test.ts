@@ -28,7 +28,11 @@ const clientWith = (overrides: object = {}) =>
 
 const fetchBanner = async (started: Started): Promise<string> => {
   const terminal = new FakeTerminal({ isTTY: true })
-  await writeBanner(started, { terminal, style: makeStyle({ isAscii: false, hasColour: false }), ownName: 'tutti' })
+  await writeBanner(started, {
+    terminal,
+    style: makeStyle({ isAscii: false, hasColour: false }),
+    ownName: 'tutti',
+  })
   return terminal.out
 }
 
@@ -47,7 +51,10 @@ test('the banner of a new cluster has a join command', async () => {
 
 test('no join token is created for a log', async () => {
   const client = clientWith({ createToken: () => assert.unreachable('no token is requested') })
-  assert.equal(await fetchLog({ node: NODE, client, unit: null }), ['info node started', 'info cluster has quorum'])
+  assert.equal(await fetchLog({ node: NODE, client, unit: null }), [
+    'info node started',
+    'info cluster has quorum',
+  ])
 })
 
 test('both the banner and the log warn of a missing leader, and of a unit that kills pods', async () => {
@@ -56,7 +63,10 @@ test('both the banner and the log warn of a missing leader, and of a unit that k
     client: clientWith({ status: () => Promise.reject(new Error('timed out')) }),
     unit: { name: 'own.service', isUsers: false },
   }
-  assert.match(await fetchBanner(started), /! there is no leader yet.*! systemd kills.*systemctl edit own\.service/s)
+  assert.match(
+    await fetchBanner(started),
+    /! there is no leader yet.*! systemd kills.*systemctl edit own\.service/s,
+  )
   assert.match((await fetchLog(started)).join('\n'), /^warn systemd kills.*\nwarn there is no leader yet/m)
 })
 

@@ -34,14 +34,21 @@ const open = ({ summarizes = true, awaitsBanner = false } = {}) => {
 test('JSON lines keep their fields, and the journal gets a priority before each', () => {
   const line = '{"level":40,"time":0,"actor":"swim","lateMs":153.9,"msg":"stalled"}\n'
   assert.is(formatRecord(stalled(153.9), JSON_FILE), line)
-  const journal = (level: number) => formatRecord({ ...stalled(153.9), level }, { ...JSON_FILE, destination: 'journal' })
+  const journal = (level: number) =>
+    formatRecord({ ...stalled(153.9), level }, { ...JSON_FILE, destination: 'journal' })
   assert.is(journal(40), `<4>${line}`)
-  assert.equal([20, 30, 50].map(level => journal(level).slice(0, 3)), ['<7>', '<6>', '<3>'])
+  assert.equal(
+    [20, 30, 50].map(level => journal(level).slice(0, 3)),
+    ['<7>', '<6>', '<3>'],
+  )
 })
 
 test('a text line has a timestamp, except in the journal', () => {
   const text = (destination: LogFormat['destination']) =>
-    formatRecord({ ...stalled(153.9), why: 'busy', try: 'tutti doctor' }, { encoding: 'text', destination, style })
+    formatRecord(
+      { ...stalled(153.9), why: 'busy', try: 'tutti doctor' },
+      { encoding: 'text', destination, style },
+    )
   const rest = 'warn  stalled: busy actor=swim lateMs=154 try="tutti doctor"\n'
   assert.is(text('file'), `1970-01-01T00:00:00.000Z ${rest}`)
   assert.is(text('journal'), `<4>${rest}`)
@@ -81,7 +88,13 @@ test('a warning is written at once, and its repeats once a minute with their cou
 
 test('errors, and warnings about different subjects, are not summarised', () => {
   const { output, records } = open()
-  const dead = (member: string, incarnation: number) => ({ level: 40, time: 0, member, incarnation, msg: 'member-dead' })
+  const dead = (member: string, incarnation: number) => ({
+    level: 40,
+    time: 0,
+    member,
+    incarnation,
+    msg: 'member-dead',
+  })
   const error = { ...stalled(1), level: 50 }
   const all = [dead('a', 0), dead('b', 0), dead('a', 1), error, error]
   for (const record of all) output.add(record)
@@ -100,7 +113,10 @@ test('the number of tracked warnings is bounded, and after a flush every occurre
   assert.is(timers.size, TRACKED_MAX)
   output.flush()
   assert.is(timers.size, 0)
-  assert.is(records.reduce((sum, { times = 1 }) => sum + Number(times), 0), 6 * TRACKED_MAX)
+  assert.is(
+    records.reduce((sum, { times = 1 }) => sum + Number(times), 0),
+    6 * TRACKED_MAX,
+  )
 })
 
 test('log lines follow the banner, however long it takes', async () => {
