@@ -78,20 +78,6 @@ const expandFolders = async (paths: readonly string[]): Promise<readonly string[
   return lists.flat()
 }
 
-/** Rejects two workloads with the same name, because the last one would silently win. */
-const rejectDuplicates = (workloads: readonly FileWorkload[]): void => {
-  const locations = new Map<string, string>()
-  for (const { name, at } of workloads) {
-    const other = locations.get(name) ?? at
-    if (other !== at)
-      throw new Failure('E_INVALID', {
-        message: `${name} is defined twice, at ${other} and ${at}; nothing was changed`,
-        try: 'rename or remove one of them',
-      })
-    locations.set(name, at)
-  }
-}
-
 /** Loads the Compose translator lazily. */
 const loadCompose = async (files: ReadonlyMap<string, string>, call: Call, session: CommandContext) =>
   (await import('./compose/apply-compose.ts')).prepareCompose(files, call, session)
@@ -118,7 +104,9 @@ const readFoundProject = async (call: Call, session: CommandContext, verb: strin
 export const readFiles = async (call: Call, session: CommandContext, verb: string): Promise<Files> => {
   const files = call.flags.list('file')
   if (files.length === 0) return readFoundProject(call, session, verb)
-  const { isCompose, readWorkloads, WORKLOAD_BYTES_MAX } = await import('./workload-yaml.ts')
+  const { isCompose, readWorkloads, rejectDuplicates, WORKLOAD_BYTES_MAX } = await import(
+    './workload-yaml.ts'
+  )
   const workloads: FileWorkload[] = []
   const composeFiles = new Map<string, string>()
   const units = new Map<string, string>()

@@ -39,7 +39,7 @@ export type FileWorkload = {
 
 /** Returns the validated workloads of a file, in order. Throws E_INVALID with all validation errors, or E_TOO_LARGE. */
 export const readWorkloads = (text: string, file: string): readonly FileWorkload[] => {
-  if (Buffer.byteLength(text) > WORKLOAD_BYTES_MAX) {
+  if (new TextEncoder().encode(text).length > WORKLOAD_BYTES_MAX) {
     throw new Failure('E_TOO_LARGE', `${file} is larger than ${WORKLOAD_BYTES_MAX} bytes`)
   }
   const lines = new LineCounter()
@@ -72,6 +72,20 @@ export const readWorkloads = (text: string, file: string): readonly FileWorkload
     ...workload,
     at: `${file}:${lines.linePos(offset).line}`,
   }))
+}
+
+/** Rejects two workloads with the same name, because the last one would silently win. */
+export const rejectDuplicates = (workloads: readonly FileWorkload[]): void => {
+  const locations = new Map<string, string>()
+  for (const { name, at } of workloads) {
+    const other = locations.get(name) ?? at
+    if (other !== at)
+      throw new Failure('E_INVALID', {
+        message: `${name} is defined twice, at ${other} and ${at}; nothing was changed`,
+        try: 'rename or remove one of them',
+      })
+    locations.set(name, at)
+  }
 }
 
 type Found = Omit<FileWorkload, 'at'> & { readonly offset: number }

@@ -14,7 +14,7 @@ import { removeUnusedFiles } from './binds/unused-files.ts'
 import { buildImages, withBuilt } from './builds.ts'
 import { fetchClusterFacts } from './cluster-facts.ts'
 import { checkInternalNetworks, placeProject } from './place.ts'
-import { PROJECT_LABEL } from './project-label.ts'
+import { buildConfigRequest, listOrphans } from './project-objects.ts'
 import { type ComposeConfig, readCompose } from './read-compose.ts'
 
 export type ComposeApply = {
@@ -77,14 +77,13 @@ export const prepareCompose = async (
         return []
       }
       const put = async (config: ComposeConfig): Promise<Written> => {
-        const { name, isSecret, data } = config
-        const owner = config.outlivesProject ? {} : { [PROJECT_LABEL]: project.name }
-        const labels = { ...stored.find(other => other.name === name)?.labels, ...config.labels, ...owner }
-        const mode = existing.has(name) ? { replace: true as const } : { create: true as const }
-        return {
-          name,
-          result: await client.putConfig(isSecret ? 'secret' : 'config', { name, data, labels, ...mode }),
-        }
+        const { name, isSecret } = config
+        const request = buildConfigRequest(
+          config,
+          project.name,
+          stored.find(other => other.name === name),
+        )
+        return { name, result: await client.putConfig(isSecret ? 'secret' : 'config', request) }
       }
       const written: Written[] = []
       for (const config of project.configs) {
@@ -96,13 +95,7 @@ export const prepareCompose = async (
       return written.filter(({ result }) => result.changed)
     },
     findOrphans(existing) {
-      const declared = new Set([
-        ...workloads.map(({ name }) => name),
-        ...project.inactive.map(name => `${project.name}/${name}`),
-      ])
-      const orphans = existing.filter(
-        ({ name, spec }) => spec.labels?.[PROJECT_LABEL] === project.name && !declared.has(name),
-      )
+      const orphans = listOrphans(project, existing)
       if (isDryRun || !flags.is('removeOrphans')) {
         const fate = flags.is('removeOrphans') ? 'would be removed' : 'keeps running; use --remove-orphans'
         for (const { name } of orphans)

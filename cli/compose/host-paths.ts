@@ -5,6 +5,7 @@
 import { CONTENT_KEY } from '../../node/api/manifests/docker-flags.ts'
 import { hasCode, invalid } from '../../node/diagnostics/errors.ts'
 import type { Client } from '../client/client.ts'
+import { decodeBase64, encodeBase64 } from './base64.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { ComposeConfig } from './read-compose.ts'
 
@@ -20,7 +21,7 @@ export const hostPathsConfig = (project: string, paths: HostPaths): ComposeConfi
   return {
     name: nameIn(project),
     isSecret: false,
-    data: { [CONTENT_KEY]: Buffer.from(lines.sort().join('')).toString('base64') },
+    data: { [CONTENT_KEY]: encodeBase64(lines.sort().join('')) },
     outlivesProject: true,
   }
 }
@@ -31,14 +32,14 @@ export const hostPathsConfig = (project: string, paths: HostPaths): ComposeConfi
 export const fetchHostPaths = async (
   project: string,
   { nodes }: ClusterFacts,
-  client: Client,
+  client: Pick<Client, 'config'>,
 ): Promise<HostPaths> => {
   const name = nameIn(project)
   const config = await client.config('config', name).catch(thrown => {
     if (hasCode(thrown, 'E_NOT_FOUND')) return null
     throw thrown
   })
-  const text = Buffer.from(config?.data?.[CONTENT_KEY] ?? '', 'base64').toString()
+  const text = decodeBase64(config?.data?.[CONTENT_KEY] ?? '')
   const paths: HostPaths = new Map()
   for (const line of text.split('\n').filter(Boolean)) {
     const [, names, path] = LINE.exec(line) ?? []

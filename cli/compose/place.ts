@@ -16,8 +16,14 @@ import { chooseNode, doNamesReachAllNodes } from './probe.ts'
 import type { ComposeProject } from './read-compose.ts'
 import { doPathsOverlap, type FormWorkload, mountsIn } from './workload-form.ts'
 
+export type PlacementClient = Pick<Client, 'apply' | 'config' | 'pods'>
+
 type Nodes = readonly string[]
-type Inputs = { readonly project: ComposeProject; readonly facts: ClusterFacts; readonly client: Client }
+type Inputs = {
+  readonly project: ComposeProject
+  readonly facts: ClusterFacts
+  readonly client: PlacementClient
+}
 
 /**
  * System paths exist on every machine and hold no service data, although Compose files often mount them without `:ro`.
@@ -68,7 +74,7 @@ export const pinnedNodesOf = (spec: WorkloadSpec | undefined): Nodes =>
 export const placeProject = async (
   project: ComposeProject,
   facts: ClusterFacts,
-  client: Client,
+  client: PlacementClient,
 ): Promise<ComposeProject> => {
   const gpus = placeGpus(project, facts)
   const inputs = { project: { ...project, workloads: gpus.workloads }, facts, client }

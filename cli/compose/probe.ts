@@ -17,7 +17,7 @@ const CONTAINERS_MAX = 16
 const probe = async (
   project: string,
   fields: object,
-  client: Client,
+  client: Pick<Client, 'apply'>,
 ): Promise<WriteResult['placement'] | null> => {
   const spec = { name: `${project}/compose.probe`, pod: { containers: [{ image: 'probe' }] }, ...fields }
   const result = await client.apply({ spec, dryRun: true }).catch(thrown => {
@@ -33,7 +33,7 @@ const probe = async (
 export const doNamesReachAllNodes = async (
   project: string,
   { nodes }: ClusterFacts,
-  client: Client,
+  client: Pick<Client, 'apply'>,
 ): Promise<boolean> =>
   nodes === null
     ? ((await probe(project, { count: 0 }, client))?.hasPodAddresses ?? true)
@@ -62,7 +62,7 @@ type Choice = { readonly project: string; readonly preferred: string | null; rea
 export const chooseNode = async (
   group: readonly FormWorkload[],
   { project, preferred, facts }: Choice,
-  client: Client,
+  client: Pick<Client, 'apply'>,
 ): Promise<string | null> => {
   for (const extra of preferred === null ? [[]] : [[`node.name==${preferred}`], []]) {
     const [node] = (await probe(project, buildProbe(group, extra), client))?.nodes ?? []

@@ -11,6 +11,7 @@ import { IGNORED_FIELDS_LABEL, isNamespace, type Labels } from '../../scheduler/
 import { usage } from '../command.ts'
 import { openOnEveryNode } from '../run/publish.ts'
 import { refused } from '../yaml/refusal.ts'
+import { encodeBase64 } from './base64.ts'
 import { createComposeFiles } from './compose-files.ts'
 import { type ProjectSources, readProjectName, readVariables } from './project-variables.ts'
 import { assemble } from './reader/assemble.ts'
@@ -39,6 +40,8 @@ export type ComposeProject = Pick<Project, 'name' | 'inactive' | 'builds'> & {
   readonly configs: readonly ComposeConfig[]
   /** Warnings about fields that have no effect, or that behave differently than in Docker. */
   readonly warnings: readonly string[]
+  /** The variables that the files use without a default, and that are not set. */
+  readonly missingVariables: readonly string[]
   /** The folder of the first Compose file. Paths inside it are assumed to exist only on this machine. */
   readonly directory: string
   /** The absolute sources of those bind mounts that the files specify as relative paths. */
@@ -116,11 +119,11 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
   })
   const configs = project.configs.map((config): ComposeConfig => {
     const path = [config.isSecret ? 'secrets' : 'configs', config.name]
-    const bytes = readSource(config.source, message => notes.refuse(path, message))
+    const base64 = readSource(config.source, message => notes.refuse(path, message))
     return {
       name: `${name}/${config.name}`,
       isSecret: config.isSecret,
-      data: { [CONTENT_KEY]: bytes.toString('base64') },
+      data: { [CONTENT_KEY]: base64 },
     }
   })
   refuse()
@@ -142,6 +145,7 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
       ),
       ...[...sources.missing].map(variable => `the variable ${variable} is not set and expands to ""`),
     ],
+    missingVariables: [...sources.missing],
     directory,
     relativePaths,
   }
@@ -168,17 +172,18 @@ const locate = (path: Path, service: string, workload: FormWorkload, services: r
     : ['services', member, ...toComposePath([String(pod), 'containers', 0, ...rest])]
 }
 
-const readSource = (source: ProjectConfig['source'], refuse: (message: string) => void): Buffer => {
-  if ('content' in source) return Buffer.from(source.content)
+/** Returns the value in base64. */
+const readSource = (source: ProjectConfig['source'], refuse: (message: string) => void): string => {
+  if ('content' in source) return encodeBase64(source.content)
   if ('variable' in source) {
     refuse(`needs the variable ${source.variable}, which is not set`)
-    return Buffer.alloc(0)
+    return ''
   }
   try {
-    return readFileSync(source.file.replace(/^~(?=\/)/, homedir()))
+    return readFileSync(source.file.replace(/^~(?=\/)/, () => homedir())).toString('base64')
   } catch (thrown) {
     const isMissing = (thrown as NodeJS.ErrnoException).code === 'ENOENT'
     refuse(`names ${source.file}: ${isMissing ? 'there is no such file' : messageOf(thrown)}`)
-    return Buffer.alloc(0)
+    return ''
   }
 }

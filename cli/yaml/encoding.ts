@@ -6,19 +6,19 @@ const LINE_FEED = 0x0a
 const EXCERPT_LENGTH_MAX = 60
 
 /** Returns the text with LF line endings and without a byte order mark. Throws E_INVALID for invalid UTF-8. */
-export const textOf = (bytes: Buffer, file: string): string => {
+export const textOf = (bytes: Uint8Array, file: string): string => {
   const encoding = detectEncoding(bytes)
   if (encoding === 'utf-8' && !isUtf8(bytes)) throw notUtf8(bytes, file)
   return new TextDecoder(encoding).decode(bytes).replace(/\r\n?/g, '\n')
 }
 
 /** UTF-16 without a byte order mark is detected by the NUL byte of its first character (YAML 1.2 §5.2). */
-const detectEncoding = ([first, second]: Buffer): 'utf-8' | 'utf-16le' | 'utf-16be' => {
+const detectEncoding = ([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' => {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
   return (first === 0xfe && second === 0xff) || (first === 0 && second !== 0) ? 'utf-16be' : 'utf-8'
 }
 
-const notUtf8 = (bytes: Buffer, file: string): Failure => {
+const notUtf8 = (bytes: Uint8Array, file: string): Failure => {
   let line = 1
   let start = 0
   let end = bytes.indexOf(LINE_FEED)
