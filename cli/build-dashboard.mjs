@@ -15,22 +15,38 @@ import { fileURLToPath } from 'node:url'
 
 const ROOT = dirname(dirname(fileURLToPath(import.meta.url)))
 const SOURCE = join(ROOT, 'cli', 'dashboard')
-/** The dashboard shares the CLI's formatting code in `cli/output/`. */
-const SOURCES = [SOURCE, join(ROOT, 'cli', 'output')]
+/** The dashboard shares the CLI's formatting code, and the readers of workload files and Compose files. */
+const SOURCES = [
+  ...['dashboard', 'output', 'apply', 'compose', 'run', 'yaml'].map(folder => `cli/${folder}`),
+  ...[
+    'cli/start-order.ts',
+    'cli/workload-yaml.ts',
+    'node/api/manifests',
+    'node/dialects/native',
+    'scheduler',
+  ],
+].map(path => join(ROOT, path))
 const OUTPUT = join(ROOT, '.build', 'dashboard')
 const FILES = ['index.html', 'icon.svg']
 
-function newestMs(folder) {
-  return readdirSync(folder, { withFileTypes: true })
-    .map(entry => join(folder, entry.name))
-    .map(path => (statSync(path).isDirectory() ? newestMs(path) : statSync(path).mtimeMs))
-    .reduce((a, b) => Math.max(a, b), 0)
+/** An esbuild plugin that replaces the modules of Node.js, which the readers import, with their browser versions. */
+const nodeModules = {
+  name: 'node-modules',
+  setup(build) {
+    build.onResolve({ filter: /^node:/ }, () => ({ path: join(SOURCE, 'apply', 'node-modules.ts') }))
+  },
+}
+
+function newestMs(path) {
+  const stats = statSync(path, { throwIfNoEntry: false })
+  if (!stats?.isDirectory()) return stats?.mtimeMs ?? 0
+  return readdirSync(path).reduce((newest, name) => Math.max(newest, newestMs(join(path, name))), 0)
 }
 
 /** Whether the build is missing or older than its sources. */
 export function isDashboardOld() {
   const built = join(OUTPUT, FILES[0])
-  return !existsSync(built) || SOURCES.some(folder => statSync(built).mtimeMs < newestMs(folder))
+  return !existsSync(built) || SOURCES.some(path => statSync(built).mtimeMs < newestMs(path))
 }
 
 /** Builds the dashboard, and returns esbuild's input files by path. */
@@ -52,6 +68,7 @@ export async function buildDashboard() {
     target: 'es2024',
     jsx: 'automatic',
     jsxImportSource: 'preact',
+    plugins: [nodeModules],
     legalComments: 'none',
     logLevel: 'warning',
   })

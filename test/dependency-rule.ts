@@ -289,10 +289,28 @@ export const RULES: readonly Rule[] = [
   { from: 'cli/build', may: ['cli/'], node: 'all', npm: ['esbuild'], why: 'these files build the package' },
   {
     from: 'cli/dashboard/',
-    may: ['cli/output/', 'node/dialects/native/', 'scheduler/index.ts'],
+    may: [
+      'cli/output/',
+      'cli/compose/project-label.ts',
+      'node/dialects/native/',
+      'scheduler/index.ts',
+      'scheduler/names/namespace.ts',
+    ],
     node: [],
     npm: ['preact', '@preact/', '@xterm/'],
     why: 'the dashboard runs in browsers, and depends only on the API schema',
+  },
+  {
+    from: 'cli/dashboard/apply/',
+    may: [
+      'cli/',
+      'node/dialects/native/schema/',
+      'node/diagnostics/errors.ts',
+      'scheduler/names/namespace.ts',
+    ],
+    node: [],
+    npm: ['yaml', 'zod'],
+    why: 'the dashboard must read a file exactly as `tutti apply` does',
   },
   {
     from: 'cli/',

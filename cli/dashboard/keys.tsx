@@ -15,7 +15,7 @@ export const startKeys = (): void =>
   addEventListener('keydown', event => {
     const { key, target, ctrlKey, metaKey, altKey } = event
     if (ctrlKey || metaKey || altKey || isBusy(target)) return
-    const page = pages.value[Number(key) - 1]
+    const page = pages.value.find(each => each.key === key)
     if (page !== undefined) goTo(linkTo(page.path))
     if (key === '?') isShown.value = true
     const filter = key === '/' ? document.querySelector<HTMLInputElement>('[data-key="/"]') : null
@@ -36,15 +36,17 @@ const List = () => {
   return (
     <dialog ref={dialog} onClose={close} aria-labelledby="keys-title">
       <h2 id="keys-title">Keys</h2>
-      <dl class="facts">
-        {pages.value.map(({ title }, at) => (
-          <div key={title}>
-            <dt>
-              <kbd>{at + 1}</kbd>
-            </dt>
-            <dd>{title}</dd>
-          </div>
-        ))}
+      <dl class="keys">
+        {pages.value
+          .toSorted((a, b) => a.key.localeCompare(b.key))
+          .map(({ title, key }) => (
+            <div key={title}>
+              <dt>
+                <kbd>{key}</kbd>
+              </dt>
+              <dd>{title}</dd>
+            </div>
+          ))}
         <div>
           <dt>
             <kbd>/</kbd>

@@ -1,22 +1,23 @@
 /**
  * Entry point of the web dashboard, a Preact single-page application that every node serves. It uses only the node's
  * native API. api/ holds the session and a live copy of the cluster state as signals, pages/ renders one page per
- * route, and parts/ has the shared components. Every change requires confirmation in a dialog that also shows the
- * equivalent CLI command.
+ * route, parts/ has the shared components, and apply/ plans a file with the CLI's readers. Every change requires a
+ * confirmation that also shows the equivalent CLI command.
  */
 import './safe-text.ts'
-import { effect } from '@preact/signals'
+import { effect, untracked } from '@preact/signals'
 import { render } from 'preact'
 import { escapeText } from '../output/escape.ts'
+import { fetchCaller } from './api/caller.ts'
 import { connection, follow, nodes, status } from './api/cluster.ts'
 import { findSession, session } from './api/session.ts'
 import { Keys, startKeys } from './keys.tsx'
+import { Navigation } from './navigation.tsx'
 import { Login } from './pages/login.tsx'
-import { Content, pages } from './pages/pages.tsx'
+import { Content } from './pages/pages.tsx'
 import { Confirm } from './parts/confirm.tsx'
 import { Notices } from './parts/notices.tsx'
-import { followAddress, linkTo, route } from './route.ts'
-import { Theme } from './theme.tsx'
+import { followAddress, route } from './route.ts'
 
 const App = () => (session.value === null ? <Login /> : <Shell />)
 
@@ -25,26 +26,13 @@ const Shell = () => (
     <button type="button" class="skip" onClick={() => document.querySelector('main')?.focus()}>
       Skip to the content
     </button>
-    <header class="top">
-      <a class="logo" href="#/">
-        <img src="/ui/icon.svg" alt="" width="24" height="24" /> Tutti
-      </a>
-      <nav class="menu" aria-label="Pages">
-        {pages.value.map(({ title, path }) => (
-          <a
-            key={title}
-            href={linkTo(path)}
-            aria-current={route.value.parts[0] === path[0] ? 'page' : undefined}
-          >
-            {title}
-          </a>
-        ))}
-      </nav>
-      <span class="node">{status.value && `as ${status.value.node} sees it`}</span>
-      <Theme />
-    </header>
-    {connection.value === 'lost' && <ConnectionLost />}
-    <main tabIndex={-1}>{connection.value === 'opening' ? <p class="empty">…</p> : <Content />}</main>
+    <div class="frame">
+      <Navigation />
+      <div>
+        {connection.value === 'lost' && <ConnectionLost />}
+        <main tabIndex={-1}>{connection.value === 'opening' ? <p class="empty">…</p> : <Content />}</main>
+      </div>
+    </div>
     <Notices />
     <Confirm />
     <Keys />
@@ -87,6 +75,10 @@ followAddress()
 startKeys()
 effect(() => {
   if (session.value !== null) void follow()
+})
+effect(() => {
+  // The request is repeated after each reconnection, in case it has failed.
+  if (connection.value === 'open') void untracked(fetchCaller)
 })
 effect(() => {
   const parts = [...route.value.parts.slice(0, 2).reverse(), status.value?.cluster || 'Tutti']

@@ -20,7 +20,7 @@ const next = (): void => {
 apply()
 
 export const Theme = () => (
-  <button type="button" class="quiet" onClick={next} title="Colours">
-    <span aria-hidden="true">◐</span> {theme.value}
+  <button type="button" class="quiet" onClick={next} title="Colour theme">
+    <span aria-hidden="true">◐</span> Theme: {theme.value}
   </button>
 )

@@ -3,6 +3,7 @@ import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { WriteResult } from '../../../node/dialects/native/schema/api.ts'
+import { isViewer } from '../api/caller.ts'
 import { Refusal } from '../api/request.ts'
 import { Problem } from './inline.tsx'
 import { notify } from './notices.tsx'
@@ -104,15 +105,10 @@ const Dialog = ({ change }: { readonly change: Change }) => {
   )
 }
 
-/** A button that opens the confirmation dialog for a change. */
-export const ChangeButton = ({
-  change,
-  children,
-}: {
-  readonly change: Change
-  readonly children: string
-}) => (
-  <button type="button" onClick={() => openDialog(change)}>
-    {children}
-  </button>
-)
+/** A button that opens the confirmation dialog for a change. Viewers see none. */
+export const ChangeButton = ({ change, children }: { readonly change: Change; readonly children: string }) =>
+  isViewer.value ? null : (
+    <button type="button" onClick={() => openDialog(change)}>
+      {children}
+    </button>
+  )

@@ -1,19 +1,21 @@
 /** Small display components for tables, detail lists and headings. */
 import type { ComponentChildren } from 'preact'
-import { GLYPHS, toneOf } from '../../output/state-tone.ts'
+import { GLYPHS, type StateTone, toneOf } from '../../output/state-tone.ts'
 import { clock, day, isToday } from '../../output/time.ts'
-import { Refusal } from '../api/request.ts'
 import { linkTo } from '../route.ts'
 
 /** Displays a state as a glyph and a word, so that it never depends on colour alone. */
-export const State = ({ word }: { readonly word: string }) => {
-  const tone = toneOf(word)
-  return (
-    <span class={`state ${tone}`}>
-      <span aria-hidden="true">{GLYPHS[tone]}</span> {word}
-    </span>
-  )
-}
+export const State = ({
+  word,
+  tone = toneOf(word),
+}: {
+  readonly word: string
+  readonly tone?: StateTone
+}) => (
+  <span class={`state ${tone}`}>
+    <span aria-hidden="true">{GLYPHS[tone]}</span> {word}
+  </span>
+)
 
 /** Displays a timestamp: the time of day, plus the date unless it is today. */
 export const Moment = ({ at }: { readonly at: string }) => (
@@ -25,6 +27,17 @@ export const Moment = ({ at }: { readonly at: string }) => (
 const PAGES: Readonly<Record<string, string>> = { pod: 'pods', node: 'nodes', workload: 'workloads' }
 
 export const NodeLink = ({ name }: { readonly name: string }) => <a href={linkTo(['nodes', name])}>{name}</a>
+
+/** Links to each workload. */
+export const WorkloadLinks = ({ names }: { readonly names: readonly string[] }) => (
+  <span class="links">
+    {names.map(name => (
+      <a key={name} href={linkTo(['workloads', name])}>
+        {name}
+      </a>
+    ))}
+  </span>
+)
 
 /** Links to the subject of an event, such as `pod/web.2`, if it has a page. */
 export const Thing = ({ subject }: { readonly subject: string }) => {
@@ -82,12 +95,15 @@ export const Facts = ({
   </dl>
 )
 
-/** Displays an error, with its cause and a hint if the API has provided them. */
-export const Problem = ({ problem }: { readonly problem: Error }) => (
+/** The API's errors and those of the file readers both have these fields. */
+type Explained = Error & { readonly why?: string | undefined; readonly hint?: string | undefined }
+
+/** Displays an error, with its cause and a hint if it has them. */
+export const Problem = ({ problem }: { readonly problem: Explained }) => (
   <div class="problem" role="alert">
     <strong>{problem.message}</strong>
-    {problem instanceof Refusal && problem.why && <p>{problem.why}</p>}
-    {problem instanceof Refusal && problem.hint && (
+    {problem.why && <p>{problem.why}</p>}
+    {problem.hint && (
       <p>
         Try: <code>{problem.hint}</code>
       </p>

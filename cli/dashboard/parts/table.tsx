@@ -1,4 +1,4 @@
-/** A table that scrolls horizontally on small screens. Empty columns are hidden. */
+/** A table whose rows become cards on small screens. Empty columns are hidden. */
 import type { ComponentChildren } from 'preact'
 
 export type Column<Row> = {
@@ -15,6 +15,7 @@ export const Table = <Row,>({
   rows,
   keyOf,
   empty,
+  groups,
 }: {
   /** The accessible name, for screen readers. */
   readonly caption: string
@@ -22,10 +23,13 @@ export const Table = <Row,>({
   readonly rows: readonly Row[]
   readonly keyOf: (row: Row) => string
   readonly empty: ComponentChildren
+  /** Groups the rows by key, in the order of their first rows, each group below a heading. */
+  readonly groups?: { keyOf(row: Row): string; heading(key: string): ComponentChildren } | undefined
 }) => {
   if (rows.length === 0) return <p class="empty">{empty}</p>
   const cells = rows.map(row => columns.map(({ cell }) => cell(row)))
   const shown = columns.map((_, at) => cells.some(row => !isBlank(row[at])))
+  const grouped = Map.groupBy(rows.entries(), ([, row]) => groups?.keyOf(row) ?? '')
   return (
     // Focusable, so that it can be scrolled with the keyboard.
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a region that scrolls
@@ -43,20 +47,29 @@ export const Table = <Row,>({
             )}
           </tr>
         </thead>
-        <tbody>
-          {rows.map((row, number) => (
-            <tr key={keyOf(row)}>
-              {columns.map(
-                ({ title, isNumber }, at) =>
-                  shown[at] && (
-                    <td key={title} class={isNumber ? 'number' : undefined}>
-                      {cells[number]?.[at]}
-                    </td>
-                  ),
-              )}
-            </tr>
-          ))}
-        </tbody>
+        {[...grouped].map(([key, members]) => (
+          <tbody key={key}>
+            {groups && (
+              <tr class="group">
+                <th scope="rowgroup" colSpan={shown.filter(Boolean).length}>
+                  {groups.heading(key)}
+                </th>
+              </tr>
+            )}
+            {members.map(([number, row]) => (
+              <tr key={keyOf(row)}>
+                {columns.map(
+                  ({ title, isNumber }, at) =>
+                    shown[at] && (
+                      <td key={title} class={isNumber ? 'number' : undefined} data-title={title}>
+                        {isBlank(cells[number]?.[at]) ? null : cells[number]?.[at]}
+                      </td>
+                    ),
+                )}
+              </tr>
+            ))}
+          </tbody>
+        ))}
       </table>
     </section>
   )
@@ -76,7 +89,13 @@ export const Filter = ({
   readonly label?: string
 }) => (
   <label class="filter">
-    <span>{label}</span>
-    <input type="search" value={value} data-key="/" onInput={event => onChange(event.currentTarget.value)} />
+    <span class="unseen">{label}</span>
+    <input
+      type="search"
+      placeholder={label}
+      value={value}
+      data-key="/"
+      onInput={event => onChange(event.currentTarget.value)}
+    />
   </label>
 )

@@ -1,20 +1,21 @@
 /**
- * The overview page: a health summary, each node as a box with its pods, the least healthy workloads and the latest
+ * The overview page: a health summary, each node as a box with its pods, the projects, the least healthy workloads and the latest
  * events.
  */
-import { computed } from '@preact/signals'
+
 import type { ComponentChildren } from 'preact'
 import { useRef } from 'preact/hooks'
-import type { NodeView, WorkloadView } from '../../../../node/dialects/native/schema/api.ts'
-import { GLYPHS, type StateTone, toneOf } from '../../../output/state-tone.ts'
+import type { NodeView } from '../../../../node/dialects/native/schema/api.ts'
+import { GLYPHS, type StateTone } from '../../../output/state-tone.ts'
+import { isNamespaceScoped } from '../../api/caller.ts'
 import { nodes, pods, podsByNode, status, workloads } from '../../api/cluster.ts'
-import { workloadCondition } from '../../parts/condition.ts'
 import { EventTable } from '../../parts/events.tsx'
 import { Machine } from '../../parts/machine.tsx'
 import { useNodeUsage } from '../../parts/node-usage.tsx'
 import { PodBlock } from '../../parts/pod-block.tsx'
 import { PodTable } from '../../parts/pod-table.tsx'
 import { linkTo } from '../../route.ts'
+import { ProjectCards, worstFirst } from '../workloads/projects.tsx'
 import { WorkloadTable } from '../workloads/workloads.tsx'
 import { useMoves } from './moves.ts'
 
@@ -25,21 +26,14 @@ const LARGE_NODES_MAX = 12
 const EVENTS_MAX = 8
 const WORKLOADS_MAX = 8
 
-const WORST_FIRST: readonly StateTone[] = ['bad', 'busy', 'good', 'idle']
-
-const worstFirst = (all: readonly WorkloadView[]): readonly WorkloadView[] => {
-  const rank = (workload: WorkloadView): number => WORST_FIRST.indexOf(toneOf(workloadCondition(workload)))
-  return all.toSorted((a, b) => rank(a) - rank(b))
-}
-
-const isBound = computed(() => status.value === null)
-
-export const Stage = () => (isBound.value ? <OwnPods /> : <Overview />)
+export const Stage = () => (isNamespaceScoped.value ? <OwnPods /> : <Overview />)
 
 /** The overview for namespace-scoped users, who receive no information about nodes. */
 const OwnPods = () => (
   <>
-    <h1>Pods</h1>
+    <header class="bar">
+      <h1>Pods</h1>
+    </header>
     <PodTable pods={pods.value} />
   </>
 )
@@ -48,6 +42,7 @@ const Overview = () => (
   <>
     <Summary />
     <Machines />
+    <ProjectCards />
     <div class="split">
       <div>
         <h2>

@@ -1,19 +1,24 @@
-/** The Workloads page: all workloads with their health. */
+/** The Workloads page: all workloads with their health, grouped by project. */
 import { useState } from 'preact/hooks'
 import type { WorkloadView } from '../../../../node/dialects/native/schema/api.ts'
+import { bareName } from '../../../../scheduler/names/namespace.ts'
 import { updateText } from '../../../output/update-text.ts'
-import { workloads } from '../../api/cluster.ts'
 import { workloadCondition } from '../../parts/condition.ts'
 import { HealthStrip } from '../../parts/health-strip.tsx'
-import { State } from '../../parts/inline.tsx'
+import { Missing, State } from '../../parts/inline.tsx'
 import { type Column, Filter, matches, Table } from '../../parts/table.tsx'
-import { linkTo } from '../../route.ts'
+import { linkTo, route } from '../../route.ts'
+import { NO_PROJECT, ProjectHeading, projectOf, projects } from './projects.tsx'
 
 export const imagesOf = ({ spec }: WorkloadView): string =>
   spec.pod.containers.map(({ image, command }) => image ?? command?.join(' ') ?? '').join(', ')
 
+const nameColumn = (format: (name: string) => string): Column<WorkloadView> => ({
+  title: 'Name',
+  cell: ({ name }) => <a href={linkTo(['workloads', name])}>{format(name)}</a>,
+})
+
 const columns: readonly Column<WorkloadView>[] = [
-  { title: 'Name', cell: ({ name }) => <a href={linkTo(['workloads', name])}>{name}</a> },
   { title: 'State', cell: workload => <State word={workloadCondition(workload)} /> },
   { title: 'Pods', cell: ({ healthy, wanted }) => `${healthy}/${wanted}`, isNumber: true },
   { title: 'Recent health', cell: ({ name }) => <HealthStrip name={name} /> },
@@ -22,9 +27,11 @@ const columns: readonly Column<WorkloadView>[] = [
   { title: 'Version', cell: ({ generation }) => generation, isNumber: true },
   { title: 'Update', cell: updateText },
 ]
-const FIRST_COLUMNS = 4
+const FIRST_COLUMNS = 3
 
-/** `isShort` shows only the first columns, for narrow layouts. */
+const BY_PROJECT = { keyOf: projectOf, heading: (name: string) => <ProjectHeading name={name} /> }
+
+/** `isShort` shows only the first columns and no projects, for narrow layouts. */
 export const WorkloadTable = ({
   shown,
   isShort = false,
@@ -36,7 +43,12 @@ export const WorkloadTable = ({
 }) => (
   <Table
     caption="Workloads"
-    columns={isShort ? columns.slice(0, FIRST_COLUMNS) : columns}
+    columns={
+      isShort
+        ? [nameColumn(name => name), ...columns.slice(0, FIRST_COLUMNS)]
+        : [nameColumn(bareName), ...columns]
+    }
+    groups={isShort || shown.every(each => projectOf(each) === NO_PROJECT) ? undefined : BY_PROJECT}
     rows={shown}
     keyOf={({ name }) => name}
     empty={
@@ -53,13 +65,20 @@ export const WorkloadTable = ({
 
 export const Workloads = () => {
   const [filter, setFilter] = useState('')
-  const shown = workloads.value.filter(workload =>
-    matches(`${workload.name} ${imagesOf(workload)} ${workloadCondition(workload)}`, filter),
+  const project = route.value.query.get('project')
+  const members = project === null ? [...projects.value.values()].flat() : projects.value.get(project)
+  if (members === undefined) return <Missing>There is no project {project}.</Missing>
+  const shown = members.filter(workload =>
+    matches(
+      `${projectOf(workload)} ${workload.name} ${imagesOf(workload)} ${workloadCondition(workload)}`,
+      filter,
+    ),
   )
   return (
     <>
       <header class="bar">
         <h1>Workloads</h1>
+        {project !== null && <a href={linkTo(['workloads'])}>All projects</a>}
         <Filter value={filter} onChange={setFilter} />
       </header>
       <WorkloadTable shown={shown} filter={filter} />

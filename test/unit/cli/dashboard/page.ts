@@ -175,8 +175,8 @@ const bundle = async (): Promise<string> => {
     platform: 'browser',
     jsx: 'automatic',
     jsxImportSource: 'preact',
-    // This module needs a real browser, and is loaded only for a terminal.
-    external: ['./cli/dashboard/pages/workloads/screen.ts'],
+    // These modules need a real browser, and are loaded only for a terminal and to apply a file.
+    external: ['./cli/dashboard/pages/workloads/screen.ts', './cli/dashboard/apply/plan.ts'],
     logLevel: 'warning',
   })
   return outputFiles[0]?.text ?? ''
