@@ -11,6 +11,7 @@ const SECTIONS = ['getting-started', 'guides', 'concepts', 'reference', 'operati
 
 /** Topic names of released versions, and the pages that replaced them. */
 const ALIASES: ReadonlyMap<string, string> = new Map([
+  ['concepts', 'architecture'],
   ['failover', 'region-failover'],
   ['metrics', 'observability'],
   ['output', 'logging'],

@@ -63,7 +63,11 @@ const stripInline = (text: string, describeLink: DescribeLink): string => {
   const literals: string[] = []
   const setAside = (literal: string): string => `\ue000${literals.push(literal) - 1}\ue001`
   return text
-    .replace(CODE_SPAN, (_, long?: string, short?: string) => setAside(long ?? short ?? ''))
+    .replace(CODE_SPAN, (span, long?: string, short?: string) => {
+      const code = long ?? short ?? ''
+      // Within a sentence, only the backticks show where a command of several words ends.
+      return setAside(code.includes(' ') && span !== text ? span : code)
+    })
     .replace(/\\([\\*_<>[\]])/g, (_, character: string) => setAside(character))
     .replace(
       /!\[([^\]]*)\]\([^)]+\)|<img\b[^>]*\balt="([^"]*)"[^>]*>/g,

@@ -75,7 +75,7 @@ test('a mistyped topic gets a suggestion', async () => {
 })
 
 test('a topic that hides a command says how to get the help of the command', async () => {
-  assert.match((await run('help', 'images')).out, /tutti images --help\n$/)
+  assert.match((await run('help', 'images')).out, /`tutti images --help`\n$/)
   assert.not.match((await run('help', 'access')).out, 'tutti access --help')
 })
 
@@ -139,7 +139,7 @@ test('Markdown is rendered as plain text and aligned columns', () => {
   assert.equal(render(page), [
     'Title',
     '',
-    'See this page (tutti help access), a | b and more.',
+    'See this page (tutti help access), `a | b` and more.',
     '',
     '- one item',
     '',
