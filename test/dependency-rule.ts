@@ -392,13 +392,6 @@ export const RULES: readonly Rule[] = [
     why: 'only `tutti start` runs the daemon',
   },
   {
-    from: 'cli/start/',
-    may: ['cli/', 'node/main.ts'],
-    node: 'all',
-    npm: [],
-    why: 'the output of `tutti start` describes the running node',
-  },
-  {
     from: 'cli/commands/recovery/',
     may: [
       'cli/',

@@ -3,7 +3,6 @@
  * because logs are kept, shipped elsewhere, and read by more people.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { RunningNode } from '../../node/main.ts'
 import type { Client } from '../client/client.ts'
 import type { CommandContext } from '../command.ts'
 import { escapeLine } from '../output/escape.ts'
@@ -19,7 +18,16 @@ const NO_SANDBOX = 'the process runtime is not a sandbox: commands run on this m
 const LEADERLESS = 'there is no leader yet; running pods keep running'
 
 export type Started = {
-  readonly node: Omit<RunningNode, 'ended' | 'stop'>
+  readonly node: {
+    readonly id: string
+    readonly name: string
+    readonly clusterName: string
+    readonly origin: keyof typeof ORIGINS
+    readonly runtime: string
+    readonly peerAddress: string
+    readonly apiUrl: string | null
+    readonly dataDirectory: string
+  }
   /** Its requests must time out, because the cluster may have no quorum. */
   readonly client: Pick<Client, 'status' | 'whoami' | 'createToken'>
   /** The daemon's systemd unit, if stopping that unit kills the pods. */

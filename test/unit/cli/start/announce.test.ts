@@ -13,7 +13,6 @@ const NODE: Started['node'] = {
   runtime: 'docker',
   peerAddress: '10.0.0.11:7701',
   apiUrl: null,
-  socketPath: '/data/api.sock',
   dataDirectory: '/data',
 }
 const STATUS = { hasQuorum: true, nodes: { total: 1, alive: 1 }, voters: ['ash'], failureTolerance: 0 }
