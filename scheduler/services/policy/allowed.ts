@@ -1,6 +1,7 @@
 /** Resolves the selectors and named ports of a network policy rule to IP addresses and port numbers. */
 import type { Labels } from '../../model/meta.ts'
 import type { Pod } from '../../model/pod.ts'
+import { isTemplate } from '../../model/slots.ts'
 import { bareName, inNamespace, namespaceOf } from '../../names/namespace.ts'
 import { numberOfAddress } from '../../rules/network/ranges.ts'
 import { revisionOf } from '../../rules/pods/replacement.ts'
@@ -38,6 +39,16 @@ export type PodRevision = Pick<Pod, 'workload' | 'generation'>
 
 export const revisionKey = ({ workload, generation }: PodRevision): string => `${workload} ${generation}`
 
+/** Policies treat a run, such as `backup-7`, as its job template, because users cannot know its name in advance. */
+const policyNameOf = (workloads: State['workloads'], name: string): string => {
+  const owner = workloads.get(name)?.owner
+  const spec = owner?.startsWith('workload/')
+    ? workloads.get(owner.slice('workload/'.length))?.spec
+    : undefined
+  const isRun = spec !== undefined && isTemplate(spec) && namespaceOf(spec.name) === namespaceOf(name)
+  return bareName(isRun ? spec.name : name)
+}
+
 export const traitsOf = ({ workloads }: State, { workload, generation }: PodRevision): PodTraits => {
   const template = revisionOf(workloads.get(workload), generation)?.pod
   const namespace = namespaceOf(workload)
@@ -47,7 +58,10 @@ export const traitsOf = ({ workloads }: State, { workload, generation }: PodRevi
   const model = like ? workloads.get(inNamespace(namespace, like))?.spec : undefined
   return {
     namespace,
-    labels: { [WORKLOAD_LABEL]: bareName(model?.name ?? workload), ...(model?.pod ?? template)?.labels },
+    labels: {
+      [WORKLOAD_LABEL]: policyNameOf(workloads, model?.name ?? workload),
+      ...(model?.pod ?? template)?.labels,
+    },
     ports: template?.containers.flatMap(({ ports }) => ports) ?? [],
   }
 }

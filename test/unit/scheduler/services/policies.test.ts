@@ -108,6 +108,17 @@ test('allowFrom lists the workloads that may connect', () => {
   assert.equal(formatRules(one), ['10.80.1.2 from 10.80.1.5'])
 })
 
+test('allowFrom treats the runs of a job template as the template, in both directions', () => {
+  const one = world()
+  const db = one.state.workloads.get('shop/db')!.spec
+  const backup = { ...db, name: 'shop/backup', kind: 'batch', parameters: {}, allowFrom: ['db'] } as const
+  one.ok({ type: 'workload/Apply', spec: { ...db, allowFrom: ['backup'] }, checkIndex: null })
+  one.ok({ type: 'workload/Apply', spec: backup, checkIndex: null })
+  one.ok({ type: 'workload/Run', name: 'shop/backup' }).step()
+  one.report(one.live('shop/backup-1')[0]!, { state: 'running', health: 'none', address: '10.80.1.6' })
+  assert.equal(formatRules(one), ['10.80.1.2 from 10.80.1.6', '10.80.1.6 from 10.80.1.2'])
+})
+
 const DB = { podSelector: { matchLabels: { role: 'db' } } }
 const block = (cidr: string, ...except: readonly string[]) => ({ ipBlock: { cidr, except } })
 
