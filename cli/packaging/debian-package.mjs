@@ -34,10 +34,11 @@ export function makeDebianPackage({ program, version, folder, work, isFast }) {
   // Only root may read this file, because it may contain a join token.
   write('/etc/default/tutti', source('default'), 0o600)
   write(`${manual}/copyright`, source('copyright'))
+  symlinkSync('../../../lib/tutti/cli/examples', join(root, manual, 'examples'))
   renameSync(join(root, HOME, '.build/LICENSES.txt'), join(root, manual, 'licences'))
   rmSync(join(root, HOME, 'LICENSE'))
   const date = must('date', ['-R']).trim()
-  write(`${manual}/changelog`, source('changelog').replace('@VERSION@', version).replace('@DATE@', date))
+  write(`${manual}/changelog`, source('changelog').replaceAll('@VERSION@', version).replace('@DATE@', date))
   write('/usr/share/man/man1/tutti.1', source('tutti.1').replace('@VERSION@', version))
   const compressed = [`${manual}/changelog`, `${manual}/licences`, '/usr/share/man/man1/tutti.1']
   must('gzip', ['-n9', ...compressed.map(path => join(root, path))])

@@ -1,9 +1,9 @@
-/** The lockfile is complete, and versions are pinned. */
+/** The lockfile is complete, versions are pinned, and the pages name the package's version. */
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { ROOT, textOf } from './sources.ts'
+import { PAGES, ROOT, textOf } from './sources.ts'
 
 test('the lockfile has every dependency, including the optional ones of other platforms', () => {
   const locked = (
@@ -33,6 +33,20 @@ test('dependencies are pinned exactly, and the launcher is executable', () => {
   )
   assert.equal(loose, [])
   assert.ok((statSync(join(ROOT, 'cli/bin.mjs')).mode & 0o111) !== 0, 'cli/bin.mjs is executable')
+})
+
+test("the lockfile, the changelog's first entry and the file names in the instructions have the package's version", () => {
+  const { version } = JSON.parse(textOf('package.json')) as { version: string }
+  const lock = JSON.parse(textOf('package-lock.json'))
+  assert.equal([lock.version, lock.packages[''].version], [version, version])
+  assert.is(/^## (.*)/m.exec(textOf('cli/docs/reference/changelog.md'))?.[1], version)
+  const outdated = PAGES.filter(page => page === 'README.md' || page.includes('/getting-started/')).flatMap(
+    page =>
+      [...textOf(page).matchAll(/\btutti[-_](\d+\.\d+\.\d+)/g)]
+        .filter(([, named]) => named !== version)
+        .map(([file]) => `${page}: ${file}`),
+  )
+  assert.equal(outdated, [])
 })
 
 test.run()
