@@ -11,6 +11,8 @@ import { CHAT } from './chat.ts'
 import { type Environment, openEnvironment, type Platform } from './environment.ts'
 import { NOTES } from './notes.ts'
 import { ORDERS } from './orders.ts'
+import { PAGES_RUN } from './page-list.ts'
+import { startPages } from './pages.ts'
 import { WITHIN_MS } from './platforms/platform.ts'
 import { WORDS } from './words.ts'
 
@@ -77,7 +79,19 @@ const removal = ({ name }: Application): Step => ({
   expected: true,
 })
 
+/** The pages run concurrently, when the earlier applications are gone and before `NOTES` kills a machine. */
+const addPageTests = (): void => {
+  let runs: ReadonlyMap<string, Promise<Error | null>> | undefined
+  for (const page of PAGES_RUN)
+    test(`the commands of ${page} work as written`, async () => {
+      runs ??= startPages(environment)
+      const error = await runs.get(page)
+      if (error !== null) throw error
+    })
+}
+
 for (const application of APPLICATIONS) {
+  if (application === NOTES) addPageTests()
   const steps = application === NOTES ? application.steps : [...application.steps, removal(application)]
   for (const step of steps) test(`${application.name}: ${step.rule}`, () => compare(application, step))
 }

@@ -25,6 +25,8 @@ export type Environment = {
   /** The certificate file of the CA that signs the certificates of all sites. */
   readonly caFile: string
   readonly browser: TestBrowser
+  /** Makes a hostname resolve to a host. */
+  point(hostname: string, host: Host): Promise<void>
   /** Copies an application's folder to a directory that no node can see, and logs in. */
   openProject(platform: Platform, name: string, isTenant: boolean): Promise<Project>
 }
@@ -62,6 +64,7 @@ export const openEnvironment = async (defer: (cleanUp: () => unknown) => void): 
     dockerHost,
     caFile: acme.root,
     browser,
+    point: (hostname, host) => acme.lead(hostname, [host.address]),
     openProject(platform, name, isTenant) {
       const source = { name, isTenant, folder: join(projects, platform, name) }
       cpSync(fileURLToPath(new URL(name, import.meta.url)), source.folder, { recursive: true })

@@ -10,9 +10,9 @@ const PATH = 'ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 const importRoot = (host: Host, archive: string, name: string): Promise<string> =>
   runDocker(host, ['import', '--change', PATH, archive, `tutti-test/${name}`])
 
-const build = (host: Host, name: string): Promise<string> => {
+const build = (host: Host, name: string, tag = `tutti-test/${name}`): Promise<string> => {
   const folder = fileURLToPath(new URL(`images/${name}`, import.meta.url))
-  return runDocker(host, ['build', '--tag', `tutti-test/${name}`, folder])
+  return runDocker(host, ['build', '--tag', tag, folder])
 }
 
 /** `tutti-test/python`: Python with the libraries of all applications, Redis and nginx. */
@@ -25,4 +25,12 @@ export const loadServerImages = async (host: Host): Promise<void> => {
   await importRoot(host, need(POSTGRESQL_ROOT), 'postgresql-root')
   await importRoot(host, need(WORDPRESS_ROOT), 'wordpress-root')
   for (const name of ['postgresql', 'mariadb', 'wordpress']) await build(host, name)
+}
+
+/**
+ * Builds the stand-in for a public image from `images/public/`, under the public name. It has the same program, paths
+ * and environment variables, as far as the examples use them. The host must have the images that it is built on.
+ */
+export const loadStandIn = async (host: Host, image: string): Promise<void> => {
+  await build(host, `public/${image.split(':')[0]}`, image)
 }

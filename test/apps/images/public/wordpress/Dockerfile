@@ -1,0 +1,3 @@
+FROM tutti-test/wordpress
+COPY config.php /etc/wordpress/config-default.php
+HEALTHCHECK NONE
