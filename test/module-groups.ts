@@ -1,0 +1,62 @@
+/** Groups of modules that several rules of `dependency-rule.ts` allow. */
+
+export const CORES = ['raft/index.ts', 'gossip/index.ts', 'scheduler/index.ts']
+/** Basic modules that most folders of node/ may import. `layers.ts` has the order of the folders. */
+export const BASICS = [
+  'node/async/clock.ts',
+  'node/diagnostics/errors.ts',
+  'node/diagnostics/log.ts',
+  'node/files/atomic-write.ts',
+  'node/encoding/row-id.ts',
+  'node/runtime/session.ts',
+  'node/measures/heap-growth.ts',
+  'node/measures/sliding-max.ts',
+  'node/files/unix-socket.ts',
+  'node/actor',
+  'node/encoding/codec.ts',
+  'node/files/disk-damage.ts',
+  'node/measures/host-counts.ts',
+  'node/files/paths.ts',
+  'node/encoding/protobuf.ts',
+  'node/async/stream.ts',
+  'node/diagnostics/throttled-warnings.ts',
+]
+export const INTERFACES = [
+  'node/transport/transport.ts',
+  'node/runtime/runtime.ts',
+  'node/runtime/engine-proxy.ts',
+  'node/runtime/pod-guard.ts',
+  'node/runtime/pod-sandbox.ts',
+  'node/runtime/pod-network.ts',
+  'node/consensus/consensus.ts',
+  'node/consensus/storage.ts',
+]
+
+export const API = [
+  ...CORES,
+  ...BASICS,
+  ...INTERFACES,
+  'node/peers/',
+  'node/secrets/vault.ts',
+  'node/membership/token.ts',
+  'node/membership/metadata/',
+  'node/schedules/',
+  'node/images/names.ts',
+  'node/runtime/images/name.ts',
+  'node/transport/host-port.ts',
+  'node/control/health/',
+  'node/ca/account-token.ts',
+  'node/acme/names.ts',
+  'node/acme/read-value.ts',
+  'node/acme/report.ts',
+  'node/acme/key-pair.ts',
+  'node/acme/settings.ts',
+  'node/acme/dns/providers.ts',
+  'node/ca/cluster-ca.ts',
+  'node/chaos/fault.ts',
+  'node/ca/session-key.ts',
+  'node/network/view.ts',
+  'node/network/dns/answer.ts',
+  'node/network/dns/names.ts',
+  'node/network/sites/rules/validate.ts',
+]
