@@ -173,7 +173,7 @@ const checkPorts: Check = ({ listening }) => {
     return failure(
       'ports',
       `nothing accepts connections at the advertised ${listed(closed.map(({ what, address }) => `${address} (for ${what})`))}`,
-      'check --address and --listen, and the firewall: ss -ltn',
+      'check --advertise and --listen, and the firewall: ss -ltn',
     )
   const open = listening.map(({ what, address }) => `${address} for ${what}`)
   return ok('ports', `open: ${[...open, 'the unix socket for local commands'].join(', ')}`)
