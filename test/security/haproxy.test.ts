@@ -115,7 +115,9 @@ const withoutBlue = (text: string): string =>
     .filter(section => !section.startsWith('backend site-') || section.includes('10.9.9.9'))
     .join('')
     .split('\n')
-    .filter(line => !/^ {2}use_backend (?:own|site-\S+) if /.test(line) || /site-.* red\.org /.test(line))
+    .filter(
+      line => !/^ {2}use_backend (?:own|own-grpc|site-\S+) if /.test(line) || /site-.* red\.org /.test(line),
+    )
     .join('\n')
     .replace(/site-\d+/g, 'site')
 

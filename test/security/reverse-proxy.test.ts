@@ -100,6 +100,15 @@ const waitForBackends = (front: Front, log = 'node'): Promise<true> =>
     return (await responses.finally(() => client.close())).every(({ status }) => status === 200)
   })
 
+/**
+ * A restarted node may configure HAProxy before it knows the pods, and reload it later. Only HAProxy alone forwards a
+ * header that `Connection` names.
+ */
+const waitForDirectRoutes = (): Promise<true> =>
+  waitUntil('HAProxy to reach the pods directly', 'node', async () => {
+    return (await get(frontOf(PLAIN), '/hop')).headers['x-hop'] !== undefined
+  })
+
 const workloadOf = (name: string, sites: readonly object[]): object => {
   const server = name === 'grpc' ? 'createGrpcBackend()' : `createBackend('${name}')`
   return {
@@ -182,6 +191,12 @@ for (const siteProxy of ['own', 'haproxy'] as const) {
     if (siteProxy === 'haproxy') await startNode(siteProxy)
     await waitForBackends(frontOf(PLAIN))
     await waitForBackends(frontOf(RULES))
+    await waitUntil(
+      'the guarded pod',
+      'node',
+      async () => (await get(frontOf('guarded.test'), '/')).status === 200,
+    )
+    if (siteProxy === 'haproxy') await waitForDirectRoutes()
     const listeners = must('ss', ['-Hltnp'])
       .split('\n')
       .filter(line => /(?:0\.0\.0\.0|\[::\]):(?:80|443) /.test(line))

@@ -4,6 +4,7 @@
 import { createHash } from 'node:crypto'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { createServer as createHttp2Server, type Http2Server } from 'node:http2'
+import { Readable } from 'node:stream'
 
 /** The response body of `/echo` and of all unknown paths. */
 export type Received = {
@@ -94,6 +95,12 @@ export const createBackend = (name: string): Server => {
   return server
 }
 
+/**
+ * 1 MiB, more than the buffers and flow-control windows of a proxy hold. It is written in chunks, because Node keeps
+ * counting the unsent data of a cancelled stream against the memory limit of its session.
+ */
+const EXPORT: readonly Buffer[] = Array(64).fill(Buffer.alloc(16 * 1024))
+
 /** The methods of the gRPC service `rpc.Orders`, at the level of HTTP/2 (github.com/grpc/grpc, doc/PROTOCOL-HTTP2.md). */
 export const createGrpcBackend = (): Http2Server => {
   const states = new Map<string, string>()
@@ -110,6 +117,7 @@ export const createGrpcBackend = (): Http2Server => {
     stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }))
     if (method === 'State') return void stream.end(states.get(id) ?? 'unknown')
     if (method === 'Headers') return void stream.end(JSON.stringify(headers))
+    if (method === 'Export') return void Readable.from(EXPORT).pipe(stream)
     if (method === 'Crash') return void stream.once('data', () => stream.destroy(new Error('crashed')))
     states.set(id, 'open')
     stream.on('close', () => states.set(id, stream.aborted ? 'reset' : 'complete'))

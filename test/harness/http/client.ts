@@ -118,6 +118,14 @@ export class Client {
     return this.#session
   }
 
+  /** Sets the receive windows of the HTTP/2 connection and its streams, which are 64 KiB by default. */
+  async setWindow(bytes: number): Promise<void> {
+    const session = this.session()
+    await once(session, 'connect')
+    session.settings({ initialWindowSize: bytes })
+    session.setLocalWindowSize(bytes)
+  }
+
   /** An HTTP/2 stream that the caller writes and ends. `cancel` resets it without ending it first. */
   stream(
     path: string,

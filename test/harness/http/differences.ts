@@ -24,6 +24,10 @@ export const HAPROXY_IN_FRONT: Differences = {
   'a client detects a truncated response': {
     reason: 'It ends the HTTP/2 stream of a response without a length normally, instead of resetting it.',
   },
+  'a gRPC stream continues after both directions have filled their windows': {
+    reason:
+      "It stops reading a connection while one stream's buffer is full, and so may never see the client's WINDOW_UPDATE.",
+  },
   'a cancelled gRPC stream does not look finished': {
     reason: "It ends the client's side of the stream before it resets the stream.",
   },

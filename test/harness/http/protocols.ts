@@ -1,7 +1,7 @@
 /** The clauses of the HTTP contract about upgrades and gRPC. */
 import { randomUUID } from 'node:crypto'
 import { type Clause, inBoth, waitForState } from './clause.ts'
-import { type Client, ended, HANDSHAKE, parseEcho, waitFor } from './client.ts'
+import { Client, ended, HANDSHAKE, parseEcho, waitFor } from './client.ts'
 
 const H2C = {
   connection: 'Upgrade, HTTP2-Settings',
@@ -75,6 +75,21 @@ const cancelCall = async (client: Client, method: 'Watch' | 'Echo'): Promise<str
   }, 'open')
 }
 
+/** Exchanges two small messages, and then one that is larger than the default flow-control window. */
+const echoMessages = async (client: Client): Promise<unknown> => {
+  const { stream, response } = client.grpc('Echo')
+  for (const message of ['one', 'two']) {
+    stream.write(message)
+    await waitFor(message, () => response.body.endsWith(message))
+  }
+  stream.end('x'.repeat(300_000))
+  const { body, trailers, end } = await ended(response)
+  return [body.length, trailers['grpc-status'], end]
+}
+
+/** HAProxy pools connections by thread, so one further client might not get the connection of the first. */
+const OTHER_CLIENTS = 4
+
 export const GRPC: readonly Clause[] = [
   {
     rule: 'a gRPC call that fails immediately keeps its trailers-only response',
@@ -89,16 +104,33 @@ export const GRPC: readonly Clause[] = [
   {
     rule: 'a gRPC stream carries messages in both directions, and then its status',
     async observe(client) {
-      const { stream, response } = client.grpc('Echo')
-      for (const message of ['one', 'two']) {
-        stream.write(message)
-        await waitFor(message, () => response.body.endsWith(message))
-      }
-      stream.end('x'.repeat(300_000))
-      const { body, trailers, end } = await ended(response)
-      return [body.length, trailers['grpc-status'], end]
+      await client.setWindow(1024 * 1024)
+      return echoMessages(client)
     },
     expected: [300_006, '0', 'complete'],
+  },
+  {
+    rule: 'a gRPC stream continues after both directions have filled their windows',
+    observe: echoMessages,
+    expected: [300_006, '0', 'complete'],
+  },
+  {
+    rule: 'a gRPC client that stops reading does not block other clients',
+    async observe(client) {
+      const { stream } = client.grpc('Export')
+      stream.pause().end()
+      await waitFor('the first data', () => stream.readableLength > 0)
+      const others = Array.from({ length: OTHER_CLIENTS }, () => new Client(client.front))
+      const statuses = others.map(async other => {
+        const call = other.grpc('State')
+        call.stream.end()
+        return (await ended(call.response)).trailers['grpc-status']
+      })
+      return Promise.all(statuses).finally(() => {
+        for (const other of others) other.close()
+      })
+    },
+    expected: Array(OTHER_CLIENTS).fill('0'),
   },
   {
     rule: 'a cancelled gRPC call is reset at the server',

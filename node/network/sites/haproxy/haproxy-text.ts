@@ -49,12 +49,26 @@ const RANGE = /^[\da-f:.]+(?:\/\d{1,3})?$/i
 const GRPC_ACL = '  acl is_grpc req.hdr(content-type) -m reg -i ^application/grpc([+;[:space:]]|$)\n'
 
 /**
+ * HAProxy 2.6 stops reading an HTTP/2 connection while the buffer of one stream is full (head-of-line blocking). If
+ * clients shared a connection to a backend, one slow client would stall the calls of all others.
+ */
+const PRIVATE_CONNECTIONS = '  http-reuse never\n'
+
+/** Routes the requests that match a condition to a backend, and gRPC calls to its HTTP/2 counterpart. */
+const route = (backend: string, condition: string): string =>
+  `  use_backend ${backend}-grpc if is_grpc { fc_http_major 2 } ${condition}\n  use_backend ${backend} if ${condition}\n`
+
+/** Tells the built-in proxy about the client's connection. */
+const PEER_HEADERS = `  http-request set-header ${PEER_HEADER} %[src]
+  http-request set-header ${SCHEME_HEADER} %[ssl_fc,iif(https,http)]
+`
+
+/**
  * Passes requests to the built-in proxy if HAProxy would forward them unchanged although RFC 9110 and 9112 require a
  * change or a rejection: requests without a valid host, with an absolute target, with hop-by-hop headers named in
  * `Connection`, or with an upgrade that could smuggle further requests.
  */
-const UNUSUAL_RULES = `  use_backend own if !{ req.fhdr(host) -m reg -i ^[a-z0-9_.-]+(:[0-9]+)?$ }
-  use_backend own if { fc_http_major 1 } !{ url -m beg / }
+const UNUSUAL_RULES = `${route('own', '!{ req.fhdr(host) -m reg -i ^[a-z0-9_.-]+(:[0-9]+)?$ }')}  use_backend own if { fc_http_major 1 } !{ url -m beg / }
   use_backend own if { req.hdr_cnt(connection) gt 1 } !{ req.fhdr(connection) -m reg -i ^keep-alive,.?upgrade$ }
   use_backend own if { req.hdr_cnt(connection) 1 } !{ req.hdr(connection) -i close keep-alive upgrade }
   use_backend own if { req.hdr_cnt(upgrade) gt 1 }
@@ -92,14 +106,9 @@ export const haproxyText = (sites: readonly HaproxySite[], settings: HaproxySett
   const ordered = sites
     .flatMap(sanitize)
     .sort((a, b) => hostRankOf(b.site) - hostRankOf(a.site) || lengthOf(b.site) - lengthOf(a.site))
-  const rules = ordered.flatMap(({ site, targets }, at) => {
-    const condition = conditionOf(site)
-    if (targets === null) return [`  use_backend own if ${condition}`]
-    return [
-      `  use_backend site-${at}-grpc if is_grpc { fc_http_major 2 } ${condition}`,
-      `  use_backend site-${at} if ${condition}`,
-    ]
-  })
+  const rules = ordered.map(({ site, targets }, at) =>
+    route(targets === null ? 'own' : `site-${at}`, conditionOf(site)),
+  )
   const port = portOf(https)
   const bind = (address: string, options: string): string =>
     `  bind ${address}${options}\n${hasIpv6 ? `  bind ::${portOf(address)} v6only${options}\n` : ''}`
@@ -107,7 +116,7 @@ export const haproxyText = (sites: readonly HaproxySite[], settings: HaproxySett
   const virtual = RANGE.test(services ?? '') ? `  tcp-request connection reject if { dst ${services} }\n` : ''
   const trusted = trustedProxies
     .filter(range => RANGE.test(range))
-    .map(range => `  use_backend own if { src ${range} }\n`)
+    .map(range => route('own', `{ src ${range} }`))
   const secure = `https://%[var(txn.host)]${port === ':443' ? '' : port}`
   return `global
   expose-experimental-directives
@@ -138,15 +147,12 @@ ${bind(http, '')}${certificates === null ? '' : bind(https, tls)}${virtual}  acl
   http-request set-var(txn.host) req.hdr(host),field(1,:),lower,rtrim(.)
   http-response del-header content-length if { status 204 }
   acl challenge path_beg /.well-known/acme-challenge/
-${GRPC_ACL}  use_backend own if challenge
-${UNUSUAL_RULES}${trusted.join('')}${rules.join('\n')}
+${GRPC_ACL}${route('own', 'challenge')}${UNUSUAL_RULES}${trusted.join('')}${rules.join('')}  use_backend own-grpc if is_grpc { fc_http_major 2 }
   default_backend own
 backend own
-  http-request set-header ${PEER_HEADER} %[src]
-  http-request set-header ${SCHEME_HEADER} %[ssl_fc,iif(https,http)]
-${GRPC_ACL}  use-server grpc if is_grpc { fc_http_major 2 }
-  server own unix@${own}
-  server grpc unix@${grpcSocketOf(own)} proto h2 weight 0
+${PEER_HEADERS}  server own unix@${own}
+backend own-grpc
+${PRIVATE_CONNECTIONS}${PEER_HEADERS}  server grpc unix@${grpcSocketOf(own)} proto h2
 ${ordered.map((site, at) => backendText(site, at, secure)).join('')}`
 }
 
@@ -215,7 +221,7 @@ const backendText = (
       )
       .join('')
   const head = `  balance ${isLeastConnections ? 'leastconn' : 'roundrobin'}\n${redirect}${FORWARDING}${strip}${cookie}`
-  return `backend site-${at}\n${head}${serversFor('')}backend site-${at}-grpc\n${head}${serversFor(' proto h2')}`
+  return `backend site-${at}\n${head}${serversFor('')}backend site-${at}-grpc\n${PRIVATE_CONNECTIONS}${head}${serversFor(' proto h2')}`
 }
 
 const escaped = (text: string): string => text.replace(/[.+*]/g, '\\$&')
