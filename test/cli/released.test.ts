@@ -1,15 +1,24 @@
 /** The current daemon starts from a data directory that the first released version wrote. */
-import { cpSync } from 'node:fs'
+import { cpSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { LocalCluster } from '../harness/local-cluster.ts'
 
-const RELEASED = fileURLToPath(new URL('../contract/storage/fixtures/released/data/', import.meta.url))
+const FIXTURE = new URL('../contract/storage/fixtures/released/', import.meta.url)
+const RELEASED = fileURLToPath(new URL('data/', FIXTURE))
+const meaning: { cluster: { createdAtMs: number }; tokens: { id: string }[] } = JSON.parse(
+  readFileSync(new URL('meaning.json', FIXTURE), 'utf8'),
+)
+/** The daemon's clock starts shortly after the recording, because tokens are deleted a week after they have ended. */
+const STARTS_AT_MS = meaning.cluster.createdAtMs + 10 * 60_000
+const SHIFT_CLOCK = `const { now } = Date; Date.now = () => now() + ${STARTS_AT_MS - Date.now()}`
 
 const test = suite<{ cluster: LocalCluster }>('released')
 
 test.before(async context => {
+  const preload = `--import=data:text/javascript,${encodeURIComponent(SHIFT_CLOCK)}`
+  process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${preload}`
   context.cluster = LocalCluster.create()
   cpSync(RELEASED, context.cluster.prepare().directory, { recursive: true })
   await context.cluster.launch(1)
@@ -28,7 +37,7 @@ test('a data directory of the first release keeps its workloads, nodes, tokens a
   const workloads = ['agent', 'asleep', 'broken', 'nowhere', 'prod/shop', 'sums', 'web']
   assert.equal(await names('jobs'), workloads)
   assert.equal(await names('nodes'), ['ash', 'birch'])
-  assert.is((await names('token', 'ls')).length, 4)
+  assert.equal(await names('token', 'ls'), meaning.tokens.map(({ id }) => id).sort())
   const trail = await cluster.tutti(ash, ['audit'])
   assert.match(trail.stdout, /node\/Drain +node\/birch/)
   const run = await cluster.tutti(ash, ['run', '--name', 'fresh', '--', 'sleep', '1000'])

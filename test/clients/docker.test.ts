@@ -96,7 +96,10 @@ each('logs come from the pod’s node, with stdout and stderr separate', async c
     assert.match(stderr, /^(oops\n)+$/)
   }
   assert.match(await client.ok(birch, 'logs', '--tail', '1', '--timestamps', 'box'), /^[\d-]+T\S+Z started$/)
-  assert.is(await client.ok(birch, 'logs', '--since', '2030-01-01T00:00:00Z', 'box'), '')
+  assert.is(
+    await client.ok(birch, 'logs', '--since', new Date(Date.now() + 86_400_000).toISOString(), 'box'),
+    '',
+  )
 })
 
 test('logs -f continues across a container restart, and exits when the pod completes', async () => {
