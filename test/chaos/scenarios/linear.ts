@@ -21,9 +21,13 @@ const LOST_PRINTED_MAX = 10
 /** After this long without an acknowledged write, the nodes' Raft status is logged every `WATCH_MS`. */
 const STALL_MS_MAX = 15_000
 const WATCH_MS = 2_500
+/** How much longer a slow machine may take to reach `atLeast`. */
+const EXTENSION_MS_MAX = 180_000
 
 export type LinearOptions = {
   readonly seconds: number
+  /** The faults continue after `seconds` until this many operations have succeeded, and this many kinds of faults occurred. */
+  readonly atLeast?: { readonly operations: number; readonly faultKinds: number }
   readonly clients: number
   readonly seed: number
   readonly log: (line: string) => void
@@ -52,7 +56,8 @@ export const linear = async ({ minutes, clients, seed, out }: ChaosOptions): Pro
 }
 
 /** Throws if the cluster does not recover. The caller must check the verdict and the lost writes. */
-export const runLinear = async ({ seconds, clients, seed, log }: LinearOptions): Promise<LinearResult> => {
+export const runLinear = async (options: LinearOptions): Promise<LinearResult> => {
+  const { seconds, atLeast = { operations: 0, faultKinds: 0 }, clients, seed, log } = options
   const cluster = await LabCluster.found(NODE_COUNT, { hasEngine: false })
   try {
     const { hosts } = cluster.lab
@@ -71,6 +76,10 @@ export const runLinear = async ({ seconds, clients, seed, log }: LinearOptions):
     try {
       const breaking = nemesis.run()
       await Promise.race([pause(seconds * 1_000), breaking])
+      const isEnough = (): boolean =>
+        workers.counts.done >= atLeast.operations && nemesis.counts.size >= atLeast.faultKinds
+      const untilMs = performance.now() + EXTENSION_MS_MAX
+      while (!isEnough() && performance.now() < untilMs) await Promise.race([pause(WATCH_MS), breaking])
       nemesis.end()
       await breaking
       stamped('all faults are healed')
