@@ -17,6 +17,16 @@ spec:
 
 const matches = (app: string) => `selector: { matchLabels: { app: ${app} } }`
 
+/**
+ * Continues a manifest's pod spec. Pods with anti-affinity are never rebalanced. Otherwise a list could also show a
+ * replacement, whenever other groups change the load of the nodes.
+ */
+const onePerNode = (app: string) => `      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - { topologyKey: kubernetes.io/hostname, labelSelector: { matchLabels: { app: ${app} } } }
+`
+
 const JOB = `apiVersion: batch/v1
 kind: Job
 metadata: { name: sum }
@@ -34,8 +44,10 @@ export const SETS: Group = {
   files: {
     'db.yaml': manifest('StatefulSet', 'apps/v1', 'db', `replicas: 2\n  serviceName: db\n  ${matches('db')}`),
     'all.yaml': manifest('DaemonSet', 'apps/v1', 'all', matches('all')),
-    'rs.yaml': manifest('ReplicaSet', 'apps/v1', 'rs', `replicas: 2\n  ${matches('rs')}`),
-    'rc.yaml': manifest('ReplicationController', 'v1', 'rc', 'replicas: 1\n  selector: { app: rc }'),
+    'rs.yaml': manifest('ReplicaSet', 'apps/v1', 'rs', `replicas: 2\n  ${matches('rs')}`) + onePerNode('rs'),
+    'rc.yaml':
+      manifest('ReplicationController', 'v1', 'rc', 'replicas: 1\n  selector: { app: rc }') +
+      onePerNode('rc'),
   },
   commands: [
     { name: 'stateful-create', line: 'kubectl apply -f db.yaml' },
