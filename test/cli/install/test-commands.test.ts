@@ -53,6 +53,8 @@ test('invalid arguments of the test commands are rejected', async () => {
     ['run.ts', '--tier', 'slow'],
     ['run.ts', '--jobs', '0'],
     ['run.ts', '--fast'],
+    ['run.ts', '--part', 'half'],
+    ['run.ts', '--tier', 'system', '--background'],
     ['setup.ts', '--force'],
   ] as const) {
     const { code, stderr } = await runScript(script, args)

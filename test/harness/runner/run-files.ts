@@ -68,8 +68,9 @@ process.exitCode = hasFailed ? 1 : 0
 const EXIT_WITHIN_MS = 20_000
 
 // A leaked timer or socket would hold the process, and the time would be missing from the report of every file. System tests
-// are exempt, because the programs that they have stopped may take longer to exit.
-if (!isSystemTier)
+// are exempt, because the programs that they have stopped may take longer to exit. Simulations are exempt, because at
+// idle priority they may wait longer for a core. The runner stops them when they are blocked.
+if (!isSystemTier && process.env.TUTTI_TEST_TIER !== 'sim')
   setTimeout(() => {
     console.error(
       `the tests have ended, but these handles keep the process alive: ${process.getActiveResourcesInfo()}`,

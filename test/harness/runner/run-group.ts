@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { readGroupCpuSeconds } from './cpu-time.ts'
+import { isGroupRunnable, readGroupCpuSeconds } from './cpu-time.ts'
 import { type Limit, watchLimit } from './limit.ts'
 import { type Outcome, parseOutcomes } from './outcomes.ts'
 
@@ -57,7 +57,7 @@ export const runGroup = (
     }
     child.stdout.on('data', keep)
     child.stderr.on('data', keep)
-    const check = watchLimit(limit)
+    const check = watchLimit(limit, () => isGroupRunnable(child.pid as number))
     let isOverLimit = false
     const timer = setInterval(() => {
       const pid = child.pid as number

@@ -1,5 +1,6 @@
 /** Runs the files of one tier, as many at a time as their needs allow. */
 import { buildProgram } from '../program/build.ts'
+import { inBackground } from './background.ts'
 import type { Outcome } from './outcomes.ts'
 import { canHaveOwnNetwork, inOwnNetwork } from './own-network.ts'
 import { type GroupOptions, ROOT, runGroup } from './run-group.ts'
@@ -9,6 +10,8 @@ import type { Tier } from './tiers.ts'
 export type TierOptions = {
   /** The number of cores to keep busy. */
   readonly jobs: number
+  /** Whether the files run at idle priority. Only simulations tolerate that. */
+  readonly isBackground: boolean
   onOutcome(outcome: Outcome): void
 }
 
@@ -48,7 +51,7 @@ export const runTier = (tier: Tier, files: readonly string[], options: TierOptio
   // A runner that a test has started must not rebuild the program while other tests use it.
   const program = tier === 'system' ? (process.env.TUTTI_TEST_PROGRAM ?? buildProgram(ROOT)) : null
   const env = { TUTTI_TEST_TIER: tier, ...(program === null ? {} : { TUTTI_TEST_PROGRAM: program }) }
-  const drain: Drain = async (queue, wrap) => {
+  const drain: Drain = async (queue, wrap = options.isBackground ? inBackground : undefined) => {
     for (let group = queue.shift(); group !== undefined; group = queue.shift()) {
       const outcomes = await runGroup(group, { limit: limitOf(group), env, ...(wrap ? { wrap } : {}) })
       for (const outcome of outcomes) options.onOutcome(outcome)

@@ -95,6 +95,12 @@ const LONGEST: readonly string[] = [
 
 export const needOf = (file: string): Need => lookUp(NEEDS, file) ?? 'own network'
 
+/** The parts of a run: the files that tolerate simulations at idle priority beside them, and those that measure times. */
+export const PARTS = ['concurrent', 'exclusive'] as const
+export type Part = (typeof PARTS)[number]
+
+export const partOf = (file: string): Part => (needOf(file) === 'whole machine' ? 'exclusive' : 'concurrent')
+
 const isSimulation = (file: string): boolean => file.startsWith('test/simulation/') || tierOf(file) === 'sim'
 
 /** The limit of files that share a process. */

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { until } from '../../harness/run-command.ts'
-import { readGroupCpuSeconds } from '../../harness/runner/cpu-time.ts'
+import { isGroupRunnable, readGroupCpuSeconds } from '../../harness/runner/cpu-time.ts'
 import { watchLimit } from '../../harness/runner/limit.ts'
 import { limitOf } from '../../harness/runner/schedule.ts'
 
@@ -26,6 +26,11 @@ test('a simulation that no longer uses CPU time is stopped as blocked', () => {
   assert.match(check({ seconds: 132, cpuSeconds: 9.1 }) ?? '', /is blocked/)
 })
 
+test('a simulation that waits for a core is not blocked', () => {
+  const check = watchLimit({ type: 'cpu', seconds: 100 }, () => true)
+  for (let seconds = 2; seconds <= 5_000; seconds += 2) assert.is(check({ seconds, cpuSeconds: 0.1 }), null)
+})
+
 test('simulations have a CPU budget in every tier, and other tests a deadline', () => {
   const files = [
     'test/simulation/first-seeds.test.ts',
@@ -39,7 +44,7 @@ test('simulations have a CPU budget in every tier, and other tests a deadline', 
   )
 })
 
-test('the CPU time of a process group includes its running children', async () => {
+test('the CPU time and the state of a process group include its running children', async () => {
   const script = `"$0" -e 'for (;;);' & wait`
   const pid = spawn('/bin/sh', ['-c', script, process.execPath], { detached: true, stdio: 'ignore' })
     .pid as number
@@ -47,6 +52,9 @@ test('the CPU time of a process group includes its running children', async () =
     await until('the CPU time of the child to be counted', 60_000, () =>
       (readGroupCpuSeconds(pid) ?? 0) >= 0.2 ? true : null,
     )
+    await until('the child to be runnable', 60_000, () => isGroupRunnable(pid) || null)
+    process.kill(-pid, 'SIGSTOP')
+    await until('the group to stop', 60_000, () => !isGroupRunnable(pid) || null)
   } finally {
     process.kill(-pid, 'SIGKILL')
   }

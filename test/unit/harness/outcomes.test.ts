@@ -7,6 +7,7 @@ import {
   skipIfUnavailable,
   startOf,
 } from '../../harness/runner/outcomes.ts'
+import { formatSummary } from '../../harness/runner/report.ts'
 
 const counts = (total: number, passed: number): string => `\n  Total:     ${total}\n  Passed:    ${passed}\n`
 const countsOf = (output: string) =>
@@ -58,6 +59,17 @@ test('a missing prerequisite skips the tests of its own file that did not pass, 
 test('a test that catches the error of a missing prerequisite does not pass silently', () => {
   const output = `${startOf('/a')}${formatUnavailable('it needs root')}\n${counts(1, 1)}${endOf('/a', 1, 1)}`
   assert.is(parseOutcomes(['/a'], output, { hasEndedWell: true, seconds: 1 })[0]?.failed, 1)
+})
+
+test('the summary repeats failed tests with their messages, and the last output of a file that did not end', () => {
+  const failure =
+    '   FAIL  sums  "one plus one"\n    Expected 2\n\n    Actual 3\n    at assert (file:///a:1:1)\n'
+  const output = [startOf('/a'), failure, counts(2, 1), endOf('/a', 1, 1), startOf('/b'), 'no end\n'].join('')
+  const summary = formatSummary(parseOutcomes(['/a', '/b'], output, { hasEndedWell: false, seconds: 9 }))
+  assert.match(
+    summary,
+    'failed files:\n  /a\n    sums  "one plus one"\n      Expected 2\n      Actual 3\n  /b\n    no end\n',
+  )
 })
 
 test.run()
