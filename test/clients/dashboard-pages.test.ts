@@ -1,17 +1,24 @@
 /**
- * Checks every dashboard page for accessibility, for overflow on small screens, and for escaping of untrusted strings.
+ * Checks every dashboard page for accessibility, for overflow on small screens, and for escaping of untrusted strings,
+ * and the pages for projects, storage and applying a file. The nodes have the real API and state machine.
  */
+
+import type { Locator } from 'playwright-core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { isDangerous } from '../../cli/output/escape.ts'
 import type { LoginLink } from '../../node/dialects/native/schema/access.ts'
-import { closeAll, startApiCluster } from '../harness/api/api-cluster.ts'
+import { type ApiCluster, closeAll } from '../harness/api/api-cluster.ts'
 import { ask } from '../harness/api/client.ts'
-import { AT_MS, spec } from '../harness/api/world.ts'
 import { openBrowser, type TestBrowser, type Visit } from '../harness/browser/browser.ts'
+import {
+  HOSTILE,
+  PASSWORD,
+  startDashboardCluster,
+  workloadFile,
+  write,
+} from '../harness/browser/dashboard-cluster.ts'
 
-/** HTML, a terminal escape sequence that clears the screen, and Unicode bidirectional control characters. */
-const HOSTILE = '<img src=x onerror=alert(1)>\u001b[2J\u202egnp.exe\u2066'
 const ESCAPED = '<img src=x onerror=alert(1)>\\x1b[2J\\u202egnp.exe\\u2066'
 
 /** The pages that display `HOSTILE`. */
@@ -24,10 +31,18 @@ const HOSTILE_PAGES = [
   '/nodes/ash',
   '/logs',
   '/events',
+  `/workloads?project=${encodeURIComponent(HOSTILE)}`,
+  '/configs/shop%2Fsettings',
+  '/images',
+  '/',
   `/nodes/${encodeURIComponent(HOSTILE)}`,
 ]
 const OTHER_PAGES = [
-  '/',
+  '/volumes',
+  '/configs',
+  '/secrets',
+  '/sites',
+  '/apply',
   '/workloads/odd?tab=spec',
   '/workloads/odd?tab=history',
   '/workloads/odd?tab=why',
@@ -40,37 +55,63 @@ const OTHER_PAGES = [
 ]
 const PAGES = [...HOSTILE_PAGES, ...OTHER_PAGES]
 
+const DESKTOP = { width: 1280, height: 800 }
+const PHONE = { width: 320, height: 640 }
+
 const test = suite('dashboard pages')
 let browser: TestBrowser
 let visit: Visit
+let cluster: ApiCluster
 
-const open = async (page: string): Promise<void> => {
-  await visit.page.evaluate(`location.hash = ${JSON.stringify(`#${page}`)}`)
-  await visit.page.locator('main h1, main .empty').first().waitFor()
-  await visit.page.locator('main').getByText('…', { exact: true }).first().waitFor({ state: 'detached' })
+const open = async (path: string, { page }: Visit = visit): Promise<void> => {
+  // The detour makes sure that the previous page is gone.
+  const detour = page.getByText('There is no such page.')
+  await page.evaluate("location.hash = '#/nowhere'")
+  await detour.waitFor()
+  await page.evaluate(`location.hash = ${JSON.stringify(`#${path}`)}`)
+  await detour.waitFor({ state: 'detached' })
+  await page.locator('main h1').waitFor()
+  await page.locator('main').getByText('…', { exact: true }).first().waitFor({ state: 'detached' })
+}
+
+/** Checks the current page in both themes at both widths, and ends at desktop width. */
+const inspect = async (what: string, { page, axe, overflow, takeErrors }: Visit = visit): Promise<void> => {
+  for (const size of [PHONE, DESKTOP]) {
+    await page.setViewportSize(size)
+    for (const colorScheme of ['dark', 'light'] as const) {
+      await page.emulateMedia({ colorScheme })
+      assert.equal(await axe(), [], `${what}, ${colorScheme}, ${size.width} pixels`)
+    }
+    assert.is(await overflow(), 0, `${what} fits into ${size.width} pixels`)
+  }
+  assert.is(await page.locator('img[src=x]').count(), 0, what)
+  assert.not(isDangerous((await page.locator('body').textContent()) ?? ''), what)
+  assert.equal(takeErrors(), [], what)
+}
+
+const storedSpec = (name: string) => cluster.world.log.state.workloads.get(name)?.spec
+const row = (text: string): Locator => visit.page.getByRole('row').filter({ hasText: text })
+const press = (name: string | RegExp, { page }: Visit = visit): Promise<void> =>
+  page.getByRole('button', { name }).click()
+const result = ({ page }: Visit = visit): Locator => page.getByRole('region', { name: 'Result' })
+
+const showDiff = async (text: string, to: Visit = visit): Promise<void> => {
+  await to.page.getByLabel('Workload file or Compose file').fill(text)
+  await press('Show the diff', to)
+}
+
+const logIn = async (token: string, path: string): Promise<Visit> => {
+  const other = await browser.visit()
+  await other.page.goto(`http://127.0.0.1:${cluster.remote.port}/#session=${token}`)
+  await other.page.locator('main h1').waitFor()
+  await open(path, other)
+  return other
 }
 
 test.before(async () => {
   browser = await openBrowser()
-  const { world, local, remote } = await startApiCluster(['ash', 'birch', 'cedar'])
-  const { pod } = spec('any')
-  const [main] = pod.containers
-  const container = { ...main!, image: HOSTILE, command: [HOSTILE], env: { A: HOSTILE } }
-  world.apply(spec('web'))
-  world.apply(spec('odd', { count: 2, pod: { ...pod, labels: { a: HOSTILE }, containers: [container] } }))
-  world.apply(spec('nightly', { kind: 'batch', schedule: { cron: '0 3 * * *' } }))
-  world.apply(spec('report', { kind: 'batch', schedule: { after: ['nightly'] } }))
-  world.settle()
-  for (const { id } of world.log.state.pods.values()) {
-    world.lines.set(id, [{ container: 'main', stream: 'stdout', atMs: AT_MS, line: HOSTILE }])
-    world.report({ id, health: 'unhealthy', reason: HOSTILE })
-  }
-  const [ash] = world.log.state.nodes.values()
-  world.log.commit({
-    type: 'node/Update',
-    atMs: AT_MS,
-    node: { ...ash!, labels: { chaos: 'allowed', a: HOSTILE } },
-  })
+  cluster = await startDashboardCluster()
+  const { local, remote } = cluster
   const link = await ask(local, '/tutti/v1/login-links', { method: 'POST', body: {} })
   visit = await browser.visit()
   await visit.page.goto(`http://127.0.0.1:${remote.port}${link.json<LoginLink>().path}`)
@@ -82,14 +123,11 @@ test.after(async () => {
   await closeAll()
 })
 
-test('HTML and terminal codes are escaped in labels, images, commands, reasons and log lines', async () => {
-  const { page } = visit
+test('every page is accessible, fits a phone, and escapes HTML and terminal codes', async () => {
   for (const path of PAGES) {
     await open(path)
-    if (HOSTILE_PAGES.includes(path)) await page.getByText(ESCAPED).first().waitFor()
-    assert.is(await page.locator('img[src=x]').count(), 0, path)
-    assert.not(isDangerous((await page.locator('body').textContent()) ?? ''), path)
-    assert.equal(visit.takeErrors(), [], path)
+    if (HOSTILE_PAGES.includes(path)) await visit.page.getByText(ESCAPED).first().waitFor()
+    await inspect(path)
   }
 })
 
@@ -100,22 +138,216 @@ test('the batch graph draws a batch to the right of its dependency', async () =>
   assert.ok((await leftOf('nightly')) < (await leftOf('report')))
 })
 
-for (const colorScheme of ['light', 'dark'] as const)
-  test(`axe finds no accessibility violations in the ${colorScheme} colour scheme`, async () => {
-    await visit.page.emulateMedia({ colorScheme })
-    for (const path of PAGES) {
-      await open(path)
-      assert.equal(await visit.axe(), [], path)
-    }
-  })
-
-test('no page overflows a screen that is 320 pixels wide', async () => {
-  await visit.page.setViewportSize({ width: 320, height: 640 })
-  for (const path of PAGES) {
-    await open(path)
-    assert.is(await visit.overflow(), 0, path)
+test('the menu opens every page on a phone, and the keys open them on a desktop', async () => {
+  const { page } = visit
+  await page.setViewportSize(PHONE)
+  await press('Menu')
+  await inspect('the open menu')
+  await page.setViewportSize(PHONE)
+  await page.getByRole('link', { name: 'Secrets' }).click()
+  await page.getByRole('heading', { name: 'Secrets' }).waitFor()
+  await page.getByRole('navigation', { name: 'Pages' }).waitFor({ state: 'hidden' })
+  await page.setViewportSize(DESKTOP)
+  const keys = {
+    2: 'Workloads',
+    3: 'Logs',
+    4: 'Events',
+    5: 'Consensus',
+    6: 'Access',
+    7: 'Sites',
+    8: 'Batches',
+    9: 'Chaos',
+    v: 'Volumes',
   }
-  assert.equal(visit.takeErrors(), [])
+  for (const [key, name] of Object.entries(keys)) {
+    await page.keyboard.press(key)
+    await page.getByRole('heading', { name, level: 1 }).waitFor()
+  }
+})
+
+test('pods in the same state have the same colour, whatever their workload', async () => {
+  await open('/')
+  const colourOf = (pod: string) =>
+    visit.page.evaluate(`getComputedStyle(document.querySelector('[data-slot="${pod}"]')).backgroundColor`)
+  assert.is(await colourOf('shop/db.1'), await colourOf('shop/web.1'))
+  assert.is(await colourOf('web.1'), await colourOf('odd.1'))
+  assert.is.not(await colourOf('shop/web.1'), await colourOf('web.1'))
+})
+
+test("a project's card leads to its workloads", async () => {
+  await open('/')
+  await visit.page.locator('.projects a', { hasText: /^shop . healthy 2 healthy$/ }).click()
+  await visit.page.getByRole('link', { name: 'All projects' }).waitFor()
+  assert.equal(await visit.page.locator('tbody a').allTextContents(), ['shop', 'db', 'web'])
+})
+
+test("the storage pages show what uses each object, and never a secret's value", async () => {
+  for (const [path, name] of [
+    ['/volumes', 'shop/data'],
+    ['/configs', 'shop/settings'],
+    ['/images', 'postgres:17'],
+    ['/secrets', 'shop/password'],
+  ] as const) {
+    await open(path)
+    await row(name).getByRole('link', { name: 'shop/db' }).waitFor()
+  }
+  assert.not.match(await visit.page.content(), new RegExp(`${PASSWORD}|${btoa(PASSWORD)}`))
+  await write(cluster, '/workloads/shop%2Fdb/stop', {})
+  cluster.world.settle()
+  await open('/volumes')
+  await row('not mounted').getByRole('link', { name: 'shop/db' }).waitFor()
+})
+
+test('a workload file is applied only after its diff, and an edit discards the diff', async () => {
+  await open('/apply')
+  await showDiff(workloadFile('api', 2))
+  await result().getByText('api will be created').waitFor()
+  assert.is(storedSpec('api'), undefined)
+  await press('Apply 1 change')
+  await result().getByRole('link', { name: 'api' }).waitFor()
+  assert.is(storedSpec('api')?.count, 2)
+  await showDiff(workloadFile('api', 3, HOSTILE))
+  await result().locator('ins', { hasText: ESCAPED }).waitFor()
+  assert.equal(await result().locator('del').allTextContents(), ['- 2', '- one'])
+  await inspect('a diff')
+  await visit.page.getByLabel('Workload file or Compose file').fill(workloadFile('api', 4))
+  await result().getByText('The diff appears here.').waitFor()
+})
+
+test('a change by another client after the diff is not overwritten, and the new diff is shown', async () => {
+  await showDiff(workloadFile('api', 3))
+  await result().getByText('- 2').waitFor()
+  await write(cluster, '/workloads/api/scale', { count: 5 })
+  await press('Apply 1 change')
+  await result().getByText('api was changed by another client').waitFor()
+  await result().getByText('- 5').waitFor()
+  assert.is(storedSpec('api')?.count, 5)
+  // This time the other client writes after the page's last check, immediately before the page's write.
+  await visit.page.route(
+    '**/tutti/v1/workloads',
+    route => write(cluster, '/workloads/api/scale', { count: 6 }).then(() => route.continue()),
+    { times: 1 },
+  )
+  await press('Apply 1 change')
+  await result().getByText('- 6').waitFor()
+  assert.is(storedSpec('api')?.count, 6)
+  assert.match(visit.takeErrors().join(), /409/)
+  await press('Apply 1 change')
+  await result().getByRole('heading', { name: 'Applied' }).waitFor()
+  assert.is(storedSpec('api')?.count, 3)
+})
+
+const composeFile = (fields: string, motd = 'hello'): string => `
+services:
+  app:
+    image: nginx
+    pull_policy: never
+    depends_on: [cache]
+    configs: [motd]
+    ${fields}
+  cache: { image: redis, pull_policy: never }
+configs:
+  motd: { content: ${motd} }
+`
+
+test('a Compose file is applied with its variables, configs and warnings, as the CLI translates it', async () => {
+  const { page } = visit
+  const text = composeFile(
+    'environment: { WORD: "$WORD" }\n    ports: ["8080:80"]\n    logging: { driver: gelf }',
+  )
+  await page
+    .locator('input[type=file]')
+    .setInputFiles({ name: 'wiki.yaml', mimeType: 'text/yaml', buffer: Buffer.from(text) })
+  await page.getByText('wiki.yaml').waitFor()
+  await press('Show the diff')
+  await result().getByText('wiki.yaml requires a valid project name').waitFor()
+  await page.getByLabel(/^Project/).fill('wiki')
+  await press('Show the diff')
+  await result().getByText('variables that are not set: WORD').waitFor()
+  await page.getByLabel(/^Variables/).fill('WORD=grüß')
+  await press('Show the diff')
+  await result()
+    .getByText(/Warning: wiki\.yaml:\d+:\d+ +services\.app\.logging/)
+    .waitFor()
+  await press('Apply 3 changes')
+  await result().getByRole('link', { name: 'wiki/app' }).waitFor()
+  assert.is(storedSpec('wiki/app')?.pod.containers[0]?.env.WORD, 'grüß')
+  assert.is(storedSpec('wiki/app')?.service?.ports[0]?.nodePort, 8080)
+  await inspect('an applied project')
+  await press('Show the diff')
+  await result().getByText('The cluster already matches the file').waitFor()
+  // Writing the config changes the index of its workload, which must not count as another client's change.
+  await showDiff(composeFile('', 'goodbye'))
+  await result().getByText('+ goodbye').waitFor()
+  await press('Apply 2 changes')
+  await result().getByRole('link', { name: 'wiki/app' }).waitFor()
+  assert.equal(storedSpec('wiki/app')?.pod.containers[0]?.env, {})
+})
+
+test('a Compose file that needs its folder is rejected with the command to use', async () => {
+  const { index } = cluster.world.log.state
+  for (const [field, reason] of [
+    ['build: .', 'wiki/app is built from a build context'],
+    ['env_file: [{ path: app.env, required: false }]', 'it refers to app.env'],
+    ['volumes: ["./html:/srv"]', 'bind mount of a relative path at /srv'],
+    ['volumes: ["~/html:/srv"]', 'it refers to a path below ~'],
+    ['extends: { file: base.yaml, service: app }', 'it refers to base.yaml'],
+  ] as const) {
+    await showDiff(composeFile(field))
+    await result()
+      .getByRole('alert')
+      .filter({ hasText: reason })
+      .getByText('tutti apply -f wiki.yaml -p wiki')
+      .waitFor()
+  }
+  assert.is(cluster.world.log.state.index, index, 'nothing was written')
+})
+
+test('a dropped file is read, and its errors have their positions', async () => {
+  await open('/apply')
+  await visit.page.getByLabel('Workload file or Compose file').waitFor()
+  const file = `new File([${JSON.stringify(`name: web\n${JSON.stringify(HOSTILE)}: 1\npod: { containers: [{ image: nginx }] }`)}], 'web.yaml')`
+  await visit.page.evaluate(`{
+    const dataTransfer = new DataTransfer()
+    dataTransfer.items.add(${file})
+    document.body.dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true, cancelable: true }))
+  }`)
+  await visit.page.getByText('web.yaml').waitFor()
+  await press('Show the diff')
+  await result().getByText('web.yaml:2:1').waitFor()
+  await inspect('a rejected file')
+})
+
+test('a viewer is offered no change', async () => {
+  const viewer = await logIn(await cluster.tokenFor('viewer'), '/apply')
+  await viewer.page.getByText('requires the role operator').waitFor()
+  await open('/workloads/web', viewer)
+  assert.equal(await viewer.page.locator('main .actions button').allTextContents(), [])
+  await open('/access', viewer)
+  await press('Log out', viewer)
+  await viewer.page.getByLabel('Or enter a token').waitFor()
+  await inspect('the login page', viewer)
+  await viewer.page.close()
+})
+
+test('a namespace-scoped token sees and changes only its own project', async () => {
+  const tenant = await logIn(await cluster.tokenFor('operator', { namespace: 'shop' }), '/configs')
+  assert.equal(await tenant.page.locator('td:first-child').allTextContents(), ['shop/settings'])
+  await open('/apply', tenant)
+  await showDiff(workloadFile('web', 2), tenant)
+  await result(tenant).getByText('shop/web will be changed').waitFor()
+  await press('Apply 1 change', tenant)
+  await result(tenant).getByRole('link', { name: 'shop/web' }).waitFor()
+  assert.equal([storedSpec('shop/web')?.count, storedSpec('web')?.count], [2, 1])
+  assert.equal(tenant.takeErrors(), [], 'no request was denied')
+  await showDiff(workloadFile('wiki/app', 2), tenant)
+  await result(tenant).getByText('wiki/app is in another namespace').waitFor()
+  await showDiff(
+    'name: shop\nservices: { a: { image: a, pull_policy: never, secrets: [key] } }\nsecrets: { key: { content: a } }',
+    tenant,
+  )
+  await result(tenant).getByText('requires the permission secrets').waitFor()
+  await tenant.page.close()
 })
 
 test.run()

@@ -88,7 +88,10 @@ const visitOf = async (context: BrowserContext): Promise<Visit> => {
     },
     async axe() {
       // Evaluated as an expression, so that the content security policy allows it.
-      const found = await page.evaluate<AxeResult>(`${AXE}; axe.run({ resultTypes: ['violations'] })`)
+      if (await page.evaluate('window.axe === undefined')) await page.evaluate(`${AXE}; 0`)
+      const found = await page.evaluate<AxeResult>(
+        `axe.run({ resultTypes: ['violations'] }).then(({ violations }) => ({ violations }))`,
+      )
       return found.violations.flatMap(({ id, nodes }) =>
         nodes.map(({ html, failureSummary }) => `${id}: ${html.slice(0, 200)} ${failureSummary}`),
       )

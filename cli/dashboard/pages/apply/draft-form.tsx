@@ -1,5 +1,5 @@
 /** The form of the Apply page. A file can be pasted, chosen, or dropped anywhere on the page. */
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Draft } from '../../apply/draft.ts'
 
 const EXAMPLE = `name: web
@@ -14,7 +14,7 @@ const useFileDrop = (onDrop: (files: readonly File[]) => void): boolean => {
   const [isDragging, setDragging] = useState(false)
   const latest = useRef(onDrop)
   latest.current = onDrop
-  useEffect(() => {
+  useLayoutEffect(() => {
     const listeners = new AbortController()
     const handle = (event: DragEvent): void => {
       if (!event.dataTransfer?.types.includes('Files')) return
