@@ -114,7 +114,10 @@ const capture = async (page: Page, prefix: string, heightMax: number): Promise<v
 export const captureOverview = async (browser: TestBrowser, link: string, folder: string): Promise<void> => {
   const { page } = await browser.visit(SIZES.desktop)
   await page.goto(link)
-  await open(page, { path: '/' })
+  await open(page, {
+    path: '/',
+    prepare: () => page.getByText('? of').first().waitFor({ state: 'detached' }),
+  })
   await capture(page, join(folder, 'dashboard'), SIZES.desktop.height)
   await page.close()
 }

@@ -2,7 +2,7 @@
 name: shop/db
 pod:
   containers:
-    - image: shop-postgres:15
+    - image: postgres:15
       pullPolicy: never
       ports: [5432]
       envFrom: [{ config: db }]
@@ -12,7 +12,7 @@ pod:
 name: shop/cache
 pod:
   containers:
-    - image: shop-redis:7
+    - image: redis:7.0
       pullPolicy: never
       command: [redis-server, --dir, /data]
       ports: [6379]
@@ -32,7 +32,7 @@ kind: batch
 schedule: 0 3 * * *
 pod:
   containers:
-    - image: shop-postgres:15
+    - image: postgres:15
       pullPolicy: never
       command: [pg_dumpall, --host, db]
       envFrom: [{ config: db }]
@@ -74,7 +74,7 @@ pod:
 name: reports/queue
 pod:
   containers:
-    - image: shop-redis:7
+    - image: redis:7.0
       pullPolicy: never
       command: [redis-server]
       ports: [6379]

@@ -10,18 +10,20 @@ import { until } from '../harness/run-command.ts'
 const READY_WITHIN_MS = 180_000
 const REQUEST_INTERVAL_MS = 400
 const PATH = 'ENV PATH=/usr/sbin:/usr/bin:/sbin:/bin'
-/** Debian's root file system with Python also has nginx and Redis. */
-const PYTHON_IMAGES = ['shop-web:2.4.1', 'shop-redis:7', 'blog-web:1.8.0']
+const PYTHON_IMAGES = ['shop-api:2.4.1', 'shop-web:2.4.1', 'redis:7.0', 'blog-web:1.8.0']
 
 export const pathOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url))
 
 export type Scene = { readonly cluster: LocalCluster; close(): Promise<void> }
 
 const loadImages = (engine: DockerEngine): void => {
-  engine.docker('import', '--change', PATH, need(PYTHON_ROOT), 'shop-api:2.4.1')
-  for (const name of PYTHON_IMAGES) engine.docker('tag', 'shop-api:2.4.1', name)
+  // Debian's root file system with Python also has nginx and Redis. A commit gives each name an image of its own.
+  const base = engine.docker('import', '--change', PATH, need(PYTHON_ROOT)).trim()
+  const container = engine.docker('create', base, 'true').trim()
+  for (const name of PYTHON_IMAGES) engine.docker('commit', '--message', name, container, name)
+  engine.docker('rm', container)
   engine.docker('import', need(POSTGRESQL_ROOT), 'tutti-test/postgresql-root')
-  engine.docker('build', '--tag', 'shop-postgres:15', pathOf('../apps/images/postgresql'))
+  engine.docker('build', '--tag', 'postgres:15', pathOf('../apps/images/postgresql'))
   engine.docker('rmi', 'tutti-test/postgresql-root')
 }
 

@@ -5,6 +5,7 @@
  */
 import { mkdirSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { isWithin } from '../../cli/compose/workload-form.ts'
 import { openBrowser } from '../harness/browser/browser.ts'
@@ -12,6 +13,8 @@ import { must } from '../harness/run-command.ts'
 import { captureAll, captureOverview } from './pictures.ts'
 import { openScene, pathOf } from './scene.ts'
 
+/** Nodes record their usage once a minute, and the charts need a few values. */
+const HISTORY_MS = 180_000
 const IMAGES = pathOf('../../cli/docs/images')
 
 const { all } = parseArgs({ options: { all: { type: 'string' } } }).values
@@ -27,6 +30,8 @@ try {
   const node = scene.cluster.node(0)
   const createLink = async (): Promise<string> =>
     `http://${node.apiAddress}${(await node.client(AbortSignal.timeout(10_000)).createLoginLink()).path}`
+  console.log(`The projects are running. Recording ${HISTORY_MS / 60_000} minutes of history.`)
+  await pause(HISTORY_MS)
   if (all !== undefined) {
     mkdirSync(all, { recursive: true })
     await captureAll(browser, await createLink(), all)

@@ -109,16 +109,16 @@ const Editor = () => {
 }
 
 const Review = ({ plan, onApply }: { readonly plan: Plan; readonly onApply: () => void }) => {
-  const count = [...plan.configs, ...plan.workloads].filter(({ changed }) => changed).length
+  const hasChanges = [...plan.configs, ...plan.workloads].some(({ changed }) => changed)
   return (
     <>
-      <h2>{count === 0 ? 'The cluster already matches the file' : 'Diff'}</h2>
+      <h2>{hasChanges ? 'Diff' : 'The cluster already matches the file'}</h2>
       <PlanView plan={plan} />
-      {count > 0 && (
+      {hasChanges && (
         <div class="bar">
           <code class="text">{plan.command}</code>
           <button type="button" class="main" onClick={onApply}>
-            Apply {count} {count === 1 ? 'change' : 'changes'}
+            Apply the diff
           </button>
         </div>
       )}

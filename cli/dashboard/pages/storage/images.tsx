@@ -23,16 +23,18 @@ export const Images = () => (
     columns={[
       { title: 'Image', cell: ({ name }) => <span class="text">{shorten(name)}</span> },
       {
-        title: 'For a rollback of',
-        cell: ({ rollbacks }) => rollbacks.length > 0 && <WorkloadLinks names={rollbacks} />,
-      },
-      {
         title: 'Nodes',
         cell: ({ nodes }) => (nodes.length > NODES_NAMED_MAX ? `${nodes.length} nodes` : nodes.join(', ')),
       },
       { title: 'ID', cell: ({ id }) => <code>{shorten(id).replace('sha256:', '')}</code> },
       { title: 'Size', cell: image => bytes(image.bytes), isNumber: true },
       { title: 'Age', cell: ({ ageMs }) => age(ageMs), isNumber: true },
+    ]}
+    lastColumns={[
+      {
+        title: 'For a rollback of',
+        cell: ({ rollbacks }) => rollbacks.length > 0 && <WorkloadLinks names={rollbacks} />,
+      },
     ]}
   />
 )

@@ -12,6 +12,7 @@ export const ListPage = <Item extends { readonly name: string }>({
   intro,
   empty,
   columns,
+  lastColumns = [],
   usersOf,
   keyOf = ({ name }) => name,
 }: {
@@ -21,13 +22,14 @@ export const ListPage = <Item extends { readonly name: string }>({
   readonly intro: ComponentChildren
   readonly empty: ComponentChildren
   readonly columns: readonly Column<Item>[]
+  /** The columns after "Used by". */
+  readonly lastColumns?: readonly Column<Item>[]
   /** Returns the workloads that use an item. The filter matches their names, too. */
   readonly usersOf: (item: Item) => readonly string[]
   readonly keyOf?: (item: Item) => string
 }) => {
   const { items, problem } = useList<Item>(path, {}, everyMs)
   const [filter, setFilter] = useState('')
-  const [first, ...others] = columns
   const usedBy: Column<Item> = { title: 'Used by', cell: item => <UsedBy names={usersOf(item)} /> }
   return (
     <>
@@ -42,7 +44,7 @@ export const ListPage = <Item extends { readonly name: string }>({
       ) : (
         <Table
           caption={title}
-          columns={first === undefined ? [] : [first, usedBy, ...others]}
+          columns={[...columns, usedBy, ...lastColumns]}
           rows={items.filter(item => matches([item.name, ...usersOf(item)].join(' '), filter))}
           keyOf={keyOf}
           empty={filter === '' ? empty : `Nothing matches "${filter}".`}

@@ -45,7 +45,7 @@ const summarise = (members: readonly WorkloadView[]): Summary => {
   const states = [...byState.keys()]
   const [worst = ''] = states
   const tone = toneOf(worst)
-  const counts = [...byState].map(([state, { length }]) => `${length} ${state}`).join(' · ')
+  const counts = [...byState].map(([state, { length }]) => `${length}\u00a0${state}`).join(' · ')
   if (tone === 'bad' && states.some(state => toneOf(state) !== 'bad'))
     return { word: 'degraded', tone, counts }
   return { word: tone === 'good' && byState.has('healthy') ? 'healthy' : worst, tone, counts }

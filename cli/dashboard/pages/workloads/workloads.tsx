@@ -20,10 +20,14 @@ const nameColumn = (format: (name: string) => string): Column<WorkloadView> => (
 
 const columns: readonly Column<WorkloadView>[] = [
   { title: 'State', cell: workload => <State word={workloadCondition(workload)} /> },
-  { title: 'Pods', cell: ({ healthy, wanted }) => `${healthy}/${wanted}`, isNumber: true },
-  { title: 'Recent health', cell: ({ name }) => <HealthStrip name={name} /> },
+  {
+    title: 'Pods',
+    cell: ({ healthy, wanted, template }) => !template && `${healthy}/${wanted}`,
+    isNumber: true,
+  },
+  { title: 'Recent health', cell: ({ name, template }) => !template && <HealthStrip name={name} /> },
   { title: 'Kind', cell: ({ kind, template }) => (template ? 'schedule' : kind) },
-  { title: 'Runs', cell: workload => <span class="text">{imagesOf(workload)}</span> },
+  { title: 'Image or command', cell: workload => <span class="text">{imagesOf(workload)}</span> },
   { title: 'Version', cell: ({ generation }) => generation, isNumber: true },
   { title: 'Update', cell: updateText },
 ]
