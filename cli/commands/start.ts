@@ -15,7 +15,7 @@ import { LogOutput } from '../start/log-output.ts'
 
 /** How long the report of the start waits for quorum. */
 const QUORUM_WITHIN_MS = 5000
-const STANDARD_ERROR = 2
+const [STANDARD_OUTPUT, STANDARD_ERROR] = [1, 2]
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
 
 const parseOptions = async (call: Call, session: CommandContext): Promise<StartOptions> => {
@@ -70,12 +70,17 @@ const chooseLogFormat = ({ flags }: Call, { terminal, errorStyle }: CommandConte
   }
 }
 
+/** Scripts that redirect the output read the join command from the banner, unless they ask for a log format. */
+const shouldPrintBanner = ({ flags }: Call, { terminal }: CommandContext): boolean =>
+  terminal.isOutputTTY ||
+  ((flags.text('logFormat') ?? 'auto') === 'auto' &&
+    ![STANDARD_OUTPUT, STANDARD_ERROR].some(stream => isJournal(stream, process.env.JOURNAL_STREAM)))
+
 /** Runs the node until it is interrupted, leaves its cluster or fails. Returns the exit code. */
-const runNode = async (
-  options: StartOptions,
-  format: LogFormat,
-  session: CommandContext,
-): Promise<number> => {
+const runNode = async (call: Call, session: CommandContext): Promise<number> => {
+  const options = await parseOptions(call, session)
+  const format = chooseLogFormat(call, session)
+  const hasBanner = shouldPrintBanner(call, session)
   const daemon = await import('../../node/main.ts')
   const interrupted = new Promise<'interrupted'>(resolve => {
     if (session.signal.aborted) resolve('interrupted')
@@ -84,9 +89,9 @@ const runNode = async (
   const config = await Promise.race([interrupted, daemon.resolveConfig(options)])
   if (config === 'interrupted') throw session.signal.reason
   const level = config.logLevel
-  const hasBanner = session.terminal.isOutputTTY
-  /** Whether the banner and the log share a terminal. The log then does not repeat the banner. */
-  const isShared = hasBanner && format.destination === 'terminal'
+  /** Whether the banner and the log share a terminal or a redirection. The log then does not repeat the banner. */
+  const isShared =
+    hasBanner && config.logFile === null && session.terminal.isOutputTTY === session.terminal.isErrorTTY
   const output = new LogOutput({
     format,
     write: daemon.openLogWriter(config.logFile),
@@ -127,11 +132,12 @@ const runNode = async (
     output.flush()
     const outcome = end === null ? 'left the cluster' : `stopped${unit === null ? '; containers run on' : ''}`
     report('info', `node ${outcome}`)
-    if (hasBanner && session.terminal.isErrorTTY) session.terminal.note(`${outcome}\n`)
+    if (isShared || (hasBanner && config.logFile !== null)) session.terminal.note(`${outcome}\n`)
     return 0
   } catch (thrown) {
     output.flush()
-    if (session.signal.aborted || level === 'silent' || format.destination === 'terminal') throw thrown
+    if (session.signal.aborted || level === 'silent' || isShared || format.destination === 'terminal')
+      throw thrown
     const failure = failureOf(thrown)
     const { code, message, why, hint = meaningOf(code).try ?? undefined } = failure
     const stack = session.settings.isDebug && thrown instanceof Error ? thrown.stack : undefined
@@ -181,6 +187,5 @@ export const command: Command = {
     'TUTTI_TOKEN=file:/run/token tutti start --join 10.0.0.11:7701',
   ],
   isEndless: () => true,
-  run: async (call, session) =>
-    runNode(await parseOptions(call, session), chooseLogFormat(call, session), session),
+  run: runNode,
 }

@@ -3,7 +3,8 @@
  * directory, an interrupt.
  */
 import { spawn } from 'node:child_process'
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { once } from 'node:events'
+import { closeSync, cpSync, fstatSync, mkdirSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import path from 'node:path'
 import { test } from 'uvu'
@@ -39,7 +40,7 @@ test('a second daemon in the same data directory fails before it changes anythin
   const birch = cluster.node(1)
   const before = recordOf(birch)
   const { code, stderr } = await startIn(birch, ['--name', 'impostor', '--listen', '127.0.77.9:7701'])
-  assert.is(JSON.parse(stderr).code, 'E_CONFLICT', 'in a pipe, the error is a log record')
+  assert.match(stderr, 'E_CONFLICT')
   assert.is(code, 4)
   assert.is(recordOf(birch), before)
   assert.is((await birch.client(soon()).status()).node, 'birch')
@@ -130,22 +131,40 @@ test('a data directory and its copy cannot run at the same time, whichever start
   assert.match(stderr, `node birch already runs at ${copy.peerAddress}`, stderr)
 })
 
-test('a log file has only JSON lines and no token, through all starts and stops', async () => {
-  const fetchRecords = (node: DemoNode) => {
-    const text = readFileSync(`${node.directory}.log`, 'utf8')
-    assert.not.match(text, /tutti1_|Ctrl-C/)
-    return text
-      .split('\n')
-      .slice(0, -1)
-      .map(line => JSON.parse(line) as { msg: string; origin?: string })
+const waitForOutput = (file: string, ending: RegExp): Promise<string> =>
+  until(`${ending} in ${file}`, START_MS_MAX, () => {
+    const text = readFileSync(file, 'utf8')
+    return ending.test(text) ? text : null
+  })
+
+test('redirected output has the join command, in a banner without log lines', async () => {
+  const text = await waitForOutput(`${cluster.node(0).directory}.log`, /Ctrl-C/)
+  const banner = text.slice(text.indexOf('new cluster'), text.indexOf('Ctrl-C'))
+  assert.match(banner, /TUTTI_TOKEN=tutti1_\S+ .* start --join /)
+  assert.not.match(banner, /^\{/m)
+})
+
+test('a journal gets only JSON lines with priorities, and no token', async () => {
+  const file = path.join(cluster.directory, 'journal')
+  const journal = openSync(file, 'a')
+  const { dev, ino } = fstatSync(journal, { bigint: true })
+  const { directory, peerAddress } = cluster.prepare()
+  const flags = ['--data', directory, '--listen', peerAddress, '--api', 'off', '--runtime', 'process']
+  const daemon = spawn(process.execPath, [LAUNCHER, 'start', ...flags], {
+    stdio: ['ignore', journal, journal],
+    env: { ...process.env, JOURNAL_STREAM: `${dev}:${ino}` },
+  })
+  closeSync(journal)
+  const exited = once(daemon, 'exit')
+  try {
+    await waitForOutput(file, /node started/)
+  } finally {
+    daemon.kill()
+    await exited
   }
-  const first = await until(
-    'the start of ash to be logged',
-    START_MS_MAX,
-    () => fetchRecords(cluster.node(0)).find(({ msg }) => msg === 'node started') ?? null,
-  )
-  assert.is(first.origin, 'created')
-  assert.ok(fetchRecords(cluster.node(1)).length > 0, 'birch has logged its restarts')
+  const text = readFileSync(file, 'utf8')
+  assert.not.match(text, /tutti1_|Ctrl-C/)
+  for (const line of text.trimEnd().split('\n')) assert.match(line, /^<[3467]>\{.*\}$/)
 })
 
 test('a member whose Raft log is lost fails to start, so that it cannot vote twice', async () => {

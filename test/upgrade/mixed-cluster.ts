@@ -96,8 +96,7 @@ export class MixedCluster {
     this.#launch(node, version)
     await until('the node to exit', SETTLED_WITHIN_MS, () => (node.hasEnded() ? true : null))
     const log = readFileSync(join(this.#cluster.directory, `${node.name}.log`), 'utf8')
-    // Released versions print the error as text, and this version logs it as a JSON record.
-    return log.slice(Math.max(log.lastIndexOf('error:'), log.lastIndexOf('{"level":50')))
+    return log.slice(log.lastIndexOf('error:'))
   }
 
   #launch(node: DemoNode, version: Version, seed: Seed = { join: null, token: null }): void {
