@@ -57,6 +57,7 @@ test('the Debian package runs a node as a service, and its pods keep running dur
     )
 
   assert.match(await mustRun('dpkg', '-i', deb), /installed and not started/)
+  await mustRun('test', '-f', '/usr/lib/tutti/cli/examples/wordpress/compose.yaml')
   const unit = readFileSync(fileOf('/usr/lib/systemd/system/tutti.service'), 'utf8')
   const environment = { TUTTI_DATA: DATA, TUTTI_START: FLAGS }
   writeFileSync(fileOf('/usr/local/bin/systemctl'), SYSTEMCTL, { mode: 0o755 })

@@ -105,6 +105,7 @@ test('a packed Tutti installs globally, and its cluster survives kill -9', async
     [],
     'no sources are installed',
   )
+  assert.ok(files.includes('cli/examples/wordpress/compose.yaml'), 'the examples are installed')
   const tutti = join(prefix, 'bin', 'tutti')
   const page = await run(tutti, ['help', 'systemd'], { timeoutMs: HEALTHY_WITHIN_MS, env: SHELL })
   assert.match(
