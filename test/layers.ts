@@ -123,6 +123,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   'node/agent/': ['assignments/', 'prober/', 'container/', 'pod/', '*'],
   'node/dialects/native/': [
     'schema/',
+    'endpoints/',
     'manifest/',
     'workload-file.ts',
     'views/',

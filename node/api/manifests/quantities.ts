@@ -46,7 +46,7 @@ const MEMORY_UNITS: Readonly<Record<string, number>> = {
 }
 /** In descending order, which is the order in which a duration must list them. */
 const DURATION_UNITS = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 } as const
-const DURATION = new RegExp(
+export const DURATION = new RegExp(
   `^${Object.keys(DURATION_UNITS)
     .map(unit => `(?:(\\d{1,9}(?:\\.\\d{1,3})?)${unit})?`)
     .join('')}$`,

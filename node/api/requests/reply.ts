@@ -1,7 +1,11 @@
 /** The two kinds of response: a `Reply` with a body, and a `Takeover`, which hijacks the connection. */
 import type { Duplex } from 'node:stream'
 
-export type Reply = {
+declare const CONTENT: unique symbol
+
+export type Reply<Content = unknown> = {
+  /** A phantom field that is never set. It lets the type checker compare a serialized body with the documented one. */
+  readonly [CONTENT]?: Content
   readonly status: number
   /** Header names are lower case. With `keep-alive: timeout=SECONDS`, the idle connection stays open for that time. */
   readonly headers: Readonly<Record<string, string>>
@@ -27,7 +31,7 @@ export type Takeover = {
 
 export const isTakeover = (reply: Reply | Takeover): reply is Takeover => 'connect' in reply
 
-export const json = (value: unknown, status = 200): Reply => ({
+export const json = <Content>(value: Content, status = 200): Reply<Content> => ({
   status,
   headers: { 'content-type': 'application/json' },
   body: `${JSON.stringify(value)}\n`,
@@ -37,7 +41,7 @@ export const json = (value: unknown, status = 200): Reply => ({
 export const empty = (status = 204): Reply => ({ status, headers: {}, body: '' })
 
 /** Streams the values as newline-delimited JSON. */
-export const jsonLines = (values: AsyncIterable<unknown>): Reply => ({
+export const jsonLines = <Line>(values: AsyncIterable<Line>): Reply<AsyncIterable<Line>> => ({
   status: 200,
   headers: { 'content-type': 'application/x-ndjson' },
   body: linesOf(values),

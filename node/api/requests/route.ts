@@ -8,7 +8,7 @@ export type Params = Readonly<Record<string, string>>
 
 export type RouteResult = Reply | Takeover
 
-export type Handler = (request: ApiRequest, params: Params) => RouteResult | Promise<RouteResult>
+export type Handler<Result = RouteResult> = (request: ApiRequest, params: Params) => Result | Promise<Result>
 
 export type Method = 'GET' | 'HEAD' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
 

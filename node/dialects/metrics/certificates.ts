@@ -20,7 +20,7 @@ export const certificateFamilies = async (
     const report = site === undefined ? null : await describe(site)
     if (report !== null) reports.push({ ...report, host: host || '*' })
   }
-  return familiesOf(reports, ({ host }) => ({ host }), [
+  return familiesOf(reports, { host: ({ host }) => host }, [
     [
       'tutti_certificate_expiry_timestamp_seconds',
       'When the certificate of a hostname expires, in Unix time.',

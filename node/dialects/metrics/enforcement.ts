@@ -13,7 +13,7 @@ export const reloadFamilies = ({ nodes }: State, self: string): readonly Family[
       return hasFailed || id === self ? { member: name, program, hasFailed } : []
     }),
   )
-  return familiesOf(samples, ({ member, program }) => ({ member, program }), [
+  return familiesOf(samples, { member: one => one.member, program: one => one.program }, [
     [
       'tutti_reload_failed',
       'Whether the last reload of nftables or HAProxy failed on a node.',

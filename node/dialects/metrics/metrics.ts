@@ -9,7 +9,7 @@ import { json, type Reply } from '../../api/requests/reply.ts'
 import { certificateFamilies } from './certificates.ts'
 import { policyFamilies, reloadFamilies } from './enforcement.ts'
 import { actorFamilies, apiFamilies, gossipFamilies, programFamilies, raftFamilies } from './own.ts'
-import { CONTENT_TYPE, formatMetrics } from './text.ts'
+import { CONTENT_TYPE, type Family, formatMetrics } from './text.ts'
 import { clusterFamilies, containerFamilies, machineFamilies } from './work.ts'
 import { workloadCounts } from './workload-counts.ts'
 
@@ -35,27 +35,29 @@ const textReply = (body: string, status = 200): Reply => ({
   body,
 })
 
-const scrape = async (deps: DialectDeps): Promise<Reply> => {
+const scrape = async (deps: DialectDeps): Promise<Reply> =>
+  textReply(formatMetrics(await collectMetrics(deps)))
+
+/** Returns every metric family of this node, even those without samples. `npm run docs` lists them. */
+export const collectMetrics = async (deps: DialectDeps): Promise<readonly Family[]> => {
   const use = await deps.stats()
   const isLeading = deps.consensus.status().role === 'leader'
   const certificates = isLeading ? await certificateFamilies(deps.gateway.state(), deps) : []
   const input = viewInputOf(deps)
   const isLeader = input.status.role === 'leader'
-  return textReply(
-    formatMetrics([
-      ...programFamilies(input, deps.loopLagMs()),
-      ...raftFamilies(input),
-      ...gossipFamilies(input),
-      ...reloadFamilies(input.state, deps.node.id),
-      ...actorFamilies(deps.actors()),
-      ...apiFamilies(deps.requestCounts()),
-      ...machineFamilies(use),
-      ...containerFamilies(input, use),
-      ...(isLeader ? policyFamilies(input.state) : []),
-      ...(isLeader ? clusterFamilies(input, workloadCounts(input.state)) : []),
-      ...certificates,
-    ]),
-  )
+  return [
+    ...programFamilies(input, deps.loopLagMs()),
+    ...raftFamilies(input),
+    ...gossipFamilies(input),
+    ...reloadFamilies(input.state, deps.node.id),
+    ...actorFamilies(deps.actors()),
+    ...apiFamilies(deps.requestCounts()),
+    ...machineFamilies(use),
+    ...containerFamilies(input, use),
+    ...(isLeader ? policyFamilies(input.state) : []),
+    ...(isLeader ? clusterFamilies(input, workloadCounts(input.state)) : []),
+    ...certificates,
+  ]
 }
 
 /**

@@ -13,7 +13,7 @@ export const programFamilies = (
 ): readonly Family[] => {
   const { user, system } = process.cpuUsage()
   return [
-    ...familiesOf([self], ({ version, runtime }) => ({ version, runtime }), [
+    ...familiesOf([self], { version: node => node.version, runtime: node => node.runtime }, [
       ['tutti_build_info', 'The version of the node, as labels. Always 1.', () => 1],
     ]),
     metric('process_cpu_seconds_total', 'CPU time that the daemon has used.', (user + system) / 1_000_000),
@@ -43,7 +43,7 @@ export const raftFamilies = ({ status, state }: ViewInput): readonly Family[] =>
     seconds(status.writes?.worstMs),
   ),
   metric('tutti_raft_is_stopped', 'Whether a disk error has stopped Raft here.', status.fatal !== null),
-  ...familiesOf(status.followers, ({ id }) => ({ follower: nameOfNode(state, id) }), [
+  ...familiesOf(status.followers, { follower: ({ id }) => nameOfNode(state, id) }, [
     [
       'tutti_raft_follower_missing_entries',
       'How many entries a follower lags behind. Reported by the leader.',
@@ -53,7 +53,7 @@ export const raftFamilies = ({ status, state }: ViewInput): readonly Family[] =>
 ]
 
 export const gossipFamilies = ({ members, connected, missing }: ViewInput): readonly Family[] => [
-  ...familiesOf(['alive', 'suspect', 'dead', 'left'], state => ({ state }), [
+  ...familiesOf(['alive', 'suspect', 'dead', 'left'], { state: state => state }, [
     [
       'tutti_gossip_members',
       'Members by their state, as this node sees them.',
@@ -72,7 +72,7 @@ export const actorFamilies = (actors: readonly ActorStatus[]): readonly Family[]
   const groups = [...Map.groupBy(actors, ({ path }) => path.split('/').find(part => part !== '') ?? path)]
   const sumOf = (own: readonly ActorStatus[], name: 'mailbox' | 'droppedCount' | 'restartCount'): number =>
     own.reduce((sum, each) => sum + each[name], 0)
-  return familiesOf(groups, ([actor]) => ({ actor }), [
+  return familiesOf(groups, { actor: ([actor]) => actor }, [
     ['tutti_actor_waiting_messages', 'Messages in mailboxes.', ([, own]) => sumOf(own, 'mailbox')],
     [
       'tutti_actor_dropped_messages_total',
@@ -83,14 +83,23 @@ export const actorFamilies = (actors: readonly ActorStatus[]): readonly Family[]
   ])
 }
 
+type ResultCount = readonly [result: string, count: number]
+
+/** Splits a result such as `GET 200` into labels. */
+const RESULT_LABELS = {
+  method: ([result]: ResultCount): string => result.split(' ')[0] ?? '',
+  code: ([result]: ResultCount): string => result.split(' ')[1] ?? '',
+}
+
 export const apiFamilies = ({ byResult, durations }: RequestCounts): readonly Family[] => [
-  ...familiesOf([...byResult], ([result]) => labelsOfResult(result), [
+  ...familiesOf([...byResult], RESULT_LABELS, [
     ['tutti_api_requests_total', 'Requests that this node has served.', ([, count]) => count],
   ]),
   {
     name: 'tutti_api_request_duration_seconds',
     type: 'histogram',
     help: 'The duration of requests.',
+    labelNames: [],
     samples: [
       ...DURATION_BOUNDS.map((bound, at) => ({
         suffix: '_bucket',
@@ -103,9 +112,3 @@ export const apiFamilies = ({ byResult, durations }: RequestCounts): readonly Fa
     ],
   },
 ]
-
-/** Splits a key such as `GET 200` into labels. */
-const labelsOfResult = (result: string) => {
-  const [method = '', code = ''] = result.split(' ')
-  return { method, code }
-}

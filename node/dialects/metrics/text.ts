@@ -13,6 +13,8 @@ export type Family = {
   readonly name: string
   readonly type: 'counter' | 'gauge' | 'histogram'
   readonly help: string
+  /** The labels of its samples, known even while there is no sample. */
+  readonly labelNames: readonly string[]
   readonly samples: readonly Sample[]
 }
 
@@ -50,18 +52,25 @@ export const metric = (name: string, help: string, value: Value): Family => ({
   name,
   type: typeOf(name),
   help,
+  labelNames: [],
   samples: [{ value }],
 })
 
-/** Builds a metric family for each row, with a sample for each item. */
+/** Builds a metric family for each row, with a sample for each item. `labels` reads each label from an item. */
 export const familiesOf = <Item>(
   items: readonly Item[],
-  labelsOf: (item: Item) => Readonly<Record<string, string>>,
+  labels: Readonly<Record<string, (item: Item) => string>>,
   rows: readonly (readonly [name: string, help: string, read: (item: Item) => Value])[],
-): readonly Family[] =>
-  rows.map(([name, help, read]) => ({
+): readonly Family[] => {
+  const labelled = items.map(item => ({
+    item,
+    labels: Object.fromEntries(Object.entries(labels).map(([name, read]) => [name, read(item)])),
+  }))
+  return rows.map(([name, help, read]) => ({
     name,
     type: typeOf(name),
     help,
-    samples: items.map(item => ({ labels: labelsOf(item), value: read(item) })),
+    labelNames: Object.keys(labels),
+    samples: labelled.map(({ item, labels }) => ({ labels, value: read(item) })),
   }))
+}

@@ -18,6 +18,12 @@ export const machineFamilies = ({ machine }: NodeUse): readonly Family[] => [
 
 type Used = { readonly pod: Pod; readonly use: ContainerUse }
 
+const POD_LABELS = {
+  workload: ({ pod }: Pick<Used, 'pod'>): string => pod.workload,
+  pod: ({ pod }: Pick<Used, 'pod'>): string => slotKey(pod.workload, pod.slot),
+}
+const CONTAINER_LABELS = { ...POD_LABELS, container: ({ use }: Used): string => use.container }
+
 /**
  * The newest local pod of each slot. During a start-first update two pods share a slot, which would give one series two
  * values.
@@ -36,9 +42,8 @@ export const containerFamilies = (input: ViewInput, { containers }: NodeUse): re
     const pod = byId.get(use.pod)
     return pod === undefined ? [] : [{ pod, use }]
   })
-  const labelsOf = ({ pod, use }: Used) => ({ ...labelsOfPod(pod), container: use.container })
   return [
-    ...familiesOf(used, labelsOf, [
+    ...familiesOf(used, CONTAINER_LABELS, [
       ['tutti_container_cpu_used_cores', 'Cores in use.', ({ use }) => coresOf(use.cpuMillis)],
       ['tutti_container_memory_bytes', 'Memory in use.', ({ use }) => use.memoryBytes],
       ['tutti_container_memory_limit_bytes', 'The memory limit.', ({ use }) => use.memoryLimitBytes],
@@ -53,13 +58,13 @@ export const containerFamilies = (input: ViewInput, { containers }: NodeUse): re
       ],
       ['tutti_container_processes', 'Processes in the container.', ({ use }) => use.processes],
     ]),
-    ...familiesOf(live, labelsOfPod, [
-      ['tutti_pod_restarts_total', 'Restarts of containers in the pod.', ({ restarts }) => restarts],
-    ]),
+    ...familiesOf(
+      live.map(pod => ({ pod })),
+      POD_LABELS,
+      [['tutti_pod_restarts_total', 'Restarts of containers in the pod.', ({ pod }) => pod.restarts]],
+    ),
   ]
 }
-
-const labelsOfPod = ({ workload, slot }: Pod) => ({ workload, pod: slotKey(workload, slot) })
 
 /** Cluster-wide metrics. Only the leader exports them, so that they are not duplicated for each node. */
 export const clusterFamilies = (
@@ -68,14 +73,14 @@ export const clusterFamilies = (
 ): readonly Family[] => {
   const nodes = [...state.nodes.values()]
   return [
-    ...familiesOf(workloads, ({ name }) => ({ workload: name }), [
+    ...familiesOf(workloads, { workload: ({ name }) => name }, [
       ['tutti_workload_wanted_pods', 'The desired number of pods.', ({ wanted }) => wanted],
       ['tutti_workload_healthy_pods', 'Pods that are ready.', ({ healthy }) => healthy],
       ['tutti_workload_pending_pods', 'Pods that wait for a node.', ({ pending }) => pending],
       ['tutti_workload_failing_pods', 'Pods that are crash-looping.', ({ failing }) => failing],
       ['tutti_workload_version', 'The version. It grows with each update.', ({ version }) => version],
     ]),
-    ...familiesOf(['alive', 'dead'], state => ({ state }), [
+    ...familiesOf(['alive', 'dead'], { state: state => state }, [
       ['tutti_nodes', 'Nodes by their state.', value => nodes.filter(({ state }) => state === value).length],
     ]),
     metric(

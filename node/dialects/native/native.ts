@@ -1,5 +1,5 @@
 /**
- * Tutti's own HTTP API, which the CLI and the dashboard use. `schema/` defines its JSON types, and schema/api.ts lists
+ * Tutti's own HTTP API, which the CLI and the dashboard use. `schema/` defines its JSON types, and `endpoints/` lists
  * all routes. A handler in `routes/` parses the request, calls an operation of node/api/operations/ or reads the local
  * replica, and renders the result with `views/`. `sessions/` has the routes for exec, attach and other streams to
  * containers. `workload-file.ts` and `manifest/` parse workload files, for both this API and the CLI.
@@ -18,6 +18,7 @@ import { nameRoutes } from './routes/names.ts'
 import { nodeRoutes } from './routes/nodes.ts'
 import { readRoutes } from './routes/read.ts'
 import { recoveryRoutes } from './routes/recovery.ts'
+import { referenceRoutes } from './routes/references.ts'
 import { scheduleRoutes } from './routes/schedules.ts'
 import { serviceRoutes } from './routes/services.ts'
 import { shareRoutes } from './routes/shares.ts'
@@ -70,6 +71,7 @@ export const nativeDialect = (deps: DialectDeps): Dialect => ({
       ...liveRoutes(deps),
       ...chaosRoutes(operations),
       ...statsRoutes(deps),
+      ...referenceRoutes(),
     ]
     for (const { path, access, handler, method } of all) {
       const named: Handler = (request, params) =>

@@ -103,6 +103,8 @@ type Sample = {
 const SAMPLES: { readonly [Route in keyof typeof ACCESS]: Sample } = {
   'GET /whoami': {},
   'GET /version': {},
+  'GET /openapi.json': {},
+  'GET /workload.schema.json': {},
   'POST /login-links': { body: {} },
   'GET /status': {},
   'GET /nodes': {},

@@ -10,6 +10,8 @@ const admin = { role: 'admin', scope: 'cluster' } as const
 export const ACCESS = {
   'GET /whoami': { role: 'viewer', scope: 'any' },
   'GET /version': { role: 'viewer', scope: 'any' },
+  'GET /openapi.json': { role: 'viewer', scope: 'any' },
+  'GET /workload.schema.json': { role: 'viewer', scope: 'any' },
   // The link has the permissions of the caller.
   'POST /login-links': { role: 'viewer', scope: 'any' },
 

@@ -12,27 +12,43 @@ const RUNS_KEPT_MAX = 1_000
 const KEEP_DEFAULT = { succeeded: 3, failed: 1 }
 
 const keepShape = {
+  /** The number of successful runs to retain. Default: 3. */
   succeeded: int(0, RUNS_KEPT_MAX).optional(),
+  /** The number of failed runs to retain. Default: 1. */
   failed: int(0, RUNS_KEPT_MAX).optional(),
 }
 
 const scheduleShape = {
+  /** A cron expression such as `0 3 * * *`, or a list of them. */
   cron: textOrList(loose).optional(),
+  /** An ISO 8601 interval such as `PT15M`. Beside another trigger, a duration such as `1h`. */
   interval: loose.optional(),
+  /** Starts one run this long after the schedule was created, changed or resumed. */
   initialDelay: read(parseDuration).optional(),
+  /** Starts a run this long after the previous one completed. */
   delay: read(parseInterval).optional(),
+  /** Starts a run each time that all these batches have succeeded again. */
   after: textOrList(loose).optional(),
+  /** A time zone such as `Europe/Berlin`. Default: UTC. */
   timeZone: loose.optional(),
+  /** A run that cannot start within this time is missed. */
   startWithin: read(parseInterval).optional(),
+  /** What happens when a run is due while the previous one is active. Default: `skip`. */
   overlap: z.enum(['allow', 'skip', 'replace']).optional(),
+  /** If true, no run starts automatically. */
   suspended: flag,
+  /** How many completed runs are retained. */
   keep: z.strictObject(keepShape).optional(),
 }
 
 export const batchShape = {
+  /** The number of pods of a batch that run at a time. Default: all. */
   parallelism: int(1, COUNT_MAX).optional(),
+  /** The batch fails if it has not succeeded after this time. */
   activeDeadline: read(parseInterval).optional(),
+  /** The workload is removed this long after it completes. */
   ttlAfterEnd: read(parseDuration).optional(),
+  /** When a batch runs: a cron expression, an interval such as `PT15M`, or a map. */
   schedule: z
     .preprocess(
       value =>
@@ -40,6 +56,7 @@ export const batchShape = {
       z.strictObject(scheduleShape),
     )
     .optional(),
+  /** Environment variables that a run may be given, with their defaults. `~` marks a required one. */
   parameters: z.record(z.string(), loose.nullable()).optional(),
 }
 

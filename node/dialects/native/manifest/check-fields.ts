@@ -12,34 +12,69 @@ const path = z.string().regex(/^\/[\x21-\x7e]*$/, 'must be a path that begins wi
 const portReference = z.union([name, int(0, 65_535)])
 
 const httpShape = {
+  /** The path to request. */
   path,
+  /** The name or number of the port. Default: the first. */
   port: portReference.optional(),
+  /** If true, the check uses HTTPS. */
   tls: flag,
+  /** Request headers. */
   headers: namesOf(/^[\w!#$%&'*+.^`|~-]{1,128}$/, 'a header name').optional(),
 }
-const grpcShape = { port: portReference.optional(), service: z.string().max(256).optional() }
+const grpcShape = {
+  /** The name or number of the port. Default: the first. */
+  port: portReference.optional(),
+  /** The service name for gRPC's health protocol. */
+  service: z.string().max(256).optional(),
+}
 
 export const check = z.strictObject({
+  /** A path that must respond with 2xx or 3xx, or a map. */
   http: z.union([path, z.strictObject(httpShape)]).optional(),
+  /** A port that must accept connections. `true` is the first port. */
   tcp: z.union([z.literal(true), portReference]).optional(),
+  /** A port with gRPC's health service, or a map. `true` is the first port. */
   grpc: z.union([z.literal(true), portReference, z.strictObject(grpcShape)]).optional(),
+  /** A command that must exit with 0. */
   exec: command.optional(),
+  /** The name or number of the port to check. Default: the first. */
   port: portReference.optional(),
+  /** The time between two checks. Default: `1s`. */
   interval: read(parseInterval).optional(),
+  /** The timeout of one check. Default: `2s`. */
   timeout: read(parseInterval).optional(),
+  /** The time after the start in which failures do not count. Default: `10s`. */
   startPeriod: read(parseDuration).optional(),
+  /** The number of consecutive failures after which the check has failed. Default: 3. */
   threshold: int(1, 100).optional(),
+  /** The time before the first check. */
   initialDelay: read(parseDuration).optional(),
+  /** The number of consecutive successes until the check passes again. Default: 1. */
   successThreshold: int(1, 100).optional(),
+  /** `report` only reports the failure. Default: `restart`. */
   onFailure: z.enum(['restart', 'report']).optional(),
+  /** If false, the container counts as ready before this check has passed. */
   delaysReadiness: z.boolean().optional(),
 })
 type CheckFields = z.infer<typeof check>
 type HttpFields = z.infer<z.ZodObject<typeof httpShape>>
 
 const hookShape = {
+  /** A command to run in the container. */
   exec: command.optional(),
-  http: z.union([path, z.strictObject({ path, port: portReference.optional() })]).optional(),
+  /** A path to request from the container, or a map. */
+  http: z
+    .union([
+      /** The path to request. */
+      path,
+      z.strictObject({
+        path,
+        /** The name or number of the port. Default: the first. */
+        port: portReference.optional(),
+      }),
+    ])
+    .optional(),
+  /** A time to wait. */
   sleep: read(parseInterval).optional(),
 }
 /** A string or a list is shorthand for `exec`. */

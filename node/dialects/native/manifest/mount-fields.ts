@@ -34,13 +34,21 @@ export const mode = as(
 
 /** The fields of one file source. A projected mount combines several sources in one directory. */
 const fileSourceShape = {
+  /** The config or secret whose keys become files. */
   config: objectName.optional(),
+  /** Matches only a config, or only a secret. */
   kind: configKind.optional(),
+  /** The keys to mount, with their file names. Default: all keys. */
   keys: namesOf(/^[\w.-]{1,253}$/, 'a key of a config').optional(),
+  /** The permissions of the files, such as `"0400"`. */
   mode: mode.optional(),
+  /** The owner of the files. */
   user: loose.optional(),
+  /** If true, a missing config or key is skipped. */
   optional: flag,
+  /** File names and the pod fields that they contain, such as `{ name: pod.name }`. */
   podInfo: z.record(z.string().max(FILES_MAX), podInfoName).optional(),
+  /** With `podInfo`, further files with literal content. */
   texts: z.record(z.string().max(FILES_MAX), z.string()).optional(),
 }
 const fileSource = z
@@ -56,18 +64,30 @@ const fileSource = z
   })
 
 const mountShape = {
+  /** The mount point in the container. */
   path: mountPath,
+  /** The name of a volume, which outlives the pod. */
   volume: objectName.optional(),
+  /** If true, each pod gets its own volume. */
   perSlot: flag,
+  /** The name of a directory that the containers share. It is removed with the pod. */
   emptyDir: matching(/^[\w.-]{1,63}$/, 'a name of letters, digits and dashes').optional(),
+  /** Keeps the `emptyDir` in memory, with this size. */
   memory: read(parseMemory).optional(),
+  /** Mount options of an `emptyDir` in memory, such as `noexec`. */
   options: z.array(loose).min(1).optional(),
+  /** A path on the node. */
   hostPath: inContainer.optional(),
+  /** Creates a missing `hostPath` as a file or directory. */
   create: z.enum(['file', 'directory']).optional(),
   ...fileSourceShape,
+  /** The files of several configs and `podInfo` in one directory. */
   projected: z.array(fileSource).min(1).max(SOURCES_MAX).optional(),
+  /** Mounts only this part of the source. */
   subPath: loose.optional(),
+  /** If true, the container cannot write to the mount. */
   readOnly: flag,
+  /** The mount propagation. */
   propagation: z.enum(['host-to-container', 'bidirectional']).optional(),
 }
 type Fields = z.infer<z.ZodObject<typeof mountShape>>
@@ -126,12 +146,19 @@ export const mount = z
   })
 
 const envFromShape = {
+  /** The name of the environment variable. Without it, all keys of the config become variables. */
   name: matching(/^[A-Za-z_][\w.-]{0,255}$/, 'a variable name').optional(),
+  /** The pod field that provides the value, such as `pod.name`. */
   podInfo: podInfoName.optional(),
+  /** The config or secret that provides the values. */
   config: objectName.optional(),
+  /** Matches only a config, or only a secret. */
   kind: configKind.optional(),
+  /** The key that provides the value. */
   key: loose.optional(),
+  /** A prefix for the names of all variables. */
   prefix: loose.optional(),
+  /** If true, a missing config or key is skipped. */
   optional: flag,
 }
 

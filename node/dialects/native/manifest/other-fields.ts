@@ -8,7 +8,7 @@ import { FILE_NAMES, GIVEN } from './as-file.ts'
 import { FIELDS } from './workload-fields.ts'
 
 /** Spec fields that a file expresses in a different form. */
-const OTHER_FORMS: Readonly<Record<string, readonly string[]>> = {
+export const OTHER_FORMS: Readonly<Record<string, readonly string[]>> = {
   pod: [...GIVEN],
   ...Object.fromEntries(
     ['health', 'readiness', 'startup'].map(name => [

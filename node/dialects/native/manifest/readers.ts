@@ -31,9 +31,29 @@ export const as = <Schema extends z.core.$ZodType>(kind: FieldKind, schema: Sche
 
 export const kindOf = (schema: z.core.$ZodType): FieldKind | undefined => kinds.get(schema)
 
+/** What a schema checks in a function, where the generator of the JSON Schema cannot see it. */
+export type Rule = {
+  readonly parse?: (value: unknown) => Parsed<unknown>
+  /** The pattern of a string, or of a map's keys. */
+  readonly pattern?: RegExp
+  readonly range?: readonly [least: number, most: number]
+}
+
+const rules = new WeakMap<z.core.$ZodType, Rule>()
+
+const withRule = <Schema extends z.core.$ZodType>(rule: Rule, schema: Schema): Schema => {
+  rules.set(schema, rule)
+  return schema
+}
+
+export const ruleOf = (schema: z.core.$ZodType): Rule | undefined => rules.get(schema)
+
 /** Wraps a parse function, such as those of quantities.ts, as a zod schema. */
-export const read = <T>(parse: (value: unknown) => Parsed<T>) =>
-  z.unknown().transform((value, context): T => unwrap(parse(value), context))
+export const read = <T>(parse: (value: unknown) => Parsed<T>, rule: Rule = { parse }) =>
+  withRule(
+    rule,
+    z.unknown().transform((value, context): T => unwrap(parse(value), context)),
+  )
 
 const unwrap = <T>(parsed: Parsed<T>, context: z.core.$RefinementCtx): T => {
   if (parsed.ok) return parsed.value
@@ -44,10 +64,12 @@ const unwrap = <T>(parsed: Parsed<T>, context: z.core.$RefinementCtx): T => {
 export const matching = (pattern: RegExp, what: string) =>
   as(
     'word',
-    read<string>(value =>
-      typeof value === 'string' && pattern.test(value)
-        ? { ok: true, value }
-        : { ok: false, message: `must be ${what}, got ${formatValue(value)}` },
+    read<string>(
+      value =>
+        typeof value === 'string' && pattern.test(value)
+          ? { ok: true, value }
+          : { ok: false, message: `must be ${what}, got ${formatValue(value)}` },
+      { pattern },
     ),
   )
 
@@ -56,7 +78,7 @@ export const matching = (pattern: RegExp, what: string) =>
  * values.
  */
 export const int = (least: number, most: number) =>
-  read<number>(value => parseInteger(value, { least, most }))
+  read<number>(value => parseInteger(value, { least, most }), { range: [least, most] })
 
 export const parseInteger = (
   value: unknown,
@@ -83,14 +105,17 @@ export const loose = as(
 )
 
 export const namesOf = (pattern: RegExp, what: string) =>
-  z.record(z.string(), loose).superRefine((map, context) => {
-    const keys = Object.keys(map)
-    if (keys.length > NAMES_MAX)
-      context.addIssue({ code: 'custom', message: `has more than ${NAMES_MAX} names` })
-    for (const key of keys) {
-      if (!pattern.test(key)) context.addIssue({ code: 'custom', path: [key], message: `is not ${what}` })
-    }
-  })
+  withRule(
+    { pattern },
+    z.record(z.string(), loose).superRefine((map, context) => {
+      const keys = Object.keys(map)
+      if (keys.length > NAMES_MAX)
+        context.addIssue({ code: 'custom', message: `has more than ${NAMES_MAX} names` })
+      for (const key of keys) {
+        if (!pattern.test(key)) context.addIssue({ code: 'custom', path: [key], message: `is not ${what}` })
+      }
+    }),
+  )
 
 /**
  * Splits a command line into arguments. Rejects shell syntax, because no shell runs the command and the process would

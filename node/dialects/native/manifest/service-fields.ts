@@ -70,26 +70,38 @@ const parseServicePort = (value: unknown): Parsed<Readonly<Record<string, unknow
 }
 
 const servicePortShape = {
+  /** The port's name. Default: that of the pod's port. */
   name: name.optional(),
+  /** The port of the service's own address. Default: `target`. */
   port: int(1, PORT_MAX).optional(),
+  /** The port of the pod, by number or name. Default: `port`. */
   target: as('word', read(parseTarget)).optional(),
+  /** The port that is open on every node. `true` picks any free one. */
   published: read(parsePublished).optional(),
+  /** Default: `tcp`. */
   protocol: z.enum(['tcp', 'udp']).optional(),
 }
 const servicePort = z.preprocess(shorthand(parseServicePort), z.strictObject(servicePortShape))
 
 export const serviceFields = z.strictObject({
+  /** Ports, such as `80`, `"8080:80"` (port 8080 of every node) or `"53:53/udp"`. */
   ports: z
     .preprocess(
       value => (typeof value === 'string' || typeof value === 'number' ? [value] : value),
       z.array(servicePort).max(PORTS_MAX),
     )
     .optional(),
+  /** A virtual IP address from the service CIDR. With `none`, the service is headless. */
   address: matching(/^(?:none|\d{1,3}(?:\.\d{1,3}){3})$/, 'an IPv4 address, or none').optional(),
+  /** The session affinity timeout, such as `10m`. */
   affinity: read(parseInterval).optional(),
+  /** The load balancing algorithm. Default: `round-robin`. */
   balance: z.enum(['round-robin', 'least-connections']).optional(),
+  /** If true, a node forwards only to its own pods. */
   localOnly: flag,
+  /** If true, pods that are not ready also get connections. */
   publishNotReady: flag,
+  /** If true, connections begin with the client's address, in version 2 of the PROXY protocol. */
   proxyProtocol: flag,
 })
 export type ServiceFields = z.infer<typeof serviceFields>

@@ -37,18 +37,29 @@ const parseSite = (value: unknown): Parsed<{ readonly host: string; readonly pat
 }
 
 const siteShape = {
+  /** A hostname, or a wildcard such as `*.example.com`. Default: every name that has no site. */
   host: read(parseHost).optional(),
+  /** A path prefix. */
   path: loose.optional(),
+  /** If true, matches only the exact path. */
   exact: flag,
+  /** The number or name of a port of the service or container. Default: the first. */
   port: z.union([z.number(), loose]).optional(),
+  /** If true, removes the path prefix before the request reaches a pod. */
   stripPath: flag,
+  /** If true, enables sticky sessions by a cookie. */
   sticky: flag,
+  /** `optional` also serves plain HTTP, and `off` only HTTP. Default: `required`. */
   https: z.enum(['required', 'optional', 'off']).optional(),
+  /** A secret with `tls.crt` and `tls.key`. By default the cluster orders a certificate. */
   certificate: loose.optional(),
+  /** A regular expression that the path must also match. */
   pathPattern: loose.optional(),
+  /** Addresses or CIDR ranges of proxies in front, whose `X-Forwarded-For` is trusted. */
   trustedProxies: texts.optional(),
   ...ruleShape,
   // `asFile` converts a spec's `rules` to the fields above. They remain only if those fields cannot express them.
+  /** The stored form of the site's rules, as in exported files. */
   rules: read<never>(() => ({
     ok: false,
     message: `must be as "tutti workloads -o yaml" shows them; to add a rule, write one of the fields ${RULE_FIELDS.join(', ')} instead`,

@@ -73,7 +73,14 @@ const parseRate = (value: unknown): Parsed<{ readonly requests: number; readonly
   return { ok: false, message: `must be a rate such as 100/s or 5/10m, got ${formatValue(value)}` }
 }
 
-const redirect = mapOr('to', { to: loose, pattern: loose.optional(), status: int(301, 308).optional() })
+const redirect = mapOr('to', {
+  /** The target, such as `example.com` or `https://example.com/`. */
+  to: loose,
+  /** An RE2 expression for the whole URL. `to` may refer to its groups. */
+  pattern: loose.optional(),
+  /** The HTTP status. Default: 308. */
+  status: int(301, 308).optional(),
+})
 
 /** A target without a path keeps the request's path and query. A target without a scheme keeps the request's scheme. */
 const buildRedirect = ({
@@ -100,11 +107,17 @@ const headers = (side: 'request' | 'response') =>
   )
 
 const basicAuth = mapOr('users', {
+  /** Lines in htpasswd format. */
   users: texts.optional(),
+  /** A secret with the users. */
   secret: loose.optional(),
+  /** The secret's key with htpasswd lines. Without it, each key is a user. */
   key: loose.optional(),
+  /** The name that browsers show. */
   realm: loose.optional(),
+  /** A header in which pods get the user's name. */
   userHeader: loose.optional(),
+  /** If true, pods do not get the `Authorization` header. */
   removeHeader: flag,
 })
 
@@ -134,8 +147,16 @@ const buildBasicAuth = ({
  * checks, so that they cannot satisfy those checks.
  */
 export const ruleShape = {
+  /** HTTP Strict Transport Security: `true` for a year, a duration, or a map. */
   hsts: asRules(
-    mapOr('maxAge', { maxAge: read(parseHstsAge).optional(), includeSubdomains: flag, preload: flag }),
+    mapOr('maxAge', {
+      /** How long browsers insist on HTTPS. Default: a year. */
+      maxAge: read(parseHstsAge).optional(),
+      /** If true, the policy also covers subdomains. */
+      includeSubdomains: flag,
+      /** If true, sends the `preload` directive. */
+      preload: flag,
+    }),
     ({ maxAge = YEAR_SECONDS, includeSubdomains, preload }) =>
       maxAge === null
         ? []
@@ -147,21 +168,38 @@ export const ruleShape = {
             },
           ],
   ),
+  /** Headers to set on responses. An empty string removes a header. */
   responseHeaders: headers('response'),
+  /** Addresses or CIDR ranges whose clients get 403. */
   denyIps: asRules(texts, deny => (deny.length === 0 ? [] : [{ type: 'ip-filter', deny }])),
+  /** Addresses or CIDR ranges. All other clients get 403. */
   allowIps: asRules(texts, allow => [{ type: 'ip-filter', allow }]),
+  /** The request rate limit of each client, such as `100/s`, or a map. */
   rateLimit: asRules(
-    mapOr('rate', { rate: read(parseRate), burst: int(1, 1_000_000_000).optional() }),
+    mapOr('rate', {
+      /** A rate such as `100/s` or `5/10m`. */
+      rate: read(parseRate),
+      /** The number of requests allowed at once. Default: the rate's number. */
+      burst: int(1, 1_000_000_000).optional(),
+    }),
     ({ rate, burst = rate.requests }) => [{ type: 'rate-limit', ...rate, burst }],
   ),
+  /** Redirects requests: a target, a map, or a list. */
   redirect: asRules(oneOrList(redirect), value => [value].flat().map(buildRedirect)),
+  /** Cross-origin resource sharing: the allowed origins, or a map. */
   cors: asRules(
     mapOr('origins', {
+      /** The allowed origins, or `*`. */
       origins: texts,
+      /** The allowed methods. */
       methods: texts.optional(),
+      /** The allowed request headers. */
       headers: texts.optional(),
+      /** The response headers that scripts may read. */
       exposeHeaders: texts.optional(),
+      /** If true, requests may carry credentials. */
       credentials: flag,
+      /** How long browsers may cache a preflight response. */
       maxAge: read(parseSeconds).optional(),
     }),
     ({ exposeHeaders, credentials, maxAge, ...same }) => [
@@ -176,21 +214,39 @@ export const ruleShape = {
       },
     ],
   ),
+  /** The largest request body, such as `10M`. */
   bodyLimit: asRules(read(parseMemory), bytesMax => [{ type: 'body-limit', bytesMax }]),
+  /** HTTP basic authentication: htpasswd lines, or a map. */
   basicAuth: asRules(basicAuth, fields => [buildBasicAuth(fields)]),
+  /** Lets another service authorise each request: its URL, or a map. */
   forwardAuth: asRules(
     mapOr('url', {
+      /** The URL of the authentication service. A 2xx status admits the request. */
       url: loose,
+      /** The client's headers that the service gets. Default: all. */
       requestHeaders: texts.optional(),
+      /** The headers of the service's response that pods get. */
       responseHeaders: texts.optional(),
+      /** The URL to which a 401 redirects. */
       signIn: loose.optional(),
     }),
     ({ signIn, ...same }) => [{ type: 'forward-auth', ...omitUndefined({ ...same, signInUrl: signIn }) }],
   ),
-  rewrite: asRules(oneOrList(z.strictObject({ pattern: loose, to: loose })), value =>
-    [value].flat().map(step => ({ type: 'rewrite', ...step })),
+  /** Rewrites the path that pods get: a map, or a list. */
+  rewrite: asRules(
+    oneOrList(
+      z.strictObject({
+        /** An RE2 expression for the path. */
+        pattern: loose,
+        /** The replacement. It may refer to groups, as in `$1`. */
+        to: loose,
+      }),
+    ),
+    value => [value].flat().map(step => ({ type: 'rewrite', ...step })),
   ),
+  /** Headers to set on requests to the pods. An empty string removes a header. */
   requestHeaders: headers('request'),
+  /** If true, compresses text responses with Brotli or gzip. */
   compress: asRules(flag, isOn => (isOn ? [{ type: 'compress' }] : [])),
 }
 

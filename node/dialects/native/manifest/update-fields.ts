@@ -45,24 +45,38 @@ const durationOrNever = read<number | null>(value =>
 )
 
 export const updateShape = {
+  /** The number of pods replaced at a time, such as `2` or `25%`. Default: 1. */
   parallelism: amount(1).optional(),
+  /** With `start-first`, the new pod is ready before the old one stops. */
   order: z.enum(['stop-first', 'start-first']).optional(),
+  /** How many new pods may run beside the old ones. */
   surge: int(0, COUNT_MAX).optional(),
+  /** How long a new pod must stay ready before the next is replaced. Default: `5s`. */
   minReady: read(parseInterval).optional(),
+  /** A pause after each new pod that has become available. */
   delay: read(parseDuration).optional(),
+  /** What happens when the update fails. Default: `rollback`. */
   onFailure: z.enum(['rollback', 'pause', 'continue', 'wait']).optional(),
+  /** The share of new pods that may fail before the update has failed, such as `20%`. */
   maxFailures: ratio.optional(),
+  /** The update fails after this time without progress, or `never`. Default: `10m`. */
   deadline: durationOrNever.optional(),
+  /** Starts this many new pods first, then waits for `tutti promote`. */
   canary: int(1, COUNT_MAX).optional(),
+  /** If true, all new pods start beside the old ones, and get connections when promoted. */
   blueGreen: flag,
+  /** Pods 1 to this number keep their version. */
   partition: int(0, COUNT_MAX).optional(),
+  /** If true, new `labels` are applied to running pods without replacing them. */
   keepsRelabelled: flag,
 }
 
 type UpdateFields = z.infer<z.ZodObject<typeof updateShape>>
 
 const unreachableShape = {
+  /** The pods of a dead node are replaced after this time, or `never`. Default: at once. */
   replaceAfter: durationOrNever.optional(),
+  /** Self-fencing: a partitioned node stops the pods after this time. */
   stopAfter: read(parseInterval).optional(),
 }
 
@@ -73,29 +87,48 @@ const positive = read<number>(value => {
     : { ok: false, message: `must be a number above 0, got ${formatValue(value)}` }
 })
 
-const scaleQueryShape = { url: z.string(), query: z.string(), value: positive }
+const scaleQueryShape = {
+  /** The URL of the Prometheus server. */
+  url: z.string(),
+  /** A PromQL query. */
+  query: z.string(),
+  /** The target value for each pod. */
+  value: positive,
+}
 
 const autoscaleShape = {
+  /** The minimum number of pods. Default: 1. */
   min: int(1, COUNT_MAX).optional(),
+  /** The maximum number of pods. */
   max: int(1, COUNT_MAX),
+  /** The target CPU usage as a share of the reservation, such as `70%`. */
   cpu: percent().optional(),
+  /** The target memory usage as a share of the reservation, such as `70%`. */
   memory: percent().optional(),
+  /** The target number of new connections per second for each pod. */
   connections: positive.optional(),
+  /** Scales by the result of a Prometheus query. */
   query: z.strictObject(scaleQueryShape).optional(),
+  /** How long the load must stay low before pods are removed. */
   downAfter: read(parseDuration).optional(),
 }
 
 /** The top-level fields of the workload, as opposed to those under `update`. */
 export const changeShape = {
+  /** The disruption budget: the pods that may be stopped at a time, such as `2` or `25%`. */
   maxUnavailable: amount(0).optional(),
+  /** If true, pods start sequentially, each when the previous one is ready, and stop in reverse. */
   ordered: flag,
+  /** Higher priorities are scheduled first, and may preempt lower ones. Default: 0. */
   priority: read<number>(value => {
     const number = typeof value === 'string' && /^-?\d{1,7}$/.test(value) ? Number(value) : value
     return typeof number === 'number' && Number.isInteger(number)
       ? { ok: true, value: number }
       : { ok: false, message: `must be an integer, got ${formatValue(value)}` }
   }).optional(),
+  /** What happens when a pod's node is unreachable. */
   unreachable: z.strictObject(unreachableShape).optional(),
+  /** Horizontal autoscaling. */
   autoscale: z.strictObject(autoscaleShape).optional(),
 }
 

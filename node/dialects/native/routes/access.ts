@@ -6,10 +6,11 @@ import { ADMIN } from '../../../api/operations/operation.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { json, jsonLines } from '../../../api/requests/reply.ts'
 import { queryFlag } from '../../../api/requests/request.ts'
-import { type Route, route } from '../../../api/requests/route.ts'
+import type { Route } from '../../../api/requests/route.ts'
 import { pinOf } from '../../../membership/token.ts'
 import type { LoginLink, WhoamiView } from '../schema/access.ts'
 import { auditLines } from '../views/audit.ts'
+import { route } from './endpoint.ts'
 import { listOf } from './envelope.ts'
 
 export const accessRoutes = (deps: DialectDeps): readonly Route[] => [

@@ -5,10 +5,11 @@ import type { ContainerFault } from '../../../api/operations/chaos.ts'
 import type { Operations } from '../../../api/operations/operations.ts'
 import { json } from '../../../api/requests/reply.ts'
 import { readFields } from '../../../api/requests/request.ts'
-import { type Route, route } from '../../../api/requests/route.ts'
+import type { Route } from '../../../api/requests/route.ts'
 import type { Fault } from '../../../chaos/fault.ts'
 import { invalidField } from '../../../diagnostics/errors.ts'
 import { FAULTS, type FaultName } from '../schema/chaos.ts'
+import { route } from './endpoint.ts'
 import { callOf } from './envelope.ts'
 
 const FOR_MS = { min: 100, max: 600_000 } as const

@@ -6,9 +6,10 @@ import type { ConfigChange } from '../../../api/operations/configs.ts'
 import { isoTime, viewInputOf } from '../../../api/operations/view-input.ts'
 import { json } from '../../../api/requests/reply.ts'
 import { type ApiRequest, isStringMap, readFields } from '../../../api/requests/request.ts'
-import { type Route, route } from '../../../api/requests/route.ts'
+import type { Route } from '../../../api/requests/route.ts'
 import { invalidField, notFound } from '../../../diagnostics/errors.ts'
 import type { ConfigRequest, ConfigView, RecoveryKeyCreated } from '../schema/configs.ts'
+import { route } from './endpoint.ts'
 import { callOf, listOf, written } from './envelope.ts'
 
 export const configRoutes = (deps: DialectDeps): readonly Route[] => [
@@ -29,7 +30,7 @@ export const configRoutes = (deps: DialectDeps): readonly Route[] => [
 
 const routesFor = (deps: DialectDeps, kind: ConfigKind): readonly Route[] => {
   const { list, get, put, remove } = deps.operations.configs[`${kind}s`]
-  const path = `/${kind}s`
+  const path = `/${kind}s` as const
   const viewOf = (row: ConfigRow): ConfigView =>
     configView(
       row,
@@ -79,7 +80,10 @@ const configView = (row: ConfigRow, usedBy: readonly string[]): ConfigView => {
 }
 
 /** Returns the data of the requested version, or the current data if `requested` is null. Throws E_NOT_FOUND. */
-const dataOf = ({ spec, versions = [] }: ConfigRow, requested: string | null): ConfigView['data'] => {
+const dataOf = (
+  { spec, versions = [] }: ConfigRow,
+  requested: string | null,
+): NonNullable<ConfigView['data']> => {
   const current = (versions.at(-1)?.number ?? 0) + 1
   if (requested === null || requested === String(current)) return spec.data
   const version = versions.find(({ number }) => String(number) === requested)

@@ -25,7 +25,7 @@ export const callOf = (request: ApiRequest): Call => ({
 })
 
 /** The response to a write. Picks the fields of `WriteResult`, because callers pass an operation's whole result. */
-export const written = (result: Omit<WriteResult, 'apiVersion'>): Reply => {
+export const written = (result: Omit<WriteResult, 'apiVersion'>): Reply<WriteResult> => {
   const { index, changed, message, differences, placement } = result
   const dryRun = omitUndefined({ differences, placement })
   return json({ apiVersion: 'tutti/v1', index, changed, message, ...dryRun } satisfies WriteResult)

@@ -2,8 +2,9 @@
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { json } from '../../../api/requests/reply.ts'
-import { type Route, route } from '../../../api/requests/route.ts'
+import type { Route } from '../../../api/requests/route.ts'
 import type { ImageView } from '../schema/images.ts'
+import { route } from './endpoint.ts'
 import { listOf } from './envelope.ts'
 
 export const imageRoutes = (deps: DialectDeps): readonly Route[] => {

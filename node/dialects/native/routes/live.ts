@@ -5,11 +5,12 @@ import { VIEWER } from '../../../api/operations/operation.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { jsonLines } from '../../../api/requests/reply.ts'
 import { type ApiRequest, queryFlag } from '../../../api/requests/request.ts'
-import { type Route, route } from '../../../api/requests/route.ts'
+import type { Route } from '../../../api/requests/route.ts'
 import { createNotifier, pause } from '../../../async/stream.ts'
 import type { LiveUpdate } from '../schema/live.ts'
 import { createLiveView } from '../views/live.ts'
 import { prepareTimes } from '../views/schedules.ts'
+import { route } from './endpoint.ts'
 
 /** The minimum interval between updates. Users would not notice faster ones. */
 const PAUSE_MS = 100

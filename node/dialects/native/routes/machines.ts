@@ -12,9 +12,10 @@ import type { MachinesNow } from '../../../api/operations/machines/machines.ts'
 import { nameOfNode } from '../../../api/requests/names.ts'
 import { json } from '../../../api/requests/reply.ts'
 import { readFields } from '../../../api/requests/request.ts'
-import { type Route, route } from '../../../api/requests/route.ts'
+import type { Route } from '../../../api/requests/route.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import type { MachinesRequest, MachinesView } from '../schema/machines.ts'
+import { route } from './endpoint.ts'
 import { callOf, written } from './envelope.ts'
 
 const NUMBERS = ['min', 'max', 'idleMs', 'coolDownMs', 'startMs'] as const

@@ -4,9 +4,10 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { ownName } from '../../../api/requests/access.ts'
 import { json } from '../../../api/requests/reply.ts'
-import { type Route, route } from '../../../api/requests/route.ts'
+import type { Route } from '../../../api/requests/route.ts'
 import { invalidField } from '../../../diagnostics/errors.ts'
 import { lookupView } from '../views/names.ts'
+import { route } from './endpoint.ts'
 import { listOf } from './envelope.ts'
 
 const NAME = /^[!-~]{1,253}$/

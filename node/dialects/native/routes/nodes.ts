@@ -2,13 +2,14 @@
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { noLeader } from '../../../api/operations/cluster.ts'
 import { queryFlag, readFields } from '../../../api/requests/request.ts'
-import { type Handler, type Route, route } from '../../../api/requests/route.ts'
+import type { Route } from '../../../api/requests/route.ts'
+import { route, type WriteHandler } from './endpoint.ts'
 import { callOf, written } from './envelope.ts'
 
 export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly Route[] => {
   const { cluster, nodes } = operations
 
-  const drain: Handler = async (request, { name = '' }) => {
+  const drain: WriteHandler = async (request, { name = '' }) => {
     const fields = await readFields(request, ['withinMs'])
     const time = fields.has('withinMs') ? { withinMs: fields.number('withinMs') } : {}
     const result = await nodes.drain.run(callOf(request), { name, ...time })
@@ -18,14 +19,14 @@ export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly R
     return written({ ...result, message })
   }
 
-  const activate: Handler = async (request, { name = '' }) => {
+  const activate: WriteHandler = async (request, { name = '' }) => {
     await readFields(request, [])
     const result = await nodes.activate.run(callOf(request), { name })
     const message = `${result.node.name} is ${result.changed ? 'schedulable again' : 'already schedulable'}`
     return written({ ...result, message })
   }
 
-  const remove: Handler = async (request, { name = '' }) => {
+  const remove: WriteHandler = async (request, { name = '' }) => {
     const result = await nodes.remove.run(callOf(request), { name, isForced: queryFlag(request, 'force') })
     const message = result.changed
       ? `${result.node.name} is removed; its key is not admitted again`
@@ -33,13 +34,13 @@ export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly R
     return written({ ...result, message })
   }
 
-  const leave: Handler = async request => {
+  const leave: WriteHandler = async request => {
     await readFields(request, [])
     const result = await nodes.leave.run(callOf(request), undefined)
     return written({ ...result, message: `${node.name} has moved its work away and left the cluster` })
   }
 
-  const setVoters: Handler = async request => {
+  const setVoters: WriteHandler = async request => {
     const fields = await readFields(request, ['count'])
     const result = await cluster.setVoters.run(callOf(request), { count: fields.value('count') })
     return written({
@@ -49,7 +50,7 @@ export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly R
   }
 
   const setLossWait =
-    (domain: 'zone' | 'region'): Handler =>
+    (domain: 'zone' | 'region'): WriteHandler =>
     async request => {
       const fields = await readFields(request, ['waitMs'])
       // Null means "wait forever", so a missing field must not be read as null.
@@ -64,12 +65,13 @@ export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly R
       return written({ ...result, message: changed ? what : `${what}, as before` })
     }
 
-  const transfer: Handler = async request => {
+  const transfer: WriteHandler = async request => {
     const to = (await readFields(request, ['to'])).textOrNull('to')
     const result = await cluster.transfer.run(callOf(request), { to })
     if ('leader' in result) {
       if (request.isForwarded) throw noLeader()
-      return peers.forward(result.leader, request)
+      // The leader runs this same handler.
+      return peers.forward(result.leader, request) as ReturnType<WriteHandler>
     }
     const message = result.changed
       ? `${node.name} has handed leadership ${result.to === null ? 'over' : `to ${result.to}`}`

@@ -4,47 +4,61 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import { ADMIN, CLUSTER_VIEWER, VIEWER } from '../../../api/operations/operation.ts'
 import { raftView } from '../../../api/operations/raft-view.ts'
 import { type ViewInput, viewInputOf } from '../../../api/operations/view-input.ts'
-import { type Access, isOwn, ownName } from '../../../api/requests/access.ts'
-import { json } from '../../../api/requests/reply.ts'
+import { isOwn, ownName } from '../../../api/requests/access.ts'
+import { json, type Reply } from '../../../api/requests/reply.ts'
 import { queryFlag } from '../../../api/requests/request.ts'
-import { type Route, route } from '../../../api/requests/route.ts'
+import type { Handler, Route } from '../../../api/requests/route.ts'
 import type { Caller } from '../../../peers/caller.ts'
-import type { ActorView, VersionView } from '../schema/api.ts'
+import type { ActorView, List, VersionView } from '../schema/api.ts'
 import { tokensView } from '../views/access.ts'
 import { digestView, membersView, nodesView, statusView } from '../views/cluster.ts'
 import { explainSettings, explainView } from '../views/explain.ts'
 import { prepareTimes } from '../views/schedules.ts'
 import { checkTarget } from '../views/target.ts'
 import { podsView, workloadsView, workloadView } from '../views/workloads.ts'
+import { route } from './endpoint.ts'
 import { callOf, listOf } from './envelope.ts'
 
 export const readRoutes = (deps: DialectDeps): readonly Route[] => {
   const { operations, node, actors } = deps
-  const list = (
-    path: string,
-    access: Access,
-    view: (input: ViewInput, caller: Caller) => readonly unknown[],
-  ): Route =>
-    route('GET', path, access, ({ caller }) => {
+  const list =
+    <Item>(view: (input: ViewInput, caller: Caller) => readonly Item[]): Handler<Reply<List<Item>>> =>
+    ({ caller }) => {
       const input = viewInputOf(deps)
       return json(listOf(input, view(input, caller)))
-    })
+    }
   return [
-    list('/status', CLUSTER_VIEWER, input => [statusView(input)]),
-    list('/nodes', CLUSTER_VIEWER, nodesView),
-    list('/members', CLUSTER_VIEWER, membersView),
-    list('/raft', CLUSTER_VIEWER, input => [raftView(input)]),
+    route(
+      'GET',
+      '/status',
+      CLUSTER_VIEWER,
+      list(input => [statusView(input)]),
+    ),
+    route('GET', '/nodes', CLUSTER_VIEWER, list(nodesView)),
+    route('GET', '/members', CLUSTER_VIEWER, list(membersView)),
+    route(
+      'GET',
+      '/raft',
+      CLUSTER_VIEWER,
+      list(input => [raftView(input)]),
+    ),
     route('GET', '/digest', CLUSTER_VIEWER, async () => {
       const input = viewInputOf(deps)
       return json(listOf(input, [await digestView(input, deps.clock)]))
     }),
-    list('/actors', CLUSTER_VIEWER, () =>
-      actors().map(actor => ({ ...actor, node: node.name }) satisfies ActorView),
+    route(
+      'GET',
+      '/actors',
+      CLUSTER_VIEWER,
+      list(() => actors().map(actor => ({ ...actor, node: node.name }) satisfies ActorView)),
     ),
-    list('/version', { role: 'viewer', scope: 'any' }, () => [
-      { node: node.name, version: node.version, runtime: node.runtime } satisfies VersionView,
-    ]),
-    list('/tokens', ADMIN, tokensView),
+    route(
+      'GET',
+      '/version',
+      { role: 'viewer', scope: 'any' },
+      list(() => [{ node: node.name, version: node.version, runtime: node.runtime } satisfies VersionView]),
+    ),
+    route('GET', '/tokens', ADMIN, list(tokensView)),
     route('GET', '/workloads', VIEWER, async ({ caller }) => {
       await prepareTimes(deps.gateway.state())
       const input = viewInputOf(deps)

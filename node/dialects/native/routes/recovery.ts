@@ -3,8 +3,9 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { json, jsonLines } from '../../../api/requests/reply.ts'
 import { readFields } from '../../../api/requests/request.ts'
-import { type Route, route } from '../../../api/requests/route.ts'
+import type { Route } from '../../../api/requests/route.ts'
 import type { RecoveryResult, RecoveryView } from '../schema/api.ts'
+import { route } from './endpoint.ts'
 import { callOf, listOf } from './envelope.ts'
 
 export const recoveryRoutes = (deps: DialectDeps): readonly Route[] => {

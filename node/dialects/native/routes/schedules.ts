@@ -3,10 +3,11 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { json } from '../../../api/requests/reply.ts'
 import { readFields } from '../../../api/requests/request.ts'
-import { type Route, route } from '../../../api/requests/route.ts'
+import type { Route } from '../../../api/requests/route.ts'
 import { API_VERSION } from '../schema/api.ts'
 import type { RunRequest, RunResult } from '../schema/schedules.ts'
 import { runsView } from '../views/schedules.ts'
+import { route } from './endpoint.ts'
 import { callOf, listOf } from './envelope.ts'
 
 export const scheduleRoutes = (deps: DialectDeps): readonly Route[] => {

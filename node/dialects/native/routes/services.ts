@@ -5,10 +5,11 @@ import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { isOwn } from '../../../api/requests/access.ts'
 import { json } from '../../../api/requests/reply.ts'
 import { readFields } from '../../../api/requests/request.ts'
-import { type Route, route } from '../../../api/requests/route.ts'
+import type { Route } from '../../../api/requests/route.ts'
 import { invalidField } from '../../../diagnostics/errors.ts'
 import type { ServiceRequest } from '../schema/services.ts'
 import { servicesView, targetsView } from '../views/services.ts'
+import { route } from './endpoint.ts'
 import { callOf, listOf, written } from './envelope.ts'
 
 const ADDRESSES_MAX = 100

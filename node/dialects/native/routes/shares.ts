@@ -5,10 +5,11 @@ import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { json } from '../../../api/requests/reply.ts'
 import { readFields } from '../../../api/requests/request.ts'
-import { type Route, route } from '../../../api/requests/route.ts'
+import type { Route } from '../../../api/requests/route.ts'
 import { invalidField } from '../../../diagnostics/errors.ts'
 import type { ShareRequest } from '../schema/shares.ts'
 import { shareView } from '../views/shares.ts'
+import { route } from './endpoint.ts'
 import { callOf, listOf, written } from './envelope.ts'
 
 const FIELDS = ['tenant', 'weight', 'guarantee', 'limit', 'force'] satisfies (keyof ShareRequest)[]

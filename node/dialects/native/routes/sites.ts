@@ -6,8 +6,9 @@ import type { SiteState } from '../../../api/operations/sites.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { json } from '../../../api/requests/reply.ts'
 import { readFields } from '../../../api/requests/request.ts'
-import { type Route, route } from '../../../api/requests/route.ts'
+import type { Route } from '../../../api/requests/route.ts'
 import type { SiteShareRequest, SiteView } from '../schema/sites.ts'
+import { route } from './endpoint.ts'
 import { callOf, listOf, written } from './envelope.ts'
 
 export const siteRoutes = (deps: DialectDeps): readonly Route[] => {

@@ -6,9 +6,10 @@ import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { ownTarget } from '../../../api/requests/access.ts'
 import { nameOfNode } from '../../../api/requests/names.ts'
 import { json } from '../../../api/requests/reply.ts'
-import { type Route, route } from '../../../api/requests/route.ts'
+import type { Route } from '../../../api/requests/route.ts'
 import type { ContainerStatsView, NodeStatsView } from '../schema/stats.ts'
 import { checkTarget, podTarget } from '../views/target.ts'
+import { route } from './endpoint.ts'
 import { listOf } from './envelope.ts'
 
 export const statsRoutes = (deps: DialectDeps): readonly Route[] => {

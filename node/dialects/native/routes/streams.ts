@@ -9,10 +9,12 @@ import { ownTarget } from '../../../api/requests/access.ts'
 import { listed } from '../../../api/requests/names.ts'
 import { jsonLines, type Reply } from '../../../api/requests/reply.ts'
 import { type ApiRequest, queryFlag, queryInteger } from '../../../api/requests/request.ts'
-import { type Route, route } from '../../../api/requests/route.ts'
+import type { Route } from '../../../api/requests/route.ts'
 import { Failure, invalid, notFound } from '../../../diagnostics/errors.ts'
+import type { LogView } from '../schema/api.ts'
 import { eventsView } from '../views/access.ts'
 import { checkTarget, logTarget, previousTarget } from '../views/target.ts'
+import { route } from './endpoint.ts'
 
 const TAIL_MAX = 100_000
 
@@ -21,7 +23,7 @@ export const streamRoutes = ({ gateway, clock, operations }: DialectDeps): reado
     request: ApiRequest,
     targets: readonly string[],
     { isPrevious }: { readonly isPrevious: boolean },
-  ): Promise<Reply> => {
+  ): Promise<Reply<AsyncIterable<LogView>>> => {
     const state = gateway.state()
     for (const target of targets) checkTarget(state, target, request.caller)
     const pods = anyOf(targets.map(target => (isPrevious ? previousTarget : logTarget)(state, target)))

@@ -9,10 +9,11 @@ import type { NewToken } from '../../../api/operations/tokens.ts'
 import { isoTime } from '../../../api/operations/view-input.ts'
 import { json } from '../../../api/requests/reply.ts'
 import { type ApiRequest, readFields } from '../../../api/requests/request.ts'
-import { type Route, route } from '../../../api/requests/route.ts'
+import type { Route } from '../../../api/requests/route.ts'
 import { invalidField } from '../../../diagnostics/errors.ts'
 import { GRANT_NAMES, isGrant, isRole } from '../../../peers/caller.ts'
 import type { TokenCreated, TokenRequest } from '../schema/access.ts'
+import { route } from './endpoint.ts'
 import { callOf, written } from './envelope.ts'
 
 const HOUR_MS = 3_600_000

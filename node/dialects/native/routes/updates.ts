@@ -4,10 +4,11 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { json } from '../../../api/requests/reply.ts'
 import { readFields } from '../../../api/requests/request.ts'
-import { type Route, route } from '../../../api/requests/route.ts'
+import type { Route } from '../../../api/requests/route.ts'
 import { invalidField } from '../../../diagnostics/errors.ts'
 import type { RolloutRequest } from '../schema/updates.ts'
 import { historyView } from '../views/history.ts'
+import { route } from './endpoint.ts'
 import { callOf, listOf, written } from './envelope.ts'
 
 export const updateRoutes = (deps: DialectDeps): readonly Route[] => {

@@ -6,11 +6,12 @@ import { mapOf } from '../../../api/manifests/json.ts'
 import type { Operations } from '../../../api/operations/operations.ts'
 import type { ApplyInput, WorkloadChange } from '../../../api/operations/workloads.ts'
 import { type ApiRequest, readFields } from '../../../api/requests/request.ts'
-import { type Handler, type Route, route } from '../../../api/requests/route.ts'
+import type { Route } from '../../../api/requests/route.ts'
 import { invalid, invalidField } from '../../../diagnostics/errors.ts'
 import { markImagePort } from '../manifest/image-port.ts'
 import type { ApplyRequest } from '../schema/api.ts'
 import { formatApplied, formatPlanned, plannedPlacement } from '../views/apply.ts'
+import { route, type WriteHandler } from './endpoint.ts'
 import { callOf, written } from './envelope.ts'
 
 const ISSUES_MAX = 10
@@ -30,7 +31,7 @@ export const workloadRoutes = (
   { workloads }: Operations,
   { state }: Pick<Gateway, 'state'>,
 ): readonly Route[] => {
-  const apply: Handler = async request => {
+  const apply: WriteHandler = async request => {
     const { isDryRun, file, ...described } = await parseApply(request)
     const { changesOf, IN_FULL, withOtherFields } = await workloadFile()
     // Below protocol 5, some nodes would ignore the image's port and send requests to port 80.
@@ -52,7 +53,7 @@ export const workloadRoutes = (
     return written({ ...applied, message: formatApplied(applied, state(), changesOf) })
   }
 
-  const scale: Handler = async (request, { name = '' }) => {
+  const scale: WriteHandler = async (request, { name = '' }) => {
     const count = (await readFields(request, ['count'])).number('count')
     const result = await workloads.scale.run(callOf(request), { name, count })
     const message = result.changed
@@ -61,7 +62,7 @@ export const workloadRoutes = (
     return written({ ...result, message })
   }
 
-  const stop: Handler = async (request, { name = '' }) => {
+  const stop: WriteHandler = async (request, { name = '' }) => {
     await readFields(request, [])
     const result = await workloads.stop.run(callOf(request), { name })
     const message = result.changed
@@ -72,7 +73,7 @@ export const workloadRoutes = (
     return written({ ...result, message })
   }
 
-  const restart: Handler = async (request, { name = '' }) => {
+  const restart: WriteHandler = async (request, { name = '' }) => {
     await readFields(request, [])
     const result = await workloads.restart.run(callOf(request), { name })
     const restarted = isTemplate(result)
@@ -84,7 +85,7 @@ export const workloadRoutes = (
     return written({ ...result, message })
   }
 
-  const rollback: Handler = async (request, { name = '' }) => {
+  const rollback: WriteHandler = async (request, { name = '' }) => {
     const version = (await readFields(request, ['version'])).numberOrNull('version')
     const result = await workloads.rollback.run(callOf(request), { name, version })
     const message = result.changed
@@ -93,7 +94,7 @@ export const workloadRoutes = (
     return written({ ...result, message })
   }
 
-  const remove: Handler = async (request, { name = '' }) => {
+  const remove: WriteHandler = async (request, { name = '' }) => {
     const result = await workloads.remove.run(callOf(request), { name })
     return written({ ...result, message: `${result.name} removed; its pods stop` })
   }

@@ -1,7 +1,5 @@
 /**
  * The native API's types for fault injection. The fault hits the node that handles the request: select it with `?node=`.
- *
- *   POST /tutti/v1/chaos   FaultRequest → WriteResult
  */
 
 export const FAULTS = ['kill', 'pause', 'cut-off', 'slow', 'disk-full', 'clock', 'kill-container'] as const

@@ -1,4 +1,4 @@
-/** The native API's types for the cluster and its nodes. Clients import them from api.ts, which lists the routes. */
+/** The native API's types for the cluster and its nodes. Clients import them from api.ts. */
 import type { DiskProblem, NodeNetwork } from '../../../../scheduler/index.ts'
 import type { ActorStatus } from '../../../actor/actor.ts'
 import type { CriticalRegion } from '../../../api/operations/quorum.ts'

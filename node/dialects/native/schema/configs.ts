@@ -1,14 +1,4 @@
-/**
- * The native API's types for configs and secrets. `configs` and `secrets` have the same routes:
- *
- *   GET    /tutti/v1/configs                    ConfigView
- *   GET    /tutti/v1/configs/:name?version=N    one, with its data; a secret never has any
- *   POST   /tutti/v1/configs                    ConfigRequest → WriteResult
- *   DELETE /tutti/v1/configs/:name              → WriteResult; E_CONFLICT while a workload uses it
- *
- *   POST   /tutti/v1/recovery-key               RecoveryKeyCreated: decrypts the secrets of a restored backup; returned once
- *   POST   /tutti/v1/unlock                     { key } passes the recovery key to a restored cluster → WriteResult
- */
+/** The native API's types for configs and secrets. */
 
 export type RecoveryKeyCreated = { readonly key: string }
 

@@ -1,8 +1,4 @@
-/**
- * The native API's types for images.
- *
- *   GET /tutti/v1/images    ImageView for each name, from all reachable nodes; a namespace-scoped token sees only its own builds
- */
+/** The native API's types for images. */
 
 export type ImageView = {
   /** A name such as `shop-web:3f2a91c07b1e`, or the ID if the image is untagged. */

@@ -1,9 +1,4 @@
-/**
- * The native API's types for the live view, a watch stream that the dashboard uses.
- *
- * `GET /tutti/v1/live?follow=1` returns JSON lines of LiveUpdate: a full snapshot in one or more lines, then the
- * changes. At least one line is sent per second.
- */
+/** The native API's types for the live view, a watch stream that the dashboard uses. */
 import type { NodeView, PodView, StatusView, WorkloadView } from './api.ts'
 
 export type LiveUpdate = {

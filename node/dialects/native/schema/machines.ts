@@ -1,10 +1,4 @@
-/**
- * The native API's types for the cluster autoscaler.
- *
- *   GET    /tutti/v1/machines    MachinesView
- *   POST   /tutti/v1/machines    MachinesRequest → WriteResult
- *   DELETE /tutti/v1/machines    turns autoscaling off → WriteResult
- */
+/** The native API's types for the cluster autoscaler. */
 
 export type MachinesView = {
   /** Null if cluster autoscaling is off. */

@@ -1,8 +1,4 @@
-/**
- * The native API's types for DNS lookups as a pod would make them.
- *
- *   GET /tutti/v1/names?name=web&from=shop/api&type=A   as pods of that workload see it → NameView, one for each record
- */
+/** The native API's types for DNS lookups as a pod would make them. */
 
 export type NameView = {
   /** The record's name: the queried name, or the target of a CNAME. */

@@ -1,9 +1,4 @@
-/**
- * The native API's types for the runs of job templates: workloads with a schedule or parameters.
- *
- *   POST /tutti/v1/workloads/:name/run    RunRequest → RunResult
- *   GET  /tutti/v1/workloads/:name/runs   the runs of a template, newest first → RunView
- */
+/** The native API's types for the runs of job templates: workloads with a schedule or parameters. */
 import type { RunState } from '../../../../scheduler/index.ts'
 import type { WriteResult } from './api.ts'
 

@@ -1,11 +1,4 @@
-/**
- * The native API's types for services: names and virtual IPs that route to pods or to external endpoints.
- *
- *   GET    /tutti/v1/services               ServiceView
- *   GET    /tutti/v1/services/:name         its backends, ready or not → ServiceTargetView
- *   POST   /tutti/v1/services               ServiceRequest → WriteResult
- *   DELETE /tutti/v1/services/:name         only a POSTed service; a workload's is removed with the workload → WriteResult
- */
+/** The native API's types for services: names and virtual IPs that route to pods or to external endpoints. */
 
 export type ServiceView = {
   /** The name with its namespace, such as `web` or `shop/web`. */

@@ -1,17 +1,4 @@
-/**
- * The native API's types for container sessions. `:target` is a slot (`web.2`), a pod id, or a workload, of which one pod is chosen.
- *
- *   POST /tutti/v1/exec/:target     ExecRequest, with the header `upgrade: tutti-session`; then frames (frames.ts)
- *   POST /tutti/v1/attach/:target   AttachRequest, likewise
- *   POST /tutti/v1/debug/:target    DebugRequest, likewise
- *   POST /tutti/v1/one-off          OneOffRequest, likewise. The command is stopped and removed when the connection ends
- *   POST /tutti/v1/signal/:target   { signal, container? } to the container's main process → WriteResult
- *   GET  /tutti/v1/terminal/:target?container=C&command=sh   a WebSocket with the protocol `tutti-terminal`
- *   GET  /tutti/v1/forward/:target?port=80   resolves the pod and port → ForwardView
- *   POST /tutti/v1/forward/:target  ForwardRequest, likewise frames: one TCP connection to a port
- *   GET  /tutti/v1/files/:target?path=/etc/hosts&container=C   a tar of the file or folder
- *   PUT  /tutti/v1/files/:target?path=/tmp&container=C         unpacks the tar in the body into that folder → CopyResult
- */
+/** The native API's types for container sessions. frames.ts has their wire format. */
 
 export const SESSION_PROTOCOL = 'tutti-session'
 
@@ -41,7 +28,7 @@ export const DEBUG_IMAGE = 'busybox:stable'
 
 /** Starts an ephemeral debug container next to the target container. */
 export type DebugRequest = Pick<ExecRequest, 'container' | 'env' | 'tty'> & {
-  /** Defaults to DEBUG_IMAGE. */
+  /** Defaults to `busybox:stable`. */
   readonly image?: string | null
   /** Defaults to the image's command. */
   readonly command?: readonly string[]

@@ -1,10 +1,4 @@
-/**
- * The native API's types for fair sharing of the cluster between tenants.
- *
- *   GET    /tutti/v1/shares            ShareView
- *   POST   /tutti/v1/shares            ShareRequest → WriteResult
- *   DELETE /tutti/v1/shares/:tenant    removes the tenant's settings → WriteResult
- */
+/** The native API's types for fair sharing of the cluster between tenants. */
 import type { Resources } from '../../../../scheduler/index.ts'
 
 export type ShareView = {

@@ -1,9 +1,4 @@
-/**
- * The native API's types for sites: HTTP routes by host and path, which every node's reverse proxy serves.
- *
- *   GET  /tutti/v1/sites          SiteView
- *   POST /tutti/v1/sites/shares   SiteShareRequest
- */
+/** The native API's types for sites: HTTP routes by host and path, which every node's reverse proxy serves. */
 
 export type SiteShareRequest = {
   /** `example.com`, `*.example.com`, or `*` for the catch-all. */

@@ -1,9 +1,4 @@
-/**
- * The native API's types for current resource usage. Both routes return a List.
- *
- *   GET /tutti/v1/stats?target=web&target=db.1   running containers of these targets, or of all → ContainerStatsView
- *   GET /tutti/v1/stats/nodes                    the usage of each whole machine → NodeStatsView
- */
+/** The native API's types for current resource usage. */
 import type { MachineUse } from '../../../peers/stats-message.ts'
 
 /** A null value is unknown. The received, sent, read and written bytes are totals since the container started. */

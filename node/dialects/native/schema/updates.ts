@@ -1,9 +1,4 @@
-/**
- * The native API's types for rolling updates and workload versions.
- *
- *   GET  /tutti/v1/workloads/:name/history   the retained versions, newest first → HistoryView
- *   POST /tutti/v1/workloads/:name/rollout   RolloutRequest → WriteResult
- */
+/** The native API's types for rolling updates and workload versions. */
 import type { RolloutAction, WorkloadSpec } from '../../../../scheduler/index.ts'
 
 /**
