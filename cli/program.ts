@@ -184,12 +184,12 @@ export const helpText = (verb: Verb, command: Command, width = HELP_WIDTH_MAX): 
   return `${text}\nExamples:\n${command.examples.map(example => `  ${example}\n`).join('')}`
 }
 
-const placeholderOf = ({ name, count }: ArgumentSpec): string => {
+export const placeholderOf = ({ name, count }: ArgumentSpec): string => {
   const text = count === 'many' || count === 'any' ? `${name}...` : name
   return count === 'one' || count === 'many' ? `<${text}>` : `[${text}]`
 }
 
-const usageLine = (command: Command): string => {
+export const usageLine = (command: Command): string => {
   const words = (command.arguments ?? []).map(placeholderOf)
   return ['[flags]', ...words, ...(command.takesCommand === true ? ['[-- CMD...]'] : [])].join(' ')
 }

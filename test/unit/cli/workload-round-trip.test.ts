@@ -1,9 +1,8 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { yamlOf } from '../../../cli/output/yaml.ts'
-import { readWorkloads } from '../../../cli/workload-yaml.ts'
 import { FIELDS } from '../../../node/dialects/native/manifest/workload-fields.ts'
-import { parseWorkload } from '../../../node/dialects/native/workload-file.ts'
+import { parseWorkload, readWorkloads } from '../../harness/docs/workload-schema.ts'
 
 test('a workload from the API or from -o yaml parses back to the same spec', async () => {
   const text = `

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { readWorkloads } from '../../../cli/workload-yaml.ts'
 import { splitWords } from '../../../node/api/manifests/shell-words.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { FIELDS } from '../../../node/dialects/native/manifest/workload-fields.ts'
+import { readWorkloads } from '../../harness/docs/workload-schema.ts'
 
 const refusalOf = (text: string): string => {
   try {

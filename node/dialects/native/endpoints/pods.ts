@@ -44,7 +44,14 @@ export type PodEndpoints = {
   /** Stream the logs of a workload or pod. The lines of several pods are merged. */
   'GET /logs/:target': { id: 'streamLogs'; query: LogQuery & Follow; lines: LogView }
   /** Stream the logs of each pod's last exited run. */
-  'GET /logs/:target/previous': { id: 'streamPreviousLogs'; query: LogQuery; lines: LogView }
+  'GET /logs/:target/previous': {
+    id: 'streamPreviousLogs'
+    query: LogQuery & {
+      /** The logs of an exited run cannot be followed. */
+      follow?: false
+    }
+    lines: LogView
+  }
   /** Stream the merged logs of several workloads or pods. */
   'GET /logs': {
     id: 'streamMergedLogs'

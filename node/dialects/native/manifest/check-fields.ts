@@ -65,9 +65,9 @@ const hookShape = {
   /** A path to request from the container, or a map. */
   http: z
     .union([
-      /** The path to request. */
       path,
       z.strictObject({
+        /** The path to request. */
         path,
         /** The name or number of the port. Default: the first. */
         port: portReference.optional(),

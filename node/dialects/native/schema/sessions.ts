@@ -37,7 +37,7 @@ export type DebugRequest = Pick<ExecRequest, 'container' | 'env' | 'tty'> & {
 /** A command that runs once. `stdin` and `tty` require the `exec` permission. */
 export type OneOffRequest = { readonly stdin?: boolean; readonly tty?: boolean } & (
   | { /** The content of a workload file. */ readonly spec: unknown }
-  | (Omit<ExecRequest, 'tty'> & {
+  | (Omit<ExecRequest, 'tty' | 'command'> & {
       /**
        * The workload whose template is used, or the slot whose volumes are mounted. An empty command runs the
        * workload's own command.
@@ -45,6 +45,7 @@ export type OneOffRequest = { readonly stdin?: boolean; readonly tty?: boolean }
       readonly like: string
       /** The name of the temporary workload, in the same namespace. */
       readonly name: string
+      readonly command?: readonly string[]
       readonly entrypoint?: readonly string[]
     })
 )

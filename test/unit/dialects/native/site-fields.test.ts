@@ -1,7 +1,8 @@
 // The short forms of sites in a workload file.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { changesOf, issueText, parseWorkload } from '../../../../node/dialects/native/workload-file.ts'
+import { changesOf, issueText } from '../../../../node/dialects/native/workload-file.ts'
+import { parseWorkload } from '../../../harness/docs/workload-schema.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 

@@ -1,6 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { issueText, parseWorkload } from '../../../../node/dialects/native/workload-file.ts'
+import { issueText } from '../../../../node/dialects/native/workload-file.ts'
+import { parseWorkload } from '../../../harness/docs/workload-schema.ts'
 
 const url = 'https://files.example.com/data.zip'
 

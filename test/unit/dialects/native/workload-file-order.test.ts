@@ -1,7 +1,7 @@
 /** Startup dependencies in a workload file. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { parseWorkload } from '../../../../node/dialects/native/workload-file.ts'
+import { parseWorkload } from '../../../harness/docs/workload-schema.ts'
 
 const read = (fields: object) => {
   const parsed = parseWorkload({ name: 'web', pod: { containers: [{ image: 'nginx' }] }, ...fields })

@@ -1,15 +1,15 @@
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { issueText, parseWorkload, withOtherFields } from '../../../../node/dialects/native/workload-file.ts'
+import { issueText, withOtherFields } from '../../../../node/dialects/native/workload-file.ts'
 import { validateSpec, type WorkloadSpec } from '../../../../scheduler/index.ts'
+import { parseWorkload } from '../../../harness/docs/workload-schema.ts'
 
 const specOf = (value: unknown): WorkloadSpec => {
   const parsed = parseWorkload(value)
   if (!parsed.ok) throw new Error(parsed.issues.map(issueText).join('\n'))
   return parsed.spec
 }
-
 const errorsOf = (value: unknown): readonly string[] => {
   const parsed = parseWorkload(value)
   return parsed.ok ? [] : parsed.issues.map(issueText)
