@@ -9,6 +9,7 @@ import { ROOT, textOf } from './sources.ts'
 
 const { scripts } = JSON.parse(textOf('package.json')) as { scripts: Record<string, string> }
 const README = textOf('README.md')
+const TUTORIAL = parseCommands(textOf('cli/docs/getting-started/tutorial.md'))
 
 /** The commands that need no cluster, each with the evidence that something else runs it. */
 const IS_RUN_ELSEWHERE: Readonly<Record<string, boolean>> = {
@@ -18,9 +19,10 @@ const IS_RUN_ELSEWHERE: Readonly<Record<string, boolean>> = {
   'npm test': /^stage \w+ npm test /m.test(textOf('.ci/run')),
 }
 
-test('every command of the README is run on a cluster, by the test of the demo, or by CI', () => {
+test('every command of the README is run on a cluster, as part of the tutorial, by the test of the demo, or by CI', () => {
   const untested = parseCommands(README)
     .filter(({ heading }) => heading !== CLIENTS_HEADING)
+    .filter(({ host, command }) => !TUTORIAL.some(step => step.host === host && step.command === command))
     .map(({ command }) => command.replace(/ +#.*/, ''))
     .filter(command => IS_RUN_ELSEWHERE[command] !== true)
   assert.equal(untested, [])
@@ -32,10 +34,9 @@ test('the README has no command in its prose, where no test would find it', () =
 
 test('every example is listed in the index, and run by the application tests or the tutorial', () => {
   const examples = readdirSync(join(ROOT, 'cli/examples')).filter(name => name !== 'README.md')
-  const tutorial = parseCommands(textOf('cli/docs/getting-started/tutorial.md'))
   for (const name of examples) {
     assert.ok(textOf('cli/examples/README.md').includes(`](${name}/README.md)`), `${name} is listed`)
-    const isInTutorial = tutorial.some(({ command }) => command.includes(`cli/examples/${name}`))
+    const isInTutorial = TUTORIAL.some(({ command }) => command.includes(`cli/examples/${name}`))
     assert.ok(isInTutorial || PAGES_RUN.includes(`cli/examples/${name}/README.md`), `${name} is run`)
   }
 })
