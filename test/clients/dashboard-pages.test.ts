@@ -289,7 +289,7 @@ test('a Compose file that needs its folder is rejected with the command to use',
   for (const [field, reason] of [
     ['build: .', 'wiki/app is built from a build context'],
     ['env_file: [{ path: app.env, required: false }]', 'it refers to app.env'],
-    ['volumes: ["./html:/srv"]', 'bind mount of a relative path at /srv'],
+    ['volumes: ["./html:/srv"]', 'it has a bind mount of ./html'],
     ['volumes: ["~/html:/srv"]', 'it refers to a path below ~'],
     ['extends: { file: base.yaml, service: app }', 'it refers to base.yaml'],
   ] as const) {

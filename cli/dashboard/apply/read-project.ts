@@ -3,7 +3,6 @@ import { Failure, hasCode, messageOf } from '../../../node/diagnostics/errors.ts
 import { type ComposeProject, readCompose } from '../../compose/read-compose.ts'
 import { readDotEnv } from '../../compose/reader/dot-env.ts'
 import type { Variables } from '../../compose/reader/interpolate.ts'
-import { mountsIn } from '../../compose/workload-form.ts'
 import { type Draft, formatCommand } from './draft.ts'
 import { takeDeniedPaths } from './node-modules.ts'
 
@@ -15,13 +14,10 @@ const readVariables = (text: string): Variables => {
   }
 }
 
-const listLocalNeeds = ({ builds, workloads, relativePaths }: ComposeProject): readonly string[] => [
+const listLocalNeeds = ({ builds, relativePaths }: ComposeProject): readonly string[] => [
   ...[...builds.keys()].map(name => `${name} is built from a build context`),
-  ...workloads.flatMap(workload =>
-    mountsIn(workload)
-      .filter(({ hostPath }) => hostPath !== undefined && relativePaths.has(hostPath))
-      .map(({ path }) => `${workload.name} has a bind mount of a relative path at ${path}`),
-  ),
+  // The reader has resolved these paths against the root folder.
+  ...[...relativePaths].map(path => `it has a bind mount of .${path}`),
 ]
 
 /** Throws E_INVALID. */
