@@ -1,12 +1,12 @@
 /** `tutti explain`: explains the state and placement of a pod, workload or node, or the meaning of an error code. */
 import { nearest } from '../../node/api/manifests/nearest.ts'
 import { ERRORS, type ErrorCode } from '../../node/diagnostics/errors.ts'
-import type { ExplainView, PodView } from '../../node/dialects/native/schema/api.ts'
+import type { ExplainView, PodView, WorkloadView } from '../../node/dialects/native/schema/api.ts'
+import { podHealth, podState, workloadCondition } from '../../node/dialects/native/schema/conditions.ts'
 import { argument, type Command, type CommandContext, usage } from '../command.ts'
 import { errorCodes, meaningOf } from '../output/codes.ts'
 import { escapeLine, escapeLog, escapeText } from '../output/escape.ts'
 import { type Column, printOne } from '../output/list.ts'
-import { podState } from '../output/pod-state.ts'
 import { table } from '../output/table.ts'
 import { clock } from '../output/time.ts'
 import { podFilter } from '../target.ts'
@@ -82,19 +82,27 @@ const fetchLastOutput = async (
   ]
 }
 
+/** The state, and the health if that is a problem: `running, unhealthy`. */
+const describeState = (pod: PodView): string => {
+  const health = podHealth(pod)
+  return health === null || health === 'healthy' ? podState(pod) : `${podState(pod)}, ${health}`
+}
+
 const formatExplanation = (
   view: ExplainView,
+  workload: WorkloadView | undefined,
   pods: readonly PodView[],
   { style, terminal }: CommandContext,
 ): readonly string[] => {
-  const unknown = new Set(pods.filter(pod => pod.isNodeDead).map(pod => pod.id))
+  const states = new Map(pods.map(pod => [pod.id, describeState(pod)]))
   const lines = view.sentences.map(escapeText)
+  if (workload !== undefined) lines.push(escapeText(`Its state is: ${workloadCondition(workload)}.`))
   for (const decision of view.decisions) {
     const head = `${decision.pod} → ${decision.node} at ${clock(decision.at)}, index ${decision.index}: ${decision.cause}`
     lines.push('', style.paint('bold', escapeText(head)))
     lines.push(
       escapeText(
-        `strategy ${decision.strategy}, ${decision.consideredCount} ${decision.consideredCount === 1 ? 'node' : 'nodes'} considered, now ${unknown.has(decision.podId) ? 'unknown' : decision.state}`,
+        `strategy ${decision.strategy}, ${decision.consideredCount} ${decision.consideredCount === 1 ? 'node' : 'nodes'} considered, now ${states.get(decision.podId) ?? (decision.state === 'succeeded' ? 'completed' : decision.state)}`,
       ),
     )
     lines.push(...table(columns, decision.candidates, { style, widthMax: terminal.columns() }))
@@ -118,11 +126,19 @@ export const command: Command = {
       const view = await session.client.explain(target.replace(/^node\//, ''))
       const isForPeople = session.format === 'table' || session.format === 'wide'
       const pods = isForPeople ? await fetchPods(view, session) : []
+      const workload = isForPeople
+        ? (await session.client.workloads()).find(({ name }) => name === view.target)
+        : undefined
       const output = await fetchLastOutput(
         pods.filter(({ node }) => node !== view.target),
         session,
       )
-      await printOne(view, view.target, () => [...output, ...formatExplanation(view, pods, session)], session)
+      await printOne(
+        view,
+        view.target,
+        () => [...output, ...formatExplanation(view, workload, pods, session)],
+        session,
+      )
     }
   },
 }

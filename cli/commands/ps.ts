@@ -1,12 +1,12 @@
 /** `tutti ps`: lists pods with their node, state and health. */
 import type { PodView } from '../../node/dialects/native/schema/api.ts'
+import { podHealth, podState } from '../../node/dialects/native/schema/conditions.ts'
 import { formatHostPort } from '../../node/transport/host-port.ts'
 import type { PodPort } from '../../scheduler/index.ts'
 import { pointToRuns } from '../batch/runs-text.ts'
 import { argument, type Command, option } from '../command.ts'
 import { escapeLine } from '../output/escape.ts'
 import { type Column, showList, WATCH_OPTION } from '../output/list.ts'
-import { podHealth, podState } from '../output/pod-state.ts'
 import { age } from '../output/time.ts'
 import { checkTargets, podFilter, resolveTargets } from '../target.ts'
 

@@ -1,8 +1,10 @@
 /** `tutti status`: a summary of the cluster, as the connected node sees it. */
 import type { StatusView, WorkloadView } from '../../node/dialects/native/schema/api.ts'
+import { workloadCondition } from '../../node/dialects/native/schema/conditions.ts'
 import type { Command } from '../command.ts'
 import { escapeLine } from '../output/escape.ts'
 import { printOne } from '../output/list.ts'
+import { toneOf } from '../output/state-tone.ts'
 import type { Style } from '../output/style.ts'
 import { factLines } from '../output/table.ts'
 import { age } from '../output/time.ts'
@@ -28,6 +30,17 @@ const diskText = ({ usualWriteMs, worstWriteMs, unfit }: StatusView, style: Styl
 /** Counts the workloads that are scaled to zero until their next connection. */
 const asleepText = ({ asleep = 0 }: StatusView): string =>
   asleep === 0 ? '' : ` · ${asleep} ${asleep === 1 ? 'workload' : 'workloads'} asleep until used`
+
+/** Counts the workloads by state, most frequent first: `3 healthy · 1 completed`. */
+const workloadLines = (
+  workloads: readonly WorkloadView[],
+  style: Style,
+): readonly (readonly [string, string])[] => {
+  const counts = [...Map.groupBy(workloads, workloadCondition)]
+    .sort(([, a], [, b]) => b.length - a.length)
+    .map(([word, { length }]) => style.paint(toneOf(word), `${length} ${escapeLine(word)}`))
+  return counts.length === 0 ? [] : [['workloads', counts.join(' · ')]]
+}
 
 const UPDATES_MAX = 5
 
@@ -72,8 +85,13 @@ export const command: Command = {
   async run(_call, session) {
     const { client, style } = session
     const status = await client.status()
-    const lines = async () =>
-      factLines([...factsOf(status, style), ...updateLines(await client.workloads())], style)
+    const lines = async () => {
+      const workloads = await client.workloads()
+      return factLines(
+        [...factsOf(status, style), ...workloadLines(workloads, style), ...updateLines(workloads)],
+        style,
+      )
+    }
     await printOne(status, status.node, lines, session)
   },
 }

@@ -1,31 +1,11 @@
 /** `tutti workloads`: lists workloads with their desired and actual state. */
 import type { WorkloadView } from '../../node/dialects/native/schema/api.ts'
+import { workloadCondition } from '../../node/dialects/native/schema/conditions.ts'
 import { inTime, lastRunText } from '../batch/runs-text.ts'
 import { argument } from '../command.ts'
 import { type Column, listCommand } from '../output/list.ts'
 import { progressText } from '../output/update-text.ts'
 import { onlyNamed } from '../target.ts'
-
-/** Summarizes the workload's state in one word. */
-const stateOf = (workload: WorkloadView): string => {
-  if (workload.stopped) return 'stopped'
-  if (workload.template) return workload.template.state
-  if (workload.isAsleep === true) return 'asleep'
-  if (workload.batch && workload.batch.state !== 'running') return workload.batch.state
-  const { state: update = 'done' } = workload.update ?? {}
-  // These update states take precedence, because they need user action or are more specific than the states below.
-  if (update === 'paused' || update === 'waiting' || update === 'failed' || update === 'rolling back')
-    return update
-  if (workload.pending.length > 0) return 'pending'
-  if ((workload.failing ?? 0) > 0) return 'restarting'
-  if (workload.batch) return 'running'
-  if (workload.isConverged) {
-    const isDone = workload.wanted > 0 && workload.running === 0
-    return isDone ? 'succeeded' : 'converged'
-  }
-  const isOver = workload.failed > 0 && workload.failed + workload.healthy >= workload.wanted
-  return isOver ? 'failed' : update === 'updating' ? update : 'converging'
-}
 
 /** Adds the NEXT RUN column only if a workload is a batch template. */
 const columnsOf = (workloads: readonly WorkloadView[]): readonly Column<WorkloadView>[] =>
@@ -36,7 +16,7 @@ const columnsOf = (workloads: readonly WorkloadView[]): readonly Column<Workload
 const columns: readonly Column<WorkloadView>[] = [
   { title: 'NAME', cell: workload => workload.name },
   { title: 'KIND', cell: workload => workload.kind },
-  { title: 'STATE', cell: stateOf, as: 'state' },
+  { title: 'STATE', cell: workloadCondition, as: 'state' },
   { title: 'READY', cell: workload => (workload.template ? null : `${workload.healthy}/${workload.wanted}`) },
   { title: 'RUNNING', cell: workload => (workload.template ? null : workload.running) },
   { title: 'GEN', cell: workload => workload.generation, isWide: true },
@@ -47,7 +27,11 @@ const columns: readonly Column<WorkloadView>[] = [
     as: 'text',
     isCutFirst: true,
   },
-  { title: 'PROGRESS', cell: workload => progressText(workload) ?? lastRunText(workload), as: 'text' },
+  {
+    title: 'PROGRESS',
+    cell: workload => progressText(workload) ?? lastRunText(workload) ?? workload.pending[0]?.reason ?? null,
+    as: 'text',
+  },
   {
     title: 'PENDING',
     cell: workload =>

@@ -3,8 +3,9 @@
  * change.
  */
 import type { PodView, WorkloadView } from '../../node/dialects/native/schema/api.ts'
+import { podCondition } from '../../node/dialects/native/schema/conditions.ts'
 import { escapeLine } from './escape.ts'
-import { ENDED, isUpToDate, podHealth, podState } from './pod-state.ts'
+import { ENDED, isUpToDate } from './pod-state.ts'
 import { toneOf } from './state-tone.ts'
 import type { Style } from './style.ts'
 import { table } from './table.ts'
@@ -96,15 +97,14 @@ const rowsOf = (workload: WorkloadView, pods: readonly PodView[]): Row[] => {
   const rows = [...newest.values()]
     .filter(pod => pod.state !== 'stopped' && pod.state !== 'lost')
     .sort((a, b) => a.slot - b.slot)
-    .map((pod): Row => {
-      const state = podState(pod)
-      return {
+    .map(
+      (pod): Row => ({
         name: pod.name,
         node: pod.node,
-        state: state === 'running' ? (podHealth(pod) ?? state) : state,
+        state: podCondition(pod),
         text: escapeLine(pod.reason ?? ''),
-      }
-    })
+      }),
+    )
   const pending = workload.pending.map(
     (slot): Row => ({
       name: `${workload.name}.${slot.slot}`,

@@ -211,21 +211,25 @@ test('jobs shows pending pods and their reasons', async ({ api }) => {
       pending: [{ slot: 3, reason: 'no node has zone moon' }],
     }),
   ]
-  assert.match((await tutti(api.socket, ['jobs'])).out, /web\s+service\s+○ pending\s+2\/3/)
+  assert.match(
+    (await tutti(api.socket, ['jobs'])).out,
+    /web\s+service\s+◐ degraded\s+2\/3.*no node has zone moon/,
+  )
   assert.match((await tutti(api.socket, ['jobs', '-o', 'wide'])).out, /web\.3: no node has zone moon/)
 })
 
-test('jobs distinguishes finished workloads from converging ones', async ({ api }) => {
+test('jobs distinguishes finished workloads from starting ones', async ({ api }) => {
   const stateWith = async (change: Parameters<typeof workload>[2]): Promise<string> => {
     api.workloads = [workload('sum', 2, change)]
     return (await tutti(api.socket, ['jobs', '--ascii'])).out.split('\n')[1]?.split(/\s+/)[3] ?? ''
   }
-  assert.is(await stateWith({ isConverged: false, healthy: 1, failed: 0 }), 'converging')
-  assert.is(await stateWith({ isConverged: false, healthy: 0, failed: 1 }), 'converging')
-  assert.is(await stateWith({ isConverged: false, healthy: 1, failed: 1 }), 'failed')
+  assert.is(await stateWith({ isConverged: false, healthy: 1, failed: 0 }), 'starting')
+  assert.is(await stateWith({ isConverged: false, healthy: 0, failed: 1 }), 'starting')
+  assert.is(await stateWith({ isConverged: false, healthy: 1, failed: 1 }), 'degraded')
+  assert.is(await stateWith({ isConverged: false, healthy: 0, running: 0, failed: 2 }), 'failed')
   assert.is(await stateWith({ failing: 1 }), 'restarting', 'a crash loop shows even while its pods run')
-  assert.is(await stateWith({ kind: 'batch', running: 1 }), 'converged')
-  assert.is(await stateWith({ kind: 'batch', running: 0 }), 'succeeded')
+  assert.is(await stateWith({ kind: 'batch', running: 1 }), 'healthy')
+  assert.is(await stateWith({ kind: 'batch', running: 0 }), 'completed')
 })
 
 test('ps shows a pod between two runs as restarting, and unknown health as a dash', async ({ api }) => {

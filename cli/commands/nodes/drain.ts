@@ -1,9 +1,9 @@
 /** `tutti drain`: marks nodes as unschedulable, and moves their pods to other nodes. */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { NodeView, PodView } from '../../../node/dialects/native/schema/api.ts'
+import { ENDED, podCondition } from '../../../node/dialects/native/schema/conditions.ts'
 import { argument, type Command, type CommandContext, option } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
-import { ENDED, podHealth } from '../../output/pod-state.ts'
 import { DETACH_OPTION, DRAIN_TIMEOUT_MS, report, type Written } from '../../output/report.ts'
 import { nodeName } from '../../target.ts'
 
@@ -72,6 +72,7 @@ const reasonOf = (pod: PodView, pods: readonly PodView[]): string => {
   if (pending !== undefined) return `${name}: ${escapeLine(pending.reason ?? 'no other node fits')}`
   const [replacement] = others
   if (replacement === undefined) return `${name} is about to move`
-  const state = replacement.state === 'running' ? (podHealth(replacement) ?? 'running') : replacement.state
+  const condition = podCondition(replacement)
+  const state = condition.endsWith(' failed') ? `not starting: ${condition}` : condition
   return `${name}: its replacement on ${escapeLine(replacement.node ?? 'another node')} is ${state}`
 }

@@ -131,6 +131,10 @@ export type PodView = {
   readonly ownAddress?: string | null
   /** Set if a live pod's node is dead. `state` is then the last state that the node reported. */
   readonly isNodeDead?: true
+  /** Set if a live pod has been told to stop. It stays `running` while it finishes its connections. */
+  readonly isStopping?: true
+  /** Set if the pod's health is still `starting` after the time that its readiness check allows. */
+  readonly isOverdue?: true
 }
 
 export type WorkloadView = {
@@ -168,6 +172,13 @@ export type WorkloadView = {
   readonly template?: TemplateView | null
   /** Null unless the workload is a batch that has started. Older nodes omit it. */
   readonly batch?: BatchView | null
+  /**
+   * The number of live pods that are not ready or have failed recently, by their condition (conditions.ts). Absent if
+   * there is none, and on older nodes.
+   */
+  readonly podConditions?: Readonly<Record<string, number>>
+  /** Set while the pending slots wait for another workload. */
+  readonly isBlocked?: true
 }
 
 export type BatchView = {

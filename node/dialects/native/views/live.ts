@@ -16,13 +16,14 @@ import type { Caller } from '../../../peers/caller.ts'
 import type { NodeView } from '../schema/api.ts'
 import type { LiveUpdate, LiveWorkload } from '../schema/live.ts'
 import { nodesView, statusView } from './cluster.ts'
+import { overdueAtMs } from './overdue.ts'
 import { podsView, workloadView } from './workloads.ts'
 
 type Seen = {
   readonly workload: Workload | undefined
   readonly pods: readonly Pod[]
-  /** When an update's `minReady` period ends. The workload's view changes then without a new log entry. */
-  readonly watchedUntilMs: number
+  /** When the views change without a new log entry: an update's `minReady` period ends, or a pod becomes overdue. */
+  readonly validUntilMs: number
 }
 
 /** The number of pods per chunk. One chunk takes a few milliseconds to build. */
@@ -55,7 +56,7 @@ export const createLiveView = (caller: Caller): ((input: ViewInput) => Iterable<
       const pods = podsOfWorkload(state, name)
       const isUnchanged =
         before !== undefined &&
-        nowMs < before.watchedUntilMs &&
+        nowMs < before.validUntilMs &&
         before.workload === workload &&
         isSame(before.pods, pods) &&
         // A pod's view also depends on its node.
@@ -63,7 +64,11 @@ export const createLiveView = (caller: Caller): ((input: ViewInput) => Iterable<
       if (isUnchanged) continue
       const view = workload === undefined ? null : workloadView(input, workload)
       changed[name] = { workload: view, pods: podsView(input, { workload: name, isAll: false }) }
-      seen.set(name, { workload, pods, watchedUntilMs: nowMs + (view?.watchMs ?? Number.POSITIVE_INFINITY) })
+      const validUntilMs = pods
+        .map(pod => overdueAtMs(workload, pod))
+        .filter(atMs => atMs > nowMs)
+        .reduce((a, b) => Math.min(a, b), nowMs + (view?.watchMs ?? Number.POSITIVE_INFINITY))
+      seen.set(name, { workload, pods, validUntilMs })
       podCount += pods.length
       if (podCount < CHUNK_PODS) continue
       yield changed

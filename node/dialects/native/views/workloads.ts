@@ -2,6 +2,7 @@
 import {
   compareText,
   countDesired,
+  dependencyReason,
   isDesiredSlot,
   isEnded,
   isGivenUp,
@@ -24,7 +25,9 @@ import {
 import type { ViewInput } from '../../../api/operations/view-input.ts'
 import { nameOfNode } from '../../../api/requests/names.ts'
 import type { PodView, WorkloadView } from '../schema/api.ts'
+import { podCondition } from '../schema/conditions.ts'
 import { batchView } from './batches.ts'
+import { overdueAtMs } from './overdue.ts'
 import { templateView } from './schedules.ts'
 import { updateView } from './updates.ts'
 
@@ -76,7 +79,18 @@ export const workloadView = ({ state, nowMs }: Snapshot, workload: Workload): Wo
       held: updateBlocker(state, workload)?.text ?? null,
     }),
     batch: batchView(state, workload),
+    ...countConditions({ state, nowMs }, live),
+    ...(pending.length > 0 && dependencyReason(state, workload) !== null ? { isBlocked: true } : {}),
   }
+}
+
+const countConditions = (snapshot: Snapshot, live: readonly Pod[]): Pick<WorkloadView, 'podConditions'> => {
+  const notable = live.filter(
+    pod => !isReady(pod) || isRestarting(pod) || (pod.failures ?? 0) > 0 || isOnDeadNode(snapshot.state, pod),
+  )
+  if (notable.length === 0) return {}
+  const groups = Map.groupBy(notable, pod => podCondition(podView(snapshot, pod)))
+  return { podConditions: Object.fromEntries([...groups].map(([word, pods]) => [word, pods.length])) }
 }
 
 /**
@@ -155,7 +169,7 @@ const isDesired = (state: State, workload: Workload | undefined, ofSlot: readonl
   return node?.state === 'alive' && node.schedulable
 }
 
-const podView = ({ state, nowMs }: ViewInput, pod: Pod): PodView => {
+const podView = ({ state, nowMs }: Snapshot, pod: Pod): PodView => {
   const workload = state.workloads.get(pod.workload)
   const node = nameOfNode(state, pod.node)
   const isUnknown = isOnDeadNode(state, pod)
@@ -179,6 +193,8 @@ const podView = ({ state, nowMs }: ViewInput, pod: Pod): PodView => {
     isAsWanted: workload !== undefined && matchesSpec(state, workload, pod),
     ownAddress: pod.address ?? null,
     ...(isUnknown ? { isNodeDead: true } : {}),
+    ...(pod.desired === 'stopped' && !isEnded(pod.state) ? { isStopping: true } : {}),
+    ...(!isUnknown && nowMs >= overdueAtMs(workload, pod) ? { isOverdue: true } : {}),
   }
 }
 
