@@ -34,7 +34,7 @@ import { LoopLag } from './measures/loop-lag.ts'
 import { hostOf } from './presence/facts.ts'
 import { reportFailures } from './presence/report-failures.ts'
 import { detectRuntime } from './runtime/detect.ts'
-import { connectStats } from './stats/connect.ts'
+import { connectStats, recordHistory } from './stats/connect.ts'
 import { reachableUrl } from './transport/host-port.ts'
 import { connectVolumes } from './volumes/connect.ts'
 
@@ -141,11 +141,14 @@ const run = async (resources: NodeResources, ended: RunningNode['ended']): Promi
   const volumes = await connectVolumes({ ...local, consensus })
   opened.push(() => volumes.stop())
   for (const follow of [followPodNetworks, followPodLimits]) opened.push(follow({ ...local, consensus }).stop)
+  const history = await recordHistory({ ...local, consensus, takeRequests: network.takeSiteRequests })
+  opened.push(history.stop)
   const api = createNodeApi(config, {
     node,
     registration: facts,
     runtime,
     stats,
+    history: history.read,
     detected,
     transport,
     leave,

@@ -260,6 +260,7 @@ export const RULES: readonly Rule[] = [
       'scheduler/rules/network/ranges.ts',
       'node/dialects/native/schema/api.ts',
       'node/dialects/native/schema/access.ts',
+      'node/dialects/native/schema/conditions.ts',
       'node/dialects/native/schema/configs.ts',
       'node/dialects/native/schema/chaos.ts',
       'node/dialects/native/schema/images.ts',

@@ -107,6 +107,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'command-check.ts',
     'states.ts',
     'stats.ts',
+    'brief-stats.ts',
     'start.ts',
     'docker.ts',
   ],

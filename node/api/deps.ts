@@ -14,6 +14,7 @@ import type { Chaos } from '../chaos/fault.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import type { Log } from '../diagnostics/log.ts'
 import type { FindDigests } from '../images/names.ts'
+import type { HistoryQuery, Series } from '../peers/history-message.ts'
 import type { ImagesHere } from '../peers/image-handler.ts'
 import type { LocalLogs } from '../peers/local-logs.ts'
 import type { OpenSession } from '../peers/session-open.ts'
@@ -55,6 +56,8 @@ export type ApiDeps = {
   readonly localLogs: LocalLogs
   /** Returns the current resource usage of this node and its containers. */
   stats(): Promise<NodeUse>
+  /** Returns the usage history that this node has recorded. */
+  history(query: HistoryQuery): readonly Series[]
   /** The local image store. Absent if this node does not run images. */
   readonly images?: ImagesHere &
     Pick<NonNullable<Runtime['images']>, 'copyHere'> &

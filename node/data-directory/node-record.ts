@@ -40,6 +40,7 @@ const MEMBER_FILES = [
   FILE,
   'identity.key',
   'addresses.json',
+  'usage-history',
   'raft.db',
   'raft.db-wal',
   'raft.db-shm',

@@ -22,7 +22,7 @@ import type { AssembledNode } from './node-parts.ts'
 
 export type ApiParts = Pick<
   ApiDeps,
-  'clock' | 'log' | 'leave' | 'note' | 'loopLagMs' | 'handleVolume' | 'networkProblems' | 'stats'
+  'clock' | 'log' | 'leave' | 'note' | 'loopLagMs' | 'handleVolume' | 'networkProblems' | 'stats' | 'history'
 > & {
   readonly transport: Transport
   readonly node: AssembledNode
@@ -70,6 +70,7 @@ const buildDeps = ({ dataDirectory }: NodeConfig, parts: ApiParts): ApiDeps => {
     handleVolume: parts.handleVolume ?? null,
     localLogs: createLogsOf({ runtime, clock, state }),
     stats: parts.stats,
+    history: parts.history,
     isPortRefused,
     ...(runtime.engineProxy === undefined ? {} : { engine: runtime.engineProxy }),
     ...(runtime.images === undefined

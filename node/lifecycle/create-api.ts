@@ -30,7 +30,7 @@ import { noVolumes } from '../peers/volume-handler.ts'
 
 /** Requests from peers are served immediately. Client requests are served after `start`. */
 export const createApi = (options: ApiOptions, deps: ApiDeps, factories = DIALECTS): ApiServer => {
-  const { transport, clock, consensus, node, log, localLogs, stats, note } = deps
+  const { transport, clock, consensus, node, log, localLogs, stats, history, note } = deps
   const gateway = createGateway({ consensus, clock })
   const peers = createPeerApi(transport, clock)
   const survey = createConnectivityCheck({ peers, state: () => gateway.state(), self: node.id, clock })
@@ -55,7 +55,18 @@ export const createApi = (options: ApiOptions, deps: ApiDeps, factories = DIALEC
   const handleVolume = deps.handleVolume ?? noVolumes
   transport.onCall(
     'api',
-    createResponder({ answer, handleImage, handleVolume, peers, localLogs, stats, digest, survey, clock }),
+    createResponder({
+      answer,
+      handleImage,
+      handleVolume,
+      peers,
+      localLogs,
+      stats,
+      history,
+      digest,
+      survey,
+      clock,
+    }),
   )
   const authenticateOthers: Authenticate = proof => {
     for (const { authenticate } of dialects) {

@@ -29,6 +29,7 @@ import { openKernel } from './kernel/kernel.ts'
 import { createPodApi, type ListenForPods } from './pod-api.ts'
 import { createProxy, type Proxy as ServiceProxy } from './proxy/proxy.ts'
 import { type Certificates, NO_CERTIFICATES } from './sites/certificates.ts'
+import type { SiteRequests } from './sites/request-counts.ts'
 import type { SiteSecrets } from './sites/secrets.ts'
 import { createStartingPods } from './starting-pods.ts'
 import { type NetworkView, networkView } from './view.ts'
@@ -62,6 +63,8 @@ export type Network = {
   endTraffic(pod: Pod, countConnections: () => Promise<number | null>): Promise<void>
   /** Exposes the API to pods that have their own address. Called once, after the API has started. */
   serveApi(listen: ListenForPods): void
+  /** Returns the requests that this node has served for sites since the previous call. */
+  takeSiteRequests(): Promise<readonly SiteRequests[]>
   /** Current problems, as sentences for `tutti doctor`. */
   problems(): readonly string[]
   /** The configuration that is currently not in effect, with the reasons, for the node's row in the state. */
@@ -269,6 +272,7 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
       onFailures = listener
     },
     serveApi: podApi.serve,
+    takeSiteRequests: proxy.takeSiteRequests,
     check: kernel.check,
     leave() {
       hasLeft = true

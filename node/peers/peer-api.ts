@@ -12,6 +12,7 @@ import type { Transport } from '../transport/transport.ts'
 import type { ConnectivityReport } from './connectivity-message.ts'
 import { forward } from './forward.ts'
 import type { ForwardReply, OutgoingRequest } from './forwarding.ts'
+import type { HistoryQuery, Series } from './history-message.ts'
 import type { LocalLogLine, LogOptions } from './local-logs.ts'
 import { type CallPeer, cutShort, type Peer, silent, unreachable } from './peer.ts'
 import { type ImageCall, type ImageReply, type PeerCall, type PeerReply, parseReply } from './peer-message.ts'
@@ -48,6 +49,8 @@ export type PeerApi = {
   logs(peer: Peer, pod: string, container: string | null, options: LogOptions): AsyncIterable<LocalLogLine>
   /** The current resource usage of the peer and its containers. */
   stats(peer: Peer, signal: AbortSignal): Promise<NodeUse>
+  /** The usage history that the peer has recorded. */
+  history(peer: Peer, query: HistoryQuery, signal: AbortSignal): Promise<readonly Series[]>
   /** The peer's wall clock, in milliseconds since the epoch. */
   wallMs(peer: Peer, signal: AbortSignal): Promise<number>
   /** The digest of the peer's replica of the state. */
@@ -103,6 +106,8 @@ export const createPeerApi = (transport: Pick<Transport, 'call'>, clock: Clock):
       for await (const response of ask(peer, call, signal)) if (response.type === 'line') yield response.line
     },
     stats: (peer, signal) => callFor('stats', peer, { type: 'stats' }, signal),
+    history: async (peer, query, signal) =>
+      (await callFor('history', peer, { type: 'history', ...query }, signal)).series,
     wallMs: async (peer, signal) => (await callFor('time', peer, { type: 'clock' }, signal)).wallMs,
     digest: (peer, signal) => callFor('digest', peer, { type: 'digest' }, signal),
     echo: async (peer, text, signal) => (await callFor('echo', peer, { type: 'echo', text }, signal)).text,

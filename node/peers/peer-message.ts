@@ -1,6 +1,7 @@
 /** The schemas of the node-to-node messages of the `api` protocol. */
 import { isGrant, isRole } from './caller.ts'
 import { echo, report } from './connectivity-message.ts'
+import { historyQuery, SERIES_PER_QUERY_MAX, series } from './history-message.ts'
 import {
   bytes,
   count,
@@ -57,6 +58,8 @@ const call = messages({
   ),
   /** Requests the resource usage of the node and its containers. The response is `stats`. */
   stats: fields({}),
+  /** Requests the usage history that the node has recorded. The response is `history`. */
+  history: historyQuery,
   /** Requests the wall clock. The response is `time`. */
   clock: fields({}),
   /** Requests the digest of the state. The response is `digest`. */
@@ -93,6 +96,7 @@ const response = messages({
   time: fields({ wallMs: number }),
   digest: fields({ index: count, digest: text }),
   stats: nodeUse,
+  history: fields({ series: list(series, SERIES_PER_QUERY_MAX + 1) }),
   image: fields({
     /** The image's content ID (`sha256:…`), or null if the node does not have the image. */
     id: orNull(text),

@@ -7,6 +7,7 @@ import { withHeartbeats } from '../async/stream.ts'
 import type { Call, Responder } from '../transport/transport.ts'
 import type { ConnectivityReport } from './connectivity-message.ts'
 import { answerForward, type ForwardHandlerDeps, piecesOf } from './forward-handler.ts'
+import type { HistoryQuery, Series } from './history-message.ts'
 import type { ImageHandler } from './image-handler.ts'
 import type { LocalLogs } from './local-logs.ts'
 import type { PeerApi } from './peer-api.ts'
@@ -22,6 +23,7 @@ export type ResponderDeps = ForwardHandlerDeps & {
   readonly localLogs: LocalLogs
   readonly handleImage: ImageHandler
   stats(): Promise<NodeUse>
+  history(query: HistoryQuery): readonly Series[]
   readonly handleVolume: VolumeHandler
   digest(): Promise<StateDigest>
   survey(): Promise<ConnectivityReport>
@@ -62,6 +64,9 @@ async function* dispatch(
       return
     case 'stats':
       yield { type: 'stats', ...(await deps.stats()) }
+      return
+    case 'history':
+      yield { type: 'history', series: deps.history(call) }
       return
     case 'volume':
       yield* deps.handleVolume(call, from, signal)

@@ -85,7 +85,7 @@ export const withHostCommands = async ({
     adjust: async (key, spec) => (await runtimeOf(key)).adjust?.(key, spec),
     updateFiles: async (key, position, source) => (await runtimeOf(key)).updateFiles?.(key, position, source),
     joinNetworks: async (key, networks) => (await runtimeOf(key)).joinNetworks?.(key, networks),
-    stats: () => fromBoth(async runtime => (await runtime.stats?.()) ?? []),
+    stats: options => fromBoth(async runtime => (await runtime.stats?.(options)) ?? []),
     async list() {
       const states = await fromBoth(runtime => runtime.list())
       await kept.forgetStrays(states.map(({ key }) => key))

@@ -243,8 +243,11 @@ export type Runtime = {
   readonly images?: ImageStore
   /** Absent if the runtime has no container engine. */
   readonly engineProxy?: EngineProxy
-  /** The current resource usage of the running containers of this cluster and node. */
-  stats?(): Promise<readonly ContainerStats[]>
+  /**
+   * The current resource usage of the running containers of this cluster and node. With `isBrief`, only `cpuMs` and
+   * `memoryBytes` are required, which may be much cheaper.
+   */
+  stats?(options?: { readonly isBrief: boolean }): Promise<readonly ContainerStats[]>
   /** All containers of this cluster and node that the runtime still knows, running or exited. */
   list(): Promise<readonly ContainerState[]>
   /** Runs a command inside a running container for a health check. The output is truncated at 4 KiB. */

@@ -324,6 +324,8 @@ export const addMountTests = (contract: RuntimeSuite, engine: () => DockerEngine
       assert.ok((own?.memoryBytes ?? 0) > 0, 'memory')
       assert.is(own?.memoryLimitBytes, 64 * 1_048_576)
       assert.ok((own?.processes ?? 0) >= 2 && (own?.cpuMs ?? 0) > 0 && own?.sentBytes !== null)
+      const brief = (await runtime.stats?.({ isBrief: true }))?.find(({ key }) => key.pod === run.key.pod)
+      assert.ok((brief?.memoryBytes ?? 0) > 0 && (brief?.cpuMs ?? 0) >= (own?.cpuMs ?? 0), 'brief stats')
       await removePods(runtime, run, plain)
     },
   )

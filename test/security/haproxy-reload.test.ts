@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert'
 import { systemClock } from '../../node/async/clock.ts'
 import { silentLog } from '../../node/diagnostics/log.ts'
 import { startHaproxy } from '../../node/network/sites/haproxy/haproxy.ts'
+import { SiteRequestCounts } from '../../node/network/sites/request-counts.ts'
 import { freePort, responds } from '../contract/runtime-ports.ts'
 import { HAPROXY } from '../harness/prerequisites/catalog.ts'
 import { need } from '../harness/prerequisites/prerequisite.ts'
@@ -16,6 +17,7 @@ test('a failed reload reports a reason and releases the ports, until a valid con
   const [http, https] = [await freePort(), await freePort()]
   const problems: (string | null)[] = []
   const haproxy = startHaproxy({
+    requests: new SiteRequestCounts(),
     http: `127.0.0.1:${http}`,
     https: `127.0.0.1:${https}`,
     connectionsMax: 100,
@@ -60,6 +62,7 @@ test('a start that cannot bind reports the cause, and never makes the daemon clo
   await once(other, 'listening')
   const problems: (string | null)[] = []
   const haproxy = startHaproxy({
+    requests: new SiteRequestCounts(),
     http: `127.0.0.1:${http}`,
     https: `127.0.0.1:${https}`,
     connectionsMax: 100,

@@ -1,10 +1,11 @@
-/** The Sites page: the hostnames that the cluster's reverse proxy serves, with their certificates. */
+/** The Sites page: the hostnames that the cluster's reverse proxy serves, with their certificates and requests. */
 import type { SiteView } from '../../../node/dialects/native/schema/sites.ts'
 import { day } from '../../output/time.ts'
+import { UsageCharts } from '../charts/usage-charts.tsx'
 import { Problem } from '../parts/inline.tsx'
 import { useList } from '../parts/polling.ts'
 import { Table } from '../parts/table.tsx'
-import { linkTo } from '../route.ts'
+import { linkTo, route } from '../route.ts'
 
 const REFRESH_MS = 5_000
 
@@ -24,8 +25,11 @@ const formatCertificate = ({ certificate }: SiteView): string => {
   return problem === null && isOrdered ? 'ordered' : 'none'
 }
 
+const nameOf = ({ host, path }: SiteView): string => `${host || '*'}${path}`
+
 export const Sites = () => {
   const { items, problem } = useList<SiteView>('sites', {}, REFRESH_MS)
+  const charted = items?.find(site => nameOf(site) === route.value.query.get('site')) ?? items?.[0]
   return (
     <>
       <header class="bar">
@@ -53,6 +57,18 @@ export const Sites = () => {
               ),
           },
           { title: 'Pods', cell: ({ ready }) => ready, isNumber: true },
+          {
+            title: 'Requests',
+            cell: site => (
+              <a
+                href={linkTo(['sites'], { site: nameOf(site) })}
+                aria-label={`Show the requests to ${nameOf(site)}`}
+                aria-current={site === charted}
+              >
+                {site === charted ? 'below' : 'show'}
+              </a>
+            ),
+          },
           { title: 'Certificate', cell: formatCertificate },
           {
             title: 'Reason',
@@ -60,6 +76,7 @@ export const Sites = () => {
           },
         ]}
       />
+      {charted && <UsageCharts kind="site" name={nameOf(charted)} title={`Requests to ${nameOf(charted)}`} />}
     </>
   )
 }

@@ -1,15 +1,21 @@
-/** Shows a workload's health over the last few minutes as a coloured strip. */
+/** Shows a workload's health over the last hour as a coloured strip: as the nodes recorded it, then as the page saw it. */
 import { computed, effect } from '@preact/signals'
-import { type StateTone, toneOf } from '../../output/state-tone.ts'
+import { useEffect } from 'preact/hooks'
+import { toneOf } from '../../output/state-tone.ts'
 import { age } from '../../output/time.ts'
 import { updatedAtMs, workloads } from '../api/cluster.ts'
+import {
+  forgetPastHealth,
+  loadPastHealth,
+  PAST_MINUTES,
+  type Period,
+  pastHealth,
+} from '../charts/past-health.ts'
 import { workloadCondition } from './condition.ts'
 
-const SHOWN_MS = { min: 30_000, max: 300_000 } as const
+const SHOWN_MS = { min: 30_000, max: PAST_MINUTES * 60_000 } as const
 const DRAW_MS = 5_000
 const PERIODS_MAX = 100
-
-type Period = { readonly sinceMs: number; readonly tone: StateTone }
 
 /** The health history of each workload since the page was opened. */
 const histories = new Map<string, readonly Period[]>()
@@ -37,13 +43,18 @@ effect(() => {
     else {
       histories.delete(name)
       goneAtMs.delete(name)
+      forgetPastHealth(name)
     }
   }
 })
 
 export const HealthStrip = ({ name }: { readonly name: string }) => {
   const untilMs = drawnAtMs.value
-  const periods = histories.get(name) ?? []
+  useEffect(() => loadPastHealth(name), [name])
+  const seen = histories.get(name) ?? []
+  const past =
+    pastHealth.value.get(name)?.filter(({ sinceMs }) => sinceMs < (seen[0]?.sinceMs ?? untilMs)) ?? []
+  const periods = [...past, ...seen]
   const knownMs = untilMs - (periods[0]?.sinceMs ?? untilMs)
   const shownMs = Math.max(SHOWN_MS.min, Math.min(SHOWN_MS.max, knownMs))
   const at = (ms: number): number => Math.max(0, Math.min(100, 100 - (100 * (untilMs - ms)) / shownMs))
@@ -52,10 +63,11 @@ export const HealthStrip = ({ name }: { readonly name: string }) => {
     from: at(sinceMs),
     to: at(periods[position + 1]?.sinceMs ?? untilMs),
   }))
-  const known = 100 - (parts[0]?.from ?? 100)
+  const known = parts.reduce((sum, { tone, from, to }) => sum + (tone === null ? 0 : to - from), 0)
+  const start = parts[0]?.from ?? 100
   const good = parts.reduce((sum, { tone, from, to }) => sum + (tone === 'good' ? to - from : 0), 0)
-  const colours = parts.map(({ tone, from, to }) => `var(--${tone}) ${from}% ${to}%`)
-  const label = `healthy for ${Math.round((100 * good) / (known || 1))} % of the last ${age((known * shownMs) / 100)}`
+  const colours = parts.map(({ tone, from, to }) => `var(--${tone ?? 'raised'}) ${from}% ${to}%`)
+  const label = `healthy for ${Math.round((100 * good) / (known || 1))} % of the last ${age(((100 - start) * shownMs) / 100)}`
   return (
     <span
       class="strip"
@@ -63,7 +75,7 @@ export const HealthStrip = ({ name }: { readonly name: string }) => {
       title={label}
       aria-label={label}
       style={{
-        background: `linear-gradient(to right, ${[`var(--raised) 0 ${100 - known}%`, ...colours].join(', ')})`,
+        background: `linear-gradient(to right, ${[`var(--raised) 0 ${start}%`, ...colours].join(', ')})`,
       }}
     />
   )

@@ -21,6 +21,7 @@ import { statsOperations } from './stats.ts'
 import { objectOperations } from './store/objects.ts'
 import { createStore } from './store/store.ts'
 import { tokenOperations } from './tokens.ts'
+import { historyOperations } from './usage/history.ts'
 import { volumeOperations } from './volumes/volumes.ts'
 import { workloadOperations } from './workloads.ts'
 
@@ -37,6 +38,7 @@ export const createOperations = (deps: OperationDeps) => {
     chaos: chaosOperations(deps),
     cluster: clusterOperations(deps),
     containers: containerOperations(deps),
+    history: historyOperations(deps),
     images: imageOperations(deps),
     logs: logOperations(deps),
     machines: machineOperations(deps),

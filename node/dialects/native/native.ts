@@ -27,6 +27,7 @@ import { statsRoutes } from './routes/stats.ts'
 import { streamRoutes } from './routes/streams.ts'
 import { tokenRoutes } from './routes/tokens.ts'
 import { updateRoutes } from './routes/updates.ts'
+import { usageHistoryRoutes } from './routes/usage-history.ts'
 import { volumeRoutes } from './routes/volumes.ts'
 import { workloadFile, workloadRoutes } from './routes/workloads.ts'
 import { sessionRoutes } from './sessions/exec.ts'
@@ -71,6 +72,7 @@ export const nativeDialect = (deps: DialectDeps): Dialect => ({
       ...liveRoutes(deps),
       ...chaosRoutes(operations),
       ...statsRoutes(deps),
+      ...usageHistoryRoutes(deps),
       ...referenceRoutes(),
     ]
     for (const { path, access, handler, method } of all) {

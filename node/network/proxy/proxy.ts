@@ -13,6 +13,7 @@ import { InFlight } from '../../async/in-flight.ts'
 import type { Log } from '../../diagnostics/log.ts'
 import { ThrottledWarnings } from '../../diagnostics/throttled-warnings.ts'
 import type { HostPort } from '../../runtime/pod-network.ts'
+import type { SiteRequests } from '../sites/request-counts.ts'
 import { createSiteServer, type SitePorts } from '../sites/site-server.ts'
 import type { NetworkView } from '../view.ts'
 import { Balancer } from './balancer.ts'
@@ -65,6 +66,8 @@ export type Proxy = {
    * services take precedence over them.
    */
   detours(): readonly ServiceView[]
+  /** Returns the requests that this node has served for sites since the previous call. */
+  takeSiteRequests(): Promise<readonly SiteRequests[]>
   /** Port conflicts and other current problems, as sentences for `tutti doctor`. */
   problems(): readonly string[]
   /** Why HAProxy is not serving the sites. Null if it is, or if it is not enabled. */
@@ -184,6 +187,7 @@ export const createProxy = (parts: ProxyParts): Proxy => {
       resetDeadNodes(now)
     },
     holds: (port, protocol) => listeners.holds(port, protocol),
+    takeSiteRequests: siteServer.takeRequests,
     tried: () => listeners.tried(),
     async openPod(pod, address, ports, hostAddress) {
       const own = ports.map(port =>

@@ -12,6 +12,7 @@ import type { Frontend } from '../proxy/plan.ts'
 import type { NetworkView } from '../view.ts'
 import type { Certificates } from './certificates.ts'
 import type { Haproxy } from './haproxy/haproxy.ts'
+import { SiteRequestCounts, type SiteRequests } from './request-counts.ts'
 import type { SiteSecrets } from './secrets.ts'
 import type { Web, WebParts } from './web.ts'
 
@@ -39,10 +40,15 @@ export type SiteServer = {
   problems(): readonly string[]
   /** Why HAProxy is not serving. Null if it is, or if it is not enabled. */
   haproxyFailure(): string | null
+  /** Returns the requests that this node has served for sites since the previous call. */
+  takeRequests(): Promise<readonly SiteRequests[]>
   stop(): Promise<void>
 }
 
-type Parts = Omit<WebParts, 'certificates' | 'secrets' | 'trustedProxies' | 'securePort' | 'onTable'> & {
+type Parts = Omit<
+  WebParts,
+  'certificates' | 'secrets' | 'trustedProxies' | 'securePort' | 'onTable' | 'requests'
+> & {
   /** Called when the result of `frontends` has changed. */
   onLoaded(): void
 }
@@ -57,6 +63,7 @@ export const createSiteServer = (
   { ports, isBusy = false, certificates, secrets = () => null, trustedProxies = [] }: SitePorts,
   { log, onLoaded, ...parts }: Parts,
 ): SiteServer => {
+  const requests = new SiteRequestCounts()
   let web: Web | null = null
   let haproxy: Haproxy | null = null
   /** Why HAProxy is not serving. Null if it is, or if it is not enabled. */
@@ -81,6 +88,7 @@ export const createSiteServer = (
       trustedProxies,
       securePort: https,
       onTable: sync,
+      requests,
     })
     web = loaded
     if (isBusy) await loadHaproxy(loaded, { http, https })
@@ -109,6 +117,7 @@ export const createSiteServer = (
       connectionsMax: parts.connectionsMax,
       clock: parts.clock,
       log,
+      requests,
       serve: loaded.serve,
       onProblem(next) {
         if (next === problem) return
@@ -155,6 +164,10 @@ export const createSiteServer = (
     problems: () =>
       problem === null ? [] : [`HAProxy is not serving sites, so the built-in proxy does: ${problem}`],
     haproxyFailure: () => problem,
+    async takeRequests() {
+      await haproxy?.countRequests()
+      return requests.take()
+    },
     async stop() {
       cancelPoll()
       haproxy?.stop()

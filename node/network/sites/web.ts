@@ -15,6 +15,7 @@ import { ConnectionLimiter } from './connection-limiter.ts'
 import { Exchange, type Routed } from './exchange.ts'
 import { forwardCall, GrpcSessions, isGrpc } from './grpc.ts'
 import { findAuthority, listIn, type Origin, PEER_HEADER, SCHEME_HEADER, valueIn } from './headers.ts'
+import type { SiteRequestCounts } from './request-counts.ts'
 import {
   failRequest,
   isGone,
@@ -40,6 +41,7 @@ export type WebParts = ConnectionParts & {
   readonly trustedProxies: readonly string[]
   readonly connectionsMax: number
   readonly firewall: Firewall
+  readonly requests: SiteRequestCounts
   /** The HTTPS port, to which plain HTTP requests are redirected. */
   readonly securePort: number
   /** Called when the result of `table` has changed without a new view. */
@@ -149,8 +151,9 @@ export const createWeb = (parts: WebParts): Web => {
     const host = hostOf(authority)
     const found = table.find(host, pathOf(url))
     if (found === null) return refuse(response, 404, NO_SITE)
-    if (found.route === null) return refuse(response, 403, DENIED)
     const { site } = found
+    response.on('close', () => parts.requests.add(site, 1, response.statusCode >= 500 ? 1 : 0))
+    if (found.route === null) return refuse(response, 403, DENIED)
     // Otherwise another namespace's wildcard site could obtain a certificate for this hostname.
     if (url.startsWith(CHALLENGE) && !table.holds(site, host)) return refuse(response, 404, NO_SITE)
     const peer = originOf(request, listener, authority, site)

@@ -2,6 +2,7 @@
  * Reads a container's resource usage from its cgroup (cgroups(7)). Supports cgroup v2, and cgroup v1 with one hierarchy
  * per controller.
  */
+import { readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { totalmem } from 'node:os'
 import type { ContainerStats } from '../runtime.ts'
@@ -83,23 +84,52 @@ const readV1 = async (paths: ReadonlyMap<string, string>, read: ReadText): Promi
   }
 }
 
+/** The path of a container's cgroup by controller. The name of cgroup v2's only hierarchy is empty. */
+export type Cgroup = ReadonlyMap<string, string>
+
+const isV1 = (cgroup: Cgroup): boolean => cgroup.has('memory') || cgroup.has('cpuacct')
+
 /**
- * Reads the usage of container `id`, which contains the process `pid`. The process may be in a child cgroup, so the
+ * Finds the cgroup of container `id`, which contains the process `pid`. The process may be in a child cgroup, so the
  * path is cut after the component that contains the container ID. Returns null if the process is on another machine or
  * has exited.
  */
-export const readCgroupUsage = async (
-  pid: number,
-  id: string,
-  read = readText,
-): Promise<CgroupUsage | null> => {
+export const findCgroup = async (pid: number, id: string, read = readText): Promise<Cgroup | null> => {
   const paths = new Map<string, string>()
   for (const line of (await read(`/proc/${pid}/cgroup`)).split('\n')) {
     const [, controllers = '', ...rest] = line.split(':')
     const [path] = new RegExp(`^.*${id}[^/]*`).exec(rest.join(':')) ?? []
     if (path !== undefined) for (const controller of controllers.split(',')) paths.set(controller, path)
   }
-  if (paths.has('memory') || paths.has('cpuacct')) return readV1(paths, read)
-  const path = paths.get('')
-  return path === undefined ? null : readV2(path, read)
+  return isV1(paths) || paths.has('') ? paths : null
+}
+
+const readUsage = (cgroup: Cgroup, read: ReadText): Promise<CgroupUsage> =>
+  isV1(cgroup) ? readV1(cgroup, read) : readV2(cgroup.get('') ?? '', read)
+
+/** Returns null if `findCgroup` does. */
+export const readCgroupUsage = async (
+  pid: number,
+  id: string,
+  read = readText,
+): Promise<CgroupUsage | null> => {
+  const cgroup = await findCgroup(pid, id, read)
+  return cgroup === null ? null : readUsage(cgroup, read)
+}
+
+const BRIEF_FILES = /\/(?:cpu\.stat|cpuacct\.usage|memory\.(?:current|usage_in_bytes|stat))$/
+
+/** Reads synchronously: these files are in memory, and the thread pool would cost several times as much. */
+const readBriefFile: ReadText = async path => {
+  try {
+    return BRIEF_FILES.test(path) ? readFileSync(path, 'utf8') : ''
+  } catch {
+    return ''
+  }
+}
+
+/** Reads only `cpuMs` and `memoryBytes`. */
+export const readBriefUsage = async (cgroup: Cgroup): Promise<CgroupUsage> => {
+  const { cpuMs, memoryBytes } = await readUsage(cgroup, readBriefFile)
+  return { cpuMs, memoryBytes, memoryLimitBytes: null, readBytes: null, writtenBytes: null, processes: null }
 }

@@ -30,6 +30,7 @@ import type { Session, SessionRequest } from '../session.ts'
 import { notRunning, worksAfterEnd } from '../sessions/failures.ts'
 import { createReaders } from '../sessions/readers.ts'
 import { singleFlight } from '../single-flight.ts'
+import { createBriefStats } from './brief-stats.ts'
 import { createCommandCheck } from './command-check.ts'
 import { hasRun, idOf, isLive, isOf, keyFilter, ownerFilter, podFilter, portsOf } from './containers.ts'
 import { describeEngine, rememberAbilities } from './engine-info.ts'
@@ -81,6 +82,7 @@ export const createDockerRuntime = async (options: DockerRuntimeOptions): Promis
     wallMs: clock.wallMs,
   })
   const commands = createCommandCheck(engine)
+  const briefStats = createBriefStats(engine)
   const early = createEarlyOutput(engine, clock)
   const held = createHeldSessions(engine, clock)
   const readers = createReaders(clock)
@@ -224,7 +226,10 @@ export const createDockerRuntime = async (options: DockerRuntimeOptions): Promis
     openPods: async () => openPodsIn(await query(ownerFilter(owner), true)),
     ...pods.offers,
     connections: async (key, ports) => podConnections(engine, await query(podFilter(key), false), ports),
-    stats: async () => statsOf(engine, await query(ownerFilter(owner), false)),
+    stats: async how => {
+      const listed = await query(ownerFilter(owner), false)
+      return how?.isBrief ? briefStats(listed) : statsOf(engine, listed)
+    },
     list,
     exec: (key, command, { timeoutMs }) => exec(key, command, timeoutMs),
     open: (key, request, { signal }) => {

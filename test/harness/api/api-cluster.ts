@@ -127,6 +127,8 @@ const SAMPLES: { readonly [Route in keyof typeof ACCESS]: Sample } = {
   'GET /live': {},
   'GET /stats': { path: '/stats?target=web' },
   'GET /stats/nodes': {},
+  'GET /stats/history': { path: '/stats/history?workload=web' },
+  'GET /stats/nodes/:name/history': { path: '/stats/nodes/ash/history' },
   'GET /logs': { path: '/logs?target=web&target=web.1' },
   'GET /logs/:target': { path: '/logs/web' },
   'GET /logs/:target/previous': { path: '/logs/web/previous' },

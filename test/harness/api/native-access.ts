@@ -70,6 +70,8 @@ export const ACCESS = {
   'GET /nodes': clusterViewer,
   'GET /members': clusterViewer,
   'GET /stats/nodes': clusterViewer,
+  'GET /stats/history': viewer,
+  'GET /stats/nodes/:name/history': clusterViewer,
   'GET /shares': clusterViewer,
   'POST /shares': clusterOperator,
   'POST /sites/shares': admin,

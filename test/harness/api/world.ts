@@ -257,6 +257,7 @@ export const apiWorld = (names: readonly string[], log = fakeLog()): ApiWorld =>
         }),
         localLogs: localLogs(id),
         stats: async () => useOf(id),
+        history: () => [],
         openSession: openFakeSession,
         leave: async () => void log.commit({ type: 'node/Leave', id: id as NodeId, atMs: AT_MS }),
         runtimeHealth: async () => ({ isReachable: true, text: 'the fake runtime answers' }),

@@ -34,6 +34,7 @@ const surveyors = (
         answer: () => assert.unreachable() as never,
         localLogs: () => assert.unreachable() as never,
         stats: () => assert.unreachable() as never,
+        history: () => assert.unreachable() as never,
         digest: () => assert.unreachable() as never,
         survey,
         clock,

@@ -1,11 +1,11 @@
 /** The page of one node: its resource usage, its pods, and the actors of its daemon. */
-import type { ActorView, NodeView } from '../../../../node/dialects/native/schema/api.ts'
+import type { ActorView } from '../../../../node/dialects/native/schema/api.ts'
 import { bytes, cores } from '../../../output/time.ts'
 import { activate, drain } from '../../api/changes.tsx'
 import { nodes, podsByNode } from '../../api/cluster.ts'
-import { Chart } from '../../parts/chart.tsx'
+import { UsageCharts } from '../../charts/usage-charts.tsx'
 import { ChangeButton } from '../../parts/confirm.tsx'
-import { Facts, Meter, Missing, Problem, State } from '../../parts/inline.tsx'
+import { Facts, Missing, Problem, State } from '../../parts/inline.tsx'
 import { nodeCondition } from '../../parts/machine.tsx'
 import { usageByNode, useNodeUsage } from '../../parts/node-usage.tsx'
 import { PodTable } from '../../parts/pod-table.tsx'
@@ -15,8 +15,10 @@ import { Table } from '../../parts/table.tsx'
 const REFRESH_MS = 2_000
 
 export const Node = ({ name }: { readonly name: string }) => {
+  useNodeUsage()
   const node = nodes.value.find(each => each.name === name)
   if (node === undefined) return <Missing>There is no node {name}.</Missing>
+  const use = usageByNode.value.get(name)
   const { schedulable, state, role, ailing, ailments = [] } = node
   const warnings = typeof ailing === 'string' ? [`Drained by the cluster: ${ailing}`] : ailments
   return (
@@ -42,6 +44,12 @@ export const Node = ({ name }: { readonly name: string }) => {
           ['Health', node.health == null ? null : `${node.health} of 100`],
           ['Reserved', `${cores(node.reserved.cpuMillis)} cores, ${bytes(node.reserved.memoryBytes)}`],
           [
+            'Disk',
+            use?.diskBytes == null
+              ? null
+              : `${bytes(use.diskBytes)} of ${bytes(use.diskTotalBytes ?? 0)} used`,
+          ],
+          [
             'Labels',
             Object.entries(node.labels)
               .map(([key, value]) => `${key}=${value}`)
@@ -50,42 +58,11 @@ export const Node = ({ name }: { readonly name: string }) => {
           ['Id', node.id],
         ]}
       />
-      <Usage node={node} />
+      <UsageCharts kind="node" name={name} title="Usage" capacity={node.capacity} current={use} />
       <h2>Pods</h2>
       <PodTable pods={podsByNode.value.get(name) ?? []} />
       {state === 'alive' && <Actors name={name} />}
     </>
-  )
-}
-
-const Usage = ({ node: { name, capacity } }: { readonly node: NodeView }) => {
-  useNodeUsage()
-  const use = usageByNode.value.get(name)
-  if (use === undefined) return null
-  if (use.error !== null) return <p class="news">{use.error}</p>
-  const show = (value: number | null, write: (value: number) => string): string =>
-    value === null ? 'unknown' : write(value)
-  return (
-    <div class="charts">
-      <figure>
-        <figcaption>
-          CPU <b>{show(use.cpuMillis, cores)}</b> of {cores(capacity.cpuMillis)} cores
-        </figcaption>
-        <Chart values={use.series.cpu} max={capacity.cpuMillis} label="CPU usage" />
-      </figure>
-      <figure>
-        <figcaption>
-          Memory <b>{show(use.memoryBytes, bytes)}</b> of {bytes(capacity.memoryBytes)}
-        </figcaption>
-        <Chart values={use.series.memory} max={capacity.memoryBytes} label="Memory usage" />
-      </figure>
-      <figure>
-        <figcaption>
-          Disk <b>{show(use.diskBytes, bytes)}</b> of {show(use.diskTotalBytes, bytes)}
-        </figcaption>
-        <Meter name="" used={use.diskBytes} total={use.diskTotalBytes} text="" />
-      </figure>
-    </div>
   )
 }
 

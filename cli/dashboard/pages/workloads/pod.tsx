@@ -93,7 +93,7 @@ const Containers = ({ pod }: { readonly pod: PodView }) => (
       empty="It has no containers yet."
       columns={[
         { title: 'Container', cell: ({ name }) => name },
-        { title: 'State', cell: ({ state }) => <State word={state} /> },
+        { title: 'State', cell: ({ state }) => <State word={pod.isNodeDead ? 'unknown' : state} /> },
         { title: 'Image', cell: ({ image }) => image && <span class="text">{image}</span> },
         { title: 'Restarts', cell: ({ restarts = 0 }) => restarts, isNumber: true },
         { title: 'Exit code', cell: ({ exitCode }) => exitCode, isNumber: true },

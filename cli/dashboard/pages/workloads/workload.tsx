@@ -5,6 +5,7 @@ import type { ServiceView } from '../../../../node/dialects/native/schema/servic
 import { day } from '../../../output/time.ts'
 import { updateText } from '../../../output/update-text.ts'
 import { podsOf, workloads } from '../../api/cluster.ts'
+import { UsageCharts } from '../../charts/usage-charts.tsx'
 import { workloadCondition } from '../../parts/condition.ts'
 import { HealthStrip } from '../../parts/health-strip.tsx'
 import { Facts, Missing, State } from '../../parts/inline.tsx'
@@ -35,6 +36,7 @@ export const Workload = ({ name }: { readonly name: string }) => {
           <>
             <span>
               {workload.healthy} of {workload.wanted} pods
+              {workloadCondition(workload) === 'completed' ? ' completed' : ''}
             </span>
             <HealthStrip name={name} />
           </>
@@ -74,6 +76,7 @@ const renderTab = (tab: Tab, workload: WorkloadView): ComponentChildren => {
         <>
           <About workload={workload} />
           {workload.template ? <Runs name={name} /> : <PodTable pods={podsOf(name)} />}
+          {!workload.template && <UsageCharts kind="workload" name={name} title="Usage" />}
         </>
       )
     case 'logs':

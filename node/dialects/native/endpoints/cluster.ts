@@ -20,6 +20,7 @@ import type { RecoveryKeyCreated } from '../schema/configs.ts'
 import type { MachinesRequest, MachinesView } from '../schema/machines.ts'
 import type { ShareRequest, ShareView } from '../schema/shares.ts'
 import type { NodeStatsView } from '../schema/stats.ts'
+import type { UsageHistoryView } from '../schema/usage-history.ts'
 
 /** Nodes and their membership. */
 export type NodeEndpoints = {
@@ -51,6 +52,28 @@ export type NodeEndpoints = {
   'GET /members': { id: 'listMembers'; json: List<MemberView> }
   /** List the current resource usage of each machine. */
   'GET /stats/nodes': { id: 'listNodeStats'; json: List<NodeStatsView> }
+  /** Get the CPU, memory and request history of one machine, with one value per minute. */
+  'GET /stats/nodes/:name/history': {
+    id: 'getNodeUsageHistory'
+    query: {
+      /** The number of minutes, from 1 to 360. Defaults to 360. */
+      minutes?: number
+    }
+    json: List<UsageHistoryView>
+  }
+  /** Get the CPU, memory and request history of 1 to 50 workloads and sites, summed over all nodes. */
+  'GET /stats/history': {
+    id: 'getUsageHistory'
+    query: {
+      /** The names of workloads. */
+      workload?: string[]
+      /** Sites by hostname and path, such as `shop.example.com/api`. */
+      site?: string[]
+      /** The number of minutes, from 1 to 360. Defaults to 360. */
+      minutes?: number
+    }
+    json: List<UsageHistoryView>
+  }
   /** List the actors of this node. */
   'GET /actors': { id: 'listActors'; json: List<ActorView> }
   /** Get the version of this node. */

@@ -13,6 +13,7 @@
  *   GET    /tutti/v1/logs/:target/previous?tail=N&container=C   the same for each pod's last exited run
  *   POST   /tutti/v1/exec/:target and others    sessions with containers: sessions.ts
  *   GET    /tutti/v1/stats | stats/nodes        current resource usage: stats.ts
+ *   GET    /tutti/v1/stats/history and others   usage-history.ts
  *   GET    /tutti/v1/configs | secrets and others: configs.ts
  *   GET    /tutti/v1/services and others        services.ts
  *   GET    /tutti/v1/images                     images.ts

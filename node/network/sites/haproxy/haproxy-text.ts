@@ -100,12 +100,18 @@ export const certificateFiles = (
   return new Map([[LIST, list], ...named.map(([, pem], number) => [`${number}.pem`, pem] as const)])
 }
 
-/** HAProxy uses the first matching rule, so sites are sorted by specificity: by hostname, then by path length. */
-export const haproxyText = (sites: readonly HaproxySite[], settings: HaproxySettings): string => {
-  const { http, https, certificates, own, connectionsMax, hasIpv6, services, trustedProxies = [] } = settings
-  const ordered = sites
+/**
+ * Returns the sites in the order of their backends. HAProxy uses the first matching rule, so they are sorted by
+ * specificity: by hostname, then by path length.
+ */
+export const orderSites = (sites: readonly HaproxySite[]): readonly HaproxySite[] =>
+  sites
     .flatMap(sanitize)
     .sort((a, b) => hostRankOf(b.site) - hostRankOf(a.site) || lengthOf(b.site) - lengthOf(a.site))
+
+export const haproxyText = (sites: readonly HaproxySite[], settings: HaproxySettings): string => {
+  const { http, https, certificates, own, connectionsMax, hasIpv6, services, trustedProxies = [] } = settings
+  const ordered = orderSites(sites)
   const rules = ordered.map(({ site, targets }, at) =>
     route(targets === null ? 'own' : `site-${at}`, conditionOf(site)),
   )

@@ -11,18 +11,22 @@ import { join } from 'node:path'
 import type { Clock } from '../../../async/clock.ts'
 import { messageOf } from '../../../diagnostics/errors.ts'
 import type { Log } from '../../../diagnostics/log.ts'
+import type { SiteRequestCounts } from '../request-counts.ts'
+import { followBackends, SHOW_BACKENDS } from './backend-counts.ts'
 import {
   certificateFiles,
   grpcSocketOf,
   type HaproxySettings,
   type HaproxySite,
   haproxyText,
+  orderSites,
 } from './haproxy-text.ts'
-import { hasLoaded, type Master, reload } from './master-socket.ts'
+import { hasLoaded, type Master, reload, sendCommand } from './master-socket.ts'
 
 export type HaproxyParts = Omit<HaproxySettings, 'certificates' | 'own'> & {
   readonly clock: Clock
   readonly log: Log
+  readonly requests: SiteRequestCounts
   /** Hands a connection from HAProxy to the built-in proxy. */
   serve(socket: Socket, listener: 'haproxy' | 'haproxy-grpc'): void
   /**
@@ -40,6 +44,8 @@ export type HaproxyInput = {
 
 export type Haproxy = {
   update(input: HaproxyInput): void
+  /** Adds the requests that HAProxy has served since the previous call to `requests`. */
+  countRequests(): Promise<void>
   stop(): void
 }
 
@@ -47,6 +53,7 @@ export type Haproxy = {
 const DEBOUNCE_MS = 100
 const RETRY_MS = 10_000
 const STDERR_WAIT_MS = 200
+const STATS_MS_MAX = 1_000
 const CHECK_MS_MAX = 30_000
 const PATHS = '/usr/local/sbin:/usr/sbin:/sbin'
 /** The configuration is written to tmpfs, because it includes private keys. */
@@ -88,7 +95,14 @@ const checkFile = (file: string): Promise<string | null> =>
     )
   })
 
-export const startHaproxy = ({ clock, log, serve, onProblem, ...settings }: HaproxyParts): Haproxy => {
+export const startHaproxy = ({
+  clock,
+  log,
+  requests,
+  serve,
+  onProblem,
+  ...settings
+}: HaproxyParts): Haproxy => {
   const folder = createFolder()
   const [file, own, certificates] = ['haproxy.cfg', 'own.sock', 'certificates'].map(name =>
     join(folder, name),
@@ -109,6 +123,8 @@ export const startHaproxy = ({ clock, log, serve, onProblem, ...settings }: Hapr
   let problem: string | null = null
   let applying = Promise.resolve()
   let cancelRetry = (): void => undefined
+  /** Counts the requests in the current worker's statistics. Null while a worker is being replaced. */
+  let countWorker: ((csv: string) => void) | null = null
 
   const write = ({ sites, certificates: pems }: HaproxyInput): boolean => {
     const text = haproxyText(sites, {
@@ -184,8 +200,29 @@ export const startHaproxy = ({ clock, log, serve, onProblem, ...settings }: Hapr
     onProblem(null)
   }
 
+  const countRequests = async (): Promise<void> => {
+    const count = countWorker
+    if (child === null || count === null) return
+    const csv = await sendCommand(masterOf(child), SHOW_BACKENDS, STATS_MS_MAX)
+    if (count === countWorker) count(csv)
+  }
+
   const apply = async (): Promise<void> => {
-    if (isStopped || latest === null || !write(latest)) return
+    const input = latest
+    if (isStopped || input === null || !write(input)) return
+    // A reload resets the counters.
+    await countRequests()
+    countWorker = null
+    if (isStopped) return
+    await load()
+    countWorker = followBackends(
+      orderSites(input.sites).map(({ site }) => site),
+      requests,
+    )
+  }
+
+  /** Starts or reloads HAProxy with the written configuration. */
+  const load = async (): Promise<void> => {
     const running = child
     if (running === null) return start()
     stderr = ''
@@ -214,6 +251,7 @@ export const startHaproxy = ({ clock, log, serve, onProblem, ...settings }: Hapr
       latest = input
       applySoon()
     },
+    countRequests,
     stop() {
       isStopped = true
       cancelRetry()

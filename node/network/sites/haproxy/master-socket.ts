@@ -26,10 +26,10 @@ const MASTER_LINE = /^\d+ +master +(\d+)(?: \[failed: (\d+)\])?/m
  * Sends a command. Resolves with an empty string if there is no response, for example while the master re-executes
  * itself.
  */
-const sendCommand = ({ socket }: Master, command: string): Promise<string> =>
+export const sendCommand = ({ socket }: Master, command: string, timeoutMs = DEADLINE_MS): Promise<string> =>
   new Promise(resolve => {
     let response = ''
-    const connection = createConnection({ path: socket, timeout: DEADLINE_MS })
+    const connection = createConnection({ path: socket, timeout: timeoutMs })
     connection.on('data', text => {
       response += text
     })

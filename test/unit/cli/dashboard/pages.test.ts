@@ -1,6 +1,7 @@
 /** What the dashboard's pages show about pods, nodes and workloads. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { splitAtGaps } from '../../../../cli/dashboard/charts/scales.ts'
 import type { NodeView, WorkloadView } from '../../../../node/dialects/native/schema/api.ts'
 import type { LiveUpdate } from '../../../../node/dialects/native/schema/live.ts'
 import { list, openPage, type Responder, refusal, type Stream, stream } from './page.ts'
@@ -149,6 +150,33 @@ test('after losing its node, the page links only to nodes that the browser can r
   await page.shows('Continue on cedar')
   assert.not.match(page.text(), 'Continue on cedarbirch')
   assert.not.match(page.text(), 'cedardouglas')
+})
+
+test("a workload's page opens with its history, names the nodes that it lacks, and draws gaps as gaps", async () => {
+  const none = [null, null, null, null]
+  const counts = {
+    requests: [3, 0, null, 1_200],
+    errors: [0, 0, null, 7],
+    readyPods: none,
+    desiredPods: none,
+  }
+  const series = [
+    { kind: 'workload', name: 'web', cpuMillis: [250, 500, null, 125], memoryBytes: none, ...counts },
+  ]
+  const history = { startMs: 0, stepMs: 60_000, series, missing: [{ node: 'birch', reason: 'it is dead' }] }
+  const page = await openPage(
+    '#/workloads/web',
+    serving(only({}), ({ path }) => (path.startsWith('stats/history') ? list(history) : list())),
+  )
+  for (const text of ['0.13', 'no data', '1.2K', '7 with 5xx', 'lacks the share of birch (it is dead)'])
+    await page.shows(text)
+  assert.equal(splitAtGaps([250, 500, null, 125]), [
+    [
+      [0, 250],
+      [1, 500],
+    ],
+    [[3, 125]],
+  ])
 })
 
 test.run()
