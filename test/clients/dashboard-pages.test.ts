@@ -272,7 +272,7 @@ test('a Compose file is applied with its variables, configs and warnings, as the
   await press('Apply the diff')
   await result().getByRole('link', { name: 'wiki/app' }).waitFor()
   assert.is(storedSpec('wiki/app')?.pod.containers[0]?.env.WORD, 'grüß')
-  assert.is(storedSpec('wiki/app')?.service?.ports[0]?.nodePort, 8080)
+  assert.is(storedSpec('wiki/app')?.service?.ports?.[0]?.nodePort, 8080)
   await inspect('an applied project')
   await press('Show the diff')
   await result().getByText('The cluster already matches the file').waitFor()
