@@ -56,6 +56,9 @@ const HEADERS = {
 
 const refTo = (kind: string, name: string): Schema => ({ $ref: `#/components/${kind}/${name}` })
 
+const withoutEditorKeywords = (key: string, value: unknown): unknown =>
+  key === 'patternErrorMessage' ? undefined : value
+
 export const buildOpenApi = (api: NativeApi, workload: WorkloadSchema): Schema => {
   const components = new Map(api.components)
   const paths: Record<string, Record<string, Schema>> = {}
@@ -68,7 +71,7 @@ export const buildOpenApi = (api: NativeApi, workload: WorkloadSchema): Schema =
       }
     }
   const embedded = JSON.parse(
-    JSON.stringify(workload.definitions).replaceAll(DEFINITIONS, COMPONENTS),
+    JSON.stringify(workload.definitions, withoutEditorKeywords).replaceAll(DEFINITIONS, COMPONENTS),
   ) as Schema
   const schemas = [...components, ...Object.entries(embedded)].sort(([a], [b]) => (a < b ? -1 : 1))
   return {

@@ -18,11 +18,20 @@ const OTHERS = { null: null, array: ['1'], object: { soft: 1 } } as const
 
 const BARE_SECONDS = '^[\\d.]+$'
 
-/** Returns undefined if the schema accepts none of the samples. */
-export const describeScalar = (
-  schema: z.core.$ZodType,
-  kind: FieldKind,
-): (Schema & { readonly type: readonly string[] }) | undefined => {
+type Scalar = Schema & { readonly type: readonly string[] }
+
+/**
+ * Returns undefined if the schema accepts none of the samples. Editors show `patternErrorMessage`, which is the parser's
+ * own error, instead of the regular expression.
+ */
+export const describeScalar = (schema: z.core.$ZodType, kind: FieldKind): Scalar | undefined => {
+  const scalar = probe(schema, kind)
+  if (scalar?.pattern === undefined) return scalar
+  const message = z.safeParse(schema, '? ?').error?.issues[0]?.message.replace(/, got .*/, '')
+  return { ...scalar, patternErrorMessage: message && `The value ${message}.` }
+}
+
+const probe = (schema: z.core.$ZodType, kind: FieldKind): Scalar | undefined => {
   const { parse, pattern, range } = ruleOf(schema) ?? {}
   if (range !== undefined)
     return { type: ['integer', 'string'], minimum: range[0], maximum: range[1], pattern: '^\\d+$' }

@@ -48,7 +48,16 @@ export const buildWorkloadSchema = (types: SourceTypes): WorkloadSchema => {
     const { def } = (schema as z.core.$ZodTypes)._zod
     const below = (name: string, inner: z.core.$ZodType, at = path): readonly Form[] =>
       listForms(inner, types.findProperty(type, 'def', name), at)
-    if (schema === bool) return [{ schema: { type: ['boolean', 'string'], pattern: '^(?:true|false)$' } }]
+    if (schema === bool)
+      return [
+        {
+          schema: {
+            type: ['boolean', 'string'],
+            pattern: '^(?:true|false)$',
+            patternErrorMessage: 'The value must be true or false.',
+          },
+        },
+      ]
     switch (def.type) {
       case 'optional':
         return below('innerType', def.innerType)

@@ -15,9 +15,11 @@ let validate: ValidateFunction | undefined
 
 /** Returns the path and message of each error. Ajv's strict mode also rejects a schema with an unknown keyword. */
 export const findSchemaErrors = (value: unknown): readonly string[] => {
-  validate ??= new Ajv({ strictTypes: false, strictNumbers: false }).compile(
-    JSON.parse(readFileSync(SCHEMA, 'utf8')),
-  )
+  validate ??= new Ajv({
+    strictTypes: false,
+    strictNumbers: false,
+    keywords: ['patternErrorMessage'],
+  }).compile(JSON.parse(readFileSync(SCHEMA, 'utf8')))
   validate(value)
   return (validate.errors ?? []).map(({ instancePath, message }) => `${instancePath} ${message}`)
 }
