@@ -1,69 +1,6 @@
 /**
- * The native API's routes and core JSON types, shared with the CLI. Importing this file loads no other module.
- * Every GET except the streams returns a List `{ apiVersion, items, meta }` (status, raft, digest, version, explain
- * and one workload: a list of one). Errors are `{ apiVersion, error }`, with the HTTP status from node/diagnostics/errors.ts.
- *
- *   GET    /tutti/v1/status | nodes | pods | workloads | members | raft | actors | tokens | doctor | version
- *   GET    /tutti/v1/digest                     DigestView; walks the whole state, so for comparing nodes, not for polling
- *   GET    /tutti/v1/workloads/:name            one workload with its spec
- *   GET    /tutti/v1/pods?workload=NAME&all=1   one row per desired slot and live pod; `all` adds retained terminated pods
- *   GET    /tutti/v1/explain/:target            workload, slot (web.2), pod id or node name
- *   GET    /tutti/v1/events?from=N&follow=1     JSON lines of EventView; follow keeps the response open
- *   GET    /tutti/v1/logs/:target?follow=1&tail=N&container=C   JSON lines of LogView; merged over the pods of a workload
- *   GET    /tutti/v1/logs/:target/previous?tail=N&container=C   the same for each pod's last exited run
- *   POST   /tutti/v1/exec/:target and others    sessions with containers: sessions.ts
- *   GET    /tutti/v1/stats | stats/nodes        current resource usage: stats.ts
- *   GET    /tutti/v1/stats/history and others   usage-history.ts
- *   GET    /tutti/v1/configs | secrets and others: configs.ts
- *   GET    /tutti/v1/services and others        services.ts
- *   GET    /tutti/v1/images                     images.ts
- *   GET    /tutti/v1/names                      names.ts
- *   POST   /tutti/v1/workloads                  ApplyRequest → WriteResult
- *   POST   /tutti/v1/workloads/:name/scale      { count } → WriteResult
- *   POST   /tutti/v1/workloads/:name/stop | restart          → WriteResult
- *   POST   /tutti/v1/workloads/:name/rollback   { version?: number } to that generation, or to the last healthy one → WriteResult
- *   GET    /tutti/v1/workloads/:name/history and others     updates.ts
- *   POST   /tutti/v1/workloads/:name/run, GET …/runs         schedules.ts
- *   DELETE /tutti/v1/workloads/:name            → WriteResult
- *   POST   /tutti/v1/nodes/:name/drain          { withinMs?: time until its machine terminates } → WriteResult
- *   POST   /tutti/v1/nodes/:name/activate       → WriteResult
- *   POST   /tutti/v1/leave                      this node drains, leaves the cluster and stops → WriteResult
- *   DELETE /tutti/v1/nodes/:name                removes a dead node from the cluster → WriteResult
- *   POST   /tutti/v1/tokens                     TokenRequest → TokenCreated (the only time the secret is shown)
- *   DELETE /tutti/v1/tokens/:id                 → WriteResult
- *   GET    /tutti/v1/volumes                    VolumeView
- *   POST   /tutti/v1/volumes                    { name, node?, shared? } → WriteResult
- *   POST   /tutti/v1/volumes/:name/move         { to: node name, force? } starts copying the files to that node → WriteResult
- *   DELETE /tutti/v1/volumes/:name?force=1      with its files → WriteResult
- *   GET    /tutti/v1/shares and others          shares.ts
- *   GET    /tutti/v1/machines and others        machines.ts
- *   POST   /tutti/v1/voters                     { count } the maximum number of voters: 3, 5 or 7 → WriteResult
- *   POST   /tutti/v1/zone-loss                  { waitMs: number | null } the failover delay for a lost zone → WriteResult
- *   POST   /tutti/v1/region-loss                the same for a lost region → WriteResult
- *   POST   /tutti/v1/transfer                   { to?: node name } transfers leadership → WriteResult
- *   POST   /tutti/v1/readmission                { node: own id } by a member over its own connection → lines of Readmission, BackupLine
- *   GET    /tutti/v1/whoami                     the caller → WhoamiView
- *   POST   /tutti/v1/login-links                a dashboard login → LoginLink
- *   GET    /tutti/v1/live                       the dashboard's watch stream: live.ts
- *   POST   /tutti/v1/chaos                      chaos.ts
- *   GET    /tutti/v1/audit?follow=1             JSON lines of AuditLine: actions and denied attempts
- *   GET    /tutti/v1/backup                     JSON lines of BackupLine; linear unless `?consistency=` says otherwise
- *   GET    /tutti/v1/recovery                   the reachable nodes and their logs → RecoveryView
- *   POST   /tutti/v1/recovery                   local admin: recovers the cluster from this node → RecoveryResult
- *
- * Any request may carry `?node=NAME`: it is forwarded to that node (the shell's `.on NODE`). Writes carry the header
- * `tutti-request-id`; a retry with the same id is applied once.
- *
- * All responses carry `tutti-node`, `tutti-index`, `tutti-term` and `tutti-age-ms` of the state that was read. The last one is
- * absent when the node has never heard from a leader. Any GET accepts `?consistency=`:
- *
- *   local           the default: reads the local replica, however stale
- *   linear          linearizable: includes every write acknowledged earlier; E_NO_LEADER, E_NO_QUORUM, E_TIMEOUT if
- *                   that cannot be confirmed within `?timeout=` milliseconds
- *   bounded:500ms   bounded staleness: local if the leader confirmed the replica within that time, else as linear
- *
- * Requests that depend on the state (dry runs; drain, activate and remove of nodes) read linearly, unless they have another
- * `?consistency=`. The state machine validates all other writes, in log order.
+ * The native API's core JSON types, shared with the CLI. Importing this file loads no other module. `endpoints/` lists
+ * the routes, and cli/docs/reference/api.md explains what they share.
  */
 import type {
   Candidate,
@@ -81,10 +18,13 @@ export type * from './cluster.ts'
 
 export const API_VERSION = 'tutti/v1'
 
+/** Which node responded, and how fresh its state was. */
 export type ListMeta = {
   readonly node: string
+  /** The index of the last Raft log entry that the node had applied. */
   readonly index: number
   readonly term: number
+  /** How stale the state may be. Null if the node has never heard from a leader. */
   readonly ageMs: number | null
 }
 export type List<Item> = {
@@ -214,11 +154,12 @@ export type EventView = {
 export type { PodLogLine as LogView } from '../../../api/operations/pod-logs.ts'
 
 export type ApplyRequest = {
-  /**
-   * The content of a workload file, so defaults may be omitted. node/dialects/native/workload-file.ts validates it
-   * strictly.
-   */
+  /** The content of a workload file, so defaults may be omitted. It is validated strictly. */
   readonly spec: unknown
+  /**
+   * Optimistic locking: the write fails with E_CONFLICT if the workload has changed since it had this `modifiedIndex`.
+   * 0 requires a new workload.
+   */
   readonly checkIndex?: number
   /** Returns the changes and the planned placement without writing anything. */
   readonly dryRun?: boolean
