@@ -67,6 +67,13 @@ export const HealthStrip = ({ name }: { readonly name: string }) => {
   const start = parts[0]?.from ?? 100
   const good = parts.reduce((sum, { tone, from, to }) => sum + (tone === 'good' ? to - from : 0), 0)
   const colours = parts.map(({ tone, from, to }) => `var(--${tone ?? 'raised'}) ${from}% ${to}%`)
+  // Faults are twice as high as the rest of the strip, so that they do not depend on colour alone.
+  const faults = parts.map(
+    ({ tone, from, to }) =>
+      `${tone === 'bad' || tone === 'busy' ? `var(--${tone})` : 'transparent'} ${from}% ${to}%`,
+  )
+  const gradient = (before: string, stops: readonly string[]): string =>
+    `linear-gradient(to right, ${[`${before} 0 ${start}%`, ...stops].join(', ')})`
   const label = `healthy for ${Math.round((100 * good) / (known || 1))} % of the last ${age(((100 - start) * shownMs) / 100)}`
   return (
     <span
@@ -75,7 +82,7 @@ export const HealthStrip = ({ name }: { readonly name: string }) => {
       title={label}
       aria-label={label}
       style={{
-        background: `linear-gradient(to right, ${[`var(--raised) 0 ${start}%`, ...colours].join(', ')})`,
+        background: `${gradient('transparent', faults)}, ${gradient('var(--raised)', colours)} center / 100% 50% no-repeat`,
       }}
     />
   )

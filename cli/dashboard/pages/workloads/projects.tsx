@@ -32,33 +32,50 @@ export const projects = computed<ReadonlyMap<string, readonly WorkloadView[]>>(
     ),
 )
 
-export const worstFirst = (all: readonly WorkloadView[]): readonly WorkloadView[] => {
-  const rank = (workload: WorkloadView): number => WORST_FIRST.indexOf(toneOf(workloadCondition(workload)))
-  return all.toSorted((a, b) => rank(a) - rank(b))
+/** Idle states in which a workload should have pods. They are worse than `healthy`, unlike `stopped` or `scheduled`. */
+const STUCK: ReadonlySet<string> = new Set(['pending', 'waiting', 'unknown', 'no nodes'])
+
+const rankOf = (state: string): number => WORST_FIRST.indexOf(STUCK.has(state) ? 'busy' : toneOf(state))
+
+/** A job template retains its finished runs as the workloads `NAME-1`, `NAME-2`, …. Only the last run counts. */
+const withoutOldRuns = (all: readonly WorkloadView[]): readonly WorkloadView[] => {
+  const lastRuns = new Map(
+    all.flatMap(({ name, template }) => (template?.lastRun ? [[name, template.lastRun.name]] : [])),
+  )
+  return all.filter(
+    ({ name, batch }) =>
+      !batch || batch.state === 'running' || (lastRuns.get(name.replace(/-\d+$/, '')) ?? name) === name,
+  )
 }
 
-type Summary = { readonly word: string; readonly tone: StateTone; readonly counts: string }
+export const worstFirst = (all: readonly WorkloadView[]): readonly WorkloadView[] =>
+  withoutOldRuns(all).toSorted((a, b) => rankOf(workloadCondition(a)) - rankOf(workloadCondition(b)))
 
-/** A project has the state of its worst workload. It is `degraded` if only some of its workloads have a fault. */
+type Summary = { readonly word: string; readonly counts: string }
+
+/** Returns the project's state. `states` are the distinct states of its workloads, worst first. */
+const combine = (states: readonly string[]): string => {
+  const [worst = ''] = states
+  if (states.length === 1) return worst
+  if (toneOf(worst) === 'bad') return 'unhealthy'
+  if (STUCK.has(worst) && states.includes('healthy')) return 'degraded'
+  return toneOf(worst) === 'good' && states.includes('healthy') ? 'healthy' : worst
+}
+
 const summarise = (members: readonly WorkloadView[]): Summary => {
   const byState = Map.groupBy(worstFirst(members), workloadCondition)
-  const states = [...byState.keys()]
-  const [worst = ''] = states
-  const tone = toneOf(worst)
   const counts = [...byState].map(([state, { length }]) => `${length}\u00a0${state}`).join(' · ')
-  if (tone === 'bad' && states.some(state => toneOf(state) !== 'bad'))
-    return { word: 'degraded', tone, counts }
-  return { word: tone === 'good' && byState.has('healthy') ? 'healthy' : worst, tone, counts }
+  return { word: combine([...byState.keys()]), counts }
 }
 
 const linkToProject = (project: string): string => linkTo(['workloads'], { project })
 
 export const ProjectHeading = ({ name }: { readonly name: string }) => {
-  const { word, tone, counts } = summarise(projects.value.get(name) ?? [])
+  const { word, counts } = summarise(projects.value.get(name) ?? [])
   return (
     <span>
       <a href={linkToProject(name)}>{name === NO_PROJECT ? 'No project' : name}</a>
-      {name !== NO_PROJECT && <State word={word} tone={tone} />}
+      {name !== NO_PROJECT && <State word={word} />}
       <span class="dim">{counts}</span>
     </span>
   )
@@ -69,7 +86,7 @@ export const ProjectCards = () => {
   const all = [...projects.value]
     .filter(([name]) => name !== NO_PROJECT)
     .map(([name, members]) => ({ name, ...summarise(members) }))
-    .sort((a, b) => WORST_FIRST.indexOf(a.tone) - WORST_FIRST.indexOf(b.tone))
+    .sort((a, b) => rankOf(a.word) - rankOf(b.word))
   if (all.length === 0) return null
   return (
     <>
@@ -79,9 +96,9 @@ export const ProjectCards = () => {
         </a>
       </h2>
       <div class="projects">
-        {all.slice(0, CARDS_MAX).map(({ name, word, tone, counts }) => (
+        {all.slice(0, CARDS_MAX).map(({ name, word, counts }) => (
           <a key={name} class="card" href={linkToProject(name)}>
-            <b>{name}</b> <State word={word} tone={tone} /> <span class="dim">{counts}</span>
+            <b>{name}</b> <State word={word} /> <span class="dim">{counts}</span>
           </a>
         ))}
       </div>

@@ -7,18 +7,33 @@ import { list, openPage, stream } from './page.ts'
 import { live, workload } from './views.ts'
 
 test('a project is a namespace or a Docker label, and has the state of its worst workload', async () => {
-  const failed = { healthy: 0, failed: 1 }
+  const failed = { healthy: 0, running: 0, failed: 1, isConverged: false }
+  const pending = { ...failed, failed: 0, pending: [{ slot: 1, reason: 'no node fits' }] }
+  const ended = { succeeded: 0, startedAtMs: 0, endedAtMs: 1, reason: null }
   const views: readonly Partial<WorkloadView>[] = [
     { name: 'loose' },
+    { name: 'chat/db' },
+    { name: 'chat/web', ...pending },
+    {
+      name: 'jobs/backup',
+      template: {
+        state: 'scheduled',
+        nextRunAt: null,
+        lastRun: { name: 'jobs/backup-2', state: 'succeeded' },
+      },
+    },
+    { name: 'jobs/backup-1', batch: { ...ended, state: 'failed' } },
+    { name: 'jobs/backup-2', batch: { ...ended, state: 'succeeded' } },
     { name: 'shop/db' },
     { name: 'shop/web', ...failed },
     { name: 'blog/web' },
-    { name: 'blog/old', stopped: true },
+    { name: 'blog/old', stopped: true, running: 0 },
     { name: 'mail/smtp', ...failed },
     { name: 'wiki-app-1', spec: spec('wiki-app-1', { labels: { 'com.docker.compose.project': 'wiki' } }) },
     {
       name: 'ci_runner',
       stopped: true,
+      running: 0,
       spec: spec('ci_runner', { labels: { 'com.docker.stack.namespace': 'ci' } }),
     },
   ]
@@ -34,9 +49,11 @@ test('a project is a namespace or a Docker label, and has the state of its worst
     ),
     [
       ['blog', '● healthy', '1 healthy · 1 stopped'],
+      ['chat', '◐ degraded', '1 pending · 1 healthy'],
       ['ci', '○ stopped', '1 stopped'],
+      ['jobs', '● completed', '1 completed · 1 scheduled'],
       ['mail', '✗ failed', '1 failed'],
-      ['shop', '✗ degraded', '1 failed · 1 healthy'],
+      ['shop', '✗ unhealthy', '1 failed · 1 healthy'],
       ['wiki', '● healthy', '1 healthy'],
       ['No project', '1 healthy'],
     ],
