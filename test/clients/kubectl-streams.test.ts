@@ -256,12 +256,20 @@ test("exec fails with an error that names the node when the pod's node dies", as
     const names = await client!.ok('get', 'pods', '--field-selector=status.phase=Running', '--output=name')
     return names.split('\n').find(each => each.startsWith('pod/far')) ?? null
   })
-  const running = clients.map(each => each.run(['exec', name, '--', 'sh', '-c', 'echo here; sleep 1000']))
-  await new Promise(resolve => setTimeout(resolve, 2_000))
+  const running = clients.map(each => {
+    const [program = '', ...args] = each.argv('exec', name, '--', 'sh', '-c', 'echo here; sleep 1000')
+    const child = spawn(program, args, { env: each.environment, timeout: READY_WITHIN_MS })
+    const output = { stdout: '', stderr: '' }
+    for (const stream of ['stdout', 'stderr'] as const)
+      child[stream].on('data', text => (output[stream] += text))
+    return { output, ended: once(child, 'close') }
+  })
+  await until('the output', SEEN_WITHIN_MS, () => running.every(({ output }) => output.stdout !== '') || null)
   birch.kill()
-  for (const { code, stdout, stderr } of await Promise.all(running)) {
-    assert.equal([code, stdout], [1, 'here\n'])
-    assert.match(stderr, /error executing command in container: .*birch/)
+  for (const { output, ended } of running) {
+    const [code] = await ended
+    assert.equal([code, output.stdout], [1, 'here\n'])
+    assert.match(output.stderr, /error executing command in container: .*birch/)
   }
 })
 

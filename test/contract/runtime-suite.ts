@@ -27,7 +27,7 @@ const EVENT_DEADLINE_MS = 15_000
 export const COMMANDS = {
   sleep: ['sleep', '1000'],
   exitThree: ['sh', '-c', 'exit 3'],
-  stubborn: ['sh', '-c', "trap '' TERM; while :; do sleep 0.1; done"],
+  stubborn: ['sh', '-c', "trap '' TERM; echo trapped; while :; do sleep 0.1; done"],
   talk: ['sh', '-c', 'echo one; sleep 0.3; echo two >&2; sleep 0.3; echo three; exec sleep 1000'],
   talkAndEnd: ['sh', '-c', 'echo one; sleep 1; echo two'],
   missing: ['no-such-command-anywhere', '--help'],
@@ -48,10 +48,12 @@ export type RuntimeContext = {
 
 let podCount = 0
 
-export const until = async <T>(what: string, check: () => T | undefined | null | false): Promise<T> => {
+type Seen<T> = T | undefined | null | false
+
+export const until = async <T>(what: string, check: () => Seen<T> | Promise<Seen<T>>): Promise<T> => {
   const deadlineMs = performance.now() + EVENT_DEADLINE_MS
   for (;;) {
-    const seen = check()
+    const seen = await check()
     if (seen) return seen
     if (performance.now() > deadlineMs) throw new Error(`waited ${EVENT_DEADLINE_MS} ms for ${what}`)
     await new Promise(resolve => setTimeout(resolve, 10))
@@ -206,7 +208,8 @@ export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixtur
   contract('stop sends SIGKILL after the grace period', async ({ runtime, make, events }) => {
     const run = await prepared(runtime, make(COMMANDS.stubborn))
     await runtime.start(run)
-    await new Promise(resolve => setTimeout(resolve, 300))
+    const signal = AbortSignal.timeout(EVENT_DEADLINE_MS)
+    for await (const _trapped of runtime.logs(run.key, { follow: true, tail: null, signal })) break
     const beganMs = performance.now()
     await runtime.stop(run.key, 1_000)
     const tookMs = performance.now() - beganMs
@@ -257,10 +260,10 @@ export const runtimeContract = (name: string, setUp: () => Promise<RuntimeFixtur
     const early = await fixture.open(owner)
     await early.start(run)
     await early.close()
-    await new Promise(resolve => setTimeout(resolve, 1_200))
-    const [found] = await own(runtime, run)
-    assert.is(found?.state, 'exited')
-    assert.is(found?.exitCode, 4)
+    const found = await until('the exit', async () =>
+      (await own(runtime, run)).find(one => one.state === 'exited'),
+    )
+    assert.is(found.exitCode, 4)
   })
 
   contract('containers of other nodes and clusters are not listed', async ({ runtime, make, fixture }) => {

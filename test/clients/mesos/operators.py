@@ -2,6 +2,7 @@
 import base64
 import sys
 import threading
+import time
 
 from addict import Dict
 from pymesos import MesosOperatorMasterDriver, MesosSchedulerDriver, OperatorMaster, Scheduler
@@ -55,6 +56,9 @@ class Driver(MesosOperatorMasterDriver):
     def _send(self, body, path='/api/v1/operator', method='POST', headers={}):
         return super()._send(body, path, method, {'Authorization': self.login()})
 
+    def on_subscribed(self, info):
+        operator.note('subscribed')
+
     def gen_request(self):
         first, rest = super().gen_request().split(b'\r\n', 1)
         return first + b'\r\nAuthorization: ' + self.login().encode() + b'\r\n' + rest
@@ -86,6 +90,8 @@ server, token = sys.argv[1:]
 operator = Operator()
 driver = Driver(server, operator)
 driver.start()
+# The driver subscribes in a thread, and the stream does not replay earlier events.
+operator.wait('subscribed')
 
 assert driver.getHealth()['get_health']['healthy']
 assert driver.getVersion()['get_version']['version_info']['version'] == '1.11.0'
@@ -111,8 +117,12 @@ assert 'eng' in [role['name'] for role in driver.getRoles()['get_roles']['roles'
 path = '/slaves/%s/frameworks/%s/executors/t1/runs/latest' % (
     state['get_tasks']['tasks'][0]['agent_id']['value'], framework['framework_info']['id']['value'])
 assert 'stdout' in [info['path'].split('/')[-1] for info in driver.listFiles(path)['list_files']['file_infos']]
-operator.note(base64.b64decode(driver.readFile(path + '/stdout', 100, 0)['read_file']['data']).decode())
-operator.wait('hello\n')
+# A running task may not have written anything yet.
+deadline = time.monotonic() + 30
+while not (output := driver.readFile(path + '/stdout', 100, 0)['read_file'].get('data')):
+    assert time.monotonic() < deadline, 'the task has no output'
+    time.sleep(0.05)
+assert base64.b64decode(output) == b'hello\n', output
 
 driver.updateWeights([Dict(role='eng', weight=3.5)])
 assert driver.getWeights()['get_weights']['weight_infos'] == [{'role': 'eng', 'weight': 3.5}]

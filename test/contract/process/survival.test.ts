@@ -14,6 +14,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../node/async/clock.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
+import { isAlive } from '../../../node/runtime/process/identity.ts'
 import { createProcessRuntime } from '../../../node/runtime/process/process.ts'
 import type { ContainerKey, Runtime, RuntimeEvent } from '../../../node/runtime/runtime.ts'
 import type { PodId } from '../../../scheduler/index.ts'
@@ -136,10 +137,11 @@ story('an open stdin accepts attached input, even after a daemon restart', async
 })
 
 story('the exit code is known even if the process exited while the daemon was down', async context => {
-  await startElsewhere(context, ['sh', '-c', 'sleep 0.7; exit 6'])
+  const { runtimeId } = await startElsewhere(context, ['sh', '-c', 'sleep 0.7; exit 6'])
   context.daemon?.kill('SIGKILL')
   await waitForExit(context.daemon)
-  await new Promise(resolve => setTimeout(resolve, 1_000))
+  const [pid = 0, startTicks = 0] = runtimeId.split('-').map(Number)
+  await until('the process to exit', () => !isAlive({ pid, startTicks }))
   const { runtime } = adopt(context)
   const [found] = await runtime.list()
   assert.is(found?.state, 'exited')

@@ -98,12 +98,12 @@ export const calls = (story: Story): void => {
     const [ash, oak] = [await open('ash'), await open('oak')]
     oak.onCall('api', async function* ({ request }) {
       if (request === 'talk') yield 'soon'
-      await new Promise(resolve => setTimeout(resolve, 300))
+      await new Promise(resolve => setTimeout(resolve, 1_100))
       yield 'late'
     })
     await mesh(ash, oak)
     assert.is((await failureOf(ash.call(oak.self, 'api', 'silent', { timeoutMs: 100 }))).code, 'E_TIMEOUT')
-    assert.equal(await all(ash.call(oak.self, 'api', 'talk', { timeoutMs: 200 })), ['soon', 'late'])
+    assert.equal(await all(ash.call(oak.self, 'api', 'talk', { timeoutMs: 1_000 })), ['soon', 'late'])
   })
 
   story(
