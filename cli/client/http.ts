@@ -82,10 +82,17 @@ export const connect = async (
   })
 }
 
-const open = (target: Target, request: HttpRequest): Promise<Opened> =>
-  tryNodes(target, request, async ({ response }) => {
+/** The address that responded last. It is tried first, so that a command waits for a dead node only once. */
+const lastReached = new WeakMap<Target, string>()
+
+const open = (target: Target, request: HttpRequest): Promise<Opened> => {
+  const last = lastReached.get(target)
+  const addresses = last === undefined ? target.addresses : [...new Set([last, ...target.addresses])]
+  return tryNodes({ ...target, addresses }, request, async ({ response }, address) => {
+    lastReached.set(target, address)
     if ((response.statusCode ?? 500) >= 400) throw await readFailure(response)
   })
+}
 
 /**
  * Returns the response of the first node that accepts the connection, even an error response, unless `check` throws.
@@ -94,24 +101,34 @@ const open = (target: Target, request: HttpRequest): Promise<Opened> =>
 export const tryNodes = async (
   target: Target,
   request: HttpRequest,
-  check: (opened: Opened) => Promise<void> = async () => undefined,
+  check: (opened: Opened, address: string) => Promise<void> = async () => undefined,
 ): Promise<Opened> => {
   const tried: string[] = []
+  let isDenied = false
   for (const text of target.addresses) {
     try {
       const opened = await attempt(parseAddress(text), target, request)
-      await check(opened)
+      await check(opened, text)
       return opened
     } catch (thrown) {
       if (thrown instanceof Failure || request.signal.aborted) throw thrown
+      isDenied ||= (thrown as NodeJS.ErrnoException).code === 'EACCES'
       tried.push(`${text}: ${reasonOf(thrown, text)}`)
     }
   }
   throw new Failure('E_UNREACHABLE', {
     message: 'no node is reachable',
     why: `tried ${tried.join(', then ')}`,
-    try: 'tutti start    or name a running node: TUTTI_CONNECT=http://HOST:7700',
+    try: adviseUnreachable(target, isDenied),
   })
+}
+
+/** `isDenied`: the user may not open a socket, as that of the system service. */
+export const adviseUnreachable = ({ addresses }: Target, isDenied: boolean): string => {
+  if (isDenied) return 'the same command with sudo'
+  return addresses.every(address => parseAddress(address).type === 'unix')
+    ? 'tutti start    or, for a cluster on other machines: tutti login HOST'
+    : 'check that the node runs, that its --api is an address you can reach, and that its firewall allows the port'
 }
 
 const attempt = async (

@@ -1,6 +1,6 @@
 /**
- * `tutti login`: verifies that a node belongs to the token's cluster, then saves the address and the token as a
- * context.
+ * `tutti login`: verifies that nodes belong to the token's cluster, then saves their addresses and the token as a
+ * context. Later commands use the first node that responds.
  */
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { parseToken } from '../../../node/membership/token.ts'
@@ -89,11 +89,13 @@ const unreachable = (address: Remote, thrown: unknown): Failure =>
     try:
       isLoopback(address.host) && isNotTls(thrown)
         ? `tutti login http://${formatHostPort(address)}`
-        : 'tutti start --api 0.0.0.0:7700    on that node, which opens its API to other machines, over TLS',
+        : 'tutti start --api 0.0.0.0:7700    on that node, which opens its API to other machines, over TLS\nand allow the port in its firewall',
   })
 
 export const command: Command = {
-  arguments: [{ name: 'address', description: 'https://HOST:PORT of a node', count: 'one' }],
+  arguments: [
+    { name: 'address', description: 'https://HOST:PORT of a node; name several for failover', count: 'many' },
+  ],
   options: [
     option('--token <token>', 'file:PATH, or - for standard input (or TUTTI_TOKEN)'),
     option('--name <name>', 'context name; default: the cluster name'),
@@ -101,23 +103,29 @@ export const command: Command = {
   ],
   examples: [
     'tutti login https://10.0.0.11:7700',
+    'tutti login 10.0.0.11 10.0.0.12 10.0.0.13',
     'tutti login https://10.0.0.11:7700 --token file:/run/token --name prod',
   ],
   async run(call, session) {
-    const address = parseRemote(call.args[0] ?? '')
+    const addresses = call.args.map(parseRemote)
     const contextName = call.flags.text('name')
     if (contextName !== null && !CONTEXT_NAME.test(contextName))
       throw usage(`${contextName} is not a valid context name`, {
         why: 'letters, digits, dots, dashes and underscores',
       })
     const token = await readToken(call, session)
-    const authority = await fetchCa(address, token, call, session)
-    const settings = { ...session.settings, connect: [urlOf(address)], token, authority }
-    const who = await clientFor(settings, { node: null, signal: session.signal }).whoami()
+    const authorities = await Promise.all(addresses.map(address => fetchCa(address, token, call, session)))
+    const authority = authorities.find(each => each !== null) ?? null
+    const fetchIdentity = (address: Remote) => {
+      const settings = { ...session.settings, connect: [urlOf(address)], token, authority }
+      return clientFor(settings, { node: null, signal: session.signal }).whoami()
+    }
+    const [first, ...more] = addresses as [Remote, ...Remote[]]
+    const [who] = await Promise.all([fetchIdentity(first), ...more.map(fetchIdentity)])
     const name = contextName ?? who.cluster
     const path = contextsPath(session.settings.environment)
     const before = readContexts(path)
-    const context: Context = { name, addresses: [urlOf(address)], token, authority, cluster: who.cluster }
+    const context: Context = { name, addresses: addresses.map(urlOf), token, authority, cluster: who.cluster }
     const others = before.contexts.filter(other => other.name !== name)
     writeContexts(path, { current: name, contexts: [...others, context] })
     const where = who.namespace === null ? '' : ` in namespace ${who.namespace}`

@@ -40,7 +40,7 @@ export const checkOrigin = (headers: OriginHeaders, own: OwnNames): void => {
     throw new Failure('E_FORBIDDEN', {
       message: `this node does not accept the hostname "${headers.host ?? ''}"`,
       why: 'an unknown name could belong to an attacker (DNS rebinding)',
-      try: "use the node's IP address, or name the host when the node is started",
+      try: "use the node's IP address, or add the hostname to the node's --advertise flags",
       facts: { host: headers.host ?? null },
     })
   // Origin is not simply compared with Host, because an attacker's page controls both.
