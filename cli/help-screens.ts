@@ -15,7 +15,7 @@ const GROUPS = { workloads: 'Workloads', cluster: 'Cluster', access: 'Access' } 
 export const EVERYDAY: Readonly<Record<string, readonly Row[]>> = {
   'Set up': [
     ['demo', 'try a three-node cluster on this machine'],
-    ['start', 'start a node, and create or join a cluster'],
+    ['setup', 'make this server a node: create or join a cluster'],
     ['token create', 'create a token for a new node or for the API'],
     ['login', 'connect to a cluster from another machine'],
   ],

@@ -99,6 +99,11 @@ const WORKLOADS: readonly Row[] = [
 
 const CLUSTER: readonly Row[] = [
   ['demo', 'run a three-node demo cluster on this machine', () => import('./demo.ts')],
+  [
+    'setup',
+    'create or join a cluster, with this node as a systemd service',
+    () => import('./setup/setup.ts'),
+  ],
   ['start', 'start a node, and create or join a cluster', () => import('./start.ts')],
   ['status', 'show a summary of the cluster', () => import('./status.ts')],
   ['nodes', 'list nodes', () => import('./nodes/nodes.ts')],

@@ -25,6 +25,9 @@ const show = async (created: TokenCreated, kind: 'join' | 'api', session: Comman
     await session.terminal.write(
       `  TUTTI_TOKEN=${token} ${name} start --join ${escapeLine(created.joinAddress)}\n`,
     )
+    session.terminal.note(
+      `As a systemd service, which asks for the token: sudo ${name} setup --join ${escapeLine(created.joinAddress)}\n`,
+    )
   } else {
     session.terminal.note(
       `API token ${escapeLine(created.id)}${valid}, for tutti login, or as TUTTI_TOKEN:\n`,

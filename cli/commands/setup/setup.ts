@@ -1,0 +1,105 @@
+/** `tutti setup`: makes this machine a node that runs as a systemd service, and waits until it is in its cluster. */
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
+import { Failure, messageOf } from '../../../node/diagnostics/errors.ts'
+import { socketPath } from '../../../node/files/paths.ts'
+import { parseToken } from '../../../node/membership/token.ts'
+import type { Client } from '../../client/client.ts'
+import { clientFor } from '../../client/client-for.ts'
+import { type Call, type Command, type CommandContext, type Flags, usage } from '../../command.ts'
+import { readJoinToken } from '../../join-token.ts'
+import { escapeLine } from '../../output/escape.ts'
+import { command as start } from '../start.ts'
+import { checkHost, DATA_DIRECTORY, type ServiceHost, startService } from './start-service.ts'
+
+/** The first start of a slow machine takes more than a minute. */
+const TIMEOUT_MS = 300_000
+const TOKEN_BYTES_MAX = 4096
+const FIRST_TOKEN_USES = 2
+
+/** The unit decides where the data is. */
+const OPTIONS = (start.options ?? []).filter(({ flags }) => !flags.startsWith('--data '))
+
+/** Returns the given flags of `tutti start` that apply to every start, as `--name=value`. */
+export const lastingFlags = (flags: Flags): string[] =>
+  OPTIONS.flatMap(option => {
+    const name = /--([\w-]+)/.exec(option.flags)?.[1] ?? ''
+    const key = name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase())
+    if (name === 'join' || name === 'token') return []
+    if (flags.is(key)) return [`--${name}`]
+    const text = flags.text(key)
+    return (text === null ? flags.list(key) : [text]).map(value => `--${name}=${value}`)
+  })
+
+const readToken = async (call: Call, session: CommandContext): Promise<string> => {
+  const { terminal, signal } = session
+  const typed = (): Promise<string | null> =>
+    terminal.isInputTTY
+      ? terminal.ask('join token (not shown): ', signal, { isHidden: true })
+      : terminal.readAll(TOKEN_BYTES_MAX)
+  const token = ((await readJoinToken(call, session)) ?? (await typed()) ?? '').trim()
+  if (token === '')
+    throw usage('a join token is required', {
+      why: 'it is read from --token file:PATH, TUTTI_TOKEN, standard input, or a prompt',
+      try: 'on a node of the cluster: sudo tutti token create -q',
+    })
+  parseToken(token)
+  return token
+}
+
+const localHost = (client: Client): ServiceHost => ({
+  root: '/',
+  isRoot: process.getuid?.() === 0,
+  run: (program, ...args) =>
+    promisify(execFile)(program, args).then(
+      ({ stdout }) => stdout,
+      thrown => {
+        const why = messageOf(thrown).trim()
+        throw new Failure('E_INTERNAL', { message: `${program} failed`, why, try: 'systemctl status tutti' })
+      },
+    ),
+  isNodeReady: () =>
+    client.status().then(
+      // A new member has quorum before its replica has the cluster's first entry.
+      ({ hasQuorum, cluster }) => hasQuorum && cluster !== '',
+      () => false,
+    ),
+})
+
+const report = async (client: Client, flags: Flags, session: CommandContext): Promise<void> => {
+  const isFounder = !flags.has('join')
+  const { terminal, errorStyle, ownName } = session
+  const { cluster, node } = await client.status()
+  const what = `${escapeLine(node)} has ${isFounder ? 'created' : 'joined'} the cluster "${escapeLine(cluster)}"`
+  terminal.note(`${errorStyle.done} ${what}, and starts at boot\n`)
+  if ((await client.nodes()).find(({ name }) => name === node)?.runtime === 'process')
+    terminal.note(`! this node runs no containers, only host commands: ${ownName} help engines\n`)
+  if (!isFounder) return
+  const { joinAddress, token } = await client.createToken({ kind: 'join', uses: FIRST_TOKEN_USES })
+  const advertise = flags.has('advertise') ? ' --advertise ITS-ADDRESS' : ''
+  const api = flags.text('api')?.startsWith('0.0.0.0:') ? ` --api ${flags.text('api')}` : ''
+  terminal.note(
+    `To add a node, run there: sudo ${ownName} setup${advertise}${api} --join ${escapeLine(joinAddress)}\n`,
+  )
+  terminal.note(`It asks for this join token (valid for 1 hour, ${FIRST_TOKEN_USES} uses):\n`)
+  await terminal.write(`${escapeLine(token)}\n`)
+}
+
+export const command: Command = {
+  options: OPTIONS,
+  examples: ['tutti setup', 'tutti setup --join 10.0.0.11:7701 --advertise 10.0.0.12 --api 0.0.0.0:7700'],
+  timeoutMs: TIMEOUT_MS,
+  async run(call, session) {
+    const { signal, settings } = session
+    const seeds = call.flags.list('join')
+    if (seeds.length === 0 && call.flags.has('token'))
+      throw usage('--token requires --join', { try: 'tutti setup --join HOST:7701' })
+    const connect = [`unix:${socketPath(DATA_DIRECTORY)}`]
+    const client = clientFor({ ...settings, connect }, { node: null, signal })
+    const host = localHost(client)
+    await checkHost(host)
+    const join = seeds.length === 0 ? null : { seeds, token: await readToken(call, session) }
+    await startService(host, { flags: lastingFlags(call.flags), join }, signal)
+    await report(client, call.flags, session)
+  },
+}
