@@ -14,7 +14,7 @@ enableCompileCache(fileURLToPath(new URL('.build/cache', import.meta.url)))
 await import('./.build/main.js')
 `
 
-const SOURCES = ['package.json', 'cli', 'gossip', 'node', 'raft', 'scheduler']
+const SOURCES = ['package.json', 'LICENSE', 'cli', 'gossip', 'node', 'raft', 'scheduler']
 
 /** Returns the path of the launcher. */
 export const buildProgram = (root: string): string => {

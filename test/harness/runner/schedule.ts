@@ -41,6 +41,7 @@ const NEEDS: PathTable<Need> = {
   'test/compat/docker/commands': 'all cores',
   'test/compat/kubernetes/': 'all cores',
   'test/contract/transport/idle.test.ts': 'whole machine',
+  'test/docs/': 'all cores alone',
   'test/security/request-costs.test.ts': 'whole machine',
   'test/unit/': 'machine network',
   'test/upgrade/': 'machine network',
@@ -57,6 +58,7 @@ const DEADLINE_SECONDS: PathTable<number> = {
   'test/compat/': 720,
   // One suite for three runtimes, which mostly waits for containers.
   'test/contract/runtime.test.ts': 480,
+  'test/docs/': 900,
   'test/unit/': 120,
   'test/upgrade/': 600,
 }

@@ -43,6 +43,7 @@ export const TIER_PATHS: Readonly<Record<Tier, readonly string[]>> = {
     'test/cli/',
     'test/clients/',
     'test/compat/',
+    'test/docs/',
     'test/security/',
     'test/upgrade/',
     // Root or other programs.
