@@ -138,7 +138,7 @@ export type Page = {
   readonly scrolledTo: readonly number[]
 }
 
-const until = async (what: string, isTrue: () => boolean, seen: () => string): Promise<void> => {
+export const until = async (what: string, isTrue: () => boolean, seen: () => string): Promise<void> => {
   const deadlineMs = performance.now() + WITHIN_MS
   while (!isTrue()) {
     if (performance.now() > deadlineMs) throw new Error(`timed out waiting for ${what}; the page: ${seen()}`)

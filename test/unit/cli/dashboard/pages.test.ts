@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { splitAtGaps } from '../../../../cli/dashboard/charts/scales.ts'
 import type { NodeView, WorkloadView } from '../../../../node/dialects/native/schema/api.ts'
 import type { LiveUpdate } from '../../../../node/dialects/native/schema/live.ts'
-import { list, openPage, type Responder, refusal, type Stream, stream } from './page.ts'
+import { list, openPage, type Responder, refusal, type Stream, stream, until } from './page.ts'
 import { live, node, pod, status, workload } from './views.ts'
 
 const serving =
@@ -177,6 +177,22 @@ test("a workload's page opens with its history, names the nodes that it lacks, a
     ],
     [[3, 125]],
   ])
+})
+
+test('the health strip opens with the health that the nodes have recorded', async () => {
+  const readyPods = [...Array<number>(30).fill(0), ...Array<number>(30).fill(1)]
+  const series = [{ name: 'web', readyPods, desiredPods: readyPods.map(() => 1) }]
+  const respond: Responder = ({ path }) =>
+    path.startsWith('stats/history')
+      ? list({ startMs: Date.now() - 3_600_000, stepMs: 60_000, series })
+      : list()
+  const page = await openPage('#/workloads/web?tab=spec', serving(only({}), respond))
+  const labelsIn = (element: typeof page.body): readonly string[] => [
+    element.attributes.get('aria-label') ?? '',
+    ...element.childNodes.flatMap(labelsIn),
+  ]
+  const labels = (): string => labelsIn(page.body).join(' ')
+  await until('the past hour', () => /healthy for 5\d % of the last (59|60)m/.test(labels()), labels)
 })
 
 test.run()
