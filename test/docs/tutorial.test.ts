@@ -35,7 +35,7 @@ const VOLATILE = [
   /(?<=cluster |logged in to )"[a-z-]+"|(?<=context )[a-z-]+/g,
   /(?<=^notes\/web\.\d )\w+|(?<=3\/3 healthy )\(.*\)/g,
   /(?<=● running ● healthy ).*/g,
-  /(?<=(alive|dead) )(leader|voter) (?=10\.)/g,
+  /(?<=(alive|dead) )(leader|voter)(?= 10\.)/g,
   /(?<= 10\.0\.0\.1\d )\S+ \S+ \d+/g,
   /(?<=○ (unknown|pending) - )\d+/g,
   /\b\d+(\.\d)?[sm](\d+s)?\b/g,
