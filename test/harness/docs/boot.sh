@@ -31,7 +31,8 @@ mkdir dev/pts
 mount -t devpts -o newinstance,ptmxmode=666,gid=5 devpts dev/pts
 ln -s pts/ptmx dev/ptmx
 
-echo "$pid" > "$disk/pid"
 pivot_root . mnt
+# Only now, so that no command enters the machine while it still sees the root of the host.
+echo "$pid" > "/mnt$disk/pid"
 umount --lazy /mnt
 exec setpriv --bounding-set=-sys_time,-sys_module,-sys_rawio,-syslog env -i container=tutti-lab /lib/systemd/systemd
