@@ -9,6 +9,7 @@ const THEMES = ['light', 'dark'] as const
 const SIZES = { desktop: { width: 1280, height: 800 }, phone: { width: 390, height: 844 } } as const
 /** Streams and polled lists have no end to wait for. */
 const SETTLE_MS = 1_200
+const CALM_WITHIN_MS = 45_000
 /** Long lists are cut off, because their remaining rows look alike. */
 const HEIGHT_MAX = 1_700
 
@@ -118,6 +119,12 @@ export const captureOverview = async (browser: TestBrowser, link: string, folder
     path: '/',
     prepare: () => page.getByText('? of').first().waitFor({ state: 'detached' }),
   })
+  // All nodes report this machine's CPU. If something else keeps it busy, the picture shows that.
+  await page
+    .locator('.meter .bad')
+    .first()
+    .waitFor({ state: 'detached', timeout: CALM_WITHIN_MS })
+    .catch(() => console.log('The CPU is busy.'))
   await capture(page, join(folder, 'dashboard'), SIZES.desktop.height)
   await page.close()
 }

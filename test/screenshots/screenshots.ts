@@ -14,7 +14,7 @@ import { captureAll, captureOverview } from './pictures.ts'
 import { openScene, pathOf } from './scene.ts'
 
 /** Nodes record their usage once a minute, and the charts need a few values. */
-const HISTORY_MS = 180_000
+const HISTORY_MS = 120_000
 const IMAGES = pathOf('../../cli/docs/images')
 
 const { all } = parseArgs({ options: { all: { type: 'string' } } }).values

@@ -113,18 +113,20 @@ export const UsageCharts = ({ kind, name, title, ...live }: Props) => {
     <>
       <header class="usage-bar">
         <h2>{title}</h2>
-        {RANGES.map(({ minutes, title: range }) => (
-          <button
-            key={minutes}
-            type="button"
-            aria-pressed={minutes === rangeMinutes.value}
-            onClick={() => {
-              rangeMinutes.value = minutes
-            }}
-          >
-            {range}
-          </button>
-        ))}
+        <div class="actions">
+          {RANGES.map(({ minutes, title: range }) => (
+            <button
+              key={minutes}
+              type="button"
+              aria-pressed={minutes === rangeMinutes.value}
+              onClick={() => {
+                rangeMinutes.value = minutes
+              }}
+            >
+              {range}
+            </button>
+          ))}
+        </div>
       </header>
       {problem && <Problem problem={problem} />}
       {history && series && (

@@ -14,8 +14,10 @@ export const Login = () => {
     else loginProblem.value = 'This is not a token: it contains invalid characters.'
   }
   return (
-    <main class="login">
-      <h1>Tutti</h1>
+    <main class="login card">
+      <h1>
+        <img src="/ui/icon.svg" alt="" width="32" height="32" /> Tutti
+      </h1>
       {loginProblem.value !== null && (
         <p class="problem" role="alert">
           {loginProblem.value}

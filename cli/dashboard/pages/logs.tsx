@@ -12,7 +12,7 @@ export const Logs = () => {
       <header class="bar">
         <h1>Logs</h1>
         <label>
-          Of{' '}
+          <span class="unseen">Workload</span>
           <select
             value={chosen ?? ''}
             onChange={({ currentTarget: { value } }) =>

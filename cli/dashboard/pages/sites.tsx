@@ -59,20 +59,23 @@ export const Sites = () => {
           { title: 'Pods', cell: ({ ready }) => ready, isNumber: true },
           {
             title: 'Requests',
-            cell: site => (
-              <a
-                href={linkTo(['sites'], { site: nameOf(site) })}
-                aria-label={`Show the requests to ${nameOf(site)}`}
-                aria-current={site === charted}
-              >
-                {site === charted ? 'below' : 'show'}
-              </a>
-            ),
+            cell: site =>
+              site === charted ? (
+                <span class="dim">chart below</span>
+              ) : (
+                <a
+                  href={linkTo(['sites'], { site: nameOf(site) })}
+                  aria-label={`Show chart of ${nameOf(site)}`}
+                >
+                  show chart
+                </a>
+              ),
           },
           { title: 'Certificate', cell: formatCertificate },
           {
             title: 'Reason',
-            cell: ({ problem: why, certificate }) => <span class="text">{why ?? certificate?.problem}</span>,
+            cell: ({ problem: why, certificate }) =>
+              (why ?? certificate?.problem) && <span class="text">{why ?? certificate?.problem}</span>,
           },
         ]}
       />

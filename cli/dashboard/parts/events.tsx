@@ -1,7 +1,8 @@
 /** A live table of cluster events. */
 import type { ComponentChildren } from 'preact'
 import type { EventView } from '../../../node/dialects/native/schema/api.ts'
-import { Moment, Problem, Thing } from './inline.tsx'
+import { toneOf } from '../../output/state-tone.ts'
+import { Moment, Problem, State, Thing } from './inline.tsx'
 import { useStream } from './stream.ts'
 import { matches, Table } from './table.tsx'
 
@@ -28,7 +29,7 @@ export const EventTable = ({
         columns={[
           { title: 'Time', cell: ({ at }) => <Moment at={at} /> },
           { title: 'Object', cell: ({ subject }) => <Thing subject={subject} /> },
-          { title: 'Event', cell: ({ verb }) => verb },
+          { title: 'Event', cell: ({ verb }) => (toneOf(verb) === 'bad' ? <State word={verb} /> : verb) },
           { title: 'Details', cell: ({ text }) => text && <span class="text">{text}</span> },
         ]}
       />

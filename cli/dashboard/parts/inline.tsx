@@ -101,7 +101,8 @@ type Explained = Error & { readonly why?: string | undefined; readonly hint?: st
 /** Displays an error, with its cause and a hint if it has them. */
 export const Problem = ({ problem }: { readonly problem: Explained }) => (
   <div class="problem" role="alert">
-    <strong>{problem.message}</strong>
+    <strong>{problem.message.split('\n', 1)}</strong>
+    {problem.message.includes('\n') && <p class="text">{problem.message.replace(/^[^\n]*\n/, '')}</p>}
     {problem.why && <p>{problem.why}</p>}
     {problem.hint && (
       <p>

@@ -34,7 +34,7 @@ export const LogLines = ({ targets }: { readonly targets: readonly string[] }) =
   return (
     <>
       <div class="bar">
-        <Filter value={filter} onChange={setFilter} label="Only lines with" />
+        <Filter value={filter} onChange={setFilter} label="Filter lines" />
         <label>
           <input type="checkbox" checked={isFollowing} onChange={() => setFollowing(!isFollowing)} /> Follow
         </label>
@@ -56,7 +56,9 @@ export const LogLines = ({ targets }: { readonly targets: readonly string[] }) =
             <span>{line.replaceAll(COLOURS, '')}</span>
           </p>
         ))}
-        {matching.length === 0 && <p class="empty">no lines yet</p>}
+        {matching.length === 0 && (
+          <p class="empty">{lines.length === 0 ? 'Waiting for log lines' : 'No line matches the filter'}</p>
+        )}
       </section>
     </>
   )

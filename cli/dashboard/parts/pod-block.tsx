@@ -6,7 +6,9 @@ import { podCondition } from './condition.ts'
 
 export const PodBlock = ({ pod, isSmall }: { readonly pod: PodView; readonly isSmall: boolean }) => {
   const condition = podCondition(pod)
-  const tone = toneOf(condition)
+  // A completed pod runs nothing, so it must not look like a healthy one.
+  const isCompleted = condition === 'completed'
+  const tone = isCompleted ? 'idle' : toneOf(condition)
   const label = `${pod.name}: ${condition}`
   return (
     <a
@@ -18,7 +20,7 @@ export const PodBlock = ({ pod, isSmall }: { readonly pod: PodView; readonly isS
       aria-label={label}
     >
       {/* In the compact view, healthy pods have no glyph. */}
-      {!(isSmall && tone === 'good') && <span aria-hidden="true">{GLYPHS[tone]}</span>}
+      {!(isSmall && tone === 'good') && <span aria-hidden="true">{isCompleted ? '✓' : GLYPHS[tone]}</span>}
       {!isSmall && <span class="name">{pod.name}</span>}
     </a>
   )

@@ -9,8 +9,8 @@ import { type Column, Table } from './table.tsx'
 
 const columns: readonly Column<PodView>[] = [
   { title: 'Pod', cell: ({ name }) => <a href={linkTo(['pods', name])}>{name}</a> },
-  { title: 'Node', cell: ({ node }) => node && <NodeLink name={node} /> },
   { title: 'State', cell: pod => <State word={podCondition(pod)} /> },
+  { title: 'Node', cell: ({ node }) => node && <NodeLink name={node} /> },
   { title: 'Restarts', cell: ({ restarts }) => restarts, isNumber: true },
   { title: 'Age', cell: pod => age(pod.ageMs + msSinceUpdate(pod)), isNumber: true },
   { title: 'Address', cell: ({ ownAddress, address }) => ownAddress ?? address },

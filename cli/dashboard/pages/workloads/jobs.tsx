@@ -46,6 +46,7 @@ export const Jobs = () => {
       <header class="bar">
         <h1>Batches</h1>
       </header>
+      <p class="intro">Scheduled batches. Each is drawn to the right of the batches that it runs after.</p>
       {/* Focusable, so that it can be scrolled with the keyboard. */}
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a region that scrolls */}
       <section class="jobs" aria-label="Which batches follow which" tabIndex={0}>

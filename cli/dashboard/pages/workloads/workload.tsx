@@ -14,10 +14,11 @@ import { PodTable } from '../../parts/pod-table.tsx'
 import { useList } from '../../parts/polling.ts'
 import { Reasons } from '../../parts/reasons.tsx'
 import { linkTo, route } from '../../route.ts'
+import { NO_PROJECT, projectOf } from './projects.tsx'
 import { Runs } from './runs.tsx'
 import { Actions } from './workload-actions.tsx'
 import { History } from './workload-history.tsx'
-import { imagesOf } from './workloads.tsx'
+import { imagesOf, titleOfImages } from './workloads.tsx'
 
 const TABS = ['pods', 'logs', 'history', 'why', 'spec'] as const
 type Tab = (typeof TABS)[number]
@@ -38,7 +39,7 @@ export const Workload = ({ name }: { readonly name: string }) => {
               {workload.healthy} of {workload.wanted} pods
               {workloadCondition(workload) === 'completed' ? ' completed' : ''}
             </span>
-            <HealthStrip name={name} />
+            {workload.kind !== 'batch' && <HealthStrip name={name} />}
           </>
         )}
         <Actions workload={workload} />
@@ -94,12 +95,17 @@ const REFRESH_MS = 5_000
 
 const About = ({ workload }: { readonly workload: WorkloadView }) => {
   const { name, kind, generation, template } = workload
+  const project = projectOf(workload)
   const service = useList<ServiceView>('services', {}, REFRESH_MS).items?.find(each => each.name === name)
   const published = service?.ports.filter(({ nodePort }) => nodePort !== null) ?? []
   return (
     <Facts
       facts={[
-        ['Runs', <span class="text">{imagesOf(workload)}</span>],
+        [
+          'Project',
+          project === NO_PROJECT ? null : <a href={linkTo(['workloads'], { project })}>{project}</a>,
+        ],
+        [titleOfImages(workload), <span class="text">{imagesOf(workload)}</span>],
         ['Kind', kind],
         ['Version', generation],
         ['Next run', template?.nextRunAt ? day(template.nextRunAt, true) : null],

@@ -13,6 +13,9 @@ import { NO_PROJECT, ProjectHeading, projectOf, projects } from './projects.tsx'
 export const imagesOf = ({ spec }: WorkloadView): string =>
   spec.pod.containers.map(({ image, command }) => image ?? command?.join(' ') ?? '').join(', ')
 
+export const titleOfImages = ({ spec }: WorkloadView): string =>
+  spec.pod.containers.some(({ image }) => image !== null) ? 'Image' : 'Command'
+
 const nameColumn = (format: (name: string) => string): Column<WorkloadView> => ({
   title: 'Name',
   cell: ({ name }) => <a href={linkTo(['workloads', name])}>{format(name)}</a>,
@@ -25,9 +28,13 @@ const columns: readonly Column<WorkloadView>[] = [
     cell: ({ healthy, wanted, template }) => !template && `${healthy}/${wanted}`,
     isNumber: true,
   },
-  { title: 'Recent health', cell: ({ name, template }) => !template && <HealthStrip name={name} /> },
+  { title: 'Recent health', cell: ({ name, kind }) => kind !== 'batch' && <HealthStrip name={name} /> },
   { title: 'Kind', cell: ({ kind, template }) => (template ? 'schedule' : kind) },
-  { title: 'Image or command', cell: workload => <span class="text">{imagesOf(workload)}</span> },
+  ...['Image', 'Command'].map(title => ({
+    title,
+    cell: (workload: WorkloadView) =>
+      titleOfImages(workload) === title && <span class="text">{imagesOf(workload)}</span>,
+  })),
   { title: 'Version', cell: ({ generation }) => generation, isNumber: true },
   { title: 'Update', cell: updateText },
 ]
