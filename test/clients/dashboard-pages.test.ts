@@ -322,7 +322,7 @@ test('a viewer is offered no change', async () => {
   const viewer = await logIn(await cluster.tokenFor('viewer'), '/apply')
   await viewer.page.getByText('requires the role operator').waitFor()
   await open('/workloads/web', viewer)
-  assert.equal(await viewer.page.locator('main .actions button').allTextContents(), [])
+  assert.equal(await viewer.page.locator('main .bar .actions button').allTextContents(), [])
   await open('/access', viewer)
   await press('Log out', viewer)
   await viewer.page.getByLabel('Or enter a token').waitFor()
