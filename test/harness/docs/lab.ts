@@ -24,7 +24,7 @@ import { NETWORK_TOOLS, SERVER_ROOT } from '../prerequisites/catalog.ts'
 import { need, needRoot } from '../prerequisites/prerequisite.ts'
 import { must } from '../run-command.ts'
 import { hasOwnNetwork } from '../runner/own-network.ts'
-import { HOME, Machine, USER } from './machine.ts'
+import { HOME, Machine, macOf, USER } from './machine.ts'
 import { startRegistryMirror } from './registry-mirror.ts'
 
 export const SERVERS = ['ash', 'birch', 'cedar'] as const
@@ -121,8 +121,10 @@ export const openLab = async (launcher: string, defer: (cleanUp: () => unknown) 
   if (!hasOwnNetwork()) throw new Error('the lab needs its own network namespace: run it with test/run.ts')
   const directory = mkdtempSync(join(tmpdir(), 'tutti-docs-'))
   defer(() => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }))
-  for (const bridge of Object.keys(NETWORKS))
-    must('ip', ['link', 'add', 'name', bridge, 'up', 'type', 'bridge'])
+  // By default, a bridge takes the lowest MAC address of its ports, and changes it when that machine goes off. The other
+  // machines would then lose DNS until their ARP entries expire.
+  for (const [bridge, prefix] of Object.entries(NETWORKS))
+    must('ip', ['link', 'add', 'name', bridge, 'address', macOf(`${prefix}.254`), 'up', 'type', 'bridge'])
   must('ip', ['addr', 'add', `${INTERNET}/24`, 'dev', 'public'])
 
   const acme = await startAcmeServer(CERTIFICATE_SECONDS, INTERNET)

@@ -19,6 +19,10 @@ const PROLOGUE = `cd "$(cat ~/.directory 2>/dev/null || echo ~)"; trap 'pwd > ~/
 /** A network interface. The bridge has the address `.254` in the interface's /24. */
 export type Link = { readonly bridge: string; readonly address: string }
 
+/** Returns the MAC address of the interface that has this IPv4 address. */
+export const macOf = (address: string): string =>
+  ['02', '00', ...address.split('.').map(part => Number(part).toString(16).padStart(2, '0'))].join(':')
+
 /** Returns the path of a new cgroup in each hierarchy. With cgroup v1, they are below those of this process. */
 const createCgroups = (name: string): string[] => {
   const own = readFileSync('/proc/self/cgroup', 'utf8')
@@ -146,12 +150,7 @@ export class Machine {
     must('ip', ['netns', 'add', this.name])
     const inside = ['link set lo up']
     for (const [at, { bridge, address }] of this.#links.entries()) {
-      const mac = [
-        '02',
-        '00',
-        ...address.split('.').map(part => Number(part).toString(16).padStart(2, '0')),
-      ].join(':')
-      const peer = ['peer', 'name', `eth${at}`, 'address', mac, 'netns', this.name]
+      const peer = ['peer', 'name', `eth${at}`, 'address', macOf(address), 'netns', this.name]
       must('ip', ['link', 'add', `${this.name}${at}`, 'up', 'master', bridge, 'type', 'veth', ...peer])
       inside.push(`addr add ${address}/24 dev eth${at}`, `link set eth${at} up`)
       if (at === 0) inside.push(`route add default via ${address.replace(/\d+$/, '254')}`)
