@@ -35,6 +35,8 @@ test('raft.db is referenced only by the SQLite store and by code that never open
 
 test('only allow-listed modules copy files', () => {
   assert.equal(sourcesWith(/\b(copyFile|copyFileSync|cp|cpSync)\(/), [
+    // Copies the systemd unit.
+    'cli/commands/setup/start-service.ts',
     // Copies the snapshot files.
     'node/recovery/log-backup.ts',
   ])

@@ -22,7 +22,8 @@ import { AT_MS, nodeFacts } from '../world.ts'
 import { type Client, clientOf, configOf, tenantOf, WORKLOADS, workloadOf } from './tenant.ts'
 
 /** Its length is a multiple of three and it comes first in each value, so it has only one base64 encoding. */
-export const CANARY = 'canary'
+/** Not an English word, because public documents such as the API's description are scanned too. */
+export const CANARY = 'cnry7marker'
 export const NODE_PORT = 31_000
 export const HOST_PORT = 8_123
 export const IMAGE = 'crimson-image:1'
