@@ -21,9 +21,11 @@ import { type TrackedRoute, trackRoutes } from '../disconnects/routes.ts'
 import { AT_MS, nodeFacts } from '../world.ts'
 import { type Client, clientOf, configOf, tenantOf, WORKLOADS, workloadOf } from './tenant.ts'
 
-/** Its length is a multiple of three and it comes first in each value, so it has only one base64 encoding. */
-/** Not an English word, because public documents such as the API's description are scanned too. */
-export const CANARY = 'cnry7marker'
+/**
+ * Its length is a multiple of three and it comes first in each value, so it has only one base64 encoding. It is no
+ * English word, because the OpenAPI document is scanned too.
+ */
+export const CANARY = 'canary7marks'
 export const NODE_PORT = 31_000
 export const HOST_PORT = 8_123
 export const IMAGE = 'crimson-image:1'
