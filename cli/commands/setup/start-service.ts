@@ -62,7 +62,11 @@ export const checkHost = async (host: ServiceHost): Promise<void> => {
     throw new Failure('E_ALREADY_INITIALISED', {
       message: 'this machine is already a node of a cluster',
       why: `its data is in ${DATA_DIRECTORY}`,
-      try: `to change its flags: edit ${SETTINGS_FILE}, then sudo systemctl restart tutti\nto join another cluster: sudo tutti leave, then this command again`,
+      try: [
+        `to change its flags: edit ${SETTINGS_FILE}, then sudo systemctl restart tutti`,
+        'to join another cluster: sudo tutti leave, then this command again',
+        `if it is the only node, or was removed: sudo systemctl stop tutti, move ${DATA_DIRECTORY} away, then this command again`,
+      ].join('\n'),
     })
   const own = /^\s*(TUTTI_(?:START|TOKEN|DATA))=\S/m.exec(withoutEarlierFlags(readSettings(host)))?.[1]
   if (own !== undefined)

@@ -76,7 +76,9 @@ test('the seeds and the token are in the private settings file only during the j
 test('a member is rejected, and can be set up with other flags after it has left', async () => {
   const { host, record, settings } = createHost('joins')
   await startService(host, JOINING, NEVER)
-  assert.is((await failureOf(checkHost(host))).code, 'E_ALREADY_INITIALISED')
+  const { code, hint = '' } = await failureOf(checkHost(host))
+  assert.is(code, 'E_ALREADY_INITIALISED')
+  assert.match(hint, 'move /var/lib/tutti away', 'the only node of a cluster cannot leave it')
   rmSync(record)
   await checkHost(host)
   await startService(host, { flags: ['--name=fir'], join: null }, NEVER)
