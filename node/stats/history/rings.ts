@@ -11,7 +11,10 @@ import {
 /** An absent value leaves a gap. */
 export type Sample = { readonly [Name in Metric]?: number }
 
-/** Above this, the series that was written least recently is evicted. That bounds the values at 17 MB. */
+/**
+ * Bounds the values at 17 MB. At the limit, a new series evicts the least recently written one if that is idle, and is
+ * dropped otherwise. Plain LRU would evict every series in every minute, because all are written in a cycle.
+ */
 export const SERIES_MAX = 2_000
 
 type Ring = { writtenMinute: number; readonly columns: Map<Metric, Float32Array> }
@@ -26,11 +29,13 @@ export class Rings {
 
   write(minute: number, samples: ReadonlyMap<string, Sample>): void {
     this.#moveTo(minute)
-    for (const [key, sample] of samples)
+    for (const [key, sample] of samples) {
+      if (!this.#admits(key, minute)) continue
       for (const metric of METRICS) {
         const value = sample[metric]
         if (value !== undefined) this.#openColumn(key, metric, minute)[minute % MINUTES_MAX] = value
       }
+    }
   }
 
   /** Returns the requested series that exist. */
@@ -70,6 +75,12 @@ export class Rings {
         const column = columns[metric]
         if (column !== undefined) this.#openColumn(key, metric, lastMinute).set(toFloats(column))
       }
+  }
+
+  /** A series is idle if it has no sample in this minute or the previous one. */
+  #admits(key: string, minute: number): boolean {
+    if (this.#rings.size < SERIES_MAX || this.#rings.has(key)) return true
+    return this.#rings.values().next().value!.writtenMinute < minute - 1
   }
 
   #openColumn(key: string, metric: Metric, minute: number): Float32Array {

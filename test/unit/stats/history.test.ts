@@ -50,7 +50,18 @@ test('series expire, and their number is bounded', () => {
   for (const minute of [200, 10 + MINUTES_MAX]) rings.write(minute, new Map())
   assert.is(rings.dump().length, 0)
   rings.write(400, new Map(Array.from({ length: SERIES_MAX + 1 }, (_, at) => [`${at}`, { errors: 1 }])))
-  assert.equal([rings.dump().length, rings.dump()[0]?.key], [SERIES_MAX, '1'])
+  assert.is(rings.dump().length, SERIES_MAX)
+})
+
+test('a flood of new series evicts only idle series, never those that are being recorded', () => {
+  const rings = new Rings()
+  const sample = { requests: 1 }
+  const flood = Array.from({ length: SERIES_MAX }, (_, at) => [`${at}`, sample] as const)
+  rings.write(10, new Map([['idle', sample]]))
+  rings.write(11, new Map([['busy', sample]]))
+  rings.write(12, new Map([...flood, ['busy', sample]]))
+  assert.equal(valuesOf(rings, 'busy', 'requests', 11, 2), [1, 1])
+  assert.is(valuesOf(rings, 'idle', 'requests', 10, 1), undefined)
 })
 
 test('the cache file restores the history, and is ignored if it is missing or corrupt', async () => {
