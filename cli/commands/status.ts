@@ -31,7 +31,7 @@ const diskText = ({ usualWriteMs, worstWriteMs, unfit }: StatusView, style: Styl
 const asleepText = ({ asleep = 0 }: StatusView): string =>
   asleep === 0 ? '' : ` · ${asleep} ${asleep === 1 ? 'workload' : 'workloads'} asleep until used`
 
-/** Counts the workloads by state, as `tutti jobs` lists them: `3 healthy · 1 completed`. */
+/** Counts the workloads by state, as `tutti workloads` lists them: `3 healthy · 1 completed`. */
 const workloadLines = (
   workloads: readonly WorkloadView[],
   style: Style,
@@ -39,7 +39,7 @@ const workloadLines = (
   const counts = [...Map.groupBy(workloads, workloadCondition)]
     .sort(([, a], [, b]) => b.length - a.length)
     .map(([word, { length }]) => style.paint(toneOf(word), `${length} ${escapeLine(word)}`))
-  return counts.length === 0 ? [] : [['jobs', counts.join(' · ')]]
+  return counts.length === 0 ? [] : [['workloads', counts.join(' · ')]]
 }
 
 const UPDATES_MAX = 5
@@ -90,6 +90,7 @@ export const command: Command = {
       return factLines(
         [...factsOf(status, style), ...workloadLines(workloads, style), ...updateLines(workloads)],
         style,
+        'workloads'.length,
       )
     }
     await printOne(status, status.node, lines, session)

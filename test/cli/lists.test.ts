@@ -117,6 +117,7 @@ test('status shows the leader, the fault tolerance and the staleness of reads', 
   const { out } = await tutti(api.socket, ['status'])
   assert.match(out, /leader\s+birch {2}term 8, index 241/)
   assert.match(out, /quorum\s+● ok · tolerates 1 failure/)
+  assert.match(out, /^workloads 1 healthy$/m)
   api.status = { ...api.status, leader: null, hasQuorum: false, ageMs: 4000 }
   const lost = await tutti(api.socket, ['status'])
   assert.match(lost.out, /quorum\s+✗ lost/)

@@ -119,7 +119,7 @@ test('workloads, status and top summarize the state of an update', async ({ api 
   api.workloads = [updating({ state: 'rolled back', undone: 4, reason }, { isConverged: true })]
   const text = 'rolled back from version 4: web.1 has failed'
   assert.ok((await tutti(api.socket, ['workloads'])).out.includes(text), 'workloads')
-  assert.ok((await tutti(api.socket, ['status'])).out.includes(`updates  web: ${text}`), 'status')
+  assert.ok((await tutti(api.socket, ['status'])).out.includes(`updates   web: ${text}`), 'status')
   assert.ok((await tutti(api.socket, ['top'])).out.includes(`3/3    ${text}`), 'top')
 })
 
