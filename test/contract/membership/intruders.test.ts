@@ -34,14 +34,21 @@ const closing: (() => unknown)[] = []
 
 story.before(async context => {
   context.cluster = await LocalCluster.start(4)
+})
+
+/** Stops the learner, whose key the intruder steals. It is chosen late, because the cluster replaces slow voters. */
+const compromiseLearner = async (world: World): Promise<DemoNode> => {
+  const { cluster } = world
   const learner = await until('three voters and one learner', SOON_MS, async () => {
-    const nodes = await clientOf(context.cluster.node(0)).nodes()
+    const nodes = await clientOf(cluster.node(0)).nodes()
     return nodes.filter(({ role }) => role !== 'learner').length === 3
       ? (nodes.find(({ role }) => role === 'learner')?.name ?? null)
       : null
   })
-  context.compromised = context.cluster.nodes.find(({ name }) => name === learner) as DemoNode
-})
+  world.compromised = cluster.nodes.find(({ name }) => name === learner) as DemoNode
+  await world.compromised.stop()
+  return world.compromised
+}
 
 story.after.each(async () => {
   for (const close of closing.splice(0).reverse()) await close()
@@ -187,49 +194,47 @@ story(
   },
 )
 
-story(
-  'S5: a non-voter that claims leadership changes no term, and every node logs it',
-  async ({ cluster, compromised }) => {
-    await compromised.stop()
-    const others = cluster.nodes.filter(node => node !== compromised)
-    const thief = await createIntruder({ listen: compromised.peerAddress, stolenFrom: compromised.directory })
-    closing.push(() => thief.stop())
-    await thief.start()
-    await introduceTo(thief, cluster)
-    await until('the intruder to be accepted as a member', SOON_MS, () =>
-      thief.connected().size === 3 ? true : null,
-    )
-    const viewOf = async (node: DemoNode) => {
-      const [view] = await clientOf(node).raft()
-      assert.ok(view !== undefined)
-      return { term: view.term, leader: view.leader, voters: view.voters }
-    }
-    const before = await Promise.all(others.map(viewOf))
-    const term = (before[0]?.term ?? 0) + 7
-    for (const message of [
-      { type: 'heartbeat', term, commit: 0, round: 1 },
-      { type: 'append', term, prevIndex: 1, prevTerm: 1, entries: [], commit: 1 },
-      { type: 'vote', term, lastIndex: 10 ** 9, lastTerm: term, isTransfer: true },
-      { type: 'vote', term, lastIndex: 10 ** 9, lastTerm: term, isTransfer: false },
-      { type: 'timeoutNow', term },
-      { type: 'heartbeat', term, commit: 0, round: 'many' },
-    ])
-      for (const peer of thief.connected()) assert.ok(thief.send(peer, 'raft', message))
-    for (const node of others) {
-      await until(`${node.name} to log the claim`, SOON_MS, () => {
-        const said = logOf(cluster, node)
-        const isLogged = said.includes('claims to lead') && said.includes('malformed Raft messages')
-        return isLogged ? true : null
-      })
-    }
-    // A busy machine may have caused real elections meanwhile, each raising the term by one.
-    for (const view of await Promise.all(others.map(viewOf))) {
-      assert.ok(view.term < term, 'no node has adopted the forged term')
-      assert.is.not(view.leader, compromised.name)
-      assert.equal(view.voters, before[0]?.voters)
-    }
-  },
-)
+story('S5: a non-voter that claims leadership changes no term, and every node logs it', async world => {
+  const { cluster } = world
+  const compromised = await compromiseLearner(world)
+  const others = cluster.nodes.filter(node => node !== compromised)
+  const thief = await createIntruder({ listen: compromised.peerAddress, stolenFrom: compromised.directory })
+  closing.push(() => thief.stop())
+  await thief.start()
+  await introduceTo(thief, cluster)
+  await until('the intruder to be accepted as a member', SOON_MS, () =>
+    thief.connected().size === 3 ? true : null,
+  )
+  const viewOf = async (node: DemoNode) => {
+    const [view] = await clientOf(node).raft()
+    assert.ok(view !== undefined)
+    return { term: view.term, leader: view.leader, voters: view.voters }
+  }
+  const before = await Promise.all(others.map(viewOf))
+  const term = (before[0]?.term ?? 0) + 7
+  for (const message of [
+    { type: 'heartbeat', term, commit: 0, round: 1 },
+    { type: 'append', term, prevIndex: 1, prevTerm: 1, entries: [], commit: 1 },
+    { type: 'vote', term, lastIndex: 10 ** 9, lastTerm: term, isTransfer: true },
+    { type: 'vote', term, lastIndex: 10 ** 9, lastTerm: term, isTransfer: false },
+    { type: 'timeoutNow', term },
+    { type: 'heartbeat', term, commit: 0, round: 'many' },
+  ])
+    for (const peer of thief.connected()) assert.ok(thief.send(peer, 'raft', message))
+  for (const node of others) {
+    await until(`${node.name} to log the claim`, SOON_MS, () => {
+      const said = logOf(cluster, node)
+      const isLogged = said.includes('claims to lead') && said.includes('malformed Raft messages')
+      return isLogged ? true : null
+    })
+  }
+  // A busy machine may have caused real elections meanwhile, each raising the term by one.
+  for (const view of await Promise.all(others.map(viewOf))) {
+    assert.ok(view.term < term, 'no node has adopted the forged term')
+    assert.is.not(view.leader, compromised.name)
+    assert.equal(view.voters, before[0]?.voters)
+  }
+})
 
 story('S6: repeated accusations by one member never mark a node dead', async ({ cluster, compromised }) => {
   const others = cluster.nodes.filter(node => node !== compromised)

@@ -40,6 +40,8 @@ const NEEDS: PathTable<Need> = {
   'test/clients/mesos/operator.test.ts': 'quiet machine',
   'test/compat/docker/commands': 'all cores',
   'test/compat/kubernetes/': 'all cores',
+  // A node ignores the claim of a non-voter only while it hears from its leader.
+  'test/contract/membership/intruders.test.ts': 'quiet machine',
   'test/contract/transport/idle.test.ts': 'whole machine',
   'test/docs/': 'all cores alone',
   'test/security/request-costs.test.ts': 'whole machine',
