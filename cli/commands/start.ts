@@ -97,7 +97,7 @@ const runNode = async (call: Call, session: CommandContext): Promise<number> => 
     write: daemon.openLogWriter(config.logFile),
     after: daemon.systemClock().after,
     summarizes: level !== 'debug',
-    awaitsBanner: isShared,
+    awaitsBanner: isShared && format.destination === 'terminal',
   })
   // The start and the stop are logged at every level except `silent`.
   const report: Report = (severity, msg, fields) => {

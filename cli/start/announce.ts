@@ -96,13 +96,17 @@ const fetchAdvice = async ({ node, client }: Started, name: string): Promise<rea
   return [` ! ${size}: none may fail; add a node`]
 }
 
-/** Prints the introduction at once, because the advice may take seconds. */
+/**
+ * On a terminal, prints the introduction at once, because the advice may take seconds. A file or pipe gets the banner
+ * in one write, so that log lines cannot interrupt it.
+ */
 export const writeBanner = async (
   started: Started,
   { terminal, style, ownName }: Pick<CommandContext, 'terminal' | 'style' | 'ownName'>,
 ): Promise<void> => {
   const write = (lines: readonly string[]): Promise<void> => terminal.write(`${lines.join('\n')}\n`)
-  await write(introduction(started.node, style))
+  const opening = introduction(started.node, style)
+  if (terminal.isOutputTTY) await write(opening)
   // The node is running. A cluster that has no quorum yet is no reason to stop it.
   const advice = await fetchAdvice(started, ownName).catch(() => [
     ` ! ${LEADERLESS}. For details: ${ownName} doctor`,
@@ -112,7 +116,7 @@ export const writeBanner = async (
     unit === null
       ? ' Ctrl-C stops the node; its containers run on'
       : ` ! ${unit.problem}.\n   To keep them, ${unit.fix}`
-  await write([...advice, '', last, ''])
+  await write([...(terminal.isOutputTTY ? [] : opening), ...advice, '', last, ''])
 }
 
 /** Logs the facts of the banner. Creates no token. */

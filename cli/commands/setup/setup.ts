@@ -1,5 +1,6 @@
 /** `tutti setup`: makes this machine a node that runs as a systemd service, and waits until it is in its cluster. */
 import { execFile } from 'node:child_process'
+import { resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { Failure, messageOf } from '../../../node/diagnostics/errors.ts'
 import { socketPath } from '../../../node/files/paths.ts'
@@ -20,6 +21,9 @@ const FIRST_TOKEN_USES = 2
 /** The unit decides where the data is. */
 const OPTIONS = (start.options ?? []).filter(({ flags }) => !flags.startsWith('--data '))
 
+/** systemd would resolve a relative path against `/`. */
+const makeAbsolute = (value: string): string => (/^[a-z]+:/.test(value) ? value : resolve(value))
+
 /** Returns the given flags of `tutti start` that apply to every start, as `--name=value`. */
 export const lastingFlags = (flags: Flags): string[] =>
   OPTIONS.flatMap(option => {
@@ -28,6 +32,7 @@ export const lastingFlags = (flags: Flags): string[] =>
     if (name === 'join' || name === 'token') return []
     if (flags.is(key)) return [`--${name}`]
     const text = flags.text(key)
+    if (text !== null && option.completes === 'file') return [`--${name}=${makeAbsolute(text)}`]
     return (text === null ? flags.list(key) : [text]).map(value => `--${name}=${value}`)
   })
 

@@ -64,6 +64,13 @@ test('the flags of tutti start are stored, except for those of the join', () => 
   ])
 })
 
+test('relative paths are resolved before systemd gets them', () => {
+  assert.equal(lastingFlags(new Flags({ dockerSocket: 'tcp://engine:2375', logFile: 'node.log' })), [
+    '--docker-socket=tcp://engine:2375',
+    `--log-file=${join(process.cwd(), 'node.log')}`,
+  ])
+})
+
 test('the seeds and the token are in the private settings file only during the join', async () => {
   const { host, seen, file, settings } = createHost('joins')
   await startService(host, JOINING, NEVER)
