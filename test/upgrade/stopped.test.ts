@@ -38,7 +38,8 @@ test('processes survive the upgrade, and a downgrade is rejected', async () => {
   const [ash, before] = await upgrade(cluster, ['--', 'sleep', '1000'])
   await ash.stop()
   const refusal = await cluster.refusalOf(ash, 'first')
-  assert.match(refusal, /it speaks protocol 2 .*; install the version that the members run/)
+  // The first release compares version numbers before protocols.
+  assert.match(refusal, /the cluster refused this node: every member runs a newer version/)
   await cluster.restart(ash, 'current')
   assert.equal(
     processesOf(await cluster.runningPods('web', 1)),
