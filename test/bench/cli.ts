@@ -5,11 +5,11 @@ import { FakeApi } from '../harness/api/fake-api.ts'
 import { LAUNCHER } from '../harness/program/launcher.ts'
 import { run } from '../harness/run-command.ts'
 import { medianOf } from './failover.ts'
-import { type BenchOptions, type Result, rowOf } from './row.ts'
+import { type BenchOptions, type Report, rowOf } from './row.ts'
 
 const ROUNDS = 20
 
-export const benchCli = async ({ trials }: BenchOptions): Promise<Result> => {
+export const benchCli = async ({ trials }: BenchOptions, report: Report): Promise<void> => {
   const rounds = trials ?? ROUNDS
   const api = await FakeApi.start()
   const env = { PATH: process.env.PATH, HOME: api.directory, TUTTI_CONNECT: `unix:${api.socket}` }
@@ -29,13 +29,11 @@ export const benchCli = async ({ trials }: BenchOptions): Promise<Result> => {
       peer.push(await timeOf('-e', '0'))
       ours.push(await timeOf(LAUNCHER, 'ps'))
     }
-    return {
-      head: [`ours: tutti ps against a fake node; peer: node -e 0; ${rounds} rounds each`],
-      rows: [
-        rowOf('tutti ps ms, median', 1, medianOf(ours), medianOf(peer)),
-        rowOf('tutti ps ms, best', 1, Math.min(...ours), Math.min(...peer)),
-      ],
-    }
+    report.note(`ours: tutti ps against a fake node; peer: node -e 0; ${rounds} rounds each`)
+    report.rows(
+      rowOf('tutti ps ms, median', 1, medianOf(ours), medianOf(peer)),
+      rowOf('tutti ps ms, best', 1, Math.min(...ours), Math.min(...peer)),
+    )
   } finally {
     await api.stop()
   }

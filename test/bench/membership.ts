@@ -13,7 +13,7 @@ import type { Program } from './membership/program.ts'
 import { serfProgram } from './membership/serf.ts'
 import { tuttiProgram } from './membership/tutti.ts'
 import { measureCost } from './process-cost.ts'
-import { type BenchOptions, type Result, type Row, rowOf } from './row.ts'
+import { type BenchOptions, type Report, type Row, rowOf } from './row.ts'
 
 const NODES = [5, 20, 50] as const
 const ROUNDS = 2
@@ -21,10 +21,9 @@ const ROUNDS = 2
 const REOPENED_MAX = 20
 /** The number of failures of each kind. */
 const TRIALS = 6
-const JOINS = 2
-/** The pause between the last join and the measurement of idle costs. */
-const REST_MS = 10_000
-const IDLE_MS = 20_000
+/** `restMs` is the pause between the last join and the measurement of idle costs, which lasts `idleMs`. */
+const FULL = { joinCount: 2, restMs: 10_000, idleMs: 20_000 }
+const QUICK: typeof FULL = { joinCount: 1, restMs: 2_000, idleMs: 3_000 }
 
 const NEVER: Detection = { allMs: Number.POSITIVE_INFINITY, appliedMs: Number.POSITIVE_INFINITY }
 
@@ -36,33 +35,30 @@ type Measured = {
   falseAlarmCount: number
 }
 
-export const benchMembership = async (options: BenchOptions): Promise<Result> => {
+export const benchMembership = async (options: BenchOptions, report: Report): Promise<void> => {
   const serf = serfProgram()
   const trials = options.trials ?? TRIALS
   const loadBefore = loadavg()[0] ?? Number.NaN
-  const rows: Row[] = []
+  report.note(
+    `"clients" is the number of agents; ours: nodes as \`tutti start\` starts them; peer: ${serf.name}`,
+    `${trials} deaths of each kind, load average before: ${loadBefore.toFixed(1)}`,
+    'time until all other agents log the failure; unplugged: the network link of the victim is taken down',
+  )
   for (const count of options.nodes ?? NODES) {
     const [ours, theirs] = [emptyMeasured(), emptyMeasured()]
-    const rounds = count > REOPENED_MAX ? 1 : ROUNDS
+    const rounds = options.isQuick || count > REOPENED_MAX ? 1 : ROUNDS
     for (let round = 0; round < rounds; round++) {
-      await runRound(tuttiProgram(), { count, round, rounds, trials }, ours)
-      await runRound(serf, { count, round, rounds, trials }, theirs)
+      const settings = { count, round, rounds, trials, ...(options.isQuick ? QUICK : FULL) }
+      await runRound(tuttiProgram(), settings, ours, report)
+      await runRound(serf, settings, theirs, report)
     }
-    rows.push(...rowsOf(count, ours, theirs))
-  }
-  return {
-    head: [
-      `"clients" is the number of agents; ours: nodes as \`tutti start\` starts them; peer: ${serf.name}`,
-      `${trials} deaths of each kind, load average before: ${loadBefore.toFixed(1)}`,
-      'time until all other agents log the failure; unplugged: the network link of the victim is taken down',
-    ],
-    rows,
+    report.rows(...rowsOf(count, ours, theirs))
   }
 }
 
 const emptyMeasured = (): Measured => ({ known: new Map(), joins: [], idle: [], falseAlarmCount: 0 })
 
-type RoundOptions = {
+type RoundOptions = typeof FULL & {
   readonly count: number
   readonly round: number
   readonly rounds: number
@@ -73,8 +69,14 @@ type RoundOptions = {
  * Runs one round. An error ends the round early and is printed. Results so far still count, and an undetected failure
  * counts as infinite.
  */
-const runRound = async (program: Program, settings: RoundOptions, measured: Measured): Promise<void> => {
-  const log = (text: string): void => console.error(`  ${program.name}, ${settings.count} agents: ${text}`)
+const runRound = async (
+  program: Program,
+  settings: RoundOptions,
+  measured: Measured,
+  report: Report,
+): Promise<void> => {
+  const log = (text: string): void => report.progress(`${program.name}, ${settings.count} agents: ${text}`)
+  log('starting')
   try {
     const fleet = await Fleet.open(program, settings.count)
     try {
@@ -101,12 +103,13 @@ const formatAlarms = (alarms: readonly FalseAlarm[]): readonly string[] =>
 
 const measure = async (
   fleet: Fleet,
-  { count, round, rounds, trials }: RoundOptions,
+  { count, round, rounds, trials, joinCount, restMs, idleMs }: RoundOptions,
   { known, joins, idle }: Measured,
   log: (text: string) => void,
 ): Promise<void> => {
-  await pause(REST_MS)
-  idle.push(await idleCost(fleet))
+  log('measuring the idle costs')
+  await pause(restMs)
+  idle.push(await idleCost(fleet, idleMs))
   for (let trial = round; trial < trials; trial += rounds)
     for (const [position, how] of FAULTS.entries()) {
       const victim = fleet.agents[(trial * FAULTS.length + position) % count]!
@@ -118,16 +121,16 @@ const measure = async (
       note(figures)
       log(`${how}: ${figures.allMs.toFixed(0)} ms`)
     }
-  for (let join = 0; join < JOINS; join++) joins.push(await fleet.join())
+  for (let join = 0; join < joinCount; join++) joins.push(await fleet.join())
 }
 
 /** Returns the idle cost, averaged over all agents. */
-const idleCost = async (fleet: Fleet): Promise<Measured['idle'][number]> => {
+const idleCost = async (fleet: Fleet, forMs: number): Promise<Measured['idle'][number]> => {
   const sent = (): number => fleet.agents.reduce((sum, agent) => sum + agent.sentBytes, 0)
   const [before, startedMs] = [sent(), performance.now()]
   const costs = await measureCost(
     fleet.agents.flatMap(agent => agent.pid ?? []),
-    IDLE_MS,
+    forMs,
   )
   const seconds = (performance.now() - startedMs) / 1_000
   return {

@@ -4,7 +4,7 @@
  */
 import { closeAll } from '../harness/api/api-cluster.ts'
 import { addWidget, REQUESTS, startWithWidgets } from '../harness/api/many-objects.ts'
-import { type BenchOptions, type Result, rowOf } from './row.ts'
+import { type BenchOptions, type Report, rowOf } from './row.ts'
 
 const OBJECT_COUNT = 10_000
 const WARM_UP_ROUNDS = 10
@@ -13,7 +13,10 @@ const ROUNDS = 100
 const median = (values: readonly number[] = []): number =>
   values.toSorted((a, b) => a - b)[values.length >> 1]!
 
-export const benchObjects = async ({ trials }: BenchOptions): Promise<Result> => {
+export const benchObjects = async ({ trials }: BenchOptions, report: Report): Promise<void> => {
+  report.note(
+    `median latency with ${OBJECT_COUNT} objects of another kind in the same namespace; peer: a node without them`,
+  )
   const sides = [
     { one: await startWithWidgets(OBJECT_COUNT), times: new Map<string, number[]>() },
     { one: await startWithWidgets(0), times: new Map<string, number[]>() },
@@ -28,12 +31,6 @@ export const benchObjects = async ({ trials }: BenchOptions): Promise<Result> =>
         if (round >= 0) times.set(name, [...(times.get(name) ?? []), performance.now() - startedMs])
       }
   await closeAll()
-  return {
-    head: [
-      `median latency with ${OBJECT_COUNT} objects of another kind in the same namespace; peer: a node without them`,
-    ],
-    rows: Object.keys(REQUESTS).map(name =>
-      rowOf(`${name} ms`, 1, median(sides[0].times.get(name)), median(sides[1].times.get(name))),
-    ),
-  }
+  for (const name of Object.keys(REQUESTS))
+    report.rows(rowOf(`${name} ms`, 1, median(sides[0].times.get(name)), median(sides[1].times.get(name))))
 }

@@ -3,8 +3,7 @@
  * declined every node.
  */
 import { type NodeId, type Resources, type ShareInput, shareSteps } from '../../scheduler/index.ts'
-import type { BenchOptions, Result, Row } from './row.ts'
-import { rowOf } from './row.ts'
+import { type BenchOptions, type Report, rowOf } from './row.ts'
 
 const CASES = [
   { nodes: 1_000, frameworks: 100, targetMs: 100 },
@@ -16,25 +15,27 @@ const WARM_UP_CYCLES = 5
 const CYCLES = 20
 const CAPACITY: Resources = { cpuMillis: 16_000, memoryBytes: 64 * 2 ** 30 }
 
-export const benchOffers = async ({ match }: BenchOptions): Promise<Result> => ({
-  head: [
-    'the median of twenty offer cycles with all nodes free, and half of the frameworks with a filter for each node; clients: frameworks',
+export const benchOffers = async ({ match, trials }: BenchOptions, report: Report): Promise<void> => {
+  const cycleCount = trials ?? CYCLES
+  report.note(
+    `the median of ${cycleCount} offer cycles with all nodes free, and half of the frameworks with a filter for each node; clients: frameworks`,
     `peer: the target (Mesos: 1060 ms for 10,000 nodes and 1,000 frameworks); for the longest event loop stall: ${HOLD_MS_MAX} ms`,
-  ],
-  rows: CASES.flatMap(({ nodes, frameworks, targetMs }): readonly Row[] => {
+  )
+  for (const { nodes, frameworks, targetMs } of CASES) {
     const name = `${nodes} nodes`
-    if (!name.includes(match)) return []
-    const { cycleMs, holdMs } = measure(nodes, frameworks)
-    return [
+    if (!name.includes(match)) continue
+    const { cycleMs, holdMs } = measure(nodes, frameworks, cycleCount)
+    report.rows(
       rowOf(`${name}, a cycle ms`, frameworks, cycleMs, targetMs),
       rowOf('  longest hold ms', frameworks, holdMs, HOLD_MS_MAX),
-    ]
-  }),
-})
+    )
+  }
+}
 
 const measure = (
   nodeCount: number,
   frameworkCount: number,
+  cycleCount: number,
 ): { readonly cycleMs: number; readonly holdMs: number } => {
   const nodes = Array.from({ length: nodeCount }, (_, index) => ({
     id: `0b5d7c3e-${String(index).padStart(8, '0')}` as NodeId,
@@ -59,7 +60,7 @@ const measure = (
   }
   const cycles: number[] = []
   const holds: number[] = []
-  for (let cycle = -WARM_UP_CYCLES; cycle < CYCLES; cycle++) {
+  for (let cycle = -WARM_UP_CYCLES; cycle < cycleCount; cycle++) {
     const steps = shareSteps({ ...input, seed: cycle + WARM_UP_CYCLES })
     const tookMs: number[] = []
     for (let isOver = false; !isOver; ) {

@@ -8,7 +8,7 @@ import { connectEngine, type Engine } from '../../node/runtime/engine/client.ts'
 import { LabCluster } from '../chaos/cluster.ts'
 import type { Host } from '../chaos/host.ts'
 import { until } from '../harness/run-command.ts'
-import { type BenchOptions, type Result, type Row, rowOf } from './row.ts'
+import { type BenchOptions, type Report, rowOf } from './row.ts'
 
 const CONCURRENCIES = [2, 4, 8, 16] as const
 const IMAGE = 'busybox:latest'
@@ -18,29 +18,28 @@ const RUN_WITHIN_MS = 300_000
 const REMOVED_AT_ONCE = 8
 const PLAIN_LABEL = 'tutti.bench'
 
-export const benchPods = async ({ pods, trials }: BenchOptions): Promise<Result> => {
+export const benchPods = async ({ pods, trials }: BenchOptions, report: Report): Promise<void> => {
   const cluster = await LabCluster.found(1)
   const host = cluster.lab.host(1)
   const engine = await connectEngine(host.dockerSocket)
-  const rows: Row[] = []
-  const head: string[] = [
-    `${pods} of ${IMAGE}; peer: plain containers, created and started through the engine's API`,
-  ]
+  report.note(`${pods} of ${IMAGE}; peer: plain containers, created and started through the engine's API`)
   try {
     // Warm-up: the first pod on a machine builds an image, and the first request loads code.
     await podsMs(engine, host, { name: 'first', count: 1 })
     for (let trial = 0; trial < (trials ?? 1); trial++) {
       const peers = new Map<number, number>()
-      for (const concurrency of CONCURRENCIES)
+      for (const concurrency of CONCURRENCIES) {
+        report.progress(`starting plain containers, ${concurrency} at a time`)
         peers.set(concurrency, await plainMs(engine, pods, concurrency))
+      }
+      report.progress('starting pods')
       const ours = await podsMs(engine, host, { name: `bench-${trial}`, count: pods })
       const timings = [...peers].map(
         ([concurrency, ms]) => `${(ms / 1_000).toFixed(1)} s with ${concurrency}`,
       )
-      head.push(`containers at a time: ${timings.join(', ')}`)
-      rows.push(rowOf(`s until ${pods} run`, 1, ours / 1_000, Math.min(...peers.values()) / 1_000))
+      report.note(`containers at a time: ${timings.join(', ')}`)
+      report.rows(rowOf(`s until ${pods} run`, 1, ours / 1_000, Math.min(...peers.values()) / 1_000))
     }
-    return { head, rows }
   } finally {
     engine.close()
     await cluster.close()

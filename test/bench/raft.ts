@@ -11,7 +11,7 @@ import { etcdVersion, startEtcd } from './etcd.ts'
 import { failOver, medianOf } from './failover.ts'
 import { diskFloor } from './floor.ts'
 import { type Load, type LoadSummary, load, summarize } from './load.ts'
-import { type BenchOptions, type Result, type Row, rowOf } from './row.ts'
+import { type BenchOptions, type Report, type Row, rowOf } from './row.ts'
 import { startTutti } from './tutti.ts'
 
 const ROUNDS = 2
@@ -24,23 +24,23 @@ const ELECTION_MS = defaultOptions(1).electionTicksMin
 
 type Measured = { readonly loads: Map<number, Load[]>; readonly failoversMs: number[] }
 
-export const benchRaft = async (options: BenchOptions): Promise<Result> => {
+export const benchRaft = async (options: BenchOptions, report: Report): Promise<void> => {
   const version = etcdVersion()
   const loadBefore = loadavg()[0] ?? Number.NaN
+  const peer = version === null ? 'this disk (etcd is not installed)' : `etcd ${version}, gRPC`
+  report.note(
+    `ours: 3 nodes, POST /tutti/v1/workloads; peer: ${peer}; ${VALUE_BYTES}-byte values, all with fsync`,
+    `${ROUNDS} rounds each of ${options.seconds} s, one generator in one process, unix sockets, load average before: ${loadBefore.toFixed(1)}`,
+  )
   const [ours, theirs] = [emptyMeasured(), emptyMeasured()]
-  for (let round = 0; round < ROUNDS; round++) {
-    await runRound(startTutti, options, ours)
-    if (version !== null) await runRound(startEtcd, options, theirs)
+  for (let round = 1; round <= ROUNDS; round++) {
+    const logOf = (name: string) => (text: string) => report.progress(`round ${round}, ${name}: ${text}`)
+    await runRound(startTutti, options, ours, logOf('Tutti'))
+    if (version !== null) await runRound(startEtcd, options, theirs, logOf('etcd'))
     else await runDiskRound(options, theirs)
   }
-  const peer = version === null ? 'this disk (etcd is not installed)' : `etcd ${version}, gRPC`
-  return {
-    head: [
-      `ours: 3 nodes, POST /tutti/v1/workloads; peer: ${peer}; ${VALUE_BYTES}-byte values, all with fsync`,
-      `${ROUNDS} rounds each of ${options.seconds} s, one generator in one process, unix sockets, load average before: ${loadBefore.toFixed(1)}`,
-    ],
-    rows: [...loadRows(ours, theirs), ...failoverRows(ours, theirs)],
-  }
+  // Each row combines all rounds, so none is complete earlier.
+  report.rows(...loadRows(ours, theirs), ...failoverRows(ours, theirs))
 }
 
 const emptyMeasured = (): Measured => ({ loads: new Map(), failoversMs: [] })
@@ -49,12 +49,19 @@ const runRound = async (
   start: () => Promise<Contender>,
   { clients, seconds, trials }: BenchOptions,
   measured: Measured,
+  log: (text: string) => void,
 ): Promise<void> => {
+  log('starting and warming up')
   const contender = await start()
   try {
     await contender.settledLeader()
     if (clients.length > 0) await load(contender, WARM_UP.clients, WARM_UP.ms)
-    for (const count of clients) record(measured, count, await load(contender, count, seconds * 1_000))
+    for (const count of clients) {
+      const result = await load(contender, count, seconds * 1_000)
+      record(measured, count, result)
+      log(`${summarize([result]).perSecond.toFixed(0)} commits/s with ${count} clients`)
+    }
+    log('failovers')
     for (let trial = 0; trial < (trials ?? TRIALS) / ROUNDS; trial++)
       measured.failoversMs.push(await failOver(contender))
   } finally {

@@ -1,4 +1,4 @@
-/** The options and results that all benchmarks share. */
+/** The options and the output that all benchmarks share. */
 
 /** One line of a result. */
 export type Row = {
@@ -6,18 +6,24 @@ export type Row = {
   readonly name: string
   readonly clients: number
   readonly ours: number
-  /** The baseline value. The result's `head` says what the baseline is. */
+  /** The baseline value. A note says what the baseline is. */
   readonly peer: number
   readonly ratio: number
 }
 
-export type Result = {
-  /** Header lines that describe the measurement and its baseline. */
-  readonly head: readonly string[]
-  readonly rows: readonly Row[]
+/** A benchmark's output. Each call prints immediately. */
+export type Report = {
+  /** Describes the measurement and its baseline. */
+  note(...lines: readonly string[]): void
+  /** Prints results. Call it as soon as they are measured. */
+  rows(...rows: readonly Row[]): void
+  /** Says what runs now. The text is repeated while nothing else is printed. */
+  progress(text: string): void
 }
 
 export type BenchOptions = {
+  /** Set by `--quick`: the benchmark must finish within two minutes on two idle cores. */
+  readonly isQuick: boolean
   /** The duration of one round at one client count. */
   readonly seconds: number
   readonly clients: readonly number[]

@@ -8,7 +8,7 @@ import { PORT, serverFile, serverMounts } from '../chaos/network/server-file.ts'
 import { WRK } from '../harness/prerequisites/peers.ts'
 import { need } from '../harness/prerequisites/prerequisite.ts'
 import { until } from '../harness/run-command.ts'
-import { type BenchOptions, type Result, type Row, rowOf } from './row.ts'
+import { type BenchOptions, type Report, rowOf } from './row.ts'
 
 const PLAIN_PORT = 9_000
 const PUBLISHED = 8_000
@@ -21,8 +21,12 @@ const KINDS = [
 
 type Metrics = { readonly perSecond: number; readonly p99Ms: number }
 
-export const benchServices = async ({ clients, seconds, trials }: BenchOptions): Promise<Result> => {
+export const benchServices = async (
+  { clients, seconds, trials }: BenchOptions,
+  report: Report,
+): Promise<void> => {
   need(WRK)
+  report.note('a virtual address; peer: a port published by Docker')
   const cluster = await LabCluster.found(1)
   const host = cluster.lab.host(1)
   try {
@@ -36,9 +40,9 @@ export const benchServices = async ({ clients, seconds, trials }: BenchOptions):
     const peer = `http://${host.address}:${PLAIN_PORT}/`
     for (const url of [ours, peer])
       await until(`a response from ${url}`, HEALTHY_WITHIN_MS, () => (responds(host, url) ? true : null))
-    const rows: Row[] = []
     for (const count of clients)
       for (const { name, headers } of KINDS) {
+        report.progress(`${count} clients, ${name}`)
         const metrics = { ours: [] as Metrics[], peer: [] as Metrics[] }
         for (let round = 0; round < (trials ?? ROUNDS); round++) {
           metrics.ours.push(measure(host, ours, { count, seconds, headers }))
@@ -50,9 +54,8 @@ export const benchServices = async ({ clients, seconds, trials }: BenchOptions):
           ['perSecond', 'requests/s'],
           ['p99Ms', 'p99 ms'],
         ] as const)
-          rows.push(rowOf(`${unit}, ${name}`, count, median(metrics.ours, key), median(metrics.peer, key)))
+          report.rows(rowOf(`${unit}, ${name}`, count, median(metrics.ours, key), median(metrics.peer, key)))
       }
-    return { head: ['a virtual address; peer: a port published by Docker'], rows }
   } finally {
     await cluster.close()
   }

@@ -11,14 +11,15 @@ import { Client } from '../../../cli/client/client.ts'
 import { socketPath } from '../../../node/files/paths.ts'
 import { pause } from '../contender.ts'
 import { measureCost } from '../process-cost.ts'
-import { type BenchOptions, type Result, type Row, rowOf } from '../row.ts'
+import { type BenchOptions, type Report, rowOf } from '../row.ts'
 import type { HostOrder } from './host.ts'
 
 const NODES = [10, 40] as const
 const NODES_PER_PROCESS = 20
 const PODS = 5_000
-const REST_MS = 30_000
-const MEASURED_MS = 20_000
+/** The pause before the idle leader is measured, and the duration of that measurement. */
+const FULL = { restMs: 30_000, measuredMs: 20_000 }
+const QUICK: typeof FULL = { restMs: 5_000, measuredMs: 5_000 }
 const POLL_MS = 250
 /** A write that gets no response within this time is retried. */
 const WRITE_TIMEOUT_MS = 2_000
@@ -31,15 +32,17 @@ const ELECTION_MS = 1_000
 /** Kubernetes' startup SLO for a pod whose image is already pulled. */
 const POD_START_MS = 5_000
 
-export const benchCrowd = async ({ nodes }: BenchOptions): Promise<Result> => {
-  const rows: Row[] = []
+export const benchCrowd = async ({ nodes, isQuick }: BenchOptions, report: Report): Promise<void> => {
+  report.note(
+    '"clients" is the number of nodes; the container runtime is a fake; peer: twice the cost in the smallest cluster, or a published target',
+  )
   let smallest: number | null = null
   for (const size of nodes ?? NODES) {
     const crowd = new Crowd(size)
     try {
-      const metrics = await crowd.measure()
+      const metrics = await crowd.measure(isQuick ? QUICK : FULL, report)
       smallest ??= metrics.leaderPercent
-      rows.push(
+      report.rows(
         rowOf('idle leader, % of a core', size, metrics.leaderPercent, 2 * smallest),
         rowOf(`${PODS} pods run ms`, size, metrics.runMs, POD_START_MS),
         rowOf('leader killed, next write ms', size, metrics.writeMs, ELECTION_MS),
@@ -48,12 +51,6 @@ export const benchCrowd = async ({ nodes }: BenchOptions): Promise<Result> => {
     } finally {
       crowd.stop()
     }
-  }
-  return {
-    head: [
-      '"clients" is the number of nodes; the container runtime is a fake; peer: twice the cost in the smallest cluster, or a published target',
-    ],
-    rows,
   }
 }
 
@@ -73,18 +70,21 @@ class Crowd {
     this.#size = size
   }
 
-  async measure(): Promise<Metrics> {
+  async measure({ restMs, measuredMs }: typeof FULL, report: Report): Promise<Metrics> {
+    report.progress(`starting ${this.#size} nodes`)
     await this.#start()
     const first = this.#client(0)
     await until(async () => {
       const { nodes, voters } = await first.status()
       return nodes.alive === this.#size && voters.length >= Math.min(this.#size, 3)
     })
-    await pause(REST_MS)
-    const [cost] = await measureCost([this.#hosts[0]!.pid!], MEASURED_MS)
+    report.progress('measuring the idle leader')
+    await pause(restMs)
+    const [cost] = await measureCost([this.#hosts[0]!.pid!], measuredMs)
     const { leader } = await first.status()
     if (leader !== nameOf(0))
       throw new Error(`the leader is ${leader}, which shares its process with other nodes`)
+    report.progress(`starting ${PODS} pods, then killing the leader`)
     const runMs = await timed(async () => {
       await this.#apply(first, 'crowd', PODS)
       await this.#allRun(first, this.#size)

@@ -14,7 +14,7 @@ import { ask } from '../../harness/api/client.ts'
 import { spec } from '../../harness/api/world.ts'
 import { openBrowser, type Visit } from '../../harness/browser/browser.ts'
 import { medianOf } from '../failover.ts'
-import { type BenchOptions, type Result, rowOf } from '../row.ts'
+import { type BenchOptions, type Report, rowOf } from '../row.ts'
 
 const NODES = 50
 const WORKLOADS = 100
@@ -30,7 +30,7 @@ const COSTS = ['ScriptDuration', 'LayoutDuration', 'RecalcStyleDuration']
 
 const ADMIN: Caller = { role: 'admin', name: 'local', via: null, from: null, namespace: null, grants: [] }
 
-export const benchDashboard = async ({ trials }: BenchOptions): Promise<Result> => {
+export const benchDashboard = async ({ trials }: BenchOptions, report: Report): Promise<void> => {
   const names = Array.from({ length: NODES }, (_, at) => `node-${at}`)
   const cluster = await startApiCluster(names)
   const browser = await openBrowser()
@@ -42,7 +42,14 @@ export const benchDashboard = async ({ trials }: BenchOptions): Promise<Result> 
       world.apply(spec(`app-${at}`, { count: PODS_EACH, pod: { ...pod, containers } }))
     world.settle()
     const changes = trials ?? CHANGES
+    report.note(
+      `${NODES} nodes and ${WORKLOADS * PODS_EACH} pods; CPU time over ${changes} changes; peer: the target`,
+    )
     const node = nodeCosts(cluster, changes)
+    report.rows(
+      rowOf('node: full view, longest chunk ms', 1, node.wholeMs, NODE_MS_MAX),
+      rowOf('node: a change of one pod ms', 1, node.changeMs, NODE_MS_MAX),
+    )
 
     const link = await ask(local, '/tutti/v1/login-links', { method: 'POST', body: {} })
     const visit = await browser.visit()
@@ -52,16 +59,7 @@ export const benchDashboard = async ({ trials }: BenchOptions): Promise<Result> 
       .nth(WORKLOADS * PODS_EACH - 1)
       .waitFor()
     const page = await pageCost(cluster, visit, changes)
-    return {
-      head: [
-        `${NODES} nodes and ${WORKLOADS * PODS_EACH} pods; CPU time over ${changes} changes; peer: the target`,
-      ],
-      rows: [
-        rowOf('node: full view, longest chunk ms', 1, node.wholeMs, NODE_MS_MAX),
-        rowOf('node: a change of one pod ms', 1, node.changeMs, NODE_MS_MAX),
-        rowOf('page: a change of one pod ms', 1, page, PAGE_MS_MAX),
-      ],
-    }
+    report.rows(rowOf('page: a change of one pod ms', 1, page, PAGE_MS_MAX))
   } finally {
     await browser.close()
     await closeAll()

@@ -7,12 +7,13 @@ import { LocalCluster } from '../../harness/local-cluster.ts'
 import { needDockerClients } from '../../harness/prerequisites/clients.ts'
 import { run, until } from '../../harness/run-command.ts'
 import { medianOf } from '../failover.ts'
-import { type BenchOptions, type Result, rowOf } from '../row.ts'
+import { type BenchOptions, type Report, rowOf } from '../row.ts'
 
 const IMAGE = 'busybox:latest'
 const COMMAND = ['sleep', '100000']
 const ROUNDS = 20
 const LISTED = 300
+const QUICK_LISTED = 30
 const RUN_WITHIN_MS = 600_000
 
 type Client = (...args: readonly string[]) => Promise<{ readonly output: string; readonly tookMs: number }>
@@ -33,7 +34,7 @@ const startMs = async (docker: Client): Promise<number> => {
   return tookMs
 }
 
-export const benchDocker = async ({ trials }: BenchOptions): Promise<Result> => {
+export const benchDocker = async ({ trials, isQuick }: BenchOptions, report: Report): Promise<void> => {
   // The newest clients reject engines as old as Debian's.
   const program = needDockerClients().at(-1)!
   const cluster = await LabCluster.found(1)
@@ -48,16 +49,14 @@ export const benchDocker = async ({ trials }: BenchOptions): Promise<Result> => 
       direct.push(await startMs(engine))
       through.push(await startMs(ours))
     }
-    const lists = await listMs(program, engine)
-    return {
-      head: [
-        `ours: ${program} and a node; peer: the same and the node’s engine; medians of ${through.length} rounds`,
-      ],
-      rows: [
-        rowOf('docker run ms', 1, medianOf(through), medianOf(direct)),
-        rowOf(`docker ps ms, ${LISTED} containers`, 1, lists.ours, lists.engine),
-      ],
-    }
+    report.note(
+      `ours: ${program} and a node; peer: the same and the node’s engine; medians of ${through.length} rounds`,
+    )
+    report.rows(rowOf('docker run ms', 1, medianOf(through), medianOf(direct)))
+    const count = isQuick ? QUICK_LISTED : LISTED
+    report.progress(`creating and listing ${count} containers`)
+    const lists = await listMs(program, engine, count)
+    report.rows(rowOf(`docker ps ms, ${count} containers`, 1, lists.ours, lists.engine))
   } finally {
     await cluster.close()
   }
@@ -67,18 +66,18 @@ export const benchDocker = async ({ trials }: BenchOptions): Promise<Result> => 
  * Times `docker ps`. The node runs plain processes, because starting this many containers takes minutes. The engine
  * gets the same number of containers, which are created but never started.
  */
-const listMs = async (program: string, engine: Client) => {
+const listMs = async (program: string, engine: Client, count: number) => {
   const cluster = await LocalCluster.start(1)
   try {
     const node = cluster.node(0)
     const ours = clientOf(program, node.connection.replace('unix:', ''))
-    const args = ['run', '--name', 'many', '--detach', '--count', String(LISTED), '--', ...COMMAND]
+    const args = ['run', '--name', 'many', '--detach', '--count', String(count), '--', ...COMMAND]
     const { code, stderr } = await cluster.tutti(node, args)
     if (code !== 0) throw new Error(`tutti run: ${stderr}`)
-    await until(`${LISTED} containers to run`, RUN_WITHIN_MS, async () =>
-      (await ours('ps', '--quiet')).output.split('\n').length >= LISTED ? true : null,
+    await until(`${count} containers to run`, RUN_WITHIN_MS, async () =>
+      (await ours('ps', '--quiet')).output.split('\n').length >= count ? true : null,
     )
-    for (let created = 0; created < LISTED; created++) await engine('create', IMAGE, ...COMMAND)
+    for (let created = 0; created < count; created++) await engine('create', IMAGE, ...COMMAND)
     const times: { readonly ours: number; readonly engine: number }[] = []
     for (let round = 0; round < ROUNDS; round++)
       times.push({ engine: (await engine('ps', '--all')).tookMs, ours: (await ours('ps', '--all')).tookMs })

@@ -9,9 +9,10 @@ import { LocalCluster } from '../../harness/local-cluster.ts'
 import { needKubectl } from '../../harness/prerequisites/clients.ts'
 import { until } from '../../harness/run-command.ts'
 import { medianOf } from '../failover.ts'
-import { type BenchOptions, type Result, rowOf } from '../row.ts'
+import { type BenchOptions, type Report, rowOf } from '../row.ts'
 
 const PODS = 1_000
+const QUICK_PODS = 200
 const NODES = 3
 const ROUNDS = 20
 const RUN_WITHIN_MS = 600_000
@@ -61,19 +62,26 @@ const watchMs = async (cluster: LocalCluster, rounds: number): Promise<readonly 
   return delays
 }
 
-export const benchKubernetes = async ({ trials }: BenchOptions): Promise<Result> => {
+export const benchKubernetes = async ({ trials, isQuick }: BenchOptions, report: Report): Promise<void> => {
   const rounds = trials ?? ROUNDS
+  const podCount = isQuick ? QUICK_PODS : PODS
   const cluster = await LocalCluster.start(NODES)
   const kubectl = await KubectlClient.create(needKubectl(), cluster, cluster.node(0))
   try {
+    report.note(`ours: kubectl ${kubectl.version} and ${NODES} nodes; peer: the target; ${rounds} rounds`)
     const delays = await watchMs(cluster, rounds)
+    report.rows(
+      rowOf('watch ms after the reply, slowest node, median', NODES, medianOf(delays), WATCH_MS_MAX),
+      rowOf('watch ms after the reply, slowest node, worst', NODES, Math.max(...delays), WATCH_MS_MAX),
+    )
+    report.progress(`starting ${podCount} pods`)
     // The pods are plain processes, because starting this many containers takes minutes.
-    const args = ['run', '--name', 'many', '--detach', '--count', String(PODS), '--', 'sleep', '100000']
+    const args = ['run', '--name', 'many', '--detach', '--count', String(podCount), '--', 'sleep', '100000']
     const { code, stderr } = await cluster.tutti(cluster.node(0), args)
     if (code !== 0) throw new Error(`tutti run: ${stderr}`)
     const list = () => kubectl.ok('get', 'pods', '-A', '--no-headers')
-    await until(`${PODS} pods to run`, RUN_WITHIN_MS, async () =>
-      (await list()).split('\n').filter(line => line.includes('Running')).length >= PODS ? true : null,
+    await until(`${podCount} pods to run`, RUN_WITHIN_MS, async () =>
+      (await list()).split('\n').filter(line => line.includes('Running')).length >= podCount ? true : null,
     )
     const times: number[] = []
     for (let round = 0; round < rounds; round++) {
@@ -81,14 +89,7 @@ export const benchKubernetes = async ({ trials }: BenchOptions): Promise<Result>
       await list()
       times.push(performance.now() - startedMs)
     }
-    return {
-      head: [`ours: kubectl ${kubectl.version} and ${NODES} nodes; peer: the target; ${rounds} rounds`],
-      rows: [
-        rowOf(`kubectl get pods -A ms, ${PODS} pods`, 1, medianOf(times), LIST_MS_MAX),
-        rowOf('watch ms after the reply, slowest node, median', NODES, medianOf(delays), WATCH_MS_MAX),
-        rowOf('watch ms after the reply, slowest node, worst', NODES, Math.max(...delays), WATCH_MS_MAX),
-      ],
-    }
+    report.rows(rowOf(`kubectl get pods -A ms, ${podCount} pods`, 1, medianOf(times), LIST_MS_MAX))
   } finally {
     kubectl.close()
     await cluster.stop()

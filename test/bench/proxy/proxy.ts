@@ -3,7 +3,7 @@ import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { medianOf } from '../failover.ts'
-import { type BenchOptions, type Result, type Row, rowOf } from '../row.ts'
+import { type BenchOptions, type Report, rowOf } from '../row.ts'
 import { connections, largeResponse, type Rate, requests } from './load.ts'
 import { benchSites } from './sites.ts'
 
@@ -24,11 +24,10 @@ const cpuMicros = async (part: ChildProcess): Promise<number> => {
   return micros
 }
 
-export const benchProxy = async ({ clients, seconds }: BenchOptions): Promise<Result> => {
+export const benchProxy = async ({ clients, seconds }: BenchOptions, report: Report): Promise<void> => {
   const server = await start('server')
   const proxy = await start('proxy', String(server.port))
-  const rows: Row[] = []
-  const head: string[] = [`ours: through the proxy; peer: directly; medians of ${ROUNDS} rounds each`]
+  report.note(`ours: through the proxy; peer: directly; medians of ${ROUNDS} rounds each`)
   const roundMs = (seconds * 1_000) / ROUNDS
   try {
     for (const count of clients)
@@ -46,7 +45,7 @@ export const benchProxy = async ({ clients, seconds }: BenchOptions): Promise<Re
           [`${what}/s`, 'perSecond'],
           [`${what}, p99 ms`, 'p99Ms'],
         ] as const)
-          rows.push(
+          report.rows(
             rowOf(
               name,
               count,
@@ -55,14 +54,13 @@ export const benchProxy = async ({ clients, seconds }: BenchOptions): Promise<Re
             ),
           )
         const micros = median(round => round.micros).toFixed(0)
-        head.push(`${count} clients, ${what}: ${micros} µs of proxy CPU time each`)
+        report.note(`${count} clients, ${what}: ${micros} µs of proxy CPU time each`)
       }
     const peer = await largeResponse(server.port)
     const ours = await largeResponse(proxy.port)
-    rows.push(rowOf('MB/s', 1, ours.mbPerSecond, peer.mbPerSecond))
-    rows.push(...(await benchSites(server.port, seconds / 4)))
-    head.push('web sites: requests per CPU-second of the proxy; peer: nginx with one worker')
-    return { head, rows }
+    report.rows(rowOf('MB/s', 1, ours.mbPerSecond, peer.mbPerSecond))
+    report.note('web sites: requests per CPU-second of the proxy; peer: nginx with one worker')
+    await benchSites(server.port, seconds / 4, report)
   } finally {
     for (const { part } of [proxy, server]) part.disconnect()
   }

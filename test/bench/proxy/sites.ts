@@ -13,7 +13,7 @@ import { NGINX } from '../../harness/prerequisites/peers.ts'
 import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { until } from '../../harness/run-command.ts'
 import { medianOf } from '../failover.ts'
-import { type Row, rowOf } from '../row.ts'
+import { type Report, rowOf } from '../row.ts'
 
 export const SITE = 'site.example.com'
 const PART = fileURLToPath(new URL('part.ts', import.meta.url))
@@ -26,7 +26,7 @@ const TICK_MS = 10
 
 type Proxy = { readonly http: number; readonly https: number; readonly pids: readonly number[] }
 
-export const benchSites = async (server: number, seconds: number): Promise<readonly Row[]> => {
+export const benchSites = async (server: number, seconds: number, report: Report): Promise<void> => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-bench-'))
   const { key, cert } = issue(generateCluster(Date.now()), {
     name: 'bench',
@@ -46,7 +46,6 @@ export const benchSites = async (server: number, seconds: number): Promise<reado
       const { pid = 0 } = parts[at]!
       return { http, https, pids: [pid, ...listDescendants(pid)] }
     }) as [Proxy, Proxy]
-    const rows: Row[] = []
     for (const scheme of ['http', 'https'] as const) {
       const figures: { own: number[]; busy: number[]; theirs: number[] } = { own: [], busy: [], theirs: [] }
       for (let round = 0; round <= ROUNDS; round++) {
@@ -60,10 +59,9 @@ export const benchSites = async (server: number, seconds: number): Promise<reado
         figures.theirs.push(theirs)
       }
       const name = `site, ${scheme}, requests/CPU s`
-      rows.push(rowOf(name, CLIENTS, medianOf(figures.own), medianOf(figures.theirs)))
-      rows.push(rowOf(`${name}, HAProxy`, CLIENTS, medianOf(figures.busy), medianOf(figures.theirs)))
+      report.rows(rowOf(name, CLIENTS, medianOf(figures.own), medianOf(figures.theirs)))
+      report.rows(rowOf(`${name}, HAProxy`, CLIENTS, medianOf(figures.busy), medianOf(figures.theirs)))
     }
-    return rows
   } finally {
     for (const part of parts) part.disconnect()
     nginx.process.kill()

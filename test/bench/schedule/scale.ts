@@ -5,7 +5,7 @@
  */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { type BenchOptions, type Result, type Row, rowOf } from '../row.ts'
+import { type BenchOptions, type Report, rowOf } from '../row.ts'
 import { Core, nodeId } from './core.ts'
 import { machines, workload } from './specs.ts'
 
@@ -13,15 +13,17 @@ const PODS_PER_NODE = 10
 /** The number of single pods, and of node failures, to measure. */
 const TRIALS = 100
 
-export const benchScheduleScale = async ({ members }: BenchOptions): Promise<Result> => {
+export const benchScheduleScale = async ({ members }: BenchOptions, report: Report): Promise<void> => {
+  report.note(`"clients" is the number of nodes, with ${PODS_PER_NODE} pods each`)
   // The first measurement would include the compilation of the code.
   measureCluster(1_000)
-  const all = members.map(size => ({ size, figures: measureCluster(size) }))
-  const first = all[0]!.figures
-  const rows: Row[] = all.flatMap(({ size, figures }) =>
-    [...figures].map(([name, value]) => rowOf(name, size, value, first.get(name)!)),
-  )
-  return { head: [`"clients" is the number of nodes, with ${PODS_PER_NODE} pods each`], rows }
+  let smallest: ReadonlyMap<string, number> | null = null
+  for (const size of members) {
+    report.progress(`${size} nodes`)
+    const figures = measureCluster(size)
+    smallest ??= figures
+    for (const [name, value] of figures) report.rows(rowOf(name, size, value, smallest.get(name)!))
+  }
 }
 
 /** Returns the results by row name. The name includes the unit. */

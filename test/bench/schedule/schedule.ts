@@ -2,7 +2,7 @@
  * Measures scheduling throughput in pods per second, and the longest event loop stall ("hold"). The throughput baseline
  * is the threshold in Kubernetes' CI, or another published result. The stall baseline is Tutti's target.
  */
-import type { BenchOptions, Result, Row } from '../row.ts'
+import type { BenchOptions, Report, Row } from '../row.ts'
 import { rowOf } from '../row.ts'
 import { CASES, type Case } from './cases.ts'
 import { Core } from './core.ts'
@@ -10,18 +10,23 @@ import { measureLog } from './log.ts'
 import { loadTraces } from './traces.ts'
 
 const HOLD_MS_MAX = 10
+/** A run through the log takes at least ten seconds, so quick mode does it only for the cases with this name. */
+const QUICK_LOG_CASES = 'SchedulingBasic'
 
-export const benchSchedule = async ({ match, traces }: BenchOptions): Promise<Result> => {
+export const benchSchedule = async (
+  { match, traces, isQuick }: BenchOptions,
+  report: Report,
+): Promise<void> => {
   const all = traces === null ? CASES : [...CASES, ...loadTraces(traces)]
   const cases = all.filter(({ name, isLong }) => name.includes(match) && (match !== '' || !isLong))
-  const rows: Row[] = []
-  for (const each of cases) rows.push(...coreRows(each), ...(await logRows(each)))
-  return {
-    head: [
-      'first the core alone: computing and applying plans; clients: pods scheduled',
-      'then end to end, from the request to the last pod, through the Raft log of three voters with real transports and disks',
-    ],
-    rows,
+  report.note(
+    'first the core alone: computing and applying plans; clients: pods scheduled',
+    'then end to end, from the request to the last pod, through the Raft log of three voters with real transports and disks',
+  )
+  for (const each of cases) {
+    report.progress(each.name)
+    report.rows(...coreRows(each))
+    if (!isQuick || each.name.startsWith(QUICK_LOG_CASES)) report.rows(...(await logRows(each)))
   }
 }
 

@@ -9,39 +9,63 @@ import { ElasticMachines } from '../../harness/machine/elastic-machines.ts'
 import { buildProgram } from '../../harness/program/build.ts'
 import { until } from '../../harness/run-command.ts'
 import { pause } from '../contender.ts'
-import { type Result, rowOf } from '../row.ts'
+import { type BenchOptions, type Report, rowOf } from '../row.ts'
 import { LoadGenerator } from './load-generator.ts'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const HOST = '127.0.77.200'
 const OWN_NODES = 3
-/** Request rates per second. */
+/** Requests per second before and after the spike. */
 const LOW = 6
-const HIGH = 60
 /** The autoscaling target in requests per second and pod. A pod can serve five. */
 const PER_POD = 3.5
 const PODS_PER_NODE = 2
-const REST_MS = 30_000
-const GROWTH_MS = 60_000
-const PEAK_MS = 60_000
 const GONE_WITHIN_MS = 600_000
 const SAMPLE_MS = 500
-/** The simulated boot time of a cloud machine, before its node starts. */
-const BOOT_MS = 20_000
 const HOUR_MS = 3_600_000
 const FAILED_MAX = 0.01
+
+type Shape = {
+  /** Requests per second at the peak. */
+  readonly high: number
+  readonly restMs: number
+  readonly growthMs: number
+  readonly peakMs: number
+  /** The simulated boot time of a cloud machine, before its node starts. */
+  readonly bootMs: number
+  /** The delay of each step of scaling down, as a flag's value. */
+  readonly downAfter: string
+}
+
+const FULL: Shape = {
+  high: 60,
+  restMs: 30_000,
+  growthMs: 60_000,
+  peakMs: 60_000,
+  bootMs: 20_000,
+  downAfter: '10s',
+}
+const QUICK: Shape = {
+  high: 30,
+  restMs: 5_000,
+  growthMs: 20_000,
+  peakMs: 10_000,
+  bootMs: 5_000,
+  downAfter: '2s',
+}
 
 /** A sample of all billed machines and their reserved cores. */
 type Sample = { readonly atMs: number; readonly machines: number; readonly reservedCores: number }
 
-export const benchSpike = async (): Promise<Result> => {
+export const benchSpike = async ({ isQuick }: BenchOptions, report: Report): Promise<void> => {
+  const shape = isQuick ? QUICK : FULL
   const cluster = await LocalCluster.start(OWN_NODES)
   const hook = await ElasticMachines.open(cluster, HOST)
-  hook.bootMs = BOOT_MS
+  hook.bootMs = shape.bootMs
   // The built program starts with half the CPU time, which matters because all machines share this host's CPUs.
   hook.launcher = buildProgram(ROOT)
   try {
-    return await new Spike(cluster, hook).measure()
+    await new Spike(cluster, hook, shape).measure(report)
   } finally {
     hook.close()
     await cluster.stop()
@@ -51,15 +75,18 @@ export const benchSpike = async (): Promise<Result> => {
 class Spike {
   readonly #cluster: LocalCluster
   readonly #hook: ElasticMachines
+  readonly #shape: Shape
   readonly #samples: Sample[] = []
   #cores = 0
 
-  constructor(cluster: LocalCluster, hook: ElasticMachines) {
+  constructor(cluster: LocalCluster, hook: ElasticMachines, shape: Shape) {
     this.#cluster = cluster
     this.#hook = hook
+    this.#shape = shape
   }
 
-  async measure(): Promise<Result> {
+  async measure(report: Report): Promise<void> {
+    const { high, restMs, growthMs, peakMs } = this.#shape
     const load = new LoadGenerator(`http://${this.#cluster.node(0).address}:8080/`)
     const prometheus = createServer((_request, response) => {
       const result = { resultType: 'scalar', result: [0, String(load.rate)] }
@@ -70,21 +97,24 @@ class Spike {
       await this.#begin()
       load.rate = LOW
       const sampler = setInterval(() => void this.#sample(), SAMPLE_MS)
-      await pause(REST_MS)
+      await pause(restMs)
+      report.progress('the load grows')
       const startedMs = performance.now()
-      for (let passedMs = 0; passedMs < GROWTH_MS; passedMs = performance.now() - startedMs) {
-        load.rate = LOW + ((HIGH - LOW) * passedMs) / GROWTH_MS
+      for (let passedMs = 0; passedMs < growthMs; passedMs = performance.now() - startedMs) {
+        load.rate = LOW + ((high - LOW) * passedMs) / growthMs
         await pause(200)
       }
-      load.rate = HIGH
-      await pause(PEAK_MS)
+      report.progress('the load is at its peak')
+      load.rate = high
+      await pause(peakMs)
       load.rate = LOW
+      report.progress('waiting for the cluster to scale down')
       await until('all autoscaled machines to be removed', GONE_WITHIN_MS, () =>
         this.#hook.machines.every(({ endedMs }) => endedMs !== null) ? true : null,
       )
-      await pause(REST_MS)
+      await pause(restMs)
       clearInterval(sampler)
-      return this.#resultOf(load, startedMs)
+      this.#print(load, startedMs, report)
     } finally {
       load.stop()
       prometheus.close()
@@ -100,6 +130,7 @@ class Spike {
   async #begin(): Promise<void> {
     const [node] = await this.#cluster.node(0).client(AbortSignal.timeout(10_000)).nodes()
     this.#cores = node!.capacity.cpuMillis / 1_000
+    const { downAfter } = this.#shape
     const limits = ['--min', String(OWN_NODES), '--max', '16']
     await this.#tutti(
       'machines',
@@ -108,9 +139,9 @@ class Spike {
       '--webhook',
       this.#hook.url,
       '--idle',
-      '10s',
+      downAfter,
       '--cool-down',
-      '10s',
+      downAfter,
     )
     const server = fileURLToPath(new URL('server.ts', import.meta.url))
     // Two pods fit on a node.
@@ -137,7 +168,7 @@ class Spike {
       server,
     )
     const query = ['--prometheus', `http://${HOST}:9090`, '--query', 'rate', '--value', String(PER_POD)]
-    await this.#tutti('autoscale', 'web', '--min', '2', '--max', '30', ...query, '--down-after', '10s')
+    await this.#tutti('autoscale', 'web', '--min', '2', '--max', '30', ...query, '--down-after', downAfter)
   }
 
   async #sample(): Promise<void> {
@@ -153,17 +184,18 @@ class Spike {
     this.#samples.push({ atMs, machines, reservedCores: reserved })
   }
 
-  #resultOf({ results }: LoadGenerator, startedMs: number): Result {
+  #print({ results }: LoadGenerator, startedMs: number, report: Report): void {
+    const { high, restMs, growthMs } = this.#shape
     const seconds = (atMs: number): string => `${((atMs - startedMs) / 1_000).toFixed(0)} s`
     const [first, last] = [this.#samples[0]!.atMs, this.#samples.at(-1)!.atMs]
     const failed = results.filter(({ problem }) => problem !== null)
-    const reserve = Math.ceil(Math.ceil(HIGH / PER_POD) / PODS_PER_NODE)
+    const reserve = Math.ceil(Math.ceil(high / PER_POD) / PODS_PER_NODE)
     const problems = [...Map.groupBy(failed, ({ problem }) => problem)].map(
       ([why, all]) => `${all.length} × ${why}`,
     )
     const times = failed.map(({ atMs }) => atMs)
-    const head = [
-      `${results.length} requests; the load grows from ${LOW} to ${HIGH} a second within ${GROWTH_MS / 1_000} s, from 0 s on`,
+    report.note(
+      `${results.length} requests; the load grows from ${LOW} to ${high} a second within ${growthMs / 1_000} s, from 0 s on`,
       `peer: 1 % of the requests; ${reserve} machines all the time, as the peak needs`,
       ...this.#hook.machines.map(
         ({ node, startedMs: from, endedMs }) =>
@@ -174,17 +206,14 @@ class Spike {
         : [
             `failed from ${seconds(Math.min(...times))} to ${seconds(Math.max(...times))}: ${problems.join(', ')}`,
           ]),
-    ]
-    return {
-      head,
-      rows: [
-        rowOf('failed requests %', 1, (100 * failed.length) / results.length, 100 * FAILED_MAX),
-        rowOf('idle cores before', 1, ...this.#idleCores(first, first + REST_MS, reserve)),
-        rowOf('idle cores after', 1, ...this.#idleCores(last - REST_MS, last, reserve)),
-        rowOf('idle cores, whole run', 1, ...this.#idleCores(first, last, reserve)),
-        rowOf('idle core-hours, hour with one spike', 1, ...this.#idleHours(first, last, reserve)),
-      ],
-    }
+    )
+    report.rows(
+      rowOf('failed requests %', 1, (100 * failed.length) / results.length, 100 * FAILED_MAX),
+      rowOf('idle cores before', 1, ...this.#idleCores(first, first + restMs, reserve)),
+      rowOf('idle cores after', 1, ...this.#idleCores(last - restMs, last, reserve)),
+      rowOf('idle cores, whole run', 1, ...this.#idleCores(first, last, reserve)),
+      rowOf('idle core-hours, hour with one spike', 1, ...this.#idleHours(first, last, reserve)),
+    )
   }
 
   /** Returns the mean idle cores with autoscaling, and with a fixed pool of `reserve` machines. */
@@ -202,7 +231,7 @@ class Spike {
   #idleHours(fromMs: number, toMs: number, reserve: number): readonly [ours: number, peer: number] {
     const share = (toMs - fromMs) / HOUR_MS
     const during = this.#idleCores(fromMs, toMs, reserve)
-    const before = this.#idleCores(fromMs, fromMs + REST_MS, reserve)
+    const before = this.#idleCores(fromMs, fromMs + this.#shape.restMs, reserve)
     return [during[0] * share + before[0] * (1 - share), during[1] * share + before[1] * (1 - share)]
   }
 }
