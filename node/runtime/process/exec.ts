@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { Failure } from '../../diagnostics/errors.ts'
 import type { ProcessIdentity } from './identity.ts'
+import { atDefaultPriority } from './priority.ts'
 
 const OUTPUT_BYTES_MAX = 4_096
 const SIGKILL_CODE = 137
@@ -33,12 +34,14 @@ export const execute = (
 ): Promise<{ readonly exitCode: number; readonly output: string }> =>
   new Promise((done, failed) => {
     const [program = '', ...args] = command
-    const child = spawn(program, args, {
-      cwd: options.cwd,
-      env: options.env,
-      detached: true,
-      stdio: ['ignore', 'pipe', 'pipe'],
-    })
+    const child = atDefaultPriority(() =>
+      spawn(program, args, {
+        cwd: options.cwd,
+        env: options.env,
+        detached: true,
+        stdio: ['ignore', 'pipe', 'pipe'],
+      }),
+    )
     const chunks: Buffer[] = []
     let bytes = 0
     const collect = (chunk: Buffer) => {

@@ -7,6 +7,7 @@ import { portVariables } from '../port-variables.ts'
 import type { ContainerRun } from '../runtime.ts'
 import { DEFAULT_PATH } from './host-features.ts'
 import { identify, type ProcessIdentity } from './identity.ts'
+import { atDefaultPriority } from './priority.ts'
 import { redirections, withSockets } from './sockets/listen-fds.ts'
 import type { ListeningSocket } from './sockets/sockets.ts'
 import { openForCommand, releaseInput } from './stdin-pipe.ts'
@@ -154,13 +155,15 @@ export const spawnSupervised = (
       workingFolder,
       ...withSockets(sockets, command),
     ])
-    const child = spawn(argv[0] ?? '', argv.slice(1), {
-      cwd: folder,
-      env: environment,
-      // A separate session, so that Ctrl-C in a terminal reaches only the daemon.
-      detached: true,
-      stdio: [input ?? 'ignore', out, 'ignore', err, ...sockets.map(({ fd }) => fd)],
-    })
+    const child = atDefaultPriority(() =>
+      spawn(argv[0] ?? '', argv.slice(1), {
+        cwd: folder,
+        env: environment,
+        // A separate session, so that Ctrl-C in a terminal reaches only the daemon.
+        detached: true,
+        stdio: [input ?? 'ignore', out, 'ignore', err, ...sockets.map(({ fd }) => fd)],
+      }),
+    )
     child.on('error', () => undefined)
     child.once('exit', () => releaseInput(folder))
     child.unref()

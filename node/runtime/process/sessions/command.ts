@@ -12,6 +12,7 @@ import type { Frame, Session, SessionRequest, StreamName } from '../../session.t
 import { dataFrames } from '../../sessions/frames.ts'
 import { endTerminalInput, writeInput } from '../../sessions/input.ts'
 import { afterReading } from '../exec.ts'
+import { atDefaultPriority } from '../priority.ts'
 import { spawnInTerminal } from './terminal.ts'
 
 type ExecRequest = Extract<SessionRequest, { type: 'exec' }>
@@ -114,7 +115,9 @@ type Started = {
 type SpawnContext = { readonly cwd: string; readonly env: Record<string, string> }
 
 const withPipes = ([program = '', ...args]: readonly string[], context: SpawnContext): Started => {
-  const child = spawn(program, args, { ...context, detached: true, stdio: ['pipe', 'pipe', 'pipe'] })
+  const child = atDefaultPriority(() =>
+    spawn(program, args, { ...context, detached: true, stdio: ['pipe', 'pipe', 'pipe'] }),
+  )
   return {
     child,
     input: child.stdin,

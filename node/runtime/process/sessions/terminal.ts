@@ -4,6 +4,7 @@ import { closeSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { ReadStream } from 'node:tty'
 import { Failure, messageOf } from '../../../diagnostics/errors.ts'
+import { atDefaultPriority } from '../priority.ts'
 
 const require = createRequire(import.meta.url)
 
@@ -46,12 +47,14 @@ export const spawnInTerminal = (
 ): TerminalCommand => {
   const addon = loadAddon()
   const { master, slave, pty } = addon.open(COLUMNS, ROWS)
-  const child = spawn('/bin/sh', ['-c', TAKE_TERMINAL, pty, ...command], {
-    ...options,
-    env: { TERM: 'xterm', ...options.env },
-    detached: true,
-    stdio: [slave, slave, slave],
-  })
+  const child = atDefaultPriority(() =>
+    spawn('/bin/sh', ['-c', TAKE_TERMINAL, pty, ...command], {
+      ...options,
+      env: { TERM: 'xterm', ...options.env },
+      detached: true,
+      stdio: [slave, slave, slave],
+    }),
+  )
   closeSync(slave)
   const screen = new ReadStream(master)
   return {
