@@ -30,10 +30,16 @@ import { noVolumes } from '../peers/volume-handler.ts'
 
 /** Requests from peers are served immediately. Client requests are served after `start`. */
 export const createApi = (options: ApiOptions, deps: ApiDeps, factories = DIALECTS): ApiServer => {
-  const { transport, clock, consensus, node, log, localLogs, stats, history, note } = deps
+  const { transport, clock, consensus, node, log, localLogs, stats, history, note, loopLagMs } = deps
   const gateway = createGateway({ consensus, clock })
   const peers = createPeerApi(transport, clock)
-  const survey = createConnectivityCheck({ peers, state: () => gateway.state(), self: node.id, clock })
+  const survey = createConnectivityCheck({
+    peers,
+    state: () => gateway.state(),
+    self: node.id,
+    clock,
+    loopLagMs,
+  })
   const [first, ...others] = factories
   const logins = createLogins({ state: gateway.state, clock, randomId: deps.randomId })
   const { counts: requestCounts, counted } = createRequestCounter(clock)

@@ -18,12 +18,18 @@ const probe = fields({
   why: orNull(text),
 })
 
-export const report = fields({
-  /** The MTU of the interface that has the node's address, or null if unknown. */
-  mtu: orNull(number),
-  /** The probe results, one per peer. */
-  sights: list(probe, PROBES_MAX),
-})
+export const report = fields(
+  {
+    /** The MTU of the interface that has the node's address, or null if unknown. */
+    mtu: orNull(number),
+    /** The probe results, one per peer. */
+    sights: list(probe, PROBES_MAX),
+  },
+  {
+    /** The node's longest recent event loop lag. Older versions omit it. */
+    lagMs: number,
+  },
+)
 
 export const echo = fields({
   text: when((value): value is string => typeof value === 'string' && value.length <= ECHO_LENGTH_MAX),

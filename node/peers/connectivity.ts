@@ -17,6 +17,7 @@ export type SurveyDeps = {
   readonly state: () => State
   readonly self: string
   readonly clock: Clock
+  readonly loopLagMs: () => number
 }
 
 /** The maximum number of peers that are probed. */
@@ -51,7 +52,7 @@ const survey = async (deps: SurveyDeps): Promise<ConnectivityReport> => {
     own === undefined ? null : readMtu(own.address),
     Promise.all(othersOf(state, deps.self).map(peer => probe(deps, peer))),
   ])
-  return { mtu, sights }
+  return { mtu, sights, lagMs: deps.loopLagMs() }
 }
 
 const probe = async ({ peers, clock }: SurveyDeps, peer: Peer): Promise<PeerConnectivity> => {

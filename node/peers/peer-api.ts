@@ -112,8 +112,8 @@ export const createPeerApi = (transport: Pick<Transport, 'call'>, clock: Clock):
     digest: (peer, signal) => callFor('digest', peer, { type: 'digest' }, signal),
     echo: async (peer, text, signal) => (await callFor('echo', peer, { type: 'echo', text }, signal)).text,
     async survey(peer, signal) {
-      const { mtu, sights } = await callFor('survey', peer, { type: 'survey' }, signal)
-      return { mtu, sights }
+      const { type: _, ...report } = await callFor('survey', peer, { type: 'survey' }, signal)
+      return report
     },
   }
 }

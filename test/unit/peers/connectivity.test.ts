@@ -24,7 +24,13 @@ const surveyors = (
       return isLost ? lose(options.signal) : transport.call(to, protocol, request, options)
     }
     const peers = createPeerApi({ call }, clock)
-    const survey = createConnectivityCheck({ peers, state: () => world.log.state, self: node.id, clock })
+    const survey = createConnectivityCheck({
+      peers,
+      state: () => world.log.state,
+      self: node.id,
+      clock,
+      loopLagMs: () => 7,
+    })
     transport.onCall(
       'api',
       createResponder({
@@ -65,6 +71,7 @@ test('each node reports its connections to all others', async () => {
     theirs.sights.map(({ node }) => node),
     ['ash', 'cedar'],
   )
+  assert.is(theirs.lagMs, 7)
 })
 
 test('an unreachable peer has a reason, and a path that loses large messages has none', async () => {

@@ -12,6 +12,9 @@ export type NodeConnectivity = ConnectivityReport & { readonly from: string }
 const NAMED_MAX = 5
 /** MTUs above this belong to loopback interfaces, and are ignored. */
 const MTU_REAL_MAX = 60_000
+const OVERLOADED_LAG_MS = 100
+/** Longer than a round trip between continents. */
+const OVERLOADED_ROUND_TRIP_MS = 400
 
 export const abridge = (items: readonly string[]): string =>
   items.length <= NAMED_MAX
@@ -39,16 +42,40 @@ export const checkReach = (views: readonly NodeConnectivity[]): Diagnosis => {
   return ok('reachability', text)
 }
 
-/** If only large messages are lost, the path MTU is smaller than that of the interfaces at its ends. */
-export const checkMtu = (views: readonly NodeConnectivity[]): Diagnosis => {
-  const lost = views.flatMap(({ from, sights }) =>
-    sights.filter(({ passesLarge }) => passesLarge === false).map(({ node }) => `from ${from} to ${node}`),
+/** The nodes that report event loop lag, or that were slow to respond to a small message. */
+const findOverloaded = (views: readonly NodeConnectivity[]): ReadonlySet<string> =>
+  new Set(
+    views.flatMap(({ from, lagMs = 0, sights }) => [
+      ...(lagMs > OVERLOADED_LAG_MS ? [from] : []),
+      ...sights.filter(({ tookMs }) => (tookMs ?? 0) > OVERLOADED_ROUND_TRIP_MS).map(({ node }) => node),
+    ]),
   )
+
+/**
+ * If only large messages are lost, the path MTU is smaller than that of the interfaces at its ends. A timeout proves no
+ * loss if either end is overloaded.
+ */
+export const checkMtu = (views: readonly NodeConnectivity[]): Diagnosis => {
+  const overloaded = findOverloaded(views)
+  const { lost = [], late = [] } = Object.groupBy(
+    views.flatMap(({ from, sights }) =>
+      sights.filter(({ passesLarge }) => passesLarge === false).map(({ node }) => ({ from, node })),
+    ),
+    ({ from, node }) => (overloaded.has(from) || overloaded.has(node) ? 'late' : 'lost'),
+  )
+  const named = (paths: typeof lost): string =>
+    abridge(paths.map(({ from, node }) => `from ${from} to ${node}`))
   if (lost.length > 0)
     return failure(
       'mtu',
-      `small messages pass and large ones are lost ${abridge(lost)}`,
+      `small messages pass and large ones are lost ${named(lost)}`,
       'ip link set dev INTERFACE mtu 1400 on both ends, or let ICMP "fragmentation needed" through',
+    )
+  if (late.length > 0)
+    return warning(
+      'mtu',
+      `no response in time to a large message ${named(late)}; a node on that path is overloaded`,
+      'repeat this when the load has fallen: top',
     )
   const real = views.filter(({ mtu }) => mtu !== null && mtu < MTU_REAL_MAX)
   const sizes = new Set(real.map(({ mtu }) => mtu))

@@ -59,8 +59,12 @@ export type Findings = {
   readonly loopLagMs: number
   readonly runtime: { readonly isReachable: boolean; readonly text: string }
   readonly dataDirectory: { readonly path: string; readonly mode: number } | null
-  /** The advertised addresses, and whether this machine can connect to them. */
-  readonly listening: readonly { readonly what: string; readonly address: string; readonly isOpen: boolean }[]
+  /** The advertised addresses, and whether this machine can connect to them. Null means no response in time. */
+  readonly listening: readonly {
+    readonly what: string
+    readonly address: string
+    readonly isOpen: boolean | null
+  }[]
   /** Addresses at which a container engine listens without TLS, such as `127.0.0.1:2375`. */
   readonly openEngines: readonly string[]
   /** The peers at the same log index as this node, and whether their state digest matches. */
@@ -168,12 +172,21 @@ const checkFsync: Check = ({ sync }) => {
 }
 
 const checkPorts: Check = ({ listening }) => {
-  const closed = listening.filter(({ isOpen }) => !isOpen)
+  const named = (some: Findings['listening']): string =>
+    listed(some.map(({ what, address }) => `${address} (for ${what})`))
+  const closed = listening.filter(({ isOpen }) => isOpen === false)
   if (closed.length > 0)
     return failure(
       'ports',
-      `nothing accepts connections at the advertised ${listed(closed.map(({ what, address }) => `${address} (for ${what})`))}`,
+      `nothing accepts connections at the advertised ${named(closed)}`,
       'check --advertise and --listen, and the firewall: ss -ltn',
+    )
+  const late = listening.filter(({ isOpen }) => isOpen === null)
+  if (late.length > 0)
+    return warning(
+      'ports',
+      `no response in time from the advertised ${named(late)}`,
+      'if the node is overloaded, repeat this later; otherwise check --advertise and the firewall',
     )
   const open = listening.map(({ what, address }) => `${address} for ${what}`)
   return ok('ports', `open: ${[...open, 'the unix socket for local commands'].join(', ')}`)

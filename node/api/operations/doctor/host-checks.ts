@@ -60,18 +60,21 @@ export const probeListeners = (
   Promise.all(
     addresses.map(async ({ what, address }) => {
       const { hostname, port } = new URL(`tcp://${address}`)
-      return { what, address, isOpen: await isOpen(hostname.replace(/^\[|\]$/g, ''), Number(port)) }
+      const host = hostname.replace(/^\[|\]$/g, '')
+      return { what, address, isOpen: await isOpen(host, Number(port)) }
     }),
   )
 
-const isOpen = (host: string, port: number): Promise<boolean> =>
+/** Resolves with null if the connection is neither accepted nor refused in time. */
+const isOpen = (host: string, port: number): Promise<boolean | null> =>
   new Promise(resolve => {
     const probe = createConnection({ host, port, timeout: PORT_TIMEOUT_MS })
-    const settle = (isAccepted: boolean): void => {
+    const settle = (isAccepted: boolean | null): void => {
       probe.destroy()
       resolve(isAccepted)
     }
     probe.once('connect', () => settle(true))
-    probe.once('timeout', () => settle(false))
+    // After a stall, timers run before the event loop reads the result of the handshake.
+    probe.once('timeout', () => setImmediate(() => settle(null)))
     probe.once('error', () => settle(false))
   })

@@ -63,4 +63,18 @@ test('an unreachable node is not reported as an MTU problem', () => {
   assert.is(checkMtu([view('ash', 'birch', unreachable)]).state, 'ok')
 })
 
+test('a large message that times out on an overloaded node is no MTU failure', () => {
+  const [sender, receiver] = [view('ash', 'birch', { passesLarge: false }), view('birch', 'ash')]
+  for (const views of [
+    [{ ...sender, lagMs: 900 }, receiver],
+    [sender, { ...receiver, lagMs: 900 }],
+    [sender, view('cedar', 'birch', { tookMs: 700 })],
+  ]) {
+    const { state, text } = checkMtu(views)
+    assert.is(state, 'warning')
+    assert.match(text, 'no response in time to a large message from ash to birch')
+  }
+  assert.is(checkMtu([sender, receiver, { ...view('cedar', 'ash'), lagMs: 900 }]).state, 'failure')
+})
+
 test.run()

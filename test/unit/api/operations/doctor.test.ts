@@ -75,6 +75,7 @@ const CASES: readonly (readonly [Partial<Findings>, readonly string[]])[] = [
   [{ sync: { usualMs: 1_500, worstMs: 1_500 } }, ['disk latency: failure']],
   [{ sync: null }, ['disk latency: failure']],
   [{ listening: [{ what: 'peers', address: '10.0.0.1:7701', isOpen: false }] }, ['ports: failure']],
+  [{ listening: [{ what: 'peers', address: '10.0.0.1:7701', isOpen: null }] }, ['ports: warning']],
   [
     {
       protocols: [
