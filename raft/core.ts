@@ -58,6 +58,11 @@ export class Core {
   electionTicks = 0
   electionTimeout = 0
   ticksSinceLeader = 0
+  /** True while the node waits to repeat a campaign. */
+  isTimerShortened = false
+  /** How long this node may stall, and how long its leader may, according to the last heartbeat. */
+  stallTicks = 0
+  leaderStallTicks = 0
 
   /**
    * How many ticks the next heartbeat may be delayed because the leader is idle. The leader sends this value to its
@@ -162,7 +167,8 @@ export class Core {
    */
   get hasLivingLeader(): boolean {
     if (this.role === 'leader') return true
-    return this.leader !== null && this.ticksSinceLeader < this.options.electionTicksMin + this.quietTicks
+    const ticksMax = this.options.electionTicksMin + this.quietTicks + this.leaderStallTicks
+    return this.leader !== null && this.ticksSinceLeader < ticksMax
   }
 
   /**
@@ -181,6 +187,7 @@ export class Core {
   restartElectionTimer(): void {
     this.electionTicks = 0
     this.quietTicks = 0
+    this.isTimerShortened = false
     this.electionTimeout = this.draw(this.options.electionTicksMin, this.options.electionTicksMax)
     if (this.isReluctant) this.electionTimeout += this.options.electionTicksMax
   }
@@ -197,6 +204,7 @@ export class Core {
   shortenElectionTimer(): void {
     this.electionTicks = 0
     this.quietTicks = 0
+    this.isTimerShortened = true
     const { heartbeatTicks } = this.options
     this.electionTimeout = this.draw(heartbeatTicks, 2 * heartbeatTicks)
     if (this.isReluctant) this.electionTimeout += 2 * heartbeatTicks
@@ -205,6 +213,7 @@ export class Core {
   setLeader(leader: NodeId | null): void {
     if (leader === this.leader) return
     this.leader = leader
+    this.leaderStallTicks = 0
     this.fact({ type: 'leaderChanged', term: this.term, leader })
   }
 

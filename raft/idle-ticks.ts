@@ -7,6 +7,8 @@ import { countReads } from './reads/reads.ts'
 import { dueTicks } from './relay/pull.ts'
 import { hasNewsFor, type PullState } from './relay/relay.ts'
 import { ticksToHeartbeat } from './relay/serve.ts'
+import { hasQuorum } from './roles/leader.ts'
+import { quorumTicks } from './stalls.ts'
 
 /**
  * Returns how many of the next ticks only advance counters, provided that no other input arrives. The result may be too
@@ -25,13 +27,17 @@ export const idleTicks = (core: Core): number => {
  */
 const leaderIdleTicks = (core: Core): number => {
   if (core.transferTarget !== null || isJoint(core.configuration)) return 0
+  // A shorter stall estimate may have ended the wait for the quorum.
+  if (!hasQuorum(core)) return 0
   let ticks = core.options.heartbeatTicks + core.quietTicks - core.heartbeatElapsed
   for (const progress of core.peers.values()) {
     if (progress.transfer !== null) return 0
     // The leader must wake when a voter becomes overdue (to stop being idle), and when a peer times out (to check its
-    // quorum and relays). A peer that is past both points needs no further tick.
+    // quorum and relays). A peer that is past these points needs no further tick.
     const overdueIn = overdueTicks(core, progress) - progress.ticksSinceHeard
     const silentIn = silentTicks(core, progress) - progress.ticksSinceHeard
+    const lostIn = quorumTicks(core, progress) - progress.ticksSinceHeard
+    if (progress.isVoter && lostIn > 0) ticks = Math.min(ticks, lostIn)
     if (progress.isVoter && overdueIn > 0) ticks = Math.min(ticks, overdueIn)
     if (silentIn > 0) ticks = Math.min(ticks, silentIn)
   }

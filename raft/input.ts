@@ -64,6 +64,12 @@ export type TransferLeadership = { readonly type: 'transferLeadership'; readonly
 export type Reluctance = { readonly type: 'reluctance'; readonly isReluctant: boolean }
 
 /**
+ * Sets how long this node may stall, as the embedder estimates from recent stalls. 0 on a healthy machine. Election
+ * timeouts and check-quorum grow by this time.
+ */
+export type Stalls = { readonly type: 'stalls'; readonly stallTicks: number }
+
+/**
  * The embedder has a durable snapshot as of `index`, which is applied and newer than the previous snapshot. The core
  * responds with `Ready.persist.compact`, and retains `trailing` entries before `index` for slow peers.
  */
@@ -114,6 +120,7 @@ export type Input =
   | Applied
   | TransferLeadership
   | Reluctance
+  | Stalls
   | Compact
   | SnapshotBytes
   | SnapshotReadFailed

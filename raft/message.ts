@@ -77,6 +77,8 @@ export type Heartbeat = {
   readonly round: number
   /** How many ticks the next heartbeat may be delayed because the leader is idle. */
   readonly quietTicks?: number
+  /** How long the leader may stall, because its machine is overloaded. */
+  readonly stallTicks?: number
 }
 
 /**
@@ -89,6 +91,8 @@ export type HeartbeatResult = {
   readonly round: number
   /** Set if the sender should not become leader, because it is drained or slow. */
   readonly isReluctant?: true
+  /** How long the sender may stall, because its machine is overloaded. */
+  readonly stallTicks?: number
 }
 
 /** A chunk of a snapshot, from `offset`. Each peer receives one chunk at a time. */

@@ -9,6 +9,8 @@ export type Options = {
    */
   readonly electionTicksMin: number
   readonly electionTicksMax: number
+  /** The most that the stalls of overloaded nodes add to these timeouts (`stalls.ts`). */
+  readonly stallTicksMax: number
   /**
    * The interval of a busy leader's heartbeats to voters. A pre-vote without a response is retried after one to two
    * intervals.
@@ -63,6 +65,7 @@ export type Options = {
 export const defaultOptions = (tickMs: number): Options => ({
   electionTicksMin: Math.ceil(500 / tickMs),
   electionTicksMax: Math.ceil(1000 / tickMs),
+  stallTicksMax: Math.ceil(8000 / tickMs),
   heartbeatTicks: Math.ceil(100 / tickMs),
   idleHeartbeatTicks: Math.ceil(400 / tickMs),
   appendBytesMax: 256 * 1024,

@@ -26,6 +26,8 @@ export class Progress {
   /** Starts at 0 for a new leader or member, so that each peer has time to respond. */
   ticksSinceHeard = 0
   wasHeard = false
+  /** How long the peer may stall, according to its last heartbeat response. */
+  stallTicks = 0
   /** The node that the peer pulls from, and the peer's report interval. Null and 0 in states other than `relay`. */
   upstream: NodeId | null = null
   reportTicks = 0

@@ -18,6 +18,7 @@ import { becomeFollower } from './roles/roles.ts'
 import type { NodeId, SavedState } from './saved.ts'
 import { onSnapshotReceived, onSnapshotReceiveFailed } from './snapshots/receive.ts'
 import { onSnapshotBytes, onSnapshotReadFailed, trailingForTransfers } from './snapshots/send.ts'
+import { electionStallTicks, limitStall } from './stalls.ts'
 import { Status } from './status.ts'
 import { startTransferTo } from './transfer.ts'
 
@@ -75,6 +76,9 @@ const handleInput = (core: Core, input: Input): void => {
       return startTransferTo(core, input.to)
     case 'reluctance':
       return core.setReluctance(input.isReluctant)
+    case 'stalls':
+      core.stallTicks = limitStall(core, input.stallTicks)
+      return
     case 'compact':
       return compact(core, input)
     case 'snapshotBytes':
@@ -101,7 +105,8 @@ const tick = (core: Core): void => {
   if (core.role !== 'follower') return tickCandidate(core)
   core.electionTicks += 1
   tickPulling(core)
-  if (core.electionTicks >= core.electionTimeout + graceTicks(core)) leaderLost(core, 'timeout')
+  if (core.electionTicks >= core.electionTimeout + graceTicks(core) + electionStallTicks(core))
+    leaderLost(core, 'timeout')
 }
 
 const persisted = (core: Core, sequence: number): void => {

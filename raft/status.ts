@@ -17,6 +17,8 @@ export type PeerStatus = {
   readonly isVoter: boolean
   /** True if the peer should not lead, because it is drained or slow. */
   readonly isReluctant: boolean
+  /** How long the peer may stall. 0 unless it is overloaded. */
+  readonly stallTicks: number
   /** Ticks since the peer's last message, or since this leader began to track the peer. */
   readonly ticksSinceHeard: number
   /** True if the peer has responded within the minimum election timeout, plus any idle delay. */
@@ -49,6 +51,8 @@ export class Status {
   readonly quietTicks: number
   /** True if this node should not lead, because it is drained or slow. */
   readonly isReluctant: boolean
+  /** How long this node may stall. 0 unless it is overloaded. */
+  readonly stallTicks: number
   readonly commitIndex: number
   /** The highest commit index seen in any message. It may be beyond the end of the log. */
   readonly commitHeard: number
@@ -84,6 +88,7 @@ export class Status {
     this.ticksSinceLeader = isLeader ? 0 : core.ticksSinceLeader
     this.quietTicks = core.quietTicks
     this.isReluctant = core.isReluctant
+    this.stallTicks = core.stallTicks
     this.commitIndex = core.commitIndex
     this.commitHeard = Math.max(core.commitHeard, core.commitIndex)
     this.ticksSinceCommitHeard = core.ticksSinceCommitHeard
@@ -115,6 +120,7 @@ const peerStatusOf = (core: Core, id: NodeId, progress: Progress): PeerStatus =>
   next: progress.next,
   isVoter: progress.isVoter,
   isReluctant: core.reluctantPeers.has(id),
+  stallTicks: progress.stallTicks,
   ticksSinceHeard: progress.ticksSinceHeard,
   isRecentlyActive: isRecentlyActive(core, progress),
   wasHeard: progress.wasHeard,

@@ -6,8 +6,8 @@ import { epochOf, type PeerStatus, type Status } from '../../raft/index.ts'
 import { departedOf, type NodeId, type State } from '../../scheduler/index.ts'
 import type { ConsensusStatus, Follower, PeerId, Unfit, WriteTimes } from './consensus.ts'
 
-export const roleOf = (status: Status): ConsensusStatus['role'] => {
-  if (status.role === 'leader') return 'leader'
+const roleOf = (status: Status, hasQuorum: boolean): ConsensusStatus['role'] => {
+  if (status.role === 'leader') return hasQuorum ? 'leader' : 'candidate'
   if (status.role === 'candidate' || status.role === 'preCandidate') return 'candidate'
   const { voters, votersOutgoing, learners } = status.configuration
   if (voters.includes(status.id) || votersOutgoing.includes(status.id)) return 'follower'
@@ -45,24 +45,14 @@ export const isOnlyVoter = ({ id, configuration }: Status): boolean => {
 }
 
 /**
- * Whether a healthy voter could take over leadership at once. It must have persisted more entries than this node, or
- * the whole log.
- */
-export const hasTransferee = (status: Status): boolean =>
-  status.peers.some(
-    peer =>
-      peer.isVoter &&
-      !peer.isReluctant &&
-      peer.isRecentlyActive &&
-      (peer.match > status.persistedIndex || peer.match === status.lastIndex),
-  )
-
-/**
- * The leader, or null if it was not heard from for an election timeout. The check is needed because a learner's core
- * never forgets its leader.
+ * The leader, or null if it was not heard from (on the leader: if no quorum was) for an election timeout. The core may
+ * wait longer for overloaded nodes, and a learner's core never forgets its leader. The rest of the node must not rely
+ * on such a leader.
  */
 export const livingLeader = (status: Status, electionTicksMax: number): PeerId | null =>
-  status.ticksSinceLeader <= electionTicksMax ? status.leader : null
+  status.ticksSinceLeader <= electionTicksMax && status.ticksSinceQuorum < electionTicksMax
+    ? status.leader
+    : null
 
 const followerOf = (peer: PeerStatus, tickMs: number): Follower => ({
   id: peer.id,
@@ -93,7 +83,7 @@ export const statusOf = (
 ): ConsensusStatus => {
   const isLeader = status.role === 'leader'
   const leader = livingLeader(status, facts.electionTicksMax)
-  const hasQuorum = isLeader ? status.ticksSinceQuorum < facts.electionTicksMax : leader !== null
+  const hasQuorum = leader !== null
   const { configuration } = status
   // Voters that responded this recently cannot vote for another leader yet.
   const isUndisputed =
@@ -103,7 +93,7 @@ export const statusOf = (
   let followers: readonly Follower[] | null = null
   return {
     id: status.id,
-    role: roleOf(status),
+    role: roleOf(status, hasQuorum),
     leader,
     term: status.term,
     epoch: epochOf(configuration),

@@ -3,7 +3,7 @@
  * required order. Results of asynchronous work come back as messages. After a crash or a full disk, the core is loaded
  * again from the disk, while the store keeps its state.
  */
-import type { Fact, Input, Message, Ready, Status } from '../../raft/index.ts'
+import type { Fact, Input, Message, Ready } from '../../raft/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
 import { type Failure, failureOf } from '../diagnostics/errors.ts'
 import type { PeerId } from './consensus.ts'
@@ -15,7 +15,7 @@ import { RaftMonitor } from './measures/raft-monitor.ts'
 import { PendingReplies } from './pending-replies.ts'
 import { GATHER_MS_MAX } from './proposal-batch.ts'
 import type { ProposeReply, RaftDeps, RaftMessage, ReplyTo } from './raft-protocol.ts'
-import { hasTransferee, isDeparted, isOnlyVoter } from './raft-status.ts'
+import { isDeparted, isOnlyVoter } from './raft-status.ts'
 import { type RunningCore, startCore } from './running-core.ts'
 import { loadStartup, type Startup } from './startup.ts'
 import { TickScheduler } from './tick-scheduler.ts'
@@ -287,6 +287,8 @@ class RaftActor implements Behavior<RaftMessage> {
   #onFact(running: RunningCore, fact: Fact, ctx: ActorContext<RaftMessage>): void {
     this.#replies.note(fact)
     if (fact.type === 'ackedEntriesLost') return this.#onDiskFailure(ackedEntriesLost(fact), ctx)
+    if (fact.type === 'becameCandidate' && fact.isTransfer)
+      this.#monitor.stallTransfer.received(ctx.monotonicMs())
     if (fact.type === 'becameLeader') running.leaderTerm = fact.term
     if (fact.type === 'becameFollower') running.leaderTerm = null
     if (fact.type === 'leaderChanged') this.#monitor.noteLeader(running.core.status())
@@ -309,24 +311,22 @@ class RaftActor implements Behavior<RaftMessage> {
     const status = this.#monitor.observe(running)
     const isReluctant = this.#monitor.unfit(nowMs) !== null
     if (isReluctant !== status.isReluctant) this.#step({ type: 'reluctance', isReluctant }, ctx)
+    const { stallTicks } = this.#monitor
+    if (stallTicks !== status.stallTicks) this.#step({ type: 'stalls', stallTicks }, ctx)
     running.snapshots.forgetUnused(nowMs)
-    if (stalled !== null && running.leaderTerm !== null) this.#transferLeadership(stalled, status, ctx)
+    const transfer = this.#monitor.stallTransfer.ticked(nowMs, stalled, status)
+    if (transfer === null) return
+    ctx.log.warn('transferring leadership', { because: describeStall(transfer.stalled) })
+    this.#step({ type: 'transferLeadership', to: transfer.to }, ctx)
   }
 
   /** Schedules the next wake-up, skipping ticks that would only advance counters. */
   #scheduleTick(ctx: ActorContext<RaftMessage>): void {
     const running = this.#running
     const isBusy = running === null || running.soleVoterCheck.isOpen || running.afterPersist.isWriting
-    const ticks = isBusy ? 0 : running.core.idleTicks()
+    const ticks = isBusy || this.#monitor.stallTransfer.isPending ? 0 : running.core.idleTicks()
     if (running !== null && ticks > 0) this.#monitor.observe(running)
     this.#tickScheduler.rest(ticks, ctx)
-  }
-
-  /** Transfers leadership, but only to a healthy voter. If all voters are slow, a transfer would not help. */
-  #transferLeadership(stalled: 'disk' | 'loop', status: Status, ctx: ActorContext<RaftMessage>): void {
-    if (status.transferTarget !== null || !hasTransferee(status)) return
-    ctx.log.warn('transferring leadership', { because: describeStall(stalled) })
-    this.#step({ type: 'transferLeadership', to: null }, ctx)
   }
 
   #idleReason(): string {

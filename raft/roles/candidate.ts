@@ -4,6 +4,7 @@ import type { CampaignReason } from '../facts.ts'
 import { votersOf } from '../membership.ts'
 import type { Envelope, PreVoteResult, VoteResult } from '../message.ts'
 import { quorumVote } from '../quorum.ts'
+import { electionStallTicks } from '../stalls.ts'
 import { startTerm } from './leader.ts'
 import { becomeCandidate, becomeFollower, becomePreCandidate } from './roles.ts'
 
@@ -32,7 +33,7 @@ export const startElection = (core: Core, isTransfer: boolean): void => {
 /** Retries a pre-vote after a short timeout, and abandons an election after an election timeout. */
 export const tickCandidate = (core: Core): void => {
   core.electionTicks += 1
-  if (core.electionTicks < core.electionTimeout) return
+  if (core.electionTicks < core.electionTimeout + electionStallTicks(core)) return
   if (!core.mayCampaign) return becomeFollower(core, core.term, null)
   if (core.role === 'candidate') return startPreVote(core, 'timeout')
   core.preVoteRepeats += 1

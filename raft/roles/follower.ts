@@ -2,6 +2,7 @@
 import type { Core } from '../core.ts'
 import type { Append, Envelope, Heartbeat } from '../message.ts'
 import type { Entry } from '../saved.ts'
+import { announceStalls, limitStall } from '../stalls.ts'
 import { becomeFollower } from './roles.ts'
 
 /**
@@ -51,6 +52,7 @@ export const adopt = (core: Core, entries: readonly Entry[]): boolean => {
 /** `commit` covers only entries that this node has acknowledged. If the log ends before it, the disk has lost data. */
 export const onHeartbeat = (core: Core, from: string, message: Heartbeat): void => {
   core.roundHeard = Math.max(core.roundHeard, message.round)
+  core.leaderStallTicks = limitStall(core, message.stallTicks)
   core.hearOfCommit(message.commitBeyond ?? message.commit, 0)
   const { lastIndex } = core.log
   if (message.commit <= lastIndex) core.commitTo(message.commit)
@@ -60,6 +62,7 @@ export const onHeartbeat = (core: Core, from: string, message: Heartbeat): void 
     term: core.term,
     round: message.round,
     ...(core.isReluctant ? { isReluctant: true } : {}),
+    ...announceStalls(core),
   })
 }
 

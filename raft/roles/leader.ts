@@ -12,6 +12,7 @@ import { onReport, relayWhenDue, replicateToVoters, tickRelayed } from '../relay
 import { onAppended, onAppendRejected, onPeerAlive, replicateToAll } from '../replication.ts'
 import type { Configuration, Entry } from '../saved.ts'
 import { onSnapshotProgress, tickSnapshot } from '../snapshots/send.ts'
+import { announceStalls, limitStall, quorumTicks } from '../stalls.ts'
 import { bestSuccessor, completeTransfer, recheckTransfer, tickTransfer } from '../transfer.ts'
 import { becomeFollower, becomeLeader, syncPeers } from './roles.ts'
 
@@ -146,6 +147,7 @@ const leaveJointWhenDue = (core: Core): void => {
 const onHeartbeatResult = (core: Core, { from }: Envelope, message: HeartbeatResult): void => {
   const progress = core.peers.get(from)!
   progress.roundAcked = Math.max(progress.roundAcked, message.round)
+  progress.stallTicks = limitStall(core, message.stallTicks)
   if (message.isReluctant === true) core.reluctantPeers.add(from)
   else core.reluctantPeers.delete(from)
   confirmReads(core)
@@ -170,14 +172,16 @@ const sendHeartbeats = (core: Core): void => {
       ...(match < commitIndex ? { commitBeyond: commitIndex } : {}),
       round,
       ...(quietTicks > 0 ? { quietTicks } : {}),
+      ...announceStalls(core),
     })
   }
 }
 
-const hasQuorum = (core: Core): boolean =>
+/** Check-quorum (thesis §6.2): whether a majority has responded recently. */
+export const hasQuorum = (core: Core): boolean =>
   isQuorum(core.configuration, voter => {
     const progress = core.peers.get(voter)
-    return progress === undefined || progress.ticksSinceHeard < core.options.electionTicksMax
+    return progress === undefined || progress.ticksSinceHeard < quorumTicks(core, progress)
   })
 
 /** Whether a response names entries or rounds that were never sent. */

@@ -69,19 +69,26 @@ export class Fitness {
 
   /**
    * Checks for a stall on each tick, and returns what is stalled, or null. `silentMs` is how long this node would have
-   * sent no heartbeat if it were the leader.
+   * sent no heartbeat if it were the leader. A write may take `overloadMs` longer, because an overloaded machine also
+   * delays the thread that writes.
    */
-  ticked(nowMs: number, silentMs: number, isLeading = false): 'disk' | 'loop' | null {
-    const { stallMs, reluctantMs, startingMs } = this.#policy
+  ticked(nowMs: number, silentMs: number, isLeading = false, overloadMs = 0): 'disk' | 'loop' | null {
+    const { stallMs, reluctantMs } = this.#policy
     this.#firstTickMs ??= nowMs
     // An event loop stall takes precedence, because a stalled process cannot measure disk latency.
-    const stalled = silentMs > stallMs ? 'loop' : this.#writingMs(nowMs) > stallMs ? 'disk' : null
-    if (stalled === 'loop' && !isLeading && nowMs - this.#firstTickMs < startingMs) return null
+    const stalled =
+      silentMs > stallMs ? 'loop' : this.#writingMs(nowMs) > stallMs + overloadMs ? 'disk' : null
+    if (stalled === 'loop' && !isLeading && this.isStarting(nowMs)) return null
     if (stalled !== null) {
       this.#stalled = stalled
       this.#reluctantUntilMs = nowMs + reluctantMs
     }
     return stalled
+  }
+
+  /** Whether the startup grace period is still running. */
+  isStarting(nowMs: number): boolean {
+    return nowMs - (this.#firstTickMs ?? nowMs) < this.#policy.startingMs
   }
 
   unfit(nowMs: number, isDrained: boolean): Unfit | null {

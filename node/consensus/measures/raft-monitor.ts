@@ -11,11 +11,15 @@ import { contactTicks, idleStatus, livingLeader, StatusCache, statusOf } from '.
 import type { RunningCore } from '../running-core.ts'
 import { Fitness } from './fitness.ts'
 import { ReplicaAge } from './replica-age.ts'
+import { StallHistory } from './stall-history.ts'
+import { StallTransfer } from './stall-transfer.ts'
 
 export class RaftMonitor {
   readonly fitness: Fitness
+  readonly stallTransfer: StallTransfer
   readonly statusCache = new StatusCache()
   readonly #deps: RaftDeps
+  readonly #stalls = new StallHistory()
   #isLeading = false
   #knownLeader: { readonly leader: PeerId | null; readonly term: number } = { leader: null, term: 0 }
   #replicaAge: ReplicaAge
@@ -24,6 +28,7 @@ export class RaftMonitor {
     this.#deps = deps
     const { core, tickMs } = deps.settings
     this.#replicaAge = new ReplicaAge(core.electionTicksMax)
+    this.stallTransfer = new StallTransfer(deps.settings)
     this.fitness = new Fitness({ ...deps.settings, stallMs: (core.electionTicksMax * tickMs) / 2 })
   }
 
@@ -69,7 +74,15 @@ export class RaftMonitor {
     // An idle node sleeps until the next heartbeat is due. If that tick is late, the gap began one heartbeat interval
     // earlier.
     const silentMs = nowMs - dueMs + core.heartbeatTicks * tickMs
-    return this.fitness.ticked(nowMs, silentMs, this.#isLeading)
+    // Every daemon stalls while it loads its code.
+    if (!this.fitness.isStarting(dueMs)) this.#stalls.ticked(nowMs, nowMs - dueMs)
+    return this.fitness.ticked(nowMs, silentMs, this.#isLeading, this.stallTicks * tickMs)
+  }
+
+  /** How long this node may stall. 0 on a healthy machine. */
+  get stallTicks(): number {
+    const { tickMs, core } = this.#deps.settings
+    return Math.min(core.stallTicksMax, Math.ceil(this.#stalls.expectedMs / tickMs))
   }
 
   unfit(nowMs: number): Unfit | null {

@@ -27,6 +27,7 @@ const OPTIONS: Options = {
   ...defaultOptions(50),
   electionTicksMin: 4,
   electionTicksMax: 8,
+  stallTicksMax: 6,
   heartbeatTicks: 1,
   idleHeartbeatTicks: 3,
   appendBytesMax: 60,
@@ -159,7 +160,8 @@ export class RaftWorld {
     else if (chance < 0.62 && node !== other) node.step({ type: 'peerDisconnected', peer: other.id })
     else if (chance < 0.66 && node !== other) node.step({ type: 'unreachable', peer: other.id })
     else if (chance < 0.7) leader?.step({ type: 'transferLeadership', to: rng.chance(0.5) ? other.id : null })
-    else if (chance < 0.85) this.compact(node)
+    else if (chance < 0.82) this.compact(node)
+    else if (chance < 0.85) node.step({ type: 'stalls', stallTicks: rng.pick([0, 0, 3, 100]) })
     else if (chance < 0.89) node.step({ type: 'reluctance', isReluctant: rng.chance(0.5) })
     else if (this.options.changesMembership) this.change(leader ?? node)
   }
