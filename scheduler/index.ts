@@ -256,6 +256,8 @@ export {
   ENDED_KEPT_PER_SLOT,
   emptyState,
   podsOfNode,
+  podsOfSlot,
+  podsOfSlotKey,
   podsOfWorkload,
   REQUESTS_KEPT_MAX,
   slotKey,

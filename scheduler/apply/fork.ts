@@ -44,7 +44,7 @@ export const forkOf = (state: State): Fork => {
     pods: rowsOf('pod', base.pods),
     objects: new ForkedObjects(base, recorder),
     podsByWorkload: indexOf(base.podsByWorkload),
-    podsBySlot: indexOf(base.podsBySlot),
+    podsBySlot: new ForkedMap(base.podsBySlot, { copy: slots => new Map(slots) }),
     podsByNode: indexOf(base.podsByNode),
   }
   recorder.begin(TRIED_INDEX, 0)

@@ -12,7 +12,7 @@ import { isBlocked } from '../rules/network/blocked-ports.ts'
 import { isMisplaced, isOutdated } from '../rules/pods/replacement.ts'
 import { viewSlot } from '../rules/slots/slot-view.ts'
 import type { State } from '../state/state.ts'
-import { podsOfSlot, podsOfWorkload, slotKey } from '../state/tables.ts'
+import { podsOfSlot, podsOfWorkload } from '../state/tables.ts'
 import { needOf, type Review, type SlotNeed } from './slot-actions.ts'
 
 export class SlotNeeds {
@@ -122,10 +122,8 @@ export class SlotNeeds {
    * pods start at once.
    */
   #isSettled(state: State, slot: number): boolean {
-    const ids = state.podsBySlot.get(slotKey(this.workload.spec.name, slot))
-    if (ids?.size !== 1) return false
-    const [id] = ids
-    if (!this.#isAsDesired(state, state.pods.get(id!)!)) return false
+    const ids = state.podsBySlot.get(this.workload.spec.name)?.get(slot)
+    if (ids?.length !== 1 || !this.#isAsDesired(state, state.pods.get(ids[0]!)!)) return false
     this.#replaced.delete(slot)
     return true
   }

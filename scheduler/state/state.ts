@@ -46,9 +46,10 @@ export type State = {
   /** Secondary index: the ids of a workload's pods, including retained terminated pods, oldest first. */
   readonly podsByWorkload: ReadonlyMap<string, ReadonlySet<PodId>>
   /**
-   * Secondary index by `slotKey` (`web.2`): the ids of a slot's pods, including retained terminated pods, oldest first.
+   * Secondary index by workload and slot number: the ids of a slot's pods, including retained terminated pods, oldest
+   * first. Read it through `podsOfSlot`.
    */
-  readonly podsBySlot: ReadonlyMap<string, ReadonlySet<PodId>>
+  readonly podsBySlot: ReadonlyMap<string, ReadonlyMap<number, readonly PodId[]>>
   /** Secondary index: the ids of a node's non-terminated pods. */
   readonly podsByNode: ReadonlyMap<NodeId, ReadonlySet<PodId>>
   /**

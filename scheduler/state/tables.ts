@@ -46,7 +46,7 @@ export type Tables = {
   readonly pods: Rows<PodId, Pod>
   readonly objects: WritableObjects
   readonly podsByWorkload: Map<string, Set<PodId>>
-  readonly podsBySlot: Map<string, Set<PodId>>
+  readonly podsBySlot: Map<string, Map<number, readonly PodId[]>>
   readonly podsByNode: Map<NodeId, Set<PodId>>
   readonly requests: Map<string, Outcome>
   forgottenIndex: number
@@ -103,6 +103,23 @@ const removeFrom = <K>(index: Map<K, Set<PodId>>, key: K, id: PodId): void => {
   if (ids.size === 0) index.delete(key)
 }
 
+/** Most slots have one pod, so their ids are in immutable arrays, which take a third of the memory of a set. */
+const addToSlot = ({ podsBySlot }: Tables, { workload, slot, id }: Pod): void => {
+  const slots = podsBySlot.get(workload) ?? new Map<number, readonly PodId[]>()
+  if (slots.size === 0) podsBySlot.set(workload, slots)
+  const ids = slots.get(slot)
+  slots.set(slot, ids === undefined ? [id] : [...ids, id])
+}
+
+const removeFromSlot = ({ podsBySlot }: Tables, { workload, slot, id }: Pod): void => {
+  const slots = podsBySlot.get(workload)
+  const others = slots?.get(slot)?.filter(other => other !== id)
+  if (slots === undefined || others === undefined) return
+  if (others.length > 0) slots.set(slot, others)
+  else slots.delete(slot)
+  if (slots.size === 0) podsBySlot.delete(workload)
+}
+
 export const insertPod = (tables: Tables, pod: Pod): void => {
   assert(!tables.pods.has(pod.id), 'a pod id is used once')
   tables.pods.set(pod.id, pod)
@@ -112,14 +129,14 @@ export const insertPod = (tables: Tables, pod: Pod): void => {
 /** Adds a pod to the secondary indexes. `insertPod` already calls this. */
 export const addToIndexes = (tables: Tables, pod: Pod): void => {
   addTo(tables.podsByWorkload, pod.workload, pod.id)
-  addTo(tables.podsBySlot, slotKey(pod.workload, pod.slot), pod.id)
+  addToSlot(tables, pod)
   if (!isEnded(pod.state)) addTo(tables.podsByNode, pod.node, pod.id)
 }
 
 export const deletePod = (tables: Tables, pod: Pod): void => {
   tables.pods.delete(pod.id)
   removeFrom(tables.podsByWorkload, pod.workload, pod.id)
-  removeFrom(tables.podsBySlot, slotKey(pod.workload, pod.slot), pod.id)
+  removeFromSlot(tables, pod)
   removeFrom(tables.podsByNode, pod.node, pod.id)
 }
 
@@ -147,12 +164,13 @@ export const renameRows = (tables: Tables, name: string, renamed: Workload): voi
   tables.workloads.sort(compareWorkloads)
   for (const pod of pods) {
     removeFrom(tables.podsByWorkload, name, pod.id)
-    removeFrom(tables.podsBySlot, slotKey(name, pod.slot), pod.id)
+    removeFromSlot(tables, pod)
   }
   for (const pod of pods) {
-    tables.pods.set(pod.id, { ...pod, workload, modifiedIndex: tables.index })
+    const row = { ...pod, workload, modifiedIndex: tables.index }
+    tables.pods.set(pod.id, row)
     addTo(tables.podsByWorkload, workload, pod.id)
-    addTo(tables.podsBySlot, slotKey(workload, pod.slot), pod.id)
+    addToSlot(tables, row)
   }
   if (tables.pods.isSorted(comparePods)) return
   tables.pods.sort(comparePods)
@@ -189,7 +207,17 @@ const pruneEnded = (tables: Tables, ended: Pod): void => {
 
 /** Returns a slot's pods, including retained terminated pods, oldest first. */
 export const podsOfSlot = (state: State, workload: string, slot: number): Pod[] =>
-  rowsOf(state, state.podsBySlot.get(slotKey(workload, slot)))
+  state.podsBySlot
+    .get(workload)
+    ?.get(slot)
+    ?.map(id => state.pods.get(id)!) ?? []
+
+/** Like `podsOfSlot`, for a `slotKey` such as `web.2`. Any other string has no pods. */
+export const podsOfSlotKey = (state: State, key: string): Pod[] => {
+  const dot = key.lastIndexOf('.')
+  const [workload, slot] = [key.slice(0, dot), Number(key.slice(dot + 1))]
+  return slotKey(workload, slot) === key ? podsOfSlot(state, workload, slot) : []
+}
 
 /** Returns a workload's pods, including retained terminated pods, oldest first. */
 export const podsOfWorkload = (state: State, workload: string): Pod[] =>
@@ -198,9 +226,9 @@ export const podsOfWorkload = (state: State, workload: string): Pod[] =>
 /** Returns a node's non-terminated pods. */
 export const podsOfNode = (state: State, node: NodeId): Pod[] => rowsOf(state, state.podsByNode.get(node))
 
-const rowsOf = (state: State, ids: Iterable<PodId> | undefined): Pod[] => {
+const rowsOf = (state: State, ids: ReadonlySet<PodId> | undefined): Pod[] => {
   const rows: Pod[] = []
-  for (const id of ids ?? []) rows.push(state.pods.get(id)!)
+  if (ids !== undefined) for (const id of ids) rows.push(state.pods.get(id)!)
   return rows
 }
 

@@ -1,5 +1,5 @@
 /** Reads the logs of pods on any nodes, merged by timestamp. */
-import { isEnded, type Pod, type PodId, type State, slotKey } from '../../../scheduler/index.ts'
+import { isEnded, type Pod, type PodId, podsOfSlot, type State } from '../../../scheduler/index.ts'
 import { createFanIn, mergeOrdered } from '../../async/stream.ts'
 import { type Failure, invalid } from '../../diagnostics/errors.ts'
 import type { LogOptions } from '../../peers/local-logs.ts'
@@ -66,14 +66,9 @@ export const createReadLogs =
 const lastEnded = (state: State, pod: Pod): Pod => {
   const hasEndedRun = pod.restarts > 0 || pod.containers.some(({ exitCode }) => exitCode !== null)
   if (isEnded(pod.state) || hasEndedRun) return pod
-  const slot = [...(state.podsBySlot.get(slotKey(pod.workload, pod.slot)) ?? [])].map(id =>
-    state.pods.get(id),
-  )
+  const slot = podsOfSlot(state, pod.workload, pod.slot)
   const hasExited = (other: Pod): boolean => other.state === 'failed' || other.state === 'succeeded'
-  return (
-    slot.findLast(other => other !== undefined && hasExited(other) && !isOfEarlierWorkload(state, other)) ??
-    pod
-  )
+  return slot.findLast(other => hasExited(other) && !isOfEarlierWorkload(state, other)) ?? pod
 }
 
 const compareTimes = ({ at: a }: PodLogLine, { at: b }: PodLogLine): number => (a < b ? -1 : a > b ? 1 : 0)

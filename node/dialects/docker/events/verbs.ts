@@ -2,7 +2,7 @@
  * Events for client actions that do not change the state, such as exec, attach or pull. They are derived from the audit
  * trail, which all nodes have. Pure.
  */
-import type { EntryChanges, Note, State } from '../../../../scheduler/index.ts'
+import { type EntryChanges, type Note, podsOfSlotKey, type State } from '../../../../scheduler/index.ts'
 import { type Container, containersOf } from '../model/containers.ts'
 import type { UntimedEvent } from './objects.ts'
 import { attributesOf } from './view-events.ts'
@@ -79,10 +79,8 @@ const findTarget = (
   state: State,
   { target, detail }: Note,
 ): { readonly container: Container; readonly detail: string } | null => {
-  const [id] = target.startsWith(POD)
-    ? [...(state.podsBySlot.get(target.slice(POD.length)) ?? [])].slice(-1)
-    : []
-  const containers = id === undefined ? [] : containersOf(state, state.pods.get(id)!)
+  const pod = target.startsWith(POD) ? podsOfSlotKey(state, target.slice(POD.length)).at(-1) : undefined
+  const containers = pod === undefined ? [] : containersOf(state, pod)
   const [, name, rest = detail] = /^in ([^ :]+): (.*)$/s.exec(detail) ?? []
   const container = containers.find(({ containerName }) => containerName === name) ?? containers[0]
   return container === undefined ? null : { container, detail: rest }

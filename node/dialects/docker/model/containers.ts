@@ -8,6 +8,7 @@ import {
   type ContainerStatus,
   isEnded,
   type Pod,
+  podsOfSlot,
   type Revision,
   revisionOf,
   type State,
@@ -116,8 +117,7 @@ const plainId = (state: State, workload: Workload): string => {
  * live.
  */
 const ownsSlotName = (state: State, pod: Pod): boolean => {
-  const ids = state.podsBySlot.get(slotKey(pod.workload, pod.slot)) ?? []
-  const pods = [...ids].map(id => state.pods.get(id)!)
+  const pods = podsOfSlot(state, pod.workload, pod.slot)
   const owner = pods.findLast(other => !isEnded(other.state)) ?? pods.at(-1)
   return owner === undefined || owner.id === pod.id
 }

@@ -4,6 +4,7 @@ import {
   isEnded,
   namespaceOf,
   type Pod,
+  podsOfSlotKey,
   podsOfWorkload,
   type State,
   slotKey,
@@ -45,8 +46,8 @@ const qualifyName = (text: string, { namespace }: Scoped): string => {
 /** The slot's name (`web.2`) is either the whole name or a prefix that ends at a dot, as in `web.2.log`. */
 const byName = (state: State, name: string): Container | null => {
   for (let end = name.length; end > 0; end = name.lastIndexOf('.', end - 1)) {
-    for (const id of state.podsBySlot.get(name.slice(0, end)) ?? []) {
-      const found = containersOf(state, state.pods.get(id)!).find(container => container.name === name)
+    for (const pod of podsOfSlotKey(state, name.slice(0, end))) {
+      const found = containersOf(state, pod).find(container => container.name === name)
       if (found !== undefined) return found
     }
   }

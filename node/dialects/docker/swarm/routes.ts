@@ -7,6 +7,7 @@ import {
   isOutdated,
   type Node,
   type PodId,
+  podsOfSlotKey,
   podsOfWorkload,
   type State,
   type Workload,
@@ -117,8 +118,7 @@ const taskRows = (state: State, workload: Workload): readonly TaskRow[] =>
 
 /** Builds a log line's details. The client resolves these IDs to names by inspecting the task and its node. */
 const formatDetails = (state: State, { pod: name, node: nodeName }: LogLine): string => {
-  const ids = [...(state.podsBySlot.get(name) ?? [])]
-  const pod = ids.map(id => state.pods.get(id)!).findLast(one => state.nodes.get(one.node)?.name === nodeName)
+  const pod = podsOfSlotKey(state, name).findLast(one => state.nodes.get(one.node)?.name === nodeName)
   const workload = pod === undefined ? undefined : state.workloads.get(pod.workload)
   return [
     `com.docker.swarm.node.id=${pod?.node ?? ''}`,

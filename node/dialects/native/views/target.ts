@@ -10,6 +10,7 @@ import {
   namespaceOf,
   type Pod,
   type PodId,
+  podsOfSlot,
   podsOfWorkload,
   type State,
   slotKey,
@@ -72,8 +73,7 @@ const findPredecessor = (state: State, pod: Pod): Pod | undefined => {
   if (isEnded(pod.state) || pod.restarts > 0 || pod.containers.some(({ exitCode }) => Boolean(exitCode)))
     return undefined
   const sinceIndex = state.workloads.get(pod.workload)?.createdIndex ?? 0
-  return [...(state.podsBySlot.get(slotKey(pod.workload, pod.slot)) ?? [])]
-    .map(id => state.pods.get(id)!)
+  return podsOfSlot(state, pod.workload, pod.slot)
     .filter(other => isEnded(other.state) && other.createdIndex >= sinceIndex)
     .findLast(other =>
       other.containers.some(({ runtimeId, startedAtMs }) => runtimeId !== null || startedAtMs !== undefined),
@@ -86,9 +86,9 @@ const findPredecessor = (state: State, pod: Pod): Pod | undefined => {
  */
 const attemptsOf = (state: State, pod: Pod): readonly Pod[] =>
   state.workloads.get(pod.workload)?.spec.kind === 'batch'
-    ? [...(state.podsBySlot.get(slotKey(pod.workload, pod.slot)) ?? [])]
-        .map(id => state.pods.get(id)!)
-        .filter(other => other === pod || (other.generation === pod.generation && other.state !== 'lost'))
+    ? podsOfSlot(state, pod.workload, pod.slot).filter(
+        other => other === pod || (other.generation === pod.generation && other.state !== 'lost'),
+      )
     : [pod]
 
 /**
@@ -111,7 +111,7 @@ const currentPods = (state: State, workload: string): readonly Pod[] => {
 }
 
 const isSlot = (state: State, name: string, slot: number): boolean => {
-  if (state.podsBySlot.has(slotKey(name, slot))) return true
+  if (podsOfSlot(state, name, slot).length > 0) return true
   const workload = state.workloads.get(name)
   return workload !== undefined && workload.spec.kind !== 'global' && isDesiredSlot(workload, slot)
 }
@@ -122,7 +122,7 @@ const isSlot = (state: State, name: string, slot: number): boolean => {
  */
 export const unknownTarget = (state: State, text: string, more = ''): Failure => {
   const nodes = [...state.nodes.values()].filter(node => node.state !== 'left').map(node => node.name)
-  const slots = [...state.podsBySlot.keys()]
+  const slots = [...new Set(state.pods.values().map(pod => slotKey(pod.workload, pod.slot)))]
   const namespace = namespaceOf(text)
   const others = [...slots.filter(slot => namespaceOf(slot) === namespace), ...nodes]
   const guess = nearestWorkload(text, state, others)

@@ -21,13 +21,14 @@ const group = (...commands: readonly GroupedCommand[]): Act => ({ type: 'group/A
 /** Returns everything that later entries can observe: all tables in order, and the indexes. */
 const contentOf = (state: State): unknown => {
   const { cluster, nodes, tokens, workloads, pods, objects, podsByWorkload, podsBySlot, podsByNode } = state
-  const indexes = [podsByWorkload, podsBySlot, podsByNode].map(index =>
+  const indexes = [podsByWorkload, podsByNode].map(index =>
     Object.fromEntries([...index].map(([key, ids]) => [key, [...ids]])),
   )
   return [
     cluster,
     ...[nodes, tokens, workloads, pods, orderedObjects({ objects })].map(table => [...table]),
     ...indexes,
+    Object.fromEntries([...podsBySlot].map(([name, slots]) => [name, Object.fromEntries(slots)])),
   ]
 }
 

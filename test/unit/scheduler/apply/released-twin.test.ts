@@ -113,11 +113,14 @@ const invalidCommands = (names: fc.Arbitrary<string>, labels: fc.Arbitrary<Label
 /** A cluster whose leader and gateway run a release, and so propose only what every member supports. */
 class ReleasedWorld extends World {
   readonly #released: Released
+  /** The leader's own replica. A release cannot plan with today's state, whose secondary indexes differ. */
+  readonly #replica: State
   #podNumber = 0
 
   constructor(released: Released) {
     super()
     this.#released = released
+    this.#replica = released.emptyState()
   }
 
   override do(act: Act, ...more: [requestId?: string, afterIndex?: number]): Outcome {
@@ -131,7 +134,9 @@ class ReleasedWorld extends World {
 
   override nextPlan(): Plan | null {
     const podId = (): PodId => `p${++this.#podNumber}` as PodId
-    return this.#released.plan(this.state, { nowMs: this.nowMs, seed: this.seed, podId, leadsSinceMs: 0 })
+    for (const { request, index } of this.log.slice(this.#replica.index))
+      this.#released.apply(this.#replica, request, { index, term: 1 })
+    return this.#released.plan(this.#replica, { nowMs: this.nowMs, seed: this.seed, podId, leadsSinceMs: 0 })
   }
 }
 

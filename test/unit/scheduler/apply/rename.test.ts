@@ -11,7 +11,8 @@ const row = (world: World, name: string): Workload => world.state.workloads.get(
 const orderOf = ({ workloads, pods, podsByWorkload, podsBySlot, podsByNode }: State): unknown => [
   [...workloads.keys()],
   [...pods.keys()],
-  ...[podsByWorkload, podsBySlot, podsByNode].map(
+  new Map([...podsBySlot].map(([name, slots]) => [name, new Map(slots)])),
+  ...[podsByWorkload, podsByNode].map(
     index =>
       new Map([...(index as ReadonlyMap<string, ReadonlySet<string>>)].map(([key, ids]) => [key, [...ids]])),
   ),

@@ -1,5 +1,5 @@
 /** Container names: validation, conflict detection, random names and `docker rename`. */
-import { type State, slotKey } from '../../../../../scheduler/index.ts'
+import { podsOfSlotKey, podsOfWorkload, type State, slotKey } from '../../../../../scheduler/index.ts'
 import { ownName } from '../../../../api/requests/access.ts'
 import { empty } from '../../../../api/requests/reply.ts'
 import type { Caller } from '../../../../api/requests/request.ts'
@@ -30,10 +30,10 @@ export const checkFreeName = (state: State, text: string, caller: Caller): strin
 /** Returns the ID of the container or multi-container workload that has this name, or null if the name is free. */
 const findHolder = (state: State, name: string): string | null => {
   const workload = state.workloads.get(name)
-  const pods = [...(state.podsByWorkload.get(name) ?? []), ...(state.podsBySlot.get(name) ?? [])]
+  const pods = [...podsOfWorkload(state, name), ...podsOfSlotKey(state, name)]
   const containers = [
     ...(workload === undefined ? [] : unstartedOf(state, workload)),
-    ...pods.flatMap(id => containersOf(state, state.pods.get(id)!)),
+    ...pods.flatMap(pod => containersOf(state, pod)),
   ]
   const holder = containers.find(container => container.name === name || container.name === slotKey(name, 1))
   if (workload === undefined) return holder?.name === name ? holder.id : null

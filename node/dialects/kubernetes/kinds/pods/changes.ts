@@ -7,9 +7,9 @@ import {
   namespaceOf,
   type Pod,
   type PodId,
+  podsOfSlot,
   podsOfWorkload,
   type State,
-  slotKey,
   type Workload,
 } from '../../../../../scheduler/index.ts'
 import { changesBetween, type ObjectChange } from '../../core/kind.ts'
@@ -100,8 +100,8 @@ function* podEvents(
   }
   if (before !== null || after === null) return
   // A new pod hides its terminated predecessor in the same replica slot, so emit a deletion for the predecessor.
-  const ids = [...(state.podsBySlot.get(slotKey(workload, slot)) ?? [])]
-  const last = state.pods.get(ids[ids.indexOf(after.id) - 1]!)
+  const pods = podsOfSlot(state, workload, slot)
+  const last = pods[pods.findIndex(({ id }) => id === after.id) - 1]
   if (last === undefined || !isEnded(last.state) || last.state === 'lost') return
   if (render(state, last, now) === null)
     yield { before: render(state, { ...last, state: 'stopping' }, now), after: null }

@@ -10,9 +10,9 @@ import {
   namespaceOf,
   type PendingSlot,
   type Pod,
+  podsOfSlot,
   podsOfWorkload,
   type State,
-  slotKey,
   type Workload,
 } from '../../../../../../scheduler/index.ts'
 import { deletedWorkloadOf } from '../../workloads/deleted-workloads.ts'
@@ -49,12 +49,9 @@ const stableName = (workload: Workload, slot: number): string | null => {
   return kindOfWorkload(workload) === 'StatefulSet' ? `${objectNameOf(workload)}-${slot - 1}` : null
 }
 
-const podsOfSlotIn = (state: State, { workload, slot }: Pod): readonly Pod[] =>
-  [...(state.podsBySlot.get(slotKey(workload, slot)) ?? [])].map(id => state.pods.get(id)!)
-
 /** Whether the pod holds its slot's stable name. That is the newest live pod, or else the last pod. */
 const holdsStableName = (state: State, pod: Pod): boolean => {
-  const pods = podsOfSlotIn(state, pod)
+  const pods = podsOfSlot(state, pod.workload, pod.slot)
   const holder = pods.findLast(other => !isEnded(other.state)) ?? pods.at(-1)
   return holder === undefined || holder.id === pod.id
 }
@@ -76,7 +73,7 @@ const isVisible = (state: State, workload: Workload | null, pod: Pod): boolean =
   if (!isEnded(pod.state)) return !isKilled(pod)
   if (workload === null || pod.state === 'lost') return false
   // The pod may no longer be in the state when a watch event renders its previous version.
-  const last = podsOfSlotIn(state, pod).at(-1)
+  const last = podsOfSlot(state, pod.workload, pod.slot).at(-1)
   const isLast = last === undefined || last.id === pod.id || last.createdIndex < pod.createdIndex
   if (pod.state === 'stopped') return isLast && workload.stopped && isBare(workload)
   return workload.spec.kind === 'batch' || isLast
