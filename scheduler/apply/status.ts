@@ -8,7 +8,11 @@ import { isOldEntry } from './protocol.ts'
 
 /** Updates the workloads that the current command's recorded changes affect. */
 export const markStatus = (tables: Tables): void => {
-  const names = new Set(tables.recorder.recorded.flatMap(affectedWorkload))
+  const names = new Set<string>()
+  for (const change of tables.recorder.recorded) {
+    const name = affectedWorkload(change)
+    if (name !== null) names.add(name)
+  }
   if (names.size === 0 || isOldEntry(tables)) return
   for (const name of names) {
     const workload = tables.workloads.get(name)
@@ -16,13 +20,13 @@ export const markStatus = (tables: Tables): void => {
   }
 }
 
-const affectedWorkload = ({ table, before, after }: RowChange): string | [] => {
+const affectedWorkload = ({ table, before, after }: RowChange): string | null => {
   if (table === 'pod') return (after ?? before)!.workload
-  if (table !== 'workload' || !before || !after) return []
+  if (table !== 'workload' || !before || !after) return null
   const isSame =
     before.pending === after.pending &&
     before.isAsleep === after.isAsleep &&
     before.batch === after.batch &&
     before.rollout === after.rollout
-  return isSame ? [] : after.spec.name
+  return isSame ? null : after.spec.name
 }

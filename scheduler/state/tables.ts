@@ -2,6 +2,7 @@
 
 import assert from 'node:assert'
 import type { Cluster, Token } from '../model/access.ts'
+import type { Resources } from '../model/container.ts'
 import { isEnded } from '../model/lifecycle.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import type { Pod, PodId } from '../model/pod.ts'
@@ -91,16 +92,55 @@ export const setCluster = (tables: Tables, cluster: Cluster): void => {
   tables.cluster = cluster
 }
 
-const addTo = <K>(index: Map<K, Set<PodId>>, key: K, id: PodId): void => {
-  const ids = index.get(key)
-  if (ids) ids.add(id)
-  else index.set(key, new Set([id]))
+const addTo = <K>(index: Map<K, Set<PodId>>, key: K, id: PodId): Set<PodId> => {
+  const ids = index.get(key) ?? new Set()
+  if (ids.size === 0) index.set(key, ids)
+  return ids.add(id)
 }
 
 const removeFrom = <K>(index: Map<K, Set<PodId>>, key: K, id: PodId): void => {
   const ids = index.get(key)
   if (!ids?.delete(id)) return
   if (ids.size === 0) index.delete(key)
+}
+
+/**
+ * Caches `requestsOnNode` by the node's set in `podsByNode`, so a rebuilt or forked index starts without sums. A new pod
+ * is added to the sum. Any other change drops the sum, because floating-point subtraction would make the result depend on
+ * the replica's history.
+ */
+const requestSums = new WeakMap<ReadonlySet<PodId>, { cpuMillis: number; memoryBytes: number }>()
+
+/** Sums the requests of a node's non-terminated pods, oldest first. The result is valid until the next write. */
+export const requestsOnNode = ({ pods, podsByNode }: Tables, node: NodeId): Resources => {
+  const ids = podsByNode.get(node)
+  const known = ids && requestSums.get(ids)
+  if (known) return known
+  const sum = { cpuMillis: 0, memoryBytes: 0 }
+  if (ids === undefined) return sum
+  for (const id of ids) addRequests(sum, pods.get(id)!)
+  requestSums.set(ids, sum)
+  return sum
+}
+
+const addRequests = (sum: { cpuMillis: number; memoryBytes: number }, { resources }: Pod): void => {
+  sum.cpuMillis += resources.cpuMillis
+  sum.memoryBytes += resources.memoryBytes
+}
+
+const forgetRequests = ({ podsByNode }: Tables, { node }: Pod): void => {
+  const ids = podsByNode.get(node)
+  if (ids) requestSums.delete(ids)
+}
+
+const addToNode = ({ podsByNode }: Tables, pod: Pod): void => {
+  const sum = requestSums.get(addTo(podsByNode, pod.node, pod.id))
+  if (sum) addRequests(sum, pod)
+}
+
+const removeFromNode = (tables: Tables, pod: Pod): void => {
+  forgetRequests(tables, pod)
+  removeFrom(tables.podsByNode, pod.node, pod.id)
 }
 
 /** Most slots have one pod, so their ids are in immutable arrays, which take a third of the memory of a set. */
@@ -130,14 +170,14 @@ export const insertPod = (tables: Tables, pod: Pod): void => {
 export const addToIndexes = (tables: Tables, pod: Pod): void => {
   addTo(tables.podsByWorkload, pod.workload, pod.id)
   addToSlot(tables, pod)
-  if (!isEnded(pod.state)) addTo(tables.podsByNode, pod.node, pod.id)
+  if (!isEnded(pod.state)) addToNode(tables, pod)
 }
 
 export const deletePod = (tables: Tables, pod: Pod): void => {
   tables.pods.delete(pod.id)
   removeFrom(tables.podsByWorkload, pod.workload, pod.id)
   removeFromSlot(tables, pod)
-  removeFrom(tables.podsByNode, pod.node, pod.id)
+  removeFromNode(tables, pod)
 }
 
 /**
@@ -149,8 +189,9 @@ export const updatePod = (tables: Tables, pod: Pod): void => {
   assert(before !== undefined && !isEnded(before.state), 'only a live pod changes')
   assert(before.node === pod.node && before.slot === pod.slot, 'a pod never moves')
   tables.pods.set(pod.id, pod)
+  if (pod.resources !== before.resources) forgetRequests(tables, pod)
   if (!isEnded(pod.state)) return
-  removeFrom(tables.podsByNode, pod.node, pod.id)
+  removeFromNode(tables, pod)
   pruneRevision(tables, pod)
   pruneEnded(tables, pod)
 }
@@ -175,7 +216,7 @@ export const renameRows = (tables: Tables, name: string, renamed: Workload): voi
   if (tables.pods.isSorted(comparePods)) return
   tables.pods.sort(comparePods)
   tables.podsByNode.clear()
-  for (const pod of tables.pods.values()) if (!isEnded(pod.state)) addTo(tables.podsByNode, pod.node, pod.id)
+  for (const pod of tables.pods.values()) if (!isEnded(pod.state)) addToNode(tables, pod)
 }
 
 /** Whether the workload has a non-terminated pod of this generation. */

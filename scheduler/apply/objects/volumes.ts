@@ -1,6 +1,6 @@
 /** Volume objects: `apply` creates them on demand for pods, and binds each to the node that holds its data. */
 import type { ClusterObject, ObjectSpec } from '../../model/object.ts'
-import type { Pod, PodId } from '../../model/pod.ts'
+import type { Pod } from '../../model/pod.ts'
 import { isAnonymousVolume, volumeKey } from '../../rules/workloads/volumes.ts'
 import type { Refusal } from '../../state/commands.ts'
 import type { Tables } from '../../state/tables.ts'
@@ -11,12 +11,9 @@ import { type ApplyContext, refuse } from '../step.ts'
  * Binds the volumes of the pods that a plan has just started. Objects are created in name order, which is their order
  * in a snapshot.
  */
-export const bindVolumes = (tables: Tables, pods: readonly PodId[], step: ApplyContext): void => {
+export const bindVolumes = (tables: Tables, pods: readonly Pod[], step: ApplyContext): void => {
   const users = new Map<string, Pod>()
-  for (const id of pods) {
-    const pod = tables.pods.get(id)!
-    for (const name of pod.volumes ?? []) users.set(name, pod)
-  }
+  for (const pod of pods) for (const name of pod.volumes ?? []) users.set(name, pod)
   for (const name of [...users.keys()].sort()) bind(tables, name, users.get(name)!, step)
 }
 

@@ -18,7 +18,6 @@ import {
   fitsResources,
   nodesByAddress,
   portKey,
-  reservedOn,
   resourceRequestsOf,
 } from '../../rules/nodes/capacity.ts'
 import { isStranded } from '../../rules/nodes/disk.ts'
@@ -28,7 +27,7 @@ import { canRunAlongside, inGeneration } from '../../rules/pods/replacement.ts'
 import { nodesOfVolume, ownVolumes } from '../../rules/workloads/volumes.ts'
 import type { Refusal } from '../../state/commands.ts'
 import type { Plan, PlanChange } from '../../state/plan-changes.ts'
-import { podsOfNode, podsOfSlot, slotKey, type Tables } from '../../state/tables.ts'
+import { podsOfNode, podsOfSlot, requestsOnNode, slotKey, type Tables } from '../../state/tables.ts'
 import { refuse } from '../step.ts'
 import { validateStep } from '../workloads/batch.ts'
 import { validateRun } from '../workloads/runs.ts'
@@ -44,7 +43,8 @@ export class PlanCheck {
   readonly #stopped = new Set<PodId>()
   readonly #missing = new Map<string, Pod | undefined>()
   readonly #startedIds = new Set<PodId>()
-  readonly #startedSlots = new Set<string>()
+  /** The slots that get a pod, by workload. */
+  readonly #startedSlots = new Map<string, Set<number>>()
   readonly #reserved = new Map<NodeId, Resources>()
   /** Pod counts by workload and node, for workloads with `maxPerNode`. */
   readonly #ownCounts = new Map<string, number>()
@@ -188,8 +188,13 @@ export class PlanCheck {
     if (this.#topology === null) this.#taken.push([workload, node.id])
     else this.#topology.take(workload, this.#topology.rowOf.get(node.id)!)
     this.#startedIds.add(pod.id)
-    this.#startedSlots.add(facts.slot)
+    this.#startedSlotsOf(pod.workload).add(pod.slot)
     return null
+  }
+
+  #startedSlotsOf(workload: string): Set<number> {
+    if (!this.#startedSlots.has(workload)) this.#startedSlots.set(workload, new Set())
+    return this.#startedSlots.get(workload)!
   }
 
   #checkShape(pod: NewPod): string | null {
@@ -208,13 +213,13 @@ export class PlanCheck {
   }
 
   #checkSlot(pod: NewPod, workload: Workload, facts: Facts): Refusal | null {
-    if (this.#startedSlots.has(slotKey(pod.workload, pod.slot)))
+    if (this.#startedSlotsOf(pod.workload).has(pod.slot))
       return this.#stale('the plan starts two pods in the slot', facts)
+    const others = podsOfSlot(this.#tables, pod.workload, pod.slot)
+    if (others.length === 0) return null
     const newer = this.#newerInSlot(pod.workload, pod.slot)
     if (newer) return newer
-    const live = podsOfSlot(this.#tables, pod.workload, pod.slot).filter(
-      other => !isEnded(other.state) && !this.#lost.has(other.id),
-    )
+    const live = others.filter(other => !isEnded(other.state) && !this.#lost.has(other.id))
     const isHeld = live.some(
       other => this.#stopped.has(other.id) || !canRunAlongside(other, workload, this.#tables.nodes),
     )
@@ -252,7 +257,7 @@ export class PlanCheck {
     if (kind === 'global' && this.#hasOtherSlot(pod))
       return this.#stale('the node has a pod of the workload', facts)
     const demand = resourceRequestsOf(template)
-    const reserved = this.#reserved.get(node.id) ?? reservedOn(this.#tables, node)
+    const reserved = this.#reserved.get(node.id) ?? requestsOnNode(this.#tables, node.id)
     if (!fitsResources(node.capacity, reserved, demand))
       return this.#stale(`node ${node.name} has too few resources left`, facts)
     const portProblem = this.#checkPorts(pod, workload, node, facts)

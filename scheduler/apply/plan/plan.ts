@@ -1,14 +1,14 @@
 /** Applies a plan atomically: all of its changes, or none. */
 
-import type { PodId } from '../../model/pod.ts'
+import type { Pod, PodId } from '../../model/pod.ts'
 import type { Revision, Workload } from '../../model/workload.ts'
+import { compareText } from '../../primitives/canonical.ts'
 import { resourceRequestsOf } from '../../rules/nodes/capacity.ts'
 import { reusablePodOf } from '../../rules/pods/container-reuse.ts'
 import { leaseOf } from '../../rules/pods/lease.ts'
 import { inGeneration, revisionOf } from '../../rules/pods/replacement.ts'
 import { ownVolumes } from '../../rules/workloads/volumes.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
-import { comparePods } from '../../state/order.ts'
 import type { PlanChange } from '../../state/plan-changes.ts'
 import { insertPod, type Tables, updatePod } from '../../state/tables.ts'
 import { bindVolumes } from '../objects/volumes.ts'
@@ -38,12 +38,8 @@ export const applyPlan = (tables: Tables, { plan }: ApplyPlan, step: ApplyContex
   for (const change of plan.changes) if (change.type === 'sleep') sleep(tables, change)
   for (const change of plan.changes) if (change.type === 'lose') lose(tables, change, step)
   for (const change of plan.changes) if (change.type === 'stop') stop(tables, change, step)
-  for (const { pod, version } of starts) start(tables, pod, version, step)
-  bindVolumes(
-    tables,
-    starts.map(({ pod }) => pod.id),
-    step,
-  )
+  const started = starts.map(({ pod, version }) => start(tables, pod, version, step))
+  bindVolumes(tables, started, step)
   for (const change of plan.changes) if (change.type === 'pend') pend(tables, change)
   for (const change of plan.changes) takeStep(tables, change, step)
   return null
@@ -51,12 +47,12 @@ export const applyPlan = (tables: Tables, { plan }: ApplyPlan, step: ApplyContex
 
 /**
  * Returns the pod starts in snapshot order. All new pods share this entry's index, so they are sorted by workload and
- * slot.
+ * slot. `PlanCheck` allows one new pod per slot.
  */
 const startsInOrder = (changes: readonly PlanChange[]): readonly Start[] =>
   changes
     .filter(change => change.type === 'start')
-    .sort((a, b) => comparePods({ ...a.pod, createdIndex: 0 }, { ...b.pod, createdIndex: 0 }))
+    .sort((a, b) => compareText(a.pod.workload, b.pod.workload) || a.pod.slot - b.pod.slot)
 
 const stop = (
   tables: Tables,
@@ -82,12 +78,12 @@ const lose = (
 }
 
 /** Inserts a new pod. `version` is the workload with the template of the pod's generation. */
-const start = (tables: Tables, pod: Start['pod'], version: Workload, step: ApplyContext): void => {
+const start = (tables: Tables, pod: Start['pod'], version: Workload, step: ApplyContext): Pod => {
   const { spec } = version
   const reused = reusablePodOf(tables, version, pod.slot)
   const volumes = ownVolumes(tables, spec, pod.slot)
   const lease = leaseOf(spec)
-  insertPod(tables, {
+  const row = {
     ...pod,
     resources: resourceRequestsOf(spec.pod),
     ...(volumes.length > 0 ? { volumes } : {}),
@@ -95,7 +91,8 @@ const start = (tables: Tables, pod: Start['pod'], version: Workload, step: Apply
     ...(lease === null ? {} : { lease }),
     createdIndex: step.index,
     modifiedIndex: step.index,
-  })
+  }
+  insertPod(tables, row)
   const current = tables.workloads.get(pod.workload)!
   const { generation } = pod
   const workload = keepRevision(current, { generation, pod: spec.pod, restart: spec.restart })
@@ -106,6 +103,7 @@ const start = (tables: Tables, pod: Start['pod'], version: Workload, step: Apply
       pending: workload.pending.filter(({ slot }) => slot !== pod.slot),
       ...(isFirst ? { hasStarted: true } : {}),
     })
+  return row
 }
 
 /** Adds an older generation's template back to `past`, which must hold it for as long as a pod uses it. */

@@ -15,9 +15,8 @@ import { podsOfNode } from '../../state/tables.ts'
  * before it.
  */
 export const resourceRequestsOf = (template: Pick<PodTemplate, 'containers'>): Resources => {
-  const known = requests.get(template) ?? sumOf(template)
-  requests.set(template, known)
-  return known
+  if (!requests.has(template)) requests.set(template, sumOf(template))
+  return requests.get(template)!
 }
 
 /** Memoizes the requests by template, which is immutable. */
@@ -44,10 +43,12 @@ const sumOf = ({ containers }: Pick<PodTemplate, 'containers'>): Resources => {
  */
 export const declaredPorts = (
   template: PodTemplate,
-): readonly { readonly owner: string; readonly port: Port }[] =>
-  template.containers.flatMap(({ name, ports }) =>
-    ports.flatMap(port => (port.internal ? [] : [{ owner: name, port }])),
-  )
+): readonly { readonly owner: string; readonly port: Port }[] => {
+  const declared: { owner: string; port: Port }[] = []
+  for (const { name, ports } of template.containers)
+    for (const port of ports) if (!port.internal) declared.push({ owner: name, port })
+  return declared
+}
 
 export const portKey = ({ host, protocol }: Pick<PodPort, 'host' | 'protocol'>): string =>
   `${host}/${protocol}`
