@@ -22,7 +22,7 @@ export const isDormant = ({
   stopped || isAsleep === true || isTemplate(spec)
 
 /** Returns the highest desired slot. All excluded slots are below it (apply/workloads/resize.ts). */
-const highestSlot = ({ spec, excludedSlots = [] }: Sized): number => spec.count + excludedSlots.length
+export const highestSlot = ({ spec, excludedSlots = [] }: Sized): number => spec.count + excludedSlots.length
 
 export const isDesiredSlot = (workload: Sized, slot: number): boolean =>
   slot >= 1 && slot <= highestSlot(workload) && workload.excludedSlots?.includes(slot) !== true

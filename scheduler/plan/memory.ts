@@ -8,6 +8,7 @@ import type { NodeId } from '../model/node.ts'
 import type { Workload } from '../model/workload.ts'
 import { NodeTable } from '../place/rows/node-table.ts'
 import { PodCounts } from '../place/rows/pod-counts.ts'
+import type { ReconcileAction } from '../reconcile/action.ts'
 import type { Review } from '../reconcile/slot-actions.ts'
 import { SlotNeeds } from '../reconcile/slot-needs.ts'
 import { hasVolumes } from '../rules/workloads/volumes.ts'
@@ -27,6 +28,17 @@ type Rest = {
   readonly untilMs: number | null
 }
 
+/**
+ * The start actions of a workload that needs only pods for unused slots. When many workloads are pending, each plan
+ * places the pods of a few, and the actions of the others stay the same.
+ */
+type Backlog = {
+  readonly workload: Workload
+  readonly sinceMs: number
+  readonly vacantMax: number | undefined
+  readonly starts: readonly ReconcileAction[]
+}
+
 export class PlanMemory {
   #state: State
   /** The index of the last log entry that this cache reflects. */
@@ -35,6 +47,7 @@ export class PlanMemory {
   #unsettled: UnsettledPods
   readonly #scan = new ScanCursor()
   readonly #resting = new Map<string, Rest>()
+  readonly #backlogs = new Map<string, Backlog>()
   readonly #needs = new Map<string, SlotNeeds>()
   readonly #counts = new Map<string, PodCounts>()
   readonly #openSlots = new Map<string, OpenSlots>()
@@ -60,6 +73,7 @@ export class PlanMemory {
     if (state !== this.#state || log.firstIndex > this.#index + 1) {
       this.#state = state
       this.#resting.clear()
+      this.#backlogs.clear()
       this.#needs.clear()
       this.#counts.clear()
       this.#openSlots.clear()
@@ -67,7 +81,9 @@ export class PlanMemory {
       this.#unsettled = new UnsettledPods(state)
       this.#scan.restart()
     } else {
-      const changes = log.from(this.#index + 1, Number.POSITIVE_INFINITY).flatMap(entry => entry.changes)
+      const changes: RowChange[] = []
+      for (const entry of log.from(this.#index + 1, Number.POSITIVE_INFINITY))
+        for (const change of entry.changes) changes.push(change)
       for (const change of changes) this.#wake(change)
       if (changes.length > 0) this.#scan.restart()
       if (!this.#nodes.follow(changes, state)) {
@@ -98,6 +114,20 @@ export class PlanMemory {
     const podCount = this.#state.podsByWorkload.get(name)?.size ?? 0
     if (podCount < this.#state.nodes.size) this.#counts.delete(name)
     if (!watchesOthers(workload)) this.#resting.set(name, { workload, sinceMs, untilMs })
+  }
+
+  /** Returns the workload's actions of an earlier plan if they are still valid, or else null. */
+  backlogOf({ nowMs, vacantMax }: Review, workload: Workload): readonly ReconcileAction[] | null {
+    const known = this.#backlogs.get(workload.spec.name)
+    const isValid = known?.workload === workload && known.vacantMax === vacantMax && nowMs >= known.sinceMs
+    return isValid ? known.starts : null
+  }
+
+  /** Caches `starts`, which must be all actions of the workload, and all for unused slots. */
+  keepBacklog({ nowMs, vacantMax }: Review, workload: Workload, starts: readonly ReconcileAction[]): void {
+    const { spec } = workload
+    if (spec.kind === 'global' || hasVolumes(spec) || watchesOthers(workload)) return
+    this.#backlogs.set(spec.name, { workload, sinceMs: nowMs, vacantMax, starts })
   }
 
   /** Returns the cached slot needs of a workload. Must not be called for global workloads. */
@@ -140,13 +170,16 @@ export class PlanMemory {
       const { workload, slot } = (after ?? before)!
       this.#unsettled.change(before, after)
       this.#resting.delete(workload)
-      this.#needs.get(workload)?.change(slot)
+      this.#backlogs.delete(workload)
+      if (before === null) this.#needs.get(workload)?.add(this.#state, after!)
+      else this.#needs.get(workload)?.change(slot)
       this.#openSlots.get(workload)?.change(slot)
       this.#counts.get(workload)?.change(before, after)
     }
     if (table === 'workload' && before !== null) {
       const { name } = before.spec
       this.#openSlots.delete(name)
+      this.#backlogs.delete(name)
       if (after === null || !this.#needs.get(name)?.follow(before, after)) this.#forget(name)
     }
     if (table === 'object' && (after ?? before)!.spec.type === 'volume')
@@ -158,7 +191,10 @@ export class PlanMemory {
     if (ids.size === 0) return
     const all = [...ids].flatMap(id => podsOfNode(this.#state, id))
     const pods = Map.groupBy(all, ({ workload }) => workload)
-    for (const name of pods.keys()) this.#resting.delete(name)
+    for (const name of pods.keys()) {
+      this.#resting.delete(name)
+      this.#backlogs.delete(name)
+    }
     this.#wakeAll(({ spec }) => spec.kind === 'global')
     for (const [name, needs] of this.#needs) needs.changeNodes((pods.get(name) ?? []).map(({ slot }) => slot))
     for (const [name, counts] of this.#counts) counts.changeNodes(ids, pods.get(name) ?? [])
@@ -178,4 +214,4 @@ const watchesOthers = ({ spec, stopped }: Workload): boolean =>
   spec.stopsWith !== undefined
 
 const changedNodes = (changes: readonly RowChange[]): ReadonlySet<NodeId> =>
-  new Set(changes.flatMap(({ table, before, after }) => (table === 'node' ? (after ?? before)!.id : [])))
+  new Set(changes.filter(change => change.table === 'node').map(({ before, after }) => (after ?? before)!.id))

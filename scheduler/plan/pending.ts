@@ -29,11 +29,15 @@ export const pendingChanges = (
   unplaced: readonly WaitingSlot[],
 ): readonly PlanChange[] => {
   const waiting = Map.groupBy(unplaced, ({ workload }) => workload)
+  const affected = [...state.workloads.values()].filter(
+    ({ spec, pending }) => pending.length > 0 || waiting.has(spec.name),
+  )
+  if (affected.length === 0) return []
   const started = slotsOf(state, changes, 'start')
   const stopped = slotsOf(state, changes, 'stop')
   const pends: PlanChange[] = []
-  for (const [name, workload] of state.workloads) {
-    if (workload.pending.length === 0 && !waiting.has(name)) continue
+  for (const workload of affected) {
+    const { name } = workload.spec
     const known = workload.pending.filter(({ slot }) => !started.has(slotKey(name, slot)))
     const refused = (waiting.get(name) ?? []).map(({ slot, reason }) => ({ slot, reason }))
     const refusedSlots = new Set(refused.map(({ slot }) => slot))

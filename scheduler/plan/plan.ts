@@ -7,12 +7,12 @@
  */
 
 import { newMoves } from '../balance/moves.ts'
-import type { PodId } from '../model/pod.ts'
+import type { Pod, PodId } from '../model/pod.ts'
 import { type Offered, waitsForOffers } from '../offers/place.ts'
 import type { Placed } from '../place/placement.ts'
 import { preempt } from '../place/preemption.ts'
 import { planStopFirst } from '../place/stop-first.ts'
-import type { ReconcileAction, StartAction } from '../reconcile/action.ts'
+import type { ReconcileAction, StartAction, StopAction } from '../reconcile/action.ts'
 import { Budgets } from '../reconcile/budget.ts'
 import { reconcile } from '../reconcile/reconcile.ts'
 import { putToSleep } from '../reconcile/sleep.ts'
@@ -56,28 +56,21 @@ export const planPods = (
   { nowMs, seed, podId, memory, changesMax = PLAN_CHANGES_MAX, offered }: PlanOptions,
 ): Plan | null => {
   const { state, sleeps } = putToSleep(current, nowMs)
-  const actions = reconcile(state, nowMs, memory)
-  const allLosses = actions.filter(action => action.type === 'lose')
+  const actions = groupByType(reconcile(state, nowMs, memory))
+  const allLosses = actions.losses
   // Only half of the plan, so that the replacements of the lost pods fit into the same plan.
   const lossesMax = Math.ceil(changesMax / 2)
   const losses = allLosses.slice(0, lossesMax)
   const budgets = new Budgets(state, nowMs)
-  const { certain = [], voluntary = [] } = Object.groupBy(
-    actions.filter(action => action.type === 'stop'),
-    ({ pod }) => (budgets.isNeeded(pod) ? 'voluntary' : 'certain'),
+  const { certain = [], voluntary = [] } = Object.groupBy(actions.stops, ({ pod }) =>
+    budgets.isNeeded(pod) ? 'voluntary' : 'certain',
   )
   const stops = certain.slice(0, changesMax - losses.length)
   const heldBy = allLosses.slice(lossesMax).map(({ pod }) => pod)
-  const desired = withinLimits(state, startable(state, actions, heldBy), offered)
-  const starts = desired.filter(({ waitsFor }) => waitsFor === undefined)
+  const desired = withinLimits(state, startable(state, actions.starts, heldBy), offered)
+  const { ready, stopFirst, blocked } = groupStarts(desired)
   const limit = changesMax - losses.length - stops.length
-  const stopFirst = starts.filter(({ isStopFirst }) => isStopFirst)
-  const found = placeByShares(
-    state,
-    starts.filter(({ isStopFirst }) => !isStopFirst),
-    { seed, nowMs, limit, memory },
-    offered,
-  )
+  const found = placeByShares(state, ready, { seed, nowMs, limit, memory }, offered)
   const direct = { ...found, unplaced: found.unplaced.filter(({ action }) => !action.isMove) }
   const placed = direct.placed.map(one => startOf(one, podId(), nowMs))
   const first = [...sleeps, ...losses, ...stops]
@@ -103,25 +96,48 @@ export const planPods = (
     budgets,
   })
   const changes = [...first, ...freed.stops, ...preempted.stops, ...leaving.stops, ...placed]
-  const waiting = [...leaving.waiting, ...desired.flatMap(dependent), ...held]
+  const waiting = [...leaving.waiting, ...blocked, ...held]
   changes.push(...pendingChanges({ state, nowMs }, changes, waiting).slice(0, PLAN_CHANGES_MAX))
   return changes.length === 0 ? null : { basedOnIndex: state.index, changes }
 }
 
-const dependent = ({ workload, slot, waitsFor }: StartAction): readonly WaitingSlot[] =>
-  waitsFor === undefined ? [] : [{ workload, slot, reason: waitsFor }]
+/** Makes one pass, because there may be tens of thousands of actions. */
+const groupByType = (actions: readonly ReconcileAction[]) => {
+  const starts: StartAction[] = []
+  const stops: StopAction[] = []
+  const losses: Extract<ReconcileAction, { type: 'lose' }>[] = []
+  for (const action of actions)
+    if (action.type === 'start') starts.push(action)
+    else if (action.type === 'stop') stops.push(action)
+    else losses.push(action)
+  return { starts, stops, losses }
+}
+
+const groupStarts = (starts: readonly StartAction[]) => {
+  const ready: StartAction[] = []
+  const stopFirst: StartAction[] = []
+  const blocked: WaitingSlot[] = []
+  for (const start of starts) {
+    const { workload, slot, waitsFor } = start
+    if (waitsFor !== undefined) blocked.push({ workload, slot, reason: waitsFor })
+    else if (start.isStopFirst) stopFirst.push(start)
+    else ready.push(start)
+  }
+  return { ready, stopFirst, blocked }
+}
 
 /** Returns the start actions, except for slots whose lost pod is deferred to the next plan. */
 const startable = (
   state: State,
-  actions: readonly ReconcileAction[],
+  starts: readonly StartAction[],
   heldBy: readonly PodId[],
 ): readonly StartAction[] => {
+  if (heldBy.length === 0) return starts
   const held = new Set(heldBy.map(id => state.pods.get(id)!).map(pod => slotKey(pod.workload, pod.slot)))
-  return actions
-    .filter(action => action.type === 'start')
-    .filter(action => !held.has(slotKey(action.workload, action.slot)))
+  return starts.filter(action => !held.has(slotKey(action.workload, action.slot)))
 }
+
+const NO_CONTAINERS: Pod['containers'] = []
 
 const startOf = ({ action, node, ports, decision }: Placed, id: PodId, nowMs: number): PlanChange => ({
   type: 'start',
@@ -137,7 +153,7 @@ const startOf = ({ action, node, ports, decision }: Placed, id: PodId, nowMs: nu
     restarts: 0,
     reason: null,
     ports,
-    containers: [],
+    containers: NO_CONTAINERS,
     decision,
     createdAtMs: nowMs,
     stateChangedAtMs: nowMs,

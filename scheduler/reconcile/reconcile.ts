@@ -28,6 +28,8 @@ import type { SlotNeeds } from './slot-needs.ts'
 type ReconcileMemory = {
   restOf(workload: Workload, nowMs: number): { readonly untilMs: number | null } | null
   rest(workload: Workload, sinceMs: number, untilMs: number | null): void
+  backlogOf(review: Review, workload: Workload): readonly ReconcileAction[] | null
+  keepBacklog(review: Review, workload: Workload, starts: readonly ReconcileAction[]): void
   needsOf(review: Review, workload: Workload): SlotNeeds
 }
 
@@ -43,6 +45,11 @@ export const reconcile = (
   const actions = losses(state)
   const review = reviewOf(state, nowMs)
   for (const workload of activeWorkloads(state, nowMs, memory)) {
+    const backlog = memory?.backlogOf(review, workload)
+    if (backlog) {
+      actions.push(...backlog)
+      continue
+    }
     const stops = workload.spec.stopsWith === undefined ? null : stopsOfUnbound(state, workload)
     if (stops?.length) {
       actions.push(...stops)
@@ -54,10 +61,16 @@ export const reconcile = (
       continue
     }
     if (!isStillNeeded(state, workload)) actions.push(...excess)
-    actions.push(...actionsOf(state, workload, needs))
+    const own = actionsOf(state, workload, needs)
+    if (excess.length === 0 && needs.every(isUnused)) memory?.keepBacklog(review, workload, own)
+    actions.push(...own)
   }
   return actions
 }
+
+/** Whether the slot has never had a pod. Its actions then depend on nothing but the workload's row. */
+const isUnused = ({ view: { current, outgoing, extra, past, isEnding, isHeld } }: SlotNeed): boolean =>
+  current === null && outgoing === null && extra.length === 0 && past.length === 0 && !isEnding && !isHeld
 
 const actionsOf = (
   state: State,
@@ -66,11 +79,13 @@ const actionsOf = (
 ): readonly ReconcileAction[] => {
   const waitsFor = dependencyReason(state, workload)
   const held = updateBlocker(state, workload)?.text
-  return withoutSurplus(workload, needs).flatMap(({ view, actions }) => {
-    const why = waitsFor ?? (isCurrent(view, workload) ? held : undefined)
-    if (why === undefined) return actions
-    return actions.map(action => (action.type === 'start' ? { ...action, waitsFor: why } : action))
-  })
+  const all: ReconcileAction[] = []
+  for (const { view, actions } of withoutSurplus(workload, needs)) {
+    const why = waitsFor ?? (held !== undefined && isCurrent(view, workload) ? held : undefined)
+    for (const action of actions)
+      all.push(why !== undefined && action.type === 'start' ? { ...action, waitsFor: why } : action)
+  }
+  return all
 }
 
 /** Returns the start actions that one workload needs now. */

@@ -6,7 +6,7 @@
 import { isOwner } from '../model/lifecycle.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import type { Pod } from '../model/pod.ts'
-import { desiredSlots, isDesiredSlot, isDormant } from '../model/slots.ts'
+import { desiredSlots, highestSlot, isDesiredSlot, isDormant } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { isBlocked } from '../rules/network/blocked-ports.ts'
 import { isMisplaced, isOutdated } from '../rules/pods/replacement.ts'
@@ -21,8 +21,10 @@ export class SlotNeeds {
   readonly isOver: boolean
   /** The needs computed so far, indexed by slot number. */
   readonly #needs: (SlotNeed | undefined)[] = []
-  /** The desired slots that have never had a pod, in ascending order. */
-  readonly #vacant = new Set<number>()
+  /** By slot number: 1 if the slot is desired and has never had a pod. */
+  readonly #isVacant: Uint8Array
+  /** No slot below this one is vacant. */
+  #firstVacant = 0
   /** The other desired slots that may need an action, now or later. */
   readonly #dirty = new Set<number>()
   /** The desired slots that have a pod of an older version. While there are any, the rolling update needs all slots. */
@@ -37,9 +39,10 @@ export class SlotNeeds {
     this.workload = workload
     this.isOver = isDormant(workload) || workload.batch?.end !== undefined
     this.#atMs = nowMs
-    for (const slot of this.#desired()) this.#vacant.add(slot)
+    this.#isVacant = new Uint8Array(this.isOver ? 0 : highestSlot(workload) + 1).fill(1, 1)
+    for (const slot of workload.excludedSlots ?? []) this.#isVacant[slot] = 0
     for (const pod of podsOfWorkload(state, workload.spec.name))
-      if (this.#vacant.has(pod.slot) && this.#isAsDesired(state, pod)) this.#vacant.delete(pod.slot)
+      if (this.#isVacant[pod.slot] && this.#isAsDesired(state, pod)) this.#isVacant[pod.slot] = 0
       else this.change(pod.slot)
   }
 
@@ -53,11 +56,23 @@ export class SlotNeeds {
     return true
   }
 
+  /**
+   * Like `change`, for a new pod. The first pod of a slot usually leaves nothing to do. The caller must still report later
+   * changes of the pod and of its node.
+   */
+  add({ nodes }: State, pod: Pod): void {
+    const node = nodes.get(pod.node)
+    if (this.#isVacant[pod.slot] && this.#mayBeLeft(pod) && node && isGoodFor(this.workload, node)) {
+      this.#isVacant[pod.slot] = 0
+      this.#needs[pod.slot] = undefined
+    } else this.change(pod.slot)
+  }
+
   /** Invalidates a slot, because one of its pods has changed. */
   change(slot: number): void {
     if (this.#isWanted(slot)) {
       this.#needs[slot] = undefined
-      this.#vacant.delete(slot)
+      this.#isVacant[slot] = 0
       this.#dirty.add(slot)
     } else this.#unwanted.add(slot)
   }
@@ -95,12 +110,17 @@ export class SlotNeeds {
     }
     if (this.#dirty.size === 0) this.#goodNodes.clear()
     if (this.#replaced.size > 0) return null
-    let left = vacantMax
-    for (const slot of this.#vacant) {
-      if (left-- === 0) break
-      needs.push(this.#needAt(review, slot))
-    }
-    return needs.sort((a, b) => a.view.slot - b.view.slot)
+    const vacant = this.#vacantNeeds(review, vacantMax)
+    return needs.length === 0 ? vacant : [...needs, ...vacant].sort((a, b) => a.view.slot - b.view.slot)
+  }
+
+  #vacantNeeds(review: Review, countMax: number): readonly SlotNeed[] {
+    const isVacant = this.#isVacant
+    while (this.#firstVacant < isVacant.length && !isVacant[this.#firstVacant]) this.#firstVacant++
+    const needs: SlotNeed[] = []
+    for (let slot = this.#firstVacant; slot < isVacant.length && needs.length < countMax; slot++)
+      if (isVacant[slot]) needs.push(this.#needAt(review, slot))
+    return needs
   }
 
   /** Returns the pods of slots that are no longer desired, highest slot first. */
@@ -128,17 +148,24 @@ export class SlotNeeds {
     return true
   }
 
-  #isAsDesired({ nodes }: State, pod: Pod): boolean {
+  /** Whether the pod needs no action if its node is good. */
+  #mayBeLeft(pod: Pod): boolean {
     const { workload } = this
-    const mayBeLeft =
+    return (
       isOwner(pod) &&
       pod.generation === workload.generation &&
       (workload.rollout === undefined || workload.rollout.state === 'done') &&
       pod.movesTo === undefined &&
       pod.volumes === undefined &&
       !isBlocked(pod)
-    if (!mayBeLeft) return false
-    const isGood = this.#goodNodes.get(pod.node) ?? isGoodFor(workload, nodes.get(pod.node)!)
+    )
+  }
+
+  #isAsDesired({ nodes }: State, pod: Pod): boolean {
+    if (!this.#mayBeLeft(pod)) return false
+    const known = this.#goodNodes.get(pod.node)
+    if (known !== undefined) return known
+    const isGood = isGoodFor(this.workload, nodes.get(pod.node)!)
     this.#goodNodes.set(pod.node, isGood)
     return isGood
   }
@@ -148,7 +175,7 @@ export class SlotNeeds {
     if (nowMs < this.#atMs)
       for (const slot of this.#desired()) {
         this.#needs[slot] = undefined
-        if (!this.#vacant.has(slot)) this.#dirty.add(slot)
+        if (!this.#isVacant[slot]) this.#dirty.add(slot)
       }
     this.#atMs = nowMs
   }
