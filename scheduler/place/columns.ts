@@ -22,6 +22,8 @@ export class NodeColumns {
   readonly rowOf: ReadonlyMap<NodeId, number>
   /** The hash of each node's id. */
   readonly hashes: Uint32Array
+  readonly cpuMillisCapacity: Float64Array
+  readonly memoryBytesCapacity: Float64Array
   readonly cpuMillisReserved: Float64Array
   readonly memoryBytesReserved: Float64Array
   /** The number of live pods of all workloads on each node. */
@@ -42,6 +44,8 @@ export class NodeColumns {
     this.nodes = table.nodes
     this.rowOf = table.rowOf
     this.hashes = table.hashes
+    this.cpuMillisCapacity = table.cpuMillisCapacity
+    this.memoryBytesCapacity = table.memoryBytesCapacity
     this.cpuMillisReserved = table.cpuMillisReserved.slice()
     this.memoryBytesReserved = table.memoryBytesReserved.slice()
     this.podCount = table.podCount.slice()

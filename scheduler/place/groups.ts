@@ -3,6 +3,7 @@
  * instead of once per pod.
  */
 import type { NodeId } from '../model/node.ts'
+import type { Decision } from '../model/pod.ts'
 import type { StartAction } from '../reconcile/action.ts'
 import { runtimeNeeds } from '../rules/nodes/match.ts'
 import { hasVolumes } from '../rules/workloads/volumes.ts'
@@ -17,6 +18,7 @@ import { probationCheck } from './probation.ts'
 import { buildRequest, type PlacementRequest, requestInGeneration } from './request.ts'
 import type { NodeTable } from './rows/node-table.ts'
 import type { PodCounts } from './rows/pod-counts.ts'
+import type { Shortlist } from './shortlist.ts'
 import { VolumeBindings } from './volumes.ts'
 
 /**
@@ -67,6 +69,7 @@ export type Context = {
    * The placement requests, by workload. Requests for a workload's older templates share the pod counts of this one.
    */
   readonly requests: Map<string, PlacementRequest>
+  lastDecision: Decision | null
   rankedRowsLeft: number
   /** The remaining budget of node rows for creating groups. */
   newRowsLeft: number
@@ -91,6 +94,8 @@ export type Group = {
    * `BestRows`.
    */
   readonly isUniform: boolean
+  /** Serves the first pods. `best` takes over once the list is exhausted. */
+  shortlist: Shortlist | null
   best: BestRows | null
   readonly affinities: SoftAffinities
 }
@@ -118,6 +123,7 @@ export const createContext = (state: State, options: ContextOptions): Context =>
     probation,
     onProbation: new Set(columns.nodes.keys().filter(row => !probation.fits(row))),
     requests: new Map(),
+    lastDecision: null,
     rankedRowsLeft: rankedRowsMax,
     newRowsLeft: NEW_ROWS_MAX,
     rowsLeft: ROWS_MAX,
@@ -126,17 +132,23 @@ export const createContext = (state: State, options: ContextOptions): Context =>
 
 export const buildQueues = (state: State, actions: readonly StartAction[]): readonly Queue[] => {
   const queues = new Map<string, StartAction[]>()
-  for (const action of actions) {
-    const key = `${action.workload} ${action.generation} ${action.resumes === true}`
+  // The actions are sorted by workload, so whole runs of them belong to one queue.
+  for (let from = 0, to = 0; from < actions.length; from = to) {
+    const first = actions[from]!
+    while (to < actions.length && isSameGroup(first, actions[to]!)) to++
+    const key = `${first.workload} ${first.generation} ${first.resumes === true}`
     const queue = queues.get(key)
-    if (queue) queue.push(action)
-    else queues.set(key, [action])
+    if (queue) for (let at = from; at < to; at++) queue.push(actions[at]!)
+    else queues.set(key, actions.slice(from, to))
   }
   return [...queues.values()].map(own => {
     const { spec } = state.workloads.get(own[0]!.workload)!
     return { priority: spec.priority ?? 0, actions: own, next: 0, group: null }
   })
 }
+
+const isSameGroup = (a: StartAction, b: StartAction): boolean =>
+  a.workload === b.workload && a.generation === b.generation && a.resumes === b.resumes
 
 export const groupFor = (context: Context, { workload: name, generation, resumes }: StartAction): Group => {
   const { state, columns, memory, requests } = context
@@ -162,6 +174,7 @@ export const buildGroup = ({ columns }: Context, request: PlacementRequest): Gro
     ruledOut: refused,
     isFull: false,
     isUniform: isUniform(request),
+    shortlist: null,
     best: null,
     affinities: softAffinities(request.workload, columns),
   }

@@ -8,7 +8,7 @@
 import assert from 'node:assert'
 import { isEnded } from '../model/lifecycle.ts'
 import type { NodeId } from '../model/node.ts'
-import type { Candidate, Pod } from '../model/pod.ts'
+import type { Candidate, Decision, Pod } from '../model/pod.ts'
 import { compareText } from '../primitives/canonical.ts'
 import type { StartAction } from '../reconcile/action.ts'
 import { reusablePodOf } from '../rules/pods/container-reuse.ts'
@@ -37,6 +37,7 @@ import type { Feasibility, Placed, Placements, Unplaced } from './placement.ts'
 import { allocatePorts } from './ports.ts'
 import { buildRequest, requestInGeneration } from './request.ts'
 import { bestOf, compareRanked, type Ranking, rank } from './scores.ts'
+import { isRankedByCost, Shortlist } from './shortlist.ts'
 
 /** How many pods of one workload are placed before the next workload's turn. */
 const CHUNK = 5
@@ -55,7 +56,7 @@ export type PlaceOptions = ContextOptions & {
 
 /** The workload of each action must exist. */
 export const place = (state: State, actions: readonly StartAction[], options: PlaceOptions): Placements => {
-  const found = placeRoundRobin(state, actions.toSorted(compareNames), options)
+  const found = placeRoundRobin(state, sortByName(actions), options)
   const isClaimLost =
     found.unplaced.some(({ action }) => action.hasMadeRoom) &&
     found.placed.some(({ action }) => !action.hasMadeRoom)
@@ -94,8 +95,9 @@ const placeRoundRobin = (
       queue.group ??= groupFor(context, queue.actions[0]!)
       const { group } = queue
       for (let i = 0; i < CHUNK && isOpen(queue) && canContinue(); i++) {
+        const podCount = queue.actions.length - queue.next
         const action = queue.actions[queue.next++]!
-        const placement = group.isFull ? null : placeOne(context, group, action)
+        const placement = group.isFull ? null : placeOne(context, group, action, podCount)
         if (placement) placed.push(placement)
         else refused.push({ group, action })
       }
@@ -137,30 +139,40 @@ const topPriority = (queues: readonly Queue[]): readonly Queue[] => {
 
 const compareNames = (a: StartAction, b: StartAction): number => compareText(a.workload, b.workload)
 
+/** Reconciliation already returns its actions in this order, and checking that is cheaper than sorting. */
+const sortByName = (actions: readonly StartAction[]): readonly StartAction[] => {
+  for (let at = 1; at < actions.length; at++) {
+    const [before, after] = [actions[at - 1]!.workload, actions[at]!.workload]
+    if (before !== after && before > after) return actions.toSorted(compareNames)
+  }
+  return actions
+}
+
 const compareClaims = (a: StartAction, b: StartAction): number =>
   Number(b.hasMadeRoom ?? false) - Number(a.hasMadeRoom ?? false) || compareNames(a, b)
 
-const placeOne = (context: Context, group: Group, action: StartAction): Placed | null => {
+/** `podCount` is how many pods of the group are left, including this one. It only affects the speed. */
+const placeOne = (context: Context, group: Group, action: StartAction, podCount = 1): Placed | null => {
   const { columns, volumes } = context
   const { request } = group
   const { spec } = request.workload
   const choice = mustRank(context, group, action)
     ? choose(context, group, action)
-    : chooseBest(context, group)
+    : chooseBest(context, group, podCount)
   if (choice === null) return null
   const { row, candidates } = choice
   const previous = action.resumes ? reusablePodOf(context.state, request.workload, action.slot) : null
   const ports = allocatePorts(columns, row, request.declared, previous?.ports)
   assert(ports, 'the filters accept only rows with free ports')
   const isFree = isFreeToChoose(action)
-  const decision = {
+  const decision = shareDecision(context, {
     strategy: isFree ? spec.place.strategy : action.resumes ? 'kept containers' : 'global',
     index: context.state.index,
     atMs: context.nowMs,
     cause: action.cause,
     candidates,
     consideredCount: isFree ? columns.nodes.length : 1,
-  }
+  })
   columns.take(row, request.demand, ports)
   columns.places.take(request.workload, row)
   volumes.take(spec, action.slot, columns.nodes[row]!.id)
@@ -168,6 +180,19 @@ const placeOne = (context: Context, group: Group, action: StartAction): Placed |
   request.stayingCount[row]! += 1
   group.best?.take(row)
   return { action, node: columns.nodes[row]!.id, ports, decision }
+}
+
+/** Returns the previous decision if it is equal, so that the pods of a large plan share one object. */
+const shareDecision = (context: Context, decision: Decision): Decision => {
+  const last = context.lastDecision
+  const isEqual =
+    last?.candidates.length === 0 &&
+    decision.candidates.length === 0 &&
+    last.strategy === decision.strategy &&
+    last.cause === decision.cause &&
+    last.consideredCount === decision.consideredCount
+  context.lastDecision = isEqual ? last : decision
+  return context.lastDecision
 }
 
 type Choice = { readonly row: number; readonly candidates: readonly Candidate[] }
@@ -182,9 +207,19 @@ const mustRank = (context: Context, group: Group, { node, slot }: StartAction): 
 }
 
 /** The fast path: makes the same choice as `choose`, without recording the candidates. */
-const chooseBest = ({ columns, seed, onProbation }: Context, group: Group): Choice | null => {
+const chooseBest = (
+  { columns, seed, onProbation }: Context,
+  group: Group,
+  podCount: number,
+): Choice | null => {
   const { request, eligible, checks } = group
-  group.best ??= new BestRows(eligible, { columns, request, seed, checks, onProbation })
+  const options = { columns, request, seed, checks, onProbation }
+  if (group.best === null && isRankedByCost(options)) {
+    group.shortlist ??= new Shortlist(eligible, podCount, options)
+    const listed = group.shortlist.next()
+    if (listed !== null) return { row: listed, candidates: [] }
+  }
+  group.best ??= new BestRows(eligible, options)
   const row = group.best.next()
   group.isFull = row === null && !mayOpen(request.workload)
   return row === null ? null : { row, candidates: [] }

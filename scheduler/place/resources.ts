@@ -1,7 +1,9 @@
 /** Filters for CPU and memory requests. A resource that the pod does not request is not checked. */
 
+import type { Resources } from '../model/container.ts'
 import { amount, cores } from '../primitives/phrases.ts'
 import type { Check, Filter } from './check.ts'
+import type { NodeColumns } from './columns.ts'
 
 type Resource = {
   readonly demand: number
@@ -24,14 +26,23 @@ const check = ({ demand, free, unit, format, name }: Resource): Check => ({
   remedy: `reserve less ${name}, stop other pods, or add nodes`,
 })
 
+/** Whether the row passes `resourceChecks`. For scans of all rows, in which calling the checks is too slow. */
+export const hasCapacity = (
+  columns: NodeColumns,
+  row: number,
+  { cpuMillis, memoryBytes }: Resources,
+): boolean =>
+  (cpuMillis <= 0 || columns.cpuMillisCapacity[row]! - columns.cpuMillisReserved[row]! >= cpuMillis) &&
+  (memoryBytes <= 0 || columns.memoryBytesCapacity[row]! - columns.memoryBytesReserved[row]! >= memoryBytes)
+
 export const resourceChecks: Filter = ({ demand }, columns) => {
-  const { nodes, cpuMillisReserved, memoryBytesReserved } = columns
+  const { cpuMillisCapacity, memoryBytesCapacity, cpuMillisReserved, memoryBytesReserved } = columns
   const checks: Check[] = []
   if (demand.cpuMillis > 0)
     checks.push(
       check({
         demand: demand.cpuMillis,
-        free: row => nodes[row]!.capacity.cpuMillis - cpuMillisReserved[row]!,
+        free: row => cpuMillisCapacity[row]! - cpuMillisReserved[row]!,
         unit: 'CPU',
         format: cores,
         name: 'CPU',
@@ -41,7 +52,7 @@ export const resourceChecks: Filter = ({ demand }, columns) => {
     checks.push(
       check({
         demand: demand.memoryBytes,
-        free: row => nodes[row]!.capacity.memoryBytes - memoryBytesReserved[row]!,
+        free: row => memoryBytesCapacity[row]! - memoryBytesReserved[row]!,
         unit: 'of memory',
         format: amount,
         name: 'memory',

@@ -115,9 +115,11 @@ const packedScore: Score = ({ columns, request, rows }) => ({
 
 /** Returns the node's free fraction after adding the new pod, scaled to `FRACTION_STEPS`. */
 const emptyShare = (columns: NodeColumns, { demand }: PlacementRequest, row: number): number => {
-  const { cpuMillis, memoryBytes } = columns.nodes[row]!.capacity
-  const cpu = fraction(columns.cpuMillisReserved[row]! + demand.cpuMillis, cpuMillis)
-  const memory = fraction(columns.memoryBytesReserved[row]! + demand.memoryBytes, memoryBytes)
+  const cpu = fraction(columns.cpuMillisReserved[row]! + demand.cpuMillis, columns.cpuMillisCapacity[row]!)
+  const memory = fraction(
+    columns.memoryBytesReserved[row]! + demand.memoryBytes,
+    columns.memoryBytesCapacity[row]!,
+  )
   return FRACTION_STEPS - Math.round(((cpu + memory) / 2) * FRACTION_STEPS)
 }
 

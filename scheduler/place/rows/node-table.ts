@@ -20,6 +20,8 @@ export class NodeTable {
   readonly rowOf: ReadonlyMap<NodeId, number>
   /** The hash of each node's id. */
   readonly hashes: Uint32Array
+  readonly cpuMillisCapacity: Float64Array
+  readonly memoryBytesCapacity: Float64Array
   readonly cpuMillisReserved: Float64Array
   readonly memoryBytesReserved: Float64Array
   /** The number of live pods of all workloads on each node. */
@@ -39,6 +41,8 @@ export class NodeTable {
     this.nodes = [...nodes.values()].filter(isMember).sort((a, b) => compareText(a.id, b.id))
     this.rowOf = new Map(this.nodes.map((node, row) => [node.id, row]))
     this.hashes = Uint32Array.from(this.nodes, ({ id }) => hashText(id, 0))
+    this.cpuMillisCapacity = Float64Array.from(this.nodes, ({ capacity }) => capacity.cpuMillis)
+    this.memoryBytesCapacity = Float64Array.from(this.nodes, ({ capacity }) => capacity.memoryBytes)
     this.cpuMillisReserved = new Float64Array(this.nodes.length)
     this.memoryBytesReserved = new Float64Array(this.nodes.length)
     this.podCount = new Int32Array(this.nodes.length)
@@ -78,6 +82,8 @@ export class NodeTable {
     const row = after === null ? undefined : this.rowOf.get(after.id)
     if (before === null || after === null || row === undefined || !isMember(after)) return false
     this.nodes[row] = after
+    this.cpuMillisCapacity[row] = after.capacity.cpuMillis
+    this.memoryBytesCapacity[row] = after.capacity.memoryBytes
     this.staticRows.forget()
     return before.address === after.address
   }

@@ -22,7 +22,7 @@ export class RowHeap {
   /** `costs` must already have the costs of `rows`. */
   constructor(costs: RowCosts, rows: readonly number[]) {
     this.#costs = costs
-    this.#rows = Int32Array.from(rows)
+    this.#rows = new Int32Array(rows)
     this.#size = rows.length
     for (let at = 0; at < rows.length; at++) costs.positions[rows[at]!] = at
     for (let at = (rows.length >> 1) - 1; at >= 0; at--) this.#siftDown(at)
