@@ -1,21 +1,20 @@
 /**
  * Pod affinity, anti-affinity and topology spread (`podAffinity`). Required rules become filters, and preferred rules
- * contribute to the score.
+ * contribute to the score (preferences.ts).
  */
 import type { PodAffinity } from '../model/placement.ts'
 import type { Workload } from '../model/workload.ts'
 import type { Phrase } from '../primitives/phrases.ts'
 import { nodeMatcher } from '../rules/nodes/match.ts'
-import type { Census } from '../rules/pods/pod-topology.ts'
 import { isSelected, workloadIn } from '../rules/pods/selector.ts'
 import type { Check, Filter } from './check.ts'
 import type { NodeColumns } from './columns.ts'
 import { formatConstraint } from './constraints.ts'
 
 /** An affinity rule prepared for one workload. `fits` takes into account the pods placed earlier in the same plan. */
-type Rule = { readonly affinity: PodAffinity; readonly census: Census; fits(row: number): boolean }
+type Rule = Pick<Check, 'fits' | 'domainOf' | 'nodeThreshold'>
 
-const prepareRule = (affinity: PodAffinity, workload: Workload, columns: NodeColumns): Rule => {
+export const prepareRule = (affinity: PodAffinity, workload: Workload, columns: NodeColumns): Rule => {
   const { atLeast, atMost, maxSkew } = affinity
   const census = columns.places.censusOf(affinity, workload.spec.name)
   const isOwn = isSelected(affinity.selector, workload.spec.name, workload.spec)
@@ -23,45 +22,56 @@ const prepareRule = (affinity: PodAffinity, workload: Workload, columns: NodeCol
   // The first pod of a group has no peer to join, so it is exempt. Affinity to a workload that has no pods and should
   // have none is also satisfied everywhere.
   const isFirstExempt = isOwn || (named !== null && !columns.places.isWanted(named))
-  const matches = nodeMatcher(workload.spec)
-  let open: readonly string[] | null = null
-  /** Returns the topology domains that have an eligible node for this workload. */
-  const openDomains = (): readonly string[] => {
-    open ??= [
-      ...new Set(
-        columns.nodes.flatMap((node, row) => {
-          const isOpen = node.state === 'alive' && node.schedulable && matches(node)
-          return isOpen ? (census.domains[row] ?? []) : []
-        }),
-      ),
-    ]
-    return open
+  let findLowest: (() => number) | null = null
+  const lowest = (): number => {
+    findLowest ??= census.trackLowest(findOpenDomains(workload, columns, census.domains))
+    return findLowest()
   }
+  const nearMin = (): number => (isFirstExempt ? Math.min(atLeast ?? 0, census.total()) : (atLeast ?? 0))
   const fits = (row: number): boolean => {
     const domain = census.domains[row]
     if (domain === undefined) return atLeast === undefined && maxSkew === undefined
     if (atMost !== undefined && census.live(domain) > atMost) return false
     const near = census.near(domain)
-    if (atLeast !== undefined && near < (isFirstExempt ? Math.min(atLeast, census.total()) : atLeast))
-      return false
-    return maxSkew === undefined || near + Number(isOwn) - census.lowest(openDomains()) <= maxSkew
+    if (near < nearMin()) return false
+    return maxSkew === undefined || near + Number(isOwn) - lowest() <= maxSkew
   }
-  return { affinity, census, fits }
+  const nodeThreshold = (): number =>
+    nearMin() + (maxSkew !== undefined && Number.isFinite(lowest()) ? lowest() : 0)
+  // A required anti-affinity only ever rejects more rows.
+  if (affinity.hard && !isOpening(affinity)) return { fits }
+  const isPerNode = columns.places.isPerNode(affinity.topologyKey)
+  return { fits, domainOf: row => census.domains[row], ...(isPerNode ? { nodeThreshold } : {}) }
+}
+
+/** Returns the topology domains that have an eligible node for the workload. */
+const findOpenDomains = (
+  { spec }: Workload,
+  { nodes }: NodeColumns,
+  domains: readonly (string | undefined)[],
+): readonly string[] => {
+  const matches = nodeMatcher(spec)
+  const open = new Set<string>()
+  for (let row = 0; row < nodes.length; row++) {
+    const node = nodes[row]!
+    const domain = domains[row]
+    if (domain === undefined || open.has(domain)) continue
+    if (node.state === 'alive' && node.schedulable && matches(node)) open.add(domain)
+  }
+  return [...open]
 }
 
 export const affinityChecks: Filter = ({ workload }, columns) => {
   const hard = (workload.spec.place.podAffinity ?? []).filter(affinity => affinity.hard)
   return [
-    ...hard.map((affinity): Check => {
-      const { fits, census } = prepareRule(affinity, workload, columns)
-      return {
+    ...hard.map(
+      (affinity): Check => ({
         isStatic: false,
-        fits,
-        ...(isOpening(affinity) ? { domainOf: row => census.domains[row] } : {}),
+        ...prepareRule(affinity, workload, columns),
         phrase: () => phraseOf(affinity, workload),
         remedy: remedyOf(affinity),
-      }
-    }),
+      }),
+    ),
     ...symmetryChecks(workload, columns),
   ]
 }
@@ -97,14 +107,6 @@ export const mayOpen = ({ spec }: Workload): boolean =>
 
 const isOpening = ({ atLeast, maxSkew }: PodAffinity): boolean =>
   atLeast !== undefined || maxSkew !== undefined
-
-export type SoftAffinities = readonly { readonly weight: number; fits(row: number): boolean }[]
-
-/** Returns the workload's preferred affinity rules, each with its weight. */
-export const softAffinities = (workload: Workload, columns: NodeColumns): SoftAffinities =>
-  (workload.spec.place.podAffinity ?? [])
-    .filter(({ hard }) => !hard)
-    .map(affinity => ({ weight: affinity.weight, fits: prepareRule(affinity, workload, columns).fits }))
 
 const formatDomain = ({ topologyKey }: PodAffinity): string =>
   topologyKey === 'node.name' || topologyKey === 'node.id' ? '' : ` in its ${topologyKey}`

@@ -16,6 +16,11 @@ export type Check = {
    * again. If absent, a rejected row stays rejected for the rest of the placement.
    */
   readonly domainOf?: (row: number) => string | undefined
+  /**
+   * Present if `domainOf` gives each node its own domain. A row's result then changes only when the row receives a pod,
+   * or when this number rises. It never falls.
+   */
+  readonly nodeThreshold?: () => number
   /** Describes why the given rows were rejected. */
   phrase(rows: readonly number[]): Phrase
   /** A sentence that tells the user how to make the rejected nodes feasible. */

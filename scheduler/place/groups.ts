@@ -8,12 +8,14 @@ import type { StartAction } from '../reconcile/action.ts'
 import { runtimeNeeds } from '../rules/nodes/match.ts'
 import { hasVolumes } from '../rules/workloads/volumes.ts'
 import type { State } from '../state/state.ts'
-import { type SoftAffinities, softAffinities } from './affinity.ts'
 import type { BestRows } from './best-rows.ts'
 import type { Check } from './check.ts'
 import { type Held, NodeColumns } from './columns.ts'
 import type { RefusedRows } from './decision.ts'
 import { buildChecks } from './filters.ts'
+import type { Finalists } from './finalists.ts'
+import { LabelCounts } from './label-counts.ts'
+import { buildPreferences, type Preference } from './preferences.ts'
 import { probationCheck } from './probation.ts'
 import { buildRequest, type PlacementRequest, requestInGeneration } from './request.ts'
 import type { NodeTable } from './rows/node-table.ts'
@@ -91,13 +93,15 @@ export type Group = {
   isFull: boolean
   /**
    * True if all pods of the group rank the nodes alike, apart from past failures of their slots. Such a group can use
-   * `BestRows`.
+   * `BestRows` or `Finalists`.
    */
   readonly isUniform: boolean
   /** Serves the first pods. `best` takes over once the list is exhausted. */
   shortlist: Shortlist | null
   best: BestRows | null
-  readonly affinities: SoftAffinities
+  finalists: Finalists | null
+  readonly preferences: readonly Preference[]
+  readonly labels: readonly LabelCounts[]
 }
 
 /** The pods of one group that are waiting to be placed, in order. */
@@ -176,7 +180,9 @@ export const buildGroup = ({ columns }: Context, request: PlacementRequest): Gro
     isUniform: isUniform(request),
     shortlist: null,
     best: null,
-    affinities: softAffinities(request.workload, columns),
+    finalists: null,
+    preferences: buildPreferences(request.workload, columns),
+    labels: request.workload.spec.place.spread.map(key => new LabelCounts(key, request, columns)),
   }
 }
 
@@ -198,16 +204,8 @@ const cacheKeyOf = ({ workload: { spec }, declared, resumes }: PlacementRequest)
   ])
 }
 
-const isUniform = ({ workload, resumes }: PlacementRequest): boolean => {
-  const { place } = workload.spec
-  return (
-    place.strategy !== 'random' &&
-    place.constraints.every(({ hard }) => hard) &&
-    (place.podAffinity ?? []).every(({ hard }) => hard) &&
-    !resumes &&
-    !hasVolumes(workload.spec)
-  )
-}
+const isUniform = ({ workload, resumes }: PlacementRequest): boolean =>
+  workload.spec.place.strategy !== 'random' && !resumes && !hasVolumes(workload.spec)
 
 /** Filters rows: each row goes to `fitting`, or is listed under the first check that rejects it. */
 export const sift = (

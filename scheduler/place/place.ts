@@ -20,6 +20,7 @@ import { mayOpen } from './affinity.ts'
 import { BestRows } from './best-rows.ts'
 import type { NodeColumns } from './columns.ts'
 import { candidatesOf, refusalSentence } from './decision.ts'
+import { Finalists, isPerNode } from './finalists.ts'
 import {
   buildGroup,
   buildQueues,
@@ -48,6 +49,9 @@ const CHUNK = 5
  */
 const RECORDED_NODES_MAX = 500
 const RECORDED_MAX = 10
+
+/** Building the heaps of `Finalists` costs about as much as this many more scans of the nodes. */
+const FINALISTS_SCANS = 3
 
 export type PlaceOptions = ContextOptions & {
   /** The most pods to place. Unlimited if absent. */
@@ -158,7 +162,9 @@ const placeOne = (context: Context, group: Group, action: StartAction, podCount 
   const { spec } = request.workload
   const choice = mustRank(context, group, action)
     ? choose(context, group, action)
-    : chooseBest(context, group, podCount)
+    : group.preferences.length > 0 || group.checks.some(isPerNode)
+      ? chooseFromFinalists(context, group, action)
+      : chooseBest(context, group, podCount)
   if (choice === null) return null
   const { row, candidates } = choice
   const previous = action.resumes ? reusablePodOf(context.state, request.workload, action.slot) : null
@@ -225,6 +231,26 @@ const chooseBest = (
   return row === null ? null : { row, candidates: [] }
 }
 
+/** The fast path for pods with preferences, or with a required affinity to single nodes. */
+const chooseFromFinalists = (context: Context, group: Group, { slot }: StartAction): Choice | null => {
+  const { columns, seed, onProbation } = context
+  const { request, eligible, checks, preferences, labels } = group
+  if (group.finalists === null) context.newRowsLeft -= FINALISTS_SCANS * eligible.length
+  group.finalists ??= new Finalists(eligible, {
+    columns,
+    request,
+    seed,
+    checks,
+    preferences,
+    labels,
+    onProbation,
+  })
+  const { rows, examinedCount } = group.finalists.next()
+  context.rowsLeft -= examinedCount
+  group.isFull = rows.length === 0 && !mayOpen(request.workload)
+  return rows.length === 0 ? null : { row: bestOf(rankingOf(context, group, slot, rows)), candidates: [] }
+}
+
 const choose = (context: Context, group: Group, action: StartAction): Choice | null => {
   const { columns, volumes } = context
   const { request } = group
@@ -257,7 +283,7 @@ const choose = (context: Context, group: Group, action: StartAction): Choice | n
 
 const rankingOf = (
   context: Context,
-  { request, affinities }: Group,
+  { request, preferences, labels }: Group,
   slot: number,
   rows: readonly number[],
 ): Ranking => {
@@ -268,7 +294,16 @@ const rankingOf = (
       continue
     failuresByRow.set(row, (failuresByRow.get(row) ?? 0) + 1)
   }
-  return { columns: context.columns, request, affinities, rows, slot, seed: context.seed, failuresByRow }
+  return {
+    columns: context.columns,
+    request,
+    preferences,
+    labels,
+    rows,
+    slot,
+    seed: context.seed,
+    failuresByRow,
+  }
 }
 
 /**

@@ -4,13 +4,12 @@
  * order is exact and the same on all machines.
  */
 import { hashNumbers, hashText } from '../primitives/hash.ts'
-import { attributeOf } from '../rules/nodes/match.ts'
 import { hasRegions, regionRankOf } from '../rules/nodes/region-ranks.ts'
 import { repellingTaint } from '../rules/nodes/taints.ts'
 import { slotKey } from '../state/tables.ts'
-import type { SoftAffinities } from './affinity.ts'
 import type { NodeColumns } from './columns.ts'
-import { byValue } from './constraints.ts'
+import type { LabelCounts } from './label-counts.ts'
+import type { Preference } from './preferences.ts'
 import type { PlacementRequest } from './request.ts'
 
 /**
@@ -25,8 +24,9 @@ const FRACTION_STEPS = 10_000
 export type Ranking = {
   readonly columns: NodeColumns
   readonly request: PlacementRequest
-  /** The workload's preferred pod affinity rules. */
-  readonly affinities: SoftAffinities
+  readonly preferences: readonly Preference[]
+  /** One for each spread label, the most important first. */
+  readonly labels: readonly LabelCounts[]
   readonly rows: readonly number[]
   readonly slot: number
   readonly seed: number
@@ -76,21 +76,10 @@ const regionScore: Score = ({ columns, request, rows }) => {
   return { name: 'region', costs: columnOf(rows, row => regionRankOf(place, columns.nodes[row]!)) }
 }
 
-/**
- * Topology spread: prefers label values that have few pods of the workload. Nodes without the label share one value.
- */
+/** Topology spread: prefers label values that have few pods of the workload. */
 const labelScore =
-  (key: string): Score =>
-  ({ columns, request, rows }) => {
-    const labelOf = (row: number): string => attributeOf(columns.nodes[row]!, key) ?? ''
-    const countByValue = new Map<string, number>()
-    for (const [row, count] of request.stayingCount.entries())
-      if (count > 0) countByValue.set(labelOf(row), (countByValue.get(labelOf(row)) ?? 0) + count)
-    return {
-      name: `spread ${key}`,
-      costs: columnOf(rows, row => countByValue.get(labelOf(row)) ?? 0),
-    }
-  }
+  (label: LabelCounts): Score =>
+  ({ rows }) => ({ name: `spread ${label.key}`, costs: columnOf(rows, row => label.countAt(row)) })
 
 const ownPodsScore: Score = ({ request, rows }) => ({
   name: 'spread',
@@ -134,16 +123,16 @@ const randomScore: Score = ({ columns, request, rows, slot, seed }) => {
 }
 
 /** Returns the workload's score keys, most important first. */
-const scoresOf = ({ workload }: PlacementRequest): readonly Score[] => {
-  const { place } = workload.spec
-  const { strategy, spread } = place
+const scoresOf = ({ request, labels }: Ranking): readonly Score[] => {
+  const { place } = request.workload.spec
+  const { strategy } = place
   const last: Readonly<Record<typeof strategy, readonly Score[]>> = {
     spread: [ownPodsScore, fewestPodsScore],
     binpack: [packedScore, mostPodsScore],
     random: [randomScore],
   }
   const regions = hasRegions(place) ? [regionScore] : []
-  return [failuresScore, taintScore, ...regions, ...spread.map(labelScore), ...last[strategy]]
+  return [failuresScore, taintScore, ...regions, ...labels.map(labelScore), ...last[strategy]]
 }
 
 /** An upper bound on the pods of one node. */
@@ -225,7 +214,7 @@ type Shares = { readonly name: string; readonly shares: Float64Array }
  * difference in one key outweighs all later keys. The contributions of the best possible row add up to 1.
  */
 const strategyShares = (ranking: Ranking): readonly Shares[] => {
-  const keys = scoresOf(ranking.request).map(score => {
+  const keys = scoresOf(ranking).map(score => {
     const { name, costs } = score(ranking)
     let lowest = Number.POSITIVE_INFINITY
     let highest = 0
@@ -258,26 +247,12 @@ const sharesOf = (costs: Float64Array, shareOf: (cost: number) => number): Float
   return shares
 }
 
-/**
- * Returns the total weight of the soft constraints and preferred affinities, and the fraction of that weight which each
- * row satisfies.
- */
-const softShare = ({
-  request,
-  affinities,
-  columns,
-  rows,
-}: Ranking): { weight: number; shares: Float64Array } => {
-  const soft = request.workload.spec.place.constraints.filter(({ hard }) => !hard)
+/** Returns the total weight of the preferences, and the fraction of that weight which each row satisfies. */
+const softShare = ({ preferences, rows }: Ranking): { weight: number; shares: Float64Array } => {
   const shares = new Float64Array(rows.length)
-  const weight = [...soft, ...affinities].reduce((sum, one) => sum + one.weight, 0)
-  for (const constraint of soft) {
-    const passes = byValue(constraint)
+  const weight = preferences.reduce((sum, one) => sum + one.weight, 0)
+  for (const preference of preferences)
     for (let i = 0; i < rows.length; i++)
-      if (passes(attributeOf(columns.nodes[rows[i]!]!, constraint.attribute)))
-        shares[i]! += constraint.weight / weight
-  }
-  for (const affinity of affinities)
-    for (let i = 0; i < rows.length; i++) if (affinity.fits(rows[i]!)) shares[i]! += affinity.weight / weight
+      if (preference.fits(rows[i]!)) shares[i]! += preference.weight / weight
   return { weight, shares }
 }

@@ -34,6 +34,9 @@ export class PodTopology {
   readonly #nodes: readonly Node[]
   readonly rowOf: ReadonlyMap<NodeId, number>
   readonly #known = new Map<string, Census>()
+  /** By topology key: the domain of each row. */
+  readonly #domains = new Map<string, Census['domains']>()
+  readonly #isPerNode = new Map<string, boolean>()
   readonly #taken: { readonly spec: WorkloadSpec; readonly row: number }[] = []
   #antiAffinities: readonly OwnedAffinity[] | null = null
 
@@ -62,12 +65,27 @@ export class PodTopology {
     const key = JSON.stringify([selector, topologyKey, owner])
     const known = this.#known.get(key)
     if (known) return known
-    const domains = this.#nodes.map(node => attributeOf(node, topologyKey))
-    const census = new Census(domains, spec => isSelected(selector, owner, spec))
+    const census = new Census(this.#domainsOf(topologyKey), spec => isSelected(selector, owner, spec))
     this.#known.set(key, census)
-    for (const name of this.#state.podsByWorkload.keys()) this.#count(census, name)
+    for (const name of selector === 'self' ? [owner] : this.#state.podsByWorkload.keys())
+      this.#count(census, name)
     for (const { spec, row } of this.#taken) addNew(census, spec, row)
     return census
+  }
+
+  /** Whether no two nodes share a domain of this key. */
+  isPerNode(topologyKey: string): boolean {
+    if (!this.#isPerNode.has(topologyKey)) {
+      const domains = this.#domainsOf(topologyKey).filter(domain => domain !== undefined)
+      this.#isPerNode.set(topologyKey, new Set(domains).size === domains.length)
+    }
+    return this.#isPerNode.get(topologyKey)!
+  }
+
+  #domainsOf(topologyKey: string): Census['domains'] {
+    const domains = this.#domains.get(topologyKey) ?? this.#nodes.map(node => attributeOf(node, topologyKey))
+    this.#domains.set(topologyKey, domains)
+    return domains
   }
 
   #count(census: Census, name: string): void {
@@ -114,8 +132,6 @@ export class Census {
   readonly #live = new Map<string, number>()
   readonly #near = new Map<string, number>()
   #total = 0
-  /** Caches the last result of `lowest`. */
-  #lowest: { readonly domains: readonly string[]; readonly count: number } | null = null
 
   constructor(domains: Census['domains'], matches: Census['matches']) {
     this.domains = domains
@@ -128,7 +144,6 @@ export class Census {
     if (domain === undefined) return
     if (isLive) this.#live.set(domain, this.live(domain) + 1)
     if (isNear) this.#near.set(domain, this.near(domain) + 1)
-    this.#lowest = null
   }
 
   /** Counts the domain's unfinished pods, including those that are stopping. */
@@ -145,15 +160,20 @@ export class Census {
     return this.#total
   }
 
-  /** Returns the smallest `near` count among the domains. */
-  lowest(domains: readonly string[]): number {
-    if (this.#lowest?.domains !== domains) {
-      const count = domains.reduce(
-        (low, domain) => Math.min(low, this.near(domain)),
-        Number.POSITIVE_INFINITY,
-      )
-      this.#lowest = { domains, count }
+  /**
+   * Returns a function that gives the smallest `near` count among the domains. Counts only rise, so it scans all domains
+   * only when none has the previous minimum any more.
+   */
+  trackLowest(domains: readonly string[]): () => number {
+    let lowest = Number.NEGATIVE_INFINITY
+    /** The domains before this position are above `lowest`. */
+    let position = domains.length
+    return () => {
+      while (position < domains.length && this.near(domains[position]!) > lowest) position++
+      if (position < domains.length) return lowest
+      position = 0
+      lowest = domains.reduce((low, domain) => Math.min(low, this.near(domain)), Number.POSITIVE_INFINITY)
+      return lowest
     }
-    return this.#lowest.count
   }
 }
