@@ -98,6 +98,7 @@ export const assembleNode = async (parts: NodeParts): Promise<AssembledNode> => 
       offers,
       leaderHooks: dialectHooks,
       suspicions: () => gossip.view()?.status.suspicions ?? [],
+      probeHost: peer => transport.probeHost(peer),
       seed: () => Math.floor(parts.random() * 2 ** 32),
       ...(parts.autoscaling === undefined ? {} : { autoscaling: parts.autoscaling }),
       ...(parts.callHook === undefined ? {} : { callHook: parts.callHook }),

@@ -148,6 +148,7 @@ export {
 export { reusablePodOf } from './rules/pods/container-reuse.ts'
 export { nextSilenceMs, STOP_GRACE_MS, silenceOfEndMs } from './rules/pods/lease.ts'
 export { isMisplaced, isOutdated, revisionOf } from './rules/pods/replacement.ts'
+export { isStallTimeout, stallTimeoutMsOf } from './rules/pods/stalled-node.ts'
 export { formatStopped, KEEP_PODS_MS, podsKeptMsOf } from './rules/pods/stopped-node.ts'
 export { isPastNotice, NOTICE_MS_MAX } from './rules/pods/termination-notice.ts'
 export { isSuspended, type NextTime, nextRunMs } from './rules/schedule/steps.ts'

@@ -240,6 +240,8 @@ export class Client {
     this.#api.write('POST', 'zone-loss', { waitMs })
   setRegionLoss = (waitMs: number | null): Promise<WriteResult> =>
     this.#api.write('POST', 'region-loss', { waitMs })
+  setStallTimeout = (waitMs: number): Promise<WriteResult> =>
+    this.#api.write('POST', 'stall-timeout', { waitMs })
   backup = (options: { readonly stale: boolean }): AsyncGenerator<BackupLine> =>
     this.#api.lines('backup', { consistency: options.stale ? 'local' : null })
   recovery = (): Promise<RecoveryView> => this.#api.one('recovery')

@@ -17,6 +17,8 @@ import type { Chaos, Fault } from './fault.ts'
 type WatchDisks = (onChange: (problem: DiskProblem | null) => void) => () => void
 
 export type BreakableNode = Chaos & {
+  /** Whether the node is cut off from all others. Its machine must then seem gone, instead of its daemon stalled. */
+  isIsolated(): boolean
   breakTransport(transport: Transport): Transport
   breakClock(clock: Clock): Clock
   breakDisks(watch: WatchDisks): WatchDisks
@@ -64,6 +66,7 @@ export const createChaos = ({
       active.set(fault.type, { fault, cancel: clock.after(forMs, () => end(fault.type)) })
       if (fault.type === 'disk-full') onDisk()
     },
+    isIsolated: () => faultOf('cut-off')?.from === null,
     breakTransport: transport =>
       brokenTransport(transport, { clock, isCutOff, delayMs: () => faultOf('slow')?.delayMs ?? 0 }),
     breakClock: base => ({ ...base, wallMs: () => base.wallMs() + (faultOf('clock')?.shiftMs ?? 0) }),
@@ -122,7 +125,14 @@ export const openTransport = async (
   { privateKey }: Identity,
   { clock, log }: { readonly clock: Clock; readonly log: Log },
 ): Promise<OpenedTransport> => {
-  const transport = await createLibp2pTransport({ privateKey, listen: formatHostPort(listen), clock, log })
   const chaos = labels.chaos === 'allowed' ? createChaos({ clock, log }) : null
+  const isIsolated = (): boolean => chaos?.isIsolated() === true
+  const transport = await createLibp2pTransport({
+    privateKey,
+    listen: formatHostPort(listen),
+    clock,
+    log,
+    isIsolated,
+  })
   return { transport: chaos?.breakTransport(transport) ?? transport, chaos }
 }

@@ -3,7 +3,7 @@
 export type Fault =
   /** The daemon is killed, and restarts after the duration. Containers keep running. */
   | { readonly type: 'kill' }
-  /** The daemon is suspended with SIGSTOP, as if the machine hung. */
+  /** The daemon is suspended with SIGSTOP, as if it hung. Its machine still responds. */
   | { readonly type: 'pause' }
   /** A network partition: messages to and from the nodes in `from` are dropped. Null means all nodes. */
   | { readonly type: 'cut-off'; readonly from: readonly string[] | null }

@@ -18,6 +18,7 @@ const SENDERS = {
   'cluster/SetVoters': 'member',
   'cluster/SetZoneLoss': 'member',
   'cluster/SetRegionLoss': 'member',
+  'cluster/SetStallTimeout': 'member',
   'cluster/SetMachines': 'member',
   'cluster/TrackMachines': 'leader',
   'cluster/ShareKeys': 'member',
@@ -30,6 +31,7 @@ const SENDERS = {
   'node/Stop': 'subject',
   'node/Verdict': 'leader',
   'node/SetDisk': 'leader',
+  'node/SetStalled': 'leader',
   'node/Fence': 'leader',
   'node/Drain': 'member',
   'node/Activate': 'member',
@@ -124,6 +126,7 @@ const isActor = (value: unknown): value is Actor =>
 export const mayPropose = (from: PeerId, { command, by }: Pick<Request, 'command' | 'by'>): boolean => {
   if (by !== undefined && by.node !== from) return false
   if (command.type === 'node/Drain' && command.ailing !== undefined) return false
+  if (command.type === 'node/Activate' && command.recovered !== undefined) return false
   if (command.type === 'cluster/Upgrade' && command.protocol > PROTOCOL) return false
   if (command.type === 'group/Apply')
     return (

@@ -1,6 +1,7 @@
 /**
- * Runs on the leader. Automatically drains a node that has been unhealthy for a while (`health/auto-drain.ts` has the
- * rules). Also copies the nodes' disk problems (full or failed) from gossip to the Raft log.
+ * Runs on the leader. Automatically drains a node that has been unhealthy for a while, and activates it when it has
+ * recovered (`health/auto-drain.ts` has the rules). Also
+ * copies the nodes' disk problems (full or failed) from gossip to the Raft log.
  */
 import type { Member } from '../../gossip/index.ts'
 import {
@@ -9,13 +10,14 @@ import {
   findDrainBlocker,
   isDrainOverridden,
   type NodeId,
+  protocolLevel,
   type State,
 } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
 import { pipeEnd } from '../actor/pipe-end.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import { diskProblemOf } from '../membership/metadata/disk-latency.ts'
-import { AutoDrain, type NodeCondition } from './health/auto-drain.ts'
+import { AutoDrain, AutoReturn, type NodeCondition } from './health/auto-drain.ts'
 import { scoreAllNodes } from './health/cluster-health.ts'
 
 export type AutoDrainDeps = {
@@ -32,7 +34,8 @@ const SUBMIT_TIMEOUT_MS = 5_000
 
 export const autoDrainActor = ({ consensus, members }: AutoDrainDeps): Behavior<AutoDrainMessage> => {
   const autoDrain = new AutoDrain()
-  /** Keys of the commands in flight: at most one drain, and one disk report per node. */
+  const autoReturn = new AutoReturn()
+  /** Keys of the commands in flight: at most one drain, one activation, and one disk report per node. */
   const writing = new Set<string>()
 
   const write = (key: string, command: Command, ctx: ActorContext<AutoDrainMessage>): void => {
@@ -51,7 +54,13 @@ export const autoDrainActor = ({ consensus, members }: AutoDrainDeps): Behavior<
   const checkHealth = (state: State, ctx: ActorContext<AutoDrainMessage>): void => {
     if (writing.has('drain')) return
     const atMs = ctx.wallMs()
-    const drain = autoDrain.check(listConditions(state, members(), atMs), {
+    const conditions = listConditions(state, members(), atMs)
+    // Older members would take the activation for an operator's, which also ends an operator's drain.
+    const mayReturn = !writing.has('activate') && protocolLevel(state) >= 5
+    const recovered = mayReturn ? autoReturn.check(conditions, ctx.monotonicMs()) : null
+    if (recovered !== null)
+      write('activate', { type: 'node/Activate', atMs, id: recovered as NodeId, recovered: true }, ctx)
+    const drain = autoDrain.check(conditions, {
       nowMs: ctx.monotonicMs(),
       whyNot: id => findDrainBlocker(state, id as NodeId, atMs),
     })
@@ -106,7 +115,7 @@ const listConditions = (
     return {
       id,
       ...health,
-      isAlive: node.state === 'alive',
+      isAlive: node.state === 'alive' && !node.stalled,
       isDrained: !node.schedulable,
       isAutoDrained: node.ailing !== undefined,
       isOverridden: isDrainOverridden(node, nowMs),

@@ -14,7 +14,11 @@ import { autoDrainActor } from './auto-drain.actor.ts'
 import { type AutoscalerDeps, autoscalerActor } from './autoscaler.actor.ts'
 import { type MachinesDeps, machinesActor } from './cluster-autoscaler.actor.ts'
 import { fencingActor } from './fencing.actor.ts'
-import { type NodeLifecycleMessage, nodeLifecycleActor } from './node-lifecycle.actor.ts'
+import {
+  type NodeLifecycleDeps,
+  type NodeLifecycleMessage,
+  nodeLifecycleActor,
+} from './node-lifecycle.actor.ts'
 import { plannerActor } from './planner.actor.ts'
 import { terminationActor } from './termination-notice.actor.ts'
 import type { VoteReasons } from './vote-reasons.ts'
@@ -35,6 +39,8 @@ export type ControllerDeps = {
   readonly members: () => readonly Member[]
   /** The members that gossip suspects, each with the members that have confirmed the suspicion. */
   readonly suspicions: () => readonly SuspicionStatus[]
+  /** Probes a node's machine, to tell a stalled daemon from a dead machine. */
+  readonly probeHost: NodeLifecycleDeps['probeHost']
   /** Returns a new random seed for each scheduling plan, to break ties between equally good nodes. */
   readonly seed: () => number
   /** Resource offers for Mesos frameworks. If absent, no offers are made. */

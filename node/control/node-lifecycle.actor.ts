@@ -1,24 +1,35 @@
 /**
  * The node lifecycle controller. Runs on the leader, and declares nodes dead or alive. The rules are in
- * `node-lifecycle.ts` and `mass-failure.ts`.
+ * `node-lifecycle.ts`, `stalls.ts` and `mass-failure.ts`.
  */
 import type { Member, MemberState, SuspicionStatus } from '../../gossip/index.ts'
 import {
+  type Command,
   formatStopped,
   isPastNotice,
   type Node,
   type NodeId,
   podsKeptMsOf,
+  protocolLevel,
   regionLossMsOf,
   regionOf,
   type State,
+  stallTimeoutMsOf,
   zoneLossMsOf,
 } from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
 import { pipeEnd } from '../actor/pipe-end.ts'
 import type { Consensus, ConsensusStatus } from '../consensus/consensus.ts'
+import type { HostResponse, Transport } from '../transport/transport.ts'
 import { MassFailureDelay } from './mass-failure.ts'
-import { type NodeObservation, type NodeStateChange, nodeStateChanges, zoneOf } from './node-lifecycle.ts'
+import {
+  isRecentlyActive,
+  type NodeObservation,
+  type NodeStateChange,
+  nodeStateChanges,
+  zoneOf,
+} from './node-lifecycle.ts'
+import { formatStall, type HostProbe, Stalls } from './stalls.ts'
 import type { VoterMessage } from './voter-selection.actor.ts'
 
 export type NodeLifecycleDeps = {
@@ -26,6 +37,7 @@ export type NodeLifecycleDeps = {
   readonly consensus: Pick<Consensus, 'state' | 'status' | 'submit' | 'ask'>
   readonly members: () => readonly Member[]
   readonly suspicions: () => readonly SuspicionStatus[]
+  readonly probeHost: Transport['probeHost']
   /** The actor that selects the voters. It is triggered after each check of the nodes. */
   readonly voterSelector: ActorRef<VoterMessage>
 }
@@ -36,6 +48,7 @@ export type NodeLifecycleMessage =
   /** The state of a member has changed in gossip. */
   | { readonly type: 'nodeLifecycle/MembersChanged' }
   | { readonly type: 'nodeLifecycle/Submitted'; readonly id: string }
+  | { readonly type: 'nodeLifecycle/Probed'; readonly probe: HostProbe; readonly response: HostResponse }
 
 const CHECK_MS = 100
 /**
@@ -49,9 +62,10 @@ const SUBMIT_TIMEOUT_MS = 5_000
 
 export const nodeLifecycleActor = (deps: NodeLifecycleDeps): Behavior<NodeLifecycleMessage> => {
   const { id, consensus } = deps
-  /** Nodes with a verdict in flight. */
+  /** Nodes with a command in flight. */
   const submitting = new Set<string>()
   const massFailureDelay = new MassFailureDelay()
+  const stalls = new Stalls()
   const stoppedNodes = new StoppedNodes()
   /** For each gracefully stopped node, how much longer its pods stay assigned to it. */
   let graceLeftMs: ReadonlyMap<string, number> = new Map()
@@ -61,9 +75,18 @@ export const nodeLifecycleActor = (deps: NodeLifecycleDeps): Behavior<NodeLifecy
   let cancelCheck = (): void => undefined
   let leadingSinceMs = 0
 
+  const write = (
+    command: Command & { readonly id: NodeId },
+    ctx: ActorContext<NodeLifecycleMessage>,
+  ): void => {
+    submitting.add(command.id)
+    const submitted = { type: 'nodeLifecycle/Submitted', id: command.id } as const
+    const work = consensus.submit(command, { timeoutMs: SUBMIT_TIMEOUT_MS })
+    pipeEnd(ctx, work, submitted, 'failed to commit node state', { id: command.id })
+  }
+
   const submit = (change: NodeStateChange, ctx: ActorContext<NodeLifecycleMessage>): void => {
     if (submitting.has(change.id)) return
-    submitting.add(change.id)
     ctx.log.info('node state changed', { ...change })
     const isCounted = change.state === 'dead'
     const command = {
@@ -74,9 +97,54 @@ export const nodeLifecycleActor = (deps: NodeLifecycleDeps): Behavior<NodeLifecy
       reason: change.reason,
       ...(isCounted ? { counted: true as const } : {}),
     } as const
-    const submitted = { type: 'nodeLifecycle/Submitted', id: change.id } as const
-    const work = consensus.submit(command, { timeoutMs: SUBMIT_TIMEOUT_MS })
-    pipeEnd(ctx, work, submitted, 'failed to commit node state', { id: change.id })
+    write(command, ctx)
+  }
+
+  const isMarked = (node: string): boolean => consensus.state().nodes.get(node as NodeId)?.stalled === true
+
+  /** Records in the log whether a node is stalled, so that it gets no new pods. Older members would not understand it. */
+  const mark = (node: string, isStalled: boolean, ctx: ActorContext<NodeLifecycleMessage>): void => {
+    if (submitting.has(node) || isMarked(node) === isStalled || protocolLevel(consensus.state()) < 5) return
+    write({ type: 'node/SetStalled', atMs: ctx.wallMs(), id: node as NodeId, isStalled }, ctx)
+  }
+
+  /** Probes the machines of unreachable nodes, and clears the mark of each stalled node that responds again. */
+  const watchStalls = (
+    nodes: readonly NodeObservation[],
+    nowMs: number,
+    ctx: ActorContext<NodeLifecycleMessage>,
+  ): void => {
+    for (const probe of stalls.check(nodes, {
+      timeoutMs: stallTimeoutMsOf(consensus.state().cluster),
+      nowMs,
+    })) {
+      const probed = (response: HostResponse) => ({ type: 'nodeLifecycle/Probed', probe, response }) as const
+      ctx.pipe(deps.probeHost(probe.id), probed, () => probed('silent'))
+    }
+    for (const node of nodes)
+      if (node.state === 'alive' && node.gossip === 'alive' && isRecentlyActive(node))
+        mark(node.id, false, ctx)
+  }
+
+  /** Withholds the deaths of nodes whose machine is up, or may be, and marks the stalled ones. */
+  const delayStalled = (
+    changes: readonly NodeStateChange[],
+    nowMs: number,
+    ctx: ActorContext<NodeLifecycleMessage>,
+  ) => {
+    const rest: NodeStateChange[] = []
+    const waiting = new Map<string, string>()
+    for (const change of changes) {
+      const stall = stalls.of(change.id, nowMs)
+      if (stall.type === 'none') rest.push(change)
+      if (stall.type !== 'stalled') continue
+      // The mark precedes the verdict even with a very short timeout, because only one command is in flight per node.
+      mark(change.id, true, ctx)
+      if (stall.leftMs > 0) waiting.set(change.id, formatStall(stall.leftMs))
+      else
+        rest.push({ ...change, reason: `${change.reason}; its daemon is stalled beyond the stall timeout` })
+    }
+    return { rest, waiting }
   }
 
   /** When this leader first saw each node that has joined but has not yet committed an entry of its own. */
@@ -125,14 +193,24 @@ export const nodeLifecycleActor = (deps: NodeLifecycleDeps): Behavior<NodeLifecy
     cancelCheck = ctx.after(delayMs, { type: 'nodeLifecycle/Check' })
   }
 
+  const checkSoon = (ctx: ActorContext<NodeLifecycleMessage>): void => {
+    if (!isCheckDue) ctx.after(DEBOUNCE_MS, { type: 'nodeLifecycle/CheckOnce' })
+    isCheckDue = true
+  }
+
   const check = (ctx: ActorContext<NodeLifecycleMessage>): void => {
     const status = consensus.status()
     if (status.role !== 'leader') return checkAfter(CHECK_MS, ctx)
     const nowMs = ctx.monotonicMs()
     graceLeftMs = stoppedNodes.check(consensus.state(), { nowMs, wallMs: ctx.wallMs() })
     const nodes = observe(status, nowMs)
-    checkAfter(nodes.every(isHealthy) ? CHECK_HEALTHY_MS : CHECK_MS, ctx)
-    const suspects = new Set(nodes.filter(node => !isHealthy(node)).map(node => node.id))
+    const suspects = new Set(
+      nodes
+        .filter(node => !isHealthy(node) || (node.state === 'alive' && isMarked(node.id)))
+        .map(node => node.id),
+    )
+    checkAfter(suspects.size === 0 ? CHECK_HEALTHY_MS : CHECK_MS, ctx)
+    watchStalls(nodes, nowMs, ctx)
     // A follower that replicates through a relay rarely responds to the leader, so the leader probes it directly.
     if (suspects.size > 0)
       for (const { id, progress } of status.followers)
@@ -140,23 +218,28 @@ export const nodeLifecycleActor = (deps: NodeLifecycleDeps): Behavior<NodeLifecy
     // A leader that is shutting down declares no node dead, because other nodes may be shutting down with it.
     const hasQuorum = status.hasQuorum && !graceLeftMs.has(id)
     const leadingMs = nowMs - leadingSinceMs
+    const changes = nodeStateChanges(nodes, {
+      self: id,
+      leadingMs,
+      hasQuorum,
+      unknownGraceMs: UNKNOWN_GRACE_MS,
+    })
+      // A node past its termination time (a spot interruption) may run for a few more seconds, and must not be revived.
+      .filter(({ id: other }) => !isPastNotice(consensus.state().nodes.get(other as NodeId)!, ctx.wallMs()))
+    const { rest, waiting } = delayStalled(changes, nowMs, ctx)
     const { due, delayed } = massFailureDelay.check({
       self: id,
-      nodes,
-      changes: nodeStateChanges(nodes, { self: id, leadingMs, hasQuorum, unknownGraceMs: UNKNOWN_GRACE_MS })
-        // A node past its termination time (a spot interruption) may run for a few more seconds, and must not be
-        // revived.
-        .filter(
-          ({ id: other }) => !isPastNotice(consensus.state().nodes.get(other as NodeId)!, ctx.wallMs()),
-        ),
+      // The leader reaches the machine of a stalled node, so that node is no sign of a network or zone failure.
+      nodes: nodes.filter(node => !waiting.has(node.id)),
+      changes: rest,
       isSound: hasQuorum && status.unfit !== 'loop',
       zoneLossMs: zoneLossMsOf(consensus.state().cluster),
       regionLossMs: regionLossMsOf(consensus.state().cluster),
       nowMs,
     })
-    for (const [node, reason] of delayed)
+    for (const [node, reason] of [...delayed, ...waiting])
       if (!delayReasons.has(node)) ctx.log.warn('node not declared dead yet', { id: node, reason })
-    delayReasons = new Map([...delayed, ...delayReasonsOf(graceLeftMs)])
+    delayReasons = new Map([...delayed, ...waiting, ...delayReasonsOf(graceLeftMs)])
     for (const change of due) submit(change, ctx)
     const stopped = new Set(graceLeftMs.keys())
     deps.voterSelector.send({ type: 'voterSelection/Check', stopped, delayReasons })
@@ -172,12 +255,13 @@ export const nodeLifecycleActor = (deps: NodeLifecycleDeps): Behavior<NodeLifecy
         case 'nodeLifecycle/Check':
           return check(ctx)
         case 'nodeLifecycle/MembersChanged':
-          if (!isCheckDue) ctx.after(DEBOUNCE_MS, { type: 'nodeLifecycle/CheckOnce' })
-          isCheckDue = true
-          return
+          return checkSoon(ctx)
         case 'nodeLifecycle/CheckOnce':
           isCheckDue = false
           return check(ctx)
+        case 'nodeLifecycle/Probed':
+          if (stalls.noteResponse(message.probe, message.response, ctx.monotonicMs())) checkSoon(ctx)
+          return
         case 'nodeLifecycle/Submitted':
           return void submitting.delete(message.id)
       }

@@ -1,7 +1,8 @@
 /**
  * Decides which nodes qualify to be declared dead, or alive again. A death requires three signals: gossip reports the
  * node dead, the leader has a quorum but no Raft contact with it, and another node's probe of it has failed. So one
- * rumor, one reporter or one broken link is not enough. This file is pure; `mass-failure.ts` may delay the verdicts.
+ * rumor, one reporter or one broken link is not enough. This file is pure; `stalls.ts` and `mass-failure.ts` may
+ * delay the verdicts.
  */
 import type { MemberState } from '../../gossip/index.ts'
 import type { Node, NodeState } from '../../scheduler/index.ts'

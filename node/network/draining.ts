@@ -29,7 +29,7 @@ const PROPAGATION_MS = 1_000
 /** The same for a single-machine cluster, including the update of the kernel rules. */
 const ONE_MACHINE_MS = 300
 /**
- * How long to wait for a node whose daemon is restarting. Its kernel rules route to the pod until the daemon is back.
+ * How long to wait for a node whose daemon is restarting or stalled. Its kernel rules route to the pod until the daemon is back.
  */
 const RESTART_MS_MAX = 10_000
 /** The time for this node's own proxy to stop routing to the pod. */
@@ -74,10 +74,11 @@ export const propagationMs = (state: Rows, pod: Pod): number | null => {
   return others.every(({ address }) => isLoopback(address)) ? ONE_MACHINE_MS : PROPAGATION_MS
 }
 
-/** Whether the daemon of a node other than the pod's own is restarting. */
+/** Whether the daemon of a node other than the pod's own is restarting or stalled. */
 const hasRestartingNode = ({ nodes }: Rows, pod: Pod): boolean =>
   [...nodes.values()].some(
-    ({ id, state, stopped }) => id !== pod.node && state === 'alive' && stopped !== undefined,
+    ({ id, state, stopped, stalled }) =>
+      id !== pod.node && state === 'alive' && (stopped !== undefined || stalled),
   )
 
 /** Whether the pod's namespace has a standalone service with a selector, which might select the pod. */

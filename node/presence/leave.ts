@@ -57,7 +57,7 @@ export const createLeaving = (deps: LeavingDeps): Leaving => {
     const { nodes } = consensus.state()
     const hasTransferee = voters.some(voter => {
       const node = nodes.get(voter as NodeId)
-      return voter !== id && node?.state === 'alive' && node.stopped === undefined
+      return voter !== id && node?.state === 'alive' && node.stopped === undefined && !node.stalled
     })
     if (role !== 'leader' || !hasTransferee) return
     await consensus

@@ -33,7 +33,7 @@ const VOLUMES_NAMED_MAX = 5
  */
 export const moveAway = async ({ id, consensus, clock, by }: MoveAway): Promise<void> => {
   const others = [...consensus.state().nodes.values()].filter(
-    node => node.id !== id && node.state === 'alive' && node.stopped === undefined,
+    node => node.id !== id && node.state === 'alive' && node.stopped === undefined && !node.stalled,
   )
   if (others.length === 0) {
     throw new Failure('E_CONFLICT', {

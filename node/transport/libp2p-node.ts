@@ -12,6 +12,7 @@ import { yamux } from '@libp2p/yamux'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { Hello, type HelloComponents, type Registrar } from './hello.ts'
+import { LISTEN_BACKLOG } from './host-probe.ts'
 import { noiseCrypto } from './noise-crypto.ts'
 import { GOSSIPSUB, gossipService } from './pubsub.ts'
 import { coalesceWrites } from './write-coalescing.ts'
@@ -81,7 +82,9 @@ export const createNode = async ({ privateKey, listen, gater, isMember }: NodeOp
     addresses: { listen: [listen] },
     // Socket timeouts are off, because they would require keep-alive traffic. `idle.ts` closes idle connections, and
     // `links.ts` closes those of non-members.
-    transports: [tcp({ inboundSocketInactivityTimeout: 0, outboundSocketInactivityTimeout: 0 })],
+    transports: [
+      tcp({ inboundSocketInactivityTimeout: 0, outboundSocketInactivityTimeout: 0, backlog: LISTEN_BACKLOG }),
+    ],
     connectionEncrypters: [components => coalesceWrites(noise({ crypto: noiseCrypto })(components))],
     streamMuxers: [
       yamux({

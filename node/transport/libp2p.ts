@@ -5,6 +5,7 @@ import { Failure, messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
 import { PeerCalls } from './calls/peer-calls.ts'
 import { advertisedAddresses, hostPortOf, listenFailure, multiaddrOf } from './host-port.ts'
+import { bestResponse, probeAddress } from './host-probe.ts'
 import { IdleConnections } from './idle.ts'
 import { KeepAlive, PING_TIMEOUT_MS } from './keep-alive.ts'
 import type { Node } from './libp2p-node.ts'
@@ -12,7 +13,7 @@ import { type CloseCause, CONFIRM_MS_MAX, type Link, Links } from './links.ts'
 import { Messenger } from './messenger.ts'
 import { PeerConnector } from './peer-connector.ts'
 import { RateLimits } from './rate-limits.ts'
-import type { Channel, PeerEvent, PeerId, Topic, Transport } from './transport.ts'
+import type { Channel, HostResponse, PeerEvent, PeerId, Topic, Transport } from './transport.ts'
 import { Violations } from './violations.ts'
 
 export type Libp2pOptions = {
@@ -23,6 +24,8 @@ export type Libp2pOptions = {
   readonly log: Log
   /** Returns a number in [0, 1), for backoff jitter. */
   readonly random?: () => number
+  /** Fault injection: while this returns true, inbound connections are closed before the handshake. */
+  readonly isIsolated?: () => boolean
 }
 
 export type TransportCounters = {
@@ -76,6 +79,7 @@ export class Libp2pTransport implements Transport {
       onClosed: (link, cause) => this.#closed(link, cause),
       isMemberHost: host => this.#connector.isMemberHost(host),
       isBanned: peer => limits.isBanned(peer),
+      isIsolated: options.isIsolated,
     })
     this.#connector = new PeerConnector({
       self,
@@ -206,6 +210,13 @@ export class Libp2pTransport implements Transport {
   setPersistentPeers(peers: ReadonlySet<PeerId> | null): void {
     this.#idle.keep(peers)
     this.#connector.keep(peers)
+  }
+
+  async probeHost(peer: PeerId): Promise<HostResponse> {
+    const addresses = this.#connector.hostAddressesOf(peer, this.addresses())
+    return bestResponse(
+      await Promise.all(addresses.map(address => probeAddress(address, this.#options.clock))),
+    )
   }
 
   near(): ReadonlySet<PeerId> {

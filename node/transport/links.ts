@@ -52,6 +52,8 @@ export type LinksOptions = {
   readonly isMemberHost: (host: string) => boolean
   /** Whether a member is temporarily banned for exceeding its rate limit. */
   readonly isBanned: (peer: PeerId) => boolean
+  /** Whether an injected fault rejects all inbound connections. */
+  readonly isIsolated?: (() => boolean) | undefined
 }
 
 /** The remote address of a connection. */
@@ -203,11 +205,11 @@ export class Links {
 
   /** Returns the connection gater. Without one, libp2p accepts every connection. */
   gater(): ConnectionGater {
-    const { isMemberHost } = this.#options
+    const { isMemberHost, isIsolated } = this.#options
     return {
       denyInboundConnection: connection => {
         const host = hostOf(connection)
-        return this.#nonMembers.isFlooding(host) && !isMemberHost(host)
+        return isIsolated?.() === true || (this.#nonMembers.isFlooding(host) && !isMemberHost(host))
       },
       denyOutboundConnection: peer => this.#deniesDial(peer.toString()),
       denyInboundEncryptedConnection: (peer, connection) => this.#deniesInbound(peer.toString(), connection),

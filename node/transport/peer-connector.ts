@@ -90,6 +90,14 @@ export class PeerConnector<Connection> {
     this.#lastGood.set(peer, address)
   }
 
+  /**
+   * The addresses that identify the peer's machine. Machines behind separate NATs may advertise the same private
+   * address, so this node's `own` addresses are left out.
+   */
+  hostAddressesOf(peer: PeerId, own: readonly string[]): readonly string[] {
+    return this.#addressesOf(peer).filter(address => !own.includes(address))
+  }
+
   /** Whether a member has an address on this host. */
   isMemberHost(host: string): boolean {
     return [...this.#addresses].some(

@@ -39,6 +39,12 @@ export type PeerEvent =
       readonly cause: 'closed' | 'refused' | 'timeout' | 'idle'
     }
 
+/**
+ * How a peer's machine responds to a TCP handshake. `accepted`: a process listens, although it may be stalled.
+ * `refused`: the machine is up, but the daemon is gone. `silent`: the machine is off or unreachable.
+ */
+export type HostResponse = 'accepted' | 'refused' | 'silent'
+
 /** An inbound RPC, as its handler receives it. */
 export type Call = {
   readonly from: PeerId
@@ -125,6 +131,8 @@ export type Transport = {
   setPersistentPeers(peers: ReadonlySet<PeerId> | null): void
   /** Replaces a peer's known addresses (`host:port`, in order of preference). */
   setAddresses(peer: PeerId, addresses: readonly string[]): void
+  /** Probes the machine of an admitted peer at all its addresses, without any help from its daemon. Never throws. */
+  probeHost(peer: PeerId): Promise<HostResponse>
   onPeer(handler: (event: PeerEvent) => void): void
   /** Admitted peers with a live connection. */
   connected(): ReadonlySet<PeerId>

@@ -14,6 +14,7 @@ import {
   initCluster,
   revokeToken,
   setRegionLoss,
+  setStallTimeout,
   setVoters,
   setZoneLoss,
 } from './cluster/access.ts'
@@ -27,6 +28,7 @@ import {
   raiseProtocols,
   setDisk,
   setNodeState,
+  setStalled,
   stopNode,
   updateNode,
 } from './cluster/nodes.ts'
@@ -134,6 +136,8 @@ const dispatch = (tables: Tables, { command, requestId }: Request, step: ApplyCo
       return setZoneLoss(tables, command)
     case 'cluster/SetRegionLoss':
       return setRegionLoss(tables, command)
+    case 'cluster/SetStallTimeout':
+      return setStallTimeout(tables, command)
     case 'cluster/SetMachines':
       return setMachines(tables, command)
     case 'cluster/TrackMachines':
@@ -156,6 +160,8 @@ const dispatch = (tables: Tables, { command, requestId }: Request, step: ApplyCo
       return stopNode(tables, command, step)
     case 'node/SetDisk':
       return setDisk(tables, command, step)
+    case 'node/SetStalled':
+      return setStalled(tables, command, step)
     case 'node/Verdict':
       return setNodeState(tables, command, step)
     case 'node/Fence':

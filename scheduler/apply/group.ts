@@ -16,6 +16,7 @@ const GROUPABLE: Readonly<Record<GroupableType, true>> = {
   'cluster/SetVoters': true,
   'cluster/SetZoneLoss': true,
   'cluster/SetRegionLoss': true,
+  'cluster/SetStallTimeout': true,
   'token/Create': true,
   'token/Revoke': true,
   'node/Drain': true,

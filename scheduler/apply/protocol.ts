@@ -53,6 +53,7 @@ type Proposal = {
   readonly type: CommandType
   readonly spec?: object
   readonly withinMs?: number
+  readonly recovered?: true
   readonly commands?: readonly Proposal[]
 }
 
@@ -70,7 +71,10 @@ export const newPartOf = (command: Proposal): NewPart | null => {
   return what === null ? null : { what, protocol: 4 }
 }
 
-const partOfProtocol5 = ({ spec, commands = [] }: Proposal): string | null => {
+const partOfProtocol5 = ({ type, recovered, spec, commands = [] }: Proposal): string | null => {
+  if (type === 'cluster/SetStallTimeout') return 'the stall timeout'
+  if (type === 'node/SetStalled') return 'stalled nodes'
+  if (recovered) return 'the automatic end of a drain'
   for (const command of commands) {
     const what = partOfProtocol5(command)
     if (what !== null) return what

@@ -53,6 +53,7 @@ const isSettled = (state: State, workload: Workload, pod: Pod): boolean => {
     node.state === 'alive' &&
     node.schedulable &&
     node.stopped === undefined &&
+    node.stalled === undefined &&
     !isOutdated(pod, workload) &&
     !isMisplaced(workload, node)
   )

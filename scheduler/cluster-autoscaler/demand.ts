@@ -123,7 +123,15 @@ const buildTemplate = ({ nodes, tokens }: State): Node | null => {
   const labels = commonLabels(
     elastic.length > 0 ? elastic.map(node => node.labels) : granted.map(token => token.labels),
   )
-  const { cordoned: _c, ailing: _a, stopped: _s, diskProblem: _d, losses: _l, ...rest } = template
+  const {
+    cordoned: _c,
+    ailing: _a,
+    stopped: _s,
+    stalled: _t,
+    diskProblem: _d,
+    losses: _l,
+    ...rest
+  } = template
   return { ...rest, labels: { [ELASTIC]: 'yes', ...labels }, state: 'alive', schedulable: true }
 }
 

@@ -199,6 +199,16 @@ const nodePhrases = (
           : `${diskMessage(problem)}: it gets no new pods`
       return [{ subject, verb: 'disk', text }]
     }
+    case 'node/SetStalled':
+      return command.isStalled
+        ? [
+            {
+              subject,
+              verb: 'stalled',
+              text: 'its machine responds, but its daemon does not: its pods are kept',
+            },
+          ]
+        : [{ subject, verb: 'alive', text: 'its daemon responds again' }]
     case 'node/Verdict':
       return [{ subject, verb: after.state, text: command.reason }]
     case 'node/Drain':
@@ -213,7 +223,7 @@ const nodePhrases = (
         },
       ]
     case 'node/Activate':
-      return [{ subject, verb: 'activated' }]
+      return [{ subject, verb: 'activated', text: command.recovered ? 'it is healthy again' : '' }]
     case 'node/Leave':
       return [{ subject, verb: 'left' }]
     case 'node/Set':
@@ -222,7 +232,8 @@ const nodePhrases = (
         : [{ subject, verb: after.cordoned ? 'cordoned' : 'uncordoned' }]
     default:
       if (before.state !== 'alive') return [{ subject, verb: 'alive', text: 'it is reachable again' }]
-      if (before.stopped !== undefined) return [{ subject, verb: 'alive', text: 'it is running again' }]
+      if (before.stopped !== undefined || before.stalled)
+        return [{ subject, verb: 'alive', text: 'it is running again' }]
       if (before.address === after.address && !isSame(before.network?.failures, after.network?.failures))
         return reloadPhrases(subject, before.network?.failures, after.network?.failures)
       return [{ subject, verb: 'changed', text: `now at ${after.address}` }]
@@ -276,6 +287,14 @@ const clusterPhrases = (
           : `the pods of a lost ${domain} are rescheduled after ${durationOf(command.waitMs)}`
       return [{ subject, verb: 'changed', text }]
     }
+    case 'cluster/SetStallTimeout':
+      return [
+        {
+          subject,
+          verb: 'changed',
+          text: `a stalled node is declared dead after ${durationOf(command.waitMs)}`,
+        },
+      ]
     case 'cluster/SetMachines':
     case 'cluster/TrackMachines':
       return machinePhrases(before?.machines, after?.machines)

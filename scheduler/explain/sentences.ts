@@ -47,6 +47,8 @@ export const nodeSentence = (node: Node, nowMs: number): string => {
     return `${name} ${stopped === undefined ? 'is dead' : 'was stopped and is not back'}${schedulable ? '' : ', and was drained'}`
   const leftMs = podsKeptMsOf(node, nowMs)
   if (leftMs !== null) return `${name} is ${formatStopped(leftMs)}${schedulable ? '' : ', and it is drained'}`
+  if (node.stalled)
+    return `${name} is stalled${schedulable ? '' : ' and drained'}: its daemon does not respond, so it keeps its pods and gets no new ones`
   const by = ailing === undefined ? '' : ` automatically because it is unhealthy (${ailing})`
   return `${name} is alive${schedulable ? '' : ` and drained${by}: it gets no new pods`}`
 }

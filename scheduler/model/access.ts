@@ -57,6 +57,8 @@ export type Cluster = {
    * REGION_LOSS_MS_DEFAULT.
    */
   readonly regionLossMs?: number | null
+  /** How long to wait for a stalled node before declaring it dead. Defaults to STALL_TIMEOUT_MS_DEFAULT. */
+  readonly stallTimeoutMs?: number
   /** The cluster autoscaler's settings and requests. Absent if cluster autoscaling is off. */
   readonly machines?: Machines
   /**

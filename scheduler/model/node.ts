@@ -99,6 +99,11 @@ export type Node = {
    */
   readonly stopped?: { readonly atMs: number; readonly keepPodsMs: number }
   /**
+   * Set by the leader while the daemon does not respond, but its machine does (rules/pods/stalled-node.ts). The node
+   * keeps its pods and gets no new ones. It stays set if the node is then declared dead.
+   */
+  readonly stalled?: true
+  /**
    * A lower bound for how long the node has been unreachable, used for fencing. The leader records it only when a pod
    * lease depends on it (rules/pods/lease.ts). Absent means 0, as for a live node.
    */

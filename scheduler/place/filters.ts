@@ -36,6 +36,14 @@ const stoppedFilter: Filter = (_request, columns) =>
     'start the stopped node again',
   )
 
+const stalledFilter: Filter = (_request, columns) =>
+  nodeCheck(
+    columns,
+    node => node.stalled === undefined,
+    ['is stalled', 'are stalled'],
+    'wait until the daemon of the stalled node responds again',
+  )
+
 const diskFilter: Filter = (_request, columns) =>
   nodeCheck(
     columns,
@@ -166,6 +174,7 @@ const maxPerNodeFilter: Filter = ({ workload, liveCount }) => {
 export const FILTERS: readonly Filter[] = [
   aliveFilter,
   stoppedFilter,
+  stalledFilter,
   schedulableFilter,
   cordonFilter,
   taintFilter,

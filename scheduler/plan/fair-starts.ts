@@ -11,10 +11,12 @@ import type { Placements } from '../place/placement.ts'
 import { amount, cores } from '../primitives/phrases.ts'
 import type { StartAction } from '../reconcile/action.ts'
 import { resourceRequestsOf } from '../rules/nodes/capacity.ts'
+import { awaitsReplacement } from '../rules/pods/stalled-node.ts'
 import { count, type Group, groupsOf } from '../share/groups.ts'
 import { shareOut } from '../share/share-out.ts'
 import { hasShares, tenantOf, tenantsOf } from '../share/tenants.ts'
 import type { State } from '../state/state.ts'
+import { podsOfSlot } from '../state/tables.ts'
 
 const KEYS = ['cpuMillis', 'memoryBytes'] as const
 
@@ -40,7 +42,11 @@ export const withinLimits = (
     const group = groups.get(tenantOf(state, start.workload))
     if (!group || start.waitsFor !== undefined) return start
     const pod = requestOf(state, start)
-    const isExempt = start.replaces || start.hasMadeRoom || offered?.isOwn(start.workload)
+    const isExempt =
+      start.replaces ||
+      start.hasMadeRoom ||
+      offered?.isOwn(start.workload) ||
+      podsOfSlot(state, start.workload, start.slot).some(old => awaitsReplacement(state, old))
     const waitsFor = isExempt ? null : overLimitReason(groups, group, pod)
     if (waitsFor !== null) return { ...start, waitsFor }
     count(group, pod, pod)

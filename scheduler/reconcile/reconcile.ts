@@ -9,6 +9,7 @@ import { isDormant } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { compareText } from '../primitives/canonical.ts'
 import { lossReason, mayHaveLost } from '../rules/pods/lost-pods.ts'
+import { awaitsReplacement } from '../rules/pods/stalled-node.ts'
 import { isCurrent } from '../rules/slots/slot-view.ts'
 import { hasVolumes } from '../rules/workloads/volumes.ts'
 import { PLAN_CHANGES_MAX } from '../state/plan-changes.ts'
@@ -179,6 +180,8 @@ const losses = (state: State): ReconcileAction[] => {
     .flatMap(node => podsOfNode(state, node.id))
     .flatMap(pod => {
       const reason = lossReason(state, pod)
-      return reason === null ? [] : [{ type: 'lose', pod: pod.id, reason } as const]
+      return reason === null || awaitsReplacement(state, pod)
+        ? []
+        : [{ type: 'lose', pod: pod.id, reason } as const]
     })
 }

@@ -127,8 +127,8 @@ const needOfDrained = (review: Review, workload: Workload, view: SlotView, leavi
   const start = { ...startWhenDue(review, workload, view), phase: 'settled' } as const
   const pending = workload.pending.find(({ slot }) => slot === view.slot)
   const isRestarting = (other: Node): boolean =>
-    other.state === 'alive' && other.schedulable && other.stopped !== undefined
-  // An automatic drain never stops a pod without a replacement. Also wait while a node is restarting, because it may
+    other.state === 'alive' && other.schedulable && (other.stopped !== undefined || other.stalled === true)
+  // An automatic drain never stops a pod without a replacement. Also wait while a node is restarting or stalled, because it may
   // have capacity soon.
   if (pending === undefined || node.ailing !== undefined || [...state.nodes.values()].some(isRestarting))
     return start

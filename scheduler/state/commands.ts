@@ -33,6 +33,8 @@ type SingleCommand = { readonly atMs: number } & (
   /** Sets how long to wait before rescheduling the pods of a lost zone. Null means forever. */
   | { readonly type: 'cluster/SetZoneLoss'; readonly waitMs: number | null }
   | { readonly type: 'cluster/SetRegionLoss'; readonly waitMs: number | null }
+  /** Sets how long to wait for a stalled node before declaring it dead. */
+  | { readonly type: 'cluster/SetStallTimeout'; readonly waitMs: number }
   /** Configures the cluster autoscaler. Null turns it off. */
   | { readonly type: 'cluster/SetMachines'; readonly settings: MachineSettings | null }
   /** Sent by the leader. Replaces the cluster autoscaler's list of requests. */
@@ -107,6 +109,8 @@ type SingleCommand = { readonly atMs: number } & (
       readonly taints?: readonly Taint[]
       readonly cordoned?: boolean
     }
+  /** Sent by the leader when a node's daemon stalls, and when it responds again. */
+  | { readonly type: 'node/SetStalled'; readonly id: NodeId; readonly isStalled: boolean }
   /** Declares a node alive or dead. Only the leader sends it, based on gossip. */
   | {
       readonly type: 'node/Verdict'
@@ -137,7 +141,8 @@ type SingleCommand = { readonly atMs: number } & (
       readonly ailing?: string
       readonly withinMs?: number
     }
-  | { readonly type: 'node/Activate'; readonly id: NodeId }
+  /** With `recovered`, the leader ends an automatic drain. That is rejected for any other drain. */
+  | { readonly type: 'node/Activate'; readonly id: NodeId; readonly recovered?: true }
   /** Sent by a node that leaves, or by an operator who removes it. The node's identity can never rejoin. */
   | { readonly type: 'node/Leave'; readonly id: NodeId }
   /**
@@ -232,6 +237,7 @@ export type GroupableType =
   | 'cluster/SetVoters'
   | 'cluster/SetZoneLoss'
   | 'cluster/SetRegionLoss'
+  | 'cluster/SetStallTimeout'
   | 'token/Create'
   | 'token/Revoke'
   | 'node/Drain'

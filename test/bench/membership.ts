@@ -153,11 +153,15 @@ const rowsOf = (count: number, ours: Measured, theirs: Measured): readonly Row[]
     ...FAULTS.flatMap(how => [
       row(`${how} ms`, measured => medianOf(alls(how)(measured))),
       row(`${how} ms, worst`, measured => Math.max(...alls(how)(measured))),
-      row(
-        `${how} ms, by the log`,
-        measured => medianOf(applied(how)(measured)),
-        measured => medianOf(alls(how)(measured)),
-      ),
+      ...(how === 'SIGSTOP'
+        ? []
+        : [
+            row(
+              `${how} ms, by the log`,
+              measured => medianOf(applied(how)(measured)),
+              measured => medianOf(alls(how)(measured)),
+            ),
+          ]),
     ]),
     row('false positives', measured => measured.falseAlarmCount),
     row('join ms, its start to the first', ({ joins }) => medianOf(joins.map(join => join.firstMs))),

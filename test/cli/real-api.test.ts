@@ -127,6 +127,8 @@ test('write commands are applied, and rejected ones give the reason', async () =
   assert.match((await cli('zone-loss', '2d')).err, /up to a day/)
   assert.match(await ok('region-loss', '1m'), /pods of a lost region are rescheduled after 60 s/)
   assert.match((await cli('region-loss', '2d')).err, /up to a day/)
+  assert.match(await ok('stall-timeout', '2m'), /a stalled node is declared dead after 120 s/)
+  assert.match((await cli('stall-timeout', '1h')).err, /up to ten minutes/)
   const missing = await cli('scale', 'wbe=3')
   assert.is(missing.code, 3)
   assert.match(missing.err, /web/)

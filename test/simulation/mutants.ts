@@ -318,5 +318,14 @@ export const MUTANTS: readonly Mutant[] = [
     profile: 'partitions',
     only: 'single-accuser',
   },
+  {
+    name: 'stall-taken-for-death',
+    file: 'node/control/stalls.ts',
+    find: "outage.machine = 'up'",
+    replace: "outage.machine = 'down'",
+    why: 'a daemon that stalls for two seconds is declared dead, and its healthy pods are replaced',
+    profile: 'stalls',
+    only: 'stalls',
+  },
   ...POD_MUTANTS,
 ]

@@ -200,6 +200,12 @@ export const runPartitions = async (
       },
       name,
     )
+  // Some freezes then end before the node is declared dead, with or without an expired lease, and some afterwards.
+  const waitMs = prng(seed, 'stall timeout').between(0, 15_000)
+  void world.writeClient.write(
+    { type: 'cluster/SetStallTimeout', atMs: world.machines[0]!.clock.wallMs(), waitMs },
+    'stall timeout',
+  )
   await pass(5_000)
   let count = 0
   for (; count < partitionCount && world.failed === null; count++) {

@@ -28,6 +28,7 @@ import { volumes } from './checkers/pods/volumes.ts'
 import { promises } from './checkers/promises.ts'
 import { reads } from './checkers/reads.ts'
 import { singleAccuser } from './checkers/single-accuser.ts'
+import { stalls } from './checkers/stalls.ts'
 import { stateMachineSafety } from './checkers/state-machine-safety.ts'
 import { stickiness } from './checkers/stickiness.ts'
 import { drawElectionFaults, drawFaults, type Fault } from './faults/faults.ts'
@@ -112,7 +113,7 @@ export const allChecks = (further: readonly Check[] = []): readonly Check[] => {
     images,
     services,
   ]
-  return [...raft, ...served, crashes, singleAccuser, membership, converges, ...further].map(
+  return [...raft, ...served, crashes, singleAccuser, stalls, membership, converges, ...further].map(
     check => fail => {
       const checker = check(fail)
       checkers.push(checker)

@@ -31,6 +31,7 @@ const conditionText = ({
   ailing,
   probationMs,
   podsKeptMs,
+  isStalled,
   diskProblem,
   losses,
   ailments,
@@ -39,6 +40,7 @@ const conditionText = ({
     ...(typeof podsKeptMs === 'number'
       ? [`stopped: its pods are kept for ${Math.ceil(podsKeptMs / 1_000)}s more`]
       : []),
+    ...(isStalled ? ['stalled: it keeps its pods and gets no new ones'] : []),
     ...(diskProblem ? [`${DISK_STATES[diskProblem]}: it gets no new pods`] : []),
     ...(typeof ailing === 'string' ? [`drained by the cluster: ${ailing}`] : []),
     ...(typeof probationMs === 'number'

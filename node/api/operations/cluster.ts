@@ -1,7 +1,9 @@
 /** Cluster-wide operations: diagnostics, settings and leadership transfer. */
 import {
+  isStallTimeout,
   type NodeId,
   regionLossMsOf,
+  stallTimeoutMsOf,
   VOTERS_MAX_CHOICES,
   VOTERS_MAX_DEFAULT,
   ZONE_LOSS_MS_MAX,
@@ -74,6 +76,20 @@ export const clusterOperations = (deps: OperationDeps) => {
       const state = await readForWrite(deps, call)
       const changed = regionLossMsOf(state.cluster) !== waitMs
       const index = await submit(deps, call, { type: 'cluster/SetRegionLoss', waitMs })
+      return { index, changed, waitMs }
+    }),
+
+    /** Sets how long to wait for a node whose daemon is stalled before it is declared dead. */
+    setStallTimeout: operation('change the stall timeout', ADMIN, async (call, { waitMs }: Wait) => {
+      if (!isStallTimeout(waitMs))
+        throw invalid({
+          message: 'waitMs must be a number of milliseconds up to ten minutes',
+          why: 'the pods of a daemon that hangs must be rescheduled in the end',
+          try: 'tutti stall-timeout 2m · tutti stall-timeout 0s',
+          facts: { field: 'waitMs' },
+        })
+      const changed = stallTimeoutMsOf((await readForWrite(deps, call)).cluster) !== waitMs
+      const index = await submit(deps, call, { type: 'cluster/SetStallTimeout', waitMs })
       return { index, changed, waitMs }
     }),
 

@@ -1,8 +1,10 @@
 /**
  * Selects the unhealthy node to drain automatically, if any. Nodes are drained one at a time, only after they have been
- * unhealthy for a while, and only if the other nodes have capacity for their pods. A node stays drained until an
- * operator activates it.
+ * unhealthy for a while, and only if the other nodes have capacity for their pods. Such a node is activated again
+ * once it has been healthy for a while.
  */
+
+import { backoffMs } from '../../../scheduler/index.ts'
 
 export type NodeCondition = {
   readonly id: string
@@ -32,6 +34,12 @@ const HEALTHY_FROM = 70
 export const UNHEALTHY_MS = 60_000
 /** The cooldown between two drains, so that pods and metrics can settle. */
 export const DRAIN_PAUSE_MS = 300_000
+/**
+ * How long an automatically drained node must be continuously healthy before it is activated. Some faults show only
+ * while a node has pods, so each return doubles this time for the next one.
+ */
+export const RECOVERY_MS = 300_000
+const RECOVERY_MS_MAX = 3_600_000
 /** The largest fraction of live nodes that may be auto-drained. One node is always allowed. */
 const DRAINED_SHARE_MAX = 0.1
 /** If a larger fraction of nodes is unhealthy at once, the cause is not the machines, and nothing is drained. */
@@ -87,6 +95,31 @@ export class AutoDrain {
     return (
       isBelowLimit && isSettled && activeCount >= ACTIVE_MIN && nowMs - this.#drainedAtMs >= DRAIN_PAUSE_MS
     )
+  }
+}
+
+/** Selects the automatically drained nodes that have recovered. A new leader restarts its timers and its backoff. */
+export class AutoReturn {
+  /** Since when each automatically drained node has been healthy, by node id. */
+  #since: ReadonlyMap<string, number> = new Map()
+  readonly #returnCounts = new Map<string, number>()
+
+  /** Returns the id of a node to activate now, or null. */
+  check(nodes: readonly NodeCondition[], nowMs: number): string | null {
+    const ids = new Set(nodes.map(({ id }) => id))
+    for (const id of this.#returnCounts.keys()) if (!ids.has(id)) this.#returnCounts.delete(id)
+    // The versions that recorded no time of the drain did not record either that an operator took it over.
+    const healthy = nodes.filter(
+      one => one.isAutoDrained && one.drainedAgoMs !== null && one.isAlive && one.score >= HEALTHY_FROM,
+    )
+    this.#since = new Map(healthy.map(({ id }) => [id, this.#since.get(id) ?? nowMs]))
+    for (const [id, sinceMs] of this.#since) {
+      const count = this.#returnCounts.get(id) ?? 0
+      if (nowMs - sinceMs < backoffMs(RECOVERY_MS, RECOVERY_MS_MAX, count)) continue
+      this.#returnCounts.set(id, count + 1)
+      return id
+    }
+    return null
   }
 }
 

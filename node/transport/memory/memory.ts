@@ -6,7 +6,8 @@
 import type { Clock } from '../../async/clock.ts'
 import { Failure } from '../../diagnostics/errors.ts'
 import { hostPortOf } from '../host-port.ts'
-import type { PeerId } from '../transport.ts'
+import { HANDSHAKE_MS_MAX, HOLD_MS } from '../host-probe.ts'
+import type { HostResponse, PeerId } from '../transport.ts'
 import type { DialResult, MemoryTransportOptions, Switchboard } from './switchboard.ts'
 import { MemoryTransport } from './transport.ts'
 import { connect, type MemoryFaults, MemoryWire } from './wire.ts'
@@ -61,6 +62,22 @@ export class MemoryNetwork implements Switchboard<MemoryTransport> {
 
   unbind(address: string, transport: MemoryTransport): void {
     if (this.#bound.get(address) === transport) this.#bound.delete(address)
+  }
+
+  probe(from: PeerId, address: string): Promise<HostResponse> {
+    const { wire } = this
+    const to = this.#owners.get(address) ?? address
+    return new Promise(resolve => {
+      const cancel = wire.clock.after(HANDSHAKE_MS_MAX, () => resolve('silent'))
+      wire.transmit(from, to, 'handshake', () => {
+        const isAccepted = this.#bound.has(address) && wire.faults.refuses?.(from, to) !== true
+        wire.transmit(to, from, 'handshake', () => {
+          cancel()
+          if (isAccepted) wire.clock.after(HOLD_MS, () => resolve('accepted'))
+          else resolve('refused')
+        })
+      })
+    })
   }
 
   dial(

@@ -1,6 +1,6 @@
 /** The interface between an in-memory transport and its network. It is separate from both to avoid an import cycle. */
 import type { Log } from '../../diagnostics/log.ts'
-import type { PeerId } from '../transport.ts'
+import type { HostResponse, PeerId } from '../transport.ts'
 import type { MemoryConnection, MemoryWire } from './wire.ts'
 
 export type DialResult =
@@ -15,6 +15,8 @@ export type Switchboard<Node> = {
   /** Returns the address that was bound. Throws E_PORT_IN_USE. */
   bind(listen: string, transport: Node): string
   unbind(address: string, transport: Node): void
+  /** Simulates `probeAddress` of `host-probe.ts`. */
+  probe(from: PeerId, address: string): Promise<HostResponse>
   /**
    * Makes one attempt, and calls `onResult` once. `expected` is the peer that must listen at the address, or null for
    * any.

@@ -9,6 +9,7 @@ import { type PipeServer, placeCall, serveCall } from '../calls/calls.ts'
 import { acceptPipe, openPipe } from '../calls/openings.ts'
 import type { Pipe } from '../calls/pipe.ts'
 import { CROSSING_MS } from '../dial-loop.ts'
+import { bestResponse } from '../host-probe.ts'
 import { IdleConnections } from '../idle.ts'
 import { NonMemberLimits } from '../non-member-limits.ts'
 import { QUEUE_BYTES_MAX } from '../outbox.ts'
@@ -17,6 +18,7 @@ import { RateLimits } from '../rate-limits.ts'
 import type {
   CallOptions,
   Channel,
+  HostResponse,
   PeerEvent,
   PeerId,
   PipeKind,
@@ -204,6 +206,11 @@ export class MemoryTransport implements Transport, EndOwner {
   setPersistentPeers(peers: ReadonlySet<PeerId> | null): void {
     this.#idle.keep(peers)
     this.#connector.keep(peers)
+  }
+
+  async probeHost(peer: PeerId): Promise<HostResponse> {
+    const addresses = this.#connector.hostAddressesOf(peer, this.addresses())
+    return bestResponse(await Promise.all(addresses.map(address => this.#network.probe(this.self, address))))
   }
 
   near(): ReadonlySet<PeerId> {

@@ -7,7 +7,8 @@ import type { Clock } from '../../async/clock.ts'
 import type { Pipe, PipeSink } from '../calls/pipe.ts'
 import type { Channel, PeerId, PipeKind, Topic } from '../transport.ts'
 
-export type TrafficKind = Channel | 'dial' | 'close' | 'ping' | 'gossip' | 'call'
+/** A `dial` needs the daemon at its other end, and a `handshake` only the kernel. */
+export type TrafficKind = Channel | 'handshake' | 'dial' | 'close' | 'ping' | 'gossip' | 'call'
 
 /** The network's fault model. It is consulted once per message, in a deterministic order. */
 export type MemoryFaults = {

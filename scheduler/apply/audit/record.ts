@@ -15,6 +15,7 @@ const INTERNAL_COMMANDS: ReadonlySet<Command['type']> = new Set([
   'pod/Report',
   'node/Verdict',
   'node/SetDisk',
+  'node/SetStalled',
   'node/Fence',
   'audit/Note',
   'cluster/SetNetwork',
@@ -98,6 +99,8 @@ const summarize = (tables: Tables, command: Command): readonly [target: string, 
       return ['cluster', `by node ${command.node.name}`]
     case 'cluster/SetVoters':
       return ['cluster', `at most ${command.votersMax} nodes vote`]
+    case 'cluster/SetStallTimeout':
+      return ['cluster', `${command.waitMs} ms`]
     case 'cluster/SetMachines':
       return [
         'cluster',

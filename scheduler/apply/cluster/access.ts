@@ -3,6 +3,7 @@
 import { validateCidrs } from '../../rules/network/ranges.ts'
 import { VOTERS_MAX_CHOICES, VOTERS_MAX_DEFAULT } from '../../rules/nodes/voters.ts'
 import { regionLossMsOf, ZONE_LOSS_MS_MAX, zoneLossMsOf } from '../../rules/nodes/zone-loss.ts'
+import { isStallTimeout, STALL_TIMEOUT_MS_MAX, stallTimeoutMsOf } from '../../rules/pods/stalled-node.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
 import { setCluster, type Tables } from '../../state/tables.ts'
 import { withNumber } from '../network/ranges.ts'
@@ -13,6 +14,7 @@ type Init = Extract<Command, { type: 'cluster/Init' }>
 type SetVoters = Extract<Command, { type: 'cluster/SetVoters' }>
 type SetZoneLoss = Extract<Command, { type: 'cluster/SetZoneLoss' }>
 type SetRegionLoss = Extract<Command, { type: 'cluster/SetRegionLoss' }>
+type SetStallTimeout = Extract<Command, { type: 'cluster/SetStallTimeout' }>
 type Create = Extract<Command, { type: 'token/Create' }>
 type Revoke = Extract<Command, { type: 'token/Revoke' }>
 
@@ -63,6 +65,18 @@ export const setRegionLoss = (tables: Tables, { waitMs }: SetRegionLoss): Refusa
   if (!cluster) return refuse('E_NOT_FOUND', 'there is no cluster yet')
   if (regionLossMsOf(cluster) === waitMs) return null
   setCluster(tables, { ...cluster, regionLossMs: waitMs })
+  return null
+}
+
+export const setStallTimeout = (tables: Tables, { waitMs }: SetStallTimeout): Refusal | null => {
+  const { cluster } = tables
+  if (!isStallTimeout(waitMs))
+    return refuse('E_INVALID', `the stall timeout is 0 to ${STALL_TIMEOUT_MS_MAX} ms, not ${waitMs}`, {
+      waitMs,
+    })
+  if (!cluster) return refuse('E_NOT_FOUND', 'there is no cluster yet')
+  if (stallTimeoutMsOf(cluster) === waitMs) return null
+  setCluster(tables, { ...cluster, stallTimeoutMs: waitMs })
   return null
 }
 

@@ -1,6 +1,6 @@
 /**
- * Drains and reactivates nodes. The leader may drain an unhealthy node automatically, but only an operator can
- * reactivate it.
+ * Drains and reactivates nodes. The leader may drain an unhealthy node automatically, and reactivates it
+ * when it has recovered. Only an operator can end an operator's drain.
  */
 
 import type { Node } from '../../model/node.ts'
@@ -59,12 +59,18 @@ const takeOver = (tables: Tables, { ailing, ...node }: Node, step: ApplyContext)
   return null
 }
 
-export const activateNode = (tables: Tables, { id, atMs }: Activate, step: ApplyContext): Refusal | null => {
+export const activateNode = (
+  tables: Tables,
+  { id, atMs, recovered }: Activate,
+  step: ApplyContext,
+): Refusal | null => {
   const found = findNode(tables, id)
   if ('refusal' in found) return found.refusal
   if (found.node.schedulable) return null
   const { ailing, vanishes: _, ...node } = found.node
-  const trust = ailing === undefined ? {} : { trustedAtMs: atMs }
+  if (recovered && ailing === undefined)
+    return refuse('E_CONFLICT', `an operator has drained ${node.name}`, { node: id })
+  const trust = ailing === undefined || recovered ? {} : { trustedAtMs: atMs }
   tables.nodes.set(id, { ...node, ...trust, schedulable: true, modifiedIndex: step.index })
   return null
 }

@@ -23,6 +23,7 @@ type Update = Extract<Command, { type: 'node/Update' }>
 type SetState = Extract<Command, { type: 'node/Verdict' }>
 type Stop = Extract<Command, { type: 'node/Stop' }>
 type SetDisk = Extract<Command, { type: 'node/SetDisk' }>
+type SetStalled = Extract<Command, { type: 'node/SetStalled' }>
 type Upgrade = Extract<Command, { type: 'cluster/Upgrade' }>
 type Leave = Extract<Command, { type: 'node/Leave' }>
 
@@ -127,7 +128,7 @@ const markHasLog = (tables: Tables, id: NodeId): void => {
   if (node.hasLog !== true) tables.nodes.set(id, { ...node, hasLog: true })
 }
 
-const running = ({ stopped: _stopped, silentMs: _silentMs, ...node }: Node): Node => node
+const running = ({ stopped: _stopped, stalled: _stalled, silentMs: _silentMs, ...node }: Node): Node => node
 
 /**
  * Clears an expired termination notice. A daemon that registers after the announced time proves that its machine still
@@ -184,6 +185,20 @@ export const setDisk = (tables: Tables, { id, problem }: SetDisk, step: ApplyCon
   if ((diskProblem ?? null) === problem) return null
   const changed = problem === null ? node : { ...node, diskProblem: problem }
   tables.nodes.set(id, { ...changed, modifiedIndex: step.index })
+  return null
+}
+
+/** Has no effect on a dead node, whose mark says how it died. */
+export const setStalled = (
+  tables: Tables,
+  { id, isStalled }: SetStalled,
+  step: ApplyContext,
+): Refusal | null => {
+  const found = findNode(tables, id)
+  if ('refusal' in found) return found.refusal
+  const { stalled = false, ...node } = found.node
+  if (node.state !== 'alive' || stalled === isStalled) return null
+  tables.nodes.set(id, { ...node, ...(isStalled ? { stalled: true } : {}), modifiedIndex: step.index })
   return null
 }
 

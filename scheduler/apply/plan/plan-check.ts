@@ -24,6 +24,7 @@ import { isStranded } from '../../rules/nodes/disk.ts'
 import { mayHoldLease } from '../../rules/pods/lease.ts'
 import { PodTopology } from '../../rules/pods/pod-topology.ts'
 import { canRunAlongside, inGeneration } from '../../rules/pods/replacement.ts'
+import { mayOutliveNode } from '../../rules/pods/stalled-node.ts'
 import { nodesOfVolume, ownVolumes } from '../../rules/workloads/volumes.ts'
 import type { Refusal } from '../../state/commands.ts'
 import type { Plan, PlanChange } from '../../state/plan-changes.ts'
@@ -219,7 +220,12 @@ export class PlanCheck {
     if (others.length === 0) return null
     const newer = this.#newerInSlot(pod.workload, pod.slot)
     if (newer) return newer
-    const live = others.filter(other => !isEnded(other.state) && !this.#lost.has(other.id))
+    const live = others.filter(
+      other =>
+        !isEnded(other.state) &&
+        !this.#lost.has(other.id) &&
+        !mayOutliveNode(other, this.#tables.nodes.get(other.node)!),
+    )
     const isHeld = live.some(
       other => this.#stopped.has(other.id) || !canRunAlongside(other, workload, this.#tables.nodes),
     )

@@ -97,5 +97,6 @@ export const takesNewPods = (node: Node | undefined): boolean =>
   node.schedulable &&
   node.cordoned === undefined &&
   node.stopped === undefined &&
+  node.stalled === undefined &&
   node.diskProblem === undefined &&
   !(node.taints ?? []).some(({ effect }) => effect !== 'prefer-no-schedule')

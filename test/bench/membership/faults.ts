@@ -12,7 +12,7 @@ export type Fault = (typeof FAULTS)[number]
 export type Detection = {
   /** Milliseconds until all other agents see the victim as dead. */
   readonly allMs: number
-  /** Milliseconds until a member has applied the leader's verdict. Null if the program has no leader. */
+  /** Milliseconds until a member has applied the leader's verdict. Null without a leader, and for SIGSTOP. */
   readonly appliedMs: number | null
 }
 
@@ -26,7 +26,11 @@ const REST_MS = 1_500
 /** Injects the fault and measures its detection. Afterwards all agents see each other as alive again. */
 export const measureDetection = async (fleet: Fleet, victim: Agent, how: Fault): Promise<Detection> => {
   const controller = new AbortController()
-  const applied = fleet.program.appliedDeath?.(victim, fleet.otherThan(victim), controller.signal) ?? null
+  // The leader waits for a stopped daemon until the stall timeout. `bench overload` measures that.
+  const applied =
+    how === 'SIGSTOP'
+      ? null
+      : (fleet.program.appliedDeath?.(victim, fleet.otherThan(victim), controller.signal) ?? null)
   // The error is handled by the `await` below.
   applied?.catch(() => undefined)
   await pause(REST_MS)

@@ -45,6 +45,10 @@ type Times = { readonly endedMs: number; readonly startedMs: number }
 export const podNeverRunsTwice = async (cluster: LabCluster, name: keyof typeof LOSSES): Promise<Times> => {
   const [begin, end]: Loss = LOSSES[name]
   const hosts = cluster.lab.hosts.filter(host => host.isOn())
+  if (name === 'the daemon is frozen') {
+    const set = await (hosts[0] as Host).tutti(['stall-timeout', '1s'])
+    assert.is(set.code, 0, set.stderr)
+  }
   const applied = await (hosts[0] as Host).tutti(['apply', '-f', '-'], { input: FILE })
   assert.is(applied.code, 0, applied.stderr)
   const owner = hosts.find(host => host.runningPods().includes(`${NAME}.1`)) as Host

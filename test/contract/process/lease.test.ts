@@ -93,6 +93,7 @@ story('the pod of a killed daemon stops before its replacement starts', async ({
 })
 
 story('the pod of a frozen daemon stops before its replacement starts', async ({ cluster, notes }) => {
+  await cluster.node(0).client(AbortSignal.timeout(30_000)).setStallTimeout(1_000)
   const node = await assertFailover(cluster, notes, one => process.kill(one.pid!, 'SIGSTOP'))
   const { length } = runsIn(notes)
   process.kill(node.pid!, 'SIGCONT')

@@ -3,7 +3,8 @@
  * on one address.
  */
 import { type ChildProcess, fork } from 'node:child_process'
-import { connect } from 'node:net'
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer } from 'node:net'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { suite } from 'uvu'
@@ -312,6 +313,42 @@ story('a frozen process is disconnected only after an unanswered message', async
   ours.send(id, 'raft', 'are you there?')
   await until('the disconnect', () => causesOf(ours).length > 0)
   assert.equal(causesOf(ours).slice(0, 1), ['timeout'])
+})
+
+story('the machine of a frozen process accepts probes, and that of a killed one refuses them', async () => {
+  const ours = await open()
+  const { id, child } = await withChild(ours)
+  child.kill('SIGSTOP')
+  assert.is(await ours.probeHost(id), 'accepted')
+  child.kill('SIGKILL')
+  await once(child, 'exit')
+  assert.is(await ours.probeHost(id), 'refused')
+})
+
+story(
+  "a probe is not deceived by a proxy without a daemon behind it, or by the prober's own address",
+  async () => {
+    // Timers never fire, so the result does not depend on how soon the proxy closes the connection.
+    const ours = await open(undefined, { ...clock, after: () => () => undefined })
+    const proxy = createServer(socket => socket.end()).listen(0, '127.0.0.1')
+    closing.push(() => proxy.close())
+    await once(proxy, 'listening')
+    ours.setAddresses('peer', [`127.0.0.1:${(proxy.address() as AddressInfo).port}`])
+    assert.is(await ours.probeHost('peer'), 'refused')
+    ours.setAddresses('peer', ours.addresses())
+    assert.is(await ours.probeHost('peer'), 'silent')
+  },
+)
+
+story('a node that an injected fault has cut off refuses probes', async () => {
+  const { privateKey } = await generateIdentity()
+  const options = { privateKey, listen: '127.0.0.1:0', clock, log: silentLog, isIsolated: () => true }
+  const isolated = await createLibp2pTransport(options)
+  await isolated.start()
+  closing.push(() => isolated.stop())
+  const ours = await open(undefined, { ...clock, after: () => () => undefined })
+  ours.setAddresses(isolated.self, isolated.addresses())
+  assert.is(await ours.probeHost(isolated.self), 'refused')
 })
 
 story('a new connection of the same identity replaces the old one', async () => {

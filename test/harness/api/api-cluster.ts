@@ -191,6 +191,7 @@ const SAMPLES: { readonly [Route in keyof typeof ACCESS]: Sample } = {
   'DELETE /nodes/:name': { path: '/nodes/cedar' },
   'POST /voters': { body: { count: 7 } },
   'POST /zone-loss': { body: { waitMs: 90_000 } },
+  'POST /stall-timeout': { body: { waitMs: 90_000 } },
   'POST /region-loss': { body: { waitMs: 90_000 } },
   'POST /machines': { body: { max: 5, command: '/bin/true' } },
   'DELETE /machines': {},

@@ -93,6 +93,7 @@ export const ACCESS = {
   'POST /leave': admin,
   'POST /voters': admin,
   'POST /zone-loss': admin,
+  'POST /stall-timeout': admin,
   'POST /region-loss': admin,
   'POST /machines': admin,
   'DELETE /machines': admin,

@@ -6,6 +6,7 @@ export type View = {
   readonly machines: readonly Machine[]
   /** True once all faults are over and the cluster has converged. */
   readonly isCalm: boolean
+  readonly network: { readonly isFlawless: boolean }
   readonly features: Features
   leader(): Machine | null
 }

@@ -11,7 +11,7 @@ export type NetworkImpairment = {
   readonly delayMsMax: number
 }
 
-/** Traffic that a paused daemon cannot respond to. The machine's kernel accepts everything else. */
+/** Traffic that a paused daemon cannot respond to. The machine's kernel accepts everything else, also a `handshake`. */
 const NEEDS_DAEMON: ReadonlySet<TrafficKind> = new Set<TrafficKind>(['dial', 'ping', 'gossip'])
 
 export class SimulatedNetwork implements MemoryFaults {
@@ -22,6 +22,8 @@ export class SimulatedNetwork implements MemoryFaults {
   readonly #partitions = new Set<Partition>()
   readonly #severed = new Set<{ readonly one: string; readonly others: ReadonlySet<string> }>()
   readonly #impairments = new Set<NetworkImpairment>()
+  /** False once there has been a partition or an impairment. */
+  isFlawless = true
   /** Returns the extra one-way latency between two machines, for example between regions. */
   delayMsOf: (from: string, to: string) => number = () => 0
 
@@ -48,6 +50,7 @@ export class SimulatedNetwork implements MemoryFaults {
 
   /** Starts a partition. The returned function heals it. */
   part(partition: Partition): () => void {
+    this.isFlawless = false
     this.#partitions.add(partition)
     return () => this.#partitions.delete(partition)
   }
@@ -55,12 +58,14 @@ export class SimulatedNetwork implements MemoryFaults {
   /** Cuts the connections between one machine and the others, in both directions. The returned function restores them. */
   sever(one: string, others: readonly string[]): () => void {
     const cut = { one, others: new Set(others) }
+    this.isFlawless = false
     this.#severed.add(cut)
     return () => this.#severed.delete(cut)
   }
 
   /** Adds message loss, duplication and delay. The returned function removes them. */
   addImpairment(impairment: NetworkImpairment): () => void {
+    this.isFlawless = false
     this.#impairments.add(impairment)
     return () => this.#impairments.delete(impairment)
   }

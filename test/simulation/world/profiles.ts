@@ -132,6 +132,14 @@ export const PROFILES = {
     forMs: rng.between(1_000, 6_000),
     machine: rng.between(0, 2),
   })),
+  /** Daemons are paused while their machines stay up. */
+  stalls: repeating(4, (rng, atMs) => ({
+    type: 'pause',
+    atMs,
+    forMs: rng.between(2_000, 8_000),
+    machine: rng.between(0, 2),
+    isSuspended: false,
+  })),
   /** Leaders are suspended until they are replaced, and wake up believing that they lead. */
   'stalled-leaders': repeating(10, (rng, atMs) => ({
     type: 'pause',

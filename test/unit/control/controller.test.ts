@@ -74,7 +74,14 @@ const controlled = async (ids: readonly string[]): Promise<Controlled> => {
           }))
       const seed = () => Math.floor(node.random() * 2 ** 32)
       const controller = node.system.spawn('controller', () =>
-        controllerActor({ id, consensus: node.consensus, members, suspicions, seed }),
+        controllerActor({
+          id,
+          consensus: node.consensus,
+          members,
+          suspicions,
+          seed,
+          probeHost: async () => 'silent',
+        }),
       )
       listeners.add(() => controller.send({ type: 'controller/MembersChanged' }))
       return node

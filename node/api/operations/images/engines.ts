@@ -32,7 +32,7 @@ type Deps = Pick<OperationDeps, 'engine' | 'gateway' | 'node' | 'peers'>
 /** Returns the live nodes that have an engine, this node first. */
 export const engineNodes = ({ node: self, gateway }: Pick<Deps, 'gateway' | 'node'>): readonly Node[] =>
   [...gateway.state().nodes.values()]
-    .filter(node => node.state === 'alive' && node.runtime === 'docker')
+    .filter(node => node.state === 'alive' && !node.stalled && node.runtime === 'docker')
     .sort((a, b) => Number(b.id === self.id) - Number(a.id === self.id) || (a.name < b.name ? -1 : 1))
 
 export const noEngine = ({ nodes }: State, what: string): Failure => {

@@ -120,6 +120,15 @@ export type ClusterEndpoints = {
   'POST /zone-loss': { id: 'setZoneLoss'; body: FailoverDelay; json: WriteResult }
   /** Set the failover delay for a lost region. */
   'POST /region-loss': { id: 'setRegionLoss'; body: FailoverDelay; json: WriteResult }
+  /** Set the failover delay for a node whose daemon is stalled. */
+  'POST /stall-timeout': {
+    id: 'setStallTimeout'
+    body: {
+      /** How long a node stays alive while only its machine responds: at most ten minutes. */
+      waitMs: number
+    }
+    json: WriteResult
+  }
   /** List the fair shares of tenants. */
   'GET /shares': { id: 'listShares'; json: List<ShareView> }
   /** Set the weight, guarantee or limit of a tenant. */

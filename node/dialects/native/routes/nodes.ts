@@ -65,6 +65,13 @@ export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly R
       return written({ ...result, message: changed ? what : `${what}, as before` })
     }
 
+  const setStallTimeout: WriteHandler = async request => {
+    const fields = await readFields(request, ['waitMs'])
+    const result = await cluster.setStallTimeout.run(callOf(request), { waitMs: fields.value('waitMs') })
+    const what = `a stalled node is declared dead after ${result.waitMs / 1_000} s`
+    return written({ ...result, message: result.changed ? what : `${what}, as before` })
+  }
+
   const transfer: WriteHandler = async request => {
     const to = (await readFields(request, ['to'])).textOrNull('to')
     const result = await cluster.transfer.run(callOf(request), { to })
@@ -87,6 +94,7 @@ export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly R
     route('POST', '/voters', cluster.setVoters.access, setVoters),
     route('POST', '/zone-loss', cluster.setZoneLoss.access, setLossWait('zone')),
     route('POST', '/region-loss', cluster.setRegionLoss.access, setLossWait('region')),
+    route('POST', '/stall-timeout', cluster.setStallTimeout.access, setStallTimeout),
     route('POST', '/transfer', cluster.transfer.access, transfer),
   ]
 }

@@ -64,6 +64,8 @@ export type NodeView = {
   readonly probationMs?: number | null
   /** How much longer the pods of a stopped daemon stay assigned to it. Null unless the daemon was stopped. */
   readonly podsKeptMs?: number | null
+  /** Present while the node's machine responds, but its daemon does not. It keeps its pods and gets no new ones. */
+  readonly isStalled?: true
   /** How often the node was lost. The count decays over time. */
   readonly losses?: number
   /** Why the cluster has drained the node as unhealthy. Null if it has not. */

@@ -67,6 +67,7 @@ const nodeView = (input: ViewInput, node: Node, health: NodeHealth | undefined):
     platform: platformOf(node),
     probationMs: leftMs > 0 ? leftMs : null,
     podsKeptMs: podsKeptMsOf(node, nowMs),
+    ...(node.state === 'alive' && node.stalled ? { isStalled: true } : {}),
     losses: lossesOf(node, nowMs),
     ailing: node.ailing ?? null,
     health: health?.score ?? null,

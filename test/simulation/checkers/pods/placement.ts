@@ -57,6 +57,7 @@ const problemOf = (pod: Pod, live: readonly Pod[], state: State): string | null 
   const node = state.nodes.get(pod.node)
   const workload = state.workloads.get(pod.workload)
   if (node === undefined || node.state !== 'alive') return `its node ${pod.node} is not alive`
+  if (node.stalled) return `its node ${pod.node} is stalled`
   if (!node.schedulable) return `its node ${pod.node} is drained`
   if (workload === undefined || workload.stopped) return 'its workload is stopped or removed'
   if (workload.spec.kind !== 'global' && !isDesiredSlot(workload, pod.slot)) return 'its slot is not desired'
@@ -74,7 +75,8 @@ const problemOf = (pod: Pod, live: readonly Pod[], state: State): string | null 
 
 /**
  * Whether `other` may briefly share its slot with the new pod: during a start-first update, when its node no longer
- * satisfies the constraints, or when a service's pod is being moved.
+ * satisfies the constraints, or when a service's pod is being moved. Also when a service's node was declared dead
+ * after a stall, unless the pod has a lease or a volume.
  */
 const mayOverlap = (other: Pod, pod: Pod, workload: Workload, node: Node | undefined): boolean => {
   if (other.desired === 'stopped') return false
@@ -88,7 +90,9 @@ const mayOverlap = (other: Pod, pod: Pod, workload: Workload, node: Node | undef
     kind !== 'batch'
   const isDrained = node?.state === 'alive' && !node.schedulable
   const isMove = kind === 'service' && (isDrained || other.movesTo === pod.node)
-  return isUpdate || isMove
+  const isStalled =
+    kind === 'service' && node?.state === 'dead' && node.stalled === true && !other.lease && !other.volumes
+  return isUpdate || isMove || isStalled
 }
 
 const capacityProblem = (pod: Pod, live: readonly Pod[], node: Node): string | null => {

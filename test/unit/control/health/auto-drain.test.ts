@@ -3,8 +3,10 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
   AutoDrain,
+  AutoReturn,
   DRAIN_PAUSE_MS,
   type NodeCondition,
+  RECOVERY_MS,
   UNHEALTHY_MS,
 } from '../../../../node/control/health/auto-drain.ts'
 
@@ -143,6 +145,30 @@ test('a new leader continues the cooldown from the last drain in the log', () =>
     ['n0'],
     'a drain time in the future comes from a wrong clock and is ignored',
   )
+})
+
+const recovered = (facts: Partial<NodeCondition> = {}): readonly NodeCondition[] => [
+  ...new Cluster(1)
+    .set('n0', { isDrained: true, isAutoDrained: true, drainedAgoMs: 0, ...facts })
+    .nodes.values(),
+]
+
+test('a drained node returns after five healthy minutes in a row, and after ten the next time', () => {
+  const autoReturn = new AutoReturn()
+  assert.is(autoReturn.check(recovered(), 0), null)
+  assert.is(autoReturn.check(recovered({ score: 69 }), 1_000), null)
+  assert.is(autoReturn.check(recovered(), RECOVERY_MS), null)
+  assert.is(autoReturn.check(recovered(), 2 * RECOVERY_MS), 'n0')
+  assert.is(autoReturn.check(recovered({ isAutoDrained: false }), 3 * RECOVERY_MS), null)
+  for (const periods of [4, 5]) assert.is(autoReturn.check(recovered(), periods * RECOVERY_MS), null)
+  assert.is(autoReturn.check(recovered(), 6 * RECOVERY_MS), 'n0')
+})
+
+test('a node does not return if an operator has or may have drained it, or if it is unreachable', () => {
+  for (const facts of [{ isAutoDrained: false }, { drainedAgoMs: null }, { isAlive: false }]) {
+    const autoReturn = new AutoReturn()
+    for (const nowMs of [0, 100 * RECOVERY_MS]) assert.is(autoReturn.check(recovered(facts), nowMs), null)
+  }
 })
 
 test.run()

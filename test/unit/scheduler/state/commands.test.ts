@@ -263,6 +263,7 @@ const examples: Readonly<Record<CommandType, Act>> = {
   'cluster/SetVoters': { type: 'cluster/SetVoters', votersMax: 7 },
   'cluster/SetZoneLoss': { type: 'cluster/SetZoneLoss', waitMs: null },
   'cluster/SetRegionLoss': { type: 'cluster/SetRegionLoss', waitMs: null },
+  'cluster/SetStallTimeout': { type: 'cluster/SetStallTimeout', waitMs: 0 },
   'cluster/SetMachines': {
     type: 'cluster/SetMachines',
     settings: { hook: { type: 'command', program: '/bin/true' }, min: 1, max: 5 },
@@ -290,6 +291,7 @@ const examples: Readonly<Record<CommandType, Act>> = {
   'node/Join': { type: 'node/Join', node: nodeFacts('birch'), tokenId: 't1', secretHash: SECRET },
   'node/Update': { type: 'node/Update', node: nodeFacts('ash', { version: '0.2.0' }) },
   'node/SetDisk': { type: 'node/SetDisk', id: id('ash'), problem: 'full' },
+  'node/SetStalled': { type: 'node/SetStalled', id: id('ash'), isStalled: true },
   'node/Stop': { type: 'node/Stop', id: id('ash'), keepPodsMs: 60_000 },
   'node/Verdict': { type: 'node/Verdict', id: id('ash'), state: 'dead', reason: 'no answer' },
   'node/Drain': { type: 'node/Drain', id: id('ash') },
