@@ -153,9 +153,10 @@ export const plannerActor = ({ consensus, seed, offers }: PlannerDeps): Behavior
 }
 
 /** Returns 80 random bits in hex. */
-const randomPodId = (ctx: ActorContext<PlannerMessage>): PodId =>
-  Array.from({ length: 4 }, () =>
+const randomPodId = (ctx: ActorContext<PlannerMessage>): PodId => {
+  const digits = (): string =>
     Math.floor(ctx.random() * 2 ** 20)
       .toString(16)
-      .padStart(5, '0'),
-  ).join('') as PodId
+      .padStart(5, '0')
+  return [digits(), digits(), digits(), digits()].join('') as PodId
+}

@@ -204,7 +204,7 @@ const isGoodFor = (workload: Workload, node: Node): boolean =>
 
 /** Ignores `statusIndex`, which changes with every pod change. */
 const isSameButStatus = (a: Workload, b: Workload): boolean => {
-  const keys = new Set([...Object.keys(a), ...Object.keys(b)] as (keyof Workload)[])
-  keys.delete('statusIndex')
-  return [...keys].every(key => a[key] === b[key])
+  const isSame = (key: string): boolean =>
+    key === 'statusIndex' || a[key as keyof Workload] === b[key as keyof Workload]
+  return Object.keys(a).every(isSame) && Object.keys(b).every(isSame)
 }

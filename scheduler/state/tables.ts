@@ -106,8 +106,7 @@ const removeFrom = <K>(index: Map<K, Set<PodId>>, key: K, id: PodId): void => {
 
 /**
  * Caches `requestsOnNode` by the node's set in `podsByNode`, so a rebuilt or forked index starts without sums. A new pod
- * is added to the sum. Any other change drops the sum, because floating-point subtraction would make the result depend on
- * the replica's history.
+ * is added to the sum. Any other change drops the sum, so that the result never depends on the replica's history.
  */
 const requestSums = new WeakMap<ReadonlySet<PodId>, { cpuMillis: number; memoryBytes: number }>()
 
