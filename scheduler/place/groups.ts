@@ -20,7 +20,7 @@ import { probationCheck } from './probation.ts'
 import { buildRequest, type PlacementRequest, requestInGeneration } from './request.ts'
 import type { NodeTable } from './rows/node-table.ts'
 import type { PodCounts } from './rows/pod-counts.ts'
-import type { Shortlist } from './shortlist.ts'
+import { includesSorted, type Shortlist } from './shortlist.ts'
 import { VolumeBindings } from './volumes.ts'
 
 /**
@@ -240,8 +240,13 @@ export const siftTrusted = (
   return sift(rows, checks)
 }
 
+/** Narrows `rows`, which must be in ascending order, to the node that a pod is pinned to. */
 export const only = (
   columns: NodeColumns,
   rows: readonly number[],
   node: NodeId | null,
-): readonly number[] => (node === null ? rows : rows.filter(row => columns.nodes[row]!.id === node))
+): readonly number[] => {
+  if (node === null) return rows
+  const row = columns.rowOf.get(node)
+  return row !== undefined && includesSorted(rows, row) ? [row] : []
+}

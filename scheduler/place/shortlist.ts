@@ -116,7 +116,7 @@ const isBefore = (row: number, cost: number, tie: number, other: Entry): boolean
   (cost - other.cost || tie - other.tie || row - other.row) < 0
 
 /** Binary search. */
-const includesSorted = (rows: readonly number[], row: number): boolean => {
+export const includesSorted = (rows: readonly number[], row: number): boolean => {
   let low = 0
   for (let high = rows.length; low < high; ) {
     const middle = (low + high) >> 1
