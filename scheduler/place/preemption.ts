@@ -132,7 +132,8 @@ class Search {
   #leftCount = NODES_MAX
   /** Pods that are already being replaced or moved. They are never chosen as victims. */
   readonly #leaving: ReadonlySet<PodId>
-  readonly #ending: readonly Pod[]
+  /** The victims of earlier plans that are still stopping, by the slot that preempted them. */
+  readonly #ending: ReadonlyMap<string | undefined, readonly Pod[]>
   readonly #sharing: ReadonlyMap<string, readonly Node[]>
 
   constructor(state: State, options: Options, unplaced: readonly Unplaced[]) {
@@ -142,12 +143,13 @@ class Search {
     this.#sharing = nodesByAddress(state)
     const replaced = [...options.placed, ...unplaced].flatMap(({ action }) => action.replaces?.pod ?? [])
     this.#leaving = new Set([...options.leaving, ...replaced])
-    this.#ending = [...state.pods.values()].filter(
-      ({ id, desired, node }) =>
-        state.podsByNode.get(node)?.has(id) &&
-        desired === 'stopped' &&
-        state.nodes.get(node)!.state === 'alive',
-    )
+    const ending: Pod[] = []
+    for (const pod of state.pods.values()) {
+      if (pod.gaveWayTo === undefined || pod.desired !== 'stopped') continue
+      if (state.podsByNode.get(pod.node)?.has(pod.id) && state.nodes.get(pod.node)!.state === 'alive')
+        ending.push(pod)
+    }
+    this.#ending = Map.groupBy(ending, ({ gaveWayTo }) => gaveWayTo)
     for (const { action, node, ports } of options.placed)
       this.#willStart({ ...this.#needOf(action), node, ports })
   }
@@ -165,7 +167,7 @@ class Search {
   }
 
   endingFor(key: string): readonly Pod[] {
-    return this.#ending.filter(({ gaveWayTo }) => gaveWayTo === key)
+    return this.#ending.get(key) ?? []
   }
 
   /**
@@ -187,8 +189,11 @@ class Search {
     const known = this.#victims.get(key) ?? new Map<NodeId, readonly Pod[] | null>()
     this.#victims.set(key, known)
     let choiceCount = 0
-    for (const id of this.#rotate(this.#fittingFor(action, key, isGone))) {
-      if (choiceCount === CHOICES_MAX) break
+    const fitting = this.#fittingFor(action, key, isGone)
+    // In a large cluster, each search starts where the last one stopped.
+    const first = fitting.length > CHOICES_MAX ? NODES_MAX - this.#leftCount : 0
+    for (let step = 0; step < fitting.length && choiceCount < CHOICES_MAX; step++) {
+      const id = fitting[(first + step) % fitting.length]!
       this.#leftCount--
       if (!known.has(id))
         known.set(id, this.#victimsOn(nodes.get(id)!, { ...need, node: id }, { priority, mayStop }))
@@ -211,12 +216,6 @@ class Search {
       this.#options.budgets.stop(id)
     }
     return best.victims
-  }
-
-  /** Rotates the node list in a large cluster, so that each search starts where the last one stopped. */
-  #rotate(nodes: readonly NodeId[]): readonly NodeId[] {
-    const first = nodes.length > CHOICES_MAX ? (NODES_MAX - this.#leftCount) % nodes.length : 0
-    return first === 0 ? nodes : [...nodes.slice(first), ...nodes.slice(0, first)]
   }
 
   /** Returns the cache key of an action. All slots of a workload share a key, unless they have volumes. */
@@ -244,11 +243,14 @@ class Search {
     { priority, mayStop }: { readonly priority: number; readonly mayStop: (pod: Pod) => boolean },
   ): readonly Pod[] | null {
     const sharing = this.#sharing.get(node.address) ?? []
-    const pods = sharing
-      .flatMap(({ id }) => podsOfNode(this.#state, id))
-      .filter(pod => !this.#isFree(pod, priority))
-    const candidates = pods.filter(mayStop)
-    const kept: Pod[] = pods.filter(pod => !mayStop(pod))
+    const candidates: Pod[] = []
+    const kept: Pod[] = []
+    for (const { id } of sharing)
+      for (const pod of podsOfNode(this.#state, id)) {
+        if (this.#isFree(pod, priority)) continue
+        if (mayStop(pod)) candidates.push(pod)
+        else kept.push(pod)
+      }
     if (!this.#fits(node, kept, use)) return null
     const victims: Pod[] = []
     const size = ({ resources }: Pod): number =>
@@ -295,12 +297,10 @@ class Search {
       kind !== 'global' &&
       place.maxPerNode !== null &&
       own.filter(use => use.workload === workload).length >= place.maxPerNode
+    if (isCrowded || !fitsResources(node.capacity, reserved, resources)) return false
+    if (ports.length === 0) return true
     const taken = new Set(uses.flatMap(use => use.ports.map(portKey)))
-    return (
-      !isCrowded &&
-      fitsResources(node.capacity, reserved, resources) &&
-      !ports.some(port => taken.has(portKey(port)))
-    )
+    return !ports.some(port => taken.has(portKey(port)))
   }
 
   /** Builds a choice that assumes no disruption budget is violated. */

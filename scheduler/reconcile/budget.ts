@@ -142,14 +142,17 @@ export class Budgets {
     const known = this.#budgets.get(spec.name)
     if (known) return known
     const desired = new Set(desiredReplicas(this.#state, workload))
-    const pods = Map.groupBy(podsOfWorkload(this.#state, spec.name), pod => replicaOf(workload, pod))
-    const missing = new Set<Replica>()
-    for (const replica of desired) {
+    const all = podsOfWorkload(this.#state, spec.name)
+    const missing = new Set(desired)
+    for (const pod of all) if (this.#serves(pod)) missing.delete(replicaOf(workload, pod))
+    // Usually few replicas are left, so only their pods are grouped.
+    const unserved = missing.size === 0 ? [] : all.filter(pod => missing.has(replicaOf(workload, pod)))
+    const pods = Map.groupBy(unserved, pod => replicaOf(workload, pod))
+    for (const replica of missing) {
       const own = pods.get(replica) ?? []
       const isAwaited =
         own.length === 0 ? spec.kind !== 'batch' : finalResult(this.#state, workload, own) === null
-      if (isAwaited && !own.some(pod => this.#serves(pod)) && !isTolerated(this.#state, workload, own))
-        missing.add(replica)
+      if (!isAwaited || isTolerated(this.#state, workload, own)) missing.delete(replica)
     }
     const budget = { desired, missing, max: maxMissing(spec, desired.size) }
     this.#budgets.set(spec.name, budget)
