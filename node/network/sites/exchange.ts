@@ -151,10 +151,14 @@ export class Exchange implements Handler {
     this.#parts.traffic.begin(target.name)
     // Uses the connection pool if possible. A retry gets a new connection, because the pod may have closed all idle
     // ones.
-    if (upgrade === null && !isExpecting && !hasTrailers && this.#brokenCount === 0)
+    if (upgrade === null && !isExpecting && !hasTrailers && this.#brokenCount === 0) {
+      // `blocking` matters only with pipelining, and `servername` only with TLS. undici's defaults for them cost a
+      // further pass over its queue and a parse of the host.
+      const options = { method, path, headers, body, blocking: false, servername: target.address }
       return void this.#parts.upstreams
         .of(target, resolver)
-        .dispatch({ method, path, headers, body }, this as Dispatcher.DispatchHandler)
+        .dispatch(options, this as Dispatcher.DispatchHandler)
+    }
     const more = upgrade === null ? [] : ['connection', 'upgrade', 'upgrade', upgrade]
     if (isExpecting) {
       more.push('expect', '100-continue')

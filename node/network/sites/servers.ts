@@ -33,6 +33,8 @@ const LIMITS: ServerOptions = {
   requestTimeout: 0,
   keepAliveTimeout: KEEP_ALIVE_MS,
   connectionsCheckingInterval: 5_000,
+  // A request without a body then emits no stream events. Only `RequestBody` may listen to a request.
+  optimizeEmptyRequests: true,
 }
 
 /** Extended CONNECT (RFC 8441) is not advertised, so browsers open an HTTP/1.1 connection for each WebSocket. */
