@@ -33,13 +33,13 @@ export const measureCost = async (pids: readonly number[], forMs: number): Promi
   }))
 }
 
-const cpuMsOf = (pid: number): number => {
+export const cpuMsOf = (pid: number): number => {
   // The command name, in parentheses, may contain spaces.
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? []
   return (Number(fields[11]) + Number(fields[12])) * TICK_MS
 }
 
-const memoryOf = (pid: number): Pick<Cost, 'rssMB' | 'pssMB'> => {
+export const memoryOf = (pid: number): Pick<Cost, 'rssMB' | 'pssMB'> => {
   const text = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8')
   const mb = (name: string): number =>
     (Number(new RegExp(`^${name}: +(\\d+) kB`, 'm').exec(text)?.[1]) * 1_024) / 1e6

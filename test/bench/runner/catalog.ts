@@ -17,6 +17,11 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     quick: { clients: [1, 64], seconds: 2, trials: 4 },
     quickOmits: '16 and 256 clients, and 16 of 20 failovers; rounds last 2 s',
   },
+  api: {
+    load: async () => (await import('../api/api.ts')).benchApi,
+    quick: { seconds: 2 },
+    quickOmits: 'the memory after the load; measurements are a third shorter',
+  },
   schedule: {
     load: async () => (await import('../schedule/schedule.ts')).benchSchedule,
     quick: {},
