@@ -1,6 +1,7 @@
 /** The version history of a workload. Each template change adds a version, and rollbacks restore one. */
 
 import { isEnded, isReady } from '../../model/lifecycle.ts'
+import type { PodTemplate } from '../../model/pod.ts'
 import type { Version, Workload, WorkloadSpec } from '../../model/workload.ts'
 import { memoized } from '../../objects/memoized.ts'
 import { isSame } from '../../primitives/canonical.ts'
@@ -37,12 +38,11 @@ export const rememberVersion = (
     ...(rollout ? { rollout } : {}),
     ...(origin ? { origin } : {}),
   }
+  const isNextTemplate = templateMatcher(next.pod, spec.pod)
   const matching: Version[] = []
   const past: Version[] = []
   for (const version of [...versions, ended])
-    (sameTemplate(version.spec.pod, next.pod) && sameLease(version.spec, next) ? matching : past).push(
-      version,
-    )
+    (isNextTemplate(version.spec.pod) && sameLease(version.spec, next) ? matching : past).push(version)
   const retained = trimVersions(past)
   const { freshGeneration = 0 } = workload
   const running = matching
@@ -86,7 +86,38 @@ const hasFailed = (tables: Tables, { spec, generation }: Workload): boolean => {
 }
 
 /** Whether this template's pods became available in an earlier version. */
-export const isProven = ({ versions = [] }: Pick<Workload, 'versions'>, { pod }: WorkloadSpec): boolean =>
-  versions.some(
-    version => version.hasFailed !== true && wasAvailable(version) && sameTemplate(version.spec.pod, pod),
+export const isProven = ({ versions = [] }: Pick<Workload, 'versions'>, { pod }: WorkloadSpec): boolean => {
+  const isTemplate = templateMatcher(pod, versions.at(-1)?.spec.pod ?? pod)
+  return versions.some(
+    version => isTemplate(version.spec.pod) && version.hasFailed !== true && wasAvailable(version),
   )
+}
+
+/**
+ * Returns a test that equals `sameTemplate(other, pod)`. Successive versions mostly differ in the same field, such as
+ * an image, so it first compares the one field in which `recent` differs.
+ */
+export const templateMatcher = (pod: PodTemplate, recent: PodTemplate): ((other: PodTemplate) => boolean) => {
+  const path = findDifference(pod.containers, recent.containers) ?? []
+  const own = valueAt(pod.containers, path)
+  return other => isSame(valueAt(other.containers, path), own) && sameTemplate(other, pod)
+}
+
+type Fields = Readonly<Record<string, unknown>>
+
+/** Returns the path of the first value in `a` that differs in `b`, or null. */
+const findDifference = (a: unknown, b: unknown): string[] | null => {
+  if (a === b) return null
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return []
+  for (const key of Object.keys(a)) {
+    const path = findDifference((a as Fields)[key], (b as Fields)[key])
+    if (path !== null) return [key, ...path]
+  }
+  return null
+}
+
+const valueAt = (root: unknown, path: readonly string[]): unknown => {
+  let value = root
+  for (const key of path) value = (value as Fields | null | undefined)?.[key]
+  return value
+}
