@@ -30,9 +30,10 @@ function fail(what, why, hint) {
 
 // The daemon is long-lived and mostly idle. It frees the memory that only startup needed
 // (node/measures/memory-use.ts), and stops glibc from keeping a malloc arena for each of its dozen threads. Both
-// settings only take effect at process start.
+// settings only take effect at process start. So does the limit on V8's young generation, which would otherwise grow
+// to 190 MB under load.
 const isNode = process.argv.slice(2).find(word => !word.startsWith('-')) === 'start'
-const flags = isNode ? ['--expose-gc', '--v8-pool-size=2'] : []
+const flags = isNode ? ['--expose-gc', '--v8-pool-size=2', '--max-semi-space-size=8'] : []
 // Fixed thresholds make glibc return large buffers to the kernel. By default it raises them to up to 32 and 64 MiB, and keeps the memory.
 const allocator = {
   MALLOC_ARENA_MAX: '2',
@@ -82,6 +83,9 @@ if (isClone && findInPackages('commander') === undefined) {
   // V8's memory reducer runs eight seconds after a process becomes idle, and repeats. A process that is never quite
   // idle spends a sixth of its CPU time on it. A V8 that does not know the flag prints a warning and continues.
   if (isNode) v8.setFlagsFromString('--gc-memory-reducer-start-delay-ms=60000')
+  // The old generation grows by half between collections, instead of up to fourfold. The main thread has taken its
+  // semi-space size by now, and workers set their own.
+  if (isNode) v8.setFlagsFromString('--heap-growing-percent=50 --max-semi-space-size=0')
   // The compile cache halves startup time. Nothing is cached if the directory is not writable. The daemon has its
   // own cache, because V8 rejects code that was compiled under other flags.
   const cache = isClone ? join(root, 'node_modules', '.cache') : join(root, '.build', 'cache')

@@ -1,7 +1,6 @@
 /**
- * Limits V8's heap growth while large requests arrive. On a large machine V8 lets the young generation grow to 190 MB,
- * and the heap to four times its live size. That speeds up many small requests, but a burst of large ones would triple
- * the node's memory.
+ * Limits V8's heap growth while large requests arrive, more tightly than `cli/bin.mjs` does at all times. Their strings
+ * and buffers fill the heap faster than V8 reacts, so a burst of them would multiply the node's memory.
  */
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks'
 import v8 from 'node:v8'
@@ -18,10 +17,10 @@ const QUIET_MS = 60_000
 
 let restoration: NodeJS.Timeout | null = null
 
-/** Restores the defaults of both flags. V8 reads them at each collection. */
+/** V8 reads the flag at each collection. The limit on the old generation stays, because `cli/bin.mjs` sets the same. */
 const restore = (): void => {
   restoration = null
-  v8.setFlagsFromString('--semi-space-growth-factor=2 --heap-growing-percent=0')
+  v8.setFlagsFromString('--semi-space-growth-factor=2')
 }
 
 /**

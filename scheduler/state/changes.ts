@@ -16,6 +16,13 @@ export const CHANGES_KEPT_MAX = 10_000
  */
 export const CHANGES_KEPT_BYTES_MAX = 64 * 1024 * 1024
 
+/**
+ * A lower limit on that size, which spares the newest entries. An entry takes about three times its size on the heap,
+ * so without this limit a steady stream of ordinary writes would hold a hundred megabytes on every node.
+ */
+const OLDER_BYTES_MAX = 4 * 1024 * 1024
+const NEWEST_ENTRIES = 1_000
+
 /** The row type of each table. */
 type Rows = {
   readonly workload: Workload
@@ -229,12 +236,17 @@ export class ChangeLog {
     this.#changeCount += entry.changes.length
     this.#bytes += bytes
     // Trims in batches of 10 %, because removing from the front of an array moves all remaining elements.
-    if (this.#changeCount > this.#changesMax * 1.1 || this.#bytes > this.#bytesMax * 1.1) this.#deleteOldest()
+    if (this.#exceeds(1.1, this.#entries.length)) this.#deleteOldest()
+  }
+
+  #exceeds(factor: number, entryCount: number): boolean {
+    if (this.#changeCount > this.#changesMax * factor || this.#bytes > this.#bytesMax * factor) return true
+    return entryCount > NEWEST_ENTRIES * factor && this.#bytes > OLDER_BYTES_MAX * factor
   }
 
   #deleteOldest(): void {
     let count = 0
-    while (this.#changeCount > this.#changesMax || this.#bytes > this.#bytesMax) {
+    while (this.#exceeds(1, this.#entries.length - count)) {
       const { index, changes, bytes } = this.#entries[count++]!
       this.#changeCount -= changes.length
       this.#bytes -= bytes

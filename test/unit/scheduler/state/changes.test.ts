@@ -3,6 +3,7 @@ import * as assert from 'uvu/assert'
 import {
   apply,
   ChangeLog,
+  type Command,
   type EntryChanges,
   emptyState,
   type RowChange,
@@ -118,6 +119,20 @@ test('the change log is also bounded in bytes', () => {
   log.add(entry(51), 5_000)
   assert.is(log.firstIndex, 52, 'a single entry above the limit is not kept')
   assert.equal(log.from(0, 100), [])
+})
+
+test('ordinary documents leave the history after 4 MiB, but the newest 1,000 entries stay', () => {
+  const retained = (bytes: number): number => {
+    const log = new ChangeLog(1)
+    const command = { type: 'audit/Note' } as Command
+    for (let index = 1; index <= 6_000; index++) log.add({ index, command, changes: [] }, bytes)
+    const entries = log.from(0, 6_000)
+    assert.is(entries[0]!.index, log.firstIndex)
+    return entries.length
+  }
+  assert.is(retained(500), 6_000)
+  assert.ok(retained(2_048) >= 2_048 && retained(2_048) <= 2_048 * 1.1, 'the size limits the history')
+  assert.ok(retained(20_000) >= 1_000 && retained(20_000) <= 1_100, 'the newest entries stay')
 })
 
 test.run()
