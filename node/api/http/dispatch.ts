@@ -76,7 +76,8 @@ export const createDispatch = (deps: DispatchDeps): Dispatch => {
     if (router.dialectOf(request).freshness === 'client') {
       const consistency = readConsistency(request, 'local')
       if (isRead) await gateway.read(consistency, queryTimeout(request, READ_TIMEOUT_MS))
-    } else if (route.isOptimistic) return handleOptimistically(request, route, params)
+    } else if (route.isOptimistic && request.query.dryRun === undefined)
+      return handleOptimistically(request, route, params)
     else if (route.access.scope !== 'any') await renewState()
     return route.handler(request, params)
   }

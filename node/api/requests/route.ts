@@ -28,7 +28,8 @@ export type Route = {
   /**
    * Marks a write that first runs on this node's local state, without a linearizable read. Its commands must use
    * optimistic locks, so that the log rejects anything computed from a stale row. If the request would be rejected, the
-   * handler runs again on the latest state.
+   * handler runs again on the latest state. A request with the parameter `dryRun` is never optimistic, because no
+   * lock would check its result.
    */
   readonly isOptimistic?: true
   readonly handler: Handler

@@ -85,4 +85,15 @@ test('a lagging node still rejects conflicting and invalid requests after it cat
     await send(birch!, 422, 'POST', DEPLOYMENTS, invalid)
   }))
 
+test('a dry run on a lagging node sees what another node just wrote', async () => {
+  await whileBirchLags(async () => {
+    await send(ash!, 201, 'POST', DEPLOYMENTS, deployment({}, 'tried'))
+    await send(birch!, 409, 'POST', `${DEPLOYMENTS}?dryRun=All`, deployment({}, 'tried'))
+  })
+  await whileBirchLags(async () => {
+    await send(ash!, 200, 'DELETE', `${DEPLOYMENTS}/tried`)
+    await send(birch!, 404, 'PATCH', `${DEPLOYMENTS}/tried?dryRun=All`, { spec: { replicas: 2 } })
+  })
+})
+
 test.run()
