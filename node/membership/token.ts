@@ -3,7 +3,7 @@
  * a client can authenticate the cluster before it uses the secret. Secret scanners can find a leaked token by its
  * prefix.
  */
-import { createHash, randomBytes } from 'node:crypto'
+import { createHash, hash, randomBytes } from 'node:crypto'
 import { Failure } from '../diagnostics/errors.ts'
 import { joinHashOf } from './join-proof.ts'
 
@@ -40,7 +40,7 @@ export const pinOf = (publicKey: string): string =>
   base32(createHash('sha256').update(Buffer.from(publicKey, 'base64')).digest()).slice(0, PIN_LENGTH)
 
 /** Returns the stored hash of an API token's secret, in hex. A secret of 160 random bits needs no slow hash. */
-export const hashSecret = (secret: string): string => createHash('sha256').update(secret).digest('hex')
+export const hashSecret = (secret: string): string => hash('sha256', secret)
 
 export type NewToken = {
   readonly id: string

@@ -18,12 +18,19 @@ export type RequestBody = {
   readonly lengthBytes: number | null
   /** Can be read only once. Leaving the iteration early keeps the connection open for the reply. */
   readonly bytes: AsyncIterable<Uint8Array>
+  /**
+   * Takes the whole body if it has already arrived, as a small one has, and otherwise returns null. That needs no
+   * timers and no stream iterator.
+   */
+  takeArrived?(): Uint8Array | null
 }
 
 /** Yields chunks as they arrive. Throws E_REQUEST_TIMEOUT if the client stalls, and E_INVALID if it disconnects. */
-export async function* readBytes({ bytes }: RequestBody, clock: Clock): AsyncGenerator<Uint8Array> {
+export async function* readBytes(body: RequestBody, clock: Clock): AsyncGenerator<Uint8Array> {
+  const arrived = takeArrived(body)
+  if (arrived !== null) return yield arrived
   try {
-    for await (const chunk of withDeadline(bytes, BODY_TIMEOUT_MS, clock, tooSlow)) {
+    for await (const chunk of withDeadline(body.bytes, BODY_TIMEOUT_MS, clock, tooSlow)) {
       limitHeapGrowth(chunk.byteLength)
       yield chunk
     }
@@ -31,6 +38,12 @@ export async function* readBytes({ bytes }: RequestBody, clock: Clock): AsyncGen
     throw bodyFailure(thrown)
   }
 }
+
+/** A larger body is read as a stream, which also applies the limits on its size and on the heap. */
+const ARRIVED_BYTES_MAX = 16 * 1024
+
+const takeArrived = (body: RequestBody): Uint8Array | null =>
+  body.lengthBytes && body.lengthBytes < ARRIVED_BYTES_MAX ? (body.takeArrived?.() ?? null) : null
 
 const bodyFailure = (thrown: unknown): Failure =>
   thrown instanceof Failure ? thrown : new Failure('E_INVALID', 'the body was cut short', { cause: thrown })
@@ -54,7 +67,7 @@ async function* reserialize(parsed: Promise<unknown>): AsyncGenerator<Uint8Array
 
 /** Returns the parsed JSON, or undefined for an empty body. Throws E_TOO_LARGE, E_INVALID or E_REQUEST_TIMEOUT. */
 export const readJson = async (body: RequestBody, clock: Clock): Promise<unknown> =>
-  parseBody(await readAll(body, clock))
+  parseBody(takeArrived(body) ?? (await readAll(body, clock)))
 
 const readAll = async (body: RequestBody, clock: Clock): Promise<Uint8Array> => {
   const timeout = Promise.withResolvers<never>()

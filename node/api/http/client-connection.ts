@@ -29,28 +29,40 @@ export const plainConnection = (
   message: IncomingMessage,
   response: ServerResponse,
   { expectsContinue }: { readonly expectsContinue: boolean },
-): ClientConnection => ({
-  message,
-  response,
-  body: {
-    lengthBytes: lengthOf(message),
-    bytes: {
-      [Symbol.asyncIterator]() {
-        if (expectsContinue) response.writeContinue()
-        // Destroying the request would close the connection before an error can be sent.
-        return message.iterator({ destroyOnReturn: false })
+): ClientConnection => {
+  /** The parser may mark the message as complete only after a handler has taken its last byte. */
+  let isTaken = false
+  return {
+    message,
+    response,
+    body: {
+      lengthBytes: lengthOf(message),
+      bytes: {
+        [Symbol.asyncIterator]() {
+          if (expectsContinue) response.writeContinue()
+          // Destroying the request would close the connection before an error can be sent.
+          return message.iterator({ destroyOnReturn: false })
+        },
+      },
+      takeArrived() {
+        if (expectsContinue || message.destroyed || message.readableLength !== lengthOf(message)) return null
+        const bytes = message.read() as Buffer | null
+        isTaken = true
+        // Lets the stream reach its end.
+        message.resume()
+        return bytes
       },
     },
-  },
-  isReusable: () => message.complete,
-  async takeOver(_status, headers) {
-    // Without a content-length or chunked encoding, the response body lasts until the connection closes.
-    response.removeHeader('transfer-encoding')
-    response.writeHead(200, { ...headers, connection: 'close' })
-    response.flushHeaders()
-    return Duplex.from({ readable: message, writable: response })
-  },
-})
+    isReusable: () => message.complete || isTaken,
+    async takeOver(_status, headers) {
+      // Without a content-length or chunked encoding, the response body lasts until the connection closes.
+      response.removeHeader('transfer-encoding')
+      response.writeHead(200, { ...headers, connection: 'close' })
+      response.flushHeaders()
+      return Duplex.from({ readable: message, writable: response })
+    },
+  }
+}
 
 /**
  * Wraps an upgrade request. After an `upgrade` event Node does not read the body, but Docker clients send one with
