@@ -4,6 +4,7 @@ import type { Clock } from '../../async/clock.ts'
 import { invalid } from '../../diagnostics/errors.ts'
 import type { Caller } from '../../peers/caller.ts'
 import type { IncomingRequest } from '../../peers/forwarding.ts'
+import { setField } from '../manifests/json.ts'
 import type { ApiRequest } from '../requests/request.ts'
 import type { RequestHead } from '../requests/route.ts'
 import { bodyReaders, type RequestBody } from './body.ts'
@@ -69,6 +70,7 @@ const splitOnce = (text: string, mark: string): readonly [string, string] => {
 
 /** Parses a query string: `a=1&a=2&b=` becomes `{ a: ['1', '2'], b: [''] }`. */
 const parseQuery = (text: string): Readonly<Record<string, readonly string[]>> => {
+  if (text === '') return {}
   const values = new Map<string, string[]>()
   for (const [name, value] of new URLSearchParams(text)) {
     const known = values.get(name)
@@ -81,13 +83,16 @@ const parseQuery = (text: string): Readonly<Record<string, readonly string[]>> =
 const lastValuesOf = (parameters: ApiRequest['parameters']): Readonly<Record<string, string>> =>
   Object.fromEntries(Object.entries(parameters).map(([name, values]) => [name, values.at(-1) ?? '']))
 
-const cleanHeaders = (headers: IncomingMessage['headers']): Readonly<Record<string, string>> =>
-  Object.fromEntries(
-    Object.entries(headers)
-      .filter(([name, value]) => value !== undefined && !CREDENTIALS.has(name))
-      .map(([name, value]) => [name, Array.isArray(value) ? value.join(', ') : (value as string)] as const)
-      .map(([name, text]) => [name, name === PROTOCOLS ? withoutWebSocketBearer(text) : text]),
-  )
+const cleanHeaders = (headers: IncomingMessage['headers']): Readonly<Record<string, string>> => {
+  const clean: Record<string, string> = {}
+  for (const name in headers) {
+    const value = headers[name]
+    if (value === undefined || CREDENTIALS.has(name)) continue
+    const text = Array.isArray(value) ? value.join(', ') : value
+    setField(clean, name, name === PROTOCOLS ? withoutWebSocketBearer(text) : text)
+  }
+  return clean
+}
 
 const requestIdOf = ({ headers }: IncomingMessage, randomId: () => string): string => {
   const given = headers['tutti-request-id']

@@ -11,7 +11,7 @@ import {
   type WorkloadSpec,
 } from '../../../scheduler/index.ts'
 import { invalid } from '../../diagnostics/errors.ts'
-import type { Json, JsonMap } from './json.ts'
+import { type Json, type JsonMap, mapFields, mapItems } from './json.ts'
 import { nearest } from './nearest.ts'
 import { childOf, type PathNode, pathTree, rowsOf } from './paths.ts'
 
@@ -68,10 +68,13 @@ const WARNINGS_MAX = 30
 /** Real documents have up to about 15 levels. */
 const DEPTH_MAX = 64
 
-const isDeeper = (value: Json, levels: number): boolean =>
-  typeof value === 'object' &&
-  value !== null &&
-  (levels === 0 || Object.values(value).some(inner => isDeeper(inner, levels - 1)))
+const isDeeper = (value: Json, levels: number): boolean => {
+  if (typeof value !== 'object' || value === null) return false
+  if (levels === 0) return true
+  for (const inner of Array.isArray(value) ? value : Object.values(value))
+    if (typeof inner === 'object' && isDeeper(inner, levels - 1)) return true
+  return false
+}
 
 /**
  * Returns the rejections that a write adds. An earlier version may have stored a setting that is rejected now, and its
@@ -145,22 +148,15 @@ export const reviewFields = (fields: Fields, received: Json): CheckedDocument & 
       if (field === undefined) reportUnknown(path, path.slice(path.lastIndexOf('.') + 1), value, [])
       return value
     }
-    if (Array.isArray(value)) {
-      const items: readonly Json[] = value
-      return items
-        .map((item, at) => check(item, `${path}[${at}]`, childOf(node, '[]'), field))
-        .filter(item => item !== undefined)
-    }
+    if (Array.isArray(value))
+      return mapItems(value, (item, at) => check(item, `${path}[${at}]`, childOf(node, '[]'), field))
     if (typeof value !== 'object' || value === null) return value
-    const entries = Object.entries(value as JsonMap).map(([name, inner]) => {
+    return mapFields(value as JsonMap, (inner, name) => {
       const child = childOf(node, name)
-      if (child === undefined && field === undefined) {
-        reportUnknown(joinPath(path, name), name, inner, node.children.keys())
-        return [name, inner] as const
-      }
-      return [name, check(inner, joinPath(path, name), child, field)] as const
+      if (child !== undefined || field !== undefined) return check(inner, joinPath(path, name), child, field)
+      reportUnknown(joinPath(path, name), name, inner, node.children.keys())
+      return inner
     })
-    return Object.fromEntries(entries.filter((entry): entry is [string, Json] => entry[1] !== undefined))
   }
 
   const document = check(received, '', fields, undefined) ?? {}

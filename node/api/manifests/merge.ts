@@ -1,6 +1,6 @@
 /** A three-way merge of JSON documents: applies the changes between two versions to a third. */
 import { isSame } from '../../../scheduler/index.ts'
-import { isMap, type Json, type JsonMap } from './json.ts'
+import { isMap, type Json, type JsonMap, setField } from './json.ts'
 import { childOf, type PathNode, pathTree } from './paths.ts'
 
 /** Returns the merge key, which identifies a list item across versions of the list. */
@@ -72,7 +72,7 @@ const nameOf: KeyOf = item => {
 const fieldOf = (map: JsonMap, name: string): Maybe => (Object.hasOwn(map, name) ? map[name] : undefined)
 
 const mergeMaps = (base: JsonMap, ours: JsonMap, theirs: JsonMap, rules: MergeRules | undefined): JsonMap => {
-  const merged: [string, Json][] = []
+  const merged: Record<string, Json> = {}
   const add = (name: string): void => {
     const value = mergeValues(
       fieldOf(base, name),
@@ -80,11 +80,11 @@ const mergeMaps = (base: JsonMap, ours: JsonMap, theirs: JsonMap, rules: MergeRu
       fieldOf(theirs, name),
       childOf(rules, name),
     )
-    if (value !== undefined) merged.push([name, value])
+    if (value !== undefined) setField(merged, name, value)
   }
   for (const name of Object.keys(ours)) add(name)
   for (const name of Object.keys(theirs)) if (!Object.hasOwn(ours, name)) add(name)
-  return Object.fromEntries(merged)
+  return merged
 }
 
 const mergeLists = (

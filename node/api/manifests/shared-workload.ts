@@ -90,7 +90,12 @@ export const mergeSpecs = (base: WorkloadSpec, ours: WorkloadSpec, theirs: Workl
 /** Caches the rendered document per row. Rows are immutable, and one list request may render thousands. */
 const caches = new WeakMap<Translation, WeakMap<Row, Rendered>>()
 
-type Rendered = { readonly document: Json; readonly isManifest: boolean }
+type Rendered = {
+  readonly document: Json
+  readonly isManifest: boolean
+  /** The translation of `document`, if it is known to equal the row's spec. The next write then need not repeat it. */
+  readonly spec?: WorkloadSpec
+}
 
 const cacheOf = (translation: Translation): WeakMap<Row, Rendered> => {
   const cache = caches.get(translation) ?? new WeakMap<Row, Rendered>()
@@ -113,17 +118,25 @@ export const isAsWritten = (translation: Translation, row: Row): boolean =>
   render(translation, row).isManifest
 
 /**
- * Primes the cache for a new workload with the document that created it, so that the response needs no further
- * translation. `current` is as in `acceptDocument`.
+ * Primes the cache with the document that a write has just stored, so that the response needs no further translation.
+ * It does nothing if the spec has more than the document describes. `current` is as in `acceptDocument`.
  */
 export const cacheDocument = (
   translation: Translation,
   row: Row,
-  { spec, manifest: { dialect, text } }: Accepted['change'],
+  { change: { manifest }, desired }: Accepted,
   current = row.spec,
 ): void => {
-  if (row.manifests?.[dialect] === text && isSame(current, spec))
-    cacheOf(translation).set(row, { document: JSON.parse(text) as Json, isManifest: true })
+  if (row.manifests?.[manifest.dialect] === manifest.text && isSame(current, desired))
+    cacheOf(translation).set(row, { document: parseManifest(manifest.text), isManifest: true, spec: desired })
+}
+
+let lastParsed: { readonly text: string; readonly document: Json } = { text: 'null', document: null }
+
+/** Remembers the last result, because one request parses a manifest for several purposes. Callers must not mutate it. */
+export const parseManifest = (text: string): Json => {
+  if (text !== lastParsed.text) lastParsed = { text, document: JSON.parse(text) as Json }
+  return lastParsed.document
 }
 
 const updatedManifest = (
@@ -131,19 +144,21 @@ const updatedManifest = (
   { spec, manifests }: Row,
 ): Rendered => {
   const write = (each: WorkloadSpec): Json => dialect.write(withSortedMaps(each))
-  const written = write(spec)
   const text = manifests?.[name]
-  if (text === undefined) return { document: written, isManifest: false }
-  const manifest = JSON.parse(text) as Json
+  if (text === undefined) return { document: write(spec), isManifest: false }
+  const manifest = parseManifest(text)
   let desired: WorkloadSpec
   try {
     desired = read(manifest, spec)
   } catch (thrown) {
     // Another Tutti version accepted this manifest and this one does not. The workload is rendered from its spec alone.
-    if (thrown instanceof Failure) return { document: written, isManifest: false }
+    if (thrown instanceof Failure) return { document: write(spec), isManifest: false }
     throw thrown
   }
-  const base = write(desired)
+  // The common case: only this dialect writes the workload, so there is nothing to merge.
+  if (dialect.repair === undefined && isSame(desired, spec))
+    return { document: manifest, isManifest: true, spec: desired }
+  const [base, written] = [write(desired), write(spec)]
   const merged = merge(base, manifest, written, rules)
   return { document: dialect.repair?.(merged, written) ?? merged, isManifest: isSame(base, written) }
 }
@@ -165,6 +180,8 @@ export type Accepted = {
     readonly spec: WorkloadSpec
     readonly manifest: { readonly dialect: string; readonly text: string }
   }
+  /** The spec that the document describes, before the merge with other clients' fields. */
+  readonly desired: WorkloadSpec
   /** Warnings for the client about fields that have no effect. */
   readonly warnings: readonly string[]
 }
@@ -187,7 +204,7 @@ export const acceptDocument = (
     row === null || current === null
       ? desired
       : withNonRoot(
-          mergeSpecs(translation.read(renderDocument(translation, row), current), current, desired),
+          mergeSpecs(readRendered(translation, row, current), current, desired),
           desired,
           findUnenforcedNonRoot(translation, row),
         )
@@ -197,8 +214,15 @@ export const acceptDocument = (
   const manifest = { dialect: translation.name, text: JSON.stringify(document) }
   return {
     change: { spec, manifest },
+    desired,
     warnings: limitWarnings([...rejections, ...warnings, ...(translation.warningsOf?.(document) ?? [])]),
   }
+}
+
+/** Translates the document that a client would have read. It is the base of the three-way merge. */
+const readRendered = (translation: Translation, row: Row, current: WorkloadSpec): WorkloadSpec => {
+  const { document, spec } = render(translation, row)
+  return spec !== undefined && isSame(spec, current) ? spec : translation.read(document, current)
 }
 
 const isNonRoot = ({ pod }: WorkloadSpec, container: string): boolean =>

@@ -229,11 +229,11 @@ export const workloadOperations = (deps: OperationDeps) => {
         return { apply: { spec: { ...spec, name }, manifest, ...rest }, dependsOnRow: true }
       }
       const applied = await submitComputed(call, { name, lock, compute }, { imageDigests, hasCommands })
-      const { change, warnings } = accepted!
       const row = rowOf(name)
-      if (applied.before === null && row !== null)
-        cacheDocument(translation, row, change, withoutDigests(row.spec))
-      return { ...applied, warnings: [...warnings, ...applied.notes] }
+      // An update may leave references that only a full rendering repairs.
+      if (row !== null && (applied.before === null || translation.repair === undefined))
+        cacheDocument(translation, row, accepted!, withoutDigests(row.spec))
+      return { ...applied, warnings: [...accepted!.warnings, ...applied.notes] }
     }),
     /** A dry run of `apply`, which writes nothing. */
     planApply: operation('change workloads', OPERATOR, async (call, input: ApplyInput) => {

@@ -41,6 +41,14 @@ const FAULTS: readonly { readonly mistake: string; readonly subject: Subject; re
     finds: 'a document yields the same spec, whatever the previous workload was',
   },
   {
+    mistake: 'read gives another spec for the same document once that spec is stored',
+    subject: withTranslation(nested, {
+      read: (document, current) =>
+        changedSpec(deployments.read(document, current), { count: (current?.count ?? 0) + 1 }),
+    }),
+    finds: 'the node that took a write and the other nodes render and merge alike',
+  },
+  {
     mistake: 'write emits a default value',
     subject: withTranslation(flat, {
       write: spec => ({ Restart: spec.restart.policy, ...(containers.write(spec) as Document) }),

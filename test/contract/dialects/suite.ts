@@ -10,6 +10,8 @@ import { merge } from '../../../node/api/manifests/merge.ts'
 import { childOf, rowsOf } from '../../../node/api/manifests/paths.ts'
 import {
   acceptDocument,
+  cacheDocument,
+  isAsWritten,
   type Row,
   renderDocument,
   type Translation,
@@ -152,6 +154,32 @@ export const PROPERTIES: readonly Property[] = [
           assert.equal(renderDocument(translation, afterPut(translation, row, example)), example)
         }),
         RUNS,
+      )
+    },
+  },
+  {
+    name: 'the node that took a write and the other nodes render and merge alike',
+    check(subject) {
+      const { translation, examples } = subject
+      // With a `repair` function, rendering takes no shortcut.
+      const slow: Translation = { repair: merged => merged, ...translation }
+      const documents = fc.constantFrom(...examples)
+      fc.assert(
+        fc.property(fc.option(rows(subject), { freq: 2 }), documents, documents, (before, first, second) => {
+          const row = afterPut(translation, before, first)
+          const cached = { ...row }
+          if (before === null || translation.repair === undefined)
+            cacheDocument(translation, cached, acceptDocument(translation, before, first))
+          const view = (how: Translation, each: Row) => [
+            renderDocument(how, each),
+            isAsWritten(how, each),
+            afterPut(how, each, second),
+          ]
+          const expected = view(slow, row)
+          assert.equal(view(translation, row), expected)
+          assert.equal(view(translation, cached), expected)
+        }),
+        { numRuns: 30, seed: 1 },
       )
     },
   },

@@ -2,6 +2,7 @@
  * RBAC authorization. Checks each request for a kind against the caller's ClusterRole, after the server has checked the
  * corresponding Tutti role.
  */
+import { isSame } from '../../../../scheduler/index.ts'
 import type { Handler, Route } from '../../../api/requests/route.ts'
 import { forbidden } from '../core/errors.ts'
 import type { Kind, KubernetesDeps } from '../core/kind.ts'
@@ -50,7 +51,8 @@ export const guarded = (
       kind.isHiddenFrom?.(caller, { name, namespace })
     )
       throw deny("the name is reserved for the cluster's own settings")
-    return route.handler({ ...request, caller }, params)
+    // Copying a request creates its abort signal, which most writes never need.
+    return route.handler(isSame(caller, request.caller) ? request : { ...request, caller }, params)
   }
   return {
     ...route,

@@ -3,7 +3,7 @@
  * map is a single field.
  */
 import { isSame } from '../../../../scheduler/index.ts'
-import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
+import { isMap, type Json, type JsonMap, setField } from '../../../api/manifests/json.ts'
 import type { Schema } from '../schema/schema.ts'
 
 /**
@@ -144,6 +144,52 @@ export const diffFields = (before: Fields, after: Fields): Difference => {
     changed: new Set([...after].filter(isChanged).map(([path]) => path)),
     removed: new Set(before.keys()).difference(after),
   }
+}
+
+/** The result of `diffFields` for two versions of an object. It flattens only the parts in which they differ. */
+export const diffObjects = (before: JsonMap, after: JsonMap, schema: Schema): Difference => {
+  const [old, now] = differingParts(before, after, schema) as readonly [JsonMap, JsonMap]
+  return diffFields(fieldsIn(old, schema), fieldsIn(now, schema))
+}
+
+/** Removes from both versions the fields that they share, at any depth. A list item retains its key fields. */
+const differingParts = (
+  before: Json,
+  after: Json,
+  schema: Schema | null,
+  keys: readonly string[] = [],
+): readonly [Json, Json] => {
+  if (schema === null || schema.ownership === 'atomic') return [before, after]
+  if (Array.isArray(before) && Array.isArray(after)) return differingItems(before, after, schema)
+  if (!isMap(before) || !isMap(after)) return [before, after]
+  const [old, now]: readonly [Record<string, Json>, Record<string, Json>] = [{}, {}]
+  for (const name in before) {
+    if (!Object.hasOwn(after, name)) setField(old, name, before[name]!)
+    else if (keys.includes(name) || !isSame(before[name], after[name])) {
+      const inner = keys.includes(name) ? null : (schema.properties.get(name) ?? schema.items)
+      const parts = differingParts(before[name]!, after[name]!, inner)
+      setField(old, name, parts[0])
+      setField(now, name, parts[1])
+    }
+  }
+  for (const name in after) if (!Object.hasOwn(before, name)) setField(now, name, after[name]!)
+  return [old, now]
+}
+
+/** Compares two lists item by item if they have the same unique keys in the same order, and otherwise retains both. */
+const differingItems = (
+  before: readonly Json[],
+  after: readonly Json[],
+  schema: Schema,
+): readonly [Json, Json] => {
+  const parts = before.map(item => itemPart(item, schema))
+  const isAligned =
+    before.length === after.length &&
+    new Set(parts.map(({ key }) => key)).size === parts.length &&
+    parts.every(({ key }, at) => key === itemKey(after[at]!, schema))
+  if (!isAligned) return [before, after]
+  const pairs = parts.map((part, at) => differingParts(part.value, after[at]!, part.schema, schema.mapKeys))
+  return [pairs.map(([old]) => old), pairs.map(([, now]) => now)]
 }
 
 /** Formats a path for messages, such as `.spec.containers[name="web"].image`. */

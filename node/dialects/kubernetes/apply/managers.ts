@@ -1,11 +1,19 @@
 /**
  * Field managers: reads and writes `metadata.managedFields`, which records which client owns which fields of an object.
  */
-import { compareText } from '../../../../scheduler/index.ts'
+import { compareText, isSame } from '../../../../scheduler/index.ts'
 import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
 import type { KubernetesObject, ManagedFields } from '../core/object.ts'
 import type { Schema } from '../schema/schema.ts'
-import { type Difference, diffFields, emptyFields, type FieldPath, fieldsIn, SEPARATOR } from './fields.ts'
+import {
+  type Difference,
+  diffFields,
+  diffObjects,
+  emptyFields,
+  type FieldPath,
+  fieldsIn,
+  SEPARATOR,
+} from './fields.ts'
 
 /** The `fieldsV1` key that marks a field as owned when it also has owned children. */
 const SELF = '.'
@@ -58,15 +66,16 @@ export type Manager = {
 const UPDATERS_MAX = 10
 const OLD_UPDATERS = 'ancient-changes'
 
+const identityOf = (entry: ManagedFields): Omit<Manager, 'paths'> => ({
+  name: entry.manager ?? '',
+  operation: entry.operation === 'Apply' ? 'Apply' : 'Update',
+  apiVersion: entry.apiVersion ?? '',
+  subresource: entry.subresource ?? '',
+  time: entry.time,
+})
+
 export const managersOf = ({ metadata }: KubernetesObject): readonly Manager[] =>
-  (metadata.managedFields ?? []).map(entry => ({
-    name: entry.manager ?? '',
-    operation: entry.operation === 'Apply' ? 'Apply' : 'Update',
-    apiVersion: entry.apiVersion ?? '',
-    subresource: entry.subresource ?? '',
-    time: entry.time,
-    paths: pathsIn(entry.fieldsV1),
-  }))
+  (metadata.managedFields ?? []).map(entry => ({ ...identityOf(entry), paths: pathsIn(entry.fieldsV1) }))
 
 const entryOf = ({ name, operation, apiVersion, subresource, time, paths }: Manager): ManagedFields => ({
   manager: name,
@@ -78,7 +87,7 @@ const entryOf = ({ name, operation, apiVersion, subresource, time, paths }: Mana
   ...(subresource === '' ? {} : { subresource }),
 })
 
-export const isSameManager = (a: Manager, b: Omit<Manager, 'paths' | 'time'>): boolean =>
+export const isSameManager = (a: Omit<Manager, 'paths'>, b: Omit<Manager, 'paths' | 'time'>): boolean =>
   a.name === b.name &&
   a.operation === b.operation &&
   a.subresource === b.subresource &&
@@ -135,14 +144,18 @@ export const trackUpdate = (
   const sent = after.metadata.managedFields
   // A client may edit `managedFields`, or reset it by sending an empty list or one empty entry.
   const isReset = sent !== undefined && (sent.length === 0 || (sent.length === 1 && !sent[0]!.operation))
+  const difference =
+    before === null
+      ? diffFields(emptyFields(schema), fieldsIn(after as JsonMap, schema))
+      : diffObjects(before as JsonMap, after as JsonMap, schema)
+  const { apiVersion } = after
+  const own = { name: name || 'unknown', operation: 'Update', apiVersion, subresource } as const
+  const repeated = before && trackRepeatedUpdate(before, after, { ...own, time }, difference)
+  if (repeated !== null) return repeated
   const known = isReset ? [] : managersOf(sent === undefined && before !== null ? before : after)
   // An existing object without managers is not tracked until its first apply.
   if (known.length === 0 && before !== null) return withManagers(after, [])
-  const old = before === null ? emptyFields(schema) : fieldsIn(before as JsonMap, schema)
-  const difference = diffFields(old, fieldsIn(after as JsonMap, schema))
   if (difference.changed.size === 0 && difference.removed.size === 0) return withManagers(after, known)
-  const { apiVersion } = after
-  const own = { name: name || 'unknown', operation: 'Update', apiVersion, subresource } as const
   const existing = known.find(manager => isSameManager(manager, own))
   const others = known
     .filter(manager => manager !== existing)
@@ -152,4 +165,38 @@ export const trackUpdate = (
     .union(difference.changed)
   const isWriter = difference.changed.size > 0
   return withManagers(after, [...others, { ...own, paths, time: isWriter ? time : existing?.time }])
+}
+
+/**
+ * A shortcut for the most common update: the latest writer changes only fields that it alone already owns. All field
+ * sets then stay as they are, and only its time advances. Returns null for any other update.
+ */
+const trackRepeatedUpdate = (
+  before: KubernetesObject,
+  after: KubernetesObject,
+  writer: Omit<Manager, 'paths'> & { readonly time: string },
+  { changed, removed }: Difference,
+): KubernetesObject | null => {
+  const stored = before.metadata.managedFields ?? []
+  const { managedFields: sent = stored, ...metadata } = after.metadata
+  const last = stored.at(-1)
+  if (last === undefined || changed.size === 0 || removed.size > 0 || !isSame(sent, stored)) return null
+  const isUnchangedBy = (entry: ManagedFields): boolean => {
+    const isLast = entry === last
+    return (
+      isSameManager(identityOf(entry), writer) === isLast &&
+      changed.values().every(path => owns(entry, path) === isLast)
+    )
+  }
+  // The entries are sorted by time, so the last one stays last unless the clock went back.
+  if (last.time === undefined || last.time > writer.time || !stored.every(isUnchangedBy)) return null
+  const managedFields = stored.with(-1, { ...last, time: writer.time })
+  return { ...after, metadata: { ...metadata, managedFields } }
+}
+
+const owns = ({ fieldsV1 }: ManagedFields, path: FieldPath): boolean => {
+  let node = fieldsV1
+  for (const key of path.split(SEPARATOR))
+    node = isMap(node) && Object.hasOwn(node, key) ? node[key] : undefined
+  return isMap(node) && (Object.hasOwn(node, SELF) || Object.keys(node).length === 0)
 }

@@ -7,12 +7,18 @@ import type { Metadata } from './object.ts'
 /** Rows that an early version of Tutti wrote have no `createdAtMs`. */
 type Row = Pick<Meta, 'createdIndex' | 'modifiedIndex' | 'createdAtMs'> & { readonly statusIndex?: number }
 
-/** A cache of the last formatted time, because consecutive calls mostly format the same time. */
-let lastTime = { ms: 0, text: '1970-01-01T00:00:00Z' }
+const TIMES_MAX = 1_000
+/** A cache of formatted times by second, because each response formats the same few times again. */
+const times = new Map<number, string>()
 
 export const timeOf = (ms: number): string => {
-  if (ms !== lastTime.ms) lastTime = { ms, text: `${new Date(ms).toISOString().slice(0, 19)}Z` }
-  return lastTime.text
+  const second = Math.floor(Math.trunc(ms) / 1_000)
+  const known = times.get(second)
+  if (known !== undefined) return known
+  if (times.size >= TIMES_MAX) times.clear()
+  const text = `${new Date(ms).toISOString().slice(0, 19)}Z`
+  times.set(second, text)
+  return text
 }
 
 /** A cache of uids by row and part, because every list computes the same ones again. */

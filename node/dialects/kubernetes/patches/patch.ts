@@ -3,7 +3,7 @@
  * the object as clients read it.
  */
 
-import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
+import { isMap, type Json, type JsonMap, setField } from '../../../api/manifests/json.ts'
 import { findExcess, measureJson } from '../../../api/requests/body-limits.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { serverSideApply } from '../apply/apply.ts'
@@ -21,11 +21,11 @@ import { strategicMerge } from './strategic-merge.ts'
 /** JSON merge patch (RFC 7386): null removes a field, maps are merged, and any other value is replaced. */
 const mergePatch = (object: Json | undefined, patch: Json): Json => {
   if (!isMap(patch)) return patch
-  const merged = new Map<string, Json>(isMap(object) ? Object.entries(object) : [])
+  const merged: Record<string, Json> = isMap(object) ? { ...object } : {}
   for (const [name, value] of Object.entries(patch))
-    if (value === null) merged.delete(name)
-    else merged.set(name, mergePatch(merged.get(name), value))
-  return Object.fromEntries(merged) as JsonMap
+    if (value === null) delete merged[name]
+    else setField(merged, name, mergePatch(Object.hasOwn(merged, name) ? merged[name] : undefined, value))
+  return merged
 }
 
 /** Computes the desired object from the current one, which is null if it does not exist. Throws 400, 409 and 422. */

@@ -4,7 +4,7 @@
  */
 import { DEFAULT_NAMESPACE, isSame, type State } from '../../../../scheduler/index.ts'
 import { assertEnforceable, findNewRejections } from '../../../api/manifests/fields.ts'
-import { isMap, type Json, omitUndefined } from '../../../api/manifests/json.ts'
+import { type Json, omitUndefined } from '../../../api/manifests/json.ts'
 import { WRITE_TIMEOUT_MS } from '../../../api/operations/operation.ts'
 import type { Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
@@ -26,7 +26,8 @@ import type { FieldProblem, Kind, KubernetesDeps } from '../core/kind.ts'
 import type { KubernetesObject } from '../core/object.ts'
 import { indexOfVersion, isSameVersion, timeOf } from '../core/row-metadata.ts'
 import { createYielder } from '../core/yielder.ts'
-import { type Schema, schemaOf } from '../schema/schema.ts'
+import { withSchemaDefaults } from '../schema/defaults.ts'
+import { schemaOf } from '../schema/schema.ts'
 import { metadataProblems } from '../validation/metadata.ts'
 import { invalidValue } from '../validation/problems.ts'
 import type { ReadDocument } from './document.ts'
@@ -34,28 +35,6 @@ import { factsOf } from './kind-facts.ts'
 import type { WriteOptions } from './options.ts'
 import { createResponder, type Respond } from './response.ts'
 import { withOutputOf, withServerFields } from './server-fields.ts'
-
-const withSchemaDefaults = (value: Json, schema: Schema | null): Json => {
-  if (schema === null) return value
-  if (Array.isArray(value))
-    return (value as readonly Json[]).map(item => withSchemaDefaults(item, schema.items))
-  if (!isMap(value)) return value
-  const parts = Object.entries(value).map(([name, part]) => [
-    name,
-    withSchemaDefaults(part, schema.properties.get(name) ?? schema.items),
-  ])
-  const missing = [...schema.properties]
-    .filter(([name, part]) => !Object.hasOwn(value, name) && isUseful(part.default))
-    .map(([name, part]) => [name, part.default])
-  return Object.fromEntries([...parts, ...missing])
-}
-
-/**
- * A zero value as the schema's default only means that kube-apiserver always serializes the field, so it is not
- * applied.
- */
-const isUseful = (value: Json | undefined): boolean =>
-  typeof value === 'string' || typeof value === 'number' ? Boolean(value) : value === true
 
 /** The limit on attempts when other clients keep writing the object between our read and our write. */
 const ATTEMPTS_MAX = 8
@@ -154,9 +133,9 @@ export const createSave = ({ gateway, clock }: KubernetesDeps, kind: Kind, kinds
     let before = current()
     for (let count = 1; ; count++) {
       // Each attempt is a separate write, and needs its own request id.
-      const requestId = count === 1 ? request.requestId : `${request.requestId}.${count}`
+      const own = count === 1 ? request : { ...request, requestId: `${request.requestId}.${count}` }
       try {
-        return await attempt({ ...input, respond }, { ...request, requestId }, before)
+        return await attempt({ ...input, respond }, own, before)
       } catch (thrown) {
         if (!isConflict(thrown)) throw thrown
         const now = current()

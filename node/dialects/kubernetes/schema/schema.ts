@@ -94,8 +94,19 @@ const parsed = (definitions: Definitions, name: string): Published => {
   return name === QUANTITY ? { ...published, format: 'quantity' } : published
 }
 
+const typeOf = ({ type, format, properties, additionalProperties }: Published): SchemaType => {
+  if (format === 'int-or-string') return 'integer-or-string'
+  if (format === 'quantity') return 'quantity'
+  if (type === 'array') return 'list'
+  if (type !== 'object') return type ?? 'any'
+  if (properties !== undefined) return 'object'
+  return additionalProperties === undefined ? 'any' : 'map'
+}
+
 class PublishedSchema implements Schema {
   readonly name: string | null
+  readonly type: SchemaType
+  readonly format: Schema['format']
   readonly #definitions: Definitions
   readonly #published: Published
   #properties: ReadonlyMap<string, Schema> | null = null
@@ -105,20 +116,8 @@ class PublishedSchema implements Schema {
     this.name = name
     this.#definitions = definitions
     this.#published = published
-  }
-
-  get type(): SchemaType {
-    const { type, format, properties, additionalProperties } = this.#published
-    if (format === 'int-or-string') return 'integer-or-string'
-    if (format === 'quantity') return 'quantity'
-    if (type === 'array') return 'list'
-    if (type !== 'object') return type ?? 'any'
-    if (properties !== undefined) return 'object'
-    return additionalProperties === undefined ? 'any' : 'map'
-  }
-
-  get format(): Schema['format'] {
-    return FORMATS.find(format => format === this.#published.format) ?? null
+    this.type = typeOf(published)
+    this.format = FORMATS.find(format => format === published.format) ?? null
   }
 
   get default(): Json | undefined {

@@ -2,7 +2,7 @@
  * Decodes a document against its schema, as kube-apiserver does: checks types, canonicalizes quantities, and drops
  * unknown fields.
  */
-import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
+import { isMap, type Json, type JsonMap, mapFields, mapItems } from '../../../api/manifests/json.ts'
 import { formatValue } from '../../../api/manifests/quantities.ts'
 import type { Schema } from '../schema/schema.ts'
 
@@ -107,35 +107,29 @@ class Reader {
 
   #object(value: Json, schema: Schema, path: string): Json {
     if (!isMap(value)) return mismatch(value, schema, path)
-    const entries: [string, Json][] = []
-    for (const [name, part] of Object.entries(value)) {
+    return mapFields(value, (part, name) => {
       const at = path === '' ? name : `${path}.${name}`
       const own = schema.properties.get(name)
       if (own === undefined) this.unknown.push(at)
       // A null field is treated as absent.
-      else if (part !== null) {
-        const fit = this.value(part, own, at)
-        if (!isOmitted(fit, own) || schema.required.includes(name)) entries.push([name, fit])
-      }
-    }
-    return Object.fromEntries(entries)
+      if (own === undefined || part === null) return undefined
+      const fit = this.value(part, own, at)
+      return !isOmitted(fit, own) || schema.required.includes(name) ? fit : undefined
+    })
   }
 
   #map(value: Json, schema: Schema, path: string): Json {
     if (!isMap(value)) return mismatch(value, schema, path)
     const items = schema.items!
-    return Object.fromEntries(
-      Object.entries(value).map(([name, part]) => [
-        name,
-        part === null ? emptyOf(items) : this.value(part, items, `${path}.${name}`),
-      ]),
+    return mapFields(value, (part, name) =>
+      part === null ? emptyOf(items) : this.value(part, items, `${path}.${name}`),
     )
   }
 
   #list(value: Json, schema: Schema, path: string): Json {
     if (!Array.isArray(value)) return mismatch(value, schema, path)
     const items = schema.items!
-    return (value as readonly Json[]).map((part, position) =>
+    return mapItems(value, (part, position) =>
       part === null ? emptyOf(items) : this.value(part, items, `${path}[${position}]`),
     )
   }

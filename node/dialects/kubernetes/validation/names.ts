@@ -16,7 +16,13 @@ export const PORT_NAME = /^(?=.{1,15}$)(?=.*[a-z])[a-z0-9](?:-?[a-z0-9])*$/
 const LABEL_LENGTH_MAX = 63
 const SUBDOMAIN_LENGTH_MAX = 253
 
-const matches = (pattern: string, text: string): boolean => new RegExp(`^${pattern}$`).test(text)
+/** The compiled forms of the patterns above. */
+const compiled = new Map<string, RegExp>()
+
+const matches = (pattern: string, text: string): boolean => {
+  if (!compiled.has(pattern)) compiled.set(pattern, new RegExp(`^${pattern}$`))
+  return compiled.get(pattern)!.test(text)
+}
 
 /** Formats the error for a name that does not match `pattern`, with valid examples. */
 const regexError = (rule: string, pattern: string, examples: readonly string[]): string =>

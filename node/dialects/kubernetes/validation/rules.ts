@@ -16,13 +16,24 @@ export const mapsOf = (map: unknown, field: string): readonly JsonMap[] =>
   (mapOf(map)[field] ?? []) as readonly JsonMap[]
 
 /** Applies each rule to its field of `map`. `path` is the field path of the map. */
-export const check = (map: unknown, rules: Rules, path: string): Problems =>
-  Object.entries(rules).flatMap(([name, rule]) => rule(mapOf(map)[name], `${path}.${name}`, mapOf(map)))
+export const check = (map: unknown, rules: Rules, path: string): Problems => {
+  const parent = mapOf(map)
+  let problems: Problems = []
+  for (const name in rules) problems = concat(problems, rules[name]!(parent[name], `${path}.${name}`, parent))
+  return problems
+}
 
 export const all =
   (...rules: readonly Rule[]): Rule =>
-  (value, path, parent) =>
-    rules.flatMap(rule => rule(value, path, parent))
+  (value, path, parent) => {
+    let problems: Problems = []
+    for (const rule of rules) problems = concat(problems, rule(value, path, parent))
+    return problems
+  }
+
+/** Nearly all rules find nothing, and `flatMap` would take longer than they do. */
+const concat = (first: Problems, second: Problems): Problems =>
+  second.length === 0 ? first : [...first, ...second]
 
 /** Validates the fields of an optional map. */
 export const fields =

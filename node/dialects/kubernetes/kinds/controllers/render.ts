@@ -1,5 +1,5 @@
 /** Renders a Tutti workload as a Kubernetes controller object. Pure. */
-import { namespaceOf, type State, type Workload } from '../../../../../scheduler/index.ts'
+import { memoized, namespaceOf, type State, type Workload } from '../../../../../scheduler/index.ts'
 import { isAsWritten, renderDocument, type Translation } from '../../../../api/manifests/shared-workload.ts'
 import { apiVersionOf } from '../../core/kind.ts'
 import type { KubernetesObject, Metadata, OwnerReference } from '../../core/object.ts'
@@ -17,15 +17,25 @@ export const renderObject = (
   controller: Controller,
   nowMs: number,
 ): KubernetesObject => {
-  const { translation, selectorOf, withRow, statusOf, kind } = controller
+  const cache = cacheOf(controller)
+  const object = cache.get(workload) ?? renderWithoutStatus(state, workload, controller)
+  // An owner reference also depends on the owner's row.
+  if (workload.owner === undefined) cache.set(workload, object)
+  return { ...object, status: controller.statusOf({ state, workload, object, nowMs }) }
+}
+
+/** Caches objects by row, because the response to one write is the start of the next. Rows are immutable. */
+const cacheOf = memoized((_: Controller) => new WeakMap<Workload, KubernetesObject>())
+
+const renderWithoutStatus = (state: State, workload: Workload, controller: Controller): KubernetesObject => {
+  const { translation, selectorOf, withRow, kind } = controller
   const rendered = withPullPolicies(renderDocument(translation, workload) as KubernetesObject)
   const own = { ...rendered.metadata, generation: generationOf(workload, rendered.metadata, translation) }
   const metadata = metadataOf(state, workload, own as Metadata, controller)
   const named = { ...rendered, apiVersion: apiVersionOf(controller), kind, metadata }
   const selecting =
     selectorOf === null ? named : withSelector(named, selectorOf(workload, metadata.uid ?? ''))
-  const object = completeDocument(controller, withRow?.(selecting, workload) ?? selecting)
-  return { ...object, status: statusOf({ state, workload, object, nowMs }) }
+  return completeDocument(controller, withRow?.(selecting, workload) ?? selecting)
 }
 
 /**

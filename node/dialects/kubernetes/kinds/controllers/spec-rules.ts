@@ -127,9 +127,9 @@ export const checkedBy =
   (document, before) => {
     const [after, old] = [mapOf(document, 'spec'), mapOf(before ?? document, 'spec').selector]
     const isChanged = old !== undefined && !isSame(after.selector, old)
-    const text = formatGoSelector(mapOf(after, 'selector'))
     return problemsIn(
       check(after, rules, 'spec'),
-      isChanged && invalidText('spec.selector', text, 'field is immutable'),
+      isChanged &&
+        invalidText('spec.selector', formatGoSelector(mapOf(after, 'selector')), 'field is immutable'),
     )
   }

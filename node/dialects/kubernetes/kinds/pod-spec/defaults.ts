@@ -1,5 +1,5 @@
 /** Applies Kubernetes' defaults to pods and pod templates. Pure. */
-import { isMap, type Json, type JsonMap, omitEmpty } from '../../../../api/manifests/json.ts'
+import { isMap, type Json, type JsonMap, mapItems, omitEmpty } from '../../../../api/manifests/json.ts'
 
 const FILE_MODE = 0o644
 const TOKEN_SECONDS = 3_600
@@ -9,16 +9,19 @@ export const HANDLERS = ['exec', 'httpGet', 'tcpSocket', 'grpc']
 
 type Change = (value: JsonMap) => JsonMap
 
-/** Applies `change` to the field `name` if it is an object, or to each object in it if it is an array. */
-export const within =
-  (name: string, change: Change): Change =>
-  value => {
+/**
+ * Applies `change` to the field `name` if it is an object, or to each object in it if it is an array. Like the other
+ * changes here, it copies nothing if the defaults are already there.
+ */
+export const within = (name: string, change: Change): Change => {
+  const changeMap = (item: Json): Json => (isMap(item) ? change(item) : item)
+  return value => {
     const inner = value[name]
-    if (isMap(inner)) return { ...value, [name]: change(inner) }
-    if (!Array.isArray(inner)) return value
-    const items: readonly Json[] = inner
-    return { ...value, [name]: items.map(item => (isMap(item) ? change(item) : item)) }
+    if (inner === undefined) return value
+    const changed = Array.isArray(inner) ? mapItems(inner, changeMap) : changeMap(inner)
+    return changed === inner ? value : { ...value, [name]: changed }
   }
+}
 
 /** Applies `change` to each container and init container of a pod spec. */
 export const eachContainer = (spec: JsonMap, change: Change): JsonMap =>
@@ -33,10 +36,15 @@ const all =
 const defaultsWhere =
   (isUnset: (value: Json | undefined) => boolean) =>
   (defaults: JsonMap): Change =>
-  value => ({
-    ...value,
-    ...Object.fromEntries(Object.entries(defaults).filter(([name]) => isUnset(value[name]))),
-  })
+  value => {
+    let copy: Record<string, Json> | null = null
+    for (const name in defaults) {
+      if (!isUnset(value[name])) continue
+      copy ??= { ...value }
+      copy[name] = defaults[name]!
+    }
+    return copy ?? value
+  }
 
 /** Defaults the fields that are absent, null, empty or 0. */
 const or = defaultsWhere(value => !value)

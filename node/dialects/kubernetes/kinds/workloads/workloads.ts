@@ -13,13 +13,14 @@ import {
   type State,
   type Workload,
 } from '../../../../../scheduler/index.ts'
-import { writtenIn } from '../../core/object.ts'
+import { parseManifest } from '../../../../api/manifests/shared-workload.ts'
+import { DIALECT, type KubernetesObject } from '../../core/object.ts'
 
 type Named = { readonly kind: string; readonly name: string }
 
 /** Memoized by `manifests`, whose identity survives pod status changes, so a manifest is rarely parsed twice. */
 const namedIn = memoized((manifests: Manifests): Named | null => {
-  const { kind, metadata } = writtenIn({ manifests })
+  const { kind, metadata } = parseManifest(manifests[DIALECT] ?? '{}') as Partial<KubernetesObject>
   return metadata === undefined ? null : { kind: kind!, name: metadata.name }
 })
 
