@@ -12,6 +12,7 @@ import type { Link } from './links.ts'
 import { Outbox } from './outbox.ts'
 import { closeSoftly, readFrames, type StreamHandler, writableOf } from './streams.ts'
 import type { Channel, PeerId } from './transport.ts'
+import { mergeWindowUpdates } from './write-coalescing.ts'
 
 export const CHANNELS: readonly Channel[] = ['raft', 'swim', 'propose']
 const STREAM_OPEN_MS_MAX = 5_000
@@ -124,6 +125,7 @@ export class Messenger {
       onNonMember(from)
       return stream.abort(new Error('only for members'))
     }
+    mergeWindowUpdates(stream)
     const stop = readFrames(stream, FRAME_BYTES_MAX, {
       onMalformed: reason => onMalformed(from, reason),
       onFrame: payload => {

@@ -3,7 +3,7 @@
  * writes a record's length separately from its bytes. That makes four system calls and packets instead of one. Here all
  * frames of one event loop turn are encrypted and written together, and window updates are piggybacked on other frames.
  */
-import type { ConnectionEncrypter, MessageStream, SecuredConnection } from '@libp2p/interface'
+import type { ConnectionEncrypter, MessageStream, SecuredConnection, Stream } from '@libp2p/interface'
 
 type Bytes = Parameters<MessageStream['send']>[0]
 
@@ -16,6 +16,8 @@ export const WINDOW_UPDATE_BYTES_MAX = 64 * 1024
 /** Yamux's frame header: version, type, flags (2), stream (4), length (4). With flags, a window update opens or ends a stream. */
 const HEADER_BYTES = 12
 const WINDOW_UPDATE = [0, 1, 0, 0] as const
+
+const RECORD_LENGTH_BYTES = 2
 
 const flat = (data: Bytes): Uint8Array => (data instanceof Uint8Array ? data : data.subarray())
 
@@ -65,6 +67,33 @@ const coalesce = (secured: MessageStream, raw: MessageStream): void => {
   }
 }
 
+type RecordDecoder = { lengthDecoder(buffer: { readonly byteLength: number }): number }
+
+/**
+ * Noise ends every read by throwing a RangeError for the missing length of the next record, and its stack trace costs
+ * more than the decryption. With a length of 0, the decoder waits for more bytes in the same way.
+ */
+const avoidRangeErrors = (secured: MessageStream & { readonly decoder?: RecordDecoder }): void => {
+  const { decoder } = secured
+  if (decoder === undefined) return
+  const { lengthDecoder } = decoder
+  decoder.lengthDecoder = buffer => (buffer.byteLength < RECORD_LENGTH_BYTES ? 0 : lengthDecoder(buffer))
+}
+
+type YamuxStream = { recvWindow: number; recvWindowCapacity: number; sendWindowUpdate(): void }
+
+/**
+ * Makes an open stream that is never paused send one window update for many messages. Holding an update back saves its
+ * packet, but both sides would still process it like a message.
+ */
+export const mergeWindowUpdates = (stream: Stream): void => {
+  const yamux = stream as Stream & YamuxStream
+  const send = yamux.sendWindowUpdate.bind(yamux)
+  yamux.sendWindowUpdate = () => {
+    if (yamux.recvWindow - yamux.recvWindowCapacity > WINDOW_UPDATE_BYTES_MAX) send()
+  }
+}
+
 /** Wraps a connection encrypter so that its connections coalesce their writes. */
 export const coalesceWrites = <Extension>(
   encrypter: ConnectionEncrypter<Extension>,
@@ -74,6 +103,7 @@ export const coalesceWrites = <Extension>(
     raw: MessageStream,
   ): SecuredConnection<Extension> => {
     coalesce(secured.connection, raw)
+    avoidRangeErrors(secured.connection)
     return secured
   }
   return {

@@ -37,6 +37,20 @@ const messages = (story: Story): void => {
     assert.ok(hasEvent(ash, 'connected', oak) && hasEvent(oak, 'connected', ash))
   })
 
+  story('a channel carries many times its flow-control window, in messages of any size', async ({ open }) => {
+    const [ash, oak] = [await open('ash'), await open('oak')]
+    await mesh(ash, oak)
+    const sizes = [...Array<number>(20).fill(30_000), 1, 65_500, 700_000, 1]
+    for (const [count, size] of sizes.entries()) {
+      assert.ok(ash.send(oak.self, 'raft', new Uint8Array(size)))
+      await until('the message', () => oak.heard.length > count)
+    }
+    assert.equal(
+      oak.heard.map(([, message]) => (message as Uint8Array).byteLength),
+      sizes,
+    )
+  })
+
   story(
     'a member that exceeds its rate limit is disconnected temporarily, and others are not',
     async ({ open }) => {

@@ -109,4 +109,12 @@ test('send returns false under backpressure, and nothing is sent after an abort'
   assert.equal(raw.sent, [])
 })
 
+test('the length of a record is decoded only once it has arrived', async () => {
+  const lengthDecoder = (bytes: Buffer): number => bytes.readUInt16BE(0)
+  const decoder = { lengthDecoder }
+  await open({ decoder })
+  const lengths = [[], [1], [1, 2]].map(bytes => decoder.lengthDecoder(Buffer.from(bytes)))
+  assert.equal(lengths, [0, 0, 258])
+})
+
 test.run()
