@@ -53,12 +53,14 @@ class RaftActor implements Behavior<RaftMessage> {
 
   receive(message: RaftMessage, ctx: ActorContext<RaftMessage>): void {
     if ('coreId' in message && message.coreId !== this.#running?.coreId) return
+    // A proposal only joins the batch. The core gets its ticks with the message that flushes the batch.
+    if (message.type === 'raft/Propose') return this.#propose(message.data, message.replyTo, ctx)
     this.#deliverTicks(ctx)
     this.#handle(message, ctx)
     this.#scheduleTick(ctx)
   }
 
-  #handle(message: RaftMessage, ctx: ActorContext<RaftMessage>): void {
+  #handle(message: Exclude<RaftMessage, { type: 'raft/Propose' }>, ctx: ActorContext<RaftMessage>): void {
     switch (message.type) {
       case 'raft/Load':
         return this.#load(ctx)
@@ -69,8 +71,6 @@ class RaftActor implements Behavior<RaftMessage> {
         return this.#onDiskFailure(message.thrown, ctx)
       case 'raft/Tick':
         return this.#tickScheduler.woke()
-      case 'raft/Propose':
-        return this.#propose(message.data, message.replyTo, ctx)
       case 'raft/Flush':
         return this.#flush(ctx)
       case 'raft/Gathered':
@@ -207,6 +207,7 @@ class RaftActor implements Behavior<RaftMessage> {
   }
 
   #send(running: RunningCore, envelopes: Ready['sendNow'], ctx: ActorContext<RaftMessage>): void {
+    if (envelopes.length === 0) return
     const { coreId, epoch } = running
     const refused = new Set<PeerId>()
     for (const { to, message } of envelopes)
@@ -267,7 +268,7 @@ class RaftActor implements Behavior<RaftMessage> {
     const { batch } = this.#running
     if (batch.isEmpty) ctx.self.send({ type: 'raft/Flush' })
     batch.add({ key: this.#replies.proposal(replyTo), data })
-    if (batch.isFull) this.#flush(ctx)
+    if (batch.isFull) this.receive({ type: 'raft/Flush' }, ctx)
   }
 
   /** Proposes the batch when it is ready. It grows while the disk is busy, and then briefly waits for other writers. */

@@ -87,10 +87,12 @@ export const createStore = (log: Log): WritableStore => {
     digest: () => digestOf(state),
     applyAll(entries) {
       const settled: RequestResult[] = []
-      for (const entry of entries) {
-        if (entry.index <= state.index) continue
+      const fresh = entries.filter(({ index }) => index > state.index)
+      // Two loops are faster than one, because the code of each stays in the CPU's caches.
+      const requests = fresh.map(entry => (entry.type === 'normal' ? takeRequest(entry.data) : null))
+      for (const [position, entry] of fresh.entries()) {
         assert(entry.index === state.index + 1, 'entries are applied without a gap')
-        const request = entry.type === 'normal' ? takeRequest(entry.data) : null
+        const request = requests[position] ?? null
         if (entry.type !== 'normal' || request === null) {
           if (entry.type === 'normal') log.error('malformed log entry skipped', { index: entry.index })
           skipEntry(state, entry)

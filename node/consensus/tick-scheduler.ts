@@ -51,6 +51,8 @@ export class TickScheduler {
     this.#awaited = ticks + 1
     const wakesMs = this.#tickedMs + this.#awaited * this.#tickMs
     if (wakesMs === this.#wakesMs) return
+    // Under load, each write alternates between busy and idle. One needless tick costs less than two timers per write.
+    if (this.#wakesMs === this.#tickedMs + this.#tickMs) return
     this.#wakesMs = wakesMs
     this.#cancel()
     this.#cancel = sleeper.after(Math.max(0, wakesMs - nowMs), { type: 'raft/Tick' })

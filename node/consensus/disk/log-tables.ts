@@ -43,8 +43,10 @@ const rowOf = (entry: Entry): Row => ({
   data: contentOf(entry),
 })
 
+/** Index, term and kind of the row whose CRC is being computed. */
+const head = Buffer.alloc(17)
+
 const chainedCrc = (row: Row, previous: number): number => {
-  const head = Buffer.alloc(17)
   head.writeDoubleBE(row.idx, 0)
   head.writeDoubleBE(row.term, 8)
   head.writeUInt8(row.kind, 16)

@@ -24,7 +24,11 @@ export const packEntries = (entries: readonly Entry[]): PackedEntries => {
   let at = 0
   for (const [position, { index, term, type }] of entries.entries()) {
     const content = contents[position] ?? NO_BYTES
-    heads.set([index, term, KINDS.indexOf(type), content.byteLength], position * HEAD_LENGTH)
+    const head = position * HEAD_LENGTH
+    heads[head] = index
+    heads[head + 1] = term
+    heads[head + 2] = KINDS.indexOf(type)
+    heads[head + 3] = content.byteLength
     bytes.set(content, at)
     at += content.byteLength
   }
@@ -36,9 +40,9 @@ export const unpackEntries = ({ heads, bytes }: PackedEntries): readonly Entry[]
   const entries: Entry[] = []
   let at = 0
   for (let head = 0; head < heads.length; head += HEAD_LENGTH) {
-    const [index = 0, term = 0, kind = 0, length = 0] = heads.subarray(head, head + HEAD_LENGTH)
-    entries.push(entryOf(KINDS[kind], { index, term, content: bytes.subarray(at, at + length) }))
-    at += length
+    const content = bytes.subarray(at, at + heads[head + 3]!)
+    entries.push(entryOf(KINDS[heads[head + 2]!], { index: heads[head]!, term: heads[head + 1]!, content }))
+    at += content.byteLength
   }
   return entries
 }

@@ -53,6 +53,17 @@ test('a planned sleep can be shortened', () => {
   assert.equal(wokenMs, [1_025])
 })
 
+test('a timer for the next tick stays, although the node has become idle', () => {
+  const { clock, wokenMs, rest, pass } = create()
+  rest(0)
+  rest(7)
+  clock.advance(TICK_MS)
+  assert.equal(pass(), [1_025])
+  rest(6)
+  clock.advance(1_000)
+  assert.equal(wokenMs, [1_025, 1_200])
+})
+
 test('after a stall, only the planned number of ticks is delivered', () => {
   const { clock, rest, pass } = create()
   rest(3)
