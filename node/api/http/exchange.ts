@@ -70,9 +70,26 @@ class InFlight {
   }
 }
 
+/**
+ * Returns a function that waits until all requests of this event loop iteration have been read. They then pass each
+ * asynchronous step together, while its code is in the CPU's caches.
+ */
+const createGathering = (): (() => Promise<void>) => {
+  let gathered: Promise<void> | null = null
+  return () =>
+    (gathered ??= new Promise(resolve =>
+      setImmediate(() => {
+        gathered = null
+        resolve()
+      }),
+    ))
+}
+
 export const createExchanges = (deps: ExchangeDeps): Exchanges => {
   const { dispatch, impersonate, errorReply, log } = deps
   const open = new Map<InFlight, ClientConnection>()
+
+  const gather = createGathering()
 
   const canOpenStream = ({ from }: InFlight): boolean => {
     const streams = [...open.keys()].filter(exchange => exchange.isStream)
@@ -125,6 +142,7 @@ export const createExchanges = (deps: ExchangeDeps): Exchanges => {
       // Aborts the request's work if the client disconnects before the response is complete.
       response.once('close', () => response.writableFinished || exchange.abort())
       try {
+        await gather()
         const answer = await attempt(message, () => handle(client, policy, exchange))
         if (isTakeover(answer)) {
           const connection = await client.takeOver(answer.status, answer.headers)
