@@ -266,8 +266,9 @@ class RaftActor implements Behavior<RaftMessage> {
       return replyTo({ type: 'refused', reason: 'notLeader', detail: this.#idleReason() })
     // Further proposals in the mailbox join the batch.
     const { batch } = this.#running
-    if (batch.isEmpty) ctx.self.send({ type: 'raft/Flush' })
+    const { isEmpty: wasEmpty, isComplete: wasComplete } = batch
     batch.add({ key: this.#replies.proposal(replyTo), data })
+    if (wasEmpty || (batch.isComplete && !wasComplete)) ctx.self.send({ type: 'raft/Flush' })
     if (batch.isFull) this.receive({ type: 'raft/Flush' }, ctx)
   }
 

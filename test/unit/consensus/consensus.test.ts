@@ -115,6 +115,22 @@ test('proposals that arrive while the disk is busy share one write, on the leade
   }
 })
 
+test('a batch is proposed as soon as its writers have written again', async () => {
+  const world = await createCluster(['a', 'b', 'c'])
+  const { consensus } = world.leader()
+  const write = () => consensus.submit(tokenCommand(), { timeoutMs: 5_000 })
+  await world.settle(Promise.all([write(), write()]))
+  await world.settle(Promise.all([write(), write()]))
+  const { lastIndex } = consensus.status()
+  const writing = [write()]
+  await world.pass(2)
+  assert.is(consensus.status().lastIndex, lastIndex, 'the batch waits for the second writer')
+  writing.push(write())
+  await world.pass(0.5)
+  assert.is(consensus.status().lastIndex, lastIndex + 2)
+  await world.settle(Promise.all(writing))
+})
+
 test('proposals wait for the previous batch, for a limited time', async () => {
   const world = await createCluster(['a', 'b', 'c'])
   const leader = world.leader()
