@@ -206,7 +206,9 @@ export const createConsensus = async (parts: ConsensusParts): Promise<RunningCon
   const encodeCommand = (requestId: string, command: Command, by?: Author): Uint8Array => {
     const afterIndex = Math.max(store.state().index, view.current().commitIndex)
     const author = by === undefined ? {} : { by: { ...by, node: id } }
-    return encodeRequest({ requestId, command, afterIndex, ...author }, protocolLevel(store.state()))
+    const data = encodeRequest({ requestId, command, afterIndex, ...author }, protocolLevel(store.state()))
+    // The log retains the entry. Without a copy it would pin the encoder's buffer, with all messages that were sent.
+    return new Uint8Array(data)
   }
 
   const submitCommand = (command: Command, options: SubmitOptions): Promise<Outcome> =>
