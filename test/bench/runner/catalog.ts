@@ -25,7 +25,7 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   schedule: {
     load: async () => (await import('../schedule/schedule.ts')).benchSchedule,
     quick: {},
-    quickOmits: 'the runs through the log, except for `SchedulingBasic`',
+    quickOmits: 'the runs through the log, except for `SchedulingBasic` with 50,000 pods',
   },
   offers: {
     load: async () => (await import('../offers.ts')).benchOffers,

@@ -10,8 +10,8 @@ import { measureLog } from './log.ts'
 import { loadTraces } from './traces.ts'
 
 const HOLD_MS_MAX = 10
-/** A run through the log takes at least ten seconds, so quick mode does it only for the cases with this name. */
-const QUICK_LOG_CASES = 'SchedulingBasic'
+/** A run through the log takes at least ten seconds, so quick mode does it only for this case. */
+const QUICK_LOG_CASE = 'SchedulingBasic/5000Nodes_50000Pods'
 
 export const benchSchedule = async (
   { match, traces, isQuick }: BenchOptions,
@@ -26,7 +26,7 @@ export const benchSchedule = async (
   for (const each of cases) {
     report.progress(each.name)
     report.rows(...coreRows(each))
-    if (!isQuick || each.name.startsWith(QUICK_LOG_CASES)) report.rows(...(await logRows(each)))
+    if (!isQuick || each.name === QUICK_LOG_CASE) report.rows(...(await logRows(each)))
   }
 }
 
