@@ -103,7 +103,11 @@ export const createServers = (
   }
 
   const open = (listener: Listener): AnyServer => {
-    const server = Object.assign(create(listener), { shouldUpgradeCallback: isUpgradable })
+    // By default, Node silently drops headers after the 1,000th, although its parser obeys them. `maxHeaderSize` is the limit.
+    const server = Object.assign(create(listener), {
+      shouldUpgradeCallback: isUpgradable,
+      maxHeadersCount: 0,
+    })
     const events: NodeJS.EventEmitter = server
     const onRequest = (request: WebRequest, response: WebResponse): void => {
       if (response.socket === null) return defer(request, response, onRequest)

@@ -26,6 +26,15 @@ test('a response with oversized headers is replaced by an error that names the l
   assert.match((await world.client().http1('/too-many-cookies')).body, 'exceed 32 KiB')
 })
 
+test('a header after a thousand others is not dropped', async () => {
+  const { socket, heard } = world
+    .client()
+    .raw(`GET / HTTP/1.1\r\nhost: ${HOST}\r\n${'x: 1\r\n'.repeat(1_100)}host: other.test\r\n\r\n`)
+  await waitFor('the response', () => heard().includes('\r\n\r\n'))
+  assert.match(heard(), /^HTTP\/1.1 400 /, 'the second Host header is noticed')
+  socket.destroy()
+})
+
 test('the headers of a response with Content-Length are sent before its body arrives', async () => {
   const { socket, heard } = world.client().raw(`GET /late-body HTTP/1.1\r\nhost: ${HOST}\r\n\r\n`)
   await waitFor('the headers', () => heard().endsWith('\r\n\r\n'))
