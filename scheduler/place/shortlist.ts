@@ -73,7 +73,7 @@ export class Shortlist {
     return best === null ? null : best.row
   }
 
-  /** Returns the best rows with enough capacity, best first, by insertion sort. */
+  /** Returns the best rows with enough capacity, best first. */
   #select(length: number): readonly Entry[] {
     const options = this.#options
     const { columns, request } = options
@@ -87,9 +87,8 @@ export class Shortlist {
       if (worst !== undefined && cost > worst.cost) continue
       const tie = tieOf(options, row)
       if (worst !== undefined && !isBefore(row, cost, tie, worst)) continue
-      let at = Math.min(best.length, length - 1)
-      for (; at > 0 && isBefore(row, cost, tie, best[at - 1]!); at--) best[at] = best[at - 1]!
-      best[at] = { row, cost, tie }
+      insertSorted(best, { row, cost, tie })
+      if (best.length > length) best.pop()
       worst = best[length - 1]
     }
     return best
@@ -109,6 +108,17 @@ export class Shortlist {
       else if (includesSorted(this.#eligible, row)) this.#entries.set(row, { row, cost, tie })
     }
   }
+}
+
+/** Binary insertion. */
+const insertSorted = (entries: Entry[], entry: Entry): void => {
+  let low = 0
+  for (let high = entries.length; low < high; ) {
+    const middle = (low + high) >> 1
+    if (isBefore(entry.row, entry.cost, entry.tie, entries[middle]!)) high = middle
+    else low = middle + 1
+  }
+  entries.splice(low, 0, entry)
 }
 
 /** The order of `compareRows`. It takes the fields of an entry, so that the scan allocates nothing for most rows. */

@@ -101,8 +101,9 @@ export const planPods = (
   return changes.length === 0 ? null : { basedOnIndex: state.index, changes }
 }
 
-/** Makes one pass, because there may be tens of thousands of actions. */
+/** There may be tens of thousands of actions, usually all starts. This and `groupStarts` then copy nothing. */
 const groupByType = (actions: readonly ReconcileAction[]) => {
+  if (actions.every(action => action.type === 'start')) return { starts: actions, stops: [], losses: [] }
   const starts: StartAction[] = []
   const stops: StopAction[] = []
   const losses: Extract<ReconcileAction, { type: 'lose' }>[] = []
@@ -114,6 +115,8 @@ const groupByType = (actions: readonly ReconcileAction[]) => {
 }
 
 const groupStarts = (starts: readonly StartAction[]) => {
+  if (starts.every(({ waitsFor, isStopFirst }) => waitsFor === undefined && !isStopFirst))
+    return { ready: starts, stopFirst: [], blocked: [] }
   const ready: StartAction[] = []
   const stopFirst: StartAction[] = []
   const blocked: WaitingSlot[] = []
