@@ -14,8 +14,8 @@ const CLIENTS_MAX = Math.max(...CLIENTS)
 const WARM_UP_MS = 10_000
 /** A measurement lasts this many times `--seconds`, so that it includes several snapshots and garbage collections. */
 const ROUNDS = 5
-/** Longer than the minute after which a daemon's V8 shrinks its heap. */
-const REST_MS = 90_000
+/** A daemon's V8 shrinks its heap about two minutes after a load. */
+const REST_MS = 150_000
 
 type Figure = { readonly name: string; readonly clients: number; readonly value: number }
 
