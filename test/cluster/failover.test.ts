@@ -1,4 +1,4 @@
-/** Three real daemons on loopback join, run a workload, and survive `kill -9` of their leader. Needs nothing but Node.js. */
+/** Three real daemons on loopback join, run a workload, and survive a stalled daemon and `kill -9` of their leader. Needs nothing but Node.js. */
 import { fileURLToPath } from 'node:url'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -12,6 +12,7 @@ const WITHIN_MS = 60_000
 /** Derived from the process id, so that two runs of `npm test` on one machine do not collide. */
 const NETWORK = `127.${128 + ((process.pid >> 8) % 127)}.${process.pid % 256}`
 const PUBLISHED_PORT = 18_080
+const STALL_MS = 6_000
 
 let cluster: LocalCluster
 
@@ -62,6 +63,34 @@ test('a workload that one node accepts is served by all nodes', async () => {
   await tutti(cluster.node(2), 'run', ...flags, '--', process.execPath, SERVER)
   await waitForPods(3, cluster.nodes)
   await assertServes(cluster.nodes)
+})
+
+test('a daemon that is stopped for 6 s keeps its pods', async () => {
+  const leader = await findLeader(cluster.nodes)
+  const before = await clientOf(leader).pods({ workload: 'web' })
+  const stalled = cluster.nodes.find(node => node !== leader && before.some(pod => pod.node === node.name))
+  const { name, pid } = stalled ?? leader
+  const witness = cluster.nodes.find(node => node.name !== name) as DemoNode
+  const viewOf = async () => (await clientOf(witness).nodes()).find(node => node.name === name)
+  const stoppedAtMs = performance.now()
+  process.kill(pid!, 'SIGSTOP')
+  try {
+    await until('the node to be stalled for 6 s', WITHIN_MS, async () =>
+      (await viewOf())?.isStalled && performance.now() - stoppedAtMs >= STALL_MS ? true : null,
+    )
+  } finally {
+    process.kill(pid!, 'SIGCONT')
+  }
+  await until('the node to respond again', WITHIN_MS, async () => {
+    const view = await viewOf()
+    return view?.state === 'alive' && !view.isStalled ? true : null
+  })
+  await waitForPods(3, cluster.nodes)
+  const after = await clientOf(witness).pods({ workload: 'web' })
+  assert.equal(
+    after.map(({ id }) => id),
+    before.map(({ id }) => id),
+  )
 })
 
 test('after kill -9 of the leader, the others replace its pod and accept writes', async () => {
