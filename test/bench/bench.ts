@@ -3,7 +3,7 @@
  * run, or a performance target. Prints a table; `--out` writes `{"rows":[{"name","clients","ours","peer","ratio"}]}`.
  *
  * `npm run bench -- [NAME…] [--quick] [--seconds N] [--clients 1,16] [--trials N] [--nodes 5,50] [--pods N]
- * [--members 10,100] [--days N] [--match TEXT] [--traces FOLDER] [--out FILE] [--plot FILE.svg]`
+ * [--members 10,100] [--days N] [--minutes N] [--match TEXT] [--traces FOLDER] [--out FILE] [--plot FILE.svg]`
  */
 
 import { writeFileSync } from 'node:fs'

@@ -37,6 +37,8 @@ export type BenchOptions = {
   readonly members: readonly number[]
   /** Simulated days, summed over all members. */
   readonly days: number
+  /** How long nodes are starved. */
+  readonly minutes: number
   /** Runs only the cases whose name contains this string. */
   readonly match: string
   /** A directory with workload traces of other clusters, or null. */

@@ -97,6 +97,11 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     quick: { nodes: [5], trials: 1 },
     quickOmits: '20 and 50 nodes, all but one failure of each kind, and most of the idle time',
   },
+  overload: {
+    load: async () => (await import('../overload/overload.ts')).benchOverload,
+    quick: { minutes: 0.5 },
+    quickOmits: 'all but 30 s of the 15 minutes of starvation',
+  },
   'membership-scale': {
     load: async () => (await import('../membership-scale.ts')).benchMembershipScale,
     quick: { members: [10, 100], trials: 3 },

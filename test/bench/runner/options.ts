@@ -18,6 +18,7 @@ export const parseCommandLine = (args: readonly string[]) =>
       pods: STRING,
       members: STRING,
       days: STRING,
+      minutes: STRING,
       match: STRING,
       traces: STRING,
       out: STRING,
@@ -38,6 +39,7 @@ export const buildOptions = (flags: Flags, benchmark: Pick<Benchmark, 'quick'>):
     pods: parseNumber(flags.pods) ?? quick.pods ?? 50,
     members: parseNumbers(flags.members) ?? quick.members ?? [10, 100, 1_000],
     days: parseNumber(flags.days) ?? quick.days ?? 100,
+    minutes: parseNumber(flags.minutes) ?? quick.minutes ?? 15,
     match: flags.match ?? quick.match ?? '',
     traces: flags.traces ?? quick.traces ?? null,
   }
