@@ -46,7 +46,8 @@ export const plainConnection = (
       },
       takeArrived() {
         if (expectsContinue || message.destroyed || message.readableLength !== lengthOf(message)) return null
-        const bytes = message.read() as Buffer | null
+        // Without a size, Node.js 26 returns only the first chunk.
+        const bytes = message.read(message.readableLength) as Buffer | null
         isTaken = true
         // Lets the stream reach its end.
         message.resume()

@@ -1,7 +1,9 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Readable } from 'node:stream'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { bodyReaders, readJson } from '../../../../node/api/http/body.ts'
+import { plainConnection } from '../../../../node/api/http/client-connection.ts'
 import { systemClock } from '../../../../node/async/clock.ts'
 import { type ErrorCode, failureOf } from '../../../../node/diagnostics/errors.ts'
 import { virtualClock } from '../../../harness/virtual-clock.ts'
@@ -32,6 +34,15 @@ test('an empty body is undefined, and a malformed or deeply nested one is reject
       () => assert.unreachable(text),
       (thrown: Error) => assert.match(thrown.message, pattern),
     )
+})
+
+test('a small body that has arrived in several chunks is taken whole', async () => {
+  const message = Object.assign(new Readable({ read() {} }), { headers: { 'content-length': '7' } })
+  for (const chunk of ['{"a"', ':1}', null]) message.push(chunk)
+  // A flowing stream returns one chunk for each `read()`, as every stream does since Node.js 26.
+  message.resume()
+  const client = plainConnection(message as IncomingMessage, {} as ServerResponse, { expectsContinue: false })
+  assert.equal(await readJson(client.body, systemClock()), { a: 1 })
 })
 
 /** Sends one byte after each pause. Returns the number of bytes read, or the error code. */
