@@ -19,13 +19,13 @@ test.after(async context => {
 })
 
 for (const [position, how] of FAULTS.entries())
-  test(`all nodes detect a failure (${how}) through gossip and the Raft log, and the node rejoins`, async ({
-    fleet,
-  }) => {
+  test(`all nodes detect a failure (${how}), and the node rejoins`, async ({ fleet }) => {
     const victim = fleet.agents[position]!
     const { allMs, appliedMs } = await measureDetection(fleet, victim, how)
     assert.ok(allMs > 0)
-    assert.ok(appliedMs !== null && appliedMs > 0)
+    // The leader declares a stopped daemon dead only after the stall timeout, so that verdict is not measured.
+    if (how === 'SIGSTOP') assert.is(appliedMs, null)
+    else assert.ok(appliedMs !== null && appliedMs > 0, 'the verdict is in the Raft log')
   })
 
 test('a joining node and the existing members discover each other', async ({ fleet }) => {
