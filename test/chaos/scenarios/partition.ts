@@ -42,6 +42,10 @@ export const leaderIsCutOff = async (cluster: LabCluster): Promise<void> => {
       return status?.hasQuorum === true && majority.some(host => host.name === status.leader) ? true : null
     })
     for (const host of minority) {
+      // If nodes have stalled, the old leader sends heartbeats for up to nine seconds more, and a write times out.
+      await until(`${host.name} to lose its quorum`, 20_000, async () =>
+        (await cluster.status(host))?.hasQuorum === false ? true : null,
+      )
       const refused = await host.tutti(['scale', 'web=11', '--timeout', '5s'])
       assert.is(refused.code, EXIT_NO_QUORUM, `${host.name} in the minority: ${refused.stderr}`)
     }
