@@ -23,17 +23,18 @@ export const atDefaultPriority = <Child>(spawn: () => Child, settings = SETTINGS
     .map(setting => ({ setting, value: setting.read() }))
     .filter(({ value }) => value < 0)
   try {
-    for (const { setting } of raised) setting.write(0)
+    for (const { setting } of raised) writeIfAllowed(setting, 0)
     return spawn()
   } finally {
-    for (const { setting, value } of raised) restore(setting, value)
+    for (const { setting, value } of raised) writeIfAllowed(setting, value)
   }
 }
 
-const restore = (setting: Setting, value: number): void => {
+const writeIfAllowed = (setting: Setting, value: number): void => {
   try {
     setting.write(value)
   } catch {
     // A daemon that is not root needs `LimitNICE` to regain its nice value. Without it, it continues at the default.
+    // One that has file capabilities does not own its /proc files, so its host commands inherit the OOM score.
   }
 }

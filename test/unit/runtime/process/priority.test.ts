@@ -36,6 +36,17 @@ test('a child starts although the daemon may not regain its priority', () => {
   )
 })
 
+test('a child starts although a setting is read-only', () => {
+  const readOnly = {
+    read: () => -900,
+    write() {
+      throw new Error('EACCES')
+    },
+  }
+  const nice = setting(-10)
+  assert.is(atDefaultPriority(nice.read, [readOnly, nice]), 0)
+})
+
 test('a real child has no negative nice value or OOM score', () => {
   const before = getPriority()
   const script = 'nice; cat /proc/self/oom_score_adj'
