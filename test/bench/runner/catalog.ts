@@ -101,6 +101,7 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     load: async () => (await import('../overload/overload.ts')).benchOverload,
     quick: { minutes: 0.5 },
     quickOmits: 'all but 30 s of the 15 minutes of starvation',
+    isOptIn: true,
   },
   'membership-scale': {
     load: async () => (await import('../membership-scale.ts')).benchMembershipScale,
