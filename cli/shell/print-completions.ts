@@ -27,15 +27,15 @@ export const printCompletions = async (argv: readonly string[], host: Host): Pro
       host.isRoot,
     )
     const budgetMs = Number(host.environment.TUTTI_COMPLETION_MS) || LIVE_BUDGET_MS
-    const client = clientFor(settings, { node: null, signal: AbortSignal.timeout(budgetMs) })
-    const names = liveNames(client)
+    // The timeout starts with the request, not before the command's code is loaded.
+    const connect = () => clientFor(settings, { node: null, signal: AbortSignal.timeout(budgetMs) })
     let wantsFiles = false
     const found = await complete(words.slice(0, -1), words.at(-1) ?? '', {
       verbs: VERBS,
       // The calling shell completes file names itself, with its own quoting rules.
       live: async (kind, current, takesProject) => {
         wantsFiles ||= kind === 'file'
-        return kind === 'file' ? [] : names(kind, current, takesProject)
+        return kind === 'file' ? [] : liveNames(connect())(kind, current, takesProject)
       },
     })
     const lines = found.map(each => `${each.value}\t${each.description.replace(/[\t\n]/g, ' ')}\n`)

@@ -17,6 +17,8 @@ import { fetchPromptStatus, type PromptStatus } from './prompt.ts'
 
 const REFRESH_MS = 2000
 const BACKGROUND_TIMEOUT_MS = 1000
+/** The user waits for names after Tab, and gets none if the request times out. */
+const COMPLETION_TIMEOUT_MS = 5000
 /** Commands that would take over the terminal, and are therefore unavailable in the shell. */
 const UNAVAILABLE: ReadonlySet<string> = new Set(['shell', 'start', 'completion'])
 
@@ -78,8 +80,8 @@ class Shell implements ShellState {
   }
 
   /** Returns a client for the shell's background requests: short timeout, local reads, and no printed notices. */
-  #backgroundClient(): Client {
-    const signal = AbortSignal.timeout(BACKGROUND_TIMEOUT_MS)
+  #backgroundClient(timeoutMs = BACKGROUND_TIMEOUT_MS): Client {
+    const signal = AbortSignal.timeout(timeoutMs)
     return this.session.client.with({ node: this.node, signal, consistency: 'local', onMeta: () => {} })
   }
 
@@ -150,7 +152,11 @@ class Shell implements ShellState {
   async #complete(line: string): Promise<[string[], string]> {
     const words = line.split(/\s+/)
     const current = words.pop() ?? ''
-    const sources = { verbs: this.session.verbs, live: liveNames(this.#backgroundClient()) }
+    const sources: Sources = {
+      verbs: this.session.verbs,
+      // The timeout starts with the request, not before the command's code is loaded.
+      live: (...request) => liveNames(this.#backgroundClient(COMPLETION_TIMEOUT_MS))(...request),
+    }
     const before = words.filter(word => word !== '')
     const isDot = before[0]?.startsWith('.') === true
     if (isDot || (before.length === 0 && current.startsWith('.')))
