@@ -131,6 +131,8 @@ export const createRelay = (target: Target): Relay => {
   // Disables the idle timeout, which races with a client's next request on a keep-alive connection.
   server.keepAliveTimeout = 0
   server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
+    // The wrapper that Node.js 26 may pass repeats the socket's errors.
+    if (socket !== request.socket) socket.on('error', () => undefined)
     const reply = new ServerResponse(request)
     reply.shouldKeepAlive = false
     reply.assignSocket(socket)
@@ -164,14 +166,17 @@ const readBody = async (bytes: Readable): Promise<Buffer> => {
   return Buffer.concat(chunks)
 }
 
-/** Reads the body of an upgrade request, which Node.js leaves on the socket. */
-const readUpgradeBody = async (
-  { headers }: IncomingMessage,
-  socket: Socket,
-  head: Buffer,
-): Promise<Buffer> => {
-  const length = Number(headers['content-length'] ?? 0)
+/**
+ * Reads the body of an upgrade request. Node.js 24 leaves it on the socket. Node.js 26 delivers it through the request,
+ * and wraps the socket if the body is still incomplete.
+ */
+const readUpgradeBody = async (request: IncomingMessage, socket: Socket, head: Buffer): Promise<Buffer> => {
+  const length = Number(request.headers['content-length'] ?? 0)
   if (length > UPGRADE_BYTES_MAX) throw new Failure('E_TOO_LARGE', 'an upgrade request must not exceed 1 MiB')
+  if (socket !== request.socket || request.readableLength > 0) {
+    if (head.length > 0) socket.unshift(head)
+    return readBody(request)
+  }
   let bytes = head
   while (bytes.length < length) {
     const next = (socket.read() as Buffer | null) ?? (await readChunk(socket))

@@ -5,7 +5,7 @@
  */
 import { type IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import { Duplex } from 'node:stream'
+import { Duplex, type Readable } from 'node:stream'
 import type { Clock } from '../../async/clock.ts'
 import { invalid } from '../../diagnostics/errors.ts'
 import { type RequestBody, readBytes } from './body.ts'
@@ -66,15 +66,21 @@ export const plainConnection = (
 }
 
 /**
- * Wraps an upgrade request. After an `upgrade` event Node does not read the body, but Docker clients send one with
- * `exec/start`. So the first `content-length` bytes on the socket are the body, and the stream's input follows them.
+ * Wraps an upgrade request, which has a body in Docker's `exec/start`. Node.js 24 does not read that body: the first
+ * `content-length` bytes on the socket are the body, and the stream's input follows them. Node.js 26 delivers it through
+ * `message`, and if it is still incomplete, `stream` is a wrapper that yields only the bytes after it.
  */
 export const upgradedConnection = (
   message: IncomingMessage,
-  socket: Socket,
+  stream: Duplex,
   head: Buffer,
   clock: Clock,
 ): ClientConnection => {
+  const { socket } = message
+  const isWrapped = stream !== socket
+  const source: Readable = isWrapped || message.readableLength > 0 ? message : socket
+  // Node does not abort the incomplete body of an upgrade request when its client disconnects.
+  if (isWrapped) stream.on('error', () => undefined).once('close', () => message.destroy())
   const response = new ServerResponse(message)
   response.shouldKeepAlive = false
   response.assignSocket(socket)
@@ -95,15 +101,15 @@ export const upgradedConnection = (
         why: 'the length marks where the body ends and the new protocol begins',
       })
     while (leftBytes > 0) {
-      const chunk = socket.read() as Buffer | null
+      const chunk = source.read() as Buffer | null
       if (chunk === null) {
-        if (socket.readableEnded || socket.destroyed) throw new Error('the connection has closed')
-        await firstOf(socket, 'readable', 'end', 'close')
+        if (source.readableEnded || source.destroyed) throw new Error('the connection has closed')
+        await firstOf(source, 'readable', 'end', 'close')
         continue
       }
       const own = chunk.subarray(0, leftBytes)
       leftBytes -= own.byteLength
-      if (chunk.byteLength > own.byteLength) socket.unshift(chunk.subarray(own.byteLength))
+      if (chunk.byteLength > own.byteLength) source.unshift(chunk.subarray(own.byteLength))
       yield own
     }
   }
@@ -120,7 +126,7 @@ export const upgradedConnection = (
       response.writeHead(status, { connection: 'Upgrade', upgrade, ...headers })
       response.flushHeaders()
       response.detachSocket(socket)
-      return socket
+      return stream
     },
   }
 }

@@ -313,9 +313,7 @@ const addHandlers = (
   server.on('checkContinue', (message, response) =>
     serve(plainConnection(message, response, { expectsContinue: true })),
   )
-  server.on('upgrade', (message, socket, head) =>
-    serve(upgradedConnection(message, socket as Socket, head, clock)),
-  )
+  server.on('upgrade', (message, socket, head) => serve(upgradedConnection(message, socket, head, clock)))
   return server
 }
 

@@ -39,7 +39,7 @@ const routes: readonly Route[] = [
         async connect(connection) {
           connection.write(`${JSON.stringify(greeting)}\n`)
           if (greeting === 'end') return
-          for await (const piece of connection) connection.write(piece)
+          for await (const piece of connection.iterator({ destroyOnReturn: false })) connection.write(piece)
           connection.write('end')
         },
       }

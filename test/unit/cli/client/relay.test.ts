@@ -39,10 +39,13 @@ test.before(async () => {
       if (text.length < length + 4) return
       socket.end(`${text.slice(0, length)}|${text.slice(length)}`)
     }
-    socket.on('data', (part: Buffer) => {
+    const append = (part: Buffer) => {
       text += part
       respond()
-    })
+    }
+    // Node.js 26 delivers the body through the request.
+    message.on('data', append)
+    socket.on('data', append)
     respond()
   })
   await once(node.listen(join(folder, 'node')), 'listening')
